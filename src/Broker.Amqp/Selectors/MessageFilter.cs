@@ -38,7 +38,7 @@ internal sealed class MessageFilter
             }
         }
 
-        _classifier = _selector is null ? null : new(new(), new(_selector, MessageProperties.ReadStored));
+        _classifier = _selector is null ? null : RecordClassifier.Of(new(_selector, MessageProperties.ReadStored));
     }
 
     public string? SelectorText => _selector?.Text;

@@ -33,7 +33,7 @@ internal static class OlderClusterReview
 
     /// <summary>What the change of a topic, group or broker config discards; null for nothing.</summary>
     public static string? LossOf(string key, Func<string, string?> before, Func<string, string?> after) =>
-        new DataLoss(before, after).Of(key) ?? DynamicSettings.Find(key)?.DescribeLoss(before(key), after(key));
+        DataLoss.OfConfig(key, before, after) ?? DynamicSettings.Find(key)?.DescribeLoss(before(key), after(key));
 
     private static IEnumerable<DiscardedData> Discards(
         SetupPlan plan, Resource before, IReadOnlyDictionary<string, string?> configs)

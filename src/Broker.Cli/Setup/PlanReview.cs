@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Broker.Cli.Setup.Exchanges;
 using Broker.Client;
 using Broker.Protocol;
 using Broker.Protocol.Admin.Protecting;
@@ -25,7 +26,7 @@ internal static class PlanReview
 
         // Changes of configs depend on the new defaults, and ACLs on the new teams and virtual hosts. A default is
         // reviewed without the overrides of later requests, which can only add to its losses.
-        HashSet<Change> reviewed = [];
+        Dictionary<Change, ChangeReview> reviews = [];
         foreach (var same in all.GroupBy(each => each.Proposal.Action))
         {
             var isShared = same.ToLookup(each => each.Proposal.Kind is ProposedChange.Broker
@@ -35,12 +36,22 @@ internal static class PlanReview
             {
                 (Change Change, ProposedChange Proposal)[] batch = [.. shares ? isShared[true] : [], .. part];
                 foreach (((Change change, _), ChangeReview review) in batch.Zip(await ReviewAsync(plan, batch)))
-                {
-                    if (reviewed.Add(change))
-                        Add(plan, change, review);
-                }
+                    reviews.TryAdd(change, review);
             }
         }
+
+        (Change, ProposedChange, ChangeReview)[] deletions =
+        [
+            .. from each in all
+               where each.Proposal.Action == ProposedChange.Delete && reviews[each.Change].Owner is null
+               select (each.Change, each.Proposal, reviews[each.Change]),
+        ];
+        foreach ((Change change, ChangeReview review) in await TopologyReview.RunAsync(plan, deletions))
+            reviews[change] = review;
+        foreach ((Change change, ChangeReview review) in reviews)
+            Add(plan, change, review);
+        foreach (ResourceKind kind in ResourceKinds.All)
+            plan.ChangesOf(kind).RemoveAll(change => reviews.GetValueOrDefault(change)?.Owner is not null);
     }
 
     private static int SizeOf(ProposedChange proposal) =>
@@ -91,7 +102,6 @@ internal static class PlanReview
     {
         if (review.Owner is { } owner)
         {
-            plan.ChangesOf(change.Kind).Remove(change);
             plan.Notes.Add($"{change} is not pruned: it belongs to {owner}");
             return;
         }
@@ -101,7 +111,7 @@ internal static class PlanReview
             if (change.Differences.Find(each => each.Key == config) is { } difference)
                 difference.Loss = description;
             else
-                change.Loss = description;
+                change.Loss = change.Loss is null ? description : $"{change.Loss}; {description}";
         }
 
         change.Warnings.AddRange(review.Warnings);

@@ -18,30 +18,33 @@ public static class GroupConfigTable
 
     public static readonly ImmutableArray<TopicConfigDefinition> All =
     [
-        Whole("consumer.assignment.interval.ms", 0, 0, int.MaxValue, "No effect: assignments are computed at once."),
-        Whole(ConsumerHeartbeatIntervalMs, 5_000, 1, int.MaxValue, "How often consumer protocol members heartbeat."),
+        Whole("consumer.assignment.interval.ms", 0, 0, int.MaxValue, "No effect: assignments are computed at once.")
+            .Keeps,
+        Whole(ConsumerHeartbeatIntervalMs, 5_000, 1, int.MaxValue, "How often consumer protocol members heartbeat.")
+            .Keeps,
         Whole(
             ConsumerSessionTimeoutMs,
             45_000,
             1,
             int.MaxValue,
-            "A consumer protocol member is removed after this long without a heartbeat."),
+            "A consumer protocol member is removed after this long without a heartbeat.").Keeps,
         .. ShareConfigTable.All,
-        Whole("streams.assignment.interval.ms", 0, 0, int.MaxValue, "No effect: assignments are computed at once."),
-        Whole(StreamsHeartbeatIntervalMs, 5_000, 1, int.MaxValue, "How often streams group members heartbeat."),
+        Whole("streams.assignment.interval.ms", 0, 0, int.MaxValue, "No effect: assignments are computed at once.")
+            .Keeps,
+        Whole(StreamsHeartbeatIntervalMs, 5_000, 1, int.MaxValue, "How often streams group members heartbeat.").Keeps,
         Whole(
             StreamsInitialRebalanceDelayMs,
             3_000,
             0,
             int.MaxValue,
-            "How long an empty streams group waits for more members before it assigns tasks."),
-        Whole(StreamsStandbyReplicas, 0, 0, int.MaxValue, "The number of standby copies of each stateful task."),
+            "How long an empty streams group waits for more members before it assigns tasks.").Keeps,
+        Whole(StreamsStandbyReplicas, 0, 0, int.MaxValue, "The number of standby copies of each stateful task.").Keeps,
         Whole(
             StreamsSessionTimeoutMs,
             45_000,
             1,
             int.MaxValue,
-            "A streams group member is removed after this long without a heartbeat."),
+            "A streams group member is removed after this long without a heartbeat.").Keeps,
     ];
 
     /// <summary>Pairs of numeric configs of which the first must be less than the second.</summary>

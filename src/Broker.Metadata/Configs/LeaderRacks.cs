@@ -19,7 +19,7 @@ public sealed class LeaderRacks
         "a list of up to 32 different broker.rack values separated by commas, or empty",
         text => ConfigValues.Items(text) is { Length: <= 32 } racks
             && racks.All(rack => rack.Length is > 0 and <= 255) && racks.Distinct().Count() == racks.Length,
-        "The racks that should lead, the most preferred first. Empty: any rack.");
+        "The racks that should lead, the most preferred first. Empty: any rack.").Keeps;
 
     private static readonly LeaderRacks None = new(ClusterImage.Empty, []);
 

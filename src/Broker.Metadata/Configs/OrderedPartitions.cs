@@ -18,7 +18,7 @@ public static class OrderedPartitions
         "-1",
         "a positive whole number, or -1",
         text => int.TryParse(text, CultureInfo.InvariantCulture, out int count) && count is -1 or > 0,
-        "The number of partitions over which ordered groups are spread; -1 for all. Adding partitions sets it.");
+        "The number of partitions over which ordered groups are spread; -1 for all. Adding partitions sets it.").Keeps;
 
     /// <summary>The number of partitions over which the topic's ordered groups are spread.</summary>
     public static int Of(TopicImage topic) => Of(topic, topic.Settings.OrderedPartitions);

@@ -23,24 +23,25 @@ public static class QueueConfigs
             IsQueue,
             false,
             "Whether the topic is a work queue: records stay until the share group of the same name has finished "
-            + "them, and are deleted once all groups have read them."),
+            + "them, and are deleted once all groups have read them.").Discards,
         TopicConfigDefinition.Whole(
             MaxBacklogBytes,
             -1,
             -1,
             long.MaxValue,
             "The size at which a partition refuses writes: that of a queue's unfinished records, or of another "
-            + "topic's log; -1 for no limit."),
+            + "topic's log; -1 for no limit.").Keeps,
         TopicConfigDefinition.Whole(
             MaxBacklogRecords,
             -1,
             -1,
             long.MaxValue / 4,
-            "The maximum number of waiting jobs in each partition of a queue; -1 for no limit."),
+            "The maximum number of waiting jobs in each partition of a queue; -1 for no limit.").Discards,
         TopicConfigDefinition.Choice(
             Overflow,
             ["reject", DropOldest],
-            $"What happens beyond {MaxBacklogRecords}: writes are refused, or the oldest jobs become dead letters."),
+            $"What happens beyond {MaxBacklogRecords}: writes are refused, or the oldest jobs become dead letters.")
+            .Discards,
         TopicConfigDefinition.Custom(
             UnusedExpiryMs,
             TopicConfigType.Long,
@@ -48,7 +49,7 @@ public static class QueueConfigs
             $"a whole number of at least 1000 and at most {long.MaxValue / 4}, or -1",
             text => long.TryParse(text, CultureInfo.InvariantCulture, out long ms)
                 && ms is -1 or (>= 1000 and <= long.MaxValue / 4),
-            "A queue is deleted with its jobs once it has had no consumer for this long; -1 for never."),
+            "A queue is deleted with its jobs once it has had no consumer for this long; -1 for never.").Discards,
     ];
 
     /// <summary>The configs with which a queue's topic is created.</summary>

@@ -54,14 +54,14 @@ internal static class SchemaConfigs
             LevelName(part),
             ["none", "id", "payload"],
             $"What the broker checks of each record's {part}: 'id', that its schema id is registered under its "
-            + "subject; 'payload', also that the data conforms to that schema."),
-        TopicConfigDefinition.Flag(FlagName(part), false, $"If true, {LevelName(part)} is at least 'id'."),
+            + "subject; 'payload', also that the data conforms to that schema.").Keeps,
+        TopicConfigDefinition.Flag(FlagName(part), false, $"If true, {LevelName(part)} is at least 'id'.").Keeps,
         TopicConfigDefinition.Custom(
             StrategyName(part),
             TopicConfigType.String,
             StrategyPackage + "TopicNameStrategy",
             "TopicNameStrategy, RecordNameStrategy or TopicRecordNameStrategy, with or without Confluent's package",
             text => ParseStrategy(text) is not null,
-            $"How schema validation names the subject of a record's {part}."),
+            $"How schema validation names the subject of a record's {part}.").Keeps,
     ];
 }

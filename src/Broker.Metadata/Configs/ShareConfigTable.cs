@@ -42,54 +42,64 @@ public static class ShareConfigTable
 
     public static readonly ImmutableArray<TopicConfigDefinition> All =
     [
-        Flag(DeadLetterCopy, true, "Whether a dead letter contains the original record as well as its origin."),
-        Choice(DeadLetterLoopAction, ["discard", "hold"], "What happens to a record that was dead-lettered 16 times."),
+        Flag(DeadLetterCopy, true, "Whether a dead letter contains the original record as well as its origin.")
+            .Discards,
+        Choice(DeadLetterLoopAction, ["discard", "hold"], "What happens to a record that was dead-lettered 16 times.")
+            .Discards,
         Custom(
             DeadLetterTopic,
             TopicConfigType.String,
             "",
             "a topic name that does not start with '__', or empty",
             text => text == "" || (TopicNames.Check(text) is null && !text.StartsWith("__", StringComparison.Ordinal)),
-            "The topic for records that are rejected, expire or reach the delivery limit. If empty, they are skipped."),
-        Whole("share.assignment.interval.ms", 0, 0, int.MaxValue, "No effect: assignments are computed at once."),
+            "The topic for records that are rejected, expire or reach the delivery limit. If empty, they are skipped.")
+            .Discards,
+        Whole("share.assignment.interval.ms", 0, 0, int.MaxValue, "No effect: assignments are computed at once.").Keeps,
         Custom(
             AutoOffsetReset,
             TopicConfigType.String,
             "latest",
             "latest, earliest, or by_duration: and an ISO 8601 duration in days or less, such as by_duration:PT1H",
             text => text is "latest" or "earliest" || ResetDurationOf(text) is not null,
-            "Where the group starts in a partition for which it has no delivery state."),
-        Whole(ConsumerTimeoutMs, 0, 0, int.MaxValue, "A consumer's time to settle its oldest job; 0: no limit."),
+            "Where the group starts in a partition for which it has no delivery state.").Discards,
+        Whole(ConsumerTimeoutMs, 0, 0, int.MaxValue, "A consumer's time to settle its oldest job; 0: no limit.").Keeps,
         Whole(
             DeduplicationWindowMs, 0, 0, MaxDeduplicationWindowMs,
-            "A record is dropped if an earlier one within this time has its message id; 0: never."),
-        Whole(DeliveryCountLimit, 5, 1, int.MaxValue, "The maximum number of deliveries of a record."),
-        Whole(HeartbeatIntervalMs, 5_000, 1, int.MaxValue, "How often share group members heartbeat."),
+            "A record is dropped if an earlier one within this time has its message id; 0: never.").Discards,
+        Whole(DeliveryCountLimit, 5, 1, int.MaxValue, "The maximum number of deliveries of a record.").Discards,
+        Whole(HeartbeatIntervalMs, 5_000, 1, int.MaxValue, "How often share group members heartbeat.").Keeps,
         Choice(
             IsolationLevel,
             ["read_uncommitted", "read_committed"],
-            "Whether records of open and aborted transactions are delivered."),
+            "Whether records of open and aborted transactions are delivered.").Keeps,
         Choice(
             Ordering,
             ["none", "group", "key", "partition"],
-            "Which records go to one consumer at a time, in order: those with the same group id, key or partition."),
+            "Which records go to one consumer at a time, in order: those with the same group id, key or partition.")
+            .Keeps,
         Custom(
             MaxRecordLocks,
             TopicConfigType.Int,
             "2000",
             $"a positive whole number, or {LocksByMemory}",
             text => text == LocksByMemory || (int.TryParse(text, CultureInfo.InvariantCulture, out int n) && n > 0),
-            $"The maximum number of locked records per partition; with {LocksByMemory}, only memory limits them."),
-        Flag(PriorityEnable, false, "Whether records with a higher priority are delivered first."),
-        Whole(LockDurationMs, 30_000, 1, int.MaxValue, "How long a consumer has to acknowledge or renew a record."),
-        Whole(RecordTtlMs, 0, 0, long.MaxValue / 4, "A record expires this long after it was due; 0: never."),
-        Flag(RemoteIndexEnable, false, "Whether a backlog in remote storage is downloaded for priority and expiry."),
-        Flag(RenewEnable, true, "Whether consumers may renew their locks."),
-        Whole(MaxRetryBackoffMs, 300_000, 0, int.MaxValue, "The retry backoff stops doubling at this value."),
-        Whole(RetryBackoffMs, 0, 0, int.MaxValue, "The delay before the first redelivery; it doubles with each one."),
-        Flag(RetryOvertaking, false, "Whether later jobs pass an ungrouped one that backs off, for all consumers."),
-        Whole(SessionTimeoutMs, 45_000, 1, int.MaxValue, "A member is removed after this long without a heartbeat."),
-        Flag(SingleActiveConsumer, false, "Whether only one consumer receives, while the others stand by."),
+            $"The maximum number of locked records per partition; with {LocksByMemory}, only memory limits them.")
+            .Keeps,
+        Flag(PriorityEnable, false, "Whether records with a higher priority are delivered first.").Keeps,
+        Whole(LockDurationMs, 30_000, 1, int.MaxValue, "How long a consumer has to acknowledge or renew a record.")
+            .Keeps,
+        Whole(RecordTtlMs, 0, 0, long.MaxValue / 4, "A record expires this long after it was due; 0: never.").Discards,
+        Flag(RemoteIndexEnable, false, "Whether a backlog in remote storage is downloaded for priority and expiry.")
+            .Keeps,
+        Flag(RenewEnable, true, "Whether consumers may renew their locks.").Keeps,
+        Whole(MaxRetryBackoffMs, 300_000, 0, int.MaxValue, "The retry backoff stops doubling at this value.").Keeps,
+        Whole(RetryBackoffMs, 0, 0, int.MaxValue, "The delay before the first redelivery; it doubles with each one.")
+            .Keeps,
+        Flag(RetryOvertaking, false, "Whether later jobs pass an ungrouped one that backs off, for all consumers.")
+            .Keeps,
+        Whole(SessionTimeoutMs, 45_000, 1, int.MaxValue, "A member is removed after this long without a heartbeat.")
+            .Keeps,
+        Flag(SingleActiveConsumer, false, "Whether only one consumer receives, while the others stand by.").Keeps,
     ];
 
     /// <summary>The duration of a <c>by_duration:PnDTnHnMnS</c> value; null for any other text.</summary>

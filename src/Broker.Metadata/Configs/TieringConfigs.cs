@@ -17,18 +17,19 @@ internal static class TieringConfigs
 
     public static readonly ImmutableArray<TopicConfigDefinition> Definitions =
     [
-        Flag(Enable, false, "Whether records are uploaded to remote storage, so that local disks need not keep them."),
+        Flag(Enable, false, "Whether records are uploaded to remote storage, so that local disks need not keep them.")
+            .Discards,
         Whole(
             LocalRetentionMs, SameAsTotal, SameAsTotal, long.MaxValue,
-            "How long uploaded records stay on local disks; -1 for no limit, -2 for the value of retention.ms."),
+            "How long uploaded records stay on local disks; -1 for no limit, -2 for the value of retention.ms.").Keeps,
         Whole(
             LocalRetentionBytes, SameAsTotal, SameAsTotal, long.MaxValue,
             "The size above which a replica evicts uploaded segments; -1 for no limit, -2 for the value of "
-            + "retention.bytes."),
-        Flag(CopyDisable, false, "Whether uploads are stopped. Records in remote storage remain readable."),
+            + "retention.bytes.").Keeps,
+        Flag(CopyDisable, false, "Whether uploads are stopped. Records in remote storage remain readable.").Keeps,
         Flag(
             DeleteOnDisable, false,
-            "Must be true to turn remote.storage.enable off, which deletes the records in remote storage."),
+            "Must be true to turn remote.storage.enable off, which deletes the records in remote storage.").Keeps,
     ];
 
     /// <param name="configs">The topic's configs after the change.</param>

@@ -34,12 +34,15 @@ public sealed class TopicConfigDefinition
 
     public string Documentation { get; }
 
+    /// <summary>Whether a value can discard data. <see cref="DataLoss"/> describes the loss.</summary>
+    internal bool CanDiscard { get; private init; }
+
     public bool Allows(string value) => _allows(value);
 
     /// <summary>The form in which a value is checked and stored: trimmed, and booleans in lower case.</summary>
     public string Normalize(string value) => ConfigValues.Normalize(Type, value);
 
-    internal static TopicConfigDefinition Custom(
+    internal static Draft Custom(
         string name,
         TopicConfigType type,
         string @default,
@@ -47,7 +50,7 @@ public sealed class TopicConfigDefinition
         Func<string, bool> allows,
         string documentation) => new(name, type, @default, allowed, allows, documentation);
 
-    internal static TopicConfigDefinition Whole(
+    internal static Draft Whole(
         string name, long @default, long min, long max, string documentation) => new(
             name,
             max > int.MaxValue ? TopicConfigType.Long : TopicConfigType.Int,
@@ -57,7 +60,7 @@ public sealed class TopicConfigDefinition
                 && value >= min && value <= max,
             documentation);
 
-    internal static TopicConfigDefinition Ratio(string name, string @default, string documentation) => new(
+    internal static Draft Ratio(string name, string @default, string documentation) => new(
         name,
         TopicConfigType.Double,
         @default,
@@ -66,7 +69,7 @@ public sealed class TopicConfigDefinition
             && value is >= 0 and <= 1,
         documentation);
 
-    internal static TopicConfigDefinition Choice(string name, string[] values, string documentation) => new(
+    internal static Draft Choice(string name, string[] values, string documentation) => new(
         name,
         TopicConfigType.String,
         values[0],
@@ -74,7 +77,7 @@ public sealed class TopicConfigDefinition
         text => values.Contains(text, StringComparer.Ordinal),
         documentation);
 
-    internal static TopicConfigDefinition Choices(string name, string[] values, string documentation) => new(
+    internal static Draft Choices(string name, string[] values, string documentation) => new(
         name,
         TopicConfigType.List,
         values[0],
@@ -82,11 +85,21 @@ public sealed class TopicConfigDefinition
         text => ConfigValues.Items(text).All(part => values.Contains(part, StringComparer.Ordinal)),
         documentation);
 
-    internal static TopicConfigDefinition Flag(string name, bool @default, string documentation) => new(
+    internal static Draft Flag(string name, bool @default, string documentation) => new(
         name,
         TopicConfigType.Boolean,
         @default ? "true" : "false",
         "true or false",
         text => text is "true" or "false",
         documentation);
+
+    /// <summary>A config that has yet to state whether a value can discard data. There is no default.</summary>
+    internal sealed class Draft(
+        string name, TopicConfigType type, string @default, string allowed, Func<string, bool> allows, string meaning)
+    {
+        public TopicConfigDefinition Discards =>
+            new(name, type, @default, allowed, allows, meaning) { CanDiscard = true };
+
+        public TopicConfigDefinition Keeps => new(name, type, @default, allowed, allows, meaning);
+    }
 }

@@ -47,58 +47,58 @@ public static class TopicConfigTable
             ["flushed", Relaxed],
             "When acks=all is acknowledged: 'flushed', once a majority of the replicas has the write on disk; "
             + "'relaxed', once it is in their page caches, which survives process crashes but not a power failure of a "
-            + "majority."),
+            + "majority.").Keeps,
         TopicConfigDefinition.Choices(
             CleanupPolicy,
             ["delete", "compact"],
             "The retention policy: 'delete' discards old segments by age and size, 'compact' keeps each key's latest "
-            + "record."),
+            + "record.").Discards,
         TopicConfigDefinition.Choice(
             CompressionType,
             ["producer", "uncompressed", "gzip", "snappy", "lz4", "zstd"],
-            "The codec of stored batches; 'producer' keeps the producer's codec."),
+            "The codec of stored batches; 'producer' keeps the producer's codec.").Keeps,
         TopicConfigDefinition.Whole(
             DeleteRetentionMs,
             Day,
             0,
             long.MaxValue,
-            "How long a compacted topic retains a tombstone after first compacting it."),
+            "How long a compacted topic retains a tombstone after first compacting it.").Discards,
         TopicConfigDefinition.Whole(
-            MaxMessageBytes, 1_048_588, 0, int.MaxValue, "The maximum size of a record batch, in bytes."),
+            MaxMessageBytes, 1_048_588, 0, int.MaxValue, "The maximum size of a record batch, in bytes.").Keeps,
         TopicConfigDefinition.Choice(
             MessageTimestampType,
             ["CreateTime", "LogAppendTime"],
-            "Whether record timestamps are set by the producer or the broker."),
+            "Whether record timestamps are set by the producer or the broker.").Keeps,
         TopicConfigDefinition.Ratio(
             MinCleanableDirtyRatio,
             "0.5",
-            "The uncompacted fraction of a log at which it becomes eligible for compaction."),
+            "The uncompacted fraction of a log at which it becomes eligible for compaction.").Keeps,
         TopicConfigDefinition.Whole(
             MinCompactionLagMs,
             0,
             0,
             long.MaxValue,
-            "The minimum time that a record remains uncompacted."),
+            "The minimum time that a record remains uncompacted.").Discards,
         TopicConfigDefinition.Whole(
             MinInSyncReplicas,
             1,
             1,
             int.MaxValue,
             "The minimum number of in-sync replicas (ISR) that must acknowledge an acks=all write; at least a "
-            + "majority."),
+            + "majority.").Keeps,
         TopicConfigDefinition.Whole(
             RetentionBytes, -1, long.MinValue, long.MaxValue,
-            "The maximum bytes retained per partition; -1 for no limit."),
+            "The maximum bytes retained per partition; -1 for no limit.").Discards,
         TopicConfigDefinition.Whole(
-            RetentionMs, Week, -1, long.MaxValue, "How long records are retained; -1 for no limit."),
+            RetentionMs, Week, -1, long.MaxValue, "How long records are retained; -1 for no limit.").Discards,
         TopicConfigDefinition.Whole(
-            SegmentBytes, 1L << 30, 14, int.MaxValue, "The size at which a new log segment is rolled."),
+            SegmentBytes, 1L << 30, 14, int.MaxValue, "The size at which a new log segment is rolled.").Keeps,
         TopicConfigDefinition.Whole(
-            SegmentMs, Week, 1, long.MaxValue, "The age at which a new log segment is rolled."),
+            SegmentMs, Week, 1, long.MaxValue, "The age at which a new log segment is rolled.").Keeps,
         TopicConfigDefinition.Flag(
             UncleanLeaderElection,
             false,
-            "Accepted for compatibility and always false: a leader has every committed record."),
+            "Accepted for compatibility and always false: a leader has every committed record.").Keeps,
     ];
 
     /// <summary>In ordinal order of their names.</summary>

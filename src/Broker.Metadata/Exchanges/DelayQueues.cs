@@ -15,7 +15,6 @@ internal static class DelayQueues
     public const string Header = "x-delay";
 
     private const int MaxPlainBytes = 200;
-    private const long OrphanExpiryMs = 60_000;
 
     public static string NameOf(string exchange) => Prefix + (Encoding.UTF8.GetByteCount(exchange) <= MaxPlainBytes
         ? exchange
@@ -28,12 +27,6 @@ internal static class DelayQueues
     /// <summary>The name from which a queue's topic is derived. That of the exchange keeps it in its team.</summary>
     public static string TopicStemOf(QueueDeclaration queue) =>
         queue.HoldsDelays ? $"{queue.Settings.DeadLetterExchange}.delayed" : queue.Name;
-
-    /// <summary>After how long an unused queue is deleted; negative for never.</summary>
-    public static long ExpiryMsOf(ClusterImage image, TopicImage topic) =>
-        image.Topology.OrphanedQueues.Contains(topic.Id) && !ProtectedNames.Covering(image, topic.Name).Any()
-            ? OrphanExpiryMs
-            : topic.Configs.ContainsKey(QueueConfigs.UnusedExpiryMs) ? topic.Settings.UnusedExpiryMs : -1;
 
     /// <summary>In milliseconds. Null for a message that is routed at once, as with RabbitMQ's plugin.</summary>
     public static long? DelayOf(FieldTable headers)

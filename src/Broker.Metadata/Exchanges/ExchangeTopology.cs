@@ -52,6 +52,8 @@ public sealed record ExchangeTopology
     /// <summary>The queues of delayed exchanges that do not exist. The same object until that changes.</summary>
     internal ImmutableHashSet<TopicId> OrphanedQueues { get; private init; } = [];
 
+    internal Fallbacks Fallbacks { get; private init; } = Fallbacks.None;
+
     private ImmutableDictionary<string, ImmutableDictionary<(string, bool), PolicyDeclaration>> PoliciesByHost
     { get; init; } = [];
 
@@ -120,7 +122,11 @@ public sealed record ExchangeTopology
         .. Policies,
         .. Exchanges.Select(at => at.Declaration).Where(each => each.Applied is not null).Select(PoliciesApplied.To),
         .. Queues.Where(each => each.Applied is not null).Select(PoliciesApplied.To),
+        .. Queues.Select(each => each.Overrides).OfType<QueueOverrides>(),
     ];
+
+    /// <summary>The bindings to an exchange.</summary>
+    internal Bindings BindingsTo(string host, string exchange) => BindingsTo((TopicId.Empty, host, exchange));
 
     internal IEnumerable<PolicyDeclaration> PoliciesOf(string host) =>
         PoliciesByHost.GetValueOrDefault(host)?.Values ?? [];
@@ -150,6 +156,7 @@ public sealed record ExchangeTopology
         QueueDeclaration queue => Set(queue).Count(queue, 1).TrackOrphan(queue),
         PolicyDeclaration policy => Set(policy, isSet: true),
         PoliciesApplied applied => Set(applied),
+        QueueOverrides set => Set(QueuesById[set.Queue] with { Overrides = set.Configs.IsEmpty ? null : set }),
         DeclarationRemoved { Declaration: PolicyDeclaration policy } => Set(policy, isSet: false),
         BindingDeclaration binding => Set(binding, isBound: true),
         MessageKeyCreated key => this with { MessageKey = key },
@@ -170,6 +177,7 @@ public sealed record ExchangeTopology
             QueuesByName = QueuesByName.Remove((queue.VirtualHost, queue.Name)),
             QueuesById = QueuesById.Remove(id),
             OrphanedQueues = next.OrphanedQueues.Remove(id),
+            Fallbacks = next.Fallbacks.Replace(queue, null),
         };
     }
 
@@ -235,6 +243,7 @@ public sealed record ExchangeTopology
     {
         QueuesByName = QueuesByName.SetItem((queue.VirtualHost, queue.Name), queue),
         QueuesById = QueuesById.SetItem(queue.Id, queue),
+        Fallbacks = Fallbacks.Replace(FindQueue(queue.Id), queue),
     };
 
     private ExchangeTopology TrackOrphan(ExchangeDeclaration exchange) =>
@@ -253,6 +262,7 @@ public sealed record ExchangeTopology
     private ExchangeTopology Set(ExchangeImage image) => this with
     {
         ExchangesByName = ExchangesByName.SetItem((image.Declaration.VirtualHost, image.Declaration.Name), image),
+        Fallbacks = Fallbacks.Replace(Find(image.Declaration), image.Declaration),
     };
 
     private ExchangeTopology Set(BindingDeclaration binding, bool isBound)
@@ -288,9 +298,13 @@ public sealed record ExchangeTopology
             {
                 next = exchange.Bindings.Aggregate(next, (all, each) => all.Set(each, isBound: false));
                 next = next.Count(exchange.Declaration, -1);
-                next = next with { ExchangesByName = next.ExchangesByName.Remove((host, name)) };
+                next = next with
+                {
+                    ExchangesByName = next.ExchangesByName.Remove((host, name)),
+                    Fallbacks = next.Fallbacks.Replace(exchange.Declaration, null),
+                };
                 next = next.TrackOrphan(exchange.Declaration);
-                foreach (BindingDeclaration incoming in next.BindingsTo((TopicId.Empty, host, name)))
+                foreach (BindingDeclaration incoming in next.BindingsTo(host, name))
                     pending.Push(incoming);
             }
         }

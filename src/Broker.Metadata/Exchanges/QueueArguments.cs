@@ -4,7 +4,10 @@ using Broker.Metadata.Fields;
 
 namespace Broker.Metadata.Exchanges;
 
-/// <summary>The meaning of a queue's validated arguments. Each property searches the table. Null is not set.</summary>
+/// <summary>
+/// A queue's validated arguments, merged with its policies. A config may override them, so they are only a source of
+/// its rules. Each property searches the table. Null is not set.
+/// </summary>
 public readonly record struct QueueArguments(FieldTable Table, FieldTable Policy = default)
 {
     internal const string DeduplicationWindow = "x-deduplication-window";

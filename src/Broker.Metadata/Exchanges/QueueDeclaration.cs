@@ -61,6 +61,9 @@ public sealed record QueueDeclaration(
     /// <summary>Set in the image, and not stored with the declaration.</summary>
     internal AppliedPolicies? Applied { get; init; }
 
+    /// <summary>Set in the image, and not stored with the declaration. Null for none.</summary>
+    internal QueueOverrides? Overrides { get; init; }
+
     /// <summary>The waiting messages of a delayed exchange, which is also its dead-letter exchange.</summary>
     internal bool HoldsDelays => Name.StartsWith(DelayQueues.Prefix, StringComparison.Ordinal);
 

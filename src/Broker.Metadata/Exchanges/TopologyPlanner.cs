@@ -32,6 +32,7 @@ public static class TopologyPlanner
         BindingDeclaration binding => FindMissingEnd(image, binding),
         PolicyDeclaration policy => RequireHost(image, policy.VirtualHost),
         PoliciesApplied applied when image.Topology.Find(applied) is null => Missing($"'{applied.Name}'"),
+        QueueOverrides set when image.Topology.FindQueue(set.Queue) is null => Missing($"queue id {set.Queue}"),
         _ => null,
     };
 

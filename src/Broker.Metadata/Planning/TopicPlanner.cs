@@ -66,8 +66,7 @@ public static class TopicPlanner
         : Plan.Refuse(RefusalReason.UnknownTopicId, $"Topic id {id} does not exist.");
 
     private static Plan Delete(ClusterImage image, TopicImage topic) =>
-        InternalTopics.CheckChange(topic.Name) ?? ProtectedNames.RefuseDeletion(image, topic.Name)
-        ?? Plan.Of(new TopicDeleted(topic.Id));
+        InternalTopics.CheckChange(topic.Name) ?? Plan.Of(new TopicDeleted(topic.Id));
 
     /// <summary>
     /// Brings a topic to <paramref name="total"/> partitions. <paramref name="assignments"/> is empty, or names the

@@ -1,99 +1,141 @@
 using System.Globalization;
 using Broker.Metadata.Exchanges;
+using static Broker.Metadata.ShareConfigTable;
+using static Broker.Metadata.TopicConfigTable;
 
 namespace Broker.Metadata;
 
-/// <summary>
-/// Decides whether a change of a topic or group config discards data, from the effective values before and after it.
-/// </summary>
-internal sealed class DataLoss(Func<string, string?> before, Func<string, string?> after)
+/// <summary>Compares resolved rules, and describes what the later ones discard and the earlier ones did not.</summary>
+internal static class DataLoss
 {
     public const string OfTopic = "all its records are deleted";
     public const string OfQueue = "its jobs and its dead letters are deleted";
     public const string OfDeclaredQueue = "its messages are deleted";
+    public const string OfDelayQueue = "its delayed messages are deleted";
 
-    /// <summary>What the change of this config discards; null for nothing.</summary>
-    public string? Of(string key) => before(key) == after(key) ? null : key switch
+    private const string Dropped = "are dropped";
+
+    /// <summary>The configs whose default is a limit, but which count as unlimited if their value is unknown.</summary>
+    private static readonly string[] Limits = [RetentionMs, DeleteRetentionMs, MinCompactionLagMs, DeliveryCountLimit];
+
+    public static Loss OfBinding(BindingDeclaration binding) => new(
+        $"{binding.Kind.ToString().ToLowerInvariant()} '{binding.Destination}' no longer gets the messages that only "
+        + "this binding matches");
+
+    public static IEnumerable<Loss> Between(TopicSettings before, TopicSettings after)
     {
-        TopicConfigTable.RetentionMs when Shrinks(key) && HasPolicy("delete") =>
-            $"records older than {Time(key)} are deleted",
-        TopicConfigTable.RetentionBytes when Shrinks(key) && HasPolicy("delete") =>
-            $"records beyond {Units.Bytes.Format(Limit(after(key)))} per partition are deleted",
-        TopicConfigTable.CleanupPolicy when Gains(key, "compact") =>
-            "compaction keeps only the latest record of each key",
-        TopicConfigTable.CleanupPolicy when Gains(key, "delete") =>
-            "retention deletes old records, even the latest of a key",
-        TopicConfigTable.DeleteRetentionMs
-            when Shrinks(key) && HasPolicy("compact") => $"tombstones are deleted after {Time(key)}",
-        TopicConfigTable.MinCompactionLagMs or TopicConfigTable.MaxCompactionLagMs
-            when Shrinks(key) && HasPolicy("compact") => "superseded records are compacted sooner",
-        "remote.storage.enable" when before(key) == "true" => "the records in remote storage are deleted",
-        QueueConfigs.IsQueue => after(key) == "true"
-            ? "its records become jobs, which are deleted once they are finished"
-            : "retention also deletes unfinished jobs",
-        ShareConfigTable.RecordTtlMs when Limit(after(key), min: 1) < Limit(before(key), min: 1) =>
-            $"jobs that have waited for {Time(key)} {Fate}",
-        ShareConfigTable.DeduplicationWindowMs when Limit(after(key) ?? "0") > Limit(before(key) ?? "0") =>
-            $"jobs that repeat a message id within {Time(key)} are dropped",
-        QueueConfigs.MaxBacklogRecords when Shrinks(key) && DropsOldest => Overflow,
-        QueueConfigs.Overflow when DropsOldest => Overflow,
-        QueueConfigs.UnusedExpiryMs when Shrinks(key) =>
-            $"the queue, its jobs and its dead letters are deleted after {Time(key)} without a consumer",
-        ShareConfigTable.DeadLetterTopic when !HasDeadLetters => "failed and expired jobs are dropped",
-        ShareConfigTable.DeadLetterCopy when after(key) == "false" => "dead letters no longer contain their jobs",
-        ShareConfigTable.DeadLetterLoopAction when after(key) == "discard" => "jobs that keep failing are dropped",
-        ShareConfigTable.DeliveryCountLimit when Shrinks(key) && !HasDeadLetters =>
-            $"jobs are dropped after {after(key)} deliveries",
-        ShareConfigTable.AutoOffsetReset when before(key) != "latest" && after(key) != "earliest" =>
-            "the group skips existing records in partitions that it has not read yet",
-        _ => null,
-    };
-
-    /// <summary>What a declared queue discards if its effective arguments change; null for nothing.</summary>
-    public static string? OfArguments(QueueArguments before, QueueArguments after)
-    {
-        string fate = after.DeadLetterExchange is null ? "are dropped" : "become dead letters";
-        return IsLower(after.MessageTtlMs, before.MessageTtlMs)
-                ? $"messages that have waited for {Units.Milliseconds.Format(after.MessageTtlMs!.Value)} {fate}"
-            : DropsMore(each => each.MaxLength) ? $"the oldest messages beyond {after.MaxLength} {fate}"
-            : DropsMore(each => each.MaxLengthBytes)
-                ? $"the oldest messages beyond {Units.Bytes.Format(after.MaxLengthBytes!.Value)} {fate}"
-            : IsLower(after.ExpiresMs, before.ExpiresMs)
-                ? $"it is deleted after {Units.Milliseconds.Format(after.ExpiresMs!.Value)} without a consumer"
-            : before.DeadLetterExchange is not null && after.DeadLetterExchange is null
-                ? "rejected and expired messages are dropped"
-            : after.DeadLetterExchange is null && after.MaxDeliveries < before.MaxDeliveries
-                ? $"messages are dropped after {after.MaxDeliveries} deliveries"
-            : after.DeduplicationWindowMs > (before.DeduplicationWindowMs ?? 0)
-                ? "messages that repeat a message id are dropped"
-            : null;
-
-        static bool IsLower(long? limit, long? old) => limit < (old ?? long.MaxValue);
-
-        bool DropsMore(Func<QueueArguments, long?> limit) =>
-            after.DropsHead && IsLower(limit(after), before.DropsHead ? limit(before) : null);
+        if (after.Deletes && IsLower(after.RetentionMs, before.RetentionMs))
+            yield return new($"records older than {Time(after.RetentionMs)} are deleted", RetentionMs);
+        if (after.Deletes && IsLower(after.RetentionBytes, before.RetentionBytes))
+            yield return new($"records beyond {Size(after.RetentionBytes)} per partition are deleted", RetentionBytes);
+        if (after.Compacts && !before.Compacts)
+            yield return new("compaction keeps only the latest record of each key", CleanupPolicy);
+        else if (after.Deletes && !before.Deletes)
+            yield return new("retention deletes old records, even the latest of a key", CleanupPolicy);
+        if (after.Compacts && IsLower(after.DeleteRetentionMs, before.DeleteRetentionMs))
+            yield return new($"tombstones are deleted after {Time(after.DeleteRetentionMs)}", DeleteRetentionMs);
+        if (after.Compacts && IsLower(after.MinCompactionLagMs, before.MinCompactionLagMs))
+            yield return new("superseded records are compacted sooner", MinCompactionLagMs);
+        if (after.Compacts && IsLower(after.MaxCompactionLagMs, before.MaxCompactionLagMs))
+            yield return new("superseded records are compacted sooner", MaxCompactionLagMs);
+        if (before.IsTiered && !after.IsTiered)
+            yield return new("the records in remote storage are deleted", TieringConfigs.Enable);
+        if (after.IsQueue && !before.IsQueue)
+            yield return new("its records become jobs, which are deleted once they are finished", QueueConfigs.IsQueue);
+        if (before.IsQueue && !after.IsQueue)
+            yield return new("retention also deletes unfinished jobs", QueueConfigs.IsQueue);
     }
 
-    private bool HasDeadLetters => after(ShareConfigTable.DeadLetterTopic) is { Length: > 0 };
+    /// <param name="hasRoute">False if the dead-letter exchange leads to no queue, and its letters are dropped.</param>
+    public static IEnumerable<Loss> Between(QueueRules before, QueueRules after, bool hasRoute = true)
+    {
+        bool keeps = after.KeepsFailedRecords && hasRoute;
+        (string items, string fate) = (after.IsDeclared ? "messages" : "jobs", keeps ? "become dead letters" : Dropped);
+        if (IsLower(after.TtlMs, before.TtlMs))
+            yield return new($"{items} that have waited for {Time(after.TtlMs)} {fate}", RecordTtlMs);
+        foreach (Loss overflow in OverflowBetween(before, after, fate))
+            yield return overflow;
+        if (IsLower(after.ExpiresMs, before.ExpiresMs))
+        {
+            string deleted = after.IsDeclared ? "it is" : "the queue, its jobs and its dead letters are";
+            yield return new(
+                $"{deleted} deleted after {Time(after.ExpiresMs)} without a consumer", QueueConfigs.UnusedExpiryMs);
+        }
 
-    private bool DropsOldest => after(QueueConfigs.Overflow) == QueueConfigs.DropOldest
-        && Limit(after(QueueConfigs.MaxBacklogRecords)) < long.MaxValue;
+        string failed = after.IsDeclared ? "rejected and expired messages" : "failed and expired jobs";
+        if (before.HasDeadLetters && !after.HasDeadLetters)
+            yield return new($"{failed} {Dropped}", DeadLetterTopic);
+        if (!keeps && after.DeliveryCountLimit < before.DeliveryCountLimit)
+            yield return new($"{items} {Dropped} after {after.DeliveryCountLimit} deliveries", DeliveryCountLimit);
+        if (after.DeduplicationWindowMs > before.DeduplicationWindowMs)
+        {
+            string window = after.IsDeclared ? "" : $" within {Time(after.DeduplicationWindowMs)}";
+            yield return new($"{items} that repeat a message id{window} {Dropped}", DeduplicationWindowMs);
+        }
 
-    private string Fate => HasDeadLetters ? "become dead letters" : "are dropped";
+        if (before.CopiesDeadLetters && !after.CopiesDeadLetters)
+            yield return new("dead letters no longer contain their jobs", DeadLetterCopy);
+        if (before.HoldsLoopingLetters && !after.HoldsLoopingLetters)
+            yield return new($"jobs that keep failing {Dropped}", DeadLetterLoopAction);
+        if (before.OffsetReset != ShareOffsetReset.Latest && after.OffsetReset != ShareOffsetReset.Earliest
+            && (before.OffsetReset, before.OffsetResetDuration) != (after.OffsetReset, after.OffsetResetDuration))
+        {
+            yield return new(
+                "the group skips existing records in partitions that it has not read yet", AutoOffsetReset);
+        }
+    }
 
-    private string Overflow => $"the oldest jobs beyond {after(QueueConfigs.MaxBacklogRecords)} per partition {Fate}";
+    /// <summary>
+    /// What one config discards where no image is at hand: in Apache Kafka, or as a default. Null for nothing.
+    /// </summary>
+    /// <param name="before">The effective value of each config; null if it is unknown.</param>
+    public static string? OfConfig(string key, Func<string, string?> before, Func<string, string?> after) =>
+        (TopicConfigTable.Find(key) ?? GroupConfigTable.Find(key)) is { CanDiscard: true } && before(key) != after(key)
+            ? Between(SettingsOf(key, before), SettingsOf(key, after))
+                .Concat(Between(RulesOf(key, before), RulesOf(key, after)))
+                .FirstOrDefault(loss => loss.Config == key)?.Description
+            : null;
 
-    /// <summary>A value below <paramref name="min"/> means no limit.</summary>
-    public static long Limit(string? text, long min = 0) =>
-        long.TryParse(text, CultureInfo.InvariantCulture, out long value) && value >= min ? value : long.MaxValue;
+    /// <summary>A negative value means no limit.</summary>
+    public static long Limit(string? text) =>
+        long.TryParse(text, CultureInfo.InvariantCulture, out long value) && value >= 0 ? value : long.MaxValue;
 
-    private bool Shrinks(string key) => Limit(after(key)) < Limit(before(key));
+    private static IEnumerable<Loss> OverflowBetween(QueueRules before, QueueRules after, string fate)
+    {
+        if (IsLower(after.DropsBeyondLength, before.DropsBeyondLength))
+        {
+            string text = after.IsDeclared
+                ? $"the oldest messages beyond {after.MaxLength} {fate}"
+                : $"the oldest jobs beyond {after.MaxLength} per partition {fate}";
+            if (IsLower(after.MaxLength, before.MaxLength))
+                yield return new(text, QueueConfigs.MaxBacklogRecords);
+            if (before.LengthOverflow != after.LengthOverflow)
+                yield return new(text, QueueConfigs.Overflow);
+        }
 
-    private bool Gains(string key, string policy) =>
-        after(key)?.Contains(policy) == true && before(key)?.Contains(policy) != true;
+        if (IsLower(after.DropsBeyondBytes, before.DropsBeyondBytes))
+            yield return new($"the oldest messages beyond {Size(after.MaxBytes)} {fate}", QueueConfigs.Overflow);
+    }
+
+    private static QueueRules RulesOf(string changed, Func<string, string?> configs) =>
+        new RuleResolver(key => ValueOf(key, changed, configs)).Resolve();
+
+    private static TopicSettings SettingsOf(string changed, Func<string, string?> configs) => TopicSettings.From(
+        TopicConfigTable.All.Where(each => each.CanDiscard)
+            .Select(each => (each.Name, each.Type, Value: ValueOf(each.Name, changed, configs)))
+            .Where(at => at.Type == TopicConfigType.Long ? long.TryParse(at.Value, out _) : at.Value is not null)
+            .ToDictionary(each => each.Name, each => each.Value!));
 
     // A broker's default applies to topics of either policy.
-    private bool HasPolicy(string policy) => after(TopicConfigTable.CleanupPolicy)?.Contains(policy) ?? true;
+    private static string? ValueOf(string key, string changed, Func<string, string?> configs) => configs(key)
+        ?? (key == CleanupPolicy ? (key == changed ? "" : "delete,compact")
+            : Limits.Contains(key) ? $"{long.MaxValue}"
+            : null);
 
-    private string Time(string key) => Units.Milliseconds.Format(Limit(after(key)));
+    /// <summary>Null and negative values are no limit.</summary>
+    private static bool IsLower(long? limit, long? old) => limit >= 0 && limit < (old >= 0 ? old : long.MaxValue);
+
+    private static string Time(long? milliseconds) => Units.Milliseconds.Format(milliseconds!.Value);
+
+    private static string Size(long? bytes) => Units.Bytes.Format(bytes!.Value);
 }

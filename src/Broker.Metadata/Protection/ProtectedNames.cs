@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Broker.Metadata.Exchanges;
 
 namespace Broker.Metadata;
 
@@ -48,26 +49,41 @@ internal sealed record ProtectedNames(ImmutableSortedSet<string> Names, Immutabl
         return problem is null ? Plan.Of(change) : Plan.Refuse(RefusalReason.InvalidRequest, problem);
     }
 
-    /// <summary>The protections of a topic, which need not exist, and of the queues that dead-letter to it.</summary>
-    public static IEnumerable<ProtectionChanged> Covering(ClusterImage image, string topic) =>
-        image.Protections.IsEmpty || IsExempt(image, topic)
-        || image.Totals.GroupsByDeadLetterTopic.GetValueOrDefault(topic) is not { } groups
-            ? CoveringName(image, topic)
-            : CoveringName(image, topic).Union(groups
-                .Where(group => image.FindTopic(group) is { Settings.IsQueue: true })
+    /// <summary>
+    /// The protections of a topic, which need not exist, and of the queues that dead-letter to it or get its delayed
+    /// messages.
+    /// </summary>
+    public static IEnumerable<ProtectionChanged> Covering(ClusterImage image, string topic)
+    {
+        IEnumerable<ProtectionChanged> found = CoveringName(image, topic);
+        if (image.Protections.IsEmpty || IsExempt(image, topic))
+            return found;
+        if (image.FindTopic(topic) is { } own && image.Topology.FindQueue(own.Id) is { HoldsDelays: true } delays
+            && !image.TopicRestores.ContainsKey(own.Id))
+        {
+            found = found.Union(DelayProtection.Covering(image, delays));
+        }
+
+        return image.Totals.GroupsByDeadLetterTopic.GetValueOrDefault(topic) is not { } groups ? found : found.Union(
+            groups.Where(group => image.FindTopic(group) is { Settings.IsQueue: true })
                 .SelectMany(queue => CoveringName(image, queue)));
+    }
 
     /// <summary>Those that cover a topic whatever the queues' configs are. The most specific one is first.</summary>
-    public static IEnumerable<ProtectionChanged> CoveringName(ClusterImage image, string topic)
+    /// <remarks>None covers a topic that is being restored, because deleting it cancels the restore.</remarks>
+    public static IEnumerable<ProtectionChanged> CoveringName(ClusterImage image, string topic) =>
+        image.FindTopic(topic) is { } found && image.TopicRestores.ContainsKey(found.Id) ? [] : OfName(image, topic);
+
+    /// <summary>The protections that would reach a dead-letter topic only through its queue.</summary>
+    public static ProtectionChanged[] Extending(ClusterImage image, string queue, string deadLetters) =>
+        IsExempt(image, deadLetters) ? [] : [.. OfName(image, queue).Except(OfName(image, deadLetters))];
+
+    /// <summary>Like <see cref="CoveringName"/>, but also while the topic is being restored.</summary>
+    public static IEnumerable<ProtectionChanged> OfName(ClusterImage image, string topic)
     {
         ProtectedNames all = image.Protections;
-
-        // Deleting a topic is how its restore is cancelled.
-        if (all.IsEmpty || topic.Length > TopicNames.MaxLength || IsExempt(image, topic)
-            || (image.FindTopic(topic) is { } found && image.TopicRestores.ContainsKey(found.Id)))
-        {
+        if (all.IsEmpty || topic.Length > TopicNames.MaxLength || IsExempt(image, topic))
             yield break;
-        }
 
         if (all.Names.Contains(topic))
             yield return new(topic, IsPrefix: false);
@@ -89,7 +105,11 @@ internal sealed record ProtectedNames(ImmutableSortedSet<string> Names, Immutabl
     /// <summary>Null unless the topic is protected.</summary>
     /// <param name="consequence">Completes "so", as <see cref="Stays"/> does.</param>
     public static Refusal? Refuse(ClusterImage image, string topic, string consequence) =>
-        Covering(image, topic).Take(MaxNamed)
+        Refuse(Covering(image, topic), topic, consequence);
+
+    /// <summary>Null if there are no protections.</summary>
+    public static Refusal? Refuse(IEnumerable<ProtectionChanged> protections, string topic, string consequence) =>
+        protections.Take(MaxNamed)
             .Select(each => $"`{Remedy} {each.Name}{(each.IsPrefix ? " --prefixed" : "")}`")
             .ToArray() is [_, ..] commands
             ? new(
@@ -100,10 +120,24 @@ internal sealed record ProtectedNames(ImmutableSortedSet<string> Names, Immutabl
 
     public static Refusal? RefuseDeletion(ClusterImage image, string topic) => Refuse(image, topic, Stays);
 
+    /// <summary>A protection leaves a queue's expiry in force. Any other deletion of that queue never begins.</summary>
+    public static bool IsExpiring(ClusterImage image, TopicImage topic) =>
+        image.QueueDeletions.GetValueOrDefault(topic.Name)?.Topic == topic.Id
+        && new RuleResolver(image, topic.Name).ExpiresMs is not null;
+
+    /// <summary>Otherwise, deleting an exchange or binding would discard a protected queue's dead letters.</summary>
+    public static bool KeepsUnrouted(ClusterImage image, QueueDeclaration queue) =>
+        queue is { IsTransient: false, HoldsDelays: false } && Covering(image, queue.Topic).Any();
+
     /// <summary>Whether the state of the share group with this name decides which records a topic keeps.</summary>
     public static bool HasJobs(ClusterImage image, string name) => image.FindTopic(name) is { } topic
         && (topic.Settings.IsQueue || DeadLetterTopics.IsDefaultName(name)
             || image.Totals.GroupsByDeadLetterTopic.ContainsKey(name));
+
+    /// <summary>Internal topics, and queues that end with their clients.</summary>
+    public static bool IsExempt(ClusterImage image, string name) => GeneratedTopics.IsOfBroker(name)
+        || (image.FindTopic(name) is { } topic
+            && image.Topology.FindQueue(topic.Id) is { IsAutoDelete: true } or { IsExclusive: true });
 
     public bool Contains(ProtectionChanged protection) =>
         (protection.IsPrefix ? Prefixes : Names).Contains(protection.Name);
@@ -115,9 +149,4 @@ internal sealed record ProtectedNames(ImmutableSortedSet<string> Names, Immutabl
         { IsProtected: true } => this with { Names = Names.Add(change.Name) },
         _ => this with { Names = Names.Remove(change.Name) },
     };
-
-    /// <summary>Internal topics, and queues that end with their clients.</summary>
-    private static bool IsExempt(ClusterImage image, string name) => GeneratedTopics.IsOfBroker(name)
-        || (image.FindTopic(name) is { } topic
-            && image.Topology.FindQueue(topic.Id) is { IsAutoDelete: true } or { IsExclusive: true });
 }

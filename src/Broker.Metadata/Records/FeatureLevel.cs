@@ -224,4 +224,7 @@ public static class FeatureLevel
 
     /// <summary>A broker that supports this level pauses deletion without a lease, at any cluster level.</summary>
     internal const int PausedDeletion = 13;
+
+    /// <summary>The image lists the configs that override a declared queue's arguments and policies.</summary>
+    internal const int QueueOverrides = 13;
 }

@@ -45,6 +45,7 @@ namespace Broker.Metadata;
 [Union(44, typeof(PolicyDeclaration))]
 [Union(45, typeof(PoliciesApplied))]
 [Union(46, typeof(StaticSettingsReported))]
+[Union(47, typeof(QueueOverrides))]
 public abstract record MetadataRecord
 {
     /// <summary>The feature level from which on this record may be proposed.</summary>

@@ -50,5 +50,5 @@ internal sealed record DiscardRule(Func<string, string, string> KeepingMore, Fun
         (kept(one) == kept(other) ? string.CompareOrdinal(one, other) > 0 : kept(one) > kept(other)) ? one : other;
 
     private static Func<string?, string?, string?> LossOf(string config) => (before, after) =>
-        new DataLoss(key => key == config ? before : null, key => key == config ? after : null).Of(config);
+        DataLoss.OfConfig(config, key => key == config ? before : null, key => key == config ? after : null);
 }

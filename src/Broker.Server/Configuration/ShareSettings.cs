@@ -13,7 +13,7 @@ internal static class ShareSettings
     private static readonly SettingSection<ShareGroupOptions> Section =
         new(Table, o => o.Groups.Share, (o, v) => o with { Groups = o.Groups with { Share = v } });
 
-    private static readonly SettingSection<ShareGroupConfig> OfDefaults = new(
+    private static readonly SettingSection<QueueRules> OfDefaults = new(
         Table,
         o => o.Groups.Share.Defaults,
         (o, v) => o with { Groups = o.Groups with { Share = o.Groups.Share with { Defaults = v } } });

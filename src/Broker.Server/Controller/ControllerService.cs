@@ -68,9 +68,6 @@ internal sealed class ControllerService
     public Func<IEnumerable<BrokerId>, Task<BrokerId[]>> FindFrozen { get; init; } =
         _ => Task.FromResult<BrokerId[]>([]);
 
-    /// <summary>Refuses a change of configs if it discards data of a protected topic.</summary>
-    public ProtectionCheck CheckProtections { get; init; } = (_, _, _) => null;
-
     private TimeSpan Now => _clock.Read();
 
     public async Task<ControllerReply> HandleAsync(ControllerRequest request, CancellationToken cancellation)
@@ -158,12 +155,10 @@ internal sealed class ControllerService
     {
         ClusterImage known = _log.Image;
         BrokerId[] frozen = PlacesReplicas(request) ? await FindFrozen(known.Brokers.Keys.Where(known.IsAlive)) : [];
-        return await _decisions.DecideAsync(
-            KindOf(request), image => Decide(image, image, request, frozen), cancellation);
+        return await _decisions.DecideAsync(KindOf(request), image => Decide(image, request, frozen), cancellation);
     }
 
-    /// <param name="origin">The image before the first step of an atomic change.</param>
-    private Decision Decide(ClusterImage origin, ClusterImage image, ControllerRequest step, BrokerId[] frozen) =>
+    private Decision Decide(ClusterImage image, ControllerRequest step, BrokerId[] frozen) =>
         step switch
         {
             CreateTopics create =>
@@ -171,14 +166,12 @@ internal sealed class ControllerService
             DeleteTopics delete => TopicDecisions.Delete(image, delete),
             CreatePartitions grow =>
                 TopicDecisions.Grow(image, grow, _defaults(image), Avoided(image, frozen), _budget),
-            AlterTopicConfigs alter => TopicDecisions.Alter(
-                image, alter, _defaults(image), (next, plan) => _budget.Admit(next, Protect(origin, next, plan))),
-            AlterGroupConfigs alter => Alter(origin, image, alter),
+            AlterTopicConfigs alter => TopicDecisions.Alter(image, alter, _defaults(image), _budget),
+            AlterGroupConfigs alter => Alter(image, alter),
             BeginTopicRestore begin => TopicDecisions.BeginRestore(
-                Decide(origin, image, new CreateTopics([begin.Topic], ValidateOnly: false), frozen), begin),
+                Decide(image, new CreateTopics([begin.Topic], ValidateOnly: false), frozen), begin),
             EndTopicRestore end => TopicDecisions.EndRestore(image, end),
-            AtomicChange change =>
-                Decision.OfAll(image, change.Steps, (next, each) => Decide(origin, next, each, frozen)),
+            AtomicChange change => Decision.OfAll(image, change.Steps, (next, each) => Decide(next, each, frozen)),
             BeginQueueDeletion begin => QueueDecisions.Begin(image, begin),
             CommitQueueDeletion commit => QueueDecisions.Commit(image, commit),
             EndQueueDeletion end => QueueDecisions.End(image, end),
@@ -194,9 +187,6 @@ internal sealed class ControllerService
                 new(ControllerStatus.Done)),
             _ => new Decision([], new ControllerReply(ControllerStatus.Refused)),
         };
-
-    private Plan Protect(ClusterImage origin, ClusterImage image, Plan plan) =>
-        CheckProtections(origin, image, plan.Records) ?? plan;
 
     private async Task TickAsync(CancellationToken cancellation)
     {
@@ -251,20 +241,20 @@ internal sealed class ControllerService
         return await _decisions.DecideAsync(
             image =>
             {
-                Plan plan = Protect(image, image, BrokerConfigPlanner.Change(image, wish, disks.Reports));
-                var decision = Decision.Of(plan, new ControllerReply(ControllerStatus.Done));
-                return validateOnly ? decision with { Records = [] } : decision;
+                Plan plan = BrokerConfigPlanner.Change(image, wish, disks.Reports);
+                return Decision.Of(plan, new(ControllerStatus.Done)) with { IsValidation = validateOnly };
             },
             cancellation);
     }
 
-    private Decision Alter(ClusterImage origin, ClusterImage image, AlterGroupConfigs request)
+    private Decision Alter(ClusterImage image, AlterGroupConfigs request)
     {
-        Plan plan = _budget.Admit(image, Protect(origin, image, GroupConfigPlanner.Change(image, request.Spec)));
+        GroupConfigSpec spec = request.Spec;
+        Plan plan = _budget.Admit(image, GroupConfigPlanner.Change(image, spec));
         if (plan.Records is [GroupConfigsChanged change] && DeadLetterReferences.Check(image, change) is { } refusal)
             plan = refusal;
-        var decision = Decision.Of(plan, new ControllerReply(ControllerStatus.Done));
-        return request.ValidateOnly ? decision with { Records = [] } : decision;
+        plan = QueueOverrides.AddTo(plan, image, spec.Group, spec.Changes, spec.ReplacesAll);
+        return Decision.Of(plan, new(ControllerStatus.Done)) with { IsValidation = request.ValidateOnly };
     }
 
     private IReadOnlyList<MetadataRecord> Judge(ClusterImage image)
@@ -336,17 +326,14 @@ internal sealed class ControllerService
     private Decision Unregister(ClusterImage image, UnregisterBroker request) => Decision.Of(
         request.MayBeDone && !image.Brokers.ContainsKey(request.Broker)
             ? Plan.Nothing
-            : Protect(
-                image, image,
-                BrokerPlanner.Unregister(image, request.Broker, IsRunningImpaired(image, request.Broker))),
+            : BrokerPlanner.Unregister(image, request.Broker, IsRunningImpaired(image, request.Broker)),
         new ControllerReply(ControllerStatus.Done));
 
-    private static Decision Raise(ClusterImage image, RaiseFeatureLevel request)
-    {
-        var decision = Decision.Of(
-            FeatureLevelPlanner.Raise(image, request.Level), new ControllerReply(ControllerStatus.Done));
-        return request.ValidateOnly ? decision with { Records = [] } : decision;
-    }
+    private static Decision Raise(ClusterImage image, RaiseFeatureLevel request) =>
+        Decision.Of(FeatureLevelPlanner.Raise(image, request.Level), new(ControllerStatus.Done)) with
+        {
+            IsValidation = request.ValidateOnly,
+        };
 
     private async Task<ControllerReply> AllocateAsync(AllocateProducerIds request, CancellationToken cancellation)
     {
@@ -362,8 +349,3 @@ internal sealed class ControllerService
             cancellation);
     }
 }
-
-/// <param name="origin">Only its topics are protected, so that a queue can be created with any configs.</param>
-/// <param name="image">The image to which the records apply.</param>
-internal delegate Refusal? ProtectionCheck(
-    ClusterImage origin, ClusterImage image, IReadOnlyList<MetadataRecord> records);

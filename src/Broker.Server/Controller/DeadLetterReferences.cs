@@ -7,8 +7,7 @@ internal static class DeadLetterReferences
 {
     /// <summary>The group's configured or default dead-letter topic, which need not exist. Empty for none.</summary>
     public static string TopicOf(ClusterImage image, string group) =>
-        image.ConfigsOfGroup(group).GetValueOrDefault(ShareConfigTable.DeadLetterTopic)
-        ?? QueueConfigs.GroupDefaults(group, image).GetValueOrDefault(ShareConfigTable.DeadLetterTopic, "");
+        new RuleResolver(image, group).DeadLetterTopicName;
 
     /// <summary>A group other than <paramref name="except"/> whose dead letters go to the topic, or null.</summary>
     public static string? FindUser(ClusterImage image, string topic, string except)

@@ -11,7 +11,8 @@ namespace Broker.Server.Controller;
 /// committed only in the term in which it was made. Those of one <see cref="DecisionKind"/> that arrive during a commit
 /// share the next entry. On any other broker it returns NotLeader. Thread-safe.
 /// </summary>
-internal sealed class DecisionQueue(BrokerId self, IMetadataLog log)
+/// <param name="review">Every decision passes it, whichever component has made it.</param>
+internal sealed class DecisionQueue(BrokerId self, IMetadataLog log, RecordReview review)
 {
     /// <summary>An entry takes no further decision once it is this large.</summary>
     public const int BatchBytes = 256 << 10;
@@ -34,7 +35,7 @@ internal sealed class DecisionQueue(BrokerId self, IMetadataLog log)
     public async Task<ControllerReply> DecideAsync(
         DecisionKind kind, Func<ClusterImage, Decision> decide, CancellationToken cancellation)
     {
-        var own = new LinkedListNode<Request>(new(kind, decide));
+        var own = new LinkedListNode<Request>(new(kind, image => decide(image).Reviewed(image, review)));
         lock (_gate)
             _waiting.AddLast(own);
         try

@@ -18,22 +18,14 @@ internal static class QueueDecisions
     /// A partition that was added after the check has no fence, and may hold jobs. The dead-letter topic may also have
     /// become a queue, or gained a user.
     /// </summary>
-    public static Decision Commit(ClusterImage image, CommitQueueDeletion request)
-    {
-        // A protection leaves a queue's expiry in force. The sender has refused any other deletion of such a queue.
-        Refusal? refusal = request.Topics.Select(image.FindTopic)
-            .Where(topic => topic is { Settings.UnusedExpiryMs: < 0 })
-            .Select(topic => ProtectedNames.RefuseDeletion(image, topic!.Name))
-            .FirstOrDefault(each => each is not null);
-        return refusal is not null ? Decision.Of(refusal, new(ControllerStatus.Refused)) : When(
-            image.QueueDeletions.GetValueOrDefault(request.Queue)?.Index == request.Index
-                && request.Topics.All(id => image.FindTopic(id) is { } topic && BelongsTo(request.Queue, topic, image))
-                && request.Topics.Sum(id => image.FindTopic(id)!.Partitions.Count) == request.Partitions,
-            [
-                .. request.Topics.Select(id => new TopicDeleted(id)),
-                new GroupConfigsChanged(request.Queue, image.ConfigsOfGroup(request.Queue).Clear()),
-            ]);
-    }
+    public static Decision Commit(ClusterImage image, CommitQueueDeletion request) => When(
+        image.QueueDeletions.GetValueOrDefault(request.Queue)?.Index == request.Index
+            && request.Topics.All(id => image.FindTopic(id) is { } topic && BelongsTo(request.Queue, topic, image))
+            && request.Topics.Sum(id => image.FindTopic(id)!.Partitions.Count) == request.Partitions,
+        [
+            .. request.Topics.Select(id => new TopicDeleted(id)),
+            new GroupConfigsChanged(request.Queue, image.ConfigsOfGroup(request.Queue).Clear()),
+        ]);
 
     public static Decision End(ClusterImage image, EndQueueDeletion request) => When(
         image.QueueDeletions.TryGetValue(request.Queue, out QueueDeletion? deletion) && deletion.Index == request.Index

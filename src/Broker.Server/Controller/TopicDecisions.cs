@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Broker.Metadata;
+using Broker.Metadata.Exchanges;
 using Broker.Model;
 using Broker.Server.Controller.Messages;
 
@@ -43,7 +44,7 @@ internal static class TopicDecisions
     /// <summary>A retry creates nothing, and so cannot begin a restore again that has ended.</summary>
     public static Decision BeginRestore(Decision creation, BeginTopicRestore request) => creation.Records.Count == 0
         ? creation
-        : creation with { Records = [.. creation.Records, new TopicRestoreChanged(request.Topic.Id, request.Restore)] };
+        : new([.. creation.Records, new TopicRestoreChanged(request.Topic.Id, request.Restore)], creation.Reply);
 
     /// <summary>Keeps restores that start at the same time from exceeding a team's byte limit together.</summary>
     public static Decision CheckRestores(ClusterImage image, RequireNoNewRestore request)
@@ -104,15 +105,15 @@ internal static class TopicDecisions
         return draft.Decide(request.ValidateOnly);
     }
 
-    /// <param name="admit">Returns the plan, or its refusal.</param>
     public static Decision Alter(
-        ClusterImage image, AlterTopicConfigs request, TopicDefaults defaults, Func<ClusterImage, Plan, Plan> admit)
+        ClusterImage image, AlterTopicConfigs request, TopicDefaults defaults, MetadataBudget budget)
     {
         var draft = new Draft(image);
         foreach (TopicConfigWish wish in request.Wishes)
         {
             Plan plan = TopicConfigPlanner.Change(draft.Image, wish, defaults);
-            draft.Take(admit(draft.Image, plan), wish.Topic, next => next.FindTopic(wish.Id)!);
+            plan = QueueOverrides.AddTo(plan, draft.Image, wish.Topic, wish.Changes, wish.ReplacesAll);
+            draft.Take(budget.Admit(draft.Image, plan), wish.Topic, next => next.FindTopic(wish.Id)!);
         }
 
         return draft.Decide(request.ValidateOnly);
@@ -128,8 +129,7 @@ internal static class TopicDecisions
 
     private sealed class Draft(ClusterImage image)
     {
-        private readonly List<MetadataRecord> _records = [];
-        private readonly List<TopicAnswer> _answers = [];
+        private readonly List<(TopicAnswer Answer, IReadOnlyList<MetadataRecord> Records)> _topics = [];
 
         public ClusterImage Image { get; private set; } = image;
 
@@ -137,22 +137,27 @@ internal static class TopicDecisions
         {
             if (plan.Refusal is not null)
             {
-                _answers.Add(new TopicAnswer(ControllerFault.Refused, plan.Refusal, name, TopicId.Empty, 0, 0));
+                _topics.Add((new TopicAnswer(ControllerFault.Refused, plan.Refusal, name, TopicId.Empty, 0, 0), []));
                 return;
             }
 
-            _records.AddRange(plan.Records);
             Image = Image.Apply(plan.Records, Image.Index + 1);
             Grant(find(Image));
+            _topics[^1] = (_topics[^1].Answer, plan.Records);
         }
 
         public void Grant(TopicImage topic) =>
             Grant(topic.Id, topic.Name, topic.Partitions.Count, topic.Partitions[0].Replicas.Length);
 
         public void Grant(TopicId id, string name, int partitions, int factor) =>
-            _answers.Add(new TopicAnswer(ControllerFault.None, null, name, id, partitions, factor));
+            _topics.Add((new TopicAnswer(ControllerFault.None, null, name, id, partitions, factor), []));
 
         public Decision Decide(bool validateOnly) => new(
-            validateOnly ? [] : _records, new ControllerReply(ControllerStatus.Done) { Topics = [.. _answers] });
+            [.. _topics.SelectMany(each => each.Records)],
+            new ControllerReply(ControllerStatus.Done) { Topics = [.. _topics.Select(each => each.Answer)] })
+        {
+            IsValidation = validateOnly,
+            Parts = [.. _topics.Select(each => each.Records)],
+        };
     }
 }

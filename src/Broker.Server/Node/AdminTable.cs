@@ -79,7 +79,7 @@ internal static class AdminTable
         services.Admin.Add(ProtectionOperations.Remove, protections.RemoveAsync);
         ChangeReviewer reviewer = new(
             services.Cluster, new(readers, router.Subscriptions, consumers, services.Authorizer),
-            services.LiveOptions, services.Authorizer);
+            services.LiveOptions, control.Reviews, services.Authorizer);
         services.Admin.Add(ProtectionOperations.Review, reviewer.ReviewAsync);
     }
 
@@ -152,7 +152,8 @@ internal static class AdminTable
         NodeParts parts, NodeWork work)
     {
         (IClusterView cluster, TimeProvider time) = (services.Cluster, services.Time);
-        TopologyLog log = new(cluster, control.Client, control.Watch, control.Client.Lease!, services.Audit, time);
+        TopologyLog log =
+            new(cluster, control.Client, control.Watch, control.Client.Lease!, control.Reviews, services.Audit, time);
         TopologyAccess access = new(services.Authorizer);
         QueueChanges changes = new(cluster, control.Client, services.LiveOptions, services.Ids, services.Audit);
         ReplicatedQueues replicated = new(
@@ -166,7 +167,8 @@ internal static class AdminTable
         TopologyService topology = new(log, access, queues, cleanup);
         services.ExchangeTraffic.Serve(parts.Peers.Mesh);
         DefinitionListing listing = new(
-            log, services.Authorizer, token => services.ExchangeTraffic.SurveyAsync(cluster, parts.Peers.Mesh, token));
+            log, services.Authorizer, services.LiveOptions,
+            token => services.ExchangeTraffic.SurveyAsync(cluster, parts.Peers.Mesh, token));
         services.Admin.Add(ExchangeOperations.List, listing.ListAsync);
         new ExchangeAdmin(topology, log, access).AddTo(services.Admin);
         ReplyQueues replies = new(services.Admin, log, services.Authorizer);

@@ -14,8 +14,9 @@ using Broker.Server.Health;
 using Broker.Server.Monitoring;
 using Broker.Server.Monitoring.Teams;
 using Broker.Server.Partitions;
+using Broker.Server.Queues.DeadLetters;
 using Broker.Server.Reconciliation;
-using Broker.Server.Services.Protecting;
+using Broker.Server.Security;
 using Microsoft.Extensions.Logging;
 
 namespace Broker.Server.Node;
@@ -50,7 +51,16 @@ internal sealed class NodeControl
         Watch = new MetadataWatch(log, time);
         Elections = new MetadataElections(time);
         Watch.Changed += () => Elections.Observe(log.Leadership);
-        var decisions = new DecisionQueue(identity.Broker, log);
+        AuditLog audit = new(environment.Loggers.CreateLogger(AuditLog.Category));
+        Authorizer authorizer = new(options.Authorization, () => log.Image.Access.Acls, audit, time)
+        {
+            Hosts = () => log.Image.Topology.Hosts,
+        };
+        Reviews = new(
+            LiveOptions.DefaultsOf,
+            (image, queue, topic) => DeadLetterOwner.MayProtect(queue, topic, image, authorizer));
+        var decisions =
+            new DecisionQueue(identity.Broker, log, (image, records) => MetadataReview.Refuse(image, records, Reviews));
         Budgets = new StateBudgets(options.Resources.HeapBytes, options.BudgetBytes);
         Watch.Changed += () => Budgets.Configure(LiveOptions.At(Watch.Image).BudgetBytes);
         Watch.Changed += () => Budgets.Attribute(Watch.Image.Access.Acls);
@@ -70,7 +80,6 @@ internal sealed class NodeControl
             Balancer = _balancer,
             IsLeftOut = () => Liveness!.SeemsLeftOut,
             FindFrozen = peers.FindFrozenAsync,
-            CheckProtections = (origin, image, records) => ConfigImpact.Check(LiveOptions, origin, image, records),
         };
         _rebuilder = new ReplicaRebuilder(
             decisions, log, sight, () => LiveOptions.At(log.Image).Rebuilds, time, logger);
@@ -134,6 +143,8 @@ internal sealed class NodeControl
     }
 
     public LiveOptions LiveOptions { get; }
+
+    public ReviewContext Reviews { get; }
 
     public StateBudgets Budgets { get; }
 

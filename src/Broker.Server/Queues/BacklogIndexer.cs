@@ -57,7 +57,7 @@ internal sealed class BacklogIndexer(SharePartition share, ShareBudget budget, Q
 
     /// <summary>Whether jobs must be indexed without a consumer, even if that takes downloads.</summary>
     private bool HasPolicy => share.DropsOldest || share.Config.Deduplicates
-        || share.Config is { RecordTtlMs: > 0 } or { Rules: not null } or { IndexesRemoteRecords: true };
+        || share.Config is { TtlMs: not null } or { IsDeclared: true } or { IndexesRemoteRecords: true };
 
     public void Schedule(long withinMs = FollowMs)
     {
@@ -276,7 +276,7 @@ internal sealed class BacklogIndexer(SharePartition share, ShareBudget budget, Q
                 index.FindNextExpiry();
 
             // Declared queues serve as timers. An expired record that is locked must not make them spin.
-            bool isPrompt = share.Config.Rules is not null && index.NextExpiry > started;
+            bool isPrompt = share.Config.IsDeclared && index.NextExpiry > started;
             wait = isPrompt ? bytes / PromptSweepBytesPerMs : Math.Max(bytes / SweepBytesPerMs, MinSweepPauseMs);
             wait = Math.Min(wait, MaxTimerMs);
             _nextSweep = resources.Deadlines.After(TimeSpan.FromMilliseconds(wait));

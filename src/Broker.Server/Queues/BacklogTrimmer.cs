@@ -1,5 +1,5 @@
+using Broker.Metadata;
 using Broker.Protocol;
-using Broker.Server.Configuration;
 using Broker.Server.Partitions;
 using Broker.Server.Queues.DeadLetters;
 using Broker.Server.Queues.State;
@@ -56,7 +56,7 @@ internal static class BacklogTrimmer
             return;
 
         // A declared queue first serves the consumers that have credit. Their fetches schedule another check.
-        if (IsDeclared(share) && share.HasFetches)
+        if (share.Config.IsDeclared && share.HasFetches)
             return;
         long credit = share.Consumers.Credit;
         if (credit > 0)
@@ -66,21 +66,20 @@ internal static class BacklogTrimmer
             if (credit > 0 && share.Limit - machine?.Cuts.NotWaiting <= credit)
                 return;
 
-            if (machine is { IsPaused: true } || share.ConfirmedSettings is not { } settings)
+            if (machine is { IsPaused: true } || share.ConfirmedRules is not { } rules)
             {
                 share.Indexer.Schedule(DeliveryMachine.PauseRetryMs);
                 return;
             }
 
             // The timer replicates the change, and wakes the fetches that wait for a dropped record's group.
-            if (settings is { IsQueue: true, DropsOldest: true, MaxBacklogRecords: >= 0 and long maxRecords }
-                && machine?.Cuts.DropOldest(maxRecords + credit, share.Limit) == true)
+            if (rules.DropsBeyondLength is { } length && machine?.Cuts.DropOldest(length + credit, share.Limit) == true)
+                share.RefreshSoon();
+            if (rules.DropsBeyondBytes is { } bytes && machine?.Config.MaxBytes == bytes
+                && machine.Cuts.DropOldestBytes(bytes))
             {
                 share.RefreshSoon();
             }
-
-            if (machine?.Config.Rules is { Rejects: false, MaxBytes: { } max } && machine.Cuts.DropOldestBytes(max))
-                share.RefreshSoon();
         }
     }
 
@@ -108,6 +107,4 @@ internal static class BacklogTrimmer
         await CountAsync(share);
         await share.DeadLetters.DrainAsync(timeout);
     }
-
-    private static bool IsDeclared(SharePartition share) => share.Config.Rules is not null;
 }

@@ -1,8 +1,8 @@
 using System.Runtime.InteropServices;
+using Broker.Metadata;
 using Broker.Protocol;
 using Broker.Protocol.Compression;
 using Broker.Protocol.Records;
-using Broker.Server.Configuration;
 using Broker.Server.Queues.State;
 
 namespace Broker.Server.Queues;
@@ -81,8 +81,8 @@ internal sealed class BatchScanner(SharePartition share, QueueResources resource
         RecordBatchHeader header = RecordBatchHeader.Read(batch.Span);
         using BoundedBuffer? buffer = classifier is null ? null : new(2 * resources.Limits.DecompressionBytes);
         using var records = new RecordScanner(batch, rules);
-        long ttl = share.Config.RecordTtlMs;
-        QueueRules? declared = share.Config.Rules;
+        QueueRules queue = share.Config;
+        long ttl = queue.TtlMs ?? 0;
         for (int i = 0; i < header.RecordCount; i++)
         {
             scoped RecordView record = default;
@@ -100,9 +100,9 @@ internal sealed class BatchScanner(SharePartition share, QueueResources resource
             RecordTraits traits = classifier?.Classify(record, timestamp, out isUnmatched) ?? default;
             DeliveryWindow window =
                 isRead && !isUnmatched ? Limit(records.WindowAt(timestamp), timestamp, ttl) : Unknown;
-            if (declared is not null && timestamp >= 0 && (declared.TtlMs == 0 || window.ExpiresAt == timestamp))
+            if (queue.IsDeclared && timestamp >= 0 && (queue.TtlMs == 0 || window.ExpiresAt == timestamp))
                 window = window with { ExpiresAt = QueueRules.ZeroTtlExpiry(timestamp, share.ConsumedSince) };
-            int bytes = declared?.MaxBytes is null ? 0 : record.Value.Length;
+            int bytes = queue.MaxBytes is null ? 0 : record.Value.Length;
             if (_runs is [.., var last] && last.End == offset && last.Window == window && last.Traits == traits
                 && last.IsUnmatched == isUnmatched && last.BodyBytes == bytes)
                 _runs[^1] = last with { End = from };

@@ -34,7 +34,7 @@ internal interface IQueueStore
     /// <summary>The end of the committed records, or of those that no open transaction precedes.</summary>
     long EndOf(bool readCommitted);
 
-    ShareGroupConfig ConfigOf(string group, ClusterImage image);
+    QueueRules ConfigOf(string group, ClusterImage image);
 
     /// <summary>Reads whole batches, and at least one unless no record is left from that offset on.</summary>
     ValueTask<FetchOutcome> ReadAsync(long offset, int maxBytes, bool readCommitted, LogSlices into);

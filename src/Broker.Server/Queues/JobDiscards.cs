@@ -1,7 +1,5 @@
 using Broker.Metadata;
 using Broker.Metadata.Exchanges;
-using Broker.Model;
-using Broker.Server.Configuration;
 using Broker.Server.Discarding;
 using Broker.Server.Queues.State;
 using Broker.Server.Security;
@@ -15,21 +13,28 @@ internal sealed class JobDiscards(SharePartition share, DeliveryMachine machine,
 
     private readonly ClusterImage _image = resources.Cluster.Image;
 
-    private ShareGroupConfig Config => machine.Config;
+    private QueueRules Config => machine.Config;
 
-    private QueueDeclaration? Declared =>
-        Config.Rules is { } rules ? _image.Topology.FindQueue(new TopicId(rules.Id)) : null;
+    private QueueDeclaration? Declared => _image.Topology.FindQueue(Config.Declaration);
+
+    private RuleResolver Resolver =>
+        field ??= Declared is { } queue ? RuleResolver.For(_image, queue) : new(_image, share.Group);
 
     private string Subject =>
         !share.IsReplicated ? $"transient queue {AuditLog.Escape(Declared?.Name ?? share.Topic)}"
         : share.Group == share.Topic ? $"{share.Topic}-{share.Store.Id.Index}"
         : $"{share.Topic}-{share.Store.Id.Index} for share group {AuditLog.Escape(share.Group)}";
 
-    /// <summary>An argument's effective value with its source.</summary>
-    public static string ExplainArgument(QueueDeclaration? queue, string argument, string value) =>
-        queue?.Settings.PolicyOf(argument) is { } policy
-            ? $"{argument}={value} (policy {AuditLog.Escape(policy.Name)})"
-            : $"{argument}={value} (queue argument)";
+    /// <summary>A rule's effective value, under the name that its source gives it.</summary>
+    /// <param name="rule">A constant of <see cref="RuleResolver"/>.</param>
+    public static string Explain(RuleResolver resolver, string rule, object? value) => resolver.SourceOf(rule) switch
+    {
+        (RuleSourceKind.Config, var key) =>
+            $"{key}={value} ({(TopicConfigTable.Find(key!) is null ? "group" : "topic")} config)",
+        (RuleSourceKind.Default, _) => $"{rule}={value} (default of the queue)",
+        (_, { } policy) => $"{rule}={value} (policy {AuditLog.Escape(policy)})",
+        _ => $"{rule}={value} (queue argument)",
+    };
 
     /// <summary>Call it under the share-partition's lock.</summary>
     public void Report(DeliveryCounts counts)
@@ -49,10 +54,10 @@ internal sealed class JobDiscards(SharePartition share, DeliveryMachine machine,
     private (DiscardReason, string Rule) CauseOf(DeliveryEvent kind) => kind switch
     {
         DeliveryEvent.Purged => (DiscardReason.Purged, "a client's request"),
-        DeliveryEvent.Deduplicated => (DiscardReason.Duplicate, Explain(
-            ShareConfigTable.DeduplicationWindowMs, QueueArguments.DeduplicationWindow, Config.DeduplicationWindowMs)),
+        DeliveryEvent.Deduplicated =>
+            (DiscardReason.Duplicate, Explain(Resolver, RuleResolver.Deduplication, Config.DeduplicationWindowMs)),
         DeliveryEvent.Expired => (DiscardReason.Expired, WithoutLetter(Config.HasTtl
-            ? $"{Explain(ShareConfigTable.RecordTtlMs, "x-message-ttl", Config.RecordTtlMs)} or {OwnExpiry}"
+            ? $"{Explain(Resolver, RuleResolver.Ttl, Config.TtlMs)} or {OwnExpiry}"
             : OwnExpiry)),
         DeliveryEvent.Dropped => (DiscardReason.Overflow, WithoutLetter(string.Join(", ", Limits()))),
         DeliveryEvent.Exhausted => (DiscardReason.Exhausted, WithoutLetter(DeliveryLimit())),
@@ -66,27 +71,23 @@ internal sealed class JobDiscards(SharePartition share, DeliveryMachine machine,
 
     private IEnumerable<string> Limits()
     {
-        if (share.Store.Settings is { DropsOldest: true, MaxBacklogRecords: >= 0 and long records })
-            yield return Explain(QueueConfigs.MaxBacklogRecords, "x-max-length", records);
-        if (Config.Rules is { Rejects: false, MaxBytes: { } bytes })
-            yield return ExplainArgument("x-max-length-bytes", bytes);
+        if (Config.DropsBeyondLength is { } records)
+            yield return Explain(Resolver, RuleResolver.Length, records);
+        if (Config.DropsBeyondBytes is { } bytes)
+            yield return Explain(Resolver, RuleResolver.Bytes, bytes);
     }
 
+    /// <summary>The config includes the first delivery, and the argument does not.</summary>
     private string DeliveryLimit()
     {
-        const string Key = ShareConfigTable.DeliveryCountLimit, Argument = "x-delivery-limit";
-        return _image.ConfigsOfGroup(share.Group).ContainsKey(Key) ? $"{Key}={Config.DeliveryCountLimit} (group config)"
-            : Declared?.Settings[Argument].AsInteger is { } limit ? ExplainArgument(Argument, limit)
-            : Config.Rules is not null || QueueConfigs.GroupDefaults(share.Group, _image).ContainsKey(Key)
-                ? $"{Key}={Config.DeliveryCountLimit} (default of the queue)"
-            : resources.Options.Explain($"group.{Key}", _image);
+        const string Key = ShareConfigTable.DeliveryCountLimit;
+        return Resolver.SourceOf(RuleResolver.DeliveryLimit).Kind switch
+        {
+            RuleSourceKind.Config => Explain(Resolver, RuleResolver.DeliveryLimit, Config.DeliveryCountLimit),
+            RuleSourceKind.Default when Config.IsDeclared =>
+                $"{Key}={Config.DeliveryCountLimit} (default of the queue)",
+            RuleSourceKind.Default => resources.Options.Explain($"group.{Key}", _image),
+            _ => Explain(Resolver, RuleResolver.DeliveryLimit, Config.DeliveryCountLimit - 1),
+        };
     }
-
-    /// <summary>A declared queue's arguments and policies are copied to its configs.</summary>
-    private string Explain(string config, string argument, long value) =>
-        !share.IsReplicated || Declared?.Settings[argument].AsInteger == value
-            ? ExplainArgument(argument, value)
-            : $"{config}={value} ({(TopicConfigTable.Find(config) is null ? "group" : "topic")} config)";
-
-    private string ExplainArgument(string argument, long value) => ExplainArgument(Declared, argument, $"{value}");
 }

@@ -2,20 +2,23 @@ using System.Buffers.Binary;
 using System.Globalization;
 using System.Security.Cryptography;
 using System.Text;
+using Broker.Metadata;
 using Broker.Protocol.Records;
-using Broker.Server.Configuration;
 using Broker.Server.Queues.Selectors;
 using Broker.Server.Queues.State;
 
 namespace Broker.Server.Queues;
 
 /// <summary>Reads the traits of records under a group's config, and applies a selector. Not thread-safe.</summary>
-internal sealed class RecordClassifier(ShareGroupConfig config, RecordFilter? filter = null)
+internal sealed class RecordClassifier(QueueRules config, RecordFilter? filter = null)
 {
     public bool HasFilter => filter is not null;
 
     /// <summary>Whether a scan also lists the message ids.</summary>
     public bool ReadsIds { get; init; }
+
+    /// <summary>One that only selects.</summary>
+    public static RecordClassifier Of(RecordFilter filter) => new(new(), filter);
 
     /// <summary>
     /// A hash of the record's message id. Null if it has none, or if it returns on purpose: as a dead letter, from a
@@ -49,7 +52,7 @@ internal sealed class RecordClassifier(ShareGroupConfig config, RecordFilter? fi
     /// <summary>The last header of a name counts, and a malformed priority is ignored.</summary>
     public RecordTraits Classify(in RecordView record, long timestamp, out bool isUnmatched)
     {
-        (int priority, uint correlation) = (config.Rules is { MaxPriority: > 0 } ? 0 : RecordTraits.DefaultPriority, 0);
+        (int priority, uint correlation) = (config.MaxPriority > 0 ? 0 : RecordTraits.DefaultPriority, 0);
         scoped ReadOnlySpan<byte> group = default;
         foreach (RecordHeaderView header in record.Headers)
         {
@@ -81,7 +84,7 @@ internal sealed class RecordClassifier(ShareGroupConfig config, RecordFilter? fi
             : null;
 
     /// <summary>Only a declared queue has priorities above 9.</summary>
-    private int HighestPriority() => config.Rules switch
+    private int HighestPriority() => config switch
     {
         { MaxPriority: > 0 and int declared } => declared,
         { IsQuorum: true } => RecordTraits.MaxQuorumPriority,

@@ -102,8 +102,7 @@ internal sealed class SharePartition : Deadline
     public bool ReceivesDeadLetters => Group == Topic && !IsQueue && DeadLetterTopics.IsDefaultName(Topic)
         && _resources.Cluster.Image.Level >= FeatureLevel.QueuePolicies;
 
-    public bool DropsOldest => IsQueue && (Store.Settings is { DropsOldest: true, MaxBacklogRecords: >= 0 }
-        || Config.Rules is { Rejects: false, MaxBytes: not null });
+    public bool DropsOldest => IsQueue && Config.DropsOldest;
 
     /// <summary>Since when it has had a connected consumer, in Unix milliseconds; or the maximum if none.</summary>
     public long ConsumedSince
@@ -126,7 +125,7 @@ internal sealed class SharePartition : Deadline
             lock (_gate)
             {
                 // A queue that delays messages for its dead-letter exchange has no workers.
-                if (Config.Rules is { HasDeadLetterExchange: true } && _machine?.Index?.NextExpiry < long.MaxValue)
+                if (Config.DeadLetterExchange is not null && _machine?.Index?.NextExpiry < long.MaxValue)
                     return false;
                 return IsQueue && _waiters.Count == 0 && Uptime - _lastFetch >= HealthWindowMs
                     && Describe() is { InFlight: 0, OldestAgeMs: >= HealthWindowMs } state
@@ -151,7 +150,7 @@ internal sealed class SharePartition : Deadline
         }
     }
 
-    public ShareGroupConfig Config
+    public QueueRules Config
     {
         get
         {
@@ -170,9 +169,9 @@ internal sealed class SharePartition : Deadline
         }
     }
 
-    /// <summary>The topic's settings by which jobs may be dropped now. Null while deletions are paused.</summary>
-    public TopicSettings? ConfirmedSettings =>
-        IsReplicated ? _resources.Discards.RulesOf(Store.Id)?.Settings : Store.Settings;
+    /// <summary>The rules by which jobs may be dropped now. Null while deletions are paused.</summary>
+    public QueueRules? ConfirmedRules =>
+        !IsReplicated || _resources.Discards.RulesOf(Store.Id) is not null ? Config : null;
 
     /// <summary>The end of the log at the group's isolation level.</summary>
     public long Limit => Store.EndOf(Config.ReadCommitted);
@@ -640,7 +639,7 @@ internal sealed class SharePartition : Deadline
     {
         // A transient queue ends when its broker is cut off, so a pause would save nothing.
         bool mayBeStale = IsReplicated && !_resources.Discards.Allows(Store.Id);
-        ShareGroupConfig config = Config;
+        QueueRules config = Config;
         if (machine.PauseDiscards(mayBeStale && !(config.KeepsFailedRecords && _resources.HasQuorumExited())))
             Arm(0);
         if (config != machine.Config && IsReplicated)

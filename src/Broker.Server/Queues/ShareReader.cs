@@ -3,7 +3,6 @@ using Broker.Model;
 using Broker.Protocol.Compression;
 using Broker.Protocol.Records;
 using Broker.Replication;
-using Broker.Server.Configuration;
 using Broker.Server.Partitions;
 using Broker.Server.Partitions.Transactions;
 using Broker.Server.Queues.Selectors;
@@ -90,7 +89,7 @@ internal sealed class ShareReader(SharePartition share, QueueResources resources
         bool isIndexCurrent = (share.Config.Reorders || fetch.Selector is not null || share.DropsOldest || deduplicates)
             && await share.Indexer.CatchUpAsync(into);
         BacklogTrimmer.DropOverflow(share);
-        if (share is { Config.Rules: not null, DropsOldest: true })
+        if (share is { Config.IsDeclared: true, DropsOldest: true })
             share.Indexer.Schedule();
         await _turns.EnterAsync(CancellationToken.None);
         try
@@ -243,7 +242,7 @@ internal sealed class ShareReader(SharePartition share, QueueResources resources
             return false;
         }
 
-        ShareGroupConfig config = share.Config;
+        QueueRules config = share.Config;
         bool isSet = resources.Cluster.Image.ConfigsOfGroup(share.Group).ContainsKey(ShareConfigTable.AutoOffsetReset);
         ShareOffsetReset reset =
             isNew || share.IsQueue || (defaultsToEarliest && !isSet) ? ShareOffsetReset.Earliest : config.OffsetReset;

@@ -81,7 +81,7 @@ internal sealed class ShareReplica(Partition partition, string topic, QueueResou
 
     public long EndOf(bool readCommitted) => (readCommitted ? partition.LastStable : partition.HighWatermark).Value;
 
-    public ShareGroupConfig ConfigOf(string group, ClusterImage image) =>
+    public QueueRules ConfigOf(string group, ClusterImage image) =>
         resources.Options.At(image).Groups.Share.For(group, image);
 
     public ValueTask<FetchOutcome> ReadAsync(long offset, int maxBytes, bool readCommitted, LogSlices into) =>

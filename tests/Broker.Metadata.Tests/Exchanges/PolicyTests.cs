@@ -79,7 +79,8 @@ public sealed class PolicyTests
 
         Plan plan = PolicyPlanner.Change(_bench.Image, [Policy("p", definition)], out _);
 
-        Assert.Equal(isRefused, plan.Refusal is { } refusal && ProtectedNames.IsRefusal(refusal.Message));
+        Refusal? refusal = MetadataReview.Refuse(_bench.Image, plan.Records, ReviewContext.BuiltIn);
+        Assert.Equal(isRefused, ProtectedNames.IsRefusal(refusal?.Message));
     }
 
     [Fact]
@@ -142,6 +143,8 @@ public sealed class PolicyTests
     private QueueDeclaration Declare(string name, string arguments)
     {
         TopicImage topic = _bench.Topic(name, isQueue: true);
+        _bench.Image = _bench.Image.Then(
+            new GroupConfigsChanged(name, _bench.Image.ConfigsOfGroup(name).Add(ShareConfigTable.DeadLetterTopic, "")));
         _bench.Apply(new QueueDeclaration("/", name, Arguments: Table(arguments)) { Id = topic.Id, Topic = name });
         return Queue;
     }

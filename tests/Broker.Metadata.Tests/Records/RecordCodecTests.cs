@@ -29,6 +29,7 @@ public sealed class RecordCodecTests
             new PolicyDeclaration("v", "p", IsOperator: true, "^q", Priority: -1) { Creator = ",red" },
             new PoliciesApplied("v", "q", Cluster.Topic(1), null, "p"),
             new QueueDeclaration("v", "q") { Id = Cluster.Topic(1), Policy = FieldTable.Of(("a", FieldValue.Of(1))) },
+            new QueueOverrides(Cluster.Topic(1), ["share.record.ttl.ms"]),
             new BindingDeclaration("v", "x", BindingKind.Topic, "t", "#"),
             new DeclarationRemoved(new VirtualHostDeclaration("v")),
             new TopicCharged(Cluster.Topic(1), "User:red"),

@@ -44,7 +44,7 @@ internal sealed class ControllerBench : FakePeers<ControllerRequest, ControllerR
             var watch = new MetadataWatch(log, Time);
             watch.Begin();
             _watches[broker] = watch;
-            DecisionQueue decisions = _decisions[broker] = new DecisionQueue(broker, log);
+            DecisionQueue decisions = _decisions[broker] = new DecisionQueue(broker, log, (_, _) => null);
             _logs[broker] = log;
             _services[broker] = new ControllerService(
                 decisions,

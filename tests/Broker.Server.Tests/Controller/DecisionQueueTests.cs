@@ -17,7 +17,7 @@ public sealed class DecisionQueueTests
     public DecisionQueueTests()
     {
         _group.Commit(new ClusterCreated(ClusterId.New(new Random(1)), FeatureLevel.Newest));
-        _queue = new DecisionQueue(Self, _group.Join(Self));
+        _queue = new DecisionQueue(Self, _group.Join(Self), (_, _) => null);
         _group.Lead(Self);
     }
 

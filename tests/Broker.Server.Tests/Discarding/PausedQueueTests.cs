@@ -1,6 +1,6 @@
+using Broker.Metadata;
 using Broker.Protocol;
 using Broker.Protocol.Records;
-using Broker.Server.Configuration;
 using Broker.Server.Queues.State;
 using Broker.Server.Tests.Queues;
 using Xunit;
@@ -17,7 +17,7 @@ public sealed class PausedQueueTests
     public void Expired_jobs_are_withheld_until_the_current_ttl_decides(bool isRaised)
     {
         long expiredBelow = 6;
-        var bench = new MachineBench(new() { RecordTtlMs = 1 }, isQueue: true)
+        var bench = new MachineBench(new() { TtlMs = 1 }, isQueue: true)
         {
             End = 8,
             WindowOf = offset => offset < expiredBelow ? Expired : DeliveryWindow.Always,
@@ -37,10 +37,10 @@ public sealed class PausedQueueTests
     [Fact]
     public void A_fetch_does_not_expire_jobs_by_the_ttl_with_which_it_began()
     {
-        var bench = new MachineBench(new() { RecordTtlMs = 1 }) { End = 4 };
+        var bench = new MachineBench(new() { TtlMs = 1 }) { End = 4 };
         var fetch = new Acquisition("a");
         bench.Machine.Begin(fetch, 10, false, ["a"], 4);
-        bench.Machine.Configure(new ShareGroupConfig(), false, false);
+        bench.Machine.Configure(new QueueRules(), false, false);
         bench.Machine.Offer(new(0, 4, 1), [new(0, 4, Expired)], fetch);
 
         bench.Machine.PauseDiscards(false);

@@ -1,7 +1,7 @@
+using Broker.Metadata;
 using Broker.Model;
 using Broker.Protocol;
 using Broker.Protocol.Records;
-using Broker.Server.Configuration;
 using Broker.Server.Queues.State;
 using FsCheck.Xunit;
 using Xunit;
@@ -53,7 +53,7 @@ public sealed class DeliveryModelProperties
 
         public Model(bool deadLetters, int backoff)
         {
-            var config = new ShareGroupConfig
+            var config = new QueueRules
             {
                 LockDuration = TimeSpan.FromMilliseconds(LockMs),
                 DeliveryCountLimit = Limit,

@@ -1,7 +1,7 @@
+using Broker.Metadata;
 using Broker.Model;
 using Broker.Protocol;
 using Broker.Protocol.Records;
-using Broker.Server.Configuration;
 using Broker.Server.Queues.State;
 
 namespace Broker.Server.Tests.Queues;
@@ -15,7 +15,7 @@ internal sealed class MachineBench
     private readonly List<ScheduledRun> _runs = [];
     private readonly bool _isQueue;
 
-    public MachineBench(ShareGroupConfig config, int maxEntries = int.MaxValue, bool isQueue = false)
+    public MachineBench(QueueRules config, int maxEntries = int.MaxValue, bool isQueue = false)
     {
         _isQueue = isQueue;
         Machine = new DeliveryMachine(new ShareLedger(0), new DeliveryCounts(), maxEntries);
@@ -134,7 +134,7 @@ internal sealed class MachineBench
     public void FailOver()
     {
         LedgerCodec.Apply(LedgerCodec.Replace(Group, _follower[Group]), _follower);
-        ShareGroupConfig config = Machine.Config;
+        QueueRules config = Machine.Config;
         Machine = new(_follower[Group].Clone(), new DeliveryCounts(), int.MaxValue);
         Machine.Succession.TakeOver(End);
         Machine.Configure(config, _isQueue, _isQueue);

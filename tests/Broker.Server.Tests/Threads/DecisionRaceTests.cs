@@ -19,7 +19,7 @@ public sealed class DecisionRaceTests
         var self = new BrokerId(1);
         var group = new MetadataGroupFake();
         group.Commit(new ClusterCreated(ClusterId.New(new Random(1)), FeatureLevel.Newest));
-        var queue = new DecisionQueue(self, group.Join(self));
+        var queue = new DecisionQueue(self, group.Join(self), (_, _) => null);
         group.Lead(self);
         using var abandoned = new CancellationTokenSource();
         string[] names = ["same", "same", "other", "abandoned"];

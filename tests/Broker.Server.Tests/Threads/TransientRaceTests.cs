@@ -1,4 +1,5 @@
 using Broker.Interleaving;
+using Broker.Metadata;
 using Broker.Protocol.Records;
 using Broker.Server.Budgets;
 using Broker.Server.Configuration;
@@ -16,14 +17,15 @@ namespace Broker.Server.Tests.Threads;
 [Collection(nameof(Interleavings))]
 public sealed class TransientRaceTests
 {
-    private static readonly Guid Id = new(1, 0, 0, new byte[8]);
+    private static readonly QueueRules Plain = RuleResolver
+        .For(ClusterImage.Empty, new("/", "q") { Id = new(new(1, 0, 0, new byte[8])), Owner = new(1) }).Resolve();
     private static readonly ConsumerIdentity Consumer = new(ConsumerLifetime.Session);
 
     [Fact]
     public void A_queue_either_takes_a_new_consumer_or_deletes_itself() => Interleavings.Explore(async run =>
     {
         (bool isAttached, bool isDeleted) = (false, false);
-        TransientQueue queue = Create(run, new(Id) { AutoDeletes = true }, new(1 << 20), () => isDeleted = true);
+        TransientQueue queue = Create(run, Plain with { AutoDeletes = true }, new(1 << 20), () => isDeleted = true);
         queue.TryAttach("first", Consumer, default);
         await run.Together(
             () =>
@@ -39,7 +41,7 @@ public sealed class TransientRaceTests
     public void Only_one_of_two_exclusive_consumers_attaches() => Interleavings.Explore(async run =>
     {
         (bool first, bool second) = (false, false);
-        TransientQueue queue = Create(run, new(Id), new(1 << 20), () => { });
+        TransientQueue queue = Create(run, Plain, new(1 << 20), () => { });
         await run.Together(
             () => first = queue.TryAttach("first", Consumer with { IsExclusive = true }, default),
             () => second = queue.TryAttach("second", Consumer with { IsExclusive = true }, default));
@@ -50,7 +52,7 @@ public sealed class TransientRaceTests
     public void A_deleted_queue_keeps_no_memory() => Interleavings.Explore(async run =>
     {
         var memory = new MemoryBudget(1000);
-        TransientQueue queue = Create(run, new(Id), memory, () => { });
+        TransientQueue queue = Create(run, Plain, memory, () => { });
         using var builder = new RecordBatchBuilder();
         builder.Append(0, null, new byte[100]);
         byte[] batch = builder.Build().ToArray();

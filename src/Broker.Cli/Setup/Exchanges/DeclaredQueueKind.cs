@@ -115,7 +115,7 @@ internal sealed class DeclaredQueueKind() : DeclarationKind("declaredQueues", "d
         return queue with { IsImplicit = true, Denial = isListed ? "it belongs under 'declaredQueues'" : null };
     }
 
-    private static QueueDefinition DefinitionOf(Resource queue) => new(
+    public static QueueDefinition DefinitionOf(Resource queue) => new(
         queue[Name]!, HostOf(queue), queue[Durable] != "false", queue[AutoDelete] == "true",
         ArgumentTable.Parse(queue[Arguments]), ArgumentTable.Parse(queue[Policy]));
 

@@ -12,6 +12,7 @@ internal sealed class ExchangeBindingKind() : DeclarationKind("bindings", "bindi
     public const string Source = "source";
     public const string RoutingKey = "routingKey";
 
+    /// <summary>Indexed by <see cref="BindingKind"/>.</summary>
     private static readonly string[] Destinations = [Queue, Exchange, Topic];
 
     public override Field[] Fields { get; } =
@@ -30,6 +31,10 @@ internal sealed class ExchangeBindingKind() : DeclarationKind("bindings", "bindi
         (Exchange, binding[Source]!),
         .. Destinations.Where(type => binding[type] is not null).Select(type => (type, binding[type]!)),
     ];
+
+    public static BindingDeclaration DeclarationOf(Resource binding) => new(
+        HostOf(binding), binding[Source]!, (BindingKind)Array.IndexOf(Destinations, EndsOf(binding)[1].Type),
+        EndsOf(binding)[1].Name, binding[RoutingKey] ?? "", ArgumentTable.ToFields(binding[Arguments]));
 
     public override string? ScopeName(Resource resource) =>
         resource[Topic] ?? TopologyNames.PrefixOf(HostOf(resource)) + (resource[Queue] ?? resource[Exchange]);
@@ -87,8 +92,7 @@ internal sealed class ExchangeBindingKind() : DeclarationKind("bindings", "bindi
         }
 
         change.Error ??= DeclarationRules.Check(
-            new BindingDeclaration(
-                host, "", default, "", binding[RoutingKey] ?? "", ArgumentTable.ToFields(binding[Arguments])),
+            DeclarationOf(binding),
             ExchangeKind.DeclarationOf(planned.FindEnd(host, Exchange, binding[Source]!).Resource!));
         return change.Error is null && !hasNewEnd;
     }
@@ -96,8 +100,6 @@ internal sealed class ExchangeBindingKind() : DeclarationKind("bindings", "bindi
     protected override Task ReviewDeletionAsync(PlannedTopology planned, Change change)
     {
         (string host, string source) = (HostOf(change.Subject), change.Subject[Source]!);
-        (string type, string name) = EndsOf(change.Subject)[1];
-        change.Loss = $"{type} '{name}' no longer gets the messages that only this binding matches";
         if (planned.FindEnd(host, Exchange, source) is ({ } exchange, null) && exchange[AutoDelete] == "true"
             && !planned.BindingsFrom(host, source).Any())
         {
@@ -114,7 +116,7 @@ internal sealed class ExchangeBindingKind() : DeclarationKind("bindings", "bindi
     protected override Task DeleteAsync(ExchangeClient client, Resource resource, CancellationToken token) =>
         client.UnbindAsync(DefinitionOf(resource), token);
 
-    private static BindingDefinition DefinitionOf(Resource binding)
+    public static BindingDefinition DefinitionOf(Resource binding)
     {
         (string type, string name) = EndsOf(binding)[1];
         return new(

@@ -25,7 +25,7 @@ internal sealed class ExchangeKind() : DeclarationKind("exchanges", "exchange")
 
     public static ExchangeDeclaration DeclarationOf(Resource exchange) => new(
         HostOf(exchange), exchange[Name]!, exchange[Type] ?? ExchangeDeclaration.Direct,
-        Arguments: ArgumentTable.ToFields(exchange[Arguments]));
+        IsAutoDelete: exchange[AutoDelete] == "true", Arguments: ArgumentTable.ToFields(exchange[Arguments]));
 
     public override async Task<IEnumerable<Resource>> ReadAsync(ClusterState cluster) =>
         (await cluster.TopologyAsync()).Exchanges.Select(Describe);
@@ -41,8 +41,6 @@ internal sealed class ExchangeKind() : DeclarationKind("exchanges", "exchange")
         (string host, string name) = (HostOf(change.Subject), change.Subject[Name]!);
         if (planned.BindingsFrom(host, name).FirstOrDefault() is { } binding)
             change.Blocker = $"the {ResourceKinds.Bindings.Label(binding.Name)} uses it; remove that first";
-        if (planned.FallbacksTo(host, name).FirstOrDefault() is { } messages)
-            change.Loss = $"the {messages} are dropped";
         return Task.CompletedTask;
     }
 
@@ -54,7 +52,7 @@ internal sealed class ExchangeKind() : DeclarationKind("exchanges", "exchange")
     protected override Task DeleteAsync(ExchangeClient client, Resource resource, CancellationToken token) =>
         client.DeleteAsync(resource[Name]!, HostOf(resource), force: false, token);
 
-    private static ExchangeDefinition DefinitionOf(Resource exchange) => new(
+    public static ExchangeDefinition DefinitionOf(Resource exchange) => new(
         exchange[Name]!, exchange[Type] ?? ExchangeDeclaration.Direct, HostOf(exchange), exchange[Durable] != "false",
         exchange[AutoDelete] == "true", exchange[Internal] == "true", ArgumentTable.Parse(exchange[Arguments]));
 

@@ -9,7 +9,6 @@ internal sealed class PlannedTopology
     private readonly Dictionary<(ResourceKind Kind, string Name), Resource> _existing = [];
     private readonly Dictionary<(ResourceKind Kind, string Name), Change> _changes = [];
     private ILookup<(string, string), Resource>? _bindings;
-    private ILookup<(string, string?), string>? _fallbacks;
 
     private PlannedTopology(SetupPlan plan) => Plan = plan;
 
@@ -51,18 +50,6 @@ internal sealed class PlannedTopology
     public IEnumerable<Resource> BindingsFrom(string host, string exchange) =>
         (_bindings ??= Remaining(ResourceKinds.Bindings)
             .ToLookup(each => (DeclarationKind.HostOf(each), each[ExchangeBindingKind.Source]!)))[(host, exchange)];
-
-    /// <summary>Describes the dead letters and unroutable messages that an exchange gets after the plan.</summary>
-    public IEnumerable<string> FallbacksTo(string host, string exchange) => (_fallbacks ??=
-        Remaining(ResourceKinds.DeclaredQueues).Select(DeclaredQueueKind.DeclarationOf)
-            .Select(at => (Key: (at.VirtualHost, at.Settings.DeadLetterExchange), Text: $"dead letters of {at}"))
-            .Concat(Remaining(ResourceKinds.Exchanges).Select(ExchangeKind.DeclarationOf)
-                .Select(at => (Key: (at.VirtualHost, at.Alternate), Text: $"unroutable messages of {at}")))
-            .Concat(
-                from policy in Remaining(ResourceKinds.Policies).Select(PolicyKind.DeclarationOf)
-                from key in (string[])["dead-letter-exchange", "alternate-exchange"]
-                select (Key: (policy.VirtualHost, policy.Definition[key].AsText), Text: $"messages from {policy}"))
-            .ToLookup(each => each.Key, each => each.Text))[(host, exchange)];
 
     /// <summary>An end of a binding, and its planned change. Both are null if it is unknown.</summary>
     public (Resource? Resource, Change? Change) FindEnd(string host, string type, string name)

@@ -77,9 +77,7 @@ internal sealed class PolicyKind() : ResourceKind("policies", "policy")
             return;
         try
         {
-            IReadOnlyList<PolicyEffect> effects = await SendAsync(plan, known, validateOnly: true);
-            foreach ((Change change, PolicyEffect effect) in known.Zip(effects))
-                change.Loss = effect.Discards.Count == 0 ? null : string.Join("; ", effect.Discards);
+            await SendAsync(plan, known, validateOnly: true);
         }
         catch (RequestException e)
         {
@@ -104,7 +102,7 @@ internal sealed class PolicyKind() : ResourceKind("policies", "policy")
                 validateOnly),
             plan.Cluster.Token);
 
-    private static PolicyDefinition DefinitionOf(Resource policy) => new(
+    public static PolicyDefinition DefinitionOf(Resource policy) => new(
         policy[Name]!, policy[Pattern]!, ArgumentTable.Parse(policy[Definition]), HostOf(policy),
         policy[ApplyTo] ?? PolicyRules.All, (int)(policy.Number(Priority) ?? 0), policy[Operator] == "true");
 }

@@ -8,14 +8,8 @@ internal sealed record PolicyMove(TopologyRecord Before, TopologyRecord After)
     public IEnumerable<PolicyDeclaration> Policies =>
         new[] { Before, After }.SelectMany(each => PolicyPlanner.AppliedTo(each)?.All ?? []);
 
-    /// <summary>What the change discards; null for nothing.</summary>
-    public string? Loss => (Before, After) switch
-    {
-        (QueueDeclaration before, QueueDeclaration after) => DataLoss.OfArguments(before.Settings, after.Settings),
-        (ExchangeDeclaration { Alternate: not null }, ExchangeDeclaration { Alternate: null }) =>
-            "unroutable messages are dropped",
-        _ => null,
-    };
+    public PoliciesApplied Record =>
+        After is QueueDeclaration queue ? PoliciesApplied.To(queue) : PoliciesApplied.To((ExchangeDeclaration)After);
 }
 
 /// <summary>Decides changes of policies, and what they change in queues and exchanges (decision 0126). Pure.</summary>
@@ -53,8 +47,7 @@ internal static class PolicyPlanner
         }
 
         moves = [.. changed.SelectMany(host => FindMoves(next, host.Key, [.. host]))];
-        return moves.Select(move => Protect(image, move)).FirstOrDefault(each => each is not null)
-            ?? Plan.Of([.. needed, .. moves.SelectMany(move => RecordsOf(image, move))]);
+        return Plan.Of([.. needed, .. moves.SelectMany(move => RecordsOf(image, move))]);
     }
 
     public static PolicyDeclaration PolicyOf(TopologyRecord change) =>
@@ -97,25 +90,18 @@ internal static class PolicyPlanner
             ? queue with { Applied = applied }
             : (ExchangeDeclaration)resource with { Applied = applied };
 
-    private static Refusal? Protect(ClusterImage image, PolicyMove move) =>
-        !image.Protections.IsEmpty && move is { Before: QueueDeclaration { IsTransient: false } queue, Loss: { } loss }
-            ? ProtectedNames.Refuse(image, queue.Topic, $"its policies cannot change in this way: {loss}")
-            : null;
-
     internal static IEnumerable<MetadataRecord> RecordsOf(ClusterImage image, PolicyMove move)
     {
-        if (move is not { Before: QueueDeclaration before, After: QueueDeclaration after })
+        yield return move.Record;
+        if (move is not { Before: QueueDeclaration before, After: QueueDeclaration after }
+            || image.FindTopic(before.Id) is not { } topic)
         {
-            yield return PoliciesApplied.To((ExchangeDeclaration)move.After);
             yield break;
         }
 
-        yield return PoliciesApplied.To(after);
-        if (image.FindTopic(before.Id) is not { } topic)
-            yield break;
         (ConfigMap ofTopic, ConfigMap ofGroup) = (topic.Configs, image.ConfigsOfGroup(topic.Name));
         (Dictionary<string, string> old, Dictionary<string, string> next) = (ConfigsOf(before), ConfigsOf(after));
-        foreach (string key in old.Keys.Union(next.Keys))
+        foreach (string key in old.Keys.Union(next.Keys).Except(before.Overrides?.Configs ?? []))
         {
             // A config that has another value than the queue's settings imply was set for this queue, and stays.
             ref ConfigMap configs = ref GroupConfigTable.Find(key) is null ? ref ofTopic : ref ofGroup;

@@ -42,6 +42,10 @@ public sealed record ProposedChange(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Host { get; init; }
 
+    /// <summary>For a deletion: does not look up its readers and consumers, which takes a request for each.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool SkipsUsage { get; init; }
+
     /// <summary>The exchange to create.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public ExchangeDefinition? ExchangeDefinition { get; init; }

@@ -1,4 +1,4 @@
 namespace Broker.Protocol.Admin.Protecting;
 
-/// <summary>A dry run. Its changes of configs and access are reviewed as if all of them were made.</summary>
+/// <summary>A dry run. Its changes are reviewed as if all of them were made.</summary>
 public sealed record ReviewChangesRequest(IReadOnlyList<ProposedChange> Changes);

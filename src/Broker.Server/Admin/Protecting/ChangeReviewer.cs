@@ -1,11 +1,13 @@
-using System.Collections.Immutable;
 using Broker.Metadata;
+using Broker.Metadata.Exchanges;
 using Broker.Model;
 using Broker.Model.Acls;
 using Broker.Protocol;
 using Broker.Protocol.Admin.Protecting;
+using Broker.Server.Configuration;
 using Broker.Server.Configuration.Live;
 using Broker.Server.Controller;
+using Broker.Server.Queues.DeadLetters;
 using Broker.Server.Security;
 using Broker.Server.Services;
 using Broker.Server.Services.Configs;
@@ -15,14 +17,13 @@ using static Broker.Protocol.Admin.Protecting.ProposedChange;
 namespace Broker.Server.Admin.Protecting;
 
 /// <summary>
-/// The dry run: what changes would discard, what uses their resources, and whether a protection refuses them. Every
-/// tool shows this result instead of having rules of its own. Thread-safe.
+/// The dry run: what changes would discard, what uses their resources, and whether a protection refuses them. It
+/// reports the review by which the controller decides, and every tool shows this result. Thread-safe.
 /// </summary>
 internal sealed class ChangeReviewer(
-    IClusterView cluster, DeletionReviewer deletions, LiveOptions options, Authorizer authorizer)
+    IClusterView cluster, DeletionReviewer deletions, LiveOptions options, ReviewContext context, Authorizer authorizer)
 {
     private const int MaxChanges = 200_000;
-    private const int MaxNameLength = 4096;
     private const int MaxWarnings = 10;
 
     public async Task<ReviewChangesResponse> ReviewAsync(CallContext call, ReviewChangesRequest request)
@@ -30,55 +31,89 @@ internal sealed class ChangeReviewer(
         IReadOnlyList<ProposedChange> changes = request.Changes;
         if (changes.Count > MaxChanges)
             throw Invalid($"A dry run has at most {MaxChanges} changes.");
+        ProposalAccess access = new(call, authorizer);
         foreach (ProposedChange change in changes)
-            Authorize(call, change ?? throw Invalid("A change is null."));
+            access.Require(change ?? throw Invalid("A change is null."));
         if (!await cluster.BarrierAsync(call.Timeout, call.Cancellation))
             AdminException.ThrowIfFailed(RefusalCode.Of(ControllerFault.NoController, null));
 
         ClusterImage image = cluster.Image;
-        ConfigImpact impact = ImpactOf(image, changes.Where(each => each.Action == Configure));
-        var deleted = await deletions.ReviewAsync(call, image, [.. changes.Where(each => each.Action == Delete)]);
-        ILookup<object, string> warnings = WarningsOf(image, [.. changes.Where(each => each.Action == Create)]);
-        Lazy<Refusal?> ofDefaults = new(impact.RefuseDefaults);
-        return new([.. changes.Select(Review)]);
+        ChangeDraft draft = new(image);
+        MetadataRecord[][] records =
+            ProposedRecords.Apply(draft, changes, DeadLetterOwner.Encode(call), out Refusal? invalidPolicies);
+        MetadataReview review = draft.Review(context);
+        var uses = await deletions.ReviewAsync(
+            call, image, [.. changes.Where(each => !each.SkipsUsage).Select(TopicDeletionOf).OfType<ProposedChange>()]);
+        ILookup<object, string> warnings = WarningsOf(image, [.. changes.Where(ChangesAccess)]);
+        return new([.. changes.Zip(records, Review)]);
 
-        ChangeReview Review(ProposedChange change)
+        ChangeReview Review(ProposedChange change, MetadataRecord[] made)
         {
-            string[] keys = [.. change.Configs?.Keys ?? []];
+            string? refusal = review.RefusalOf(made)?.Message;
             switch (change.Action, change.Kind)
             {
-                case (Delete, _):
-                    return deleted[change];
                 case (Purge, _):
                     return ReviewPurge(image, change);
-                case (Create, _):
-                    return new([], [.. warnings[SubjectOf(change)].Distinct().Take(MaxWarnings)]);
-                case (_, ProposedChange.Broker):
-                    DiscardedData[] losses = [.. impact.Discards(BrokerOf(change), keys)];
-                    return new(losses, [], losses is [] ? null : ofDefaults.Value?.Message);
-                default:
+                case (Configure, ProposedChange.Broker):
+                    DiscardedData[] losses = [.. LossesOfDefaults(image, draft.Image, change)];
+                    return new(losses, [], losses is [] ? null : refusal);
+                case (Configure, _):
                     return new(
-                        [.. impact.Discards(change.Name, keys)],
-                        [.. change.Configs!.Select(MistakeOf).OfType<string>().Take(MaxWarnings)],
-                        impact.Refuse(change.Name, keys)?.Message);
+                        [.. LossesOfConfigs(review.LossesOf(made), change)],
+                        [.. change.Configs!.Select(ProposedRecords.MistakeOf).OfType<string>().Take(MaxWarnings)],
+                        refusal);
+                case (Create, _) when ChangesAccess(change):
+                    return new([], [.. warnings[SubjectOf(change)].Distinct().Take(MaxWarnings)]);
             }
+
+            ChangeReview result = TopicDeletionOf(change) is { } deletion
+                ? uses.GetValueOrDefault(deletion, new([], [])) with
+                {
+                    // The name may be protected without a topic, and a command cannot bring an expiry forward.
+                    Refusal = ProtectedNames.RefuseDeletion(image, deletion.Name)?.Message ?? refusal,
+                }
+                : new([], [.. WarningOf(change, made)], refusal);
+            IEnumerable<string> lines = Describe(review.LossesOf(made), change);
+            return result with { Discards = [.. lines.Select(each => new DiscardedData(each))] };
         }
+
+        IEnumerable<string> WarningOf(ProposedChange change, MetadataRecord[] made) =>
+            ProposedRecords.IsOfPolicy(change) && invalidPolicies is { Message: var cause }
+                ? [$"the policies were not reviewed: {cause}"]
+            : change.Action == Delete && made is [] ? [$"there is no such {change.Kind}"]
+            : [];
+
+        ProposedChange? TopicDeletionOf(ProposedChange change) => change switch
+        {
+            { Action: Delete, Kind: Topic or Queue } => new(Delete, change.Kind, change.Name),
+            { Action: Delete, Kind: DeclaredQueue, Host: var host }
+                when image.FindQueue(host ?? TopologyNames.DefaultHost, change.Name) is { IsTransient: false } queue
+                && authorizer.CanSeeTopic(call, queue.Topic) => new(Delete, Queue, queue.Topic),
+            _ => null,
+        };
+
+        // What is deleted comes first, and needs no name. A topic's deletion leaves a queue's dead letters.
+        IEnumerable<string> Describe(IEnumerable<Loss> losses, ProposedChange change) =>
+            change.Action != Delete || ProposedRecords.IsOfPolicy(change) || change.Kind == VirtualHost
+            || losses.FirstOrDefault() is not { IsOfRoute: false } own
+                ? Loss.Summarize(losses, access.Sees)
+                : Loss.Summarize(losses.Skip(1), access.Sees)
+                    .Prepend(change.Kind == Topic ? DataLoss.OfTopic : own.Description);
     }
 
     private static AdminException Invalid(string message) => new(ErrorCode.InvalidRequest, message);
 
-    /// <summary>A value that cannot be read must not look like one that discards nothing.</summary>
-    private static string? MistakeOf(KeyValuePair<string, string?> config) =>
-        (TopicConfigTable.Find(config.Key) ?? GroupConfigTable.Find(config.Key)) switch
-        {
-            null => $"'{config.Key}' is not a config, so it was not reviewed",
-            var known when config.Value is not null && !known.Allows(known.Normalize(config.Value)) =>
-                $"'{config.Key}' must be {known.Allowed}, so its value was not reviewed",
-            _ => null,
-        };
+    private static bool ChangesAccess(ProposedChange change) =>
+        change is { Action: Create, Kind: VirtualHost or ProposedChange.Team or AclEntry };
 
-    private static BrokerId BrokerOf(ProposedChange change) =>
-        BrokerConfigRequest.ReadBroker(change.Name, out BrokerId id) is { } problem ? throw Invalid(problem) : id;
+    /// <summary>A loss by another config comes from a new default, and is reported for that change.</summary>
+    private static IEnumerable<DiscardedData> LossesOfConfigs(IEnumerable<Loss> losses, ProposedChange change) =>
+        from loss in losses
+        let config = loss.Config ?? (change.Configs!.ContainsKey(QueueConfigs.IsQueue)
+            ? QueueConfigs.IsQueue
+            : ShareConfigTable.DeadLetterTopic)
+        where change.Configs!.ContainsKey(config)
+        select new DiscardedData(loss.Description, config);
 
     private static ChangeReview ReviewPurge(ClusterImage image, ProposedChange change) => change.Kind == Topic
         ? new([new(DataLoss.OfTopic)], [], RefusalOf(image, change.Name, ProtectionGuard.KeepsRecords))
@@ -106,58 +141,17 @@ internal sealed class ChangeReviewer(
             .ToLookup(each => each.cause, each => each.Text);
     }
 
-    private ConfigImpact ImpactOf(ClusterImage image, IEnumerable<ProposedChange> changes)
+    /// <summary>A setting's own <see cref="DiscardRule"/> also covers offsets, backups and later topics.</summary>
+    private IEnumerable<DiscardedData> LossesOfDefaults(ClusterImage before, ClusterImage after, ProposedChange change)
     {
-        ILookup<bool, ProposedChange> isOfBroker = changes.ToLookup(each => each.Kind == ProposedChange.Broker);
-        ClusterImage after = image;
-        foreach (ProposedChange change in isOfBroker[true])
-        {
-            ImmutableSortedDictionary<string, string> configs = after.ConfigsOf(BrokerOf(change));
-            foreach ((string key, string? value) in change.Configs!)
-                configs = value is null ? configs.Remove(key) : configs.SetItem(key, value.Trim());
-            after = after with { BrokerConfigs = after.BrokerConfigs.SetItem(BrokerOf(change), configs) };
-        }
+        BrokerOptions own = options.StaticAt(before) with { Id = ProposedRecords.BrokerOf(change) };
+        return from key in change.Configs!.Keys
+               let setting = DynamicSettings.Find(key)
+               let description = setting?.DescribeLoss(ValueOf(setting, before), ValueOf(setting, after))
+               where description is not null
+               select new DiscardedData(description, key);
 
-        var impact = new ConfigImpact(options.StaticAt(image), image, after);
-        foreach (ProposedChange change in isOfBroker[false])
-        {
-            impact.Proposed.TryAdd(change.Name, []);
-            foreach ((string key, string? value) in change.Configs!)
-            {
-                TopicConfigDefinition? config = TopicConfigTable.Find(key) ?? GroupConfigTable.Find(key);
-                impact.Proposed[change.Name][key] = value is null ? null : config?.Normalize(value) ?? value;
-            }
-        }
-
-        return impact;
-    }
-
-    /// <summary>A review shows no more than these permissions do.</summary>
-    private void Authorize(CallContext call, ProposedChange change)
-    {
-        if (change.Name.Length > MaxNameLength || change.Acl?.ResourceName?.Length > MaxNameLength)
-            throw Invalid($"A name in a dry run has at most {MaxNameLength} characters.");
-        if (change is { Name: "", Kind: not (ProposedChange.Broker or AclEntry) })
-            throw Invalid($"A change of a {change.Kind} needs its name.");
-        (AclOperation operation, IEnumerable<Resource> resources) = change switch
-        {
-            { Action: Delete or Purge, Kind: Topic or Queue } => (AclOperation.Describe, [Resource.Topic(change.Name)]),
-            { Action: Configure, Kind: Topic or Queue or Group, Configs: { } configs } => (
-                AclOperation.DescribeConfigs,
-                configs.Keys.Select(key => GroupConfigTable.Find(key) is not null
-                    || (change.Kind == Group && TopicConfigTable.Find(key) is null)
-                        ? Resource.Group(change.Name)
-                        : Resource.Topic(change.Name)).Distinct()),
-            { Action: Configure, Kind: ProposedChange.Broker, Configs: not null } =>
-                (AclOperation.DescribeConfigs, [Resource.Cluster]),
-            { Action: Create, Kind: VirtualHost or ProposedChange.Team }
-                or { Action: Create, Kind: AclEntry, Acl: { Principal: not null, ResourceName: not null } } =>
-                (AclOperation.Describe, [Resource.Cluster]),
-            _ => throw Invalid(
-                "A dry run can delete or purge a topic or queue, configure those, a group or a broker with the given "
-                + "configs, and create a vhost, team or acl."),
-        };
-        foreach (Resource resource in resources)
-            AdminException.ThrowIfFailed(authorizer.Denial(call, operation, resource));
+        string? ValueOf(DynamicSetting setting, ClusterImage image) =>
+            ConfigSynonym.Of(setting.Definition, own, image).Select(at => at.ValueFor(setting.Key)).FirstOrDefault();
     }
 }

@@ -42,18 +42,14 @@ internal sealed class DeletionReviewer(
         {
             (string name, TopicReaders? used) = (change.Name, found?.GetValueOrDefault(change.Name));
             bool isQueue = image.FindTopic(name) is { Settings.IsQueue: true };
-            bool isDeclared = isQueue && image.Topology.FindQueue(image.FindTopic(name)!.Id) is not null;
             bool isUnknown = found is null || used is { Offsets: null };
-            DiscardedData[] losses = change.Kind == ProposedChange.Topic
-                ? (topics.ContainsKey(name) ? [new(DataLoss.OfTopic)] : [])
-                : isQueue ? [new(isDeclared ? DataLoss.OfDeclaredQueue : DataLoss.OfQueue)]
-                : [];
-            string[] warnings = losses is [] ? [$"there is no such {change.Kind}"] : [.. WarningsOf(call, name, used)];
+            string[] warnings = (change.Kind == ProposedChange.Topic ? topics.ContainsKey(name) : isQueue)
+                ? [.. WarningsOf(call, name, used)]
+                : [$"there is no such {change.Kind}"];
             if (!isQueue && DeadLetterReferences.FindUser(image, name, except: "") is { } sender)
                 warnings = [.. warnings, $"it has the dead letters of {NameOf(call, sender)}"];
-            return new(losses, warnings)
+            return new([], warnings)
             {
-                Refusal = ProtectedNames.RefuseDeletion(image, name)?.Message,
                 InUse = isQueue ? await DescribeConsumersAsync(call, name, hasGroups) : null,
                 Owner = isQueue ? null
                     : used?.Generator is { } group ? $"the Kafka Streams application of {NameOf(call, group)}"

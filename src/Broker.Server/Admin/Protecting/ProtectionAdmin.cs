@@ -58,16 +58,45 @@ internal sealed class ProtectionAdmin(
         Plan plan = ProtectedNames.Change(image, protection with { IsProtected = isProtected });
         if (plan.Refusal is { } refusal)
             throw new AdminException(RefusalCode.Of(refusal.Reason), refusal.Message);
+        ClusterImage alone = image with { Protections = ProtectedNames.None.Apply(protection) };
+        if (!isAdministrator && isProtected && plan.Records.Count > 0)
+            RequireDeadLetterTopics(call, alone, protection);
         if (!request.ValidateOnly)
             await CommitAsync(call, new(name, isPrefix, isProtected));
 
-        ClusterImage alone = image with { Protections = ProtectedNames.None.Apply(protection) };
         ProtectionChanged? other = isProtected
             ? null
             : ProtectedNames.Covering(image, name).FirstOrDefault(each => each != protection);
         return new(
             plan.Records.Count > 0, CoveredIn(alone)[protection].Count(),
             other is null ? null : new(other.Name, other.IsPrefix));
+    }
+
+    /// <summary>A queue's dead-letter topic may belong to another team, and so may one with the default name.</summary>
+    /// <param name="image">Has only the new protection.</param>
+    private void RequireDeadLetterTopics(CallContext call, ClusterImage image, ProtectionChanged protection)
+    {
+        string namesake = protection.Name + QueueConfigs.DeadLetterSuffix;
+        IEnumerable<string> others =
+            from queue in image.Topics.Values
+            where queue.Settings.IsQueue && ProtectedNames.OfName(image, queue.Name).Any()
+            let target = DeadLetterReferences.TopicOf(image, queue.Name)
+            where target != "" && ProtectedNames.Extending(image, queue.Name, target) is not []
+            select target;
+        if (image.FindTopic(namesake) is not null && ProtectedNames.OfName(image, namesake).Any()
+            && DeadLetterReferences.TopicOf(image, protection.Name) != namesake)
+        {
+            others = others.Append(namesake);
+        }
+
+        foreach (string topic in others)
+        {
+            if (authorizer.Denial(call, AclOperation.Alter, Resource.Topic(topic), isNameKnown: false) is { } denial)
+            {
+                throw new AdminException(
+                    denial.Code, $"A queue's protection also covers its dead-letter topic. {denial.Message}");
+            }
+        }
     }
 
     /// <summary>A longer prefix or a topic within the prefix may belong to another team.</summary>

@@ -293,6 +293,8 @@ internal sealed class TopicRestorer(
             is { } declared && effective.IsQueue)
         {
             draft.Steps.Add(ChangeTopology.Of(declared));
+            if (declared.Overrides is { } overrides && overrides.RequiredLevel <= cluster.Image.Level)
+                draft.Steps.Add(ChangeTopology.Of(overrides with { Queue = declared.Id }));
         }
     }
 

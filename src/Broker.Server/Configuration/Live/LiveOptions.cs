@@ -39,7 +39,20 @@ public sealed class LiveOptions(BrokerOptions own)
 
     /// <summary>The effective options with each broker's values that can discard, for settings that interact.</summary>
     internal IEnumerable<BrokerOptions> OfEachBroker(ClusterImage image) =>
-        ValuesByBroker(image).Values.Select(values => WithDynamic(values.ApplyTo(own), image));
+        ValuesByBroker(image).Values.Select(values => WithDynamic(values.ApplyTo(own), image, own.Id));
+
+    /// <summary>What a broker's settings contribute to the rules at this image.</summary>
+    /// <param name="broker"><see cref="BrokerId.None"/> stands for one without dynamic configs of its own.</param>
+    internal RuleDefaults DefaultsOf(ClusterImage image, BrokerId broker)
+    {
+        Reading reading = Read(image);
+        BrokerOptions options = image.ConfigsOf(own.Id).IsEmpty && broker == BrokerId.None
+            ? reading.Options
+            : WithDynamic(reading.Static, image, broker);
+        return new(
+            options.Topics.Configs.Values, options.Groups.Share.Defaults, options.Groups.Share.Bounds,
+            options.Backup.RetentionExtension);
+    }
 
     /// <summary>Stores what a process described. It counts while the image has no values for that broker.</summary>
     /// <param name="values">Null if the process cannot describe them.</param>
@@ -103,12 +116,12 @@ public sealed class LiveOptions(BrokerOptions own)
             return last with { Sources = sources, ByBroker = byBroker, Unknown = unknown };
         BrokerOptions options = agreed.ApplyTo(own);
         BrokerOptions given = ReferenceEquals(options, own) ? Described : StaticValues.AsGiven(options);
-        return new(sources, byBroker, unknown, agreed, given, WithDynamic(options, image));
+        return new(sources, byBroker, unknown, agreed, given, WithDynamic(options, image, own.Id));
     }
 
     // A value that this version cannot parse was set by a newer one that allows more, and is ignored.
-    private BrokerOptions WithDynamic(BrokerOptions start, ClusterImage image) =>
-        image.ConfigsOf(BrokerId.None).Concat(image.ConfigsOf(own.Id)).Aggregate(
+    private static BrokerOptions WithDynamic(BrokerOptions start, ClusterImage image, BrokerId broker) =>
+        image.ConfigsOf(BrokerId.None).Concat(image.ConfigsOf(broker)).Aggregate(
             start, (options, config) => DynamicSettings.Find(config.Key)?.Set(options, config.Value) ?? options);
 
     private sealed record Peer(ProcessIncarnation Process, StaticValues? Values);

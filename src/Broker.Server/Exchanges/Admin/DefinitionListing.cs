@@ -5,6 +5,7 @@ using Broker.Metadata.Fields;
 using Broker.Model.Acls;
 using Broker.Protocol;
 using Broker.Protocol.Admin.Exchanges;
+using Broker.Server.Configuration.Live;
 using Broker.Server.Exchanges.Services;
 using Broker.Server.Security;
 using Broker.Server.Services;
@@ -13,7 +14,8 @@ namespace Broker.Server.Exchanges.Admin;
 
 /// <summary>Lists the declarations that a caller may describe, also without a metadata leader. Thread-safe.</summary>
 internal sealed class DefinitionListing(
-    TopologyLog log, Authorizer authorizer, Func<CancellationToken, Task<Func<string, string, ExchangeRates>?>> survey)
+    TopologyLog log, Authorizer authorizer, LiveOptions options,
+    Func<CancellationToken, Task<Func<string, string, ExchangeRates>?>> survey)
 {
     /// <summary>A generated name lets a user write to the queue, so only its creator and operators see it.</summary>
     public static bool Sees(Authorizer authorizer, in CallContext call, QueueDeclaration queue) =>
@@ -101,12 +103,12 @@ internal sealed class DefinitionListing(
         exchange.IsInternal, FieldJson.FromTable(exchange.Arguments))
         {
             IsBuiltIn = exchange.IsBuiltIn,
-            AppliedPolicies = EffectiveSettings.StatusOf(exchange.Applied),
-            Settings = EffectiveSettings.Of(exchange),
+            AppliedPolicies = RuleListing.StatusOf(exchange.Applied),
+            Settings = RuleListing.Of(exchange),
             Rates = ratesOf?.Invoke(exchange.VirtualHost, exchange.Name),
         };
 
-    private static QueueDefinition Describe(ClusterImage image, QueueDeclaration queue, FieldTable policy) => new(
+    private QueueDefinition Describe(ClusterImage image, QueueDeclaration queue, FieldTable policy) => new(
         queue.Name, queue.VirtualHost, queue.IsDurable, queue.IsAutoDelete, FieldJson.FromTable(queue.Arguments),
         FieldJson.FromTable(policy))
     {
@@ -115,8 +117,8 @@ internal sealed class DefinitionListing(
         Owner = queue.IsTransient ? queue.Owner.Value : null,
         Exclusive = queue.IsExclusive,
         DelayedExchange = queue.HoldsDelays ? queue.Settings.DeadLetterExchange : null,
-        AppliedPolicies = EffectiveSettings.StatusOf(queue.Applied),
-        Settings = EffectiveSettings.Of(image, queue),
+        AppliedPolicies = RuleListing.StatusOf(queue.Applied),
+        Settings = RuleListing.Of(image, queue, options.At(image).Groups.Share),
     };
 
     private static PolicyDefinition Describe(PolicyDeclaration policy) => new(

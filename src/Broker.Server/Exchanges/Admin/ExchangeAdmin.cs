@@ -67,7 +67,7 @@ internal sealed class ExchangeAdmin(TopologyService topology, TopologyLog log, T
 
     private static AdminException Invalid(string message) => new(ErrorCode.InvalidRequest, message);
 
-    private static BindingKind KindOf(BindingDefinition binding) =>
+    public static BindingKind KindOf(BindingDefinition binding) =>
         DestinationTypes.IndexOf(binding.DestinationType) is >= 0 and int kind
             ? (BindingKind)kind
             : throw Invalid("the destination type must be queue, exchange or topic");
@@ -179,7 +179,7 @@ internal sealed class ExchangeAdmin(TopologyService topology, TopologyLog log, T
     }
 
     /// <summary>JSON has fewer types, so a listed binding stands for the stored one that it came from.</summary>
-    private static FieldTable ArgumentsOf(ClusterImage image, BindingDefinition binding)
+    public static FieldTable ArgumentsOf(ClusterImage image, BindingDefinition binding)
     {
         FieldTable given = FieldJson.ToTable(binding.Arguments);
         ExchangeImage? source = given.IsEmpty ? null : image.Topology.FindExchange(binding.VirtualHost, binding.Source);

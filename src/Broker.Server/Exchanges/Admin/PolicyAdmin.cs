@@ -16,7 +16,6 @@ namespace Broker.Server.Exchanges.Admin;
 internal sealed class PolicyAdmin(TopologyService topology, TopologyLog log, TopologyAccess access)
 {
     private const int MaxChanges = 10_000;
-    private const int MaxDiscards = 10;
 
     public async Task<ChangePoliciesResponse> RunAsync(CallContext call, ChangePoliciesRequest request)
     {
@@ -34,12 +33,14 @@ internal sealed class PolicyAdmin(TopologyService topology, TopologyLog log, Top
             await log.CatchUpAsync(call);
         await topology.PrepareAsync(call);
         ClusterImage image = log.Image;
-        if (PolicyPlanner.Change(image, changes, out PolicyMove[] moves).Refusal is { } refusal)
+        ChangeDraft draft = new(image);
+        MetadataRecord[][] records =
+            draft.ChangePolicies(changes, out Refusal? invalid) ?? throw ReplyException.Of(invalid!);
+        MetadataReview review = draft.Review(log.Reviews);
+        if (review.RefusalOf(records.SelectMany(each => each)) is { } refusal)
             throw ReplyException.Of(refusal);
 
-        var moved = (from move in moves from id in move.Policies.Select(at => at.Id).Distinct() select (id, move))
-            .ToLookup(each => each.id, each => each.move);
-        PolicyEffect[] effects = [.. changes.Zip(named, (change, at) => EffectOf(image, change, [.. moved[at.Id]]))];
+        PolicyEffect[] effects = [.. changes.Zip(records, (change, made) => EffectOf(image, change, made, review))];
         if (request.ValidateOnly)
             return new(effects);
         if (changes.Where((_, i) => effects[i].Changed).ToArray() is [_, ..] needed)
@@ -51,21 +52,20 @@ internal sealed class PolicyAdmin(TopologyService topology, TopologyLog log, Top
 
     private static AdminException Invalid(string message) => new(ErrorCode.InvalidRequest, message);
 
-    private static PolicyEffect EffectOf(ClusterImage image, TopologyRecord change, PolicyMove[] moves)
+    private static PolicyEffect EffectOf(
+        ClusterImage image, TopologyRecord change, MetadataRecord[] records, MetadataReview review)
     {
         PolicyDeclaration policy = PolicyPlanner.PolicyOf(change);
-        int queues = moves.Count(each => each.Before is QueueDeclaration);
-        PolicyMove[] losing = Array.FindAll(moves, each => each.Loss is not null);
-        List<string> discards = [.. losing.Take(MaxDiscards).Select(each => $"{each.Before}: {each.Loss}")];
-        if (losing.Length > MaxDiscards)
-            discards.Add($"and {losing.Length - MaxDiscards} more queue(s) or exchange(s)");
+        PoliciesApplied[] moves = [.. records.OfType<PoliciesApplied>()];
+
+        // As in RabbitMQ, a policy may be set before the exchange that it names is declared.
         return new(
             new(policy.Name, policy.VirtualHost, policy.IsOperator),
             Existed: image.Topology.FindPolicy(policy) is not null,
             Changed: !TopologyPlanner.IsDone(image.Topology, change),
-            queues,
-            moves.Length - queues,
-            discards);
+            moves.Count(each => !each.Queue.IsEmpty),
+            moves.Count(each => each.Queue.IsEmpty),
+            [.. Loss.Summarize(review.LossesOf(records).Where(each => !each.IsOfMissingExchange), _ => true)]);
     }
 
     private TopologyRecord[] Decode(CallContext call, ChangePoliciesRequest request)

@@ -72,9 +72,7 @@ internal sealed class ChannelConsumer(
             IsSequential = false,
             IsPassive = tag is null,
             StaysAttached = true,
-            Timeout = queue.IsTransient
-                ? TimeSpan.FromMilliseconds(Math.Min(queue.Settings.ConsumerTimeoutMs ?? 0, int.MaxValue))
-                : null,
+            Timeout = queue.IsTransient ? connection.Flow.RulesOf(queue).ConsumerTimeout : null,
         };
         try
         {

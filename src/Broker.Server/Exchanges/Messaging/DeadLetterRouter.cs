@@ -26,7 +26,9 @@ internal sealed class DeadLetterRouter(
     private const int MaxPauseMs = 1000;
     private const int MaxBytesInFlight = 2 << 20;
 
-    private ExchangeTopology Topology => router.Leaders.Cluster.Image.Topology;
+    private ClusterImage Image => router.Leaders.Cluster.Image;
+
+    private ExchangeTopology Topology => Image.Topology;
 
     /// <inheritdoc cref="DeadLetterSender.Republish"/>
     public async Task<string?> SendAsync(ExchangeLetters letters)
@@ -107,7 +109,7 @@ internal sealed class DeadLetterRouter(
 
         string rule = queue.HoldsDelays
             ? $"delayed exchange {exchange}"
-            : JobDiscards.ExplainArgument(queue, "x-dead-letter-exchange", exchange);
+            : JobDiscards.Explain(RuleResolver.For(Image, queue), RuleResolver.Exchange, exchange);
         discards.Log.Add(
             AuditLog.Escape(queue.Topic), DiscardReason.Unroutable, unrouted.Count,
             $"{rule} routes them to no queue, or only in a cycle");
@@ -156,6 +158,8 @@ internal sealed class DeadLetterRouter(
             RouteTarget[] targets = topology.RouteDeadLetter(queue, letter.Key, letter.Headers, letter.Message);
             if (targets.Length == 0 && KeepsUnrouted(queue))
                 letter.Error = $"Exchange '{exchange}' routes '{letter.Key}' to no queue. Bind one.";
+            else if (letter.Written.Count == 0 && targets.All(IsCycle) && ProtectedNames.KeepsUnrouted(Image, queue))
+                letter.Error = $"Exchange '{exchange}' routes '{letter.Key}' only in a cycle. Bind another queue.";
             else if (Topology.FindExchange(queue.VirtualHost, exchange) is null && !queue.HoldsDelays)
                 monitor.ReportLoss("a queue's dead-letter exchange does not exist; declare it");
 
@@ -163,22 +167,20 @@ internal sealed class DeadLetterRouter(
             MessageOrigin origin = new(DeadLetterOwner.Decode(queue.DeadLetterCreator), queue.VirtualHost, exchange);
             targets = Array.FindAll(targets, each => !letter.Written.Contains(each.Id));
             return (letter.Written.Count > 0 ? fullTeams.Exclude(targets, origin) : targets)
-                .Where(each => each.Queue is null || queue.HoldsDelays
-                    || !DeathHistory.IsCycle(letter.Headers, each.Queue.Name))
-                .Select(QueueDirectory.DestinationOf);
+                .Where(each => !IsCycle(each)).Select(QueueDirectory.DestinationOf);
         }
         catch (ReplyException denial)
         {
             letter.Error = denial.Message;
             return [];
         }
+
+        bool IsCycle(RouteTarget target) =>
+            target.Queue is not null && !queue.HoldsDelays && DeathHistory.IsCycle(letter.Headers, target.Queue.Name);
     }
 
-    /// <summary>Otherwise, deleting an exchange or binding would discard a protected queue's dead letters.</summary>
     private bool KeepsUnrouted(QueueDeclaration queue) =>
-        queue.Settings["x-dead-letter-strategy"].AsText == "at-least-once"
-        || (queue is { IsTransient: false, HoldsDelays: false }
-            && ProtectedNames.Covering(router.Leaders.Cluster.Image, queue.Topic).Any());
+        RuleResolver.For(Image, queue).KeepsUnrouted || ProtectedNames.KeepsUnrouted(Image, queue);
 
     private async Task WriteAsync(ICallerSession session, Destination target, Letter[] letters)
     {

@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+using Broker.Metadata;
 using Broker.Metadata.Exchanges;
 using Broker.Metadata.Fields;
 using Broker.Server.Exchanges.Messaging.Messages;
@@ -24,11 +26,26 @@ internal sealed record MessageFlow(
     FullTeams FullTeams,
     MemoryBudget Unwritten)
 {
+    private readonly ConditionalWeakTable<QueueDeclaration, Resolved> _rules = [];
+
     /// <summary>
     /// Admits large messages, and counts them until they are written. A window lets each connection publish one message
     /// of any size, so it does not limit many connections. Nothing that waits for this budget counts in it.
     /// </summary>
     public required MemoryBudget LargeMessages { get; init; }
+
+    /// <summary>The queue's current rules. They are resolved once for each image.</summary>
+    public QueueRules RulesOf(QueueDeclaration queue)
+    {
+        ClusterImage image = Router.Leaders.Cluster.Image;
+        if (!_rules.TryGetValue(queue, out var known) || known.Index != image.Index)
+        {
+            known = new(image.Index, Router.Options.At(image).Groups.Share.For(queue, image));
+            _rules.AddOrUpdate(queue, known);
+        }
+
+        return known.Rules;
+    }
 
     /// <summary>Authorizes a message. A direct reply's target has a declaration that is not stored.</summary>
     /// <param name="headers">For routing, so including <c>BCC</c>.</param>
@@ -47,4 +64,6 @@ internal sealed record MessageFlow(
     /// <param name="changed">Called when the connection may have become or ceased to be full or blocked.</param>
     public MessageConnection Connect(ClientContext client, TopologySession topology, Action changed) =>
         new(this, client, topology, changed);
+
+    private sealed record Resolved(long Index, QueueRules Rules);
 }

@@ -1,3 +1,4 @@
+using Broker.Metadata;
 using Broker.Metadata.Exchanges;
 using Broker.Protocol;
 using Broker.Protocol.Records;
@@ -36,9 +37,10 @@ internal sealed class Outbox(ChannelPublisher owner, MessageConnection connectio
     public long Count => _added - _completed;
 
     /// <summary>The log knows only the size of whole records, so publishers enforce this limit on bodies.</summary>
-    private long? MaxBytes => Queue is { IsTransient: false, Settings: { DropsHead: false, MaxLengthBytes: var max } }
-        ? max
-        : null;
+    private long? MaxBytes =>
+        Queue is { IsTransient: false } && Rules is { DropsBeyondBytes: null } rules ? rules.MaxBytes : null;
+
+    private QueueRules? Rules => Queue is null ? null : connection.Flow.RulesOf(Queue);
 
     public void Add(PendingMessage message)
     {
@@ -90,8 +92,11 @@ internal sealed class Outbox(ChannelPublisher owner, MessageConnection connectio
             ProduceResult[] results =
                 await (MaxBytes is { } max ? WriteWithinAsync(records, max) : owner.Writer.WriteAsync(target, records));
             connection.Copies.Leave(SizeOf(batch));
-            if (Queue is { Settings: { DeadLettersRejected: true, DeadLetterExchange: not null } })
+            if (Array.Exists(results, static each => each.Error is not null)
+                && Rules is { OfRefused: Overflow.DeadLetterRefused, DeadLetterExchange: not null })
+            {
                 await DeadLetterAsync([.. records.Where((_, i) => results[i].Error is { IsLengthLimit: true })]);
+            }
 
             (List<PendingMessage> done, List<PendingMessage> left, string? reason) = (new(batch.Count), [], null);
             for (int i = 0; i < batch.Count; i++)
@@ -125,7 +130,7 @@ internal sealed class Outbox(ChannelPublisher owner, MessageConnection connectio
             return false;
         }
 
-        bool isExpected = error.IsLengthLimit && Queue is { Settings.DropsHead: false };
+        bool isExpected = error.IsLengthLimit && Rules is { OfRefused: > Overflow.Reject };
         bool isConfirmed = message.Confirm is not null;
         if (!isExpected && !isConfirmed && !IsPermanent(error) && owner.MayRetry)
             return true;
@@ -135,8 +140,9 @@ internal sealed class Outbox(ChannelPublisher owner, MessageConnection connectio
         return false;
     }
 
-    private async Task<ProduceResult[]> WriteWithinAsync(List<OutgoingRecord> records, long free)
+    private async Task<ProduceResult[]> WriteWithinAsync(List<OutgoingRecord> records, long max)
     {
+        long free = max;
         try
         {
             QueueDirectory queues = connection.Flow.Queues;
@@ -148,9 +154,14 @@ internal sealed class Outbox(ChannelPublisher owner, MessageConnection connectio
         }
 
         List<int> fitting = [];
+        bool waits = Rules is { OfRefused: Overflow.Reject };
         for (int i = 0; i < records.Count; i++)
         {
-            if (records[i].Value!.Value.Length is var bytes && bytes > free)
+            // A message that waits for space must not be overtaken, and fits into an empty queue whatever its size.
+            int bytes = records[i].Value!.Value.Length;
+            if (waits && bytes > free && free < max)
+                break;
+            if (!waits && bytes > free)
                 continue;
             fitting.Add(i);
             free -= bytes;

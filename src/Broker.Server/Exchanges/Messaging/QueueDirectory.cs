@@ -99,7 +99,7 @@ internal sealed class QueueDirectory(
     /// </summary>
     public async Task ExpireWhenAbandonedAsync(QueueDeclaration queue)
     {
-        if (Image.FindTopic(queue.Id) is not { Settings.UnusedExpiryMs: < 0 })
+        if (Image.FindTopic(queue.Id) is null || RuleResolver.For(Image, queue).ExpiresMs is not null)
             return;
         ConfigChange expiry = new(QueueConfigs.UnusedExpiryMs, ConfigOperation.Set, AbandonedExpiryMs);
         ConfigResource change = new(ConfigResource.Topic, queue.Topic, ReplacesAll: false, [expiry]);

@@ -16,8 +16,8 @@ namespace Broker.Server.Exchanges.Services;
 /// <see cref="ImageLease"/> holds, and a change returns once every other lease covers it or has expired. Thread-safe.
 /// </summary>
 internal sealed class TopologyLog(
-    IClusterView cluster, ControllerClient controller, MetadataWatch watch, ImageLease lease, AuditLog audit,
-    TimeProvider time)
+    IClusterView cluster, ControllerClient controller, MetadataWatch watch, ImageLease lease, ReviewContext reviews,
+    AuditLog audit, TimeProvider time)
 {
     private static readonly TimeSpan BarrierTimeout = TimeSpan.FromSeconds(2);
 
@@ -31,6 +31,8 @@ internal sealed class TopologyLog(
     private long _leaderlessTerm = -1;
 
     public ClusterImage Image => cluster.Image;
+
+    public ReviewContext Reviews => reviews;
 
     /// <summary>The image for routing. While the lease holds, the controller removes the lost queues.</summary>
     public ClusterImage Routes => lease.IsHeld ? Image : _lost.ExcludeFromImage();
@@ -81,11 +83,16 @@ internal sealed class TopologyLog(
     /// <returns>Whether it changes anything.</returns>
     public async Task<bool> ChangeAsync(CallContext call, TopologyRecord record, bool validateOnly = false)
     {
-        Plan plan = TopologyPlanner.Change(Image, record);
+        ClusterImage image = Image;
+        Plan plan = TopologyPlanner.Change(image, record);
         if (plan.Refusal is { } invalid)
             throw ReplyException.Of(invalid);
         if (validateOnly)
-            return plan.Records.Count > 0;
+        {
+            return MetadataReview.Refuse(image, plan.Records, reviews) is { } loss
+                ? throw ReplyException.Of(loss)
+                : plan.Records.Count > 0;
+        }
 
         if (plan.Records.Count > 0)
         {

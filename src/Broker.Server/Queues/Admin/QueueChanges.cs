@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Broker.Metadata;
+using Broker.Metadata.Exchanges;
 using Broker.Model;
 using Broker.Protocol;
 using Broker.Server.Configuration.Live;
@@ -88,7 +89,8 @@ internal sealed class QueueChanges(
             AlterGroupConfigs { Spec: var spec } => [Altered(Resource.Group(spec.Group), spec.Changes)],
             BeginTopicRestore { Topic: var topic, Restore: var restore } =>
                 [("RestoreTopic", Resource.Topic(topic.Name), $"point={restore.Point} source={restore.Source}")],
-            ChangeTopology change => [TopologyLog.Describe(change.Decode())],
+            ChangeTopology change when change.Decode() is var record and not QueueOverrides =>
+                [TopologyLog.Describe(record)],
             DeleteTopics delete => Deleted(delete.Topics),
             CommitQueueDeletion delete => Deleted(delete.Topics),
             _ => [],

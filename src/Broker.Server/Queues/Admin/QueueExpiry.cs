@@ -1,5 +1,4 @@
 using Broker.Metadata;
-using Broker.Metadata.Exchanges;
 using Broker.Model;
 using Broker.Protocol;
 using Broker.Protocol.Admin;
@@ -134,10 +133,7 @@ internal sealed partial class QueueExpiry(
     private async Task ExpireAsync(CallContext self, ExpiringQueue queue)
     {
         long jobs = 0;
-        QueueDeclaration? declared = cluster.Image.Topology.FindQueue(queue.Id);
-        string rule = declared?.Settings.ExpiresMs == queue.ExpiryMs
-            ? JobDiscards.ExplainArgument(declared, "x-expires", $"{queue.ExpiryMs}")
-            : $"{QueueConfigs.UnusedExpiryMs}={queue.ExpiryMs} (topic config)";
+        string rule = JobDiscards.Explain(new(cluster.Image, queue.Name), RuleResolver.Expiry, queue.ExpiryMs);
         try
         {
             await deleter.DeleteQueueAsync(self, await ConfirmAsync(), force: true, confirm: ConfirmAgainAsync);
@@ -162,8 +158,8 @@ internal sealed partial class QueueExpiry(
         async Task<TopicImage> ConfirmAsync()
         {
             ClusterImage image = cluster.Image;
-            if (image.FindTopic(queue.Id) is not { } topic || DelayQueues.ExpiryMsOf(image, topic) != queue.ExpiryMs
-                || image.TopicRestores.ContainsKey(queue.Id))
+            if (image.FindTopic(queue.Id) is not { } topic || image.TopicRestores.ContainsKey(queue.Id)
+                || new RuleResolver(image, topic.Name).ExpiresMs != queue.ExpiryMs)
             {
                 uses.Touch(queue.Name);
                 throw new AdminException(ErrorCode.NonEmptyGroup, null);

@@ -67,13 +67,15 @@ internal sealed class QueueInspector(
             return null;
         }
 
-        ShareGroupConfig config = options.At(image).Groups.Share.For(group, image);
+        QueueRules config = options.At(image).Groups.Share.For(group, image);
         return new()
         {
-            TtlMs = config.RecordTtlMs > 0 ? config.RecordTtlMs : null,
-            MaxLength = queue?.MaxBacklogRecords >= 0 ? queue.MaxBacklogRecords : null,
-            Overflow = queue?.DropsOldest == true ? QueuePolicies.DropOldest : QueuePolicies.Reject,
-            UnusedExpiryMs = queue?.UnusedExpiryMs >= 0 ? queue.UnusedExpiryMs : null,
+            TtlMs = config.TtlMs,
+            MaxLength = config.MaxLength,
+            Overflow = config.DropsOldest || config is { LengthOverflow: Overflow.DropOldest, MaxBytes: null }
+                ? QueuePolicies.DropOldest
+                : QueuePolicies.Reject,
+            UnusedExpiryMs = config.ExpiresMs,
             SingleActiveConsumer = config.HasSingleActiveConsumer,
             ConsumerTimeoutMs = (long)config.ConsumerTimeout.TotalMilliseconds is > 0 and long ms ? ms : null,
             RetryOvertaking = config.OvertakesRetries,

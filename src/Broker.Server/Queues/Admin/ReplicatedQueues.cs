@@ -81,7 +81,7 @@ internal sealed class ReplicatedQueues(
             return;
         try
         {
-            if (topic.Settings.UnusedExpiryMs < 0)
+            if (new RuleResolver(log.Image, topic.Name).ExpiresMs is null)
             {
                 await changes.CommitAsync(
                     self, QueueChanges.Configure(topic, new() { [QueueConfigs.UnusedExpiryMs] = AbandonedExpiryMs }));
@@ -92,7 +92,7 @@ internal sealed class ReplicatedQueues(
         }
         catch (AdminException failure)
         {
-            if (log.Image.FindTopic(queue.Id) is { Settings.UnusedExpiryMs: < 0 })
+            if (log.Image.FindTopic(queue.Id) is not null && RuleResolver.For(log.Image, queue).ExpiresMs is null)
                 throw ReplyException.Of(failure.Code, failure.Message);
         }
 

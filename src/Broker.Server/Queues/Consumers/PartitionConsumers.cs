@@ -1,4 +1,4 @@
-using Broker.Server.Configuration;
+using Broker.Metadata;
 using Broker.Server.Controller;
 using Broker.Server.Partitions;
 using Broker.Server.Queues.State;
@@ -57,10 +57,10 @@ internal sealed class PartitionConsumers(SharePartition share, SoleConsumer? inh
     {
         get
         {
-            ShareGroupConfig config = share.Config;
+            QueueRules config = share.Config;
             lock (_gate)
             {
-                return config.Rules is null ? 0 : _present.Values.Sum(each => IsReady(each)
+                return !config.IsDeclared ? 0 : _present.Values.Sum(each => IsReady(each)
                     && (!config.HasSingleActiveConsumer || (_sole?.Member ?? each.Member) == each.Member)
                     && !(config.HasSingleActiveConsumer && IsOutranked(each)) ? each.Credit : 0L);
             }

@@ -35,6 +35,11 @@ internal static class DeadLetterOwner
         return isOwn || Of(group, image).Address == BrokerAddress;
     }
 
+    /// <summary>Whether a queue's protection may extend to its dead-letter topic, by the owner's ACLs.</summary>
+    public static bool MayProtect(string queue, string target, ClusterImage image, Authorizer authorizer) =>
+        Of(queue, image) is var owner && (authorizer.Allows(owner, AclOperation.Alter, Resource.Topic(target))
+            || authorizer.Allows(owner, AclOperation.Alter, Resource.Cluster));
+
     public static bool IsRecorded(string group, ClusterImage image) =>
         image.ConfigsOfGroup(group).ContainsKey(ShareConfigTable.DeadLetterOwner);
 

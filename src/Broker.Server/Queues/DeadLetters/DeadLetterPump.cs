@@ -127,9 +127,9 @@ internal sealed class DeadLetterPump(SharePartition share, QueueResources resour
     private async Task<string?> CopyAsync(DeliveryMachine machine, RangeMap<RecordState> pending)
     {
         ClusterImage image = resources.Cluster.Image;
-        ShareGroupConfig config = share.Store.ConfigOf(share.Group, image);
-        if (config is { DeadLetterTopic: null, Rules: { HasDeadLetterExchange: true } rules })
-            return await SendAsync(machine, pending, image, config, null, bytes => RepublishAsync(rules.Id, bytes));
+        QueueRules config = share.Store.ConfigOf(share.Group, image);
+        if (config is { UsesDeadLetterExchange: true, Declaration.Value: var queue })
+            return await SendAsync(machine, pending, image, config, null, bytes => RepublishAsync(queue, bytes));
         if (config.DeadLetterTopic is not { } name || name == share.Topic)
             return await DiscardAsync(pending, config.DeadLetterTopic);
 
@@ -169,7 +169,7 @@ internal sealed class DeadLetterPump(SharePartition share, QueueResources resour
         DeliveryMachine machine,
         RangeMap<RecordState> pending,
         ClusterImage image,
-        ShareGroupConfig config,
+        QueueRules config,
         RecordClassifier? selection,
         Func<byte[], Task<string?>> send)
     {
@@ -228,7 +228,7 @@ internal sealed class DeadLetterPump(SharePartition share, QueueResources resour
         && resources.Cluster.Image.FindTopic(topic) is not { Settings.IsQueue: true };
 
     /// <summary>A durable subscription's selector. Null if it has none, or this broker's may be outdated.</summary>
-    private RecordClassifier? SelectionOf(ClusterImage image, ShareGroupConfig config) =>
+    private RecordClassifier? SelectionOf(ClusterImage image, QueueRules config) =>
         SelectorOf(image) is { Length: > 0 } text
         && !share.MayHaveStaleConfig && resources.TypedProperties is { } typed
             ? new(config, new(Selector.Parse(text), typed))

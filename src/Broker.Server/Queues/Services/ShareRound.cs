@@ -1,6 +1,5 @@
 using Broker.Metadata;
 using Broker.Protocol;
-using Broker.Server.Configuration;
 using Broker.Server.Partitions.Transactions;
 using Broker.Server.Queues.Consumers;
 using Broker.Server.Queues.State;
@@ -46,7 +45,7 @@ internal sealed class ShareRound(string group, string member, MemoryBudget budge
     /// <summary>Whether the caller lost the group or a topic during the fetch, which then delivers nothing.</summary>
     public bool IsRevoked { get; set; }
 
-    public ShareGroupConfig? Config { get; set; }
+    public QueueRules? Config { get; set; }
 
     public int LockDurationMs => (int)(Config?.LockDuration.TotalMilliseconds ?? 0);
 

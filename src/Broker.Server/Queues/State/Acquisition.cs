@@ -1,5 +1,5 @@
+using Broker.Metadata;
 using Broker.Protocol.Records;
-using Broker.Server.Configuration;
 using Broker.Server.Queues.Consumers;
 using Broker.Server.Queues.Selectors;
 
@@ -38,7 +38,7 @@ internal sealed class Acquisition(string member)
     public bool NeverExpires => Kind == LockKind.Session;
 
     /// <summary>The group's config when the fetch began. The expiry times of its records may come from that.</summary>
-    public ShareGroupConfig? Config { get; set; }
+    public QueueRules? Config { get; set; }
 
     /// <summary>The member handles its records one after another, so it may hold several of an ordered group.</summary>
     public bool IsSequential

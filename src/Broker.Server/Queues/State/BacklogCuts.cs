@@ -12,7 +12,7 @@ internal sealed class BacklogCuts(DeliveryMachine machine, ReadySet ready, Faile
 
     private ShareLedger Ledger => machine.Ledger;
 
-    private bool DropsByPriority => machine.Config is { HasPriorities: true, Rules.DropsByPriority: true };
+    private bool DropsByPriority => machine.Config is { HasPriorities: true, DropsByPriority: true };
 
     /// <summary>Finishes the waiting records below an offset, and returns their number.</summary>
     public long Purge(long limit)

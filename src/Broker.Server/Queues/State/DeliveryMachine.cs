@@ -1,6 +1,6 @@
+using Broker.Metadata;
 using Broker.Model;
 using Broker.Protocol;
-using Broker.Server.Configuration;
 
 namespace Broker.Server.Queues.State;
 
@@ -63,7 +63,7 @@ internal sealed class DeliveryMachine
         }
     }
 
-    public ShareGroupConfig Config => _retries.Config;
+    public QueueRules Config => _retries.Config;
 
     /// <summary>Null unless the group is a queue's own, or its config reorders records.</summary>
     public BacklogIndex? Index { get; private set; }
@@ -154,12 +154,13 @@ internal sealed class DeliveryMachine
     private long LockExpiry => _uptime + (long)Config.LockDuration.TotalMilliseconds;
 
     /// <param name="isExtended">The cluster has reached <see cref="Metadata.FeatureLevel.QueueSemantics"/>.</param>
-    public void Configure(ShareGroupConfig config, bool isQueue, bool isExtended)
+    public void Configure(QueueRules config, bool isQueue, bool isExtended)
     {
-        bool keepsIndex = (config.Ordering, config.HasPriorities, config.ReadCommitted, config.RecordTtlMs)
-            == (Config.Ordering, Config.HasPriorities, Config.ReadCommitted, Config.RecordTtlMs)
+        bool keepsIndex = (config.Ordering, config.HasPriorities, config.ReadCommitted, config.TtlMs)
+            == (Config.Ordering, Config.HasPriorities, Config.ReadCommitted, Config.TtlMs)
             && config.Deduplicates == Config.Deduplicates;
-        (keepsIndex, _failures.Rules) = (keepsIndex && config.Rules == Config.Rules, config.Rules);
+        keepsIndex &= (config.Declaration, config.MaxBytes) == (Config.Declaration, Config.MaxBytes);
+        _failures.Rules = config;
         (_retries.Config, Allowance.Config, _isQueue, _isExtended) = (config, config, isQueue, isExtended);
         Ids = isExtended && config.Deduplicates ? Ids ?? new() : null;
         Ids?.WindowMs = config.DeduplicationWindowMs;
@@ -357,7 +358,7 @@ internal sealed class DeliveryMachine
                 continue;
             ScheduledRun run = scanned with { First = Math.Max(at, scanned.First) };
             IndexGap(at, run.First);
-            if (Config.Rules?.MaxBytes is { } maxBytes)
+            if (Config.MaxBytes is { } maxBytes)
                 (Index.Sizes ??= new(Ledger, maxBytes)).Add(run.First, run.End, run.BodyBytes);
             at = run.End;
             if (Ledger.Parked == 0 && run.First >= Ledger.FinishedEnd)

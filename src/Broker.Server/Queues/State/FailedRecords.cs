@@ -1,4 +1,4 @@
-using Broker.Server.Configuration;
+using Broker.Metadata;
 
 namespace Broker.Server.Queues.State;
 
@@ -67,5 +67,5 @@ internal sealed class FailedRecords(ShareLedger ledger, DeliveryCounts counts)
 
     /// <summary>Whether the queue's own arguments or length limit ask for such records to be discarded.</summary>
     private bool IsIntended(RecordStatus reason) => reason == RecordStatus.Dropped
-        || (Rules is { } rules && (reason != RecordStatus.Exhausted || rules.HasOwnDeliveryLimit));
+        || (Rules is { IsDeclared: true } rules && (reason != RecordStatus.Exhausted || rules.HasOwnDeliveryLimit));
 }

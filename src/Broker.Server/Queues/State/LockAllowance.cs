@@ -1,4 +1,4 @@
-using Broker.Server.Configuration;
+using Broker.Metadata;
 
 namespace Broker.Server.Queues.State;
 
@@ -8,9 +8,9 @@ internal sealed class LockAllowance(LockTable locks, ReadySet ready)
     /// <summary>A member without locks gets this many, even if others have taken all that memory allows.</summary>
     private const int GuaranteedLocks = 8;
 
-    public ShareGroupConfig Config { get; set; } = new();
+    public QueueRules Config { get; set; } = new();
 
-    /// <summary>With <see cref="ShareGroupConfig.LocksByMemory"/>, the locks allowed beyond the usual number.</summary>
+    /// <summary>With <see cref="QueueRules.LocksByMemory"/>, the locks allowed beyond the usual number.</summary>
     public long MaxExtra { get; set; }
 
     /// <summary>The locks beyond the usual number. Each may become a run, so it counts as an entry.</summary>

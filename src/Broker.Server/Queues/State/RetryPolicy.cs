@@ -1,4 +1,4 @@
-using Broker.Server.Configuration;
+using Broker.Metadata;
 
 namespace Broker.Server.Queues.State;
 
@@ -10,7 +10,7 @@ internal sealed class RetryPolicy
     /// <summary>Without a limit the stored count stops here, below the half at which fetches are throttled.</summary>
     private const int MaxUnlimitedCount = 16_000;
 
-    public ShareGroupConfig Config { get; set; } = new();
+    public QueueRules Config { get; set; } = new();
 
     /// <summary>
     /// Records with one delivery left whose session was lost. After a failover, one more loss finds them again.
@@ -31,7 +31,7 @@ internal sealed class RetryPolicy
 
     public int DeliveryLimit => Math.Min(Config.DeliveryCountLimit, short.MaxValue);
 
-    private bool IsUnlimited => Config is { Rules: not null, DeliveryCountLimit: int.MaxValue };
+    private bool IsUnlimited => Config is { IsDeclared: true, DeliveryCountLimit: int.MaxValue };
 
     /// <summary>The state of records whose delivery has failed.</summary>
     /// <param name="now">Unix milliseconds.</param>

@@ -18,26 +18,24 @@ internal sealed class LocalStore(string name, QueueRules rules, ShareBudget budg
     private const int ChunkCost = 128;
     private const int FileBytes = 512 << 10;
 
+    private static readonly TopicSettings PlainQueue = TopicSettings.Default with { IsQueue = true };
+
     private readonly Lock _gate = new();
     private readonly RangeMap<Chunk> _chunks = new();
-    private volatile ShareGroupConfig _config = rules.ToTransientConfig();
+    private volatile QueueRules _rules = rules;
     private long _end;
     private long _filesEnd;
     private long _memoryBytes;
     private long _diskBytes;
     private bool _isClosed;
 
-    public PartitionId Id => new(new(rules.Id), 0);
+    public PartitionId Id => new(_rules.Declaration, 0);
 
     public string Topic => name;
 
-    public TopicSettings Settings { get; private set; } = rules.ToTransientSettings();
+    public TopicSettings Settings => PlainQueue;
 
-    public QueueRules Rules
-    {
-        get => _config.Rules!;
-        set => (Settings, _config) = (value.ToTransientSettings(), value.ToTransientConfig());
-    }
+    public QueueRules Rules { get => _rules; set => _rules = value; }
 
     public ShareBudget Budget => budget;
 
@@ -55,7 +53,7 @@ internal sealed class LocalStore(string name, QueueRules rules, ShareBudget budg
 
     public long EndOf(bool readCommitted) => Volatile.Read(ref _end);
 
-    public ShareGroupConfig ConfigOf(string group, ClusterImage image) => _config;
+    public QueueRules ConfigOf(string group, ClusterImage image) => _rules;
 
     /// <summary>Takes ownership of a batch, and assigns its offsets.</summary>
     public void Append(byte[] batch, int records)

@@ -1,7 +1,7 @@
+using Broker.Metadata;
 using Broker.Metadata.Exchanges.Policies;
 using Broker.Protocol.Records;
 using Broker.Replication;
-using Broker.Server.Configuration;
 using Broker.Server.Discarding;
 using Broker.Server.Queues.Consumers;
 using Broker.Server.Queues.State;
@@ -62,7 +62,7 @@ internal sealed class TransientQueue : Deadline
     /// <returns>The positions of the records that the length limit refused.</returns>
     public async ValueTask<List<int>> AppendAsync(ReadOnlyMemory<byte> batches)
     {
-        if (Rules is not { Rejects: true } or { MaxLength: null, MaxBytes: null })
+        if (Rules.OfRefused == Overflow.DropOldest)
             return Append(batches, default, credit: 0);
         await _limitedAppends.EnterAsync(CancellationToken.None);
         try
@@ -134,9 +134,10 @@ internal sealed class TransientQueue : Deadline
             _isUnused = true;
         }
 
-        string rule = Rules.AutoDeletes && _wasConsumed ? "auto-delete (queue declaration)"
-            : JobDiscards.ExplainArgument(
-                _resources.Cluster.Image.Topology.FindQueue(new(Rules.Id)), "x-expires", $"{Rules.ExpiresMs}");
+        ClusterImage image = _resources.Cluster.Image;
+        string rule = (Rules.AutoDeletes && _wasConsumed) || image.Topology.FindQueue(Rules.Declaration) is not { } own
+            ? "auto-delete (queue declaration)"
+            : JobDiscards.Explain(RuleResolver.For(image, own), RuleResolver.Expiry, Rules.ExpiresMs);
         _resources.Discards.Log.Add(
             $"transient queue {AuditLog.Escape(Share.Topic)}", DiscardReason.UnusedQueue, Share.Describe().Backlog,
             rule);
@@ -155,7 +156,7 @@ internal sealed class TransientQueue : Deadline
             for (reader.Open(batch); reader.TryRead(out RecordView record); position++)
             {
                 (long Records, long Bytes) next = (waiting.Records + 1, waiting.Bytes + record.Value.Length);
-                if (Rules.Rejects && Rules.IsExceededBy(next.Records, next.Bytes, credit))
+                if (Rules.OfRefused != Overflow.DropOldest && Rules.IsExceededBy(next.Records, next.Bytes, credit))
                 {
                     refused.Add(position);
                     continue;

@@ -1,9 +1,9 @@
+using Broker.Metadata;
 using Broker.Metadata.Exchanges;
 using Broker.Model;
 using Broker.Protocol;
 using Broker.Replication;
 using Broker.Server.Budgets;
-using Broker.Server.Configuration;
 using Broker.Server.Timing;
 using Broker.Storage;
 
@@ -54,10 +54,10 @@ internal sealed class TransientQueues(ProcessIncarnation process, SpillFiles fil
                 return found;
             if (_isClosed || DeclarationOf(id) is not { } declared)
                 return null;
-            found ??= Add(declared.Topic, QueueRules.Of(declared), declared.Principal, isDeclared: true);
+            found ??= Add(declared.Topic, RulesOf(declared), declared.Principal, isDeclared: true);
             if (ReferenceEquals(found.Policies, declared.Applied))
                 return found;
-            (found.Policies, found.Store.Rules) = (declared.Applied, QueueRules.Of(declared));
+            (found.Policies, found.Store.Rules) = (declared.Applied, RulesOf(declared));
         }
 
         found.Touch();
@@ -68,8 +68,9 @@ internal sealed class TransientQueues(ProcessIncarnation process, SpillFiles fil
     /// <summary>Adds a queue that is not in the metadata, until <see cref="Remove"/>.</summary>
     public void AddUndeclared(TopicId id, string? user)
     {
+        QueueDeclaration queue = new("", TopologyNames.DirectReplyTo) { Id = id, Owner = resources.Cluster.Self };
         lock (_gate)
-            Add(TopologyNames.DirectReplyTo, new(id.Value), user, isDeclared: false);
+            Add(queue.Name, RulesOf(queue), user, isDeclared: false);
     }
 
     public void Remove(TopicId id)
@@ -132,11 +133,17 @@ internal sealed class TransientQueues(ProcessIncarnation process, SpillFiles fil
         return (ErrorCode.PolicyViolation, "Transient queues lack memory and disk space. Consume or purge them.");
     }
 
+    private QueueRules RulesOf(QueueDeclaration queue) => RuleResolver.For(resources.Cluster.Image, queue).Resolve();
+
     private QueueDeclaration? DeclarationOf(TopicId id) =>
         resources.Cluster.Image.Topology.FindQueue(id) is { } queue && queue.Process == process ? queue : null;
 
-    private TransientQueue Add(string name, QueueRules rules, string? user, bool isDeclared) => _queues[new(rules.Id)] =
-        new(name, rules, files, resources, queue => _ = DeleteAsync(queue)) { User = user, IsDeclared = isDeclared };
+    private TransientQueue Add(string name, QueueRules rules, string? user, bool isDeclared) =>
+        _queues[rules.Declaration] = new(name, rules, files, resources, queue => _ = DeleteAsync(queue))
+        {
+            User = user,
+            IsDeclared = isDeclared,
+        };
 
     /// <summary>A user's queues count together, so that many small ones cannot take the reserve of others.</summary>
     private bool Fits(TransientQueue queue, long bytes)

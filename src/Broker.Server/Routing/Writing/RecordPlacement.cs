@@ -15,7 +15,7 @@ internal readonly struct RecordPlacement(ClusterImage image, TopicImage topic)
 
     // Each partition deduplicates by itself, so a repeated message must go where the first one went.
     private readonly bool _deduplicates = topic.Partitions.Count > 1
-        && image.ConfigsOfGroup(topic.Name).GetValueOrDefault(ShareConfigTable.DeduplicationWindowMs, "0") != "0";
+        && RuleResolver.Deduplicates(image, topic.Name);
 
     /// <summary>Null for a record with none of them.</summary>
     public int? PartitionOf(OutgoingRecord record) =>

@@ -6,6 +6,7 @@ using Broker.Protocol;
 using Broker.Protocol.Admin;
 using Broker.Protocol.Admin.Protecting;
 using Broker.Protocol.Messages;
+using Broker.Server.Security;
 using Broker.Server.Services;
 using Broker.Server.Tests.Budgets;
 using Broker.Testing;
@@ -199,6 +200,81 @@ public sealed class ProtectionAdminTests
 
         Task<ChangeProtectionResponse> AddAsync(string prefix) => cluster[1].Node.Services!.Admin.RunAsync(
             new(new("shop"), "127.0.0.1", "", "", Token), ProtectionOperations.Add, new(new Protection(prefix, true)));
+    }
+
+    [Fact]
+    public async Task A_team_cannot_protect_a_neighbours_topic_through_its_dead_letters_in_any_order()
+    {
+        const string Target = "errors.deadletterqueue.topic.name";
+        await using TestCluster cluster = await BudgetCluster.StartAsync(
+            1, "authorizer.class.name=StandardAuthorizer", "super.users=User:ANONYMOUS");
+        await using BrokerClient client = await cluster.ConnectAsync(Token);
+        await client.Acls.CreateAsync(
+            [
+                AllOn(AclResourceType.Topic),
+                AllOn(AclResourceType.Group),
+                new("User:shop", AclOperation.Write, AclResourceType.Topic, "pay.inbox"),
+            ],
+            Token);
+        await cluster.CreateTopicAsync("pay.inbox", 1, Token);
+        await cluster.CreateTopicAsync("shop.failed", 1, Token);
+        AdminService admin = cluster[1].Node.Services!.Admin;
+        CallContext shop = new(new("shop"), "127.0.0.1", "", "", Token);
+        await CreateAsync("shop.a", "pay.inbox");
+        await CreateAsync("shop.b", null);
+        await ProtectAsync("shop.b");
+        await ProtectAsync("shop.c");
+
+        Func<Task>[] freezing =
+        [
+            () => ProtectAsync("shop.a"),
+            () => ProtectAsync("shop.", isPrefix: true),
+            () => admin.RunAsync(shop, QueueOperations.Configure, new("shop.b", Set(Target, "pay.inbox"))),
+            () => CreateAsync("shop.c", "pay.inbox"),
+        ];
+        await client.Admin.AlterTopicConfigsAsync("pay.inbox", Set("retention.ms", "-1"), [], Token);
+        foreach (Func<Task> change in freezing)
+            Assert.Contains("Alter", (await Assert.ThrowsAsync<AdminException>(change)).Message);
+
+        await client.Admin.DeleteRecordsAsync(new("pay.inbox", 0), null, Token);
+        await CreateAsync("shop.c", "shop.failed");
+        await client.Protections.AddAsync(new("shop.a"), token: Token);
+        await Assert.ThrowsAsync<RequestException>(() => client.Admin.DeleteTopicAsync("pay.inbox", Token));
+
+        static AclBinding AllOn(AclResourceType type) =>
+            new("User:shop", AclOperation.All, type, "shop.") { PatternType = AclPatternType.Prefixed };
+
+        Task ProtectAsync(string name, bool isPrefix = false) =>
+            admin.RunAsync(shop, ProtectionOperations.Add, new(new Protection(name, isPrefix)));
+
+        Task CreateAsync(string name, string? letters) =>
+            admin.RunAsync(shop, QueueOperations.Create, new(name) { Configs = Set(Target, letters!) });
+    }
+
+    [Fact]
+    public async Task A_protection_refuses_only_its_own_topic_of_a_request_and_also_its_validation()
+    {
+        await using TestCluster cluster = await BudgetCluster.StartAsync(1);
+        await using BrokerClient client = await cluster.ConnectAsync(Token);
+        string[] topics = ["a", "kept", "z"];
+        IncrementalAlterConfigsRequest request = new() { ValidateOnly = true };
+        foreach (string topic in topics)
+        {
+            await cluster.CreateTopicAsync(topic, 1, Token);
+            request.Resources.Add(new() { ResourceType = (sbyte)ConfigResourceType.Topic, ResourceName = topic });
+            request.Resources[^1].Configs.Add(new() { Name = "retention.ms", Value = "5" });
+        }
+
+        await client.Protections.AddAsync(new("kept"), token: Token);
+        foreach (string changed in (string[])["", "a z"])
+        {
+            Assert.Equal(
+                [ErrorCode.None, ErrorCode.PolicyViolation, ErrorCode.None],
+                (await client.SendToControllerAsync(request, Token)).Responses.Select(each => each.ErrorCode));
+            var image = cluster[1].Node.Services!.Cluster.Image;
+            Assert.Equal(changed, string.Join(' ', topics.Where(each => image.Topics[each].Settings.RetentionMs == 5)));
+            request.ValidateOnly = false;
+        }
     }
 
     private static Dictionary<string, string?> Set(string key, string value) => new() { [key] = value };

@@ -5,7 +5,6 @@ using Broker.Server.Configuration.Live;
 using Broker.Server.Monitoring;
 using Broker.Server.Security;
 using Broker.Server.Services.Configs;
-using Broker.Server.Services.Protecting;
 using Broker.Server.Tests.Handlers;
 using Broker.Server.Tests.Network;
 using Xunit;
@@ -187,7 +186,8 @@ public sealed class AgreedSettingsTests
         _cluster.Apply(new ProtectionChanged("t", IsPrefix: false));
         ClusterImage image = _cluster.Image;
 
-        Assert.NotNull(ConfigImpact.Check(live, image, image, [Dynamic(BrokerId.None, Retention)]));
+        Assert.NotNull(MetadataReview.Refuse(
+            image, [Dynamic(BrokerId.None, Retention)], ReviewContext.BuiltIn with { DefaultsOf = live.DefaultsOf }));
     }
 
     private static BrokerOptions Load(string arguments) =>

@@ -2,7 +2,6 @@ using Broker.Metadata;
 using Broker.Model.Acls;
 using Broker.Protocol;
 using Broker.Protocol.Messages;
-using Broker.Server.Configuration;
 using Broker.Server.Tests.Handlers;
 using Xunit;
 using static Broker.Server.Tests.Security.SecuredBench;
@@ -31,7 +30,7 @@ public sealed class ShareConfigTests
             .Add(ShareConfigTable.DeliveryCountLimit, "9").Add(ShareConfigTable.RetryBackoffMs, "600000")));
 
         Assert.Equal(
-            new ShareGroupConfig
+            new QueueRules
             {
                 DeliveryCountLimit = 7,
                 LockDuration = TimeSpan.FromSeconds(2),

@@ -1,7 +1,7 @@
 using System.Text;
+using Broker.Metadata;
 using Broker.Protocol;
 using Broker.Protocol.Records;
-using Broker.Server.Configuration;
 using Broker.Server.Queues.Selectors;
 using Broker.Server.Queues.State;
 using Xunit;
@@ -11,7 +11,7 @@ namespace Broker.Server.Tests.Queues.State;
 
 public sealed class RecordPickerTests
 {
-    private static readonly ShareGroupConfig Ordered =
+    private static readonly QueueRules Ordered =
         new() { Ordering = ShareOrdering.Group, HasPriorities = true, DeliveryCountLimit = 1000 };
 
     [Fact]

@@ -1,5 +1,5 @@
+using Broker.Metadata;
 using Broker.Protocol.Records;
-using Broker.Server.Configuration;
 using Broker.Server.Queues.State;
 using Xunit;
 
@@ -13,7 +13,7 @@ public sealed class StuckGroupTests
     /// <summary>The entries of a partition in a 512 MiB container, of which an index may have half.</summary>
     private const int PartitionEntries = 786_432;
 
-    private static readonly ShareGroupConfig Ordered = new() { Ordering = ShareOrdering.Group, HasPriorities = true };
+    private static readonly QueueRules Ordered = new() { Ordering = ShareOrdering.Group, HasPriorities = true };
 
     /// <param name="stuck">The number of waiting groups.</param>
     /// <param name="others">The number of groups of the other jobs, or 0.</param>

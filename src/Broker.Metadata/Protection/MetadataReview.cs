@@ -1,0 +1,77 @@
+using Broker.Metadata.Exchanges;
+
+namespace Broker.Metadata;
+
+/// <summary>
+/// Compares the resolved rules, and the routes of waiting messages, before and after a change of the metadata (decision
+/// 0142). The controller refuses by its result, and dry runs report it. It looks only at what the records touch. Pure,
+/// and not thread-safe.
+/// </summary>
+internal sealed class MetadataReview
+{
+    private readonly ClusterImage _before;
+    private readonly ClusterImage _after;
+    private readonly bool _isProtectedOnly;
+    private readonly RuleReview _rules;
+    private readonly RouteReview _routes;
+    private readonly Dictionary<ReviewSubject, (Loss[] Losses, Refusal? Refusal)> _found = [];
+
+    /// <param name="isProtectedOnly">Skips the losses that no protection can forbid.</param>
+    public MetadataReview(ClusterImage before, ClusterImage after, ReviewContext context, bool isProtectedOnly = false)
+    {
+        (_before, _after, _isProtectedOnly) = (before, after, isProtectedOnly);
+        _routes = new(before, after, isProtectedOnly);
+        _rules = new(before, after, context, _routes);
+    }
+
+    /// <summary>The error for records that would make a protected resource lose data; otherwise null.</summary>
+    public static Refusal? Refuse(ClusterImage image, IReadOnlyList<MetadataRecord> records, ReviewContext context) =>
+        !image.Protections.IsEmpty && records.Any(record => ReviewSubject.Of(record, image).Any())
+            ? new MetadataReview(image, image.Apply(records, image.Index + 1), context, isProtectedOnly: true)
+                .RefusalOf(records)
+            : null;
+
+    /// <summary>The losses in what these records touch. They may be only a part of the change.</summary>
+    public IEnumerable<Loss> LossesOf(IReadOnlyList<MetadataRecord> records) => records
+        .Select(each => (each as DeclarationRemoved)?.Declaration).OfType<BindingDeclaration>()
+        .Select(DataLoss.OfBinding).Concat(SubjectsOf(records).SelectMany(subject => Find(subject).Losses));
+
+    public Refusal? RefusalOf(IEnumerable<MetadataRecord> records) =>
+        SubjectsOf(records).Select(subject => Find(subject).Refusal).FirstOrDefault(each => each is not null);
+
+    private IEnumerable<ReviewSubject> SubjectsOf(IEnumerable<MetadataRecord> records) =>
+        records.SelectMany(record => ReviewSubject.Of(record, _before)).Distinct();
+
+    private (Loss[] Losses, Refusal? Refusal) Find(ReviewSubject subject)
+    {
+        if (_found.TryGetValue(subject, out var known))
+            return known;
+        if (subject.Kind == SubjectKind.Defaults)
+            return _found[subject] = ([], _rules.RefuseDefaults());
+        if (subject.Kind == SubjectKind.Name && _isProtectedOnly && !IsProtected(subject.Name))
+            return ([], null);
+
+        Loss[] losses = [.. LossesOf(subject)];
+        Refusal? refusal = losses.Select(each => each.Refusal).FirstOrDefault(each => each is not null)
+            ?? (subject.Kind == SubjectKind.Name ? _rules.RefuseDeadLetterTopic(subject.Name) : null);
+        return _found[subject] = (losses, refusal);
+    }
+
+    private bool IsProtected(string name) =>
+        ProtectedNames.Covering(_before, name).Any() || ProtectedNames.OfName(_after, name).Any();
+
+    private IEnumerable<Loss> LossesOf(ReviewSubject subject) => subject.Kind switch
+    {
+        SubjectKind.Name => _rules.LossesOf(subject.Name).Concat(_routes.OfDeadLetters(DeclarationOf(subject.Name))),
+        SubjectKind.Exchange => _routes.Through(subject.Host, subject.Name),
+        _ when _isProtectedOnly => [],
+        SubjectKind.TransientQueue => _rules.LossesOfTransient(subject.Host, subject.Name)
+            .Concat(_routes.OfDeadLetters(_after.Topology.FindDeclared(subject.Host, subject.Name))),
+        SubjectKind.NamedQueue => _routes.ToQueue(subject.Host, subject.Name),
+        SubjectKind.Alternate => _routes.OfUnroutable(subject.Host, subject.Name),
+        _ => _routes.OfPolicy(new(subject.Host, subject.Name, subject.Kind == SubjectKind.OperatorPolicy)),
+    };
+
+    private QueueDeclaration? DeclarationOf(string name) =>
+        _after.FindTopic(name) is { } topic ? _after.Topology.FindQueue(topic.Id) : null;
+}

@@ -1,0 +1,98 @@
+using Broker.Metadata.Exchanges;
+using Broker.Metadata.Exchanges.Policies;
+
+namespace Broker.Metadata;
+
+internal enum SubjectKind
+{
+    /// <summary>A topic, a replicated queue or a share group.</summary>
+    Name,
+    TransientQueue,
+
+    /// <summary>An exchange's alternate exchange.</summary>
+    Alternate,
+
+    /// <summary>All waiting messages that an exchange routes.</summary>
+    Exchange,
+
+    /// <summary>The dead letters that the default exchange routes to a queue.</summary>
+    NamedQueue,
+    Policy,
+    OperatorPolicy,
+
+    /// <summary>All topics and queues that inherit a default.</summary>
+    Defaults,
+}
+
+/// <summary>A part of the metadata in which a record may discard data.</summary>
+internal readonly record struct ReviewSubject(SubjectKind Kind, string Name = "", string Host = "")
+{
+    /// <summary>Every type of record has a case here, so that a new one must state whether it can discard.</summary>
+    /// <param name="image">Before the change that the record is part of.</param>
+    public static IEnumerable<ReviewSubject> Of(MetadataRecord record, ClusterImage image) => record switch
+    {
+        TopicCreated created => [Named(created.Name)],
+        TopicDeleted deleted => image.FindTopic(deleted.Topic) is { } topic ? OfRemoval(topic, image) : [],
+        TopicConfigsChanged changed => image.FindTopic(changed.Topic) is not { } topic ? []
+            : topic.Settings.IsQueue && changed.Configs.GetValueOrDefault(QueueConfigs.IsQueue) != "true"
+                ? OfRemoval(topic, image)
+            : [Named(topic.Name)],
+        GroupConfigsChanged changed => [Named(changed.Group)],
+        QueueOverrides set => image.FindTopic(set.Queue) is { } topic ? [Named(topic.Name)] : [],
+
+        // The broker's file may have been the last one that kept more.
+        BrokerConfigsChanged or BrokerUnregistered => [new(SubjectKind.Defaults)],
+        QueueDeclaration queue => [Of(queue)],
+        ExchangeDeclaration exchange => [new(SubjectKind.Alternate, exchange.Name, exchange.VirtualHost)],
+        PolicyDeclaration policy =>
+            [new(policy.IsOperator ? SubjectKind.OperatorPolicy : SubjectKind.Policy, policy.Name, policy.VirtualHost)],
+        PoliciesApplied { Queue.IsEmpty: false } applied =>
+            image.Topology.FindQueue(applied.Queue) is { } queue ? [Of(queue)] : [],
+        PoliciesApplied applied => [new(SubjectKind.Exchange, applied.Name, applied.VirtualHost)],
+
+        // It may keep messages from the alternate exchange, and lead nowhere.
+        BindingDeclaration binding => binding.Kind == BindingKind.Exchange ? [SourceOf(binding)] : [],
+        DeclarationRemoved { Declaration: BindingDeclaration binding } => [SourceOf(binding)],
+        DeclarationRemoved { Declaration: ExchangeDeclaration exchange } =>
+            [new(SubjectKind.Exchange, exchange.Name, exchange.VirtualHost)],
+        DeclarationRemoved { Declaration: QueueDeclaration queue } =>
+        [
+            Of(queue), new(SubjectKind.NamedQueue, queue.Name, queue.VirtualHost),
+            .. image.Topology.BindingsTo(queue.Id).Select(SourceOf),
+        ],
+
+        // A policy takes effect through PoliciesApplied. Only a virtual host without queues is deleted.
+        DeclarationRemoved { Declaration: PolicyDeclaration or VirtualHostDeclaration } => [],
+
+        // These report what has happened, so they cannot be refused. A transient queue ends with its broker, and a
+        // static setting applies once every broker has it.
+        BrokerRegistered or BrokerFenced or BrokerUnfenced or StaticSettingsReported or LeadershipReported => [],
+
+        // These change neither a rule nor a route. A move copies a replica before it deletes one.
+        ClusterCreated or FeatureLevelRaised or ReplicationDefaultSet or SingleReplicaCreated or PartitionsAdded
+            or ProducerIdsAllocated or PartitionsReassigned or ReassignmentsFinished or PartitionsPinned
+            or BrokerDraining or AccessChanged or RemoteStorageClaimed or QueueDeletionChanged or TopicRestoreChanged
+            or TeamSet or TeamRemoved or TopicCharged or VirtualHostDeclaration or MessageKeyCreated
+            or ProtectionChanged => [],
+        _ => throw new NotSupportedException($"{record.GetType().Name} does not state whether it can discard data."),
+    };
+
+    public static ReviewSubject Named(string name) => new(SubjectKind.Name, name);
+
+    private static ReviewSubject Of(QueueDeclaration queue) =>
+        queue.IsTransient ? new(SubjectKind.TransientQueue, queue.Name, queue.VirtualHost) : Named(queue.Topic);
+
+    private static ReviewSubject SourceOf(BindingDeclaration binding) =>
+        new(SubjectKind.Exchange, binding.Source, binding.VirtualHost);
+
+    private static IEnumerable<ReviewSubject> OfRemoval(TopicImage topic, ClusterImage image) =>
+    [
+        Named(topic.Name),
+        .. image.Topology.BindingsTo(topic.Id).Select(SourceOf),
+        .. image.Topology.FindQueue(topic.Id) is { } queue
+            ? [new(SubjectKind.NamedQueue, queue.Name, queue.VirtualHost)]
+            : from host in image.Topology.Hosts
+              where topic.Settings.IsQueue && topic.Name.StartsWith(host.Value, StringComparison.Ordinal)
+              select new ReviewSubject(SubjectKind.NamedQueue, topic.Name[host.Value.Length..], host.Key),
+    ];
+}

@@ -1,0 +1,168 @@
+using Broker.Metadata.Exchanges;
+using Broker.Metadata.Exchanges.Policies;
+using Broker.Model;
+
+namespace Broker.Metadata;
+
+/// <summary>
+/// The part of a <see cref="MetadataReview"/> that compares the routes of dead letters, of delayed messages, and to
+/// alternate exchanges.
+/// </summary>
+/// <param name="isProtectedOnly">A protected queue keeps unrouted dead letters, so only delays are left.</param>
+internal sealed class RouteReview(ClusterImage before, ClusterImage after, bool isProtectedOnly)
+{
+    private readonly Dictionary<(bool IsAfter, string Host, string Exchange, string? Key), Routes> _routes = [];
+    private readonly Dictionary<(Routes, Routes, TopicId?), bool> _shrinks = [];
+    private readonly Dictionary<TopicId, Loss[]> _ofQueues = [];
+
+    /// <summary>False if the queue's dead-letter exchange drops every letter after the change.</summary>
+    public bool HasRoute(QueueRules rules) => !rules.UsesDeadLetterExchange
+        || after.Topology.FindQueue(rules.Declaration) is not { } queue
+        || KeepsUnrouted(queue, rules) || !RoutesOf(after, queue, rules).IsEmpty;
+
+    /// <summary>The losses of all queues and exchanges whose messages can reach an exchange.</summary>
+    public IEnumerable<Loss> Through(string host, string exchange)
+    {
+        HashSet<string> visited = [exchange];
+        for (Queue<string> pending = new(visited); pending.TryDequeue(out string? name);)
+        {
+            List<Loss> losses = [.. OfUnroutable(host, name)];
+            List<string> upstream = [.. before.Topology.BindingsTo(host, name).Select(each => each.Source)];
+            foreach ((bool isQueue, string sender) in before.Topology.Fallbacks.To(host, name))
+            {
+                if (isQueue)
+                    losses.AddRange(OfDeadLetters(after.Topology.FindDeclared(host, sender)));
+                else
+                    upstream.Add(sender);
+            }
+
+            if (!isProtectedOnly && IsDeleted(host, name))
+                losses.AddRange(after.Topology.PoliciesOf(host).OrderBy(each => each.Name, StringComparer.Ordinal)
+                    .Where(policy => ExchangesOf(policy).Contains(name)).Select(OfMissingExchange));
+            upstream.FindAll(visited.Add).ForEach(pending.Enqueue);
+            foreach (Loss loss in losses)
+                yield return loss;
+        }
+    }
+
+    /// <summary>The losses of the queues that dead-letter to a queue through the default exchange.</summary>
+    public IEnumerable<Loss> ToQueue(string host, string queue) => before.Topology.Fallbacks.To(host, "", queue)
+        .SelectMany(sender => OfDeadLetters(after.Topology.FindDeclared(host, sender.Name)));
+
+    /// <param name="queue">After the change. Null has no losses.</param>
+    public IEnumerable<Loss> OfDeadLetters(QueueDeclaration? queue) =>
+        queue is null || (isProtectedOnly && !queue.HoldsDelays) ? []
+        : _ofQueues.TryGetValue(queue.Id, out Loss[]? known) ? known
+        : _ofQueues[queue.Id] = [.. queue.HoldsDelays ? OfDelays(queue) : FindUnrouted(queue)];
+
+    public IEnumerable<Loss> OfUnroutable(string host, string name)
+    {
+        if (isProtectedOnly || after.Topology.FindExchange(host, name)?.Declaration is not { } exchange)
+            return [];
+        (string? from, string? to) =
+            (before.Topology.FindExchange(host, name)?.Declaration.Alternate, exchange.Alternate);
+        if (to is null)
+            return from is null ? [] : [new("unroutable messages are dropped") { Resource = exchange }];
+        Routes later = RoutesOf(after, host, to);
+        bool isCut = from is not null && Shrinks(RoutesOf(before, host, from), later);
+        return isCut || IsNewlyMissing(host, from, to) ? [Dropped("unroutable messages", exchange, later, isCut)] : [];
+    }
+
+    /// <summary>A policy also applies to later queues, so the exchanges that it names should exist.</summary>
+    public IEnumerable<Loss> OfPolicy(PolicyDeclaration id)
+    {
+        IEnumerable<string> known = before.Topology.FindPolicy(id) is { } old ? ExchangesOf(old) : [];
+        return after.Topology.FindPolicy(id) is { } policy
+            && ExchangesOf(policy).Except(known).Any(name => IsNewlyMissing(policy.VirtualHost, null, name))
+                ? [OfMissingExchange(policy)]
+                : [];
+    }
+
+    private static IEnumerable<string> ExchangesOf(PolicyDeclaration policy) =>
+        ((string[])["dead-letter-exchange", PolicyRules.AlternateExchange])
+            .Select(key => policy.Definition[key].AsText).OfType<string>();
+
+    private static Loss OfMissingExchange(PolicyDeclaration policy) => new($"the messages from {policy} are dropped")
+    {
+        Resource = policy,
+        IsOfRoute = true,
+        IsOfMissingExchange = true,
+    };
+
+    private static Loss Dropped(string messages, TopologyRecord sender, Routes left, bool isCut) =>
+        new($"{(left.IsEmpty ? "the" : "some")} {messages} of {sender} are dropped")
+        {
+            Resource = sender,
+            IsOfRoute = true,
+            IsOfMissingExchange = !isCut,
+        };
+
+    private IEnumerable<Loss> FindUnrouted(QueueDeclaration queue)
+    {
+        QueueRules rules = RuleResolver.For(after, queue).Resolve();
+        if (!rules.UsesDeadLetterExchange || KeepsUnrouted(queue, rules))
+            return [];
+        QueueRules? old =
+            before.Topology.FindQueue(queue.Id) is { } known ? RuleResolver.For(before, known).Resolve() : null;
+        Routes later = RoutesOf(after, queue, rules);
+        bool isCut = old switch
+        {
+            null or { HasDeadLetters: false } => false,
+            { UsesDeadLetterExchange: false } or { KeepsUnrouted: true } => !later.IsTotal,
+            _ => Shrinks(RoutesOf(before, queue, old), later, queue.Id),
+        };
+        return isCut || IsNewlyMissing(queue.VirtualHost, old?.DeadLetterExchange, rules.DeadLetterExchange!)
+            ? [Dropped("dead letters", queue, later, isCut)]
+            : [];
+    }
+
+    /// <summary>Each bound queue expects its own copy of a message that is waiting.</summary>
+    private IEnumerable<Loss> OfDelays(QueueDeclaration queue)
+    {
+        (string host, string name) = (queue.VirtualHost, queue.Settings.DeadLetterExchange!);
+        (Routes earlier, Routes later) = (RoutesOf(before, host, name), RoutesOf(after, host, name));
+        HashSet<TopicId> unrouted = [.. earlier.TargetsOfUnroutedIn(later)];
+        return
+            from id in before.Topology.FindQueue(queue.Id) is null ? [] : earlier.TargetsCutOffIn(later)
+            let topic = before.FindTopic(id)
+            let target = before.Topology.FindQueue(id)?.ToString() ?? $"topic '{topic?.Name}'"
+            let text = $"the delayed messages in {TopologyNames.OfExchange(host, name)} no longer reach {target}"
+            select new Loss(text)
+            {
+                Resource = queue,
+                IsOfRoute = true,
+                Refusal = topic is null
+                    ? null
+                    : DelayProtection.RefuseCut(before, queue, topic, isLastTarget: unrouted.Contains(id)),
+            };
+    }
+
+    /// <summary>Otherwise, deleting an exchange or binding would discard a protected queue's dead letters.</summary>
+    private bool KeepsUnrouted(QueueDeclaration queue, QueueRules rules) =>
+        rules.KeepsUnrouted || ProtectedNames.KeepsUnrouted(after, queue);
+
+    private bool IsDeleted(string host, string exchange) =>
+        before.Topology.FindExchange(host, exchange) is not null && after.Topology.FindExchange(host, exchange) is null;
+
+    private bool IsNewlyMissing(string host, string? from, string to) =>
+        from == to ? IsDeleted(host, to) : after.Topology.FindExchange(host, to) is null;
+
+    /// <param name="sender">An expired message that only returns to its queue is dropped.</param>
+    private bool Shrinks(Routes earlier, Routes later, TopicId? sender = null)
+    {
+        return Loses(ignored: null) || (sender is { } id && later.Targets.Contains(id) && Loses(id));
+
+        bool Loses(TopicId? ignored) => _shrinks.TryGetValue((earlier, later, ignored), out bool known)
+            ? known
+            : _shrinks[(earlier, later, ignored)] = earlier.TargetsOfUnroutedIn(later, ignored).Any();
+    }
+
+    private Routes RoutesOf(ClusterImage image, QueueDeclaration queue, QueueRules rules) =>
+        RoutesOf(image, queue.VirtualHost, rules.DeadLetterExchange!, rules.DeadLetterRoutingKey);
+
+    private Routes RoutesOf(ClusterImage image, string host, string exchange, string? key = null)
+    {
+        var id = (ReferenceEquals(image, after), host, exchange, key);
+        return _routes.TryGetValue(id, out Routes? known) ? known : _routes[id] = new(image, host, exchange, key);
+    }
+}

@@ -1,0 +1,175 @@
+using Broker.Metadata.Exchanges;
+using Broker.Model;
+
+namespace Broker.Metadata;
+
+/// <summary>The part of a <see cref="MetadataReview"/> that compares rules, as any broker would resolve them.</summary>
+internal sealed class RuleReview(ClusterImage before, ClusterImage after, ReviewContext context, RouteReview routes)
+{
+    private const string Extension = "log.retention.extension.ms";
+
+    /// <summary>The defaults before and after. Brokers that have the same ones share an entry.</summary>
+    private (RuleDefaults Before, RuleDefaults After)[] Defaults => field ??= ReadDefaults();
+
+    /// <summary>What a topic, replicated queue or share group loses.</summary>
+    public IEnumerable<Loss> LossesOf(string name)
+    {
+        (TopicImage? old, TopicImage? topic) = (before.FindTopic(name), after.FindTopic(name));
+        QueueDeclaration? declared = old is null ? null : before.Topology.FindQueue(old.Id);
+        if (old is not null && old.Id != topic?.Id)
+            return [OfDeletion(old, declared)];
+
+        // A queue can be created with any rules.
+        if (old is null && topic is not null)
+            return [];
+        bool isOfPolicy = declared is not null && declared.Applied != after.Topology.FindQueue(declared.Id)?.Applied;
+        return
+            from loss in Defaults.SelectMany(each => Compare(name, each.Before, each.After))
+                .DistinctBy(each => (each.Config, each.Config == QueueConfigs.Overflow ? each.Description : ""))
+            let cause = isOfPolicy ? "policies" : loss.Config
+            select loss with
+            {
+                Resource = declared,
+                Refusal = Refuse(name, loss, $"its {cause} cannot change in this way: {loss.Description}"),
+            };
+    }
+
+    public IEnumerable<Loss> LossesOfTransient(string host, string name)
+    {
+        if (before.Topology.FindDeclared(host, name) is not { IsTransient: true } old)
+            return [];
+        if (after.Topology.FindQueue(old.Id) is not { } queue)
+            return [new(DataLoss.OfDeclaredQueue) { Resource = old }];
+        (QueueRules first, QueueRules last) =
+            (RuleResolver.For(before, old).Resolve(), RuleResolver.For(after, queue).Resolve());
+        return DataLoss.Between(first, last, routes.HasRoute(last)).Select(loss => loss with { Resource = old });
+    }
+
+    /// <summary>Refuses new defaults if a protected topic inherits one, and then loses data.</summary>
+    public Refusal? RefuseDefaults()
+    {
+        const string Remedy = ". It inherits this default; to keep the old value, set it on the topic or queue";
+        (RuleDefaults Before, RuleDefaults After)[] changed =
+            before.Protections.IsEmpty ? [] : Array.FindAll(Defaults, each => !each.Before.HasSameValuesAs(each.After));
+        return (
+            from defaults in changed
+            from name in before.Topics.Keys
+            where after.FindTopic(name) is not null && ProtectedNames.Covering(before, name).Any()
+            from loss in Compare(name, defaults.Before, defaults.After)
+            select Refuse(name, loss, loss.Config == Extension
+                ? $"{Extension}, which keeps its old records, cannot be lowered"
+                : $"its {loss.Config} cannot change in this way: {loss.Description}{Remedy}"))
+            .FirstOrDefault(each => each is not null);
+    }
+
+    /// <summary>A queue's protection covers its dead-letter topic, so a new one moves that protection.</summary>
+    public Refusal? RefuseDeadLetterTopic(string name)
+    {
+        (string? from, string? to) = (DeadLetterTopicOf(before, name), DeadLetterTopicOf(after, name));
+        if (from == to || after.FindTopic(name) is null)
+            return null;
+        if (from is not null && before.FindTopic(from) is not null && !ProtectedNames.CoveringName(before, from).Any())
+        {
+            string consequence = $"its dead-letter topic cannot be replaced until '{from}' has a protection of its own";
+            if (ProtectedNames.Refuse(before, name, consequence) is { } refusal)
+                return refusal;
+        }
+
+        return to is not null && ProtectedNames.Extending(after, name, to) is [_, ..] protections
+            && !context.MayProtect(after, name, to)
+                ? ProtectedNames.Refuse(
+                    protections, name, $"its protection would cover '{to}', and only a user who has Alter on that "
+                    + "topic can make it the dead-letter topic")
+                : null;
+    }
+
+    private static string? DeadLetterTopicOf(ClusterImage image, string name) =>
+        image.FindTopic(name) is { Settings.IsQueue: true }
+        && new RuleResolver(image, name).DeadLetterTopicName is [_, ..] topic ? topic : null;
+
+    private static QueueRules RulesOf(ClusterImage image, string name, RuleDefaults defaults) =>
+        new RuleResolver(image, name).Resolve(defaults.Share, defaults.Bounds);
+
+    private Loss OfDeletion(TopicImage topic, QueueDeclaration? declared) => new(
+        !topic.Settings.IsQueue ? DataLoss.OfTopic
+        : declared is null ? DataLoss.OfQueue
+        : declared.HoldsDelays ? DataLoss.OfDelayQueue
+        : DataLoss.OfDeclaredQueue)
+    {
+        Resource = declared,
+        Refusal = ProtectedNames.IsExpiring(before, topic) ? null : ProtectedNames.RefuseDeletion(before, topic.Name),
+    };
+
+    /// <summary>Another group with a topic's name only reads it, so its rules are not protected.</summary>
+    private Refusal? Refuse(string name, Loss loss, string consequence) => before.FindTopic(name) is not null
+        && (GroupConfigTable.Find(loss.Config!) is null || ProtectedNames.HasJobs(before, name))
+            ? ProtectedNames.Refuse(before, name, consequence)
+            : null;
+
+    private IEnumerable<Loss> Compare(string name, RuleDefaults first, RuleDefaults last)
+    {
+        List<Loss> losses = [];
+        if ((before.FindTopic(name), after.FindTopic(name)) is ({ } old, { } topic))
+        {
+            TopicSettings settings = last.SettingsOf(topic);
+            losses.AddRange(DataLoss.Between(first.SettingsOf(old), settings));
+            if (last.RetentionExtension < first.RetentionExtension && settings is { Deletes: true, RetentionMs: >= 0 })
+                losses.Add(new("records that only the extension keeps are deleted", Extension));
+
+            // A conversion changes all defaults of the group.
+            if (old.Settings.IsQueue != topic.Settings.IsQueue)
+                return losses;
+        }
+
+        (QueueRules earlier, QueueRules rules) = (RulesOf(before, name, first), RulesOf(after, name, last));
+        losses.AddRange(DataLoss.Between(earlier, rules, routes.HasRoute(rules)));
+        if (before.FindTopic(name) is { Settings.IsQueue: true } && earlier.HasDeadLetters
+            && earlier.DeadLetterTopic != rules.DeadLetterTopic
+            && after.FindTopic(rules.DeadLetterTopic ?? "") is { } to)
+        {
+            losses.AddRange(CompareTargets(earlier.DeadLetterTopic, to, first, last).Select(loss => new Loss(
+                $"dead letters go to '{to.Name}', where {loss.Description}", ShareConfigTable.DeadLetterTopic)));
+        }
+
+        return losses;
+    }
+
+    /// <summary>What a new dead-letter topic discards, and the old one did not.</summary>
+    /// <param name="from">Null for an exchange, whose queues count as keeping everything.</param>
+    private IEnumerable<Loss> CompareTargets(string? from, TopicImage to, RuleDefaults first, RuleDefaults last)
+    {
+        TopicImage? old = from is null ? null : before.FindTopic(from);
+        if (from is not null && old is null)
+            return [];
+
+        // Retention does not delete a queue's unfinished jobs.
+        TopicSettings kept =
+            old?.Settings.IsQueue == false ? first.SettingsOf(old) : TopicSettings.Default with { RetentionMs = -1 };
+        return to.Settings.IsQueue
+            ? DataLoss.Between(from is null ? new() : RulesOf(before, from, first), RulesOf(after, to.Name, last))
+                .Where(loss => loss.Config is ShareConfigTable.RecordTtlMs or QueueConfigs.MaxBacklogRecords
+                    or QueueConfigs.Overflow or QueueConfigs.UnusedExpiryMs)
+            : DataLoss.Between(kept, last.SettingsOf(to))
+                .Where(loss => loss.Config is TopicConfigTable.RetentionMs or TopicConfigTable.RetentionBytes
+                    or TopicConfigTable.CleanupPolicy);
+    }
+
+    private (RuleDefaults, RuleDefaults)[] ReadDefaults()
+    {
+        List<(RuleDefaults Before, RuleDefaults After)> all = [];
+        BrokerId[] brokers =
+        [
+            .. before.BrokerConfigs.Keys.Union(after.BrokerConfigs.Keys).Prepend(BrokerId.None).Distinct()
+                .Where(id => after.Brokers.ContainsKey(id) || !before.Brokers.ContainsKey(id)),
+        ];
+        RuleDefaults[] earlier = Array.ConvertAll(brokers, id => context.DefaultsOf(before, id));
+        RuleDefaults[] later = Array.ConvertAll(brokers, id => context.DefaultsOf(after, id));
+        foreach ((RuleDefaults first, RuleDefaults last) in earlier.Zip(later))
+        {
+            if (!all.Exists(each => each.Before.HasSameValuesAs(first) && each.After.HasSameValuesAs(last)))
+                all.Add((first, last));
+        }
+
+        return [.. all];
+    }
+}

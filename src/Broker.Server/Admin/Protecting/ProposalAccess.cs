@@ -1,0 +1,90 @@
+using Broker.Metadata;
+using Broker.Metadata.Exchanges;
+using Broker.Metadata.Exchanges.Policies;
+using Broker.Model.Acls;
+using Broker.Protocol;
+using Broker.Protocol.Admin.Protecting;
+using Broker.Server.Exchanges.Admin;
+using Broker.Server.Exchanges.Services;
+using Broker.Server.Security;
+using Broker.Server.Services;
+using static Broker.Protocol.Admin.Protecting.ProposedChange;
+
+namespace Broker.Server.Admin.Protecting;
+
+/// <summary>Validates and authorizes the changes of a dry run, which shows no more than these permissions do.</summary>
+internal sealed class ProposalAccess(CallContext call, Authorizer authorizer)
+{
+    private const int MaxNameLength = 4096;
+
+    private readonly Dictionary<string, bool> _seesPolicies = [];
+
+    public void Require(ProposedChange change)
+    {
+        if (change.Name.Length > MaxNameLength || change.Acl?.ResourceName?.Length > MaxNameLength
+            || change.Host?.Length > MaxNameLength)
+        {
+            throw Invalid($"A name in a dry run has at most {MaxNameLength} characters.");
+        }
+
+        if (change is { Name: "", Kind: not (ProposedChange.Broker or AclEntry) } && !HasDefinition(change))
+            throw Invalid($"A change of a {change.Kind} needs its name.");
+        (AclOperation operation, IEnumerable<Resource> resources) = change switch
+        {
+            { Action: Delete or Purge, Kind: Topic or Queue } => (AclOperation.Describe, [Resource.Topic(change.Name)]),
+            { Action: Configure, Kind: Topic or Queue or Group, Configs: { } configs } => (
+                AclOperation.DescribeConfigs,
+                configs.Keys.Select(key => GroupConfigTable.Find(key) is not null
+                    || (change.Kind == Group && TopicConfigTable.Find(key) is null)
+                        ? Resource.Group(change.Name)
+                        : Resource.Topic(change.Name)).Distinct()),
+            { Action: Configure, Kind: ProposedChange.Broker, Configs: not null } =>
+                (AclOperation.DescribeConfigs, [Resource.Cluster]),
+            { Action: Create, Kind: VirtualHost or ProposedChange.Team } or { Action: Delete, Kind: VirtualHost }
+                or { Action: Create, Kind: AclEntry, Acl: { Principal: not null, ResourceName: not null } } =>
+                (AclOperation.Describe, [Resource.Cluster]),
+            _ => (AclOperation.Describe, ResourcesOf(ProposedRecords.Of(change) ?? throw Invalid(
+                "A dry run can delete or purge a topic or queue, configure those, a group or a broker with the given "
+                + "configs, create a vhost, team or acl, and delete a vhost. It can also delete an exchange, "
+                + "declared-queue, policy or operator-policy, create those with a definition, and create or delete a "
+                + "binding with its definition."), change.Action == Create)),
+        };
+        foreach (Resource resource in resources)
+            AdminException.ThrowIfFailed(authorizer.Denial(call, operation, resource));
+    }
+
+    /// <summary>Whether the caller may learn the name of a resource that loses messages.</summary>
+    public bool Sees(TopologyRecord resource) => resource switch
+    {
+        QueueDeclaration { HoldsDelays: true } delays =>
+            SeesExchange(delays.VirtualHost, delays.Settings.DeadLetterExchange!),
+        QueueDeclaration queue => DefinitionListing.Sees(authorizer, call, queue),
+        ExchangeDeclaration exchange => SeesExchange(exchange.VirtualHost, exchange.Name),
+        _ => SeesPolicies(((PolicyDeclaration)resource).VirtualHost),
+    };
+
+    private static AdminException Invalid(string message) => new(ErrorCode.InvalidRequest, message);
+
+    private static bool HasDefinition(ProposedChange change) =>
+        (change.ExchangeDefinition ?? change.QueueDefinition ?? change.PolicyDefinition
+            ?? (object?)change.BindingDefinition) is not null;
+
+    /// <summary>A new exchange, queue or binding has nothing to show.</summary>
+    private Resource[] ResourcesOf(TopologyRecord record, bool isNew) => record switch
+    {
+        PolicyDeclaration policy => SeesPolicies(policy.VirtualHost) ? [] : [Resource.Cluster],
+        _ when isNew => [],
+        QueueDeclaration queue => [Resource.Topic(TopologyAccess.Absent(queue.VirtualHost, queue.Name).Topic)],
+        ExchangeDeclaration exchange => [TopologyAccess.ResourceOf(exchange.VirtualHost, exchange.Name)],
+        BindingDeclaration binding => [TopologyAccess.ResourceOf(binding.VirtualHost, binding.Source)],
+        _ => [Resource.Cluster],
+    };
+
+    private bool SeesExchange(string host, string name) =>
+        authorizer.Allows(call, AclOperation.Describe, TopologyAccess.ResourceOf(host, name));
+
+    private bool SeesPolicies(string host) => _seesPolicies.TryGetValue(host, out bool sees)
+        ? sees
+        : _seesPolicies[host] = authorizer.Allows(call, AclOperation.Describe, Resource.Cluster)
+            || new TopologyAccess(authorizer).OwnsHost(call, host);
+}

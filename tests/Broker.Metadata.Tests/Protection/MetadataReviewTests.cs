@@ -1,0 +1,177 @@
+using System.Reflection;
+using System.Runtime.CompilerServices;
+using Broker.Metadata.Exchanges;
+using Broker.Model.Acls;
+using MessagePack;
+using Xunit;
+
+namespace Broker.Metadata.Tests.Protection;
+
+public sealed class MetadataReviewTests
+{
+    private const string Parked = "exchange dlx fanout; bind dlx parked";
+    private const string ToDlx = "'x-dead-letter-exchange':'dlx'";
+    private const string Keyed = $"exchange dlx topic; bind dlx parked a.b; queue q {ToDlx}";
+    private const string Delayed = "exchange later x-delayed-message 'x-delayed-type':'fanout'; bind later mail";
+    private const string All = "the dead letters of queue 'q' are dropped";
+    private const string Some = "some dead letters of queue 'q' are dropped";
+    private const string CutOff = "the delayed messages in exchange 'later' no longer reach queue 'mail'";
+
+    [Theory]
+    [InlineData(
+        "queue q; set q broker.backlog.overflow drop-oldest", "policy p q 'max-length':2,'overflow':'reject-publish'",
+        "the oldest messages beyond 2 are dropped")]
+    [InlineData(
+        "queue q 'x-max-length-bytes':9,'x-overflow':'reject-publish'", "set q broker.backlog.overflow drop-oldest",
+        "the oldest messages beyond 9B are dropped")]
+    [InlineData(
+        "policy p q 'message-ttl':1000; policy pp q 'consumer-timeout':9; queue q", "delete-policy pp",
+        "messages that have waited for 1s are dropped")]
+    [InlineData(
+        "queue q 'x-message-ttl':1000; unset q share.record.ttl.ms", "policy p q 'consumer-timeout':9",
+        "messages that have waited for 1s are dropped")]
+    [InlineData("queue q", "set q share.delivery.count.limit 2", "messages are dropped after 2 deliveries")]
+    [InlineData("queue q", "delete-queue q", "its messages are deleted")]
+    public void A_stricter_rule_is_a_loss_from_whichever_sources_it_results(string setup, string change, string loss)
+    {
+        ReviewBench bench = new(setup);
+
+        Assert.Equal(($"queue 'q': {loss}", null), bench.Review(change));
+        Assert.Contains("'q' is protected", bench.Run("protect q").Review(change).Refusal);
+    }
+
+    [Theory]
+    [InlineData("queue q; set q share.record.ttl.ms 0", "policy p q 'message-ttl':1")]
+    [InlineData("queue q; set q broker.backlog.overflow reject", "policy p q 'max-length':1,'max-length-bytes':1")]
+    [InlineData($"{Parked}; queue q {ToDlx}", "set q share.delivery.count.limit 2")]
+    [InlineData($"{Parked}; bind dlx other; queue q {ToDlx}", "unbind dlx parked")]
+    [InlineData(Keyed, "bind dlx other a.*; unbind dlx parked a.b")]
+    [InlineData($"{Keyed},'x-dead-letter-routing-key':'a.b'; bind dlx other c", "unbind dlx other c")]
+    [InlineData($"{Parked}; queue q; policy p q 'dead-letter-exchange':'dlx'",
+        "exchange new fanout; bind new parked; policy p q 'dead-letter-exchange':'new'; delete-exchange dlx")]
+    [InlineData("exchange e direct; bind e q k", "delete-exchange e")]
+    public void A_change_without_an_effect_on_waiting_messages_is_no_loss(string setup, string change)
+    {
+        Assert.Equal(("", null), new ReviewBench(setup).Review(change));
+        Assert.Equal(("", null), new ReviewBench($"{setup}; protect q").Review(change));
+    }
+
+    [Theory]
+    [InlineData($"{Parked}; queue q {ToDlx}", "unbind dlx parked", All)]
+    [InlineData($"{Parked}; queue q {ToDlx}", "delete-exchange dlx", All)]
+    [InlineData($"{Parked}; queue q {ToDlx}", "delete-queue parked", All)]
+    [InlineData($"{Parked}; queue q {ToDlx}; bind dlx q", "unbind dlx parked", Some)]
+    [InlineData($"{Keyed}; bind dlx parked c", "unbind dlx parked a.b", Some)]
+    [InlineData(
+        $"{Parked}; queue q; policy p q 'dead-letter-exchange':'dlx'", "policy p q 'dead-letter-exchange':'dl'", All)]
+    [InlineData(
+        $"exchange dlx fanout; exchange far fanout; bind dlx >far; bind far >dlx; bind far parked; queue q {ToDlx}",
+        "unbind far parked", All)]
+    [InlineData(
+        $"exchange dlx direct 'alternate-exchange':'rest'; exchange rest fanout; bind rest parked; queue q {ToDlx}",
+        "delete-queue parked", All)]
+    [InlineData(
+        "queue parked; queue q 'x-dead-letter-exchange':'','x-dead-letter-routing-key':'parked'", "delete-queue parked",
+        All)]
+    [InlineData(
+        "queue q 'x-queue-type':'quorum'; policy p q 'dead-letter-exchange':'x','dead-letter-strategy':'at-least-once'",
+        "policy p q 'dead-letter-exchange':'x'", All)]
+    [InlineData("queue q", "policy p q 'dead-letter-exchange':'missing'", All)]
+    public void A_neighbour_can_cut_off_dead_letters_unless_the_queue_is_protected_and_keeps_them(
+        string setup, string change, string loss)
+    {
+        ReviewBench bench = new(setup);
+
+        Assert.Contains(loss, bench.Review(change).Losses);
+        (string losses, string? refusal) = bench.Run("protect q").Review(change);
+        Assert.DoesNotContain("queue 'q'", losses);
+        Assert.Null(refusal);
+    }
+
+    [Theory]
+    [InlineData("unbind later mail", "mail", CutOff)]
+    [InlineData("unbind later mail", "later", CutOff)]
+    [InlineData("delete-queue mail", "lat*", CutOff)]
+    [InlineData("delete-exchange later", "mail", "its delayed messages are deleted")]
+    [InlineData("delete-queue amq.delayed.later", "later", "its delayed messages are deleted")]
+    public void Delayed_messages_are_protected_with_their_exchange_or_their_queue(string change, string name, string loss)
+    {
+        ReviewBench bench = new(Delayed);
+
+        Assert.Contains(loss, bench.Review(change).Losses);
+        Assert.Null(bench.Review(change).Refusal);
+        Assert.Contains($"remove {name.TrimEnd('*')}", bench.Run($"protect {name}").Review(change).Refusal);
+    }
+
+    [Theory]
+    [InlineData("", true)]
+    [InlineData("mail", false)]
+    public void Binding_a_protected_queue_does_not_freeze_the_delayed_exchange_of_another_team(string own, bool isFrozen)
+    {
+        ReviewBench bench = new($"{Delayed}; protect mail");
+        AclBinding acl = new("User:a", AclOperation.All, AclResourceType.Topic, own is "" ? "*" : own);
+        bench.Image = bench.Image.Then(new AccessChanged([acl], [], []));
+
+        Assert.Equal(isFrozen, bench.Review("delete-exchange later").Refusal is not null);
+        Assert.Equal(isFrozen, bench.Review("unbind later mail").Refusal is not null);
+    }
+
+    [Fact]
+    public void Every_type_of_record_states_whether_it_can_discard()
+    {
+        Assert.All(typeof(MetadataRecord).GetCustomAttributes<UnionAttribute>(), union =>
+        {
+            var record = union.SubType == typeof(DeclarationRemoved)
+                ? new DeclarationRemoved(new VirtualHostDeclaration("v"))
+                : (MetadataRecord)RuntimeHelpers.GetUninitializedObject(union.SubType);
+            Assert.Null(Record.Exception(() => ReviewSubject.Of(record, ClusterImage.Empty)));
+        });
+        Assert.Throws<NotSupportedException>(() => ReviewSubject.Of(new Unlisted(), ClusterImage.Empty));
+    }
+
+    [Fact]
+    public void Exactly_the_configs_that_state_so_can_discard()
+    {
+        string[] values =
+            ["0", "1", "1000", "true", "false", "", "t", "compact", "delete", "drop-oldest", "reject", "hold", "discard"];
+        foreach (TopicConfigDefinition config in TopicConfigTable.All.Concat(GroupConfigTable.All))
+        {
+            string[] allowed = [.. values.Concat(["earliest", config.Default]).Where(config.Allows)];
+            bool discards = allowed.Any(before => allowed.Any(after =>
+                DataLoss.Between(SettingsOf(before), SettingsOf(after))
+                    .Concat(DataLoss.Between(RulesOf(before), RulesOf(after))).Any()));
+            Assert.Equal((config.Name, config.CanDiscard), (config.Name, discards));
+
+            Dictionary<string, string> ConfigsOf(string value) => new()
+            {
+                [TopicConfigTable.CleanupPolicy] = "delete,compact",
+                [QueueConfigs.MaxBacklogRecords] = "5",
+                [QueueConfigs.Overflow] = QueueConfigs.DropOldest,
+                [config.Name] = value,
+            };
+
+            TopicSettings SettingsOf(string value) => TopicSettings.From(ConfigsOf(value));
+
+            QueueRules RulesOf(string value) => new RuleResolver(ConfigsOf(value).GetValueOrDefault).Resolve();
+        }
+    }
+
+    [Fact]
+    public void A_review_reads_nothing_of_the_queues_that_a_change_does_not_touch()
+    {
+        Assert.InRange(AllocatedBeside(2000), 0, 2 * AllocatedBeside(20));
+
+        static long AllocatedBeside(int idle)
+        {
+            ReviewBench bench = new($"{Parked}; queue q {ToDlx}; protect idle*; exchange other fanout");
+            for (int i = 0; i < idle; i++)
+                bench.Run($"queue idle{i} 'x-dead-letter-exchange':'other'");
+            bench.Review("unbind dlx parked; set q share.record.ttl.ms 5");
+            long before = GC.GetAllocatedBytesForCurrentThread();
+            bench.Review("unbind dlx parked; set q share.record.ttl.ms 5");
+            return GC.GetAllocatedBytesForCurrentThread() - before;
+        }
+    }
+
+    private sealed record Unlisted : MetadataRecord;
+}

@@ -1,0 +1,98 @@
+using System.Buffers;
+using Broker.Metadata.Exchanges;
+using Broker.Metadata.Tests.Protection;
+using Xunit;
+
+namespace Broker.Metadata.Tests.Rules;
+
+public sealed class RuleResolverTests
+{
+    private const string Ttl = "share.record.ttl.ms";
+    private const string OverflowConfig = "broker.backlog.overflow";
+    private const string Rejecting = "'x-overflow':'reject-publish'";
+
+    [Theory]
+    [InlineData("queue q 'x-message-ttl':0", 0L, "Argument")]
+    [InlineData($"queue q 'x-message-ttl':0; set q {Ttl} 9", 9L, "Config")]
+    [InlineData($"queue q 'x-message-ttl':0; set q {Ttl} 0", null, "Config")]
+    [InlineData($"queue q 'x-message-ttl':5; unset q {Ttl}", null, "Config")]
+    [InlineData($"queue q; set q {Ttl} 0; policy p q 'message-ttl':0", null, "Config")]
+    [InlineData($"policy p q 'message-ttl':7; queue q; set q {Ttl} 7; policy p q 'message-ttl':1", 7L, "Config")]
+    [InlineData($"queue q; set q {Ttl} 7; unset q {Ttl}; policy p q 'message-ttl':1", 1L, "Policy")]
+    [InlineData("queue q 'x-message-ttl':5; policy p q 'message-ttl':9", 5L, "Argument")]
+    [InlineData("queue q", null, "Default")]
+    public void A_config_overrides_arguments_and_policies(string steps, long? ttl, string source)
+    {
+        RuleResolver resolver = new(new ReviewBench(steps).Image, "q");
+
+        Assert.Equal((ttl, source), (resolver.Resolve().TtlMs, $"{resolver.SourceOf(RuleResolver.Ttl).Kind}"));
+    }
+
+    [Theory]
+    [InlineData("", "reject", 12, false)]
+    [InlineData("", "reject", 13, false)]
+    [InlineData("", "drop-oldest", 12, true)]
+    [InlineData($",{Rejecting}", "drop-oldest", 13, true)]
+    [InlineData($",{Rejecting}", "drop-oldest", 12, false)]
+    public void The_overflow_config_covers_the_byte_limit_but_an_upgrade_drops_nothing_new(
+        string arguments, string overflow, int level, bool drops)
+    {
+        ReviewBench bench = new($"queue q 'x-max-length-bytes':9{arguments}; set q {OverflowConfig} {overflow}", level);
+        bench.Image = bench.Image with { Level = FeatureLevel.Newest };
+
+        Assert.Equal(drops, bench.RulesOf("q").DropsOldest);
+    }
+
+    /// <summary>The conditions are those by which the engine of 1.3.0 discards.</summary>
+    [Fact]
+    public void No_stored_queue_discards_more_than_it_did_before_the_upgrade()
+    {
+        string[] limits = ["'x-max-length':3", "'x-max-length-bytes':9", "'x-max-length':0,'x-max-length-bytes':0"];
+        string[] ttls = ["", ",'x-message-ttl':0", ",'x-message-ttl':5"];
+        string[] changes =
+        [
+            "", $"set q {OverflowConfig} reject", $"set q {OverflowConfig} drop-oldest", $"unset q {OverflowConfig}",
+            $"set q {Ttl} 0", $"set q {Ttl} 9", $"unset q {Ttl}", "set q broker.backlog.max.records -1",
+            "policy p q 'max-length':1,'overflow':'reject-publish'", "policy pp q 'message-ttl':0",
+        ];
+        IEnumerable<string> histories =
+            from limit in limits
+            from overflow in (string[])["", $",{Rejecting}"]
+            from ttl in ttls
+            from first in changes
+            from second in changes.Except([first])
+            select $"queue q {limit}{overflow}{ttl}; {first}; {second}";
+        foreach (string history in histories)
+        {
+            ReviewBench bench = new(history, level: 12);
+            (TopicImage topic, QueueRules rules) = (bench.Image.Topics["q"], bench.RulesOf("q"));
+            QueueArguments arguments = bench.Image.FindQueue("/", "q")!.Settings;
+            long stored = long.Parse(bench.Image.ConfigsOfGroup("q").GetValueOrDefault(Ttl, "0"), null);
+            long? oldTtl = arguments.MessageTtlMs == 0 ? 0 : stored > 0 ? stored : null;
+            long? oldLength = topic.Settings is { DropsOldest: true, MaxBacklogRecords: >= 0 and long max } ? max : null;
+
+            Assert.True(rules.TtlMs is null || rules.TtlMs >= oldTtl, history);
+            Assert.True(rules.DropsBeyondLength == oldLength, history);
+            Assert.True(rules.DropsBeyondBytes is null || arguments.DropsHead, history);
+            Assert.True(rules.OfRefused <= Overflow.Reject || !arguments.DropsHead, history);
+        }
+    }
+
+    [Fact]
+    public void Replacing_all_configs_with_the_same_values_overrides_nothing()
+    {
+        ClusterImage image = new ReviewBench("queue q 'x-message-ttl':5").Image;
+
+        Assert.Empty(QueueOverrides.AddTo(Plan.Nothing, image, "q", [new(Ttl, ConfigOperation.Set, "5")], true).Records);
+    }
+
+    [Fact]
+    public void A_snapshot_keeps_the_overrides()
+    {
+        ReviewBench bench = new($"queue q 'x-message-ttl':0; set q {Ttl} 0");
+
+        bench.Image = ImageCodec.Decode(new ReadOnlySequence<byte>(ImageCodec.Encode(bench.Image)));
+
+        Assert.Null(bench.RulesOf("q").TtlMs);
+    }
+}
