@@ -61,7 +61,7 @@ public sealed class RuleSourceTests
         orderby file.Stem
         select file.Stem);
 
-    /// <summary>In expressions and patterns. The constants that name configs, and the planner's method, are not.</summary>
+    /// <summary>In expressions and patterns, but not the constants that name configs.</summary>
     private static IEnumerable<IdentifierNameSyntax> MembersRead(SourceFile file) =>
         file.Unit.DescendantNodes().OfType<IdentifierNameSyntax>().Where(name => name.Parent switch
         {

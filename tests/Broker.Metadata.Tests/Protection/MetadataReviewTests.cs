@@ -94,7 +94,8 @@ public sealed class MetadataReviewTests
     [InlineData("delete-queue mail", "lat*", CutOff)]
     [InlineData("delete-exchange later", "mail", "its delayed messages are deleted")]
     [InlineData("delete-queue amq.delayed.later", "later", "its delayed messages are deleted")]
-    public void Delayed_messages_are_protected_with_their_exchange_or_their_queue(string change, string name, string loss)
+    public void Delayed_messages_are_protected_with_their_exchange_or_their_queue(
+        string change, string name, string loss)
     {
         ReviewBench bench = new(Delayed);
 
@@ -106,7 +107,8 @@ public sealed class MetadataReviewTests
     [Theory]
     [InlineData("", true)]
     [InlineData("mail", false)]
-    public void Binding_a_protected_queue_does_not_freeze_the_delayed_exchange_of_another_team(string own, bool isFrozen)
+    public void Binding_a_protected_queue_does_not_freeze_the_delayed_exchange_of_another_team(
+        string own, bool isFrozen)
     {
         ReviewBench bench = new($"{Delayed}; protect mail");
         AclBinding acl = new("User:a", AclOperation.All, AclResourceType.Topic, own is "" ? "*" : own);
@@ -133,10 +135,10 @@ public sealed class MetadataReviewTests
     public void Exactly_the_configs_that_state_so_can_discard()
     {
         string[] values =
-            ["0", "1", "1000", "true", "false", "", "t", "compact", "delete", "drop-oldest", "reject", "hold", "discard"];
+            "0,1,1000,true,false,,t,compact,delete,drop-oldest,reject,hold,discard,earliest".Split(',');
         foreach (TopicConfigDefinition config in TopicConfigTable.All.Concat(GroupConfigTable.All))
         {
-            string[] allowed = [.. values.Concat(["earliest", config.Default]).Where(config.Allows)];
+            string[] allowed = [.. values.Append(config.Default).Where(config.Allows)];
             bool discards = allowed.Any(before => allowed.Any(after =>
                 DataLoss.Between(SettingsOf(before), SettingsOf(after))
                     .Concat(DataLoss.Between(RulesOf(before), RulesOf(after))).Any()));

@@ -69,7 +69,8 @@ public sealed class RuleResolverTests
             QueueArguments arguments = bench.Image.FindQueue("/", "q")!.Settings;
             long stored = long.Parse(bench.Image.ConfigsOfGroup("q").GetValueOrDefault(Ttl, "0"), null);
             long? oldTtl = arguments.MessageTtlMs == 0 ? 0 : stored > 0 ? stored : null;
-            long? oldLength = topic.Settings is { DropsOldest: true, MaxBacklogRecords: >= 0 and long max } ? max : null;
+            long? oldLength =
+                topic.Settings is { DropsOldest: true, MaxBacklogRecords: >= 0 and long max } ? max : null;
 
             Assert.True(rules.TtlMs is null || rules.TtlMs >= oldTtl, history);
             Assert.True(rules.DropsBeyondLength == oldLength, history);
@@ -83,7 +84,8 @@ public sealed class RuleResolverTests
     {
         ClusterImage image = new ReviewBench("queue q 'x-message-ttl':5").Image;
 
-        Assert.Empty(QueueOverrides.AddTo(Plan.Nothing, image, "q", [new(Ttl, ConfigOperation.Set, "5")], true).Records);
+        Assert.Empty(
+            QueueOverrides.AddTo(Plan.Nothing, image, "q", [new(Ttl, ConfigOperation.Set, "5")], true).Records);
     }
 
     [Fact]
