@@ -31,6 +31,7 @@ internal sealed class RuleResolver
 
     private static readonly QueueRules OfTransient = new() { LocksByMemory = true, DropsByPriority = true };
 
+    private readonly TopicImage? _topic;
     private readonly QueueDeclaration? _declared;
     private readonly Func<string, string?> _set;
     private readonly IReadOnlyDictionary<string, string>? _ofGroupKind;
@@ -43,9 +44,9 @@ internal sealed class RuleResolver
     /// <param name="name">Of a share group, which need not exist, and of the queue that it belongs to.</param>
     public RuleResolver(ClusterImage image, string name)
     {
-        (TopicImage? topic, var ofGroup) = (image.FindTopic(name), image.ConfigsOfGroup(name));
-        _declared = topic is null ? null : image.Topology.FindQueue(topic.Id);
-        _set = key => ofGroup.GetValueOrDefault(key) ?? topic?.Configs.GetValueOrDefault(key);
+        (_topic, var ofGroup) = (image.FindTopic(name), image.ConfigsOfGroup(name));
+        _declared = _topic is null ? null : image.Topology.FindQueue(_topic.Id);
+        _set = key => ofGroup.GetValueOrDefault(key) ?? _topic?.Configs.GetValueOrDefault(key);
         _ofGroupKind = QueueConfigs.GroupDefaults(name, image);
         _hasNoConfigs = ofGroup.IsEmpty && _ofGroupKind.Count == 0;
         _isOrphan = _declared is not null && image.Topology.OrphanedQueues.Contains(_declared.Id)
@@ -69,7 +70,7 @@ internal sealed class RuleResolver
     /// <summary>The time after which an unused queue is deleted. The queue of a deleted exchange has one.</summary>
     public long? ExpiresMs => _isOrphan ? OrphanExpiryMs
         : _declared is { IsTransient: true } ? Arguments.ExpiresMs
-        : Limit(QueueConfigs.UnusedExpiryMs);
+        : (_topic?.Settings.UnusedExpiryMs ?? Limit(QueueConfigs.UnusedExpiryMs)) is >= 0 and long ms ? ms : null;
 
     /// <inheritdoc cref="QueueRules.KeepsUnrouted"/>
     public bool KeepsUnrouted => Arguments[Strategy].AsText == "at-least-once";

@@ -59,10 +59,17 @@ internal sealed class ProtectionAdmin(
         if (plan.Refusal is { } refusal)
             throw new AdminException(RefusalCode.Of(refusal.Reason), refusal.Message);
         ClusterImage alone = image with { Protections = ProtectedNames.None.Apply(protection) };
-        if (!isAdministrator && isProtected && plan.Records.Count > 0)
-            RequireDeadLetterTopics(call, alone, protection);
+        bool mayExtend = !isAdministrator && isProtected && plan.Records.Count > 0;
+        AdminException.ThrowIfFailed(mayExtend ? DenialOfDeadLetters(call, image, protection) : null);
         if (!request.ValidateOnly)
             await CommitAsync(call, new(name, isPrefix, isProtected));
+
+        // A dead-letter topic may have changed just before the commit. The controller checks later changes.
+        if (mayExtend && !request.ValidateOnly && DenialOfDeadLetters(call, cluster.Image, protection) is { } late)
+        {
+            await CommitAsync(call, new(name, isPrefix, IsProtected: false));
+            AdminException.ThrowIfFailed(late);
+        }
 
         ProtectionChanged? other = isProtected
             ? null
@@ -73,9 +80,10 @@ internal sealed class ProtectionAdmin(
     }
 
     /// <summary>A queue's dead-letter topic may belong to another team, and so may one with the default name.</summary>
-    /// <param name="image">Has only the new protection.</param>
-    private void RequireDeadLetterTopics(CallContext call, ClusterImage image, ProtectionChanged protection)
+    private (ErrorCode, string?)? DenialOfDeadLetters(
+        CallContext call, ClusterImage image, ProtectionChanged protection)
     {
+        image = image with { Protections = ProtectedNames.None.Apply(protection) };
         string namesake = protection.Name + QueueConfigs.DeadLetterSuffix;
         IEnumerable<string> others =
             from queue in image.Topics.Values
@@ -89,14 +97,11 @@ internal sealed class ProtectionAdmin(
             others = others.Append(namesake);
         }
 
-        foreach (string topic in others)
-        {
-            if (authorizer.Denial(call, AclOperation.Alter, Resource.Topic(topic), isNameKnown: false) is { } denial)
-            {
-                throw new AdminException(
-                    denial.Code, $"A queue's protection also covers its dead-letter topic. {denial.Message}");
-            }
-        }
+        return others
+            .Select(name => authorizer.Denial(call, AclOperation.Alter, Resource.Topic(name), isNameKnown: false))
+            .FirstOrDefault(each => each is not null) is var (code, message)
+                ? (code, $"A queue's protection also covers its dead-letter topic. {message}")
+                : null;
     }
 
     /// <summary>A longer prefix or a topic within the prefix may belong to another team.</summary>
