@@ -23,4 +23,7 @@ public sealed class AdminOperation<TRequest, TResponse>(
 
     /// <summary>Returns the request to send after an attempt whose outcome is unknown.</summary>
     public Func<TRequest, TRequest> AsRetry { get; init; } = same => same;
+
+    /// <summary>One of the <see cref="AdminLimits"/>.</summary>
+    internal int MaxRequestBytes { get; init; } = AdminLimits.RequestBytes;
 }

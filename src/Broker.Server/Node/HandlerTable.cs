@@ -165,7 +165,7 @@ internal static class HandlerTable
         },
         new UnregisterBrokerHandler(services.ClusterService),
         new ListConfigResourcesHandler(services.ConfigService),
-        new AdminHandler(services.Admin),
+        new AdminHandler(services.Admin, services.Authorizer),
     ];
 
     private static ApiHandler[] OfSecurity(NodeServices services) =>

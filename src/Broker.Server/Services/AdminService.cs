@@ -17,6 +17,8 @@ internal sealed class AdminService
 
     private interface IEntry
     {
+        int MaxRequestBytes { get; }
+
         Task<byte[]> RunAsync(CallContext call, ReadOnlyMemory<byte> request, ReadOnlyMemory<byte>? payload);
     }
 
@@ -43,6 +45,9 @@ internal sealed class AdminService
         CallContext call, string operation, ReadOnlyMemory<byte> request, ReadOnlyMemory<byte>? payload = null) =>
         await (await FindAsync(call, operation)).RunAsync(call, request, payload);
 
+    public async ValueTask<int> MaxRequestBytesAsync(CallContext call, string operation) =>
+        (await FindAsync(call, operation)).MaxRequestBytes;
+
     private async ValueTask<IEntry> FindAsync(CallContext call, string operation)
     {
         await _open.Task.OrCancelledAsync(call.Cancellation);
@@ -55,6 +60,8 @@ internal sealed class AdminService
         where TRequest : class
         where TResponse : class
     {
+        public int MaxRequestBytes => Operation.MaxRequestBytes;
+
         public async Task<byte[]> RunAsync(
             CallContext call, ReadOnlyMemory<byte> request, ReadOnlyMemory<byte>? payload)
         {

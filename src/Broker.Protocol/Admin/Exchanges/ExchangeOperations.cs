@@ -35,7 +35,11 @@ public static class ExchangeOperations
 
     /// <summary>Needs feature level 12.</summary>
     public static AdminOperation<ChangePoliciesRequest, ChangePoliciesResponse> ChangePolicies { get; } =
-        new("ChangePolicies", Json.ChangePoliciesRequest, Json.ChangePoliciesResponse) { IsIdempotent = true };
+        new("ChangePolicies", Json.ChangePoliciesRequest, Json.ChangePoliciesResponse)
+        {
+            IsIdempotent = true,
+            MaxRequestBytes = AdminLimits.BulkRequestBytes,
+        };
 
     /// <summary>Publishes one persistent message, and waits until all its destinations have stored it.</summary>
     public static AdminOperation<PublishRequest, MessageRoute> Publish { get; } =

@@ -26,6 +26,7 @@ public static class ProtectionOperations
         "ReviewChanges", ProtectionJson.Default.ReviewChangesRequest, ProtectionJson.Default.ReviewChangesResponse)
     {
         IsIdempotent = true,
+        MaxRequestBytes = AdminLimits.BulkRequestBytes,
     };
 
     private static AdminOperation<ChangeProtectionRequest, ChangeProtectionResponse> Change(string name) =>
