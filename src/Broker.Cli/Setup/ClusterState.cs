@@ -36,6 +36,9 @@ internal sealed class ClusterState(BrokerClient client, SetupFile? file, Cancell
 
     public ConfigRequests Configs { get; } = new(client, token);
 
+    /// <summary>The groups with configs that the caller may describe; null if they are yet to be listed.</summary>
+    public IEnumerable<string>? ConfiguredGroups { get; init; }
+
     /// <summary>What could not be read completely.</summary>
     public List<string> Gaps { get; } = [];
 
@@ -146,8 +149,8 @@ internal sealed class ClusterState(BrokerClient client, SetupFile? file, Cancell
             .. (await TopicsAsync()).Values.Where(topic => topic.Configs.IsQueue).Select(topic => topic.Name),
             .. Declared(ResourceKinds.Queues).Keys, .. Declared(ResourceKinds.Groups).Keys,
         ];
-        IEnumerable<string> listed =
-            (await ListGroupsAsync()).Where(name => name != "" && !GeneratedTopics.IsOfBroker(name));
+        IEnumerable<string> listed = (ConfiguredGroups ?? await ListGroupsAsync())
+            .Where(name => name != "" && !GeneratedTopics.IsOfBroker(name));
         try
         {
             return await Configs.DescribeAsync(ConfigResourceType.Group, needed.Union(listed));

@@ -1,10 +1,12 @@
 using System.Text.Json.Nodes;
 using Broker.Cli.Output;
 using Broker.Cli.Setup.Configs;
+using Broker.Cli.Setup.Exporting;
 using Broker.Cli.Setup.Files;
 using Broker.Cli.Setup.Kinds;
 using Broker.Client;
 using Broker.Protocol;
+using Broker.Protocol.Admin.Access;
 
 namespace Broker.Cli.Setup;
 
@@ -13,6 +15,7 @@ internal sealed class SetupExport(SetupScope scope)
 {
     private readonly List<(ResourceKind Kind, Resource[] Entries)> _sections = [];
     private readonly Dictionary<ResourceKind, ILookup<bool, Resource>> _isInScope = [];
+    private string[] _pruned = scope.Prefixes;
 
     /// <summary>What the file does not carry over.</summary>
     public List<string> Notes { get; } = [];
@@ -20,7 +23,8 @@ internal sealed class SetupExport(SetupScope scope)
     public static async Task<SetupExport> ReadAsync(BrokerClient client, SetupScope scope, CancellationToken token)
     {
         SetupExport export = new(scope);
-        ClusterState cluster = new(client, null, token);
+        Visibility? visibility = await ExportVisibility.DescribeAsync(client, scope, token);
+        ClusterState cluster = new(client, null, token) { ConfiguredGroups = visibility?.Groups };
 
         // A cluster that cannot be described at all must not look like an empty one.
         await cluster.BrokersAsync();
@@ -44,12 +48,13 @@ internal sealed class SetupExport(SetupScope scope)
             }
         }
 
+        export.LimitPruning(await ExportVisibility.FindPartialAsync(cluster, scope, visibility));
         export.NoteRelated();
         export.Notes.AddRange(cluster.Gaps);
         return export;
     }
 
-    public JsonObject ToDocument() => DocumentOf(_sections, scope.Prefixes);
+    public JsonObject ToDocument() => DocumentOf(_sections, _pruned);
 
     /// <param name="prefixes">They come first, so that a truncated file still has them.</param>
     public static JsonObject DocumentOf(
@@ -86,6 +91,27 @@ internal sealed class SetupExport(SetupScope scope)
         if (configs.Count > 0)
             fields.Add(EntryReader.Configs, configs);
         return fields;
+    }
+
+    /// <summary>A missing section prunes nothing, so the others still prune if the partial ones are empty.</summary>
+    private void LimitPruning(HashSet<ResourceKind> partial)
+    {
+        partial.UnionWith(_isInScope.Keys.Where(kind =>
+            ExportVisibility.DependsOnUser(kind) && _isInScope[kind][true].Any(each => each.Denial is not null)));
+        var affected = _sections.FindAll(section => partial.Contains(section.Kind));
+        if (affected is [])
+            return;
+        string cause = $"this user may not see all {string.Join(", ", affected.Select(each => each.Kind.Section))}";
+        if (affected.Count < _sections.Count && affected.TrueForAll(section => section.Entries is []))
+        {
+            _sections.RemoveAll(section => partial.Contains(section.Kind));
+            Notes.Add($"{cause}, so the file has no such section");
+            return;
+        }
+
+        _pruned = [FileRules.PartialExport];
+        Notes.Add($"{cause}, so --prune deletes nothing with this file. To prune, export as a user who sees "
+            + "everything, or with a --prefix in which this user does");
     }
 
     /// <summary>Names the users of the exported ACLs and their roles, if the file lacks them or their quotas.</summary>

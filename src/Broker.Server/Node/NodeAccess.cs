@@ -16,6 +16,8 @@ internal static class NodeAccess
         Authorizer authorizer = services.Authorizer;
         DependencyAdmin dependencies = new(services.Cluster, router.Subscriptions, authorizer);
         services.Admin.Add(AccessOperations.ListDependencies, dependencies.ListAsync);
+        VisibilityAdmin visibility = new(services.Cluster, authorizer);
+        services.Admin.Add(AccessOperations.DescribeVisibility, visibility.DescribeAsync);
         if (authorizer.IsEnabled)
             work.Add(stop => NotifyAsync(watch, authorizer, stop));
     }

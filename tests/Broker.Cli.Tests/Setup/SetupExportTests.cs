@@ -68,6 +68,23 @@ public sealed class SetupExportTests
     }
 
     [Fact]
+    public async Task An_export_from_Kafka_prunes_nothing_if_its_user_is_denied_a_name()
+    {
+        await using ScriptedBroker kafka = Kafka(["shop"]);
+        kafka.On<MetadataRequest>(ApiKey.Metadata, request =>
+        {
+            MetadataResponse response = Metadata(kafka, request.Topics is null ? ["shop"] : []);
+            if (request.Topics?.Any(topic => topic.Name == "orders") == true)
+                response.Topics.Add(new() { Name = "orders", ErrorCode = ErrorCode.TopicAuthorizationFailed });
+            return response;
+        });
+        await using BrokerClient client = await kafka.ConnectAsync(Token);
+
+        Assert.Contains("prefixes: [\"(partial export)\"]", await client.ExportAsync());
+        Assert.Contains("prefixes: [sh]", await client.ExportAsync(new(["sh"], [])));
+    }
+
+    [Fact]
     public async Task Thousands_of_topics_take_few_requests()
     {
         await using ScriptedBroker kafka = Kafka([.. Enumerable.Range(0, 3000).Select(i => $"old{i}")]);

@@ -61,6 +61,7 @@ public sealed class AdminAuthorizationTests
         new("DescribeQueueUsage", "{'Group':'orders'}", [OnGroup(Describe)]),
         new("ReleaseJobs", "{'Group':'orders','HeldMs':1000}", [OnGroup(Read)], Audits: "ReleaseJobs"),
         new("ListAccessDependencies", "{}", [OnCluster(Describe)]),
+        new("DescribeVisibility", "{'Prefixes':[]}", []),
         new("SetTeam", "{'Limits':{'Prefix':'red.'}}", [OnCluster(Alter)], Audits: "SetTeam"),
         new("ListTeams", "{}", []),
         new("RemoveTeam", "{'Prefix':'red.'}", [OnCluster(Alter)], Audits: "RemoveTeam"),

@@ -5,6 +5,9 @@ internal sealed class FileRules
 {
     public const string PrefixesKey = "prefixes";
 
+    /// <summary>The prefix of an export that could not see everything. Earlier releases find no such name.</summary>
+    public const string PartialExport = "(partial export)";
+
     private const string NoDataLossKey = "noDataLoss";
     private const string AcceptKey = "acceptDataLoss";
 
@@ -24,7 +27,10 @@ internal sealed class FileRules
 
     public string[] AcceptedLosses { get; private set; } = [];
 
-    public SetupScope Pruned => new(Prefixes, []);
+    /// <summary>Whether it prunes nothing, whichever prefixes its other documents have.</summary>
+    public bool IsPartialExport => Prefixes.Contains(PartialExport);
+
+    public SetupScope Pruned => new(IsPartialExport ? [PartialExport] : Prefixes, []);
 
     /// <summary>Returns false if the key is none of <see cref="Fields"/>.</summary>
     public bool TryRead(Member member, Problems problems)

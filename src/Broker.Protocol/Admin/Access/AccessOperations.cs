@@ -13,6 +13,13 @@ public static class AccessOperations
     {
         IsIdempotent = true,
     };
+
+    /// <summary>Reports whether ACLs hide resources from the caller, which makes an export partial.</summary>
+    internal static AdminOperation<VisibilityRequest, Visibility> DescribeVisibility { get; } =
+        new("DescribeVisibility", AccessJson.Default.VisibilityRequest, AccessJson.Default.Visibility)
+        {
+            IsIdempotent = true,
+        };
 }
 
 [JsonSourceGenerationOptions(
@@ -21,4 +28,6 @@ public static class AccessOperations
     RespectRequiredConstructorParameters = true)]
 [JsonSerializable(typeof(AccessDependenciesRequest))]
 [JsonSerializable(typeof(AccessDependenciesResponse))]
+[JsonSerializable(typeof(VisibilityRequest))]
+[JsonSerializable(typeof(Visibility))]
 internal sealed partial class AccessJson : JsonSerializerContext;

@@ -97,6 +97,8 @@ public sealed class SetupRoutesTests : IAsyncLifetime
 
         Assert.Contains("orders", export);
         Assert.DoesNotContain("secret", export);
+        string plan = await SendAsync(200, "setup/plan?prune=true", export);
+        Assert.Empty(JsonNode.Parse(plan)!["changes"]!.AsArray());
         Assert.Contains("AUTHORIZATION_FAILED", await SendAsync(400, "setup/plan", "topics: [{name: b}]", user: "ops"));
     }
 
