@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Runtime.CompilerServices;
 using Broker.Cli.Setup.Files;
 using Broker.Client;
 using Broker.Model.Acls;
@@ -20,6 +21,9 @@ internal sealed class TeamKind() : ResourceKind("teams", "team")
     private const string MaxBytes = "maxBytes";
     private const string AllowRestore = "allowRestore";
 
+    /// <summary>The prefixes of the teams whose limits a plan raises. Every new topic looks them up.</summary>
+    private static readonly ConditionalWeakTable<SetupPlan, HashSet<string>> Raised = [];
+
     public override Field[] Fields { get; } =
     [
         new(Prefix, FieldType.TopicName, "The start of the names of the team's topics.", FieldRole.Name),
@@ -29,11 +33,15 @@ internal sealed class TeamKind() : ResourceKind("teams", "team")
         new(AllowRestore, FieldType.Flag, "Whether the team may restore its own topics."),
     ];
 
-    public static bool RaisesLimitOf(SetupPlan plan, string topic) => plan.ChangesOf(ResourceKinds.Teams)
-        .Exists(team => team.Current is not null && Owns(team.Name, topic) && !team.Differences.All(Restricts));
+    public static bool RaisesLimitOf(SetupPlan plan, string topic) =>
+        Raised.GetValue(plan, FindRaised) is { Count: > 0 } raised && StartsOf(topic).Any(raised.Contains);
 
-    public static long MinimumFactorOf(SetupPlan plan, string topic) => plan.Wanted(ResourceKinds.Teams)
-        .Where(team => Owns(team.Name, topic)).Max(team => team.Number(MinReplicationFactor)) ?? 1;
+    public static long MinimumFactorOf(SetupPlan plan, string topic) =>
+        plan.Cluster.Declared(ResourceKinds.Teams) is { Count: > 0 } teams
+        && plan.Options.Scope.Kinds.Contains(ResourceKinds.Teams)
+            ? StartsOf(topic).Where(plan.Options.Scope.Includes)
+                .Max(prefix => teams.GetValueOrDefault(prefix)?.Number(MinReplicationFactor)) ?? 1
+            : 1;
 
     public override IEnumerable<Resource> Declare(Resource entry, Problems problems)
     {
@@ -49,23 +57,31 @@ internal sealed class TeamKind() : ResourceKind("teams", "team")
         ClusterState cluster = plan.Cluster;
         ResourceKind[] stored = [ResourceKinds.Topics, ResourceKinds.Queues, ResourceKinds.DeclaredQueues];
         Change[] topics = [.. stored.SelectMany(plan.ChangesOf)];
+        IReadOnlyList<TeamStatus> existing = topics is [] ? [] : await ListIfSupportedAsync(cluster);
+        HashSet<string> prefixes =
+            [.. changes.Select(each => each.Name), .. existing.Select(team => team.Limits.Prefix)];
+        ILookup<string, Change> topicsOf = (
+            from topic in prefixes.Count == 0 ? [] : topics
+            from prefix in StartsOf(topic.Kind.ScopeName(topic.Subject)!).Where(prefixes.Contains)
+            select (prefix, topic)).ToLookup(each => each.prefix, each => each.topic);
         await cluster.RequireAsync(AclOperation.Alter, changes);
         await cluster.ForEachAsync(changes.Where(change => change.Wanted is not null), async change =>
         {
             TeamLimits limits = LimitsOf(change.Subject);
             TeamStatus usage = await cluster.Client.Teams.ValidateAsync(limits, cluster.Token);
-            change.Warnings.AddRange(Violations(usage, limits, topics).Select(each => $"{each.Topic}: {each.Text}"));
+            change.Warnings.AddRange(
+                Violations(usage, limits, topicsOf).Select(each => $"{each.Topic}: {each.Text}"));
             if (usage.Bytes > limits.MaxBytes || usage.Partitions > limits.MaxPartitions)
                 change.Warnings.Add("the team already exceeds this limit, so it is refused until it deletes something");
         });
         Comparison.SplitRestrictions(changes, Restricts);
 
         // Dry runs check each request alone, and against the old limits.
-        foreach (TeamStatus team in topics is [] ? [] : await ListIfSupportedAsync(cluster))
+        var raised = changes.Where(each => each.Stage == Stage.Preparations).ToDictionary(each => each.Name);
+        foreach (TeamStatus team in existing)
         {
-            Change? raised = changes.Find(each => each.Name == team.Limits.Prefix && each.Stage == Stage.Preparations);
-            TeamLimits limits = raised is null ? team.Limits : After(raised);
-            foreach ((Change topic, string text) in Violations(team, limits, topics))
+            TeamLimits limits = raised.TryGetValue(team.Limits.Prefix, out Change? raise) ? After(raise) : team.Limits;
+            foreach ((Change topic, string text) in Violations(team, limits, topicsOf))
                 topic.Error ??= text;
         }
     }
@@ -78,17 +94,25 @@ internal sealed class TeamKind() : ResourceKind("teams", "team")
     protected override ProposedChange? Propose(Change change) =>
         change.Current is null ? new(ProposedChange.Create, ProposedChange.Team, change.Name) : null;
 
-    private static bool Owns(string prefix, string topic) => topic.StartsWith(prefix, StringComparison.Ordinal);
+    /// <summary>The prefixes of the teams that a topic would belong to.</summary>
+    private static IEnumerable<string> StartsOf(string topic) =>
+        Enumerable.Range(1, topic.Length).Select(length => topic[..length]);
+
+    private static HashSet<string> FindRaised(SetupPlan plan) =>
+    [
+        .. plan.ChangesOf(ResourceKinds.Teams)
+            .Where(team => team.Current is not null && !team.Differences.All(Restricts)).Select(team => team.Name),
+    ];
 
     private static bool Restricts(Difference limit) => limit is { Key: not AllowRestore, To: { } to }
         && (limit.From is null || (limit.Key == MinReplicationFactor)
             == (long.Parse(to, CultureInfo.InvariantCulture) > long.Parse(limit.From, CultureInfo.InvariantCulture)));
 
     private static IEnumerable<(Change Topic, string Text)> Violations(
-        TeamStatus usage, TeamLimits limits, Change[] topics)
+        TeamStatus usage, TeamLimits limits, ILookup<string, Change> topicsOf)
     {
         (long total, string team) = (usage.Partitions, $"team '{limits.Prefix}'");
-        foreach (Change topic in topics.Where(each => Owns(limits.Prefix, each.Kind.ScopeName(each.Subject)!)))
+        foreach (Change topic in topicsOf[limits.Prefix])
         {
             long added = topic.NewPartitions.Values.Sum(count => (long)count);
             if (added > 0 && (total += added) > limits.MaxPartitions)
