@@ -8,7 +8,7 @@ namespace Broker.Cli.Setup;
 internal static class PlanOutput
 {
     public static IEnumerable<string> Lines(SetupPlan plan) =>
-        [.. plan.Changes.SelectMany(Lines), .. plan.Notes.Select(note => $"note: {note}"), Summary(plan.Changes)];
+        plan.Changes.SelectMany(Lines).Concat(plan.Notes.Select(note => $"note: {note}")).Append(Summary(plan.Changes));
 
     public static IEnumerable<string> Failures(SetupPlan plan) =>
     [

@@ -17,7 +17,7 @@ internal sealed record Resource(string Name)
     public Dictionary<string, int> Lines { get; } = [];
 
     /// <summary>In a cluster: the value that each config has unless it is set.</summary>
-    public Dictionary<string, string> Inherited { get; } = [];
+    public Dictionary<string, string> Inherited => field ??= [];
 
     /// <summary>In a cluster: the configs that creating it sets. An omitted one returns to this value.</summary>
     public ImmutableDictionary<string, string> Presets { get; init; } = ImmutableDictionary<string, string>.Empty;
@@ -29,7 +29,7 @@ internal sealed record Resource(string Name)
     public string? Denial { get; init; }
 
     /// <summary>In a cluster: what an export cannot carry over.</summary>
-    public List<string> Remarks { get; } = [];
+    public List<string> Remarks => field ??= [];
 
     /// <summary>Null stands for an absent value.</summary>
     public string? this[string key]

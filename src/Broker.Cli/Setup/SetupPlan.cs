@@ -106,7 +106,9 @@ internal sealed class SetupPlan
             Options.Scope.Kinds.Except(File.Sections.Keys).Where(kind => !kind.IsOptional).Select(k => k.Section));
         if (Options.Prune && absent != "")
             Notes.Add($"not pruned, because the file has no such section: {absent}");
-        if (Options.Prune && File.Rules.Prefixes is [_, ..] prefixes)
+        if (Options.Prune && File.Rules.IsPartialExport)
+            Notes.Add("nothing is pruned, because the file was exported by a user who may not see everything");
+        else if (Options.Prune && File.Rules.Prefixes is [_, ..] prefixes)
             Notes.Add($"the file limits pruning to the names that start with {string.Join(" or ", prefixes)}");
         foreach (string user in Options.Rotate.Except(["*", .. Wanted(ResourceKinds.Users).Select(each => each.Name)]))
             _problems.Add(0, $"cannot rotate the password of '{user}': the selected part of the file has no such user");
@@ -119,6 +121,7 @@ internal sealed class SetupPlan
             return;
         foreach (Resource resource in wanted)
         {
+            File.Limits.Heap?.Require();
             existing.Remove(resource.Name, out Resource? current);
             Change change = Comparison.Of(kind, current, resource);
             if (current?.Denial is { } denial)
@@ -133,14 +136,15 @@ internal sealed class SetupPlan
             return;
         }
 
+        SetupScope pruned = File.Rules.Pruned;
+        if (!Options.Prune || !pruned.Kinds.Contains(kind))
+            return;
         foreach (Resource extra in existing.Values.OrderBy(each => each.Name, StringComparer.Ordinal))
         {
-            if (!Options.Prune || extra.IsImplicit || !Options.Scope.Includes(kind.ScopeName(extra))
-                || !File.Rules.Pruned.Includes(kind.ScopeName(extra)) || !File.Rules.Pruned.Kinds.Contains(kind))
-            {
+            string? name = kind.ScopeName(extra);
+            if (extra.IsImplicit || !Options.Scope.Includes(name) || !pruned.Includes(name))
                 continue;
-            }
-
+            File.Limits.Heap?.Require();
             if (extra.Denial is { } denial)
                 Notes.Add($"{kind.Label(extra.Name)} is not pruned: {denial}");
             else
@@ -202,7 +206,7 @@ internal sealed class SetupPlan
 
     private void BlockLosses()
     {
-        string[] accepted = [.. Options.AcceptedLosses, .. File.Rules.AcceptedLosses];
+        HashSet<string> accepted = [.. Options.AcceptedLosses, .. File.Rules.AcceptedLosses];
         if (!RefusesLosses)
             return;
         Change[] losing = Array.FindAll(Changes, change => change.Losses.Any());

@@ -78,6 +78,24 @@ internal sealed class ApplyCommand : ClientCommand
 
     protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
     {
+        // Built beforehand, because the failed allocation may not be the last.
+        string shortage = HeapCheck.OfProcess().Explain(SetupFile.NameOf(parsed.GetRequiredValue(_file)));
+        bool hasBegun = false;
+        try
+        {
+            await ApplyAsync(client, parsed, () => hasBegun = true, token);
+        }
+        catch (OutOfMemoryException)
+        {
+            throw hasBegun
+                ? new IOException($"{shortage}. Some changes may have been made; the next run makes the others.")
+                : new UsageException(shortage, Problems.NothingChanged);
+        }
+    }
+
+    /// <param name="begin">Called before the first change is made.</param>
+    private async Task ApplyAsync(BrokerClient client, ParseResult parsed, Action begin, CancellationToken token)
+    {
         (bool applies, bool checks) = (parsed.GetValue(_yes), parsed.GetValue(_check));
         if (applies && checks)
             throw new UsageException("--check changes nothing; use either --check or --yes");
@@ -114,6 +132,8 @@ internal sealed class ApplyCommand : ClientCommand
             Console.WriteLine(line);
 
         string next = parsed.GetValue(_save) is { } saved ? $"`broker apply {saved} --yes`" : "with --yes";
+        if (applies)
+            begin();
         bool failed = applies && !await plan.ApplyAsync();
         HasChangedRules = plan.Changes.Any(change => change.IsApplied && ChangesRules(change, plan.Options));
         foreach (string line in failed ? PlanOutput.Failures(plan) : [])

@@ -4,9 +4,10 @@ using System.Text.Json;
 namespace Broker.Cli.Setup.Files;
 
 /// <summary>Parses JSON that may have comments and trailing commas.</summary>
-internal sealed class JsonSyntax(string text)
+internal sealed class JsonSyntax(string text, HeapCheck? heap)
 {
     private readonly byte[] _bytes = Encoding.UTF8.GetBytes(text);
+    private readonly KeyTable _keys = new();
     private int _counted;
     private int _line = 1;
 
@@ -48,7 +49,7 @@ internal sealed class JsonSyntax(string text)
         List<Member> members = [];
         while (reader.Read() && reader.TokenType != JsonTokenType.EndObject)
         {
-            (int line, string key) = (LineAt(reader.TokenStartIndex), reader.GetString()!);
+            (int line, string key) = (LineAt(reader.TokenStartIndex), _keys.Share(reader.GetString()!));
             reader.Read();
             members.Add(new(key, line, Read(ref reader)));
         }
@@ -58,6 +59,7 @@ internal sealed class JsonSyntax(string text)
 
     private Node Read(ref Utf8JsonReader reader)
     {
+        heap?.Require();
         int line = LineAt(reader.TokenStartIndex);
         return reader.TokenType switch
         {

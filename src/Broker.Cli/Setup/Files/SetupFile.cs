@@ -15,11 +15,11 @@ internal sealed partial class SetupFile
     private static readonly string[] Keys =
         [.. ResourceKinds.All.Select(kind => kind.Section), .. FileRules.Fields.Select(field => field.Name)];
 
-    private readonly FileLimits _limits;
-
-    private SetupFile(string path, FileLimits limits) => (Path, _limits) = (path, limits);
+    private SetupFile(string path, FileLimits limits) => (Path, Limits) = (path, limits);
 
     public string Path { get; }
+
+    public FileLimits Limits { get; }
 
     /// <summary>Only the sections that the file has.</summary>
     public Dictionary<ResourceKind, Section> Sections { get; } = [];
@@ -35,7 +35,17 @@ internal sealed partial class SetupFile
         Sections.GetValueOrDefault(kind)?.Resources ?? [];
 
     /// <param name="path">A file, or - for standard input.</param>
-    public static SetupFile Load(string path) => Parse(NameOf(path), ReadText(path));
+    public static SetupFile Load(string path)
+    {
+        try
+        {
+            return Parse(NameOf(path), ReadText(path));
+        }
+        catch (OutOfMemoryException)
+        {
+            throw new UsageException(HeapCheck.OfProcess().Explain(NameOf(path)));
+        }
+    }
 
     public static string NameOf(string path) => path == "-" ? "standard input" : path;
 
@@ -63,7 +73,7 @@ internal sealed partial class SetupFile
         {
             text = text.Replace("\r\n", "\n").Replace('\r', '\n').Replace("\n\uFEFF", "\n").Trim('\uFEFF', '\u001A');
             text = CodeFence().Replace(text, "");
-            List<Node> documents = ParseDocuments(path, text, limits.ExpandedSize);
+            List<Node> documents = ParseDocuments(path, text, limits);
             if (text.AsSpan().TrimStart() is not ['{' or '/', ..] || !documents.Exists(DefinitionsImport.Recognizes))
                 documents.ForEach(document => file.Read(document, problems));
             else if (!limits.AllowsImport)
@@ -84,22 +94,22 @@ internal sealed partial class SetupFile
         return file;
     }
 
-    private static List<Node> ParseDocuments(string path, string text, int maxSize)
+    private static List<Node> ParseDocuments(string path, string text, FileLimits limits)
     {
         // The YAML parser would take it for the end of the file.
         if (text.IndexOf('\0') is >= 0 and int zero)
             throw new SyntaxException(text.AsSpan(0, zero).Count('\n') + 1, "this is not text; save the file as UTF-8");
         ReadOnlySpan<char> start = text.AsSpan().TrimStart();
         if (start is not ['{' or '/', ..])
-            return YamlSyntax.Parse(text, maxSize);
+            return YamlSyntax.Parse(text, limits);
         try
         {
-            return new JsonSyntax(text).Parse();
+            return new JsonSyntax(text, limits.Heap).Parse();
         }
         catch (SyntaxException) when (start[0] == '{' && !path.EndsWith(".json", StringComparison.OrdinalIgnoreCase))
         {
             // An import tolerates unknown keys, so it would accept what YAML makes of broken JSON.
-            List<Node> documents = YamlSyntax.Parse(text, maxSize);
+            List<Node> documents = YamlSyntax.Parse(text, limits);
             if (documents.Exists(DefinitionsImport.Recognizes))
                 throw;
             return documents;
@@ -134,14 +144,15 @@ internal sealed partial class SetupFile
         {
             foreach (Resource each in reader.Read(kind, node) is { } entry ? kind.Declare(entry, problems) : [])
             {
+                Limits.Heap?.Require();
                 if (declared.TryGetValue(each.Name, out Resource? first))
                     problems.Add(each.Line, $"{kind.Label(each.Name)} is already declared on line {first.Line}");
                 else
                     declared.Add(each.Name, each);
             }
 
-            if (ResourceCount > _limits.Resources)
-                throw new SyntaxException(node.Line, $"more than {_limits.Resources} resources; run `broker apply`");
+            if (ResourceCount > Limits.Resources)
+                throw new SyntaxException(node.Line, $"more than {Limits.Resources} resources; run `broker apply`");
         }
     }
 }

@@ -10,7 +10,8 @@ namespace Broker.Cli.Setup.Files;
 /// </summary>
 internal sealed partial class YamlSyntax
 {
-    private readonly int _maxSize;
+    private readonly FileLimits _limits;
+    private readonly KeyTable _keys = new();
     private readonly Parser _parser;
     private readonly Dictionary<AnchorName, (Node Node, long Size, int Height)> _anchors = [];
     private long _size;
@@ -18,19 +19,21 @@ internal sealed partial class YamlSyntax
     /// <summary>The greatest depth within the value that is being read, with every alias expanded.</summary>
     private int _deepest;
 
-    private YamlSyntax(string text, int maxSize) => (_parser, _maxSize) = (new(new StringReader(text)), maxSize);
+    private YamlSyntax(string text, FileLimits limits) => (_parser, _limits) = (new(new StringReader(text)), limits);
 
-    /// <param name="maxSize">Characters and values together, with every alias expanded.</param>
     /// <exception cref="SyntaxException">The text is not YAML.</exception>
-    public static List<Node> Parse(string text, int maxSize = SetupFile.MaxBytes)
+    public static List<Node> Parse(string text, FileLimits limits)
     {
         // YAML forbids tabs as indentation. A wrong width cannot change the meaning: each key is valid at one depth.
         SyntaxException? furthest = null;
-        foreach (string spaced in ((int[])[4, 2, 8]).Select(width => WithSpaces(text, width)).Distinct())
+        IEnumerable<string> spellings = text.AsSpan().ContainsAny('\t', '\u00A0')
+            ? ((int[])[4, 2, 8]).Select(width => WithSpaces(text, width)).Distinct()
+            : [text];
+        foreach (string spaced in spellings)
         {
             try
             {
-                return new YamlSyntax(spaced, maxSize).ReadDocuments();
+                return new YamlSyntax(spaced, limits).ReadDocuments();
             }
             catch (SyntaxException e)
             {
@@ -72,14 +75,16 @@ internal sealed partial class YamlSyntax
 
     private Node Read(int depth)
     {
+        _limits.Heap?.Require();
         if (_parser.TryConsume<AnchorAlias>(out var alias))
         {
             if (!_anchors.TryGetValue(alias.Value, out var anchor))
                 throw Error(alias, "this alias has no anchor above it; quote text that starts with *");
             Reach(depth + anchor.Height, alias);
-            return (_size += anchor.Size) <= _maxSize
+            return (_size += anchor.Size) <= _limits.ExpandedSize
                 ? anchor.Node with { Line = (int)alias.Start.Line }
-                : throw Error(alias, $"aliases expand the file to more than {_maxSize >> 20} MiB; use fewer");
+                : throw Error(
+                    alias, $"aliases expand the file to more than {_limits.ExpandedSize >> 20} MiB; use fewer");
         }
 
         NodeEvent start = _parser.Consume<NodeEvent>();
@@ -142,7 +147,7 @@ internal sealed partial class YamlSyntax
             if (!isMerge)
             {
                 string name = key.Text ?? throw new SyntaxException(key.Line, "a key must be text");
-                members.Add(new(name, key.Line, value));
+                members.Add(new(_keys.Share(name), key.Line, value));
                 continue;
             }
 
@@ -155,6 +160,8 @@ internal sealed partial class YamlSyntax
             }
         }
 
+        if (merged is [])
+            return members;
         HashSet<string> own = [.. members.Select(member => member.Key)];
         return [.. members, .. merged.Where(member => !own.Contains(member.Key))];
     }

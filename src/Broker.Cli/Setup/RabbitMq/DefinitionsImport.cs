@@ -51,13 +51,11 @@ internal sealed class DefinitionsImport(SetupFile file, Problems problems)
     public static bool Recognizes(Node document)
     {
         List<Member> sections = document.Members ?? [];
-        (string Section, string Key)[] keys =
-        [
-            .. from section in sections
-               from entry in section.Value.Items ?? []
-               from member in entry.Members ?? []
-               select (section.Key, member.Key),
-        ];
+        IEnumerable<(string Section, string Key)> keys =
+            from section in sections
+            from entry in section.Value.Items ?? []
+            from member in entry.Members ?? []
+            select (section.Key, member.Key);
         IEnumerable<string> ofSetup = ResourceKinds.All.Select(kind => kind.Section).Except(SharedSections);
         return !sections.IntersectBy(ofSetup.Append("version"), each => each.Key).Any()
             && !keys.Any(each => each is ("policies", PolicyKind.ApplyTo or PolicyKind.Operator))
@@ -352,6 +350,7 @@ internal sealed class DefinitionsImport(SetupFile file, Problems problems)
     {
         foreach (Resource resource in entry is null ? [] : kind.Declare(entry, problems))
         {
+            file.Limits.Heap?.Require();
             file.Sections.TryAdd(kind, new(resource.Line, []) { IsPartial = true });
             Dictionary<string, Resource> declared = file.Declared(kind);
             if (!declared.TryAdd(resource.Name, resource) && declared[resource.Name] is var first

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
 using Broker.Cli.Tests.Contracts;
@@ -33,6 +34,33 @@ public sealed class ApplyCommandTests(CliFixture cli)
 
         Task<CliResult> RunAsync(string line, string input) =>
             cli.PipeAsync(line.Contains("apply") ? input : "", [.. line.Split(' '), "-b", cluster.BootstrapServers]);
+    }
+
+    [Theory]
+    [InlineData("topics:\n", "- {name: t#, partitions: 1}\n", "")]
+    [InlineData("{\"topics\": [", "{\"name\": \"t#\"},", "]}")]
+    [InlineData("{\"rabbit_version\": \"4\", \"queues\": [", "{\"name\": \"q#\"},", "]}")]
+    public async Task A_file_that_does_not_fit_the_heap_is_refused(string start, string entry, string end)
+    {
+        CancellationToken token = TestContext.Current.CancellationToken;
+        ProcessStartInfo command = new(Path.Combine(AppContext.BaseDirectory, "broker"), ["apply", "-"])
+        {
+            RedirectStandardInput = true,
+            RedirectStandardError = true,
+            Environment =
+            {
+                ["BROKER_BOOTSTRAP"] = cli.Cluster.BootstrapServers,
+                ["DOTNET_GCHeapHardLimit"] = "3000000",
+            },
+        };
+        using Process process = Process.Start(command)!;
+        Task<string> error = process.StandardError.ReadToEndAsync(token);
+        await process.StandardInput.WriteAsync(
+            start + string.Concat(Enumerable.Range(0, 150_000).Select(i => entry.Replace("#", $"{i}"))) + end);
+        process.StandardInput.Close();
+
+        Assert.Equal(2, await CliFixture.WaitForExitAsync(process));
+        Assert.Contains("needs more memory than the heap limit of 48 MiB; split the file", await error);
     }
 
     [Theory]
