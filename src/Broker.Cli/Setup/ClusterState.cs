@@ -29,6 +29,7 @@ internal sealed class ClusterState(BrokerClient client, SetupFile? file, Cancell
     private Task<Dictionary<string, TopicState>>? _topics;
     private Task<Dictionary<string, ConfigSet>>? _groups;
     private Task<TopologyDefinitions>? _topology;
+    private Dictionary<(string Host, string Name), QueueDefinition>? _queues;
 
     public BrokerClient Client => client;
 
@@ -82,6 +83,13 @@ internal sealed class ClusterState(BrokerClient client, SetupFile? file, Cancell
     }
 
     public Task<TopologyDefinitions> TopologyAsync() => _topology ??= ReadTopologyAsync();
+
+    /// <summary>The topic of a listed queue that is not transient. One caller at a time.</summary>
+    public async Task<string> TopicOfAsync(string host, string queue)
+    {
+        _queues ??= (await TopologyAsync()).Queues.ToDictionary(each => (each.VirtualHost, each.Name));
+        return _queues[(host, queue)].Topic!;
+    }
 
     /// <summary>Runs a request for each change that has not failed, several at a time.</summary>
     public Task ForEachAsync(IEnumerable<Change> changes, Func<Change, Task> request) => Parallel.ForEachAsync(

@@ -59,8 +59,9 @@ internal sealed class DeclaredQueueKind() : DeclarationKind("declaredQueues", "d
         (await cluster.TopologyAsync()).Queues.Where(each => each.DelayedExchange is null).Select(Describe);
 
     public override async Task<ProposedChange?> ProposeAsync(SetupPlan plan, Change change) => change.Wanted is null
-        ? new(ProposedChange.Delete, ProposedChange.Queue, (await plan.Cluster.TopologyAsync()).Queues
-            .First(each => (each.VirtualHost, each.Name) == (HostOf(change.Subject), change.Subject[Name])).Topic!)
+        ? new(
+            ProposedChange.Delete, ProposedChange.Queue,
+            await plan.Cluster.TopicOfAsync(HostOf(change.Subject), change.Subject[Name]!))
         : null;
 
     protected override string? MistakeOf(Resource entry) =>

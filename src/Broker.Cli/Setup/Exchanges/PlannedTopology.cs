@@ -9,6 +9,7 @@ internal sealed class PlannedTopology
     private readonly Dictionary<(ResourceKind Kind, string Name), Resource> _existing = [];
     private readonly Dictionary<(ResourceKind Kind, string Name), Change> _changes = [];
     private ILookup<(string, string), Resource>? _bindings;
+    private ILookup<string, string>? _byHost;
 
     private PlannedTopology(SetupPlan plan) => Plan = plan;
 
@@ -50,6 +51,15 @@ internal sealed class PlannedTopology
     public IEnumerable<Resource> BindingsFrom(string host, string exchange) =>
         (_bindings ??= Remaining(ResourceKinds.Bindings)
             .ToLookup(each => (DeclarationKind.HostOf(each), each[ExchangeBindingKind.Source]!)))[(host, exchange)];
+
+    /// <summary>The labels of what keeps a virtual host from being deleted after the plan.</summary>
+    public IEnumerable<string> RemainingIn(string host) => (_byHost ??= (
+        from kind in (ResourceKind[])
+            [ResourceKinds.DeclaredQueues, ResourceKinds.Exchanges, ResourceKinds.Bindings, ResourceKinds.Policies]
+        from each in Remaining(kind)
+        where !each.IsImplicit || kind == ResourceKinds.DeclaredQueues
+        select (Host: DeclarationKind.HostOf(each), Label: kind.Label(each.Name)))
+        .ToLookup(each => each.Host, each => each.Label))[host];
 
     /// <summary>An end of a binding, and its planned change. Both are null if it is unknown.</summary>
     public (Resource? Resource, Change? Change) FindEnd(string host, string type, string name)

@@ -36,12 +36,9 @@ internal sealed class VirtualHostKind() : DeclarationKind("vhosts", "vhost")
 
     protected override Task ReviewDeletionAsync(PlannedTopology planned, Change change)
     {
-        change.Error = (
-            from kind in (ResourceKind[])
-                [ResourceKinds.DeclaredQueues, ResourceKinds.Exchanges, ResourceKinds.Bindings, ResourceKinds.Policies]
-            from each in planned.Remaining(kind)
-            where HostOf(each) == change.Name && (!each.IsImplicit || kind == ResourceKinds.DeclaredQueues)
-            select $"it still has {kind.Label(each.Name)}; list the vhost, or remove that too").FirstOrDefault();
+        change.Error = planned.RemainingIn(change.Name).FirstOrDefault() is { } label
+            ? $"it still has {label}; list the vhost, or remove that too"
+            : null;
         return Task.CompletedTask;
     }
 
