@@ -49,6 +49,7 @@ internal sealed class RunCommand : RootCommand
         Subcommands.Add(new FailoverCommand());
         Subcommands.Add(new DetectionCommand());
         Subcommands.Add(new SoakCommand());
+        Subcommands.Add(new RulesCommand());
         Subcommands.Add(new CheckCommand());
         Subcommands.Add(new FileDrill());
         Subcommands.Add(new KillAllDrill());

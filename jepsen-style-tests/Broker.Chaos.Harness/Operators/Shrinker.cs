@@ -9,8 +9,9 @@ internal sealed class Shrinker(Step[] steps, string violation, Func<Step[], Task
 
     public string Violation { get; private set; } = violation;
 
-    public string Report(int seed) =>
-        $"{Violation}\n  replay: scripts/simulate --world operator {seed} --steps '{Step.Format(Steps)}'";
+    public string Report(int seed) => Report($"scripts/simulate --world operator {seed}");
+
+    public string Report(string command) => $"{Violation}\n  replay: {command} --steps '{Step.Format(Steps)}'";
 
     public async Task ShrinkAsync(int maxRuns)
     {

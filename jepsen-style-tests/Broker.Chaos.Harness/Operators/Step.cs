@@ -28,14 +28,17 @@ internal sealed record Step(string Text)
     ];
 
     /// <exception cref="FormatException">A step has an unknown verb, or no name.</exception>
-    public static Step[] Parse(string sequence) =>
+    public static Step[] Parse(string sequence) => Parse(sequence, [.. OperatorAction.All.Select(each => each.Verb)]);
+
+    /// <inheritdoc cref="Parse(string)"/>
+    public static Step[] Parse(string sequence, string[] verbs) =>
     [
         .. from text in sequence.Split(';', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries)
            let step = new Step(text)
-           select step.Words.Length > 1 && OperatorAction.All.Any(each => each.Verb == step.Verb)
+           select step.Words.Length > 1 && verbs.Contains(step.Verb)
                ? step
-               : throw new FormatException($"'{text}' is not a step; use a name after one of "
-                   + string.Join(", ", OperatorAction.All.Select(each => each.Verb))),
+               : throw new FormatException(
+                   $"'{text}' is not a step; use a name after one of {string.Join(", ", verbs)}"),
     ];
 
     public static string Format(IEnumerable<Step> steps) => string.Join("; ", steps);

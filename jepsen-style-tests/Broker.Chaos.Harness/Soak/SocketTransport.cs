@@ -14,7 +14,7 @@ namespace Broker.Chaos.Harness.Soak;
 /// Connects the random operator to real brokers. It uses the SDK's connections for TLS and the login, but not its
 /// retries, because the model must know of every attempt. Not thread-safe.
 /// </summary>
-internal sealed class SocketTransport(ProductionCluster profile, ClientOptions user)
+internal sealed class SocketTransport(ProductionCluster profile, ClientOptions user, string log = "operator.log")
     : IOperatorTransport, IAsyncDisposable
 {
     private const string Schema = """{"schemaType":"JSON","schema":"{\"type\":\"integer\"}"}""";
@@ -22,7 +22,7 @@ internal sealed class SocketTransport(ProductionCluster profile, ClientOptions u
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(10);
 
     private readonly ConnectionPool[] _lanes = [new(user), new(user)];
-    private readonly StreamWriter _log = new(Path.Combine(profile.Folder, "operator.log")) { AutoFlush = true };
+    private readonly StreamWriter _log = new(Path.Combine(profile.Folder, log)) { AutoFlush = true };
     private int _registryCalls;
 
     public TimeProvider Time => TimeProvider.System;

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Broker.Chaos.Harness.Operators;
+using Broker.Chaos.Harness.Operators.Rules.Steps;
 using Broker.Simulation.Worlds.Clusters;
 
 namespace Broker.Simulation.Running;
@@ -20,8 +21,9 @@ public sealed record SimulationOptions
                        transactions; moves: four brokers, and replicas that move; gone: one of the four is lost;
                        draining: brokers are decommissioned; raft, raft-members, raft-sleep, raft-relaxed: the
                        consensus core alone, with members that change, with groups that sleep, with relaxed ones;
-                       raft-torn: with torn log tails; operator: random admin operations
-          --steps      with --world operator: run this sequence instead of the seed's, and do not shrink it
+                       raft-torn: with torn log tails; operator: random admin operations; rules: random changes of
+                       the rules and routes of AMQP queues
+          --steps      with --world operator or rules: run this sequence instead of the seed's, and do not shrink it
           --trace      print every event
           --seeds N    run N seeds, starting at SEED
           --hours H    a soak test: run consecutive seeds of all (or the named) scenarios for H hours, each for an
@@ -45,7 +47,7 @@ public sealed record SimulationOptions
 
     public int Threads { get; init; } = Environment.ProcessorCount;
 
-    private Step[]? Steps { get; init; }
+    private string? Steps { get; init; }
 
     /// <exception cref="FormatException">It is not to be understood; the message says why.</exception>
     public static SimulationOptions Parse(IReadOnlyList<string> arguments)
@@ -61,7 +63,7 @@ public sealed record SimulationOptions
                 "--trace" => options with { Trace = true },
                 "--seeds" => options with { Seeds = Number(name, Value(), 1) },
                 "--world" => options with { Worlds = [.. options.Worlds, Kind(Value())] },
-                "--steps" => options with { Steps = Step.Parse(Value()) },
+                "--steps" => options with { Steps = Value() },
                 "--hours" => options with { Time = Hours(Value()) },
                 "--threads" => options with { Threads = Number(name, Value(), 1) },
                 "--first" => options with { First = Number(name, Value(), 0) },
@@ -92,9 +94,14 @@ public sealed record SimulationOptions
 
         if (Steps is { } steps)
         {
-            WorldKind replay = Worlds is [{ Name: "operator" } kind]
-                ? kind with { Run = (seed, lines) => OperatorWorld.Replay(seed, steps, new(), lines) }
-                : throw new FormatException("--steps needs --world operator");
+            WorldKind replay = Worlds switch
+            {
+                [{ Name: "operator" } kind] when Step.Parse(steps) is var parsed =>
+                    kind with { Run = (seed, lines) => OperatorWorld.Replay(seed, parsed, new(), lines) },
+                [{ Name: RuleWorld.Name } kind] when RuleSteps.Parse(steps) is var parsed =>
+                    kind with { Run = (seed, lines) => RuleWorld.Replay(seed, parsed, new(), lines) },
+                _ => throw new FormatException("--steps needs --world operator or --world rules"),
+            };
             return (this with { Steps = null, Worlds = [replay] }).Complete();
         }
 

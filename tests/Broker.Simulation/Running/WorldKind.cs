@@ -34,6 +34,7 @@ public sealed record WorldKind(string Name, Func<int, TextWriter?, WorldOutcome>
         OfClusters("large-hosts", WorldOptions.LargeHosts),
         OfReplicas("replica-large-hosts", WorldOptions.LargeHosts),
         new("operator", (seed, lines) => OperatorWorld.Search(seed, new(), lines)),
+        new(RuleWorld.Name, (seed, lines) => RuleWorld.Search(seed, new(), lines)),
         new("raft", (seed, lines) => OfCores(WorldSetup.Draw(seed), lines)),
         new("raft-members", (seed, lines) => OfCores(WorldSetup.DrawMoving(seed), lines)),
         new("raft-sleep", (seed, lines) => OfCores(WorldSetup.DrawSleeping(seed), lines)),
@@ -43,7 +44,7 @@ public sealed record WorldKind(string Name, Func<int, TextWriter?, WorldOutcome>
 
     public static string Names => string.Join('|', All.Select(kind => kind.Name));
 
-    /// <summary>Creates the world of a seed without running it. Null for the operator and the Raft core.</summary>
+    /// <summary>Creates the world of a seed without running it. Null for the operators and the Raft core.</summary>
     public Func<int, TextWriter?, World>? Create { get; private init; }
 
     public static WorldKind Named(string name) => All.Single(kind => kind.Name == name);

@@ -154,6 +154,7 @@ internal static class JobCatalog
             new("liveness", "Worlds.Clusters.LivenessTests.") { SearchSeconds = 10 },
             new("operator", "Worlds.Clusters.OperatorWorldTests.") { SearchSeconds = 90 },
             new("replicas", "Worlds.Replicas.") { SearchSeconds = 3 },
+            new("rules", "Worlds.Clusters.RuleWorldTests.") { SearchSeconds = 120 },
             new("") { Parts = 3, SearchSeconds = 5 },
         ],
         ["Server"] =

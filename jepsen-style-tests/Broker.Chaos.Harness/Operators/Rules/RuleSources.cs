@@ -1,0 +1,84 @@
+using System.Globalization;
+using System.Text.Json;
+using System.Text.RegularExpressions;
+using Broker.Protocol.Admin.Exchanges;
+using static Broker.Chaos.Harness.Operators.Rules.DisplayedRules;
+
+namespace Broker.Chaos.Harness.Operators.Rules;
+
+/// <summary>
+/// Derives a queue's rules from its arguments, policies and configs by "Which value applies" in policies.md, and
+/// compares them with those that the broker displays.
+/// </summary>
+/// <param name="configs">The configs that steps have set, by the names of their rules. Null is a deleted one.</param>
+internal sealed class RuleSources(
+    QueueView queue, IReadOnlyList<PolicyDefinition> policies, IReadOnlyDictionary<string, string?> configs)
+{
+    private const long QuorumDeliveryLimit = 20;
+
+    private bool IsQuorum => $"{Own("queue-type").FirstOrDefault()}" == "quorum";
+
+    /// <summary>Describes the first difference; null if there is none.</summary>
+    public string? Compare()
+    {
+        DisplayedRules shown = queue.Rules;
+        foreach (string name in new[] { Ttl, Expires, Length, Bytes, DeliveryLimit, Window })
+        {
+            if (!LimitsOf(name).Contains(shown.Limit(name)))
+                return Differs(name, $"{LimitsOf(name)[0]}");
+        }
+
+        foreach (string name in new[] { Exchange, RoutingKey })
+        {
+            if (TextOf(name) != shown.Text(name) && configs.GetValueOrDefault(Topic) is null)
+                return Differs(name, TextOf(name));
+        }
+
+        if (configs.GetValueOrDefault(Topic) is not null != queue.HasDeadLetterTopic)
+            return Differs(Topic, configs.GetValueOrDefault(Topic));
+
+        // A length config alone, or a deleted overflow config, has the topic's default overflow.
+        string? overflow = configs.GetValueOrDefault(Overflow)
+            ?? (configs.ContainsKey(Overflow) || configs.ContainsKey(Length) ? null : TextOf(Overflow) ?? DropHead);
+        bool drops = overflow == DropHead || (IsQuorum && overflow == "reject-publish-dlx");
+        return overflow is not null && ((shown.Limit(Length) is not null && shown.LengthDrops != drops)
+            || (shown.Limit(Bytes) is not null && shown.BytesDrop != drops))
+            ? Differs(Overflow, overflow)
+            : null;
+    }
+
+    private string Differs(string name, string? value) =>
+        $"queue {queue.Name} should have {name} {(value is null or "" ? "off" : value)}, but shows {queue.Rules}";
+
+    /// <summary>A deleted config lifts its rule until the policies change, so either value is valid.</summary>
+    private long?[] LimitsOf(string name)
+    {
+        long?[] given = [.. Own(name).Concat(OfPolicies(name)).Select(each => AsLimit(each.GetInt64()))];
+        long? lowest = given is [] && name == DeliveryLimit && IsQuorum ? QuorumDeliveryLimit : given.Min();
+        return !configs.TryGetValue(name, out string? config) ? [lowest]
+            : config is null ? [null, lowest]
+            : config == "0" && name is Ttl or Window ? [null]
+            : [AsLimit(long.Parse(config, CultureInfo.InvariantCulture))];
+    }
+
+    private string? TextOf(string name) =>
+        (name == Overflow && IsQuorum ? OfPolicies(name).Concat(Own(name)) : Own(name).Concat(OfPolicies(name)))
+            .Select(each => each.GetString()).FirstOrDefault();
+
+    private IEnumerable<JsonElement> Own(string name) =>
+        from table in new[] { queue.Definition.Arguments, queue.Definition.DeclaredPolicy ?? queue.Definition.Policy }
+        where table?.ContainsKey($"x-{name}") == true
+        select table[$"x-{name}"];
+
+    /// <summary>The operator policy's value is first.</summary>
+    private IEnumerable<JsonElement> OfPolicies(string name) =>
+        from kind in policies.Where(Matches).GroupBy(each => each.IsOperator)
+        orderby kind.Key descending
+        let best = kind.OrderByDescending(each => each.Priority)
+            .ThenBy(each => each.Name, StringComparer.Ordinal).First()
+        where best.Definition.ContainsKey(name)
+        select best.Definition[name];
+
+    private bool Matches(PolicyDefinition policy) => Regex.IsMatch(queue.Name, policy.Pattern)
+        && (IsQuorum || !policy.Definition.Keys.Any(key => key is DeliveryLimit or Strategy));
+}

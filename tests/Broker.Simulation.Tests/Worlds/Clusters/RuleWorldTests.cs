@@ -1,0 +1,63 @@
+using Broker.Chaos.Harness.Operators;
+using Broker.Chaos.Harness.Operators.Rules;
+using Broker.Chaos.Harness.Operators.Rules.Steps;
+using Broker.Simulation.Running;
+using Broker.Simulation.Worlds.Clusters;
+using Tiers;
+using Xunit;
+
+namespace Broker.Simulation.Tests.Worlds.Clusters;
+
+[Trait("Tier", "Default")]
+public sealed class RuleWorldTests
+{
+    [Fact]
+    public void Every_message_that_disappears_is_explained() => RunSequences([1, 2, 3]);
+
+    [Fact]
+    [Trait("Tier", "Full")]
+    public void Every_message_that_disappears_is_explained_and_every_step_has_an_effect()
+    {
+        // The fixed seeds alone reach every minimum.
+        Tally tally = RunSequences(Search.Seeds(40));
+
+        // The registry and logins are not simulated.
+        TestContext.Current.TestOutputHelper!.WriteLine($"{tally}");
+        Assert.All(
+            RuleSteps.All.Keys.Except(["delete-schema", "claim-topic"]).Concat(
+            [
+                CopyLedger.Explained, CopyLedger.Forwarded, RuleOperator.Counted, RuleContext.Predicted,
+                RuleContext.Prevented,
+            ]),
+            name => Assert.True(tally[name] > 0, $"no {name}: {tally}"));
+    }
+
+    [Theory]
+    [InlineData("queue a max-length-bytes=200; config a overflow=reject-publish; publish a")]
+    [InlineData("queue a; config a overflow=drop-head; protect a; publish a; "
+        + "policy p max-length=2 overflow=reject-publish; publish a")]
+    [InlineData("queue a; queue b; exchange x; bind x to=b; policy p match=a dead-letter-exchange=x; publish a; "
+        + "policy p match=a dead-letter-exchange=missing; take a reject")]
+    [InlineData("queue a; exchange y delayed; bind y; protect a; publish y delay=3600000; delete-queue y")]
+    [InlineData("queue a; exchange y delayed; bind y; protect a; publish y delay=3600000; unbind y")]
+    [InlineData("queue a; exchange y delayed; bind y; publish y delay=3600000; delete-exchange y")]
+    [InlineData("queue a; publish a; policy p priority=1 max-length=5; policy q message-ttl=0; delete-policy p")]
+    [InlineData("queue a message-ttl=0; config a message-ttl=3600000; publish a")]
+    public void A_sequence_that_once_broke_the_law_keeps_it(string steps) =>
+        Assert.Null(SimulationOptions.Parse(["--world", "rules", "--steps", steps]).Worlds[0].Run(1, null).Finding);
+
+    private static Tally RunSequences(IEnumerable<int> seeds)
+    {
+        Tally tally = new();
+        foreach (int seed in seeds)
+        {
+            Searches.RunSeed(seed, WorldKind.Named(RuleWorld.Name).ReplayCommand(seed), () =>
+            {
+                if (RuleWorld.Search(seed, tally).Finding is { } violation)
+                    Assert.Fail(violation);
+            });
+        }
+
+        return tally;
+    }
+}
