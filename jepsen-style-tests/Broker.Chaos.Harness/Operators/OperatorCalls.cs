@@ -37,10 +37,12 @@ internal sealed class OperatorCalls(IOperatorTransport transport, int lane, Tall
             throw new RetryException($"{code} ({message})");
 
         // A full disk, a deletion that a fault has interrupted, or the limit of a step. All must end.
-        if (Array.Exists(TemporaryCauses, cause => message?.Contains(cause, StringComparison.Ordinal) == true))
+        if (Array.Exists(TemporaryCauses, Names) && !Names(Operations.Protect.Remedy))
             throw new RetryException($"{code} ({message})");
         if (code != ErrorCode.None)
             throw new RefusalException(code, message);
+
+        bool Names(string cause) => message?.Contains(cause, StringComparison.Ordinal) == true;
     }
 
     /// <summary>For a partition that the view has. Its leader or coordinator may not know it yet.</summary>

@@ -31,6 +31,8 @@ internal sealed class CopyLedger(Tally tally)
         return _messages[^1];
     }
 
+    public string KeyOf(int id) => _messages[id].Key;
+
     public MessageCopy Confirm(PublishedMessage message, string queue, DateTimeOffset now)
     {
         _copies.Add(new(message, queue, message.Key) { StoredAt = now });

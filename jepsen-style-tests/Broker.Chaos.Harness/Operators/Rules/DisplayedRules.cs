@@ -35,15 +35,19 @@ internal sealed class DisplayedRules(IReadOnlyList<EffectiveSetting> settings)
     /// <summary>A negative value is no limit, and so is the largest delivery limit.</summary>
     public static long? AsLimit(long? value) => value is >= 0 and < int.MaxValue - 1 ? value : null;
 
-    public long? Limit(string name) =>
-        Find(name) is { ValueKind: JsonValueKind.Number } value ? AsLimit(value.GetInt64()) : null;
+    /// <summary>Earlier releases show a TTL or window that a config has switched off as 0.</summary>
+    public long? Limit(string name) => Find(name) is { Value.ValueKind: JsonValueKind.Number } setting
+        && (name is not (Ttl or Window) || setting.Source != EffectiveSetting.Config || setting.Value.GetInt64() != 0)
+            ? AsLimit(setting.Value.GetInt64())
+            : null;
 
-    public string? Text(string name) => Find(name) is { ValueKind: JsonValueKind.String } text ? $"{text}" : null;
+    public string? Text(string name) =>
+        Find(name)?.Value is { ValueKind: JsonValueKind.String } text ? $"{text}" : null;
 
     public override string ToString() =>
         $"[{string.Join(", ", settings.Select(each => $"{each.Name}={each.Value} ({each.Source})"))}]";
 
-    private JsonElement? Find(string name) => settings.FirstOrDefault(each => each.Name == name)?.Value;
+    private EffectiveSetting? Find(string name) => settings.FirstOrDefault(each => each.Name == name);
 
     private long? CapacityOf(bool ofLength, bool ofBytes) =>
         new[] { ofLength ? Limit(Length) : null, ofBytes ? Limit(Bytes) / QueuedMessage.BodyBytes : null }.Min();

@@ -35,6 +35,9 @@ internal sealed class RuleContext(IRuleTransport transport, OperatorCalls calls,
     /// <summary>The first wrong report. The sequence continues, because a loss that follows is worse.</summary>
     public ViolationException? WrongReport { get; private set; }
 
+    /// <summary>The first wrong display, which is the least severe violation.</summary>
+    public ViolationException? WrongDisplay { get; set; }
+
     public void Report(string kind, string detail) => WrongReport ??= new(kind, detail);
 
     public Task PauseAsync(TimeSpan time) => Task.Delay(time, transport.Kafka.Time);

@@ -20,7 +20,8 @@ internal sealed class RuleOperator
     {
         IOperatorTransport kafka = transport.Kafka;
         OperatorCalls calls = new(kafka, lane: 0, tally) { Entry = kafka.Brokers[seed % kafka.Brokers.Count] };
-        (_context, _reader) = (new(transport, calls, host, tally), new(transport, calls, host));
+        _context = new(transport, calls, host, tally);
+        _reader = new(transport, calls, host, _context.Ledger);
     }
 
     /// <summary>The number of steps that have begun.</summary>
@@ -46,7 +47,7 @@ internal sealed class RuleOperator
             if (counted is not null)
                 await _context.UntilAsync(() => CheckCountsAsync(counted));
             _context.Tally.Add(Tally.Sequences);
-            return _context.WrongReport?.Message;
+            return (_context.WrongReport ?? _context.WrongDisplay)?.Message;
         }
         catch (ViolationException violation)
         {
@@ -117,7 +118,7 @@ internal sealed class RuleOperator
             if (!queue.HoldsDelays && _context.Queues.TryGetValue(queue.Name, out KnownQueue? known)
                 && new RuleSources(queue, view.Topology.Policies ?? [], known.Configs).Compare() is { } difference)
             {
-                _context.Report("WrongDisplay", difference);
+                _context.WrongDisplay ??= new("WrongDisplay", difference);
             }
         }
     }

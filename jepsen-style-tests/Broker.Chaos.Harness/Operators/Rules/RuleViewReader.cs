@@ -6,7 +6,7 @@ using Broker.Protocol.Admin.Protecting;
 namespace Broker.Chaos.Harness.Operators.Rules;
 
 /// <summary>Reads a virtual host's declarations, protections and messages.</summary>
-internal sealed class RuleViewReader(IRuleTransport transport, OperatorCalls calls, string host)
+internal sealed class RuleViewReader(IRuleTransport transport, OperatorCalls calls, string host, CopyLedger ledger)
 {
     private const int MaxMessages = 1000;
 
@@ -49,7 +49,10 @@ internal sealed class RuleViewReader(IRuleTransport transport, OperatorCalls cal
             List<PeekedJob> jobs = [];
             for (PeekJobsResponse? page = null; page is not { Next: null }; jobs.AddRange(page.Jobs))
                 page = await calls.RunAsync(QueueOperations.Peek, new(queue.Topic, MaxMessages, page?.Next));
-            return jobs.ConvertAll(job => QueuedMessage.Parse(job.Value, KeyOf(job) ?? queue.Name));
+
+            // A waiting message is wrapped, and keeps the key that it was published with.
+            return jobs.ConvertAll(job => QueuedMessage.Parse(job.Value, KeyOf(job) ?? queue.Name))
+                .ConvertAll(each => queue.DelayedExchange is null ? each : each with { Key = ledger.KeyOf(each.Id) });
         }
         catch (RefusalException refusal)
         {
