@@ -3,6 +3,8 @@ using Broker.Chaos.Harness.Operators;
 using Broker.Chaos.Harness.Operators.Rules;
 using Broker.Chaos.Harness.Operators.Rules.Steps;
 using Broker.Chaos.Harness.Production;
+using Broker.Client;
+using Broker.Model.Acls;
 
 namespace Broker.Chaos.Harness.Commands;
 
@@ -60,6 +62,9 @@ internal sealed class RulesCommand : Command
         await ProductionCluster.RunAsync(
             async profile =>
             {
+                await using BrokerClient client = BrokerClient.Create(profile.Connection);
+                Grant exchanges = Grant.Exchange("rules*", AclOperation.All);
+                await client.Acls.CreateAsync([.. exchanges.For(profile.Connection.Sasl!.Username!)], token);
                 await using RuleTransport transport = new(profile);
                 foreach ((int seed, Step[] steps) in sequences)
                 {

@@ -18,8 +18,8 @@ internal static class ChangeLosses
         (DisplayedRules was, DisplayedRules now) = (old.Rules, queue.Rules);
         bool hadTarget = old.Forwards
             && (old.KeepsUnrouted || RuleView.Keys.Any(key => before.Forward(old, key).Any(to => to != old.Name)));
-        bool hasTarget = queue.HasDeadLetterTopic || (queue.Forwards
-            && (queue.KeepsUnrouted || RuleView.Keys.Any(key => after.Forward(queue, key) is not [])));
+        bool hasTarget = queue.Forwards
+            && (queue.KeepsUnrouted || RuleView.Keys.Any(key => after.Forward(queue, key) is not []));
         (bool Holds, string What)[] losses =
         [
             (IsLower(now.Limit(Ttl), was.Limit(Ttl)), "a shorter TTL"),

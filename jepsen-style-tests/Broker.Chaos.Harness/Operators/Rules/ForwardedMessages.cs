@@ -63,6 +63,12 @@ internal sealed class ForwardedMessages
     private bool MayHaveEnded(MessageCopy copy, RuleView before, RuleView after) => new[] { before, after }.Any(view =>
         view[copy.Queue] is not { Forwards: true } source
         || (RouteOf(copy, view) is [] && !source.KeepsUnrouted)
-        || RouteOf(copy, view).Any(to => view[to] is not { Rules.RemovesUnread: false } target || target.Has(copy.Id)
-            || after[to]?.Has(copy.Id) != false || MayBeCycle(copy, to, view)));
+        || (!IsKeptFromCycle(copy, source, view) && RouteOf(copy, view).Any(to => view[to] is not { } target
+            || target.Rules.RemovesUnread || target.Has(copy.Id) || after[to]?.Has(copy.Id) != false
+            || MayBeCycle(copy, to, view))));
+
+    /// <summary>Otherwise, one binding would make a protected queue discard the messages that expire.</summary>
+    private static bool IsKeptFromCycle(MessageCopy copy, QueueView source, RuleView view) =>
+        source is { IsProtected: true, HoldsDelays: false } && RouteOf(copy, view).SequenceEqual([source.Name])
+        && !copy.Causes.Contains(MessageCopy.Rejected);
 }

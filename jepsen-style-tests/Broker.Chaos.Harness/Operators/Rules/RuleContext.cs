@@ -100,6 +100,12 @@ internal sealed class RuleContext(IRuleTransport transport, OperatorCalls calls,
         catch (RefusalException refusal)
         {
             transport.Kafka.Log($"refused: {refusal.Message}");
+            if (refusal.Code is ErrorCode.TopicAuthorizationFailed or ErrorCode.GroupAuthorizationFailed
+                or ErrorCode.ClusterAuthorizationFailed)
+            {
+                throw new ViolationException("Denied", refusal.Message);
+            }
+
             if (refusal.Detail?.Contains(Operations.Protect.Remedy, StringComparison.Ordinal) != true)
                 return null;
             tally.Add(Prevented);

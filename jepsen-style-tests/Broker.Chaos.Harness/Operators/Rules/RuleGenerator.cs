@@ -23,7 +23,7 @@ internal sealed class RuleGenerator
         [Exchange] = (["x", "x", "y", "missing", ""], []),
         [RoutingKey] = (RuleView.Keys, []),
         [Strategy] = (["at-least-once", "at-most-once"], []),
-        [Topic] = ([], [RuleView.Sink]),
+        [Topic] = ([], [RuleView.Sink, RuleView.Sink, ""]),
     };
 
     private static readonly string[][] Themes =

@@ -138,17 +138,22 @@ internal sealed class RuleOperator
             return;
         foreach (var protection in _context.View.Protections)
             await RunAsync(new Step($"unprotect {ProtectionSteps.NameOf(_context, protection)}"));
+        foreach (QueueView queue in _context.View.Queues.Where(each => each.HasDeadLetterTopic))
+            await RunAsync(new Step($"config {queue.Name} {DisplayedRules.Topic}={RuleView.Sink}"));
         foreach (BindingDefinition each in _context.View.Topology.Bindings.Where(b => b.Destination != RuleView.Sink))
             await RunAsync(new Step($"unbind {each.Source} to={each.Destination} key={each.RoutingKey}"));
         await _context.UntilAsync(async () =>
         {
             await RunAsync(new Step($"wait {RuleView.Sink} ms=0"));
-            return forwarding.Waiting.FirstOrDefault(each => ExchangeOf(each) != "") is { } letter
+            return forwarding.Waiting.FirstOrDefault(LeadsToSink) is { } letter
                 ? new("Lost", $"message {letter.Id} left queue {letter.Queue}, and never reached a target")
                 : null;
         });
 
         string ExchangeOf(MessageCopy letter) => _context.View[letter.Queue]?.Exchange ?? "";
+
+        bool LeadsToSink(MessageCopy letter) =>
+            _context.View[letter.Queue] is { } source && _context.View.Forward(source, letter.Key) is [RuleView.Sink];
     }
 
     /// <summary>A message with several possible reasons may be counted under any of them.</summary>

@@ -28,19 +28,19 @@ internal sealed class RuleSources(
                 return Differs(name, $"{LimitsOf(name)[0]}");
         }
 
-        foreach (string name in new[] { Exchange, RoutingKey })
-        {
-            if (TextOf(name) != shown.Text(name) && configs.GetValueOrDefault(Topic) is null)
-                return Differs(name, TextOf(name));
-        }
-
-        if (configs.GetValueOrDefault(Topic) is not null != queue.HasDeadLetterTopic)
-            return Differs(Topic, configs.GetValueOrDefault(Topic));
+        // A queue is declared with an empty dead-letter topic. Without that config, it may have NAME.dlq.
+        string? topic = configs.GetValueOrDefault(Topic, "");
+        if (topic is not null && topic != "" != queue.HasDeadLetterTopic)
+            return Differs(Topic, topic);
+        if (!queue.HasDeadLetterTopic && TextOf(Exchange) != queue.Exchange)
+            return Differs(Exchange, TextOf(Exchange));
+        if (queue.Exchange is not null && TextOf(RoutingKey) != shown.Text(RoutingKey))
+            return Differs(RoutingKey, TextOf(RoutingKey));
 
         // A length config alone, or a deleted overflow config, has the topic's default overflow.
         string? overflow = configs.GetValueOrDefault(Overflow)
             ?? (configs.ContainsKey(Overflow) || configs.ContainsKey(Length) ? null : TextOf(Overflow) ?? DropHead);
-        bool drops = overflow == DropHead || (IsQuorum && overflow == "reject-publish-dlx");
+        bool drops = overflow == DropHead;
         return overflow is not null && ((shown.Limit(Length) is not null && shown.LengthDrops != drops)
             || (shown.Limit(Bytes) is not null && shown.BytesDrop != drops))
             ? Differs(Overflow, overflow)
@@ -53,7 +53,9 @@ internal sealed class RuleSources(
     /// <summary>A deleted config lifts its rule until the policies change, so either value is valid.</summary>
     private long?[] LimitsOf(string name)
     {
-        long?[] given = [.. Own(name).Concat(OfPolicies(name)).Select(each => AsLimit(each.GetInt64()))];
+        // An unlimited argument overrides the declaration's policy, but no other policy.
+        var own = Own(name).Take(Own(name).Any() && Own(name).First().GetInt64() < 0 ? 1 : 2);
+        long?[] given = [.. own.Concat(OfPolicies(name)).Select(each => AsLimit(each.GetInt64()))];
         long? lowest = given is [] && name == DeliveryLimit && IsQuorum ? QuorumDeliveryLimit : given.Min();
         return !configs.TryGetValue(name, out string? config) ? [lowest]
             : config is null ? [null, lowest]
@@ -61,9 +63,10 @@ internal sealed class RuleSources(
             : [AsLimit(long.Parse(config, CultureInfo.InvariantCulture))];
     }
 
-    private string? TextOf(string name) =>
-        (name == Overflow && IsQuorum ? OfPolicies(name).Concat(Own(name)) : Own(name).Concat(OfPolicies(name)))
-            .Select(each => each.GetString()).FirstOrDefault();
+    /// <summary>As in RabbitMQ, a quorum queue takes a policy's <c>reject-publish-dlx</c> for the default.</summary>
+    private string? TextOf(string name) => name == Overflow && IsQuorum && OfPolicies(name).Any()
+        ? $"{OfPolicies(name).First()}" == "reject-publish" ? "reject-publish" : DropHead
+        : Own(name).Concat(OfPolicies(name)).Select(each => each.GetString()).FirstOrDefault();
 
     private IEnumerable<JsonElement> Own(string name) =>
         from table in new[] { queue.Definition.Arguments, queue.Definition.DeclaredPolicy ?? queue.Definition.Policy }

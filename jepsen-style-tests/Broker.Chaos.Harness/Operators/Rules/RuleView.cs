@@ -20,8 +20,9 @@ internal sealed record QueueView(QueueDefinition Definition, List<QueuedMessage>
 
     public bool Forwards => Exchange is not null || HasDeadLetterTopic;
 
+    /// <summary>Dead letters also wait for a dead-letter topic that does not exist.</summary>
     public bool KeepsUnrouted =>
-        !HoldsDelays && (IsProtected || Rules.Text(DisplayedRules.Strategy) == "at-least-once");
+        HasDeadLetterTopic || (!HoldsDelays && (IsProtected || Rules.Text(DisplayedRules.Strategy) == "at-least-once"));
 
     public bool Has(int id) => Messages.Exists(each => each.Id == id);
 }
@@ -33,7 +34,7 @@ internal sealed record RuleView(
     TopologyDefinitions Topology, QueueView[] Queues, Protection[] Protections, DateTimeOffset Began,
     DateTimeOffset Ended)
 {
-    /// <summary>A queue without rules that no step removes. It is the only dead-letter topic.</summary>
+    /// <summary>A queue without rules that no step removes. Steps use it as their dead-letter topic.</summary>
     public const string Sink = "sink";
 
     public const string DelayedType = "x-delayed-message";
@@ -56,7 +57,7 @@ internal sealed record RuleView(
     /// <summary>The queues that get a dead letter or a due message of this queue.</summary>
     public string[] Forward(QueueView source, string key) => source.Exchange is { } exchange
         ? Route(exchange, source.Rules.Text(DisplayedRules.RoutingKey) ?? key)
-        : source.HasDeadLetterTopic ? [Sink] : [];
+        : source.Rules.Text(DisplayedRules.Topic) is { } topic && topic == this[Sink]?.Definition.Topic ? [Sink] : [];
 
     private List<string> Route(string name, string key, HashSet<string> visited)
     {

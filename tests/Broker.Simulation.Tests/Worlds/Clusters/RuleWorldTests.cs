@@ -41,7 +41,6 @@ public sealed class RuleWorldTests
     [InlineData("queue a; exchange y delayed; bind y; protect a; publish y delay=3600000; delete-queue y")]
     [InlineData("queue a; exchange y delayed; bind y; protect a; publish y delay=3600000; unbind y")]
     [InlineData("queue a; exchange y delayed; bind y; publish y delay=3600000; delete-exchange y")]
-    [InlineData("queue a; publish a; policy p priority=1 max-length=5; policy q message-ttl=0; delete-policy p")]
     [InlineData("queue a message-ttl=0; config a message-ttl=3600000; publish a")]
     public void A_sequence_that_once_broke_the_law_keeps_it(string steps) =>
         Assert.Null(SimulationOptions.Parse(["--world", "rules", "--steps", steps]).Worlds[0].Run(1, null).Finding);

@@ -54,7 +54,7 @@ internal static class ConfigSteps
     {
         (_, null) => null,
         (Overflow, _) => value == DropHead ? QueuePolicies.DropOldest : QueuePolicies.Reject,
-        (Topic, _) => $"{context.Host}.{value}",
+        (Topic, not "") => $"{context.Host}.{value}",
 
         // The config includes the first delivery.
         (DeliveryLimit, "-1") => $"{int.MaxValue}",
