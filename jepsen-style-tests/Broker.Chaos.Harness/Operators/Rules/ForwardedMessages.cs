@@ -30,7 +30,9 @@ internal sealed class ForwardedMessages
             _blocked.UnionWith(view.Queues.Where(each => CanBlock(view, each)).Select(each => each.Name));
         }
 
-        _waiting.RemoveAll(each => MayHaveEnded(each, before, after));
+        // A write that was in flight can arrive by a route that no longer exists.
+        _waiting.RemoveAll(letter => MayHaveEnded(letter, before, after)
+            || after.Queues.Any(queue => queue.Has(letter.Id) && before[queue.Name]?.Has(letter.Id) != true));
     }
 
     public bool IsUnroutable(MessageCopy copy, RuleView before, RuleView after) =>

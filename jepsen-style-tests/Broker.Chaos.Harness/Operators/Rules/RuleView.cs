@@ -22,7 +22,7 @@ internal sealed record QueueView(QueueDefinition Definition, List<QueuedMessage>
 
     /// <summary>Dead letters also wait for a dead-letter topic that does not exist.</summary>
     public bool KeepsUnrouted =>
-        HasDeadLetterTopic || (!HoldsDelays && (IsProtected || Rules.Text(DisplayedRules.Strategy) == "at-least-once"));
+        !HoldsDelays && (IsProtected || HasDeadLetterTopic || Rules.Text(DisplayedRules.Strategy) == "at-least-once");
 
     public bool Has(int id) => Messages.Exists(each => each.Id == id);
 }

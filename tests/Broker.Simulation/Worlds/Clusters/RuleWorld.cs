@@ -51,7 +51,7 @@ internal sealed class RuleWorld : IRuleTransport, IOperatorTransport
         var shrinker = new Shrinker(
             steps[..world._operator.Started], outcome.Finding,
             shorter => Task.FromResult(Replay(seed, shorter, new()).Finding));
-        shrinker.ShrinkAsync(lines is null && Environment.GetEnvironmentVariable("NOSHRINK") is null ? MaxShrinkRuns : 0).GetAwaiter().GetResult();
+        shrinker.ShrinkAsync(lines is null ? MaxShrinkRuns : 0).GetAwaiter().GetResult();
         return outcome with { Finding = shrinker.Report($"scripts/simulate --world {Name} {seed}") };
     }
 
