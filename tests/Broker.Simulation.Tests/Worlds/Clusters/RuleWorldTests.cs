@@ -44,6 +44,8 @@ public sealed class RuleWorldTests
     [InlineData("queue a message-ttl=0; config a message-ttl=3600000; publish a")]
     [InlineData("queue a message-ttl=2500 dead-letter-exchange=x; queue b; exchange x; bind x to=b; protect a; "
         + "publish a; bind x to=a; unbind x to=b; wait a")]
+    [InlineData("queue a dead-letter-exchange=missing; publish a; protect all; take a reject; "
+        + "config a dead-letter-topic=sink")]
     public void A_sequence_that_once_broke_the_law_keeps_it(string steps) =>
         Assert.Null(SimulationOptions.Parse(["--world", "rules", "--steps", steps]).Worlds[0].Run(1, null).Finding);
 
