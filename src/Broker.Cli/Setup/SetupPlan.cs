@@ -29,6 +29,9 @@ internal sealed class SetupPlan
     public bool RefusesLosses => Options.RefusesLosses || File.Rules.RefusesLosses
         || Options.AcceptedLosses.Length + File.Rules.AcceptedLosses.Length > 0;
 
+    /// <summary>The broker could not review its exchanges and policies together.</summary>
+    public bool IsTopologyReviewedHere { get; set; }
+
     public bool HasRefusedLoss { get; private set; }
 
     /// <summary>Changes nothing. Throws with all mistakes and refusals, each with its line.</summary>

@@ -9,8 +9,8 @@ namespace Broker.Metadata.Exchanges;
 /// </summary>
 internal sealed class Routes
 {
-    /// <summary>Exchanges that are bound to each other can have exponentially many paths.</summary>
-    private const int MaxVisits = 1000;
+    /// <summary>Of exchanges that have both an alternate exchange and a binding to the next one.</summary>
+    private const int MaxNesting = 4;
     private const string KeyIs = "key ";
 
     private static readonly ImmutableSortedSet<string> Always =
@@ -19,14 +19,17 @@ internal sealed class Routes
     private readonly (ClusterImage Image, string Host, string Exchange, string? Key) _start;
     private readonly List<(TopicId Target, ImmutableSortedSet<string> Conditions)> _paths = [];
     private readonly Dictionary<string, HashSet<TopicId>> _byConditions = [];
+    private readonly RouteBudget _budget;
+    private readonly int _nesting;
 
     /// <param name="key">The routing key of all messages; null if they can have any.</param>
-    public Routes(ClusterImage image, string host, string exchange, string? key = null)
+    /// <param name="budget">Once it is spent, the routes are incomplete.</param>
+    public Routes(ClusterImage image, string host, string exchange, string? key, RouteBudget budget, int nesting = 0)
     {
-        _start = (image, host, exchange, key);
+        (_start, _budget, _nesting) = ((image, host, exchange, key), budget, nesting);
         HashSet<(string, string)> visited = [];
         Queue<(string Exchange, ImmutableSortedSet<string> Conditions)> pending = new([(exchange, Always)]);
-        while (pending.TryDequeue(out var next) && visited.Count < MaxVisits)
+        while (pending.TryDequeue(out var next) && budget.TrySpend(next.Conditions.Count + 1))
         {
             if (visited.Add((next.Exchange, TextOf(next.Conditions))))
                 Follow(next.Exchange, next.Conditions, pending);
@@ -40,8 +43,24 @@ internal sealed class Routes
 
     public IReadOnlySet<TopicId> Targets => field ??= _paths.Select(each => each.Target).ToHashSet();
 
-    /// <summary>In the order of the bindings.</summary>
-    public IEnumerable<TopicId> OrderedTargets => _paths.Select(each => each.Target).Distinct();
+    /// <summary>What an exchange can reach under any conditions. The cost is linear, so it needs no budget.</summary>
+    public static IEnumerable<TopicId> TargetsOf(ClusterImage image, string host, string exchange)
+    {
+        HashSet<string> visited = [exchange];
+        for (Queue<string> pending = new(visited); pending.TryDequeue(out string? name);)
+        {
+            ExchangeImage? found = image.Topology.FindExchange(host, name);
+            if (found?.Declaration.Alternate is { } alternate && visited.Add(alternate))
+                pending.Enqueue(alternate);
+            foreach (BindingDeclaration binding in found?.Bindings ?? BindingDeclaration.None)
+            {
+                if (binding.Kind != BindingKind.Exchange)
+                    yield return binding.Target;
+                else if (visited.Add(binding.Destination))
+                    pending.Enqueue(binding.Destination);
+            }
+        }
+    }
 
     /// <summary>The targets that no longer get some of their messages.</summary>
     public IEnumerable<TopicId> TargetsCutOffIn(Routes later) => _paths
@@ -49,11 +68,13 @@ internal sealed class Routes
         .Select(path => path.Target).Distinct();
 
     /// <summary>The targets of the messages that no longer reach any target.</summary>
-    /// <param name="ignored">Does not count as a target.</param>
-    public IEnumerable<TopicId> TargetsOfUnroutedIn(Routes later, TopicId? ignored = null) => _paths
-        .Where(path => path.Target != ignored
-            && !later.Reaches(path.Conditions, targets => targets.Any(target => target != ignored)))
+    /// <param name="counts">Whether a target counts.</param>
+    public IEnumerable<TopicId> TargetsOfUnroutedIn(Routes later, Func<TopicId, bool> counts) => _paths
+        .Where(path => counts(path.Target) && !later.Reaches(path.Conditions, targets => targets.Any(counts)))
         .Select(path => path.Target).Distinct();
+
+    private static string? KeyOf(IEnumerable<string> conditions) =>
+        conditions.FirstOrDefault(each => each.StartsWith(KeyIs, StringComparison.Ordinal))?[KeyIs.Length..];
 
     private static string TextOf(ImmutableSortedSet<string> conditions) => string.Join('\n', conditions);
 
@@ -66,9 +87,9 @@ internal sealed class Routes
         }
 
         // A pattern may match a key that had its own binding.
-        return _start.Key is null
-            && conditions.FirstOrDefault(each => each.StartsWith(KeyIs, StringComparison.Ordinal)) is { } key
-            && new Routes(_start.Image, _start.Host, _start.Exchange, key[KeyIs.Length..]).Reaches(conditions, suffice);
+        return _start.Key is null && KeyOf(conditions) is { } key
+            && new Routes(_start.Image, _start.Host, _start.Exchange, key, _budget, _nesting)
+                .Reaches(conditions, suffice);
     }
 
     private void Follow(
@@ -77,7 +98,7 @@ internal sealed class Routes
         (ClusterImage image, string host, _, string? key) = _start;
         if (name == "" && key is null)
             Add(TopicId.Empty, conditions.Add("a queue's name"));
-        else if (name == "" && image.FindQueue(host, key!) is { } queue)
+        else if (name == "" && image.FindQueue(host, key!) is { HoldsDelays: false } queue)
             Add(queue.Id, conditions);
         if (name == "" || image.Topology.FindExchange(host, name) is not { } exchange)
             return;
@@ -87,20 +108,26 @@ internal sealed class Routes
         foreach ((BindingDeclaration binding, string? condition) in Candidates(exchange))
         {
             ImmutableSortedSet<string> all = condition is null ? conditions : conditions.Add(condition);
+            if (!_budget.TrySpend(all.Count + 1))
+                return;
             matchesAll |= condition is null;
             if (binding.Kind != BindingKind.Exchange)
+            {
                 Add(binding.Target, all);
-            else if (IsDeadEnd(binding.Destination))
+                continue;
+            }
+
+            pending.Enqueue((binding.Destination, all));
+            if (condition is not null && exchange.Declaration.Alternate is not null && !DeliversAll(binding, all))
                 unmatched = unmatched.Add($"not {condition}");
-            else
-                pending.Enqueue((binding.Destination, all));
         }
 
         if (!matchesAll && exchange.Declaration.Alternate is { } alternate)
             pending.Enqueue((alternate, unmatched));
 
-        bool IsDeadEnd(string other) =>
-            image.Topology.FindExchange(host, other) is { Bindings.IsEmpty: true, Declaration.Alternate: null };
+        bool DeliversAll(BindingDeclaration binding, ImmutableSortedSet<string> all) => _nesting < MaxNesting
+            && new Routes(image, host, binding.Destination, key ?? KeyOf(all), _budget, _nesting + 1)
+                .Reaches(all, _ => true);
     }
 
     /// <summary>The bindings that can match. The condition is null for those that match every message.</summary>
@@ -131,4 +158,14 @@ internal sealed class Routes
         _byConditions.TryAdd(text, []);
         _byConditions[text].Add(target);
     }
+}
+
+/// <summary>Limits the time and memory of one review, since bound exchanges can have very many paths.</summary>
+internal sealed class RouteBudget
+{
+    private long _left = 200_000;
+
+    public bool IsSpent => _left < 0;
+
+    public bool TrySpend(int steps) => (_left -= steps) >= 0;
 }

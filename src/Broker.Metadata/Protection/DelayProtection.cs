@@ -6,13 +6,15 @@ namespace Broker.Metadata;
 /// <summary>
 /// Extends protections to the messages that wait in a delayed exchange: from the exchange's name, and from the queues
 /// that it routes to. Binding a queue needs no consent of the exchange's owner, so a protection extends only to what
-/// its own owners could protect themselves. Pure.
+/// all its owners own too. Pure.
 /// </summary>
 internal static class DelayProtection
 {
+    private const string Everyone = "User:*";
+
     /// <summary>The protections that cover a delayed exchange's queue, besides those of its topic's name.</summary>
     public static IEnumerable<ProtectionChanged> Covering(ClusterImage image, QueueDeclaration delays) =>
-        new Routes(image, delays.VirtualHost, delays.Settings.DeadLetterExchange!).OrderedTargets
+        Routes.TargetsOf(image, delays.VirtualHost, delays.Settings.DeadLetterExchange!).Distinct()
             .Select(id => image.FindTopic(id)?.Name).OfType<string>().Prepend(NameOfExchange(delays))
             .SelectMany(name => Extending(image, name, delays.Topic));
 
@@ -20,11 +22,8 @@ internal static class DelayProtection
     /// <param name="isLastTarget">Some of them then reach no target at all.</param>
     public static Refusal? RefuseCut(ClusterImage image, QueueDeclaration delays, TopicImage target, bool isLastTarget)
     {
-        if (image.Protections.IsEmpty || ProtectedNames.IsExempt(image, target.Name)
-            || ProtectedNames.IsExpiring(image, target))
-        {
+        if (image.Protections.IsEmpty || ProtectedNames.IsExempt(image, target.Name))
             return null;
-        }
 
         string exchange = TopologyNames.OfExchange(delays.VirtualHost, delays.Settings.DeadLetterExchange!);
         string consequence = $"the delayed messages in {exchange} must keep their route to '{target.Name}'";
@@ -42,17 +41,25 @@ internal static class DelayProtection
     private static ProtectionChanged[] Extending(ClusterImage image, string from, string to) =>
         ProtectedNames.CoveringName(image, from).ToArray() is [_, ..] found && OwnersOwn(image, from, to) ? found : [];
 
-    /// <summary>Whether every user whom an ACL lets protect one name may protect the other too.</summary>
-    private static bool OwnersOwn(ClusterImage image, string name, string other) =>
-        !OwnersOf(image, name).Except(OwnersOf(image, other)).Any();
-
-    private static IEnumerable<string> OwnersOf(ClusterImage image, string topic)
+    /// <summary>A name without owners belongs to the administrators, and they have not consented for a team.</summary>
+    private static bool OwnersOwn(ClusterImage image, string name, string other)
     {
-        ILookup<AclPermission, string> principals = image.Access.Acls
-            .Where(acl => acl.Operation is AclOperation.All or AclOperation.Alter)
+        (string[] owners, string[] others) = (OwnersOf(image, name), OwnersOf(image, other));
+        return others.Contains(Everyone) || (owners is [] ? others is [] : !owners.Except(others).Any());
+    }
+
+    /// <summary>A team that is denied only Alter, so that it cannot lift a protection, still owns its topics.</summary>
+    private static string[] OwnersOf(ClusterImage image, string topic)
+    {
+        ILookup<AclPermission, AclBinding> acls = image.Access.Acls
+            .Where(acl => acl.Operation is AclOperation.All or AclOperation.Alter or AclOperation.Delete)
             .Where(acl => acl.ResourceType == AclResourceType.Topic && Matches(acl))
-            .ToLookup(acl => acl.Permission, acl => acl.Principal);
-        return principals[AclPermission.Allow].Except(principals[AclPermission.Deny]);
+            .ToLookup(acl => acl.Permission);
+        return
+        [
+            .. acls[AclPermission.Allow].Select(acl => acl.Principal).Except(
+                from acl in acls[AclPermission.Deny] where acl.Operation == AclOperation.All select acl.Principal),
+        ];
 
         bool Matches(AclBinding acl) => acl.ResourceName switch
         {

@@ -15,6 +15,9 @@ internal sealed record Loss(string Description, string? Config = null)
     /// <summary>The declared queue, exchange or policy that loses it; null for any other resource.</summary>
     public TopologyRecord? Resource { get; init; }
 
+    /// <summary>A further queue or topic that the description names.</summary>
+    public QueueDeclaration? Target { get; init; }
+
     /// <summary>A changed route causes it. The description then names the resource.</summary>
     public bool IsOfRoute { get; init; }
 
@@ -34,14 +37,17 @@ internal sealed record Loss(string Description, string? Config = null)
         Loss[] first = [.. losses.Take(MaxCounted)];
         foreach (var same in first.GroupBy(each => $"{each.Resource}"))
         {
-            if (lines == MaxLines || (same.First().Resource is { } resource && !isVisible(resource)))
+            string[] shown = lines == MaxLines || (same.First().Resource is { } resource && !isVisible(resource))
+                ? []
+                : [.. same.Where(at => at.Target is null || isVisible(at.Target)).Select(at => at.Description)];
+            if (shown is [])
             {
                 others++;
                 continue;
             }
 
             lines++;
-            string text = string.Join(", and ", same.Select(each => each.Description).Distinct().Take(MaxLines));
+            string text = string.Join(", and ", shown.Distinct().Take(MaxLines));
             yield return same.Key == "" || same.First().IsOfRoute ? text : $"{same.Key}: {text}";
         }
 

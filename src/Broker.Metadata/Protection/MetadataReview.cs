@@ -26,7 +26,8 @@ internal sealed class MetadataReview
 
     /// <summary>The error for records that would make a protected resource lose data; otherwise null.</summary>
     public static Refusal? Refuse(ClusterImage image, IReadOnlyList<MetadataRecord> records, ReviewContext context) =>
-        !image.Protections.IsEmpty && records.Any(record => ReviewSubject.Of(record, image).Any())
+        !image.Protections.IsEmpty
+        && records.Any(each => IsRefusable(each, image) && ReviewSubject.Of(each, image).Any())
             ? new MetadataReview(image, image.Apply(records, image.Index + 1), context, isProtectedOnly: true)
                 .RefusalOf(records)
             : null;
@@ -37,7 +38,17 @@ internal sealed class MetadataReview
         .Select(DataLoss.OfBinding).Concat(SubjectsOf(records).SelectMany(subject => Find(subject).Losses));
 
     public Refusal? RefusalOf(IEnumerable<MetadataRecord> records) =>
-        SubjectsOf(records).Select(subject => Find(subject).Refusal).FirstOrDefault(each => each is not null);
+        SubjectsOf(records.Where(each => IsRefusable(each, _before))).Select(subject => Find(subject).Refusal)
+            .FirstOrDefault(each => each is not null);
+
+    /// <summary>A queue that ends with its clients or by its expiry is deleted whatever depends on it.</summary>
+    private static bool IsRefusable(MetadataRecord record, ClusterImage image) => record switch
+    {
+        DeclarationRemoved { Declaration: QueueDeclaration } => false,
+        TopicDeleted deleted when image.FindTopic(deleted.Topic) is { } topic =>
+            !ProtectedNames.IsExempt(image, topic.Name) && !ProtectedNames.IsExpiring(image, topic),
+        _ => true,
+    };
 
     private IEnumerable<ReviewSubject> SubjectsOf(IEnumerable<MetadataRecord> records) =>
         records.SelectMany(record => ReviewSubject.Of(record, _before)).Distinct();

@@ -72,8 +72,10 @@ internal readonly record struct ReviewSubject(SubjectKind Kind, string Name = ""
         ClusterCreated or FeatureLevelRaised or ReplicationDefaultSet or SingleReplicaCreated or PartitionsAdded
             or ProducerIdsAllocated or PartitionsReassigned or ReassignmentsFinished or PartitionsPinned
             or BrokerDraining or AccessChanged or RemoteStorageClaimed or QueueDeletionChanged or TopicRestoreChanged
-            or TeamSet or TeamRemoved or TopicCharged or VirtualHostDeclaration or MessageKeyCreated
-            or ProtectionChanged => [],
+            or TeamSet or TeamRemoved or TopicCharged or VirtualHostDeclaration or MessageKeyCreated => [],
+
+        // Without its protection, a queue follows its own rules again. That is what lifting one requests.
+        ProtectionChanged => [],
         _ => throw new NotSupportedException($"{record.GetType().Name} does not state whether it can discard data."),
     };
 

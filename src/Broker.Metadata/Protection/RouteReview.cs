@@ -14,6 +14,7 @@ internal sealed class RouteReview(ClusterImage before, ClusterImage after, bool 
     private readonly Dictionary<(bool IsAfter, string Host, string Exchange, string? Key), Routes> _routes = [];
     private readonly Dictionary<(Routes, Routes, TopicId?), bool> _shrinks = [];
     private readonly Dictionary<TopicId, Loss[]> _ofQueues = [];
+    private readonly RouteBudget _budget = new();
 
     /// <summary>False if the queue's dead-letter exchange drops every letter after the change.</summary>
     public bool HasRoute(QueueRules rules) => !rules.UsesDeadLetterExchange
@@ -89,13 +90,14 @@ internal sealed class RouteReview(ClusterImage before, ClusterImage after, bool 
         IsOfMissingExchange = true,
     };
 
-    private static Loss Dropped(string messages, TopologyRecord sender, Routes left, bool isCut) =>
-        new($"{(left.IsEmpty ? "the" : "some")} {messages} of {sender} are dropped")
-        {
-            Resource = sender,
-            IsOfRoute = true,
-            IsOfMissingExchange = !isCut,
-        };
+    private Loss Dropped(string messages, TopologyRecord sender, Routes left, bool isCut) => new(_budget.IsSpent
+        ? $"{messages} of {sender} may be dropped: there are too many routes to review"
+        : $"{(left.IsEmpty ? "the" : "some")} {messages} of {sender} are dropped")
+    {
+        Resource = sender,
+        IsOfRoute = true,
+        IsOfMissingExchange = !isCut,
+    };
 
     private IEnumerable<Loss> FindUnrouted(QueueDeclaration queue)
     {
@@ -120,21 +122,40 @@ internal sealed class RouteReview(ClusterImage before, ClusterImage after, bool 
     private IEnumerable<Loss> OfDelays(QueueDeclaration queue)
     {
         (string host, string name) = (queue.VirtualHost, queue.Settings.DeadLetterExchange!);
+        if (before.Topology.FindQueue(queue.Id) is null)
+            return [];
         (Routes earlier, Routes later) = (RoutesOf(before, host, name), RoutesOf(after, host, name));
-        HashSet<TopicId> unrouted = [.. earlier.TargetsOfUnroutedIn(later)];
+
+        // A queue that ends with its clients is no substitute for a route.
+        HashSet<TopicId> unrouted = [.. earlier.TargetsOfUnroutedIn(later, IsLasting)];
+        TopicId[] cutOff = [.. earlier.TargetsCutOffIn(later)];
+        if (_budget.IsSpent)
+        {
+            Refusal? refusal = ProtectedNames.Refuse(before, queue.Topic, "its many routes cannot change");
+            return [Dropped("delayed messages", queue, later, isCut: true) with { Refusal = refusal }];
+        }
+
         return
-            from id in before.Topology.FindQueue(queue.Id) is null ? [] : earlier.TargetsCutOffIn(later)
+            from id in cutOff
             let topic = before.FindTopic(id)
-            let target = before.Topology.FindQueue(id)?.ToString() ?? $"topic '{topic?.Name}'"
+            let declared = before.Topology.FindQueue(id)
+            let target = declared?.ToString() ?? $"topic '{topic?.Name}'"
             let text = $"the delayed messages in {TopologyNames.OfExchange(host, name)} no longer reach {target}"
             select new Loss(text)
             {
                 Resource = queue,
+                Target = declared ?? new(host, "") { Topic = topic?.Name ?? "" },
                 IsOfRoute = true,
                 Refusal = topic is null
                     ? null
                     : DelayProtection.RefuseCut(before, queue, topic, isLastTarget: unrouted.Contains(id)),
             };
+
+        bool IsLasting(TopicId id) => (after.FindTopic(id), before.FindTopic(id)) switch
+        {
+            ({ } kept, _) => !ProtectedNames.IsExempt(after, kept.Name),
+            (_, var deleted) => deleted is not null,
+        };
     }
 
     /// <summary>Otherwise, deleting an exchange or binding would discard a protected queue's dead letters.</summary>
@@ -150,11 +171,11 @@ internal sealed class RouteReview(ClusterImage before, ClusterImage after, bool 
     /// <param name="sender">An expired message that only returns to its queue is dropped.</param>
     private bool Shrinks(Routes earlier, Routes later, TopicId? sender = null)
     {
-        return Loses(ignored: null) || (sender is { } id && later.Targets.Contains(id) && Loses(id));
+        return Loses(ignored: null) || (sender is { } id && later.Targets.Contains(id) && Loses(id)) || _budget.IsSpent;
 
         bool Loses(TopicId? ignored) => _shrinks.TryGetValue((earlier, later, ignored), out bool known)
             ? known
-            : _shrinks[(earlier, later, ignored)] = earlier.TargetsOfUnroutedIn(later, ignored).Any();
+            : _shrinks[(earlier, later, ignored)] = earlier.TargetsOfUnroutedIn(later, at => at != ignored).Any();
     }
 
     private Routes RoutesOf(ClusterImage image, QueueDeclaration queue, QueueRules rules) =>
@@ -163,6 +184,7 @@ internal sealed class RouteReview(ClusterImage before, ClusterImage after, bool 
     private Routes RoutesOf(ClusterImage image, string host, string exchange, string? key = null)
     {
         var id = (ReferenceEquals(image, after), host, exchange, key);
-        return _routes.TryGetValue(id, out Routes? known) ? known : _routes[id] = new(image, host, exchange, key);
+        return _routes.TryGetValue(id, out Routes? known) ? known
+            : _routes[id] = new(image, host, exchange, key, _budget);
     }
 }

@@ -60,6 +60,9 @@ internal sealed record QueueRules
 
     public long? DropsBeyondBytes => BytesOverflow == Overflow.DropOldest ? MaxBytes : null;
 
+    /// <summary>For tools that show one value: that of the length limit, unless there is only a byte limit.</summary>
+    public Overflow ShownOverflow => MaxLength is null && MaxBytes is not null ? BytesOverflow : LengthOverflow;
+
     public bool DropsOldest => (DropsBeyondLength ?? DropsBeyondBytes) is not null;
 
     /// <summary>What becomes of a refused message; <see cref="Overflow.DropOldest"/> if no limit refuses.</summary>

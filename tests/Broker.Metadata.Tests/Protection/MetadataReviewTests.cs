@@ -1,6 +1,7 @@
 using System.Reflection;
 using System.Runtime.CompilerServices;
 using Broker.Metadata.Exchanges;
+using Broker.Metadata.Tests.Exchanges;
 using Broker.Model.Acls;
 using MessagePack;
 using Xunit;
@@ -12,6 +13,10 @@ public sealed class MetadataReviewTests
     private const string Parked = "exchange dlx fanout; bind dlx parked";
     private const string ToDlx = "'x-dead-letter-exchange':'dlx'";
     private const string Keyed = $"exchange dlx topic; bind dlx parked a.b; queue q {ToDlx}";
+    private const string Branching = "exchange dlx direct 'alternate-exchange':'rest'; exchange rest fanout; "
+        + "bind rest parked; exchange next direct; bind next near k; bind next far other; bind dlx >next k; "
+        + $"queue q {ToDlx}";
+
     private const string Delayed = "exchange later x-delayed-message 'x-delayed-type':'fanout'; bind later mail";
     private const string All = "the dead letters of queue 'q' are dropped";
     private const string Some = "some dead letters of queue 'q' are dropped";
@@ -77,6 +82,8 @@ public sealed class MetadataReviewTests
         "queue q 'x-queue-type':'quorum'; policy p q 'dead-letter-exchange':'x','dead-letter-strategy':'at-least-once'",
         "policy p q 'dead-letter-exchange':'x'", All)]
     [InlineData("queue q", "policy p q 'dead-letter-exchange':'missing'", All)]
+    [InlineData(Branching, "delete-queue near", Some)]
+    [InlineData(Branching, "bind dlx >next unbound", Some)]
     public void A_neighbour_can_cut_off_dead_letters_unless_the_queue_is_protected_and_keeps_them(
         string setup, string change, string loss)
     {
@@ -105,17 +112,46 @@ public sealed class MetadataReviewTests
     }
 
     [Theory]
-    [InlineData("", true)]
-    [InlineData("mail", false)]
+    [InlineData("a=*", true)]
+    [InlineData("a=mail *=later.delayed", true)]
+    [InlineData("a=mail", false)]
+    [InlineData("a=mail b=later.delayed", false)]
+    [InlineData("b=later.delayed", false)]
     public void Binding_a_protected_queue_does_not_freeze_the_delayed_exchange_of_another_team(
-        string own, bool isFrozen)
+        string owners, bool isFrozen)
     {
         ReviewBench bench = new($"{Delayed}; protect mail");
-        AclBinding acl = new("User:a", AclOperation.All, AclResourceType.Topic, own is "" ? "*" : own);
-        bench.Image = bench.Image.Then(new AccessChanged([acl], [], []));
+        IEnumerable<AclBinding> acls = owners.Split(' ')
+            .Select(each => new AclBinding($"User:{each[0]}", AclOperation.Delete, AclResourceType.Topic, each[2..]));
+        bench.Image = bench.Image.Then(new AccessChanged([.. acls], [], []));
 
         Assert.Equal(isFrozen, bench.Review("delete-exchange later").Refusal is not null);
         Assert.Equal(isFrozen, bench.Review("unbind later mail").Refusal is not null);
+    }
+
+    [Fact]
+    public void A_transient_queue_replaces_no_protected_route_and_can_always_end()
+    {
+        TopologyBench bench = new() { Image = new ReviewBench($"{Delayed}; protect later").Image };
+        bench.Bind("later", "brief");
+        Assert.NotNull(new ReviewBench("") { Image = bench.Image }.Review("unbind later mail").Refusal);
+
+        bench.Image = new ReviewBench(
+            "exchange later x-delayed-message 'x-delayed-type':'direct','alternate-exchange':'rest'; "
+            + "exchange rest fanout; bind rest mail; exchange next fanout; protect mail").Image;
+        bench.Bind("next", "brief");
+        bench.Link("later", "next", "k");
+        Assert.Null(new ReviewBench("") { Image = bench.Image }.Review("delete-queue brief").Refusal);
+    }
+
+    [Fact]
+    public void Exchanges_with_too_many_paths_count_as_a_possible_loss()
+    {
+        ReviewBench bench = new($"exchange dlx direct; queue q {ToDlx}; bind dlx parked a");
+        for (int i = 0; i < 40; i++)
+            bench.Run($"bind dlx >dlx {i}");
+
+        Assert.Contains("too many routes to review", bench.Review("unbind dlx parked a").Losses);
     }
 
     [Fact]

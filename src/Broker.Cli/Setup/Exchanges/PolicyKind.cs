@@ -77,7 +77,11 @@ internal sealed class PolicyKind() : ResourceKind("policies", "policy")
             return;
         try
         {
-            await SendAsync(plan, known, validateOnly: true);
+            IReadOnlyList<PolicyEffect> effects = await SendAsync(plan, known, validateOnly: true);
+
+            // Only the broker knows the queues' configs. It does not know the plan's new exchanges here.
+            foreach ((Change change, PolicyEffect effect) in plan.IsTopologyReviewedHere ? known.Zip(effects) : [])
+                change.Loss ??= effect.Discards.Count == 0 ? null : string.Join("; ", effect.Discards);
         }
         catch (RequestException e)
         {

@@ -39,6 +39,9 @@ internal static class TopologyReview
         catch (RequestException e) when (e.Code is ErrorCode.UnsupportedVersion or ErrorCode.InvalidRequest
             or ErrorCode.MessageTooLarge or ErrorCode.ClusterAuthorizationFailed or ErrorCode.TopicAuthorizationFailed)
         {
+            plan.IsTopologyReviewedHere = true;
+            if (e.Code == ErrorCode.MessageTooLarge)
+                plan.Notes.Add("the plan is too large for one dry run, so only the listed routes are reviewed");
             return await ReviewListedAsync(plan, changes);
         }
     }

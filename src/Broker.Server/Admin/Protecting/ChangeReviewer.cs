@@ -59,7 +59,7 @@ internal sealed class ChangeReviewer(
                     return new(losses, [], losses is [] ? null : refusal);
                 case (Configure, _):
                     return new(
-                        [.. LossesOfConfigs(review.LossesOf(made), change)],
+                        [.. LossesOfConfigs([.. review.LossesOf(made)], change, access)],
                         [.. change.Configs!.Select(ProposedRecords.MistakeOf).OfType<string>().Take(MaxWarnings)],
                         refusal);
                 case (Create, _) when ChangesAccess(change):
@@ -107,13 +107,12 @@ internal sealed class ChangeReviewer(
         change is { Action: Create, Kind: VirtualHost or ProposedChange.Team or AclEntry };
 
     /// <summary>A loss by another config comes from a new default, and is reported for that change.</summary>
-    private static IEnumerable<DiscardedData> LossesOfConfigs(IEnumerable<Loss> losses, ProposedChange change) =>
-        from loss in losses
-        let config = loss.Config ?? (change.Configs!.ContainsKey(QueueConfigs.IsQueue)
-            ? QueueConfigs.IsQueue
-            : ShareConfigTable.DeadLetterTopic)
-        where change.Configs!.ContainsKey(config)
-        select new DiscardedData(loss.Description, config);
+    private static IEnumerable<DiscardedData> LossesOfConfigs(
+        Loss[] losses, ProposedChange change, ProposalAccess access) => losses
+        .Where(each => each.Config is not null && change.Configs!.ContainsKey(each.Config))
+        .Select(each => new DiscardedData(each.Description, each.Config))
+        .Concat(Loss.Summarize(losses.Where(each => each.Config is null), access.Sees)
+            .Select(each => new DiscardedData(each)));
 
     private static ChangeReview ReviewPurge(ClusterImage image, ProposedChange change) => change.Kind == Topic
         ? new([new(DataLoss.OfTopic)], [], RefusalOf(image, change.Name, ProtectionGuard.KeepsRecords))

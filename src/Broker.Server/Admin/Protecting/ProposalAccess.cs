@@ -69,7 +69,7 @@ internal sealed class ProposalAccess(CallContext call, Authorizer authorizer)
         (change.ExchangeDefinition ?? change.QueueDefinition ?? change.PolicyDefinition
             ?? (object?)change.BindingDefinition) is not null;
 
-    /// <summary>A new exchange, queue or binding has nothing to show.</summary>
+    /// <summary>A creation needs no permission, because its losses name only what the caller may see.</summary>
     private Resource[] ResourcesOf(TopologyRecord record, bool isNew) => record switch
     {
         PolicyDeclaration policy => SeesPolicies(policy.VirtualHost) ? [] : [Resource.Cluster],

@@ -47,6 +47,8 @@ internal sealed class DeadLetterRouter(
                 if (queue.Settings.DeadLetterExchange is null)
                     return "A policy has removed the dead-letter exchange.";
                 await topology.RefreshAsync(self);
+                if (letters.Reason is null && RuleResolver.For(Image, queue).DeadLetterTopicName != "")
+                    return "A config has replaced the dead-letter exchange with a topic.";
                 pending ??= await router.Decompression.RunAsync(() => Decode(queue, letters));
 
                 // A message that its queue has refused was never stored.
@@ -158,7 +160,7 @@ internal sealed class DeadLetterRouter(
             RouteTarget[] targets = topology.RouteDeadLetter(queue, letter.Key, letter.Headers, letter.Message);
             if (targets.Length == 0 && KeepsUnrouted(queue))
                 letter.Error = $"Exchange '{exchange}' routes '{letter.Key}' to no queue. Bind one.";
-            else if (letter.Written.Count == 0 && targets.All(IsCycle) && ProtectedNames.KeepsUnrouted(Image, queue))
+            else if (letter.Written.Count == 0 && targets.All(IsCycle) && KeepsUnrouted(queue))
                 letter.Error = $"Exchange '{exchange}' routes '{letter.Key}' only in a cycle. Bind another queue.";
             else if (Topology.FindExchange(queue.VirtualHost, exchange) is null && !queue.HoldsDelays)
                 monitor.ReportLoss("a queue's dead-letter exchange does not exist; declare it");

@@ -73,8 +73,9 @@ internal sealed class QueueDeleter(
         foreach (TopicImage topic in TopicsOf(queue, letters))
             AdminException.ThrowIfFailed(topics.Denial(call, AclOperation.Delete, topic.Name));
 
+        // Once it has begun, the controller cannot distinguish this deletion from an expiry.
         if (confirm is null)
-            AdminException.ThrowIfFailed(await protection.CheckAsync(call, "DeleteQueue", name, ProtectedNames.Stays));
+            AdminException.ThrowIfFailed(await protection.CheckDeletionAsync(call, "DeleteQueue", queue));
 
         // Checked before the fences too, so that a refused deletion does not pause a busy queue's producers.
         call = call with { IsAuthorized = true, Cancellation = AuditLog.Uncancelled };

@@ -72,7 +72,7 @@ internal sealed class QueueInspector(
         {
             TtlMs = config.TtlMs,
             MaxLength = config.MaxLength,
-            Overflow = config.DropsOldest || config is { LengthOverflow: Overflow.DropOldest, MaxBytes: null }
+            Overflow = config.ShownOverflow == Overflow.DropOldest
                 ? QueuePolicies.DropOldest
                 : QueuePolicies.Reject,
             UnusedExpiryMs = config.ExpiresMs,

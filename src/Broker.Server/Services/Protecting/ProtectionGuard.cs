@@ -19,20 +19,31 @@ internal sealed class ProtectionGuard(IClusterView cluster, ImageLease? lease, A
     /// <summary>Returns the error, which it has audited, or null if the topic is not protected.</summary>
     /// <param name="action">The operation's name in the audit log.</param>
     /// <param name="consequence">See <see cref="ProtectedNames.Refuse"/>.</param>
-    public async ValueTask<(ErrorCode Code, string? Message)?> CheckAsync(
-        CallContext call, string action, string topic, string consequence)
-    {
-        // A new protection is reported only once every broker has applied it, or has lost its lease.
-        if (lease is { IsHeld: false } && cluster.Image.Level >= FeatureLevel.Protections && !cluster.MayMissChanges)
-            await cluster.BarrierAsync(RefreshTimeout, call.Cancellation);
-        if (ProtectedNames.Refuse(cluster.Image, topic, consequence) is not { } refusal)
-            return null;
-        audit.Changed(call, action, Resource.Topic(topic), ErrorCode.PolicyViolation, "protected");
-        return (ErrorCode.PolicyViolation, refusal.Message);
-    }
+    public ValueTask<(ErrorCode Code, string? Message)?> CheckAsync(
+        CallContext call, string action, string topic, string consequence) =>
+        CheckAsync(call, action, topic, image => ProtectedNames.Refuse(image, topic, consequence));
+
+    /// <summary>Reviews a deletion before its first step, as a command and not as an expiry.</summary>
+    public ValueTask<(ErrorCode Code, string? Message)?> CheckDeletionAsync(
+        CallContext call, string action, TopicImage topic) => CheckAsync(call, action, topic.Name, image =>
+            image.FindTopic(topic.Id) is null ? null : MetadataReview.Refuse(
+                image with { QueueDeletions = image.QueueDeletions.Remove(topic.Name) }, [new TopicDeleted(topic.Id)],
+                ReviewContext.BuiltIn));
 
     /// <summary>For a share group. Only that of a queue or dead-letter topic decides which records are kept.</summary>
     public async ValueTask<(ErrorCode Code, string? Message)?> CheckJobsAsync(
         CallContext call, string action, string group) =>
         ProtectedNames.HasJobs(cluster.Image, group) ? await CheckAsync(call, action, group, KeepsJobs) : null;
+
+    private async ValueTask<(ErrorCode Code, string? Message)?> CheckAsync(
+        CallContext call, string action, string topic, Func<ClusterImage, Refusal?> refuse)
+    {
+        // A new protection is reported only once every broker has applied it, or has lost its lease.
+        if (lease is { IsHeld: false } && cluster.Image.Level >= FeatureLevel.Protections && !cluster.MayMissChanges)
+            await cluster.BarrierAsync(RefreshTimeout, call.Cancellation);
+        if (refuse(cluster.Image) is not { } refusal)
+            return null;
+        audit.Changed(call, action, Resource.Topic(topic), ErrorCode.PolicyViolation, "protected");
+        return (ErrorCode.PolicyViolation, refusal.Message);
+    }
 }
