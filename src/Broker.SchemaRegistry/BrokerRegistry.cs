@@ -73,6 +73,7 @@ internal sealed class BrokerRegistry : IBrokerExtension, ISchemaRegistry, ISchem
         var writer = new RegistryWriter(host.SchemaLog, view, _worker, maxBytes, _time, _stop.Token)
         {
             Acls = () => host.Cluster.Image.Access.Acls,
+            CheckRemoval = host.SubjectGuard.CheckAsync,
         };
         var access = new SubjectAccess(host.Authorizer, host.Audit);
         _service = new RegistryService(view, writer, _worker, parser, access, _time);

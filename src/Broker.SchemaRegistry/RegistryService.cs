@@ -297,7 +297,7 @@ internal sealed class RegistryService(
     {
         try
         {
-            T result = await writer.SubmitAsync(plan, Timeout);
+            T result = await writer.SubmitAsync(call, action, plan, Timeout);
             access.Audit(call, action, subject, detail(result));
             return result;
         }

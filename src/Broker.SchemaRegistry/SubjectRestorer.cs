@@ -23,7 +23,8 @@ internal sealed class SubjectRestorer(
             SubjectCopies plan = await worker.RunAsync(() => Plan(state), call.Cancellation);
             if (!validateOnly && plan.Changes.Count > 0)
             {
-                plan = await writer.SubmitAsync((draft, _) => Plan(draft.State).ApplyTo(draft), Remaining());
+                plan = await writer.SubmitAsync(
+                    call, "RegisterSchema", (draft, _) => Plan(draft.State).ApplyTo(draft), Remaining());
                 foreach (SubjectVersion added in plan.Changes.Select(each => each.Record).OfType<SubjectVersion>())
                     access.Audit(call, "RegisterSchema", added.Subject, $"version={added.Version} id={added.Id}");
             }

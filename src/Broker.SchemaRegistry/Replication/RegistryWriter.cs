@@ -4,6 +4,7 @@ using Broker.SchemaRegistry.Rules;
 using Broker.SchemaRegistry.State;
 using Broker.Server.Routing;
 using Broker.Server.Routing.Schemas;
+using Broker.Server.Security;
 
 namespace Broker.SchemaRegistry.Replication;
 
@@ -28,14 +29,59 @@ internal sealed class RegistryWriter(
     /// <summary>Read only when the registry is full, to attribute subjects to principals.</summary>
     public Func<IEnumerable<AclBinding>> Acls { get; init; } = () => [];
 
+    /// <summary>For a caller, an action and a subject: why the subject must not lose a version, or null.</summary>
+    public Func<CallContext, string, string, Task<(ErrorCode Code, string? Message)?>>? CheckRemoval { get; init; }
+
+    /// <param name="action">The operation's name in the audit log.</param>
     /// <param name="plan">May run several times. Its token is cancelled at the timeout.</param>
     /// <exception cref="RegistryException">After a timeout, the change may still take effect.</exception>
-    public async Task<T> SubmitAsync<T>(Func<Draft, CancellationToken, T> plan, TimeSpan timeout)
+    public async Task<T> SubmitAsync<T>(
+        CallContext call, string action, Func<Draft, CancellationToken, T> plan, TimeSpan timeout)
     {
         using var expiry = new CancellationTokenSource(timeout, time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(expiry.Token, stop);
         CancellationToken token = either.Token;
-        var write = new Write(draft => plan(draft, token), token);
+        HashSet<string> removable = [];
+        try
+        {
+            // The check may wait for other brokers, so it runs between two attempts, where it delays no other write.
+            while (true)
+            {
+                try
+                {
+                    return (T)(await Enqueue(new Write(Run, token)).WaitAsync(token))!;
+                }
+                catch (UncheckedRemovalException removal)
+                {
+                    await RequireRemovableAsync(call with { Cancellation = token }, action, removal.Subject);
+                    removable.Add(removal.Subject);
+                }
+            }
+        }
+        catch (OperationCanceledException)
+        {
+            throw RegistryView.TimedOut("write", _lastError);
+        }
+
+        object? Run(Draft draft)
+        {
+            draft.MayRemoveFrom = subject => CheckRemoval is null || removable.Contains(subject);
+            return plan(draft, token);
+        }
+    }
+
+    private async Task RequireRemovableAsync(CallContext call, string action, string subject)
+    {
+        if (await CheckRemoval!(call, action, subject) is var (code, message))
+        {
+            throw new RegistryException(
+                code == ErrorCode.PolicyViolation ? RegistryException.NotPermitted : RegistryException.StoreError,
+                message!);
+        }
+    }
+
+    private Task<object?> Enqueue(Write write)
+    {
         lock (_gate)
         {
             _waiting.Add(write);
@@ -44,14 +90,7 @@ internal sealed class RegistryWriter(
             _isRunning = true;
         }
 
-        try
-        {
-            return (T)(await write.Done.Task.WaitAsync(token))!;
-        }
-        catch (OperationCanceledException)
-        {
-            throw RegistryView.TimedOut("write", _lastError);
-        }
+        return write.Done.Task;
     }
 
     private async Task RunAsync()

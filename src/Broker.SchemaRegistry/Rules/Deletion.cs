@@ -13,7 +13,7 @@ internal static class Deletion
         RegistryState state = draft.State;
         if (state.CountVersions(subject) == 0)
             throw NoSubject(subject);
-        ConfigRules.RequireWritable(state, subject);
+        RequireDeletable(draft, subject, isPermanent);
         if (isPermanent == (state.LatestOf(subject, Deleted.Exclude) is not null))
         {
             throw isPermanent
@@ -34,7 +34,7 @@ internal static class Deletion
         bool skipsDeleted = number == RegistryService.Latest && !isPermanent;
         SubjectVersion version =
             Lookup.Version(state, subject, number, skipsDeleted ? Deleted.Exclude : Deleted.Include);
-        ConfigRules.RequireWritable(state, subject);
+        RequireDeletable(draft, subject, isPermanent);
         if (isPermanent != version.IsDeleted)
         {
             string name = $"Version {version.Version} of subject '{subject}'";
@@ -45,6 +45,14 @@ internal static class Deletion
 
         Delete(draft, [version], isPermanent);
         return version.Version;
+    }
+
+    /// <summary>A protection is reported first, so that a client does not soft-delete what it cannot remove.</summary>
+    private static void RequireDeletable(Draft draft, string subject, bool isPermanent)
+    {
+        ConfigRules.RequireWritable(draft.State, subject);
+        if (isPermanent)
+            draft.RequireRemovable(subject);
     }
 
     private static void Delete(Draft draft, SubjectVersion[] versions, bool isPermanent)

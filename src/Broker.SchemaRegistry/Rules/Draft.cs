@@ -35,6 +35,9 @@ internal sealed class Draft
     /// <summary>The subjects of one principal share their part of the reserve.</summary>
     public PrefixPrincipals? Principals { get; init; }
 
+    /// <summary>Whether the current request may take a version from a subject for good.</summary>
+    public Func<string, bool> MayRemoveFrom { get; set; } = _ => true;
+
     public bool IsEmpty => _changes.Count == 0;
 
     /// <summary>An upper bound of the size of the changes in the log.</summary>
@@ -63,6 +66,13 @@ internal sealed class Draft
     public void Put(RegistryRecord record) => Add(new(record));
 
     public void Remove(RegistryRecord record) => Add(new(record, IsRemoval: true));
+
+    /// <exception cref="UncheckedRemovalException">The protections have not been checked for this subject.</exception>
+    public void RequireRemovable(string subject)
+    {
+        if (!MayRemoveFrom(subject))
+            throw new UncheckedRemovalException(subject);
+    }
 
     public void UpdateHead(Head head) => State = State.Apply(new(head));
 
@@ -103,8 +113,21 @@ internal sealed class Draft
 
     public void Add(Change change)
     {
+        // A schema ends only with its last version, and a reader needs the permission of a subject that has it.
+        if (change.Record is SubjectVersion version && State.FindVersion(version.Subject, version.Version) is { } old
+            && (change.IsRemoval || old.Id != version.Id))
+        {
+            RequireRemovable(old.Subject);
+        }
+
         State = State.Apply(change);
         Bytes += change.Record.Bytes;
         _changes.Add(change);
     }
+}
+
+/// <summary>Ends an attempt, so that the writer checks the protections before it plans the request again.</summary>
+internal sealed class UncheckedRemovalException(string subject) : Exception
+{
+    public string Subject => subject;
 }

@@ -45,6 +45,8 @@ internal sealed class ExtensionHost : ClusterHost
 
     public required ISchemaLog SchemaLog { get; init; }
 
+    public required SubjectGuard SubjectGuard { get; init; }
+
     public required ResourceAdmins Resources { get; init; }
 
     public required AclService AclService { get; init; }

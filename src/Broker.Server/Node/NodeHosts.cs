@@ -55,6 +55,7 @@ internal sealed class NodeHosts(NodeParts parts, NodeControl control, NodeReplic
             Audit = services.Audit,
             Clients = parts.Listeners.Clients!,
             SchemaLog = new SchemaLog(router, services.CoordinatorTopics.Schemas),
+            SubjectGuard = new(control.View, replicas.Queues.Readers, services.ProtectionGuard, services.Authorizer),
             Resources = NodeAdmin.Create(services, router),
             AclService = services.AclService,
             UserService = services.UserService,

@@ -31,10 +31,19 @@ internal sealed class DeleteSchemaCommand : SchemaCommand
         bool isPermanent = parsed.GetValue(_permanent), ifExists = parsed.GetValue(_ifExists);
         ISchemaRegistryClient registry = await connection.GetAsync(token);
 
-        // A registry deletes permanently only what is soft-deleted.
-        IReadOnlyList<int> deleted = await DeleteAsync(permanent: false, mayBeMissing: isPermanent || ifExists);
-        if (isPermanent)
+        // A registry deletes permanently only what is soft-deleted. If it refuses for another reason, such as a
+        // protection, the subject must stay usable, so the soft delete is not the first request.
+        IReadOnlyList<int> deleted;
+        try
+        {
+            deleted = await DeleteAsync(isPermanent, mayBeMissing: ifExists);
+        }
+        catch (SchemaRegistryException e) when (e.ErrorCode
+            is SchemaErrorCodes.SubjectNotSoftDeleted or SchemaErrorCodes.VersionNotSoftDeleted)
+        {
+            await DeleteAsync(permanent: false, mayBeMissing: true);
             deleted = await DeleteAsync(permanent: true, mayBeMissing: ifExists);
+        }
 
         if (IsJson(parsed))
         {

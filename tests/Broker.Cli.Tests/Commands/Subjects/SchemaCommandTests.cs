@@ -45,6 +45,19 @@ public sealed class SchemaCommandTests(CliFixture cli) : IDisposable
     }
 
     [Fact]
+    public async Task A_permanent_delete_that_a_protection_refuses_leaves_the_subject_usable()
+    {
+        string topic = await cli.NewTopicAsync(), subject = $"{topic}-value";
+        await _registry.RegisterAsync(subject, new(SchemaType.Avro, "\"long\""), token: Token);
+        (await cli.RunAsync("protection", "add", topic)).Success();
+
+        Assert.Contains("is protected", (await cli.RunAsync("schema", "delete", subject, "--permanent")).Error);
+
+        Assert.Equal([1], await _registry.ListVersionsAsync(subject, token: Token));
+        (await cli.RunAsync("protection", "remove", topic)).Success();
+    }
+
+    [Fact]
     public async Task Check_reports_every_file_and_changes_nothing()
     {
         await _registry.RegisterAsync(_subject, new(SchemaType.Avro, Order(Id)), token: Token);

@@ -1,0 +1,107 @@
+using Broker.Metadata;
+using Broker.Model.Acls;
+using Broker.Protocol;
+using Broker.Server.Controller;
+using Broker.Server.Queues;
+using Broker.Server.Security;
+using Broker.Server.Services.Protecting;
+
+namespace Broker.Server.Admin;
+
+/// <summary>
+/// Keeps the schemas that the records of a protected topic need. It reads no records: it finds the topics of a subject
+/// by their names and name strategies, and follows their dead letters. The caller authorizes first. Thread-safe.
+/// </summary>
+internal sealed class SubjectGuard(
+    IClusterView cluster, ITopicReaders readers, ProtectionGuard guard, Authorizer authorizer)
+{
+    private static readonly TimeSpan RefreshTimeout = TimeSpan.FromSeconds(1);
+
+    /// <summary>Returns why the subject must not lose a version, or null. A protection's refusal is audited.</summary>
+    /// <param name="action">The operation's name in the audit log.</param>
+    public async Task<(ErrorCode Code, string? Message)?> CheckAsync(CallContext call, string action, string subject)
+    {
+        // The guard's lease covers the protections, but not the topics and configs that lead to them.
+        if (cluster.Image.Level >= FeatureLevel.Protections && !cluster.MayMissChanges)
+            await cluster.BarrierAsync(RefreshTimeout, call.Cancellation);
+        ClusterImage image = cluster.Image;
+        if (image.Protections.IsEmpty)
+            return null;
+
+        string? owner = OwnerOf(subject);
+        string consequence = $"subject '{subject}', which its records may need, cannot be deleted permanently";
+        HashSet<string> seen = [];
+        string[]? topics = owner is null ? [.. ByRecordName(image, subject)] : [owner];
+        for (; topics is [_, ..]; topics = await FindDeadLetterTopicsAsync(image, topics, seen, call.Cancellation))
+        {
+            seen.UnionWith(topics);
+            foreach (string topic in topics.Where(Binds))
+            {
+                if (await guard.CheckAsync(call, action, topic, consequence) is { } refusal)
+                    return refusal;
+            }
+        }
+
+        return topics is null
+            ? (ErrorCode.CoordinatorNotAvailable, $"A protected dead-letter topic may need subject '{subject}', but a "
+                + "group coordinator is unavailable, so that is unknown. Retry later.")
+            : null;
+
+        bool Binds(string topic) => image.FindTopic(topic) is not null && ProtectedNames.Covering(image, topic).Any()
+            && ((owner is not null && (topic == owner || topic == QueueConfigs.DeadLetterTopicOf(owner)))
+                || IsOfSameTeam(call, image, subject, topic));
+    }
+
+    /// <summary>The topic of a key or value subject; otherwise null.</summary>
+    private static string? OwnerOf(string subject) =>
+        subject.LastIndexOf('-') is > 0 and int at && subject.AsSpan(at) is "-key" or "-value" ? subject[..at] : null;
+
+    /// <summary>
+    /// A serializer can name a subject TOPIC-RECORD without the topic's config. Only the title of a JSON schema has
+    /// hyphens, so a name with more of them needs that config to count.
+    /// </summary>
+    private static IEnumerable<string> ByRecordName(ClusterImage image, string subject) =>
+        image.Topics.Values
+            .Where(topic => Uses(topic, SubjectNameStrategy.RecordName)
+                || (Uses(topic, SubjectNameStrategy.TopicRecordName)
+                    && subject.StartsWith($"{topic.Name}-", StringComparison.Ordinal)))
+            .Select(topic => topic.Name)
+            .Union(subject.LastIndexOf('-') is > 0 and int at ? [subject[..at]] : []);
+
+    private static bool Uses(TopicImage topic, SubjectNameStrategy strategy) =>
+        topic.Settings.KeySchema.Strategy == strategy || topic.Settings.ValueSchema.Strategy == strategy;
+
+    /// <summary>
+    /// A topic's owner chooses its name strategy and its dead letters, and so could claim any subject. Such a claim
+    /// stops only the topic's own users and the registry's administrators, and never holds for another team's prefix.
+    /// </summary>
+    private bool IsOfSameTeam(in CallContext call, ClusterImage image, string subject, string topic) =>
+        image.TeamsOf(subject).All(team => team.Contains(topic))
+        && (authorizer.Allows(call, AclOperation.Write, Resource.Topic(topic))
+            || authorizer.Allows(call, AclOperation.Alter, Resource.Topic(topic))
+            || authorizer.Allows(call, AclOperation.Delete, Resource.Topic(topic))
+            || authorizer.AllowsAll(call, AclOperation.Delete, Resource.Subject("")));
+
+    /// <summary>Those of the topics' share groups, apart from the ones seen. Null if a coordinator is down.</summary>
+    private async Task<string[]?> FindDeadLetterTopicsAsync(
+        ClusterImage image, string[] topics, HashSet<string> seen, CancellationToken token)
+    {
+        Dictionary<string, int> existing =
+            topics.Select(image.FindTopic).OfType<TopicImage>().ToDictionary(at => at.Name, at => at.Partitions.Count);
+
+        // Without that topic, no group has existed yet.
+        bool hasGroups = existing.Count > 0 && image.FindTopic(InternalTopics.ConsumerOffsets) is not null;
+        if ((hasGroups ? await readers.FindAsync(existing, token) : []) is not { } found)
+            return null;
+
+        // NAME.dlq keeps its dead letters when the queue expires, or gets another dead-letter topic.
+        IEnumerable<string> groups = found.Values.SelectMany(each => each.ShareGroups)
+            .Concat(topics.Where(topic => image.FindTopic(topic) is { Settings.IsQueue: true }));
+        return
+        [
+            .. groups.Select(group => DeadLetterReferences.TopicOf(image, group))
+                .Concat(topics.Select(QueueConfigs.DeadLetterTopicOf))
+                .Where(topic => image.FindTopic(topic) is not null).Except(seen),
+        ];
+    }
+}
