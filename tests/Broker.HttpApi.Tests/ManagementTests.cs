@@ -6,6 +6,8 @@ namespace Broker.HttpApi.Tests;
 [Trait("Tier", "Default")]
 public sealed class ManagementTests(ManagementTests.Managed cluster) : IClassFixture<ManagementTests.Managed>
 {
+    private const string Delayed = "{'type':'x-delayed-message','arguments':{'x-delayed-type':'fanout'}}";
+
     private ApiClient Api => cluster.Admin;
 
     [Theory]
@@ -46,6 +48,63 @@ public sealed class ManagementTests(ManagementTests.Managed cluster) : IClassFix
         await Api.OkAsync("PUT /api/policies/safe/short", Shorter);
         await Api.OkAsync("DELETE /api/vhosts/safe");
         Assert.DoesNotContain("safe", (await Api.SendAsync("GET /api/definitions")).Text);
+    }
+
+    [Fact]
+    public async Task The_queue_of_a_delayed_exchange_does_not_exist_for_RabbitMQ_tools()
+    {
+        const string Queue = "/api/queues/hidden/amq.delayed.later";
+        await Api.OkAsync("PUT /api/vhosts/hidden");
+        int before = (int)(await Api.OkAsync("GET /api/overview"))["object_totals"]!["queues"]!;
+        await Api.OkAsync("PUT /api/exchanges/hidden/later", Delayed);
+
+        foreach (string list in (string[])["queues", "queues/hidden", "bindings", "definitions"])
+            Assert.DoesNotContain("amq.delayed", (await Api.SendAsync($"GET /api/{list}")).Text);
+        Assert.Equal(before, (int)(await Api.OkAsync("GET /api/overview"))["object_totals"]!["queues"]!);
+        string[] calls =
+        [
+            $"GET {Queue}", $"DELETE {Queue}/contents", $"DELETE {Queue}?if-unused=true", $"DELETE {Queue}",
+            "POST /api/bindings/hidden/e/amq.fanout/q/amq.delayed.later",
+        ];
+        foreach (string line in calls)
+            Assert.Equal((line, 404), (line, (await Api.SendAsync(line)).Status));
+
+        Assert.Contains("amq.delayed.later", (await Api.SendAsync("GET declared-queues?virtualHost=hidden")).Text);
+        await Api.OkAsync("DELETE /api/vhosts/hidden");
+    }
+
+    [Theory]
+    [InlineData("whole", "later.delayed")]
+    [InlineData("intact", "last.dlq")]
+    public async Task A_virtual_host_loses_nothing_if_a_protection_refuses_any_part(string host, string topic)
+    {
+        await Api.OkAsync($"PUT /api/vhosts/{host}");
+        await Api.OkAsync($"PUT /api/exchanges/{host}/later", Delayed);
+        foreach (string queue in (string[])["a", "last"])
+            await Api.OkAsync($"PUT /api/queues/{host}/{queue}", "{'durable':true}");
+        await Api.SendAsync("POST topics", $"{{'name':'{host}.{topic}'}}");
+        await Api.OkAsync($"PUT protections/{host}.{topic}");
+
+        Reply deletion = await Api.SendAsync($"DELETE /api/vhosts/{host}");
+
+        // A queue's deletion may keep a dead-letter topic that is not its own.
+        await Api.OkAsync($"GET topics/{host}.{topic}");
+        if (deletion.Status == 204 && topic == "last.dlq")
+            return;
+        Refused(deletion, 400, "protected");
+        Assert.Equal(3, (await Api.OkAsync($"GET declared-queues?virtualHost={host}"))["items"]!.AsArray().Count);
+    }
+
+    [Fact]
+    public async Task A_delayed_exchange_stays_while_its_waiting_messages_are_protected()
+    {
+        await Api.OkAsync("PUT /api/exchanges/%2F/soon", Delayed);
+        await Api.OkAsync("PUT protections/soon.delayed");
+
+        Refused(await Api.SendAsync("DELETE /api/exchanges/%2F/soon"), 400, "protected");
+
+        await Api.OkAsync("GET /api/exchanges/%2F/soon");
+        await Api.OkAsync("GET topics/soon.delayed");
     }
 
     [Fact]

@@ -130,6 +130,13 @@ internal abstract class Link(Session session, Attach request)
                     + "'broker queue create' or 'broker topic create'.");
         }
 
+        if (found.HoldsDelays)
+        {
+            return new RouteError(
+                ErrorCode.UnknownTopicOrPartition,
+                $"'{address}' holds the waiting messages of a delayed exchange, and is not an address.");
+        }
+
         return wantsQueue != !found.IsQueue || (found.IsDeadLetterTopic && operation == AclOperation.Read)
             ? new Routed<Destination>(found, null)
             : new RouteError(

@@ -1,7 +1,7 @@
 using System.Text.Json.Nodes;
-using Broker.Metadata;
 using Broker.Model.Acls;
 using Broker.Protocol.Admin.Exchanges;
+using Broker.Protocol.Admin.Protecting;
 
 namespace Broker.HttpApi.Management;
 
@@ -38,20 +38,30 @@ internal static class HostRoutes
             : throw ManagementErrors.Invalid(
                 "default_queue_type is not supported; durable queues are replicated whatever their type");
 
-    /// <summary>As in RabbitMQ, the queues are deleted too. If one is protected, nothing is.</summary>
+    /// <summary>As in RabbitMQ, the queues are deleted too. If a protection refuses any step, none is taken.</summary>
     private static async Task DeleteAsync(ManagementCall call)
     {
         call.Api.RequireCluster(AclOperation.Alter);
-        TopologyDefinitions all = await call.ListAsync();
-        IReadOnlyList<QueueDefinition> queues = call.Host == VirtualHostDefinition.DefaultName ? [] : all.Queues;
-        foreach (string topic in queues.Select(each => each.Topic).OfType<string>())
-        {
-            if (ProtectedNames.RefuseDeletion(call.Api.Services.Cluster.Image, topic) is { } refusal)
-                throw ManagementErrors.Invalid(refusal.Message);
-        }
+        string host = (await call.ListAsync()).VirtualHosts[0].Name;
 
-        foreach (QueueDefinition queue in queues)
-            await call.Api.RunAsync(ExchangeOperations.DeleteQueue, new(queue.Name, queue.VirtualHost, Force: true));
-        await call.DeleteAsync(ExchangeOperations.DeleteHost, new(call.Host!));
+        // From the metadata, because the list omits the queues of delayed exchanges, and those hidden from the caller.
+        string[] queues =
+        [
+            .. from queue in call.Api.Services.Cluster.Image.Topology.Queues
+               where queue.VirtualHost == host && host != VirtualHostDefinition.DefaultName
+               select queue.Name,
+        ];
+        ReviewChangesResponse dryRun = await call.Api.RunAsync(ProtectionOperations.Review, new(
+        [
+            .. queues.Select(name =>
+                new ProposedChange(ProposedChange.Delete, ProposedChange.DeclaredQueue, name) { Host = host }),
+            new(ProposedChange.Delete, ProposedChange.VirtualHost, host),
+        ]));
+        if (dryRun.Reviews.FirstOrDefault(each => each.Refusal is not null)?.Refusal is { } refusal)
+            throw ManagementErrors.Invalid(refusal);
+
+        foreach (string queue in queues)
+            await call.Api.RunAsync(ExchangeOperations.DeleteQueue, new(queue, host, Force: true));
+        await call.DeleteAsync(ExchangeOperations.DeleteHost, new(host));
     }
 }

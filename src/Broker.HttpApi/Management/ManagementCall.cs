@@ -3,6 +3,7 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
 using Broker.HttpApi.Pipeline;
+using Broker.Metadata.Exchanges;
 using Broker.Protocol.Admin;
 using Broker.Protocol.Admin.Exchanges;
 using Microsoft.AspNetCore.Http;
@@ -34,17 +35,33 @@ internal sealed partial class ManagementCall(ApiCall call, Dictionary<string, st
         body.WriteTo(json);
     }
 
+    /// <summary>Whether the name is that of a delayed exchange's queue.</summary>
+    public static bool IsHidden(string queue) => queue.StartsWith(DelayQueues.Prefix, StringComparison.Ordinal);
+
     public string? Query(string name) => call.Http.Request.Query[name] is [.., { Length: > 0 } value] ? value : null;
 
     public bool Has(string flag) => Query(flag) == "true";
 
-    /// <summary>What the caller may describe in the route's virtual host, which must exist.</summary>
+    /// <summary>
+    /// What the caller may describe in the route's virtual host, which must exist. As with RabbitMQ's plugin, a delayed
+    /// exchange has no queue.
+    /// </summary>
     /// <param name="queue">Lists only this queue and its bindings.</param>
     public async Task<TopologyDefinitions> ListAsync(string? queue = null)
     {
         TopologyDefinitions all = await call.RunAsync(ExchangeOperations.List, new(Host) { Queue = queue });
         call.Reserve((long)BytesPerDefinition * (all.Exchanges.Count + all.Queues.Count + all.Bindings.Count));
-        return Host is not null && queue is null && all.VirtualHosts is [] ? throw ManagementErrors.NotFound() : all;
+        if (Host is not null && queue is null && all.VirtualHosts is [])
+            throw ManagementErrors.NotFound();
+        return all with
+        {
+            Queues = [.. all.Queues.Where(each => !IsHidden(each.Name))],
+            Bindings =
+            [
+                .. all.Bindings
+                    .Where(each => each.DestinationType != BindingDefinition.Queue || !IsHidden(each.Destination)),
+            ],
+        };
     }
 
     /// <summary>An empty body is an empty object.</summary>

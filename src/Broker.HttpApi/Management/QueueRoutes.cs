@@ -46,6 +46,8 @@ internal static class QueueRoutes
 
     private static async Task DeleteAsync(ManagementCall call)
     {
+        if (ManagementCall.IsHidden(call.Name))
+            throw ManagementErrors.NotFound();
         bool force = !call.Has("if-empty");
         if (!force || call.Has("if-unused"))
         {

@@ -71,7 +71,12 @@ internal sealed class CallerSession(Router router, CallerAccess access, IHeldRec
         }
 
         return Image.FindTopic(name) is { } topic
-            ? new Routed<Destination>(new(name, topic.Id, topic.Partitions.Count, topic.Settings.IsQueue), null)
+            ? new Routed<Destination>(
+                new(name, topic.Id, topic.Partitions.Count, topic.Settings.IsQueue)
+                {
+                    HoldsDelays = Image.Topology.FindQueue(topic.Id) is { HoldsDelays: true },
+                },
+                null)
             : Leaders.Cluster.IsInMinority ? RouteError.CutOff
             : new RouteError(ErrorCode.UnknownTopicOrPartition, $"Topic '{name}' does not exist.");
     }

@@ -49,6 +49,12 @@ internal sealed class TopologySession(
         }
     }
 
+    /// <summary>Only its exchange writes to the queue of a delayed exchange, so its name selects nothing.</summary>
+    public static RouteTarget[] WithoutNamedDelayQueues(RouteTarget[] targets) =>
+        Array.Exists(targets, static each => each is { IsByName: true, Queue.HoldsDelays: true })
+            ? Array.FindAll(targets, static each => each is not { IsByName: true, Queue.HoldsDelays: true })
+            : targets;
+
     /// <summary>Needs no permission, because the cluster has only one key, which no client can read.</summary>
     public Task ProvideMessageKeyAsync() =>
         log.ChangeAsync(caller, new MessageKeyCreated(Convert.ToHexString(PeerKeys.NewNonce(32))));
@@ -69,7 +75,7 @@ internal sealed class TopologySession(
         RouteTarget[] targets;
         lock (_gate)
         {
-            targets = _matcher.Match(image, host, exchange, routingKey, headers, properties);
+            targets = WithoutNamedDelayQueues(_matcher.Match(image, host, exchange, routingKey, headers, properties));
             RequireDelayQueue(_matcher);
         }
 
@@ -152,11 +158,11 @@ internal sealed class TopologySession(
         return queue;
     }
 
-    /// <summary>Null if there is no such queue.</summary>
+    /// <summary>Null if there is no such queue. A client can only count the queue of a delayed exchange.</summary>
     public async ValueTask<QueueDeclaration?> TryFindQueueAsync(string name, AclOperation operation)
     {
         if (await LookUpAsync(Strip(name), operation) is not { } queue || queues.IsLost(queue)
-            || !await queues.StaysAsync(caller, queue))
+            || (queue.HoldsDelays && operation != AclOperation.Describe) || !await queues.StaysAsync(caller, queue))
         {
             return null;
         }
@@ -253,20 +259,23 @@ internal sealed class TopologySession(
         if (binding.Kind == BindingKind.Exchange)
             AuthorizeExchange(binding.Destination, AclOperation.Write);
         else if (binding.Kind == BindingKind.Topic)
-            binding = binding with { Target = await AuthorizeTopicAsync(binding.Destination) };
+            binding = binding with { Target = await AuthorizeTopicAsync(binding.Destination, isBound) };
         else
             binding = binding with { Target = await AuthorizeQueueAsync(binding, isBound) };
         return await log.ChangeAsync(caller, isBound ? binding : new DeclarationRemoved(binding), ValidateOnly);
     }
 
-    private async Task<TopicId> AuthorizeTopicAsync(string name)
+    private async Task<TopicId> AuthorizeTopicAsync(string name, bool isBound)
     {
         access.Require(caller, AclOperation.Write, Resource.Topic(name));
         if (InternalTopics.IsInternal(name))
             throw Refused($"cannot bind to internal topic '{name}'");
         if (log.Image.FindTopic(name) is null)
             await log.CatchUpAsync(caller);
-        return log.Image.FindTopic(name)?.Id ?? TopicId.Empty;
+        TopicId id = log.Image.FindTopic(name)?.Id ?? TopicId.Empty;
+        return isBound && log.Image.Topology.FindQueue(id) is { HoldsDelays: true }
+            ? throw Refused($"cannot bind to topic '{name}', which holds the messages of a delayed exchange")
+            : id;
     }
 
     private async Task<TopicId> AuthorizeQueueAsync(BindingDeclaration binding, bool isBound)
@@ -275,6 +284,8 @@ internal sealed class TopologySession(
             throw Refused("cannot bind or unbind to a volatile (direct reply-to) queue");
         if (await LookUpAsync(binding.Destination, AclOperation.Write) is not { } queue)
             return TopicId.Empty;
+        if (isBound && queue.HoldsDelays)
+            throw new ReplyException(ReplyCode.NotFound, $"no {queue}");
 
         // RabbitMQ reports a missing exchange or binding before the lock.
         ExchangeTopology topology = log.Image.Topology;

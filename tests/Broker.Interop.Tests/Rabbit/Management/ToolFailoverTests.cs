@@ -56,7 +56,7 @@ public sealed class ToolFailoverTests : IAsyncLifetime
             }
 
             await UntilAsync("the delayed messages", async () =>
-                (int?)(await _servers[0].SendAsync("GET queues/%2F/amq.delayed.orders_delay")).Body!["messages"] >= 20
+                (int?)(await _servers[0].SendAsync("GET v1/queues/orders_delay.delayed")).Body!["backlog"] >= 20
                 || !handled.IsEmpty);
             Assert.Empty(handled);
             await KillLeaderAsync("orders_delay.delayed");

@@ -1,5 +1,6 @@
 using Broker.Metadata.Exchanges;
 using Broker.Metadata.Fields;
+using Broker.Protocol.Admin.Exchanges;
 using Broker.Protocol.Admin.Protecting;
 using Broker.Server.Exchanges.Messaging.Messages;
 using Broker.Server.Exchanges.Services;
@@ -121,7 +122,7 @@ public sealed class DelayedExchangeTests
     {
         using var world = new RoutedWorld();
         ChannelClient client = Open(world);
-        client.Run(() => client.Connection.DeleteQueueAsync(Delays, ifUnused: false, ifEmpty: false));
+        world.Finish(world.Start(client.Id, ExchangeOperations.DeleteQueue, new(Delays, Force: true)));
 
         var refusal = Assert.Throws<ReplyException>(() => client.Send("k", "a", Delayed(10), "later"));
         ChannelClient next = Open(world);
