@@ -1,3 +1,4 @@
+using System.Text.Json.Nodes;
 using Xunit;
 
 namespace Broker.Browser.Tests;
@@ -63,6 +64,56 @@ public sealed class ExchangeTests(ConsoleFixture fixture) : ConsoleTest(fixture)
             await Button("Delete").ClickAsync();
             await Expect(Rows).ToHaveCountAsync(0);
         }
+    }
+
+    [Fact]
+    public async Task Every_deletion_shows_the_dry_run_of_the_broker()
+    {
+        const string Host = "reviewed";
+        await PostAsync("vhosts", new { name = Host });
+        await PostAsync("exchanges", new
+        {
+            name = "later",
+            type = "x-delayed-message",
+            virtualHost = Host,
+            arguments = new JsonObject { ["x-delayed-type"] = "fanout" },
+        });
+        await SetPolicyAsync("hidden", 0, new() { ["message-ttl"] = 5000 });
+        await SetPolicyAsync("hiding", 1, new() { ["dead-letter-exchange"] = "amq.fanout" });
+        foreach (string name in (string[])["work", "parked"])
+            await PostAsync("declared-queues", new { name, virtualHost = Host });
+        await PostAsync("bindings", new { source = "amq.fanout", destination = "parked", virtualHost = Host });
+
+        await ExpectReviewAsync("exchanges", "later", "This discards data");
+        await ExpectReviewAsync("bindings", "binding of amq.fanout to parked", "This discards data");
+        await ExpectReviewAsync("policies", "hiding", "This discards data");
+        await SendAsync(HttpMethod.Put, $"protections/{Host}.?prefixed=true");
+        await ExpectReviewAsync("policies", "hiding", "is protected");
+        await ExpectReviewAsync("declared-queues", "work", "is protected");
+        await ExpectReviewAsync("vhosts", Host, "is protected");
+        foreach (string page in (string[])["topics", "queues"])
+        {
+            await OpenAsync($"/{page}/{Host}.work");
+            await Expect(Main).ToContainTextAsync($"Protectedby the prefix '{Host}.'");
+            await ScreenshotAsync($"protected-{page}");
+        }
+
+        await SendAsync(HttpMethod.Delete, $"protections/{Host}.?prefixed=true");
+        foreach (string each in (string[])["declared-queues/work", "declared-queues/parked", "exchanges/later"])
+            await SendAsync(HttpMethod.Delete, $"{each}?virtualHost={Host}&force=true");
+        await SendAsync(HttpMethod.Delete, $"vhosts/{Host}");
+
+        Task SetPolicyAsync(string name, int priority, JsonObject definition) =>
+            PostAsync("policies", new { name, pattern = "^work", definition, priority, virtualHost = Host });
+    }
+
+    private async Task ExpectReviewAsync(string tab, string name, string text)
+    {
+        await OpenAsync($"/exchanges/{tab}");
+        await Button($"Delete {name}").ClickAsync();
+        await Expect(Dialog).ToContainTextAsync(text);
+        await ScreenshotAsync($"delete-{tab}");
+        await Button("Cancel").ClickAsync();
     }
 
     private async Task SaveAsync(string form, string arguments, params (string Label, string Text)[] fields)

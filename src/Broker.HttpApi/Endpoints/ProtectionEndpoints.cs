@@ -2,7 +2,9 @@ using System.ComponentModel;
 using System.Text.Json;
 using Broker.HttpApi.Errors;
 using Broker.HttpApi.Pipeline;
+using Broker.Metadata;
 using Broker.Protocol;
+using Broker.Protocol.Admin.Exchanges;
 using Broker.Protocol.Admin.Protecting;
 using Broker.Server.Services;
 using Microsoft.AspNetCore.Builder;
@@ -88,7 +90,14 @@ internal static class ProtectionEndpoints
         IEnumerable<ProposedChange> changes = Inputs.Items("changes", request.Changes, MaxChanges)
             .Select(each => new ProposedChange(
                 each.Action, each.Kind, each.Name, each.Configs is null ? null : ConfigEndpoints.ValuesOf(each.Configs),
-                each.Acl?.ToBinding()));
+                each.Acl?.ToBinding())
+            {
+                Host = each.Host,
+                ExchangeDefinition = each.ExchangeDefinition,
+                QueueDefinition = each.QueueDefinition,
+                BindingDefinition = each.BindingDefinition,
+                PolicyDefinition = each.PolicyDefinition,
+            });
         return await call.RunAsync(ProtectionOperations.Review, new([.. changes]));
     }
 }
@@ -96,12 +105,27 @@ internal static class ProtectionEndpoints
 internal sealed record ProtectionInfo(
     string Name, bool Prefixed, [property: Description("The topics and queues that it covers.")] int Topics);
 
+internal sealed record CoveringProtection(string Name, bool Prefixed)
+{
+    public static CoveringProtection[] Of(ClusterImage image, string topic) =>
+        [.. ProtectedNames.Covering(image, topic).Select(each => new CoveringProtection(each.Name, each.IsPrefix))];
+}
+
 internal sealed record DryRunRequest(IReadOnlyList<DryRunChange> Changes);
 
 internal sealed record DryRunChange(
     [property: Description("delete, purge, configure or create.")] string Action,
-    [property: Description("topic, queue, group, broker, vhost, team or acl.")] string Kind,
-    [property: Description("Empty for the configs of all brokers, and for an ACL.")] string Name = "",
+    [property: Description(
+        "topic, queue, group, broker, vhost, team, acl, exchange, declared-queue, binding, policy or operator-policy.")]
+    string Kind,
+    [property: Description("Empty for the configs of all brokers, for an ACL, and with a definition.")]
+    string Name = "",
     [property: Description("For configure. A null value resets a config.")]
     Dictionary<string, JsonElement>? Configs = null,
-    Acl? Acl = null);
+    Acl? Acl = null,
+    [property: Description("The virtual host of the exchange, declared queue or policy to delete.")]
+    string? Host = null,
+    [property: Description("The exchange to create.")] ExchangeDefinition? ExchangeDefinition = null,
+    [property: Description("The declared queue to create.")] QueueDefinition? QueueDefinition = null,
+    [property: Description("The binding to create or delete.")] BindingDefinition? BindingDefinition = null,
+    [property: Description("The policy to create or replace.")] PolicyDefinition? PolicyDefinition = null);

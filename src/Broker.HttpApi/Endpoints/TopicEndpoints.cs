@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using Broker.HttpApi.Pipeline;
@@ -108,6 +109,7 @@ internal static class TopicEndpoints
             partitions.Count(each => each.InSync.Count < each.Replicas.Count))
         {
             Operations = call.OperationsOn(Resource.Topic(topic.Name)),
+            Protections = CoveringProtection.Of(call.Services.Cluster.Image, topic.Name),
         };
     }
 }
@@ -125,6 +127,9 @@ internal sealed record TopicInfo(
     int UnderReplicated)
 {
     public required IReadOnlyList<string> Operations { get; init; }
+
+    [Description("The protections that cover it. Empty if it is not protected.")]
+    public required IReadOnlyList<CoveringProtection> Protections { get; init; }
 
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public TopicUsageInfo? Usage { get; init; }

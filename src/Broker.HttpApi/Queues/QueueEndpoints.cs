@@ -2,6 +2,7 @@ using System.ComponentModel;
 using Broker.HttpApi.Endpoints;
 using Broker.HttpApi.Errors;
 using Broker.HttpApi.Pipeline;
+using Broker.Metadata;
 using Broker.Model;
 using Broker.Model.Acls;
 using Broker.Model.Quotas;
@@ -85,6 +86,9 @@ internal static class QueueEndpoints
             [.. queue.Members.Select(GroupMemberInfo.Of)], [.. partitions.Select(QueuePartition.Of)])
         {
             OwnsTopic = IsQueue(call, group),
+            Protections = ProtectedNames.HasJobs(call.Services.Cluster.Image, group)
+                ? CoveringProtection.Of(call.Services.Cluster.Image, group)
+                : [],
             DeclaredAs = DeclaredName.Of(call, group),
             Consumers = usage.Consumers,
             DeadLetters = usage.DeadLetters,
@@ -213,6 +217,9 @@ internal sealed record QueueInfo(
 
     [Description("Null unless it was declared in a virtual host.")]
     public DeclaredName? DeclaredAs { get; init; }
+
+    [Description("The protections that cover its jobs. Empty if it is not protected.")]
+    public required IReadOnlyList<CoveringProtection> Protections { get; init; }
 
     [Description("The AMQP and HTTP consumers, which are not members.")]
     public required IReadOnlyList<QueueReceiver> Consumers { get; init; }

@@ -1,7 +1,9 @@
 using System.CommandLine;
+using Broker.Cli.Commands.Protections;
 using Broker.Cli.Output;
 using Broker.Client;
 using Broker.Protocol.Admin.Exchanges;
+using Broker.Protocol.Admin.Protecting;
 
 namespace Broker.Cli.Commands.Exchanges;
 
@@ -9,6 +11,7 @@ namespace Broker.Cli.Commands.Exchanges;
 internal sealed class BindCommand : ClientCommand
 {
     private readonly Option<OutputFormat> _format = CommonOptions.Format();
+    private readonly Option<bool> _dryRun = DryRun.Option();
     private readonly Argument<string> _name = DeclarationOptions.Exchange();
     private readonly Option<string> _host = DeclarationOptions.VirtualHost();
     private readonly bool _binds;
@@ -28,6 +31,8 @@ internal sealed class BindCommand : ClientCommand
         _binds = binds;
         Arguments.Add(_name);
         Options.AddAll([.. _destinations, _key, _arguments, _host, _format]);
+        if (!binds)
+            Options.Add(_dryRun);
     }
 
     protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
@@ -37,6 +42,14 @@ internal sealed class BindCommand : ClientCommand
         BindingDefinition binding = new(
             parsed.GetRequiredValue(_name), parsed.GetValue(destination)!, destination.Name.TrimStart('-'),
             parsed.GetValue(_key) ?? "", parsed.GetRequiredValue(_host), parsed.GetTable(_arguments));
+        if (!_binds && parsed.GetValue(_dryRun))
+        {
+            ProposedChange change =
+                new(ProposedChange.Delete, ProposedChange.Binding, binding.Source) { BindingDefinition = binding };
+            ExitCode = await DryRun.PrintAsync(client, change, parsed.GetValue(_format), token);
+            return;
+        }
+
         string subject = $"the binding of '{binding.Source}' to {binding.DestinationType} '{binding.Destination}' "
             + $"with key '{binding.RoutingKey}'";
         bool changed = await (_binds

@@ -10,6 +10,7 @@ namespace Broker.Cli.Commands.Exchanges;
 internal sealed class ChangeVirtualHostCommand : ClientCommand
 {
     private readonly Option<OutputFormat> _format = CommonOptions.Format();
+    private readonly Option<bool> _dryRun = DryRun.Option();
     private readonly Argument<string> _name = new("vhost") { Description = "The virtual host" };
     private readonly bool _creates;
 
@@ -21,11 +22,20 @@ internal sealed class ChangeVirtualHostCommand : ClientCommand
         _creates = creates;
         Arguments.Add(_name);
         Options.Add(_format);
+        if (!creates)
+            Options.Add(_dryRun);
     }
 
     protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
     {
         string name = parsed.GetRequiredValue(_name);
+        if (!_creates && parsed.GetValue(_dryRun))
+        {
+            ProposedChange change = new(ProposedChange.Delete, ProposedChange.VirtualHost, name);
+            ExitCode = await DryRun.PrintAsync(client, change, parsed.GetValue(_format), token);
+            return;
+        }
+
         bool changed = await (_creates
             ? client.Exchanges.DeclareVirtualHostAsync(name, token: token)
             : client.Exchanges.DeleteVirtualHostAsync(name, token));

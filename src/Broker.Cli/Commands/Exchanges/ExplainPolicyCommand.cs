@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.Text.Json;
 using System.Text.Json.Nodes;
 using Broker.Cli.Output;
 using Broker.Client;
@@ -58,6 +59,9 @@ internal sealed class ExplainPolicyCommand : ClientCommand
         TextTable.Print(
             ["SETTING", "VALUE", "SOURCE"],
             (settings ?? []).Select(string[] (each) =>
-                [each.Name, each.Value.GetRawText(), $"{each.Source} {each.SourceName}".TrimEnd()]));
+                [each.Name, TextOf(each.Value), $"{each.Source} {each.SourceName}".TrimEnd()]));
     }
+
+    /// <summary>The broker reports a rule that is switched off as -1.</summary>
+    private static string TextOf(JsonElement value) => value.GetRawText() is var text and not "-1" ? text : "off";
 }

@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Text.Json.Nodes;
 using Broker.Cli.Output;
 using Broker.Client;
+using Broker.Protocol;
 using Broker.Protocol.Admin.Protecting;
 
 namespace Broker.Cli.Commands.Protections;
@@ -9,6 +10,9 @@ namespace Broker.Cli.Commands.Protections;
 /// <summary>Shows the broker's review of a command's change.</summary>
 internal static class DryRun
 {
+    /// <summary>Part of the error of a 1.3.0 broker, whose code alone does not differ from that of a mistake.</summary>
+    private const string UnknownKind = "A dry run can delete or purge a topic or queue";
+
     private static readonly TimeSpan OptionalTimeout = TimeSpan.FromSeconds(15);
 
     public static Option<bool> Option() => new("--dry-run")
@@ -20,7 +24,7 @@ internal static class DryRun
     public static async Task<int> PrintAsync(
         BrokerClient client, ProposedChange change, OutputFormat format, CancellationToken token)
     {
-        ChangeReview review = (await client.Protections.ReviewAsync([change], token))[0];
+        ChangeReview review = await ReviewAsync(client, change, token);
         string[] discards = [.. review.Discards.Select(each => each.Description)];
         if (format == OutputFormat.Json)
         {
@@ -70,6 +74,22 @@ internal static class DryRun
         catch (Exception e) when (e is RequestException or IOException or TimeoutException)
         {
             return [];
+        }
+    }
+
+    private static async Task<ChangeReview> ReviewAsync(
+        BrokerClient client, ProposedChange change, CancellationToken token)
+    {
+        try
+        {
+            return (await client.Protections.ReviewAsync([change], token))[0];
+        }
+        catch (RequestException e) when (e.Code == ErrorCode.InvalidRequest
+            && e.Message.Contains(UnknownKind, StringComparison.Ordinal))
+        {
+            throw new RequestException(
+                ErrorCode.UnsupportedVersion, "the dry run failed",
+                $"the brokers are too old to review a change of the kind '{change.Kind}'; upgrade them");
         }
     }
 }

@@ -43,9 +43,11 @@ internal sealed class DeleteQueueCommand : ClientCommand
         (string group, string? topic) = (parsed.GetRequiredValue(_group), parsed.GetValue(_topic));
         if (parsed.GetValue(_dryRun))
         {
-            if ((topic ?? parsed.GetValue(_host)) is not null)
-                throw new UsageException("--dry-run needs the name of a queue's topic, without --topic or --vhost");
-            ProposedChange change = new(ProposedChange.Delete, ProposedChange.Queue, group);
+            if (topic is not null)
+                throw new UsageException("use either --dry-run or --topic");
+            ProposedChange change = parsed.GetValue(_host) is { } declaredIn
+                ? new(ProposedChange.Delete, ProposedChange.DeclaredQueue, group) { Host = declaredIn }
+                : new(ProposedChange.Delete, ProposedChange.Queue, group);
             ExitCode = await DryRun.PrintAsync(client, change, parsed.GetValue(_format), token);
             return;
         }

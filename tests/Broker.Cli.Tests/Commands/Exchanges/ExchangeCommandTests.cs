@@ -65,5 +65,44 @@ public sealed class ExchangeCommandTests(CliFixture cli)
         Assert.Matches(@"amq.direct +direct +0 +0 +0", (await RunAsync("exchange list --rates")).Success());
     }
 
+    [Fact]
+    public async Task A_dry_run_of_a_deletion_shows_the_loss_or_the_refusal_and_changes_nothing()
+    {
+        string[] setup =
+        [
+            "vhost create dry", "exchange create x --vhost dry --type x-delayed-message --arg x-delayed-type=fanout",
+            "exchange create dead --vhost dry --type fanout", "queue declare parked --vhost dry",
+            "queue declare q --vhost dry --arg x-dead-letter-exchange=dead",
+            "exchange bind dead --vhost dry --queue parked", "exchange bind x --vhost dry --queue q",
+        ];
+        foreach (string line in setup)
+            (await RunAsync(line)).Success();
+        string before = (await RunAsync("vhost describe dry")).Success();
+
+        string[] deletions =
+        [
+            "exchange delete x --vhost dry", "exchange unbind dead --vhost dry --queue parked",
+            "queue delete q --vhost dry", "vhost delete dry",
+        ];
+        foreach (string line in deletions)
+            Assert.Contains("DISCARDS DATA", (await RunAsync($"{line} --dry-run")).Success());
+        (await RunAsync("protection add dry. --prefixed")).Success();
+        CliResult refused = await RunAsync("queue delete q --vhost dry --dry-run");
+        (await RunAsync("protection remove dry. --prefixed")).Success();
+
+        Assert.Equal((1, true), (refused.Code, refused.Output.Contains("refused: 'dry.q' is protected")));
+        Assert.Equal(before, (await RunAsync("vhost describe dry")).Success());
+    }
+
+    [Fact]
+    public async Task A_rule_that_a_config_switches_off_is_explained_in_words()
+    {
+        (await RunAsync("vhost create off")).Success();
+        (await RunAsync("queue declare q --vhost off --arg x-max-length-bytes=5000")).Success();
+        (await RunAsync("queue configure off.q -c broker.backlog.max.bytes=-1")).Success();
+
+        Assert.Matches("max-length-bytes +off +config", (await RunAsync("policy explain q --vhost off")).Success());
+    }
+
     private Task<CliResult> RunAsync(string line) => cli.RunAsync(line.Split(' '));
 }

@@ -9,7 +9,7 @@ import { PagedList } from "../ui/paging.js";
 import { empty } from "../ui/states.js";
 import { numeric } from "../ui/table.js";
 import { badge, brokerName, button, heading, link, muted, needs, tabs } from "../ui/widgets.js";
-import { declare, FORMS, setPolicy } from "./forms.js";
+import { declare, FORMS } from "./forms.js";
 import { publish } from "./publish.js";
 
 /** @typedef {Record<string, any>} Item A virtual host, exchange, declared queue, binding or policy. */
@@ -29,8 +29,9 @@ const pairs = values => Object.entries(values ?? {})
 /** What is in force apart from the arguments, and where it comes from. @param {Item} item */
 const settings = item => /** @type {Item[]} */ (item.settings ?? [])
     .filter(({ source }) => source !== "argument" && source !== "declaration")
-    .map(({ name, value, source, sourceName }) =>
-        h("div", {}, muted(`${name}=`), JSON.stringify(value), muted(` from ${source} ${sourceName}`)));
+    .map(({ name, value, source, sourceName }) => h("div", {},
+        muted(`${name}=`), value === -1 ? "off" : JSON.stringify(value),
+        muted(` from ${source} ${sourceName ?? ""}`)));
 
 /** @param {string} name */
 const bindingsLink = name => link(path`/exchanges/bindings/${name}`, name);
@@ -43,12 +44,16 @@ const SHARED = {
     arguments: ["Arguments", item => pairs(item.arguments)],
 };
 
-/** @type {Record<string, { noun: string, hint: string, loss: string, columns: Column<Item>[] }>} */
+/**
+ * The effect describes a deletion. Only the broker's dry run of that kind says which messages it discards.
+ * @type {Record<string, { kind: string, noun: string, hint: string, effect: string, columns: Column<Item>[] }>}
+ */
 const KINDS = {
     exchanges: {
+        kind: "exchange",
         noun: "exchange",
         hint: "An exchange routes the messages of RabbitMQ clients to queues, topics and other exchanges.",
-        loss: "Its bindings are removed, and publishing to it fails.",
+        effect: "Its bindings are removed, and publishing to it fails.",
         columns: [
             SHARED.name,
             SHARED.host,
@@ -61,9 +66,10 @@ const KINDS = {
         ],
     },
     bindings: {
+        kind: "binding",
         noun: "binding",
         hint: "A binding sends the matching messages of an exchange to a queue, topic or exchange.",
-        loss: "Messages that match no other binding are dropped or returned.",
+        effect: "The exchange stops routing by this binding.",
         columns: [
             ["Source", item => bindingsLink(item.source), "name"],
             SHARED.host,
@@ -74,9 +80,10 @@ const KINDS = {
         ],
     },
     "declared-queues": {
+        kind: "declared-queue",
         noun: "queue",
         hint: "The queues that RabbitMQ clients declare appear here, including exclusive ones.",
-        loss: "Its messages and bindings are deleted, and its consumers are cancelled.",
+        effect: "Its bindings are removed, and its consumers are cancelled.",
         columns: [
             SHARED.name,
             SHARED.host,
@@ -88,9 +95,10 @@ const KINDS = {
         ],
     },
     policies: {
+        kind: "policy",
         noun: "policy",
         hint: "A policy gives settings to the existing and later queues and exchanges whose names match.",
-        loss: "The queues and exchanges that have it lose its settings, or get those of the next matching policy.",
+        effect: "The queues and exchanges that have it lose its settings, or get those of the next matching policy.",
         columns: [
             ["Name", item => [item.name, " ", item.isOperator && badge("Operator")]],
             SHARED.host,
@@ -101,9 +109,10 @@ const KINDS = {
         ],
     },
     vhosts: {
+        kind: "vhost",
         noun: "virtual host",
         hint: "A virtual host is a namespace for exchanges and queues.",
-        loss: "Its exchanges and bindings are deleted. It must have no declared queues.",
+        effect: "Its exchanges and bindings are deleted. It must have no declared queues.",
         columns: [["Name", item => item.name], ["Prefix in topics and ACLs", item => item.prefix || muted("None")]],
     },
 };
@@ -113,21 +122,23 @@ const labelOf = item => item.name ?? `binding of ${item.source} to ${item.destin
 
 /** @param {string} route @param {Item} item @param {() => Promise<void>} refresh */
 function remove(route, item, refresh) {
-    const { noun, loss } = KINDS[route];
+    const { kind, noun, effect } = KINDS[route];
     if (route === "bindings") {
         return openForm({
             title: `Delete ${labelOf(item)}`,
-            fields: () => h("p", {}, loss),
+            fields: () => h("p", {}, effect),
             action: "Delete",
             confirmed: () => true,
+            change: () => ({ action: "delete", kind, bindingDefinition: item }),
             submit: () => send("POST", "/bindings/delete", item).then(refresh),
         });
     }
     const force = route === "vhosts" || route === "policies" ? null : true;
     const query = { virtualHost: item.virtualHost, force, isOperator: item.isOperator };
-    return confirmDeletion(noun, item.name, loss,
-        () => send("DELETE", withQuery(path`/${route}/${item.name}`, query)).then(refresh),
-        item.topic ? { action: "delete", kind: "queue", name: item.topic } : undefined);
+    const { name } = item;
+    return confirmDeletion(noun, name, effect,
+        () => send("DELETE", withQuery(path`/${route}/${name}`, query)).then(refresh),
+        { action: "delete", kind: item.isOperator ? "operator-policy" : kind, name, host: item.virtualHost });
 }
 
 const SORTS = {
@@ -146,7 +157,6 @@ export function exchangesPage(lifetime, tab, search) {
     const list = new PagedList(lifetime, `/${route}`, { search, usage: route === "exchanges" || null },
         { parse: parseExact, sorts: SORTS, toggles: route === "exchanges" ? ["builtIn"] : [] });
     const refresh = () => list.poll.refresh();
-    const create = route === "policies" ? setPolicy : declare;
     return () => {
         const permission = route === "vhosts" ? needs(clusterOperations(), "Alter") : {};
         /** @param {Item} item */
@@ -159,7 +169,7 @@ export function exchangesPage(lifetime, tab, search) {
         return [
             heading("Exchanges", [
                 button("Publish message", () => publish({})),
-                button(FORMS[route].title, () => create(route, refresh), { class: "primary", ...permission }),
+                button(FORMS[route].title, () => declare(route, refresh), { class: "primary", ...permission }),
             ]),
             tabs("/exchanges", TABS, route),
             h("div.row", {},

@@ -1,13 +1,20 @@
 /** @import { Content } from "../core/dom.js" */
 /** @import { Values } from "../ui/forms.js" */
-import { send } from "../core/api.js";
+/** @import { Change } from "../ui/review.js" */
+import { send, statusOf } from "../core/api.js";
 import { h } from "../core/dom.js";
 import { parseExact } from "../core/exact.js";
 import { openForm } from "../ui/dialog.js";
 import { input, option, parsePairs, select, textArea } from "../ui/forms.js";
+import { linesOf, reviewLines, reviewOf } from "../ui/review.js";
 import { muted, toast } from "../ui/widgets.js";
 
-/** @typedef {{ title: string, fields: () => Content, body: (values: Values) => object }} Declaration */
+/**
+ * @typedef {{ title: string, fields: () => Content, body: (values: Values) => object,
+ *     change?: (body: any) => Omit<Change, "action"> }} Declaration
+ */
+
+const WARNING_MS = 20_000;
 
 /** @param {string} text */
 function typed(text) {
@@ -52,6 +59,7 @@ export const FORMS = {
             argumentsInput("alternate-exchange=unrouted"),
         ],
         body: values => ({ ...common(values), type: values.type, internal: "Internal" in values }),
+        change: exchangeDefinition => ({ kind: "exchange", exchangeDefinition }),
     },
     bindings: {
         title: "Add binding",
@@ -65,6 +73,7 @@ export const FORMS = {
             argumentsInput("x-match=any"),
         ],
         body: values => ({ ...values, arguments: tableOf(values.arguments) }),
+        change: bindingDefinition => ({ kind: "binding", bindingDefinition }),
     },
     "declared-queues": {
         title: "Declare queue",
@@ -75,6 +84,7 @@ export const FORMS = {
             muted("A client that declares this queue must use the same flags and arguments."),
         ],
         body: common,
+        change: queueDefinition => ({ kind: "declared-queue", queueDefinition }),
     },
     policies: {
         title: "Set policy",
@@ -96,6 +106,7 @@ export const FORMS = {
             priority: Number(values.priority), definition: tableOf(values.definition),
             isOperator: "Operator policy" in values,
         }),
+        change: policy => ({ kind: policy.isOperator ? "operator-policy" : "policy", policyDefinition: policy }),
     },
     vhosts: {
         title: "Create virtual host",
@@ -104,38 +115,41 @@ export const FORMS = {
     },
 };
 
-/** @param {string} route @param {() => Promise<void>} refresh */
-export const declare = (route, refresh) => openForm({
-    title: FORMS[route].title,
-    fields: FORMS[route].fields,
-    action: "Save",
-    submit: async values => {
-        const { created } = await send("POST", `/${route}`, FORMS[route].body(values));
-        toast(created ? "Created" : "It already exists");
-        await refresh();
-    },
-});
-
-/** A policy that discards messages is saved only at the second try. @type {typeof declare} */
-export function setPolicy(route, refresh) {
+/**
+ * A change that discards messages is saved only at the second try, after the broker's dry run has been shown.
+ * @param {string} route @param {() => Promise<void>} refresh
+ */
+export function declare(route, refresh) {
+    const { title, fields, body, change } = FORMS[route];
     let reviewed = "";
     /** @type {string[]} */
-    let discards = [];
+    let lines = [];
+    let discards = false;
+    const isReviewed = (/** @type {Values} */ values) => JSON.stringify(values) === reviewed;
     return openForm({
-        title: FORMS[route].title,
-        fields: () => [FORMS[route].fields(), discards.map(text => h("p.warn", {}, `This discards data in ${text}.`))]
-            .flat(),
-        action: () => discards.length > 0 ? "Save anyway" : "Save",
+        title,
+        fields: values => [fields(), isReviewed(values) && reviewLines(lines)].flat(),
+        action: values => isReviewed(values) && discards ? "Save anyway" : "Save",
         submit: async values => {
-            const policy = FORMS[route].body(values);
-            if (JSON.stringify(values) !== reviewed) {
-                ({ discards } = await send("POST", `/${route}?dryRun=true`, policy));
-                reviewed = JSON.stringify(values);
-                if (discards.length > 0) return "keep open";
+            const definition = body(values);
+            if (change && !(isReviewed(values) && discards)) {
+                const review = await reviewOf({ action: "create", ...change(definition) }).catch(ignoreMistake);
+                [reviewed, lines] = [JSON.stringify(values), review ? linesOf(review) : []];
+                discards = review !== null && !review.refusal && review.discards.length > 0;
+                if (discards || review?.refusal) return "keep open";
             }
-            const { queues, exchanges } = await send("POST", `/${route}`, policy);
-            toast(`Saved. It affects ${queues} queue(s) and ${exchanges} exchange(s).`);
+            const result = await send("POST", `/${route}`, definition);
+            toast(route === "policies"
+                ? `Saved. It affects ${result.queues} queue(s) and ${result.exchanges} exchange(s).`
+                : result.created ? "Created" : "It already exists");
+            if (lines.length > 0 && !discards) toast(`Warning: ${lines.join("; ")}`, "lasting", WARNING_MS);
             return refresh();
         },
     });
+}
+
+/** The request itself reports an invalid definition or a missing permission. @param {unknown} error */
+function ignoreMistake(error) {
+    if ([400, 403, 404].some(status => status === statusOf(error))) return null;
+    throw error;
 }

@@ -1,7 +1,9 @@
+/** @import { Covering } from "../access/protected.js" */
 /** @import { Content } from "../core/dom.js" */
 /** @import { Topic } from "../topics/topic.js" */
 /** @import { Member } from "./members.js" */
 /** @import { Policies } from "./policies.js" */
+import { protectionStatus } from "../access/protected.js";
 import { get, path, statusOf } from "../core/api.js";
 import { h } from "../core/dom.js";
 import { count, duration, plural } from "../core/format.js";
@@ -24,7 +26,7 @@ import { resetOffsets } from "./reset.js";
 
 /**
  * @typedef {{ state: string, backlog: ?number, deadLetterTopic: ?string, operations: string[], members: Member[],
- *     ownsTopic: boolean, deadLetters: ?number, policies: ?Policies,
+ *     ownsTopic: boolean, deadLetters: ?number, policies: ?Policies, protections: Covering[],
  *     id: string, readers: { group: ?string, jobs: number }[],
  *     activeConsumer: ?{ clientId: string, host: string, isExclusive: boolean },
  *     consumerCount: number, declaredAs: ?{ name: string, virtualHost: string },
@@ -157,6 +159,7 @@ export function queuePage(lifetime, id, tab = "backlog") {
                 "In virtual host ", h("code", {}, queue.declaredAs.virtualHost), ".",
                 queue.declaredAs.name !== id
                     && [" Other protocols, ACLs and commands know it as ", h("code", {}, id), "."]),
+            protectionStatus(queue.protections),
             figures({
                 State: stateBadge(queue.state, queue.consumerCount),
                 Backlog: count(queue.backlog),

@@ -1,4 +1,6 @@
 /** @import { Content } from "../core/dom.js" */
+/** @import { Covering } from "../access/protected.js" */
+import { protectionStatus } from "../access/protected.js";
 import { get, path, send } from "../core/api.js";
 import { h } from "../core/dom.js";
 import { count, plural } from "../core/format.js";
@@ -18,7 +20,7 @@ import { changeReplication, replicationProgress } from "./replication.js";
 
 /**
  * @typedef {{ name: string, internal: boolean, partitionCount: number, replicationFactor: number, leaderless: number,
- *     underReplicated: number, operations: string[] }} Topic
+ *     underReplicated: number, operations: string[], protections: Covering[] }} Topic
  * @typedef {{ partition: number, leader: ?number, replicas: number[], inSync: number[], startOffset: ?number,
  *     endOffset: ?number }} Partition
  */
@@ -112,7 +114,8 @@ export function topicPage(lifetime, name, tab = "messages") {
         heading(name, poll.data && actions(poll.data), link("/topics", "Topics")),
         loaded(poll, topic => [
             h("div.row", {}, topicStatus(topic),
-                muted(`${plural(topic.partitionCount, "partition")} · replication factor ${topic.replicationFactor}`)),
+                muted(`${plural(topic.partitionCount, "partition")} · replication factor ${topic.replicationFactor}`),
+                protectionStatus(topic.protections)),
             moves?.view(),
             tabs(route, visibleTabs(), tab),
             h("div.stack", {}, content(topic)),

@@ -27,7 +27,8 @@ export function openDialog(title, createView, className = "") {
  * @property {string | ((values: Values) => string)} action The label of the submit button.
  * @property {(values: Values) => Promise<"keep open" | void>} submit
  * @property {(values: Values) => boolean} [confirmed] Marks a destructive action, and enables it.
- * @property {(values: Values) => Change | undefined} [change] Shows the broker's dry run of this change.
+ * @property {(values: Values) => Change | undefined} [change] Shows the broker's dry run of this change. A
+ *     destructive action waits for it.
  */
 
 /**
@@ -65,7 +66,9 @@ export function formView({ fields, action, submit, confirmed, change }, close) {
     }
 
     /** @param {Change} [proposed] */
-    const reviewed = proposed => proposed && !error && review(proposed);
+    const reviewed = proposed => proposed && !error && review.view(proposed);
+
+    const isDisabled = () => confirmed !== undefined && (!confirmed(values) || review.isPending());
 
     return () => h("form.stack", { oninput, onsubmit },
         h("div.stack", {}, fields(values)),
@@ -74,7 +77,7 @@ export function formView({ fields, action, submit, confirmed, change }, close) {
         h("div.row.end", {},
             close && button("Cancel", close),
             h("button.primary",
-                { class: confirmed && "danger", disabled: confirmed?.(values) === false, "aria-disabled": `${isBusy}` },
+                { class: confirmed && "danger", disabled: isDisabled(), "aria-disabled": `${isBusy}` },
                 typeof action === "string" ? action : action(values))));
 }
 
