@@ -212,11 +212,6 @@ public sealed class BrokerRegistryTests
         Assert.Contains(audit.Lines, line => line.Contains("RegisterSchema\" resource=\"Subject:alice-value"));
         Assert.Contains(audit.Lines, line => line.Contains("operation=\"Delete\" resource=\"Subject:shared\""));
 
-        await cluster.CreateTopicAsync("alice", Validated, Token);
-        await client.Protections.AddAsync(new("alice"), token: Token);
-        await admin.RefusedAsync(42205, "DELETE /subjects/alice-value?permanent=true");
-        Assert.Contains(audit.Lines, line => line.Contains("DeleteSubject\" resource=\"Topic:alice\""));
-
         RestClient Connect(string? user, string? password)
         {
             var handler = new SocketsHttpHandler { UseProxy = false };

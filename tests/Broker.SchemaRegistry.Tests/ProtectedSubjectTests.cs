@@ -109,7 +109,7 @@ public sealed class ProtectedSubjectTests(OneBroker broker) : IClassFixture<OneB
         await cluster.CreateTopicAsync("red.all", With("RecordNameStrategy"), Token);
         await client.Protections.AddAsync(new("red.all"), token: Token);
         using RestClient red = Connect("red", "secret"), blue = Connect("blue", "secret");
-        using RestClient admin = Connect("admin", cluster.Security!.Admin.Password);
+        using RestClient admin = Connect("admin", cluster.Security!.Admin.Password!);
         foreach (string subject in (string[])["red.Order", "blue.Order", "blue.Refund"])
             await admin.RegisterAsync(subject, AvroOf(subject));
 

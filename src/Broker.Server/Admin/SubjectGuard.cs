@@ -17,7 +17,7 @@ internal sealed class SubjectGuard(
 {
     private static readonly TimeSpan RefreshTimeout = TimeSpan.FromSeconds(1);
 
-    /// <summary>Returns why the subject must not lose a version, or null. A protection's refusal is audited.</summary>
+    /// <summary>Returns why the subject must not lose a version, or null.</summary>
     /// <param name="action">The operation's name in the audit log.</param>
     public async Task<(ErrorCode Code, string? Message)?> CheckAsync(CallContext call, string action, string subject)
     {

@@ -29,7 +29,8 @@ public sealed class FailedAllocationTests : IDisposable
         using RegistryBench bench = new();
         RegistryWriter writer = new(bench.Log, bench.View, _worker, () => long.MaxValue, TimeProvider.System, Token);
 
-        Assert.Equal(2, await writer.SubmitAsync((_, _) => Attempt(failures: 1), TimeSpan.FromMinutes(2)));
+        Assert.Equal(2, await writer.SubmitAsync(
+            RegistryBench.Caller, "Test", (_, _) => Attempt(failures: 1), TimeSpan.FromMinutes(2)));
     }
 
     [Fact]
