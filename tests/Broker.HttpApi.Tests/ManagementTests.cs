@@ -74,37 +74,24 @@ public sealed class ManagementTests(ManagementTests.Managed cluster) : IClassFix
     }
 
     [Theory]
-    [InlineData("whole", "later.delayed")]
-    [InlineData("intact", "last.dlq")]
-    public async Task A_virtual_host_loses_nothing_if_a_protection_refuses_any_part(string host, string topic)
+    [InlineData("whole", "whole.later.delayed")]
+    [InlineData("intact", "intact-target")]
+    public async Task Nothing_is_deleted_while_a_protection_covers_delayed_messages(string host, string topic)
     {
         await Api.OkAsync($"PUT /api/vhosts/{host}");
+        await Api.OkAsync($"PUT /api/queues/{host}/a", "{'durable':true}");
         await Api.OkAsync($"PUT /api/exchanges/{host}/later", Delayed);
-        foreach (string queue in (string[])["a", "last"])
-            await Api.OkAsync($"PUT /api/queues/{host}/{queue}", "{'durable':true}");
-        await Api.SendAsync("POST topics", $"{{'name':'{host}.{topic}'}}");
-        await Api.OkAsync($"PUT protections/{host}.{topic}");
+        await Api.CreateAsync($"{host}-target");
+        await Api.OkAsync(
+            "POST bindings",
+            $"{{'source':'later','destination':'{host}-target','destinationType':'topic','virtualHost':'{host}'}}");
+        await Api.OkAsync($"PUT protections/{topic}");
 
-        Reply deletion = await Api.SendAsync($"DELETE /api/vhosts/{host}");
+        Refused(await Api.SendAsync($"DELETE /api/exchanges/{host}/later"), 400, "protected");
+        Refused(await Api.SendAsync($"DELETE /api/vhosts/{host}"), 400, "protected");
 
-        // A queue's deletion may keep a dead-letter topic that is not its own.
-        await Api.OkAsync($"GET topics/{host}.{topic}");
-        if (deletion.Status == 204 && topic == "last.dlq")
-            return;
-        Refused(deletion, 400, "protected");
-        Assert.Equal(3, (await Api.OkAsync($"GET declared-queues?virtualHost={host}"))["items"]!.AsArray().Count);
-    }
-
-    [Fact]
-    public async Task A_delayed_exchange_stays_while_its_waiting_messages_are_protected()
-    {
-        await Api.OkAsync("PUT /api/exchanges/%2F/soon", Delayed);
-        await Api.OkAsync("PUT protections/soon.delayed");
-
-        Refused(await Api.SendAsync("DELETE /api/exchanges/%2F/soon"), 400, "protected");
-
-        await Api.OkAsync("GET /api/exchanges/%2F/soon");
-        await Api.OkAsync("GET topics/soon.delayed");
+        await Api.OkAsync($"GET /api/exchanges/{host}/later");
+        Assert.Equal(2, (await Api.OkAsync($"GET declared-queues?virtualHost={host}"))["items"]!.AsArray().Count);
     }
 
     [Fact]

@@ -97,6 +97,7 @@ internal static class ProtectionEndpoints
                 QueueDefinition = each.QueueDefinition,
                 BindingDefinition = each.BindingDefinition,
                 PolicyDefinition = each.PolicyDefinition,
+                SkipsUsage = each.SkipsUsage,
             });
         return await call.RunAsync(ProtectionOperations.Review, new([.. changes]));
     }
@@ -128,4 +129,5 @@ internal sealed record DryRunChange(
     [property: Description("The exchange to create.")] ExchangeDefinition? ExchangeDefinition = null,
     [property: Description("The declared queue to create.")] QueueDefinition? QueueDefinition = null,
     [property: Description("The binding to create or delete.")] BindingDefinition? BindingDefinition = null,
-    [property: Description("The policy to create or replace.")] PolicyDefinition? PolicyDefinition = null);
+    [property: Description("The policy to create or replace.")] PolicyDefinition? PolicyDefinition = null,
+    [property: Description("For a deletion: do not look up its readers and consumers.")] bool SkipsUsage = false);

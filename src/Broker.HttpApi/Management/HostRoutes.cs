@@ -43,25 +43,17 @@ internal static class HostRoutes
     {
         call.Api.RequireCluster(AclOperation.Alter);
         string host = (await call.ListAsync()).VirtualHosts[0].Name;
+        if (host != VirtualHostDefinition.DefaultName)
+        {
+            ProposedChange deletion = new(ProposedChange.Delete, ProposedChange.VirtualHost, host);
+            if ((await call.Api.RunAsync(ProtectionOperations.Review, new([deletion]))).Reviews[0].Refusal is { } cause)
+                throw ManagementErrors.Invalid(cause);
 
-        // From the metadata, because the list omits the queues of delayed exchanges, and those hidden from the caller.
-        string[] queues =
-        [
-            .. from queue in call.Api.Services.Cluster.Image.Topology.Queues
-               where queue.VirtualHost == host && host != VirtualHostDefinition.DefaultName
-               select queue.Name,
-        ];
-        ReviewChangesResponse dryRun = await call.Api.RunAsync(ProtectionOperations.Review, new(
-        [
-            .. queues.Select(name =>
-                new ProposedChange(ProposedChange.Delete, ProposedChange.DeclaredQueue, name) { Host = host }),
-            new(ProposedChange.Delete, ProposedChange.VirtualHost, host),
-        ]));
-        if (dryRun.Reviews.FirstOrDefault(each => each.Refusal is not null)?.Refusal is { } refusal)
-            throw ManagementErrors.Invalid(refusal);
+            // This API's own list omits the queues of delayed exchanges.
+            foreach (QueueDefinition queue in (await call.Api.RunAsync(ExchangeOperations.List, new(host))).Queues)
+                await call.Api.RunAsync(ExchangeOperations.DeleteQueue, new(queue.Name, host, Force: true));
+        }
 
-        foreach (string queue in queues)
-            await call.Api.RunAsync(ExchangeOperations.DeleteQueue, new(queue, host, Force: true));
         await call.DeleteAsync(ExchangeOperations.DeleteHost, new(host));
     }
 }

@@ -11,7 +11,7 @@ namespace Broker.Cli.Commands.Protections;
 internal static class DryRun
 {
     /// <summary>Part of the error of a 1.3.0 broker, whose code alone does not differ from that of a mistake.</summary>
-    private const string UnknownKind = "A dry run can delete or purge a topic or queue";
+    private const string UnknownKind = "and create a vhost, team or acl.";
 
     private static readonly TimeSpan OptionalTimeout = TimeSpan.FromSeconds(15);
 

@@ -112,7 +112,7 @@ const KINDS = {
         kind: "vhost",
         noun: "virtual host",
         hint: "A virtual host is a namespace for exchanges and queues.",
-        effect: "Its exchanges and bindings are deleted. It must have no declared queues.",
+        effect: "Its exchanges and bindings are deleted. Delete its declared queues first.",
         columns: [["Name", item => item.name], ["Prefix in topics and ACLs", item => item.prefix || muted("None")]],
     },
 };
