@@ -98,10 +98,10 @@ public sealed class ExchangeCommandTests(CliFixture cli)
     public async Task A_rule_that_a_config_switches_off_is_explained_in_words()
     {
         (await RunAsync("vhost create off")).Success();
-        (await RunAsync("queue declare q --vhost off --arg x-max-length-bytes=5000")).Success();
-        (await RunAsync("queue configure off.q -c broker.backlog.max.bytes=-1")).Success();
+        (await RunAsync("queue declare q --vhost off --arg x-max-length=5")).Success();
+        (await RunAsync("queue configure off.q -c broker.backlog.max.records=-1")).Success();
 
-        Assert.Matches("max-length-bytes +off +config", (await RunAsync("policy explain q --vhost off")).Success());
+        Assert.Matches("max-length +off +config", (await RunAsync("policy explain q --vhost off")).Success());
     }
 
     private Task<CliResult> RunAsync(string line) => cli.RunAsync(line.Split(' '));
