@@ -64,7 +64,9 @@ internal sealed class MetadataReview
 
         Loss[] losses = [.. LossesOf(subject)];
         Refusal? refusal = losses.Select(each => each.Refusal).FirstOrDefault(each => each is not null)
-            ?? (subject.Kind == SubjectKind.Name ? _rules.RefuseDeadLetterTopic(subject.Name) : null);
+            ?? (subject is { Kind: SubjectKind.Name, Name: var name }
+                ? _rules.RefuseDeadLetterTopic(name) ?? _rules.RefuseNameStrategy(name)
+                : null);
         return _found[subject] = (losses, refusal);
     }
 

@@ -83,6 +83,18 @@ internal sealed class RuleReview(ClusterImage before, ClusterImage after, Review
                 : null;
     }
 
+    /// <summary>The registry finds the subjects that a protected topic's records need by its name strategies.</summary>
+    public Refusal? RefuseNameStrategy(string name)
+    {
+        return (before.FindTopic(name)?.Settings, after.FindTopic(name)?.Settings) is ({ } old, { } settings)
+            && (Releases(old.KeySchema, settings.KeySchema) || Releases(old.ValueSchema, settings.ValueSchema))
+                ? ProtectedNames.Refuse(before, name, "its subject name strategy, which keeps its schemas, must stay")
+                : null;
+
+        static bool Releases(SchemaRule from, SchemaRule to) =>
+            from.Strategy != SubjectNameStrategy.TopicName && from.Strategy != to.Strategy;
+    }
+
     private static string? DeadLetterTopicOf(ClusterImage image, string name) =>
         image.FindTopic(name) is { Settings.IsQueue: true }
         && new RuleResolver(image, name).DeadLetterTopicName is [_, ..] topic ? topic : null;

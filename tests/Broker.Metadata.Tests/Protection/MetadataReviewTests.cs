@@ -155,6 +155,16 @@ public sealed class MetadataReviewTests
     }
 
     [Fact]
+    public void A_protected_topic_keeps_the_name_strategy_by_which_its_schemas_are_found()
+    {
+        const string Strategy = "q confluent.value.subject.name.strategy";
+        ReviewBench bench = new("queue q; protect q");
+
+        Assert.Null(bench.Review($"set {Strategy} RecordNameStrategy").Refusal);
+        Assert.NotNull(bench.Run($"set {Strategy} RecordNameStrategy").Review($"unset {Strategy}").Refusal);
+    }
+
+    [Fact]
     public void Every_type_of_record_states_whether_it_can_discard()
     {
         Assert.All(typeof(MetadataRecord).GetCustomAttributes<UnionAttribute>(), union =>
