@@ -1,3 +1,4 @@
+using System.Text.Json;
 using Broker.Client;
 using Broker.Client.Administration;
 using Broker.Client.Health;
@@ -275,6 +276,26 @@ public sealed class ProtectionAdminTests
             Assert.Equal(changed, string.Join(' ', topics.Where(each => image.Topics[each].Settings.RetentionMs == 5)));
             request.ValidateOnly = false;
         }
+    }
+
+    [Fact]
+    public async Task A_command_cannot_pass_as_the_expiry_of_the_queue_that_protected_delayed_messages_go_to()
+    {
+        await using TestCluster cluster = await BudgetCluster.StartAsync(1);
+        await using BrokerClient client = await cluster.ConnectAsync(Token);
+        Dictionary<string, JsonElement> fanout = new() { ["x-delayed-type"] = JsonElement.Parse("\"fanout\"") };
+        await client.Exchanges.DeclareAsync(new("later", "x-delayed-message", Arguments: fanout), token: Token);
+        await client.Exchanges.DeclareQueueAsync(new("mail"), token: Token);
+        await client.Exchanges.BindAsync(new("later", "mail"), token: Token);
+        await client.Queues.ConfigureAsync("mail", Set("broker.queue.unused.expiry.ms", "9000000"), Token);
+        await client.Protections.AddAsync(new("later"), token: Token);
+
+        ChangeReview review = (await client.Protections.ReviewAsync([new("delete", "queue", "mail")], Token))[0];
+        var refusal = await Assert.ThrowsAnyAsync<RequestException>(
+            () => client.Queues.DeleteAsync("mail", force: true, Token));
+
+        Assert.Contains("must keep their route to 'mail'", review.Refusal);
+        Assert.Contains(review.Refusal!, refusal.Message);
     }
 
     private static Dictionary<string, string?> Set(string key, string value) => new() { [key] = value };

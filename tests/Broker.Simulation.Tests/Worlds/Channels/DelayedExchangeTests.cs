@@ -122,7 +122,7 @@ public sealed class DelayedExchangeTests
     {
         using var world = new RoutedWorld();
         ChannelClient client = Open(world);
-        world.Finish(world.Start(client.Id, ExchangeOperations.DeleteQueue, new(Delays, Force: true)));
+        world.Finish(world.Start(client.Id, ExchangeOperations.DeleteQueue, new(Delays, "/", Force: true)));
 
         var refusal = Assert.Throws<ReplyException>(() => client.Send("k", "a", Delayed(10), "later"));
         ChannelClient next = Open(world);
