@@ -19,6 +19,7 @@ internal sealed class Inspect() : OperatorAction("inspect", weight: 2)
         await calls.RunAsync(HealthOperations.ListUnconfirmedBrokers, new());
         await calls.RunAsync(HealthOperations.DescribeDiagnostics, new(calls.Entry));
         await calls.RunAsync(AccessOperations.ListDependencies, new());
+        await calls.RunAsync(AccessOperations.DescribeVisibility, new([]));
         await calls.RunAsync(QueueOperations.DescribeUsage, new(step.Name));
 
         // The operator has no AMQP receivers, so there is nothing to release.

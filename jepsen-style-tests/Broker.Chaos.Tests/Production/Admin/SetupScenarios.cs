@@ -4,6 +4,7 @@ using Broker.Chaos.Harness.Drills;
 using Broker.Chaos.Harness.Production;
 using Broker.Chaos.Network;
 using Broker.Client;
+using Broker.Protocol.Admin.Access;
 using Xunit;
 using static Broker.Chaos.Harness.Production.Grant;
 using static Broker.Model.Acls.AclOperation;
@@ -20,6 +21,9 @@ internal static class SetupScenarios
             .CliAsync("apply - --yes", reads, Topic(name, Create));
         await run.ExpectTopicAsync(name, 2);
         Assert.Contains("partitions: 2", await run.CliAsync($"export --prefix {name}", reads));
+        Visibility own = await run.RunAsync(AccessOperations.DescribeVisibility, new([name]), reads);
+        Assert.False(own.Hidden.HasFlag(ListedKinds.Topics));
+        Assert.Equal(ListedKinds.All, (await run.RunAsync(AccessOperations.DescribeVisibility, new([]), reads)).Hidden);
         var plan = await run.HttpAsync(
             "POST setup/plan", new { topics = new[] { new { name, partitions = 3 } } }, Cluster(Describe), reads,
             Topic(name, Alter));
