@@ -41,13 +41,12 @@ public sealed class RuleSourceTests
         select $"{file.At(read)} reads {read}",
         "use the QueueRules of a RuleResolver");
 
+    /// <summary>A setting's default and Apache Kafka have no metadata image, so they compare single configs.</summary>
     [Fact]
     public void Only_the_review_compares_rules() => Report.None(
         from file in Repository.Sources
         where file.IsInSource && file.FolderInRoom != "Broker.Metadata/Protection"
         from access in file.Unit.DescendantNodes().OfType<MemberAccessExpressionSyntax>()
-
-        // A setting's default and Apache Kafka have no metadata image.
         where $"{access}" == "DataLoss.Between"
             || ($"{access}" == "DataLoss.OfConfig" && file.Stem is not ("DiscardRule" or "OlderClusterReview"))
         select file.At(access),

@@ -33,10 +33,14 @@ internal sealed record QueueOverrides(
         ClusterImage next = image.Apply(plan.Records, image.Index + 1);
         if (next.Topology.FindQueue(topic.Id) is not { } queue)
             return plan;
+
+        // The broker itself gives an auto-delete queue an expiry.
+        IEnumerable<string> set = changes.Select(each => each.Name).Intersect(OfArguments)
+            .Where(key => !replacesAll && !(queue.IsAutoDelete && key == QueueConfigs.UnusedExpiryMs));
         ImmutableArray<string> before = queue.Overrides?.Configs ?? [];
         ImmutableArray<string> after =
         [
-            .. before.Union(replacesAll ? [] : changes.Select(each => each.Name).Intersect(OfArguments))
+            .. before.Union(set)
                 .Where(key => next.Topics[name].Configs.ContainsKey(key) || next.ConfigsOfGroup(name).ContainsKey(key))
                 .Order(StringComparer.Ordinal),
         ];
