@@ -35,10 +35,14 @@ internal static class ChangeLosses
                    $"queue {queue.Name} has {each.What}: {was} became {now}", old.IsProtected && queue.IsProtected);
     }
 
-    /// <summary>Messages that became due during the change no longer wait.</summary>
+    /// <summary>
+    /// Messages that became due during the change no longer wait. A new binding loses none that it takes from the
+    /// alternate exchange to a queue.
+    /// </summary>
     private static IEnumerable<ChangeLoss> OfDelays(QueueView delays, RuleView before, RuleView after) =>
         from key in delays.Messages.Where(each => after[delays.Name]?.Has(each.Id) != false)
             .Select(each => each.Key).Distinct()
+        where after.Topology.Bindings.Count <= before.Topology.Bindings.Count || after.Forward(delays, key) is []
         from queue in before.Forward(delays, key)
         where after[queue] is not null
             && (after[delays.Name] is null || !after.Forward(delays, key).Contains(queue))

@@ -38,6 +38,8 @@ public sealed class RuleWorldTests
         + "policy p max-length=2 overflow=reject-publish; publish a")]
     [InlineData("queue a; queue b; exchange x; bind x to=b; policy p match=a dead-letter-exchange=x; publish a; "
         + "policy p match=a dead-letter-exchange=missing; take a reject")]
+    [InlineData("queue b; exchange x; exchange y delayed alternate=x; bind x to=b; publish y delay=3600000; queue a; "
+        + "bind y")]
     [InlineData("queue a; exchange y delayed; bind y; protect a; publish y delay=3600000; delete-queue y")]
     [InlineData("queue a; exchange y delayed; bind y; protect a; publish y delay=3600000; unbind y")]
     [InlineData("queue a; exchange y delayed; bind y; publish y delay=3600000; delete-exchange y")]
