@@ -33,7 +33,8 @@ public sealed class MetadataReviewTests
         "policy p q 'message-ttl':1000; policy pp q 'consumer-timeout':9; queue q", "delete-policy pp",
         "messages that have waited for 1s are dropped")]
     [InlineData(
-        "queue q 'x-message-ttl':1000; unset q share.record.ttl.ms", "policy p q 'consumer-timeout':9",
+        "queue q 'x-message-ttl':1000; set q share.record.ttl.ms 9; unset q share.record.ttl.ms",
+        "policy p q 'consumer-timeout':9",
         "messages that have waited for 1s are dropped")]
     [InlineData("queue q", "set q share.delivery.count.limit 2", "messages are dropped after 2 deliveries")]
     [InlineData("queue q", "delete-queue q", "its messages are deleted")]

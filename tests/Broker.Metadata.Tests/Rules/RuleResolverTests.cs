@@ -20,6 +20,8 @@ public sealed class RuleResolverTests
     [InlineData($"policy p q 'message-ttl':7; queue q; set q {Ttl} 7; policy p q 'message-ttl':1", 7L, "Config")]
     [InlineData($"queue q; set q {Ttl} 7; unset q {Ttl}; policy p q 'message-ttl':1", 1L, "Policy")]
     [InlineData("queue q 'x-message-ttl':5; policy p q 'message-ttl':9", 5L, "Argument")]
+    [InlineData($"queue q; unset q {Ttl}; policy p q 'message-ttl':1", null, "Config")]
+    [InlineData($"policy p q 'message-ttl':7; queue q; unset q {Ttl}; policy p q 'message-ttl':1", null, "Config")]
     [InlineData("queue q", null, "Default")]
     public void A_config_overrides_arguments_and_policies(string steps, long? ttl, string source)
     {
@@ -41,6 +43,17 @@ public sealed class RuleResolverTests
         bench.Image = bench.Image with { Level = FeatureLevel.Newest };
 
         Assert.Equal(drops, bench.RulesOf("q").DropsOldest);
+    }
+
+    [Theory]
+    [InlineData(12)]
+    [InlineData(13)]
+    public void Deleting_the_overflow_config_makes_both_limits_reject_whatever_a_later_policy_says(int level)
+    {
+        ReviewBench bench = new($"queue q 'x-max-length-bytes':9; unset q {OverflowConfig}", level);
+
+        Assert.False(bench.RulesOf("q").DropsOldest);
+        Assert.False(bench.Run("policy p q 'max-length':1").RulesOf("q").DropsOldest);
     }
 
     /// <summary>The conditions are those by which the engine of 1.3.0 discards.</summary>

@@ -37,9 +37,10 @@ internal sealed class RuleSources(
         if (queue.Exchange is not null && TextOf(RoutingKey) != shown.Text(RoutingKey))
             return Differs(RoutingKey, TextOf(RoutingKey));
 
-        // A length config alone, or a deleted overflow config, has the topic's default overflow.
-        string? overflow = configs.GetValueOrDefault(Overflow)
-            ?? (configs.ContainsKey(Overflow) || configs.ContainsKey(Length) ? null : TextOf(Overflow) ?? DropHead);
+        // Clients request 'reject' by deleting the config. A length config alone has the topic's default overflow.
+        string? overflow = configs.TryGetValue(Overflow, out string? set) ? set ?? "reject-publish"
+            : configs.ContainsKey(Length) ? null
+            : TextOf(Overflow) ?? DropHead;
         bool drops = overflow == DropHead;
         return overflow is not null && ((shown.Limit(Length) is not null && shown.LengthDrops != drops)
             || (shown.Limit(Bytes) is not null && shown.BytesDrop != drops))

@@ -28,7 +28,9 @@ public sealed class OverrideTests : IDisposable
         string limit, string argument, string config, string kept, string shown)
     {
         _client.Declare("q", true, (limit, 2), ("x-overflow", argument));
-        Configure(Overflow, config);
+
+        // The CLI, the SDK and the HTTP API send these, which is a deletion for 'reject'.
+        Configure(Overflow, new QueuePolicies { Overflow = config }.ToConfigs()[Overflow]);
         _client.Do(channel => channel.SelectConfirms());
         foreach ((int index, string body) in "a b c d".Split(' ').Index())
         {
