@@ -89,8 +89,9 @@ internal sealed class Outbox(ChannelPublisher owner, MessageConnection connectio
         for (int refusals = 4; ; refusals++)
         {
             List<OutgoingRecord> records = batch.ConvertAll(each => each.RecordFor(target));
-            ProduceResult[] results =
-                await (MaxBytes is { } max ? WriteWithinAsync(records, max) : owner.Writer.WriteAsync(target, records));
+            ProduceResult[] results = await (MaxBytes is { } max
+                ? WriteWithinAsync(records, max, isConfirmed: batch[0].Confirm is not null)
+                : owner.Writer.WriteAsync(target, records));
             connection.Copies.Leave(SizeOf(batch));
             if (Array.Exists(results, static each => each.Error is not null)
                 && Rules is { OfRefused: Overflow.DeadLetterRefused, DeadLetterExchange: not null })
@@ -140,7 +141,7 @@ internal sealed class Outbox(ChannelPublisher owner, MessageConnection connectio
         return false;
     }
 
-    private async Task<ProduceResult[]> WriteWithinAsync(List<OutgoingRecord> records, long max)
+    private async Task<ProduceResult[]> WriteWithinAsync(List<OutgoingRecord> records, long max, bool isConfirmed)
     {
         long free = max;
         try
@@ -154,7 +155,7 @@ internal sealed class Outbox(ChannelPublisher owner, MessageConnection connectio
         }
 
         List<int> fitting = [];
-        bool waits = Rules is { OfRefused: Overflow.Reject };
+        bool waits = !isConfirmed && Rules is { OfRefused: Overflow.Reject };
         for (int i = 0; i < records.Count; i++)
         {
             // A message that waits for space must not be overtaken, and fits into an empty queue whatever its size.

@@ -56,6 +56,18 @@ public sealed class OverrideTests : IDisposable
         _client.Expect("aa bb c oversized d");
     }
 
+    [Fact]
+    public void A_publisher_with_confirms_learns_that_its_message_exceeds_the_whole_limit()
+    {
+        _client.Declare("q", true, ("x-max-length-bytes", 3));
+        Configure(Overflow, "reject");
+        _client.Do(channel => channel.SelectConfirms());
+        _client.Send("q", "oversized");
+        _world.Until(() => _client.Confirmed.Count == 1);
+
+        Assert.False(_client.Confirmed.Values.Single());
+    }
+
     [Theory]
     [InlineData("0", "-1")]
     [InlineData("600000", "600000")]
