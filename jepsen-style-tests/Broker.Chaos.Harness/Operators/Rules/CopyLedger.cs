@@ -47,8 +47,8 @@ internal sealed class CopyLedger(Tally tally)
         MessageCopy? copy = _copies.Find(each => (each.Queue, each.Id) == (queue.Name, id));
         _messages[id].Requeues += outcome == Settling.Requeue ? 1 : 0;
         if (copy is null)
-            return;
-        if (outcome == Settling.Ack)
+            Forwarding.Receive(id);
+        else if (outcome == Settling.Ack)
             _copies.Remove(copy);
         else if (outcome == Settling.Reject)
             copy.Causes.Add(MessageCopy.Rejected);

@@ -14,7 +14,16 @@ internal sealed class ForwardedMessages
     /// <summary>The queues that a message may have been dead-lettered from. A cycle ends at such a queue.</summary>
     private readonly HashSet<string> _sources = [];
 
+    /// <summary>The messages that a consumer got from a target before any view showed them there.</summary>
+    private readonly HashSet<int> _received = [];
+
     public IReadOnlyList<MessageCopy> Waiting => _waiting;
+
+    public void Receive(int id)
+    {
+        if (_waiting.RemoveAll(each => each.Id == id) == 0)
+            _received.Add(id);
+    }
 
     public void Forget(string queue)
     {
@@ -43,7 +52,7 @@ internal sealed class ForwardedMessages
     {
         if (!_blocked.Contains(copy.Queue))
             return [.. RouteOf(copy, before).Intersect(RouteOf(copy, after)).Where(to => !MayBeCycle(copy, to, after))];
-        if (!MayHaveEnded(copy, before, after))
+        if (!_received.Remove(copy.Id) && !MayHaveEnded(copy, before, after))
             _waiting.Add(copy);
         return [];
     }
