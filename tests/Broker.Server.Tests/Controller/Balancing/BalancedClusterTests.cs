@@ -4,6 +4,8 @@ using Broker.Client.Moving;
 using Broker.Model;
 using Broker.Model.Acls;
 using Broker.Protocol;
+using Broker.Raft;
+using Broker.Replication;
 using Broker.Server.Tests.Security;
 using Broker.Testing;
 using Xunit;
@@ -57,6 +59,13 @@ public sealed class BalancedClusterTests
         await cluster.CreateTopicAsync("t", 30, Token);
         await UntilAsync(async () => (await PartitionsAsync(client)).All(
             partition => partition.InSync.Count == 3 && partition.Leader == partition.Replicas[0]));
+
+        // A new leader lists its followers in the ISR before they respond. A shutdown skips such a successor.
+        foreach (Replica replica in cluster[1].Node.Replicas!.Host.Replicas)
+        {
+            await UntilAsync(async () => (await replica.ViewAsync(Token))!.Followers
+                .All(follower => follower.Progress is { State: ProgressState.Replicate, Abstains: false }));
+        }
 
         await (isMaintenance ? client.Balancer.SetMaintenanceAsync(One, true, Token) : cluster[1].StopAsync());
         IReadOnlyList<PartitionDescription> partitions = [];
