@@ -63,7 +63,7 @@ internal sealed class ForwardedMessages
     private static bool CanBlock(RuleView view, QueueView source) => source.Forwards
         && (source.Rules.Limit(DisplayedRules.Expires) is not null
             || RuleView.Keys.Select(key => view.Forward(source, key)).Any(route =>
-                (source.KeepsUnrouted && route.All(to => to == source.Name))
+                (source.KeepsUnrouted && route.All(to => view[to]?.Forwards == true))
                 || route.Any(to => view[to]?.Rules.RefusesBeyond is not null)));
 
     /// <summary>A consumer's rejection breaks a cycle.</summary>
