@@ -43,7 +43,7 @@ internal sealed class ProtectionGuard(IClusterView cluster, ImageLease? lease, A
             await cluster.BarrierAsync(RefreshTimeout, call.Cancellation);
         if (refuse(cluster.Image) is not { } refusal)
             return null;
-        audit.Changed(call, action, Resource.Topic(topic), ErrorCode.PolicyViolation, "protected");
+        audit.Denied(call, action, $"{Resource.Topic(topic)}");
         return (ErrorCode.PolicyViolation, refusal.Message);
     }
 }
