@@ -24,7 +24,7 @@ internal static class NodeFlow
         monitor.Register(parts.Health, parts.Metrics.Meter, shares.Transient, unwritten);
         Lazy<DeadLetterRouter> deadLetters =
             new(() => new(router, topology, NewDirectory(), NewFullTeams(), monitor, shares.Discards));
-        shares.DeadLetters.Republish = letters => deadLetters.Value.SendAsync(letters);
+        shares.DeadLetters.Exchanges = new(() => deadLetters.Value);
         return new(Start);
 
         MessageFlow Start()
@@ -38,6 +38,7 @@ internal static class NodeFlow
             return new(router, queues, shares.Transient, watch, deadLetters.Value, monitor, NewFullTeams(), unwritten)
             {
                 LargeMessages = HeapShare.AmqpLargeMessages.NewBudget(services.Options.Resources),
+                States = shares.States,
             };
         }
 

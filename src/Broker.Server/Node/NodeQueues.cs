@@ -88,6 +88,10 @@ internal sealed class NodeQueues
 
     public QueueTraffic Traffic => _resources.Traffic;
 
-    public IReplicaStateMachine MachineOf(string topic, Partition partition) =>
-        Replicas.Add(new ShareReplica(partition, topic, _resources));
+    public IReplicaStateMachine MachineOf(string topic, Partition partition)
+    {
+        ShareReplica replica = new(partition, topic, _resources);
+        partition.RepeatFinder = replica;
+        return Replicas.Add(replica);
+    }
 }

@@ -120,6 +120,11 @@ internal sealed class Partition : IReplicaStateMachine, IPartition
     private long RefusingLength =>
         _settings is { IsQueue: true, DropsOldest: false } ? _settings.MaxBacklogRecords : -1;
 
+    internal IRepeatFinder? RepeatFinder { private get; set; }
+
+    private RepeatAdmission Repeats => field
+        ?? Interlocked.CompareExchange(ref field, new(this, RepeatFinder!, _resources.Proposals), null) ?? field;
+
     internal TransactionIndex Transactions { get; } = new();
 
     internal TransactionEnds TransactionEnds =>
@@ -277,6 +282,7 @@ internal sealed class Partition : IReplicaStateMachine, IPartition
     internal ValueTask<ProduceOutcome> Begin(
         in ProduceBatch batch, in RecordBatchHeader header, in AppendOptions terms) => IsRestoring
         ? ValueTask.FromResult(new ProduceOutcome(PartitionFault.NotLeader))
+        : RefusingLength >= 0 && RepeatFinder is { Deduplicates: true } ? Repeats.BeginAsync(batch, header, terms)
         : _resources.Proposals.Rent().Begin(this, batch, header, terms);
 
     /// <summary>Obtains a token for appending a coordinator's own records within a transaction.</summary>

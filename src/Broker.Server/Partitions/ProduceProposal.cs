@@ -33,6 +33,7 @@ internal sealed class ProduceProposal : Proposal, IValueTaskSource<ProduceOutcom
     private bool _leaderOnly;
     private bool _mayStartSequence;
     private bool _isOwnRedrive;
+    private bool _isRepeat;
     private WriteKind _kind;
     private BudgetClient _client;
     private TransactionToken _token;
@@ -73,6 +74,7 @@ internal sealed class ProduceProposal : Proposal, IValueTaskSource<ProduceOutcom
         _leaderOnly = terms.Acks != -1;
         _mayStartSequence = batch.MayStartSequence;
         _isOwnRedrive = batch.IsOwnRedrive;
+        _isRepeat = terms.IsRepeat;
         _kind = batch.IsOwnRedrive && partition.Settings.IsQueue ? WriteKind.Broker : terms.Kind;
         _client = batch.Client;
         _token = terms.Token;
@@ -172,7 +174,7 @@ internal sealed class ProduceProposal : Proposal, IValueTaskSource<ProduceOutcom
 
         // After the duplicate check, so that the retry of a stored batch still succeeds.
         bool isTooLarge = Target.IsAtSizeLimit;
-        if ((isTooLarge || Target.ExceedsLength(point.NextOffset, _header.RecordCount))
+        if ((isTooLarge || (!_isRepeat && Target.ExceedsLength(point.NextOffset, _header.RecordCount)))
             && !(_isOwnRedrive && Target.Settings.IsQueue))
         {
             End(isTooLarge ? BatchCheck.Full(Target.Settings) : BatchCheck.TooLong(Target.Settings));

@@ -110,8 +110,8 @@ internal sealed class BatchScanner(SharePartition share, QueueResources resource
                 _runs.Add(new(offset, from, window) { Traits = traits, IsUnmatched = isUnmatched, BodyBytes = bytes });
             else
                 return offset;
-            if (classifier is { ReadsIds: true } && isRead && RecordClassifier.IdOf(record) is { } id)
-                _ids.Add(new(offset, id, timestamp));
+            if (classifier is { ReadsIds: true } && isRead && MessageIds.Of(record) is var (id, delay))
+                _ids.Add(new(offset, id, timestamp) { Delay = delay });
         }
 
         return header.NextOffset.Value;

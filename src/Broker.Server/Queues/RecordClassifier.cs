@@ -1,6 +1,4 @@
-using System.Buffers.Binary;
 using System.Globalization;
-using System.Security.Cryptography;
 using System.Text;
 using Broker.Metadata;
 using Broker.Protocol.Records;
@@ -19,29 +17,6 @@ internal sealed class RecordClassifier(QueueRules config, RecordFilter? filter =
 
     /// <summary>One that only selects.</summary>
     public static RecordClassifier Of(RecordFilter filter) => new(new(), filter);
-
-    /// <summary>
-    /// A hash of the record's message id. Null if it has none, or if it returns on purpose: as a dead letter, from a
-    /// redrive or after a delayed exchange.
-    /// </summary>
-    public static UInt128? IdOf(in RecordView record)
-    {
-        scoped ReadOnlySpan<byte> id = default;
-        foreach (RecordHeaderView header in record.Headers)
-        {
-            if (Ascii.Equals(header.Key, QueueHeaders.MessageId))
-                id = header.Value;
-            else if (header.Key.SequenceEqual("x-death"u8) || header.Key.SequenceEqual("x-delay"u8)
-                || header.Key.StartsWith("broker-dlq-"u8) || Ascii.Equals(header.Key, QueueHeaders.Redriven))
-                return null;
-        }
-
-        if (id.IsEmpty)
-            return null;
-        Span<byte> hash = stackalloc byte[SHA256.HashSizeInBytes];
-        SHA256.HashData(id, hash);
-        return BinaryPrimitives.ReadUInt128LittleEndian(hash);
-    }
 
     public bool Matches(in RecordView record, long timestamp)
     {

@@ -249,7 +249,7 @@ internal sealed class SharePartition : Deadline
     {
         ShareWrite? write;
         Task<bool> committed;
-        bool hasDeadLetters;
+        bool hasDeadLetters, hasUnread;
         lock (_gate)
         {
             if (_isClosed)
@@ -263,7 +263,7 @@ internal sealed class SharePartition : Deadline
                 _lastWrite = (_nextWrite = new ShareWrite(Term, TakeChanges)).Committed;
             (write, committed) = (_isProposed ? null : _nextWrite, _lastWrite);
             _isProposed = _nextWrite is not null;
-            hasDeadLetters = _machine?.DeadLetters.Count > 0;
+            (hasDeadLetters, hasUnread) = (_machine?.DeadLetters.Count > 0, _machine?.UnreadLetters.Count > 0);
             if (_machine is not null)
                 Arm(Math.Min(_machine.UntilLockExpiry, _waiters.Count > 0 ? _machine.UntilDue : long.MaxValue));
             Charge();
@@ -277,7 +277,7 @@ internal sealed class SharePartition : Deadline
         }
 
         if (hasDeadLetters)
-            DeadLetters.Start();
+            DeadLetters.Start(hasUnread);
         return committed;
     }
 

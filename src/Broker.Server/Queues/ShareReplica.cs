@@ -18,7 +18,7 @@ namespace Broker.Server.Queues;
 /// to load. The state machine methods run on the group's loop; the public ones are thread-safe.
 /// </summary>
 internal sealed class ShareReplica(Partition partition, string topic, QueueResources resources)
-    : IReplicaStateMachine, IQueueStore
+    : IReplicaStateMachine, IQueueStore, IRepeatFinder
 {
     /// <summary>Up to 20% more groups are admitted, subject to their <see cref="FairShare"/>.</summary>
     public const int MaxGroups = 1_000;
@@ -125,6 +125,12 @@ internal sealed class ShareReplica(Partition partition, string topic, QueueResou
             return _led is null ? [] : [.. _led.Values];
         }
     }
+
+    bool IRepeatFinder.Deduplicates => RuleResolver.Deduplicates(resources.Cluster.Image, topic);
+
+    async ValueTask<bool> IRepeatFinder.HasOnlyRepeatsAsync(ReadOnlyMemory<byte> batch) =>
+        Find(topic, create: false, out SharePartition? share) == ErrorCode.None && share is not null
+        && await MessageIds.FindAsync(share, MessageIds.In(batch)) is [_, ..] found && !found.Contains(false);
 
     /// <summary>A group's first unfinished offset; 0 if it is not known here.</summary>
     public long StartOf(string group) =>

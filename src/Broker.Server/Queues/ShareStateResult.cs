@@ -40,6 +40,10 @@ internal sealed record ShareStateResult(ErrorCode Error, long StartOffset = -1, 
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public JobDetail[]? Details { get; init; }
 
+    /// <summary>For each requested message id, whether it is known. Null from a leader before release 1.4.0.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public bool[]? KnownIds { get; init; }
+
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public LetterReport? Letters { get; init; }
 

@@ -89,6 +89,13 @@ internal sealed class ShareStates(IClusterView cluster, PeerMesh mesh, ShareRepl
         CancellationToken cancellation) => RouteAsync(
             "", [.. requests.Select(each => (each.Partition, new Letters(each.Request)))], timeout, cancellation);
 
+    /// <summary>Returns, for each message id, whether a reachable partition has stored it within its window.</summary>
+    public async Task<bool[]> FindIdsAsync(string queue, IReadOnlyList<PartitionId> partitions, UInt128[] ids)
+    {
+        ShareStateResult[] results = await RouteAsync(queue, partitions, new FindIds(ids), AttemptTimeout, default);
+        return [.. ids.Select((_, i) => Array.Exists(results, each => each.KnownIds?[i] == true))];
+    }
+
     private static ShareStateResult JobsOf(SharePartition share, long[] offsets)
     {
         using (share.Enter(out DeliveryMachine? machine))
@@ -228,6 +235,7 @@ internal sealed class ShareStates(IClusterView cluster, PeerMesh mesh, ShareRepl
         return step.Operation switch
         {
             DescribeJobs(long[] offsets) => JobsOf(share, offsets),
+            FindIds(var ids) => new(ErrorCode.None) { KnownIds = await MessageIds.FindAsync(share, ids) },
             Start => await share.Replace(0, onlyIfMissing: true) ? new(ErrorCode.None) : NotLeader,
             Purge(var before) => await (share.Purge = BacklogTrimmer.PurgeAsync(share, before, share.Purge)),
             Trim => await TrimAsync(replica, share),

@@ -24,6 +24,8 @@ internal abstract record StateOperation
 
     public sealed record Fence(long Deletion) : StateOperation;
 
+    public sealed record FindIds(UInt128[] Ids) : StateOperation;
+
     public sealed record Letters(LetterRequest Request) : StateOperation;
 }
 
@@ -43,7 +45,8 @@ internal sealed record ShareStateCall(
         StateOperation type = steps[0].Operation;
         ShareStateTarget[] targets = Array.ConvertAll(steps, step => new ShareStateTarget(
             step.Partition.Topic.Value, step.Partition.Index, (step.Operation as Reset)?.StartOffset,
-            (step.Operation as DescribeJobs)?.Offsets, (step.Operation as Letters)?.Request));
+            (step.Operation as DescribeJobs)?.Offsets, (step.Operation as Letters)?.Request,
+            (step.Operation as FindIds)?.Ids));
         return new(
             group, type is Reset or Delete, targets, (type as StateOperation.Fence)?.Deletion ?? 0, type is Purge,
             (type as Purge)?.Before, type is Start, type is Trim);
@@ -56,6 +59,7 @@ internal sealed record ShareStateCall(
     {
         ({ Fence: not 0 }, _) => new StateOperation.Fence(Fence),
         (_, { Letters: { } request }) => new Letters(request),
+        (_, { Ids: { } ids }) => new FindIds(ids),
         (_, { Offsets: { } offsets }) => new DescribeJobs(offsets),
         ({ Starts: true }, _) => new Start(),
         ({ Purges: true }, _) => new Purge(Before),
@@ -71,7 +75,8 @@ internal sealed record ShareStateTarget(
     int Index,
     long? Start,
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] long[]? Offsets = null,
-    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] LetterRequest? Letters = null);
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] LetterRequest? Letters = null,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] UInt128[]? Ids = null);
 
 [JsonSerializable(typeof(ShareStateCall))]
 [JsonSerializable(typeof(ShareStateResult[]))]

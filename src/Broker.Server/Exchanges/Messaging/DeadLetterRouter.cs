@@ -21,71 +21,99 @@ namespace Broker.Server.Exchanges.Messaging;
 /// <summary>Publishes dead letters through their queue's dead-letter exchange, at least once. Thread-safe.</summary>
 internal sealed class DeadLetterRouter(
     Router router, TopologyService topology, QueueDirectory queues, FullTeams fullTeams, FlowMonitor monitor,
-    DiscardGate discards)
+    DiscardGate discards) : ILetterRouter
 {
-    private const int MaxPauseMs = 1000;
     private const int MaxBytesInFlight = 2 << 20;
 
     private ClusterImage Image => router.Leaders.Cluster.Image;
 
     private ExchangeTopology Topology => Image.Topology;
 
-    /// <inheritdoc cref="DeadLetterSender.Republish"/>
-    public async Task<string?> SendAsync(ExchangeLetters letters)
+    private CallContext Self => CallContext.OfBroker(router.Leaders.Cluster.Self, CancellationToken.None);
+
+    /// <summary>Makes one attempt, for messages that no queue keeps. Returns whether all targets have them.</summary>
+    public async Task<bool> TrySendAsync(ExchangeLetters letters)
     {
-        var self = CallContext.OfBroker(router.Leaders.Cluster.Self, CancellationToken.None);
+        (IReadOnlyList<RoutedLetter> routed, string? error) = await RouteAsync(letters, static _ => []);
+        var copies = routed.SelectMany(each => each.Targets, (letter, target) => (letter, target));
         int width = Math.Max(1, MaxBytesInFlight / letters.Batch.Length);
-        using ICallerSession session = router.Open(self);
-        List<Letter>? pending = null;
-        string? cause = "The queue was deleted.";
-
-        // Each attempt routes again, so that unbinding a target which refuses the letters frees them.
-        for (int attempt = 0; Topology.FindQueue(new(letters.Queue)) is { } queue; attempt++)
+        foreach (var targets in copies.GroupBy(each => each.target, each => each.letter).Chunk(width))
         {
-            try
+            await Waiting.AllAsync(targets.Select(async same =>
             {
-                if (queue.Settings.DeadLetterExchange is null)
-                    return "A policy has removed the dead-letter exchange.";
-                await topology.RefreshAsync(self);
-                if (letters.Reason is null && RuleResolver.For(Image, queue).DeadLetterTopicName != "")
-                    return "A config has replaced the dead-letter exchange with a topic.";
-                pending ??= await router.Decompression.RunAsync(() => Decode(queue, letters));
-
-                // A message that its queue has refused was never stored.
-                bool mayDiscard = queue.IsTransient || letters.Reason is not null
-                    || (discards.Allows(new(queue.Id, 0)) && Topology.FindQueue(queue.Id) == queue);
-                var copies = pending.SelectMany(each => Route(queue, each), (letter, target) => (letter, target));
-                foreach (var targets in copies.GroupBy(each => each.target, each => each.letter).Chunk(width))
-                    await Waiting.AllAsync(targets.Select(same => WriteAsync(session, same.Key, [.. same])));
-                Discard(queue, pending.FindAll(each => each is { Error: null, Written.Count: 0 }), mayDiscard);
-                foreach (Letter done in pending.Where(each => each.Error is null))
+                foreach ((RoutedLetter letter, var refusal) in same.Zip(await WriteAsync(same.Key, [.. same])))
                 {
-                    int written = done.Written.Count;
-                    FlowEvent outcome = written == 0 ? FlowEvent.Discarded : FlowEvent.Republished;
-                    if (queue.HoldsDelays)
-                        monitor.Count(outcome); // Its exchange counted it when it was published.
-                    else
-                        monitor.Count(outcome, queue.VirtualHost, queue.Settings.DeadLetterExchange, written);
+                    if (refusal is not null)
+                        letter.Error = refusal.Message;
                 }
-
-                pending.RemoveAll(each => each.Error is null);
-                cause = pending.FirstOrDefault()?.Error;
-            }
-            catch (Exception error) when (error is ReplyException or ProtocolException or OperationCanceledException)
-            {
-                cause = error.Message;
-            }
-
-            if (cause is null || !letters.Retries(cause)
-                || !await router.Leaders.PauseAsync(attempt + 5, long.MaxValue, MaxPauseMs))
-            {
-                break;
-            }
+            }));
         }
 
-        if (cause is not null && Topology.FindQueue(new(letters.Queue)) is null)
+        foreach (RoutedLetter letter in routed.Where(each => each.Error is null && each.Targets.Any()))
+            CountWritten(letter);
+        return error is null && routed.All(each => each.Error is null);
+    }
+
+    public async Task<(IReadOnlyList<RoutedLetter> Letters, string? Error)> RouteAsync(
+        ExchangeLetters letters, Func<long, TopicId[]> writtenOf)
+    {
+        try
+        {
+            await topology.RefreshAsync(Self);
+            if (Topology.FindQueue(new(letters.Queue)) is not { } queue)
+                return ([], "The queue was deleted.");
+            if (queue.Settings.DeadLetterExchange is null)
+                return ([], "A policy has removed the dead-letter exchange.");
+            if (letters.Reason is null && RuleResolver.For(Image, queue).DeadLetterTopicName != "")
+                return ([], "A config has replaced the dead-letter exchange with a topic.");
+            List<Letter> decoded = await router.Decompression.RunAsync(() => Decode(queue, letters));
+
+            // A message that its queue has refused was never stored.
+            bool mayDiscard = queue.IsTransient || letters.Reason is not null
+                || (discards.Allows(new(queue.Id, 0)) && Topology.FindQueue(queue.Id) == queue);
+            foreach (Letter letter in decoded.Where(each => each.Error is null))
+                Route(queue, letter, writtenOf(letter.Offset));
+            Discard(queue, decoded.FindAll(each => each is { Error: null, Copies: 0 }), mayDiscard);
+            decoded.FindAll(each => each is { Error: null, Destinations: [] }).ForEach(CountWritten);
+            return (decoded, null);
+        }
+        catch (Exception error) when (error is ReplyException or ProtocolException or OperationCanceledException)
+        {
+            return ([], error.Message);
+        }
+    }
+
+    public async Task<LetterRefusal?[]> WriteAsync(TopicId target, IReadOnlyList<RoutedLetter> letters)
+    {
+        Destination to = ((Letter)letters[0]).Destinations.First(each => each.Id == target);
+        using ICallerSession session = router.Open(Self);
+        bool stamps = ((Letter)letters[0]).Queue.HoldsDelays && !to.HoldsDelays && Deduplicates(to);
+        ProduceResult[] results = await session.ProduceAsync(to, [.. letters.Cast<Letter>().Select(RecordOf)]);
+        return Array.ConvertAll(results, result => result.Error is { } error && !queues.IsGone(to, error)
+            ? new LetterRefusal(
+                $"The dead-letter exchange cannot write to '{to.Name}': {error.Message}",
+                error.Code is ErrorCode.MessageTooLarge or ErrorCode.RecordListTooLarge or ErrorCode.InvalidRecord)
+            : null);
+
+        OutgoingRecord RecordOf(Letter letter) => stamps
+            ? DelayedMessage.Stamp(letter.Record!, new(letter.Queue.Id.Value, letter.Offset, letter.End))
+            : BasicRecord.For(to, letter.Record!, letter.Key, letter.Headers);
+    }
+
+    public void CountWritten(RoutedLetter letter)
+    {
+        (QueueDeclaration queue, int copies) = (((Letter)letter).Queue, ((Letter)letter).Copies);
+        FlowEvent outcome = copies == 0 ? FlowEvent.Discarded : FlowEvent.Republished;
+        if (queue.HoldsDelays)
+            monitor.Count(outcome); // Its exchange counted it when it was published.
+        else
+            monitor.Count(outcome, queue.VirtualHost, queue.Settings.DeadLetterExchange!, copies);
+    }
+
+    public void ReportClosed(Guid queue)
+    {
+        if (Topology.FindQueue(new(queue)) is null)
             monitor.ReportLoss("a queue was deleted while its dead letters waited; keep their targets writable");
-        return cause;
     }
 
     private static string? HeaderOf(IncomingRecord record, string name)
@@ -95,6 +123,10 @@ internal sealed class DeadLetterRouter(
             found = Ascii.Equals(header.Key, name) ? Encoding.UTF8.GetString(header.Value) : found;
         return found;
     }
+
+    private bool Deduplicates(Destination to) => to.IsQueue && (Topology.FindQueue(to.Id) is { } queue
+        ? RuleResolver.For(Image, queue).Resolve().Deduplicates
+        : RuleResolver.Deduplicates(Image, to.Name));
 
     private void Discard(QueueDeclaration queue, List<Letter> unrouted, bool isAllowed)
     {
@@ -130,18 +162,37 @@ internal sealed class DeadLetterRouter(
             var dead = IncomingRecord.Of(view, 0);
             if (letters.Reason is null && HeaderOf(dead, QueueHeaders.DeadLetterOmitted) is not null)
                 continue;
-            string cause = letters.Reason ?? HeaderOf(dead, QueueHeaders.DeadLetterReason)!;
-            (BasicMessage message, FieldTable? routed) = (BasicRecord.Read(dead, queue.Name, signer: signer), null);
-            if (queue.HoldsDelays)
-                (message, routed) = DelayedMessage.Unwrap(message, RemainingMsOf(dead));
-            else
-                message = DeathHistory.Add(message, queue, cause, now);
-            var properties = BasicProperties.Parse(message.Properties);
-            OutgoingRecord record = BasicRecord.Write(message, properties, signer) with { Key = dead.Key };
-            decoded.Add(new(message, (routed ?? properties.Headers!.Value).With("BCC", message.HiddenKeys), record));
+            long offset = letters.Reason is null
+                ? long.Parse(HeaderOf(dead, QueueHeaders.DeadLetterOffset)!, CultureInfo.InvariantCulture)
+                : -1;
+            try
+            {
+                decoded.Add(Decode(queue, dead, offset, letters.Reason, signer, now) with { End = letters.End });
+            }
+            catch (ReplyException invalid)
+            {
+                decoded.Add(new(offset, queue, new("", "", default, default), default, null)
+                {
+                    Error = $"Offset {offset} is no valid message: {invalid.Message}",
+                });
+            }
         }
 
         return decoded;
+    }
+
+    private Letter Decode(
+        QueueDeclaration queue, IncomingRecord dead, long offset, string? reason, MessageKeyCreated? signer, long now)
+    {
+        (BasicMessage message, FieldTable? routed) = (BasicRecord.Read(dead, queue.Name, signer: signer), null);
+        if (queue.HoldsDelays)
+            (message, routed) = DelayedMessage.Unwrap(message, RemainingMsOf(dead));
+        else
+            message = DeathHistory.Add(message, queue, reason ?? HeaderOf(dead, QueueHeaders.DeadLetterReason)!, now);
+        var properties = BasicProperties.Parse(message.Properties);
+        OutgoingRecord record = BasicRecord.Write(message, properties, signer) with { Key = dead.Key };
+        FieldTable headers = (routed ?? properties.Headers!.Value).With("BCC", message.HiddenKeys);
+        return new(offset, queue, message, headers, record);
     }
 
     private long RemainingMsOf(IncomingRecord delayed) =>
@@ -151,30 +202,30 @@ internal sealed class DeadLetterRouter(
             ? Math.Max(0, delay - Math.Max(0, router.Leaders.Deadlines.Time.ExpiryNow() - at))
             : 0;
 
-    /// <summary>Returns the targets that lack the letter, and resets its error.</summary>
-    private IEnumerable<Destination> Route(QueueDeclaration queue, Letter letter)
+    /// <summary>Sets the targets that lack the letter, or its error.</summary>
+    private void Route(QueueDeclaration queue, Letter letter, TopicId[] written)
     {
-        (string exchange, letter.Error) = (queue.Settings.DeadLetterExchange!, null);
+        string exchange = queue.Settings.DeadLetterExchange!;
         try
         {
             RouteTarget[] targets = topology.RouteDeadLetter(queue, letter.Key, letter.Headers, letter.Message);
             if (targets.Length == 0 && KeepsUnrouted(queue))
                 letter.Error = $"Exchange '{exchange}' routes '{letter.Key}' to no queue. Bind one.";
-            else if (letter.Written.Count == 0 && targets.All(IsCycle) && KeepsUnrouted(queue))
+            else if (written is [] && targets.All(IsCycle) && KeepsUnrouted(queue))
                 letter.Error = $"Exchange '{exchange}' routes '{letter.Key}' only in a cycle. Bind another queue.";
             else if (Topology.FindExchange(queue.VirtualHost, exchange) is null && !queue.HoldsDelays)
                 monitor.ReportLoss("a queue's dead-letter exchange does not exist; declare it");
 
             // A dead letter waits for a full team unless another target keeps it.
             MessageOrigin origin = new(DeadLetterOwner.Decode(queue.DeadLetterCreator), queue.VirtualHost, exchange);
-            targets = Array.FindAll(targets, each => !letter.Written.Contains(each.Id));
-            return (letter.Written.Count > 0 ? fullTeams.Exclude(targets, origin) : targets)
-                .Where(each => !IsCycle(each)).Select(QueueDirectory.DestinationOf);
+            targets = Array.FindAll(targets, each => !written.Contains(each.Id));
+            targets = written is [] ? targets : fullTeams.Exclude(targets, origin);
+            letter.Destinations = [.. targets.Where(each => !IsCycle(each)).Select(QueueDirectory.DestinationOf)];
+            letter.Copies = written.Length + letter.Destinations.Length;
         }
         catch (ReplyException denial)
         {
             letter.Error = denial.Message;
-            return [];
         }
 
         bool IsCycle(RouteTarget target) =>
@@ -184,30 +235,20 @@ internal sealed class DeadLetterRouter(
     private bool KeepsUnrouted(QueueDeclaration queue) =>
         RuleResolver.For(Image, queue).KeepsUnrouted || ProtectedNames.KeepsUnrouted(Image, queue);
 
-    private async Task WriteAsync(ICallerSession session, Destination target, Letter[] letters)
-    {
-        OutgoingRecord[] records = [.. letters.Select(at => BasicRecord.For(target, at.Record, at.Key, at.Headers))];
-        foreach ((Letter letter, ProduceResult result) in letters.Zip(await session.ProduceAsync(target, records)))
-        {
-            // The writes to other targets complete on other threads.
-            lock (letter)
-            {
-                if (result.Error is { } error && !queues.IsGone(target, error))
-                    letter.Error = $"The dead-letter exchange cannot write to '{target.Name}': {error.Message}";
-                else
-                    letter.Written.Add(target.Id);
-            }
-        }
-    }
-
     /// <param name="Headers">For routing, so including <c>BCC</c>.</param>
-    private sealed record Letter(BasicMessage Message, FieldTable Headers, OutgoingRecord Record)
+    /// <param name="Record">Null if the message is invalid.</param>
+    private sealed record Letter(
+        long Offset, QueueDeclaration Queue, BasicMessage Message, FieldTable Headers, OutgoingRecord? Record)
+        : RoutedLetter(Offset, Message.RoutingKey, Message.Body.Length + (2 * Message.Properties.Length))
     {
-        public string Key => Message.RoutingKey;
+        /// <inheritdoc cref="ExchangeLetters.End"/>
+        public long End { get; init; }
 
-        public HashSet<TopicId> Written { get; } = [];
+        public Destination[] Destinations { get; set; } = [];
 
-        /// <summary>Why the last attempt did not reach all targets.</summary>
-        public string? Error { get; set; }
+        /// <summary>The targets that have it, and those that lack it.</summary>
+        public int Copies { get; set; }
+
+        public override IEnumerable<TopicId> Targets => Destinations.Select(each => each.Id);
     }
 }

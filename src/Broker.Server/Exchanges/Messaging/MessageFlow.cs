@@ -4,6 +4,7 @@ using Broker.Metadata.Exchanges;
 using Broker.Metadata.Fields;
 using Broker.Server.Exchanges.Messaging.Messages;
 using Broker.Server.Exchanges.Services;
+using Broker.Server.Queues;
 using Broker.Server.Queues.Messaging;
 using Broker.Server.Queues.Transient;
 using Broker.Server.Routing;
@@ -33,6 +34,8 @@ internal sealed record MessageFlow(
     /// of any size, so it does not limit many connections. Nothing that waits for this budget counts in it.
     /// </summary>
     public required MemoryBudget LargeMessages { get; init; }
+
+    public required ShareStates States { get; init; }
 
     /// <summary>The queue's current rules. They are resolved once for each image.</summary>
     public QueueRules RulesOf(QueueDeclaration queue)

@@ -1,8 +1,10 @@
 using Broker.Metadata;
 using Broker.Metadata.Exchanges;
+using Broker.Model;
 using Broker.Protocol;
 using Broker.Protocol.Records;
 using Broker.Server.Exchanges.Services;
+using Broker.Server.Queues;
 using Broker.Server.Queues.DeadLetters;
 using Broker.Server.Queues.Messaging;
 using Broker.Server.Routing;
@@ -63,6 +65,19 @@ internal sealed class Outbox(ChannelPublisher owner, MessageConnection connectio
         or ErrorCode.RecordListTooLarge or ErrorCode.InvalidRecord or ErrorCode.InvalidTimestamp
         or ErrorCode.InvalidRequest or ErrorCode.InvalidTopicException or ErrorCode.TopicAuthorizationFailed;
 
+    /// <summary>The positions of the records that a full queue has refused.</summary>
+    private static int[] RefusedIn(ProduceResult[] results) => Array.Exists(results, static at => at.Error is not null)
+        ? [.. Enumerable.Range(0, results.Length).Where(i => results[i].Error is { IsLengthLimit: true })]
+        : [];
+
+    private static byte[] Encode(IEnumerable<OutgoingRecord> records)
+    {
+        using var builder = new RecordBatchBuilder();
+        foreach (OutgoingRecord record in records)
+            builder.Append(0, record.Key, record.Value, record.Headers);
+        return builder.Build().ToArray();
+    }
+
     private async Task RunAsync()
     {
         // The other messages of the same read join the first batch.
@@ -93,10 +108,12 @@ internal sealed class Outbox(ChannelPublisher owner, MessageConnection connectio
                 ? WriteWithinAsync(records, max, isConfirmed: batch[0].Confirm is not null)
                 : owner.Writer.WriteAsync(target, records));
             connection.Copies.Leave(SizeOf(batch));
-            if (Array.Exists(results, static each => each.Error is not null)
+            if (RefusedIn(results) is [_, ..] full && target.Owner is null && Rules is { Deduplicates: true })
+                await AcceptRepeatsAsync(full, records, results);
+            if (RefusedIn(results) is [_, ..] refused
                 && Rules is { OfRefused: Overflow.DeadLetterRefused, DeadLetterExchange: not null })
             {
-                await DeadLetterAsync([.. records.Where((_, i) => results[i].Error is { IsLengthLimit: true })]);
+                await DeadLetterAsync(Encode(refused.Select(i => records[i])));
             }
 
             (List<PendingMessage> done, List<PendingMessage> left, string? reason) = (new(batch.Count), [], null);
@@ -175,17 +192,21 @@ internal sealed class Outbox(ChannelPublisher owner, MessageConnection connectio
         return results;
     }
 
-    /// <summary>One attempt: the queue has refused these messages, and keeps nothing to repeat it from.</summary>
-    private async Task DeadLetterAsync(OutgoingRecord[] refused)
+    /// <summary>The leader has not seen a repeat that the byte limit refused, or that follows a refused one.</summary>
+    private async Task AcceptRepeatsAsync(int[] refused, List<OutgoingRecord> records, ProduceResult[] results)
     {
-        if (refused.Length == 0)
-            return;
-        using var builder = new RecordBatchBuilder();
-        foreach (OutgoingRecord record in refused)
-            builder.Append(0, record.Key, record.Value, record.Headers);
-        ExchangeLetters letters =
-            new(target.Id.Value, builder.Build().ToArray(), Retries: static _ => false, ExchangeLetters.Overflow);
-        if (await Serial.Outside(() => connection.Flow.DeadLetters.SendAsync(letters)) is not null)
+        UInt128[] ids = MessageIds.In(Encode(refused.Select(i => records[i] with { Value = null })));
+        PartitionId[] all = [.. Enumerable.Range(0, target.Partitions).Select(i => new PartitionId(target.Id, i))];
+        bool[] known = await Serial.Outside(() => connection.Flow.States.FindIdsAsync(target.Name, all, ids));
+        foreach ((int position, _) in refused.Zip(known).Where(each => each.Second))
+            results[position] = default;
+    }
+
+    /// <summary>One attempt: the queue has refused these messages, and keeps nothing to repeat it from.</summary>
+    private async Task DeadLetterAsync(byte[] refused)
+    {
+        ExchangeLetters letters = new(target.Id.Value, refused, ExchangeLetters.Overflow);
+        if (!await Serial.Outside(() => connection.Flow.DeadLetters.TrySendAsync(letters)))
             connection.Flow.Monitor.ReportLoss("a full queue's dead-letter queue refused its overflow; drain both");
     }
 }

@@ -12,5 +12,8 @@ internal readonly record struct AppendOptions(short Acks, long Deadline, Transac
     /// <summary>If set, the batch is appended at this offset, or else refused with OffsetOutOfRange.</summary>
     public Offset? ExpectedOffset { get; init; }
 
+    /// <summary>The queue will drop all records as repeats, so its length limit does not apply.</summary>
+    public bool IsRepeat { get; init; }
+
     public WriteKind Kind { get; init; }
 }

@@ -35,11 +35,11 @@ internal sealed class DeadLetterBatch(TopicPartition origin, string group, Range
     /// <summary>False for a dead-letter exchange, which detects cycles itself.</summary>
     public bool LimitsHops { get; init; } = true;
 
-    /// <summary>The batch ends before a record at <see cref="MaxHops"/>, instead of leaving it out.</summary>
+    /// <summary>A record at <see cref="MaxHops"/> stays pending, instead of being lost.</summary>
     public bool HoldsLooping { get; init; }
 
-    /// <summary>The offset of that record.</summary>
-    public long? Held { get; private set; }
+    /// <summary>The records that were left out for that reason.</summary>
+    public OffsetSet Held { get; } = new();
 
     public int Count => _letters.Count;
 
@@ -52,7 +52,7 @@ internal sealed class DeadLetterBatch(TopicPartition origin, string group, Range
     /// <summary>Returns null if there is nothing to write. May decompress, so it can be slow.</summary>
     /// <param name="read">The log from the first pending record on.</param>
     /// <param name="copies">False writes only the origin of each record.</param>
-    /// <exception cref="InvalidOperationException">A record cannot be copied, and must stay pending.</exception>
+    /// <exception cref="UncopiedLetterException">A record cannot be copied, and must stay pending.</exception>
     public byte[]? Build(LogSlices read, bool copies, ResourceLimits limits)
     {
         int maxBytes = 2 * limits.DecompressionBytes;
@@ -138,12 +138,12 @@ internal sealed class DeadLetterBatch(TopicPartition origin, string group, Range
         {
             return TryAddMissing(header.NextOffset.Value, "unreadable");
         }
-        catch (ProtocolException limit)
+        catch (ProtocolException)
         {
             // A broker with a larger heap has accepted the batch. The earlier dead letters go first.
-            return _letters.Count > 0 ? false : throw new InvalidOperationException(
+            return _letters.Count > 0 ? false : throw new UncopiedLetterException(
                 $"The batch at offset {header.BaseOffset} needs more memory to decompress. Raise this broker's heap.",
-                limit);
+                header.NextOffset.Value);
         }
     }
 
@@ -180,13 +180,10 @@ internal sealed class DeadLetterBatch(TopicPartition origin, string group, Range
         if (hops >= MaxHops && LimitsHops)
         {
             if (HoldsLooping)
-            {
-                Held = offset;
-                return false;
-            }
-
-            Lost.Set(offset, offset + 1, true);
-            (Looping, End) = (Looping + 1, offset + 1);
+                Held.Add(offset, offset + 1);
+            else
+                Lost.Set(offset, offset + 1, true);
+            (Looping, End) = (Looping + (HoldsLooping ? 0 : 1), offset + 1);
             return true;
         }
 
@@ -257,9 +254,10 @@ internal sealed class DeadLetterBatch(TopicPartition origin, string group, Range
     private byte[] Compress(LargeRecord record, Func<string, string?> rename, List<Header> added, int limit) =>
         record.ToBatch(now, rename, added, limit)
         ?? record.ToBatch(now, rename, added, ResourceLimits.Unlimited.MaxBatchBytes + HeaderAllowance)
-        ?? throw new InvalidOperationException(
+        ?? throw new UncopiedLetterException(
             $"Offset {_letters[0].Offset} does not compress to 64 MiB. Save it with `broker consume`, and remove it "
-            + "with `broker topic delete-records`.");
+            + "with `broker topic delete-records`.",
+            End);
 
     private byte[] Encode()
     {

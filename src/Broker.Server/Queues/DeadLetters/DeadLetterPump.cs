@@ -1,6 +1,8 @@
 using Broker.Metadata;
 using Broker.Model;
+using Broker.Replication;
 using Broker.Server.Configuration;
+using Broker.Server.Controller;
 using Broker.Server.Partitions;
 using Broker.Server.Queues.Selectors;
 using Broker.Server.Queues.State;
@@ -11,62 +13,106 @@ namespace Broker.Server.Queues.DeadLetters;
 
 /// <summary>
 /// Copies a share-partition's pending dead letters in the background. A record finishes only after its copy is
-/// committed, so a failure in between duplicates the dead letter and never loses it.
+/// committed, so a failure in between duplicates the dead letter and never loses it. A letter that must wait
+/// does not hold up those for other targets: see <see cref="LetterLanes"/>.
 /// </summary>
 internal sealed class DeadLetterPump(SharePartition share, QueueResources resources)
 {
-    private const int MaxRuns = 4_096;
     private const int ReadBytes = 1 << 20;
     private const int FailuresBeforeWarning = 4;
 
     /// <summary>Nothing has failed, but the batch must be built and sent again.</summary>
     private const string Repeat = "";
 
-    private static readonly TimeSpan SkipPeriod = TimeSpan.FromSeconds(2);
+    /// <summary>Letters for a busy target must be read twice, so the next batch waits up to this long.</summary>
+    private static readonly TimeSpan WriteWait = TimeSpan.FromMilliseconds(200);
 
-    // Records below the offset could not be downloaded. They stay pending, and the later ones go first for a while.
-    private (long Below, long Since) _skipped;
+    private readonly Pulse _changed = new();
     private int _isRunning;
+
+    // Under the share-partition's lock.
+    private long _firstMoving = long.MaxValue;
+    private bool _isFull;
+
+    // It concerns all letters. Only the running pump changes it, under that lock.
+    private (string? Error, int Failures) _failure;
+
+    // Only the running pump uses the fields below.
+    private LetterLanes _lanes = null!;
+    private LetterWrites? _writes;
     private uint _failedSends;
     private bool _hasLoggedLoop;
 
-    /// <summary>Why the last attempt failed, or null.</summary>
+    /// <summary>Why some or all dead letters wait, or null.</summary>
     public string? Error { get; private set; }
 
-    /// <summary>Whether several attempts in a row have failed.</summary>
+    /// <summary>Whether several attempts in a row have failed, for at least one target.</summary>
     public bool IsBlocked { get; private set; }
 
-    /// <summary>Does nothing if the pump is already running. Thread-safe.</summary>
-    public void Start()
+    private TimeProvider Time => resources.Deadlines.Time;
+
+    /// <summary>Starts the pump, or makes the running one look for new letters. Thread-safe.</summary>
+    public void Start(bool hasNew = true)
     {
         if (Interlocked.Exchange(ref _isRunning, 1) == 0 && RunAsync() is var running)
             _ = share.Store.Partition?.GuardAsync(running);
+        else if (hasNew)
+            _changed.Fire();
     }
 
     /// <summary>
-    /// Waits until the dead letters of the records so far are written, or an attempt has failed. Each attempt has a
-    /// timeout of its own, so the wait ends also without one.
+    /// Waits until each dead letter of the records so far is written, or an attempt for it has failed. Each attempt has
+    /// a timeout of its own, so the wait ends also without one.
     /// </summary>
     public async Task DrainAsync(TimeSpan? timeout = null)
     {
         (Deadlines deadlines, long end) = (resources.Deadlines, share.Store.EndOf(readCommitted: false));
         long deadline = timeout is { } wait ? deadlines.After(wait) : long.MaxValue;
-        for (int ms = 1; Error is null && FirstPending(0) < end && deadlines.Now < deadline; ms = Math.Min(2 * ms, 64))
+        for (int ms = 1; IsMoving(end) && deadlines.Now < deadline; ms = Math.Min(2 * ms, 64))
             await Task.Delay(TimeSpan.FromMilliseconds(ms), deadlines.Time);
+    }
+
+    private bool IsMoving(long end)
+    {
+        using (share.Enter(out DeliveryMachine? machine))
+        {
+            return machine is { DeadLetters.Count: > 0 } && _failure.Error is null && (_firstMoving < end
+                || (!_isFull && machine.UnreadLetters.TryFind(0, out var run) && run.First < end));
+        }
     }
 
     private async Task RunAsync()
     {
         await Task.Yield();
-        int failures = 0;
-        while (TakePending() is ({ } machine, { } pending))
+        _lanes = new();
+
+        // The lanes of an earlier run are gone.
+        using (share.Enter(out DeliveryMachine? first))
         {
-            long from = _skipped.Below;
+            foreach (OffsetRun<RecordState> run in first?.DeadLetters ?? new())
+                first!.UnreadLetters.Add(run.First, run.End);
+        }
+
+        while (true)
+        {
+            Task changed = _changed.Next;
+            CollectWrites();
+            long version = resources.Cluster.Image.Index;
+            if (!TrySelect(version, out DeliveryMachine? machine, out LetterSelection? selection))
+                return;
+            if (selection is null)
+            {
+                // A new binding starts no pump, so the wait has a limit.
+                long ms = Math.Clamp(_lanes.NextDue(version) - share.Uptime, 1, LetterLanes.BackoffOf(4));
+                await changed.WithinAsync(TimeSpan.FromMilliseconds(ms), Time, CancellationToken.None);
+                continue;
+            }
+
             string? error;
             try
             {
                 // If the decision were lost in a failover, a dead-lettered record could still be accepted.
-                error = await share.Flush() ? await CopyAsync(machine, pending) : "The leader is changing.";
+                error = await share.Flush() ? await CopyAsync(machine!, selection) : "The leader is changing.";
             }
             catch (Exception failure)
             {
@@ -75,136 +121,156 @@ internal sealed class DeadLetterPump(SharePartition share, QueueResources resour
                 error = failure.Message;
             }
 
-            // The error of skipped records remains.
-            if (error is null && from > 0)
-                continue;
+            using (share.Enter(out _))
+            {
+                _failure = error is null ? default : (error, _failure.Failures + 1);
+                Publish();
+            }
 
-            Error = error;
-            failures = Error is null ? 0 : failures + 1;
-            IsBlocked = failures >= FailuresBeforeWarning;
-            if (failures == FailuresBeforeWarning)
-                QueueLog.DeadLettersPending(resources.Logger, share.Store.Id, share.Group, Error!);
-            if (failures > 0 && !(_skipped.Below > from && FirstPending(_skipped.Below) is not null))
-                await Task.Delay(TimeSpan.FromMilliseconds(50 << Math.Min(failures, 5)), resources.Deadlines.Time);
+            if (error is not null)
+                await Task.Delay(TimeSpan.FromMilliseconds(LetterLanes.BackoffOf(_failure.Failures)), Time);
         }
     }
 
-    private long? FirstPending(long from)
+    /// <summary>False if the pump has ended.</summary>
+    private bool TrySelect(long version, out DeliveryMachine? machine, out LetterSelection? selection)
     {
-        using (share.Enter(out DeliveryMachine? machine))
-            return machine is not null && machine.DeadLetters.TryFind(from, out var run) ? run.First : null;
-    }
-
-    private (DeliveryMachine?, RangeMap<RecordState>?) TakePending()
-    {
-        using (share.Enter(out DeliveryMachine? machine))
+        selection = null;
+        using (share.Enter(out machine))
         {
-            if (machine is not { DeadLetters.Count: > 0 })
+            if (machine is { DeadLetters.Count: > 0 })
             {
-                // Under the lock, so that the next dead letter starts the pump again.
-                (Error, IsBlocked, _skipped, _isRunning) = (null, false, (0, 0), 0);
-                return default;
+                selection = _lanes.Select(machine.DeadLetters, machine.UnreadLetters, share.Uptime, version);
+                _failure = selection is null ? default : _failure;
+                Publish();
+                return true;
             }
 
-            if (_skipped.Below > 0 && (resources.Deadlines.Since(_skipped.Since) >= SkipPeriod
-                || !machine.DeadLetters.TryFind(_skipped.Below, out _)))
-            {
-                _skipped = (0, 0);
-            }
+            if (machine is null && !_lanes.IsEmpty && share.Config.IsDeclared)
+                resources.DeadLetters.Exchanges?.Value.ReportClosed(share.Config.Declaration.Value);
 
-            var pending = new RangeMap<RecordState>();
-            foreach (OffsetRun<RecordState> run in machine.DeadLetters.Within(_skipped.Below, long.MaxValue))
-            {
-                pending.Set(run.First, run.End, run.Value);
-                if (pending.Count == MaxRuns)
-                    break;
-            }
-
-            return (machine, pending);
+            // Under the lock, so that the next dead letter starts the pump again.
+            (Error, IsBlocked, _failure, _firstMoving) = (null, false, default, long.MaxValue);
+            (_lanes, _writes, _isRunning) = (null!, null, 0);
+            return false;
         }
     }
 
-    private async Task<string?> CopyAsync(DeliveryMachine machine, RangeMap<RecordState> pending)
+    /// <summary>Call it under the share-partition's lock.</summary>
+    private void Publish()
+    {
+        (string? error, int failures) = _failure.Error is null ? _lanes.Obstacle : _failure;
+        if (failures >= FailuresBeforeWarning && !IsBlocked)
+            QueueLog.DeadLettersPending(resources.Logger, share.Store.Id, share.Group, error!);
+        (Error, IsBlocked) = (error, failures >= FailuresBeforeWarning);
+        (_firstMoving, _isFull) = (_lanes.FirstMoving, _lanes.IsFull);
+    }
+
+    private async Task<string?> CopyAsync(DeliveryMachine machine, LetterSelection selection)
     {
         ClusterImage image = resources.Cluster.Image;
         QueueRules config = share.Store.ConfigOf(share.Group, image);
         if (config is { UsesDeadLetterExchange: true, Declaration.Value: var queue })
-            return await SendAsync(machine, pending, image, config, null, bytes => RepublishAsync(queue, bytes));
+        {
+            return await SendAsync(machine, selection, image, config, null, (batch, bytes) =>
+                RouteAsync(selection, batch, new(queue, bytes) { End = share.Store.EndOf(readCommitted: false) }));
+        }
+
         if (config.DeadLetterTopic is not { } name || name == share.Topic)
-            return await DiscardAsync(pending, config.DeadLetterTopic);
+            return await DiscardAsync(selection, config.DeadLetterTopic);
 
         // With a selector, there may be nothing to write.
-        (TopicImage? topic, RecordClassifier? selection) = (image.FindTopic(name), SelectionOf(image, config));
-        if (topic is null && selection is null)
+        (TopicImage? topic, RecordClassifier? selector) = (image.FindTopic(name), SelectionOf(image, config));
+        if (topic is null && selector is null)
             return await resources.DeadLetters.ProvideTopicAsync(share.Group, name);
         if (resources.DeadLetters.Denial(share.Group, share.Topic, name, image) is { } denial)
             return denial;
 
-        return await SendAsync(machine, pending, image, config, selection, async bytes =>
+        return await SendAsync(machine, selection, image, config, selector, async (batch, bytes) =>
         {
             if (topic is null)
                 return await resources.DeadLetters.ProvideTopicAsync(share.Group, name) ?? Repeat;
             int target = (int)((share.Store.Id.Index + _failedSends) % topic.Partitions.Count);
             string? error = await resources.DeadLetters.SendAsync(topic, target, bytes);
             _failedSends += error is null ? 0u : 1u;
+            if (error is null)
+                Place(selection, batch, []);
             return error;
         });
     }
 
-    /// <summary>The exchange repeats only the copies that failed, so that its other queues get no duplicates.</summary>
-    private Task<string?> RepublishAsync(Guid queue, byte[] batch)
+    private async Task<string?> RouteAsync(LetterSelection selection, DeadLetterBatch batch, ExchangeLetters letters)
     {
-        int failures = 0;
-        return resources.DeadLetters.Republish(new(queue, batch, error =>
+        if (resources.DeadLetters.Exchanges?.Value is not { } router)
+            return "The broker is starting.";
+        (IReadOnlyList<RoutedLetter> routed, string? error) = await router.RouteAsync(letters, _lanes.WrittenOf);
+        if (error is not null)
+            return error;
+        Place(selection, batch, routed);
+
+        List<Task> started = [];
+        LetterWrites writes = _writes ??= new(router, _lanes, _changed);
+        foreach (var same in routed.SelectMany(each => each.Targets, (letter, target) => (letter, target))
+            .GroupBy(each => each.target, each => each.letter))
         {
-            (Error, IsBlocked) = (error, ++failures >= FailuresBeforeWarning);
-            if (failures == FailuresBeforeWarning)
-                QueueLog.DeadLettersPending(resources.Logger, share.Store.Id, share.Group, error);
-            return !share.IsClosed;
-        }));
+            for (; writes.IsFull; CollectWrites())
+                await _changed.UntilAsync(() => writes.HasEnded, WriteWait, Time, CancellationToken.None);
+            if (writes.TryStart(same.Key, same, share.Uptime) is { } write && selection.IsNew)
+                started.Add(write);
+        }
+
+        await Waiting.AllAsync(started).WithinAsync(WriteWait, Time, CancellationToken.None);
+        return null;
     }
 
-    /// <param name="send">Returns null once the batch is stored, or else the reason or <see cref="Repeat"/>.</param>
+    /// <param name="send">Returns null once the batch is placed, or the reason, or <see cref="Repeat"/>.</param>
     private async Task<string?> SendAsync(
         DeliveryMachine machine,
-        RangeMap<RecordState> pending,
+        LetterSelection selection,
         ClusterImage image,
         QueueRules config,
-        RecordClassifier? selection,
-        Func<byte[], Task<string?>> send)
+        RecordClassifier? selector,
+        Func<DeadLetterBatch, byte[], Task<string?>> send)
     {
-        int source = share.Store.Id.Index;
-        long now = resources.Deadlines.Time.GetUtcNow().ToUnixTimeMilliseconds();
+        (RangeMap<RecordState> pending, long first) = (selection.Letters, selection.First);
+        long now = Time.GetUtcNow().ToUnixTimeMilliseconds();
         RangeMap<WorkerError> errors;
         using (share.Enter(out _))
             errors = machine.Ledger.Errors.Clone();
-        var batch = new DeadLetterBatch(new TopicPartition(share.Topic, source), share.Group, pending, now)
+        var batch = new DeadLetterBatch(new(share.Topic, share.Store.Id.Index), share.Group, pending, now)
         {
             Errors = errors,
-            Selection = selection,
+            Selection = selector,
             LimitsHops = config.DeadLetterTopic is { } target && !(config.HoldsLoopingLetters && EndsLoop(target)),
             HoldsLooping = config.HoldsLoopingLetters,
         };
         byte[]? bytes;
         using (var read = new LogSlices())
         {
-            pending.TryFind(0, out OffsetRun<RecordState> first);
             FetchOutcome outcome =
-                await share.Reader.ReadOrDownloadAsync(first.First, pending.Length > 1 ? ReadBytes : 1, read);
+                await share.Reader.ReadOrDownloadAsync(first, pending.Length > 1 ? ReadBytes : 1, read);
             if (outcome.Download is not null || outcome.Message is not null)
             {
-                _skipped = (outcome.UnreadableEnd.Value, resources.Deadlines.Now);
-                return outcome.Message ?? $"Offset {first.First} is still being downloaded from remote storage.";
+                string cause = outcome.Message ?? $"Offset {first} is still being downloaded from remote storage.";
+                long end = outcome.UnreadableEnd.Value;
+                return end > first ? SetAside(selection, end, cause) : cause;
             }
 
-            if (outcome.Fault != PartitionFault.None || read.NextOffset.Value <= first.First)
-                return $"Offset {first.First} cannot be read ({outcome.Fault}).";
-            bytes = await resources.Decompression.RunAsync(
-                () => batch.Build(read, config.CopiesDeadLetters, resources.Limits));
+            if (outcome.Fault != PartitionFault.None || read.NextOffset.Value <= first)
+                return $"Offset {first} cannot be read ({outcome.Fault}).";
+            try
+            {
+                bytes = await resources.Decompression.RunAsync(
+                    () => batch.Build(read, config.CopiesDeadLetters, resources.Limits));
+            }
+            catch (UncopiedLetterException failure)
+            {
+                return SetAside(selection, Math.Max(failure.End, first + 1), failure.Message);
+            }
         }
 
         // The config decides which records finish without a copy of their content.
-        if (batch.Lost.Count > 0 || batch.Looping > 0 || selection is not null)
+        if (batch.Lost.Count > 0 || batch.Looping > 0 || selector is not null)
         {
             if (await AwaitRulesAsync() is { } pause)
                 return pause;
@@ -212,15 +278,56 @@ internal sealed class DeadLetterPump(SharePartition share, QueueResources resour
                 return null;
         }
 
-        if (bytes is not null && await send(bytes) is { } error)
+        if (bytes is null)
+            Place(selection, batch, []);
+        else if (await send(batch, bytes) is { } error)
             return error == Repeat ? null : error;
+        return null;
+    }
 
-        share.Counts.Add(DeliveryEvent.DeadLettered, batch.Count);
-        Finish(pending, batch.End, batch.Looping, batch.Lost);
-        return batch is { Count: 0, Held: { } held }
-            ? $"Offset {held} was dead-lettered {DeadLetterBatch.MaxHops} times. To end the loop, set "
-                + $"{ShareConfigTable.DeadLetterTopic} to a topic that ends in .dlq and is no queue."
-            : null;
+    /// <summary>Gives each letter of a batch its lanes, and finishes those that need none.</summary>
+    private void Place(LetterSelection selection, DeadLetterBatch batch, IReadOnlyList<RoutedLetter> routed)
+    {
+        (OffsetSet done, int waiting) = (selection.Below(batch.End), 0);
+        _lanes.BeginPlacing(selection, batch.End);
+        foreach (RoutedLetter letter in routed.Where(each => each.Error is not null || each.Targets.Any()))
+        {
+            done.Remove(letter.Offset, letter.Offset + 1);
+            waiting++;
+            _lanes.Place(selection, letter);
+        }
+
+        foreach (OffsetRun<bool> run in batch.Held.Within(0, batch.End))
+        {
+            done.Remove(run.First, run.End);
+            _lanes.SetAside(
+                run.First, run.End,
+                $"Offset {run.First} was dead-lettered {DeadLetterBatch.MaxHops} times. To end the loop, set "
+                + $"{ShareConfigTable.DeadLetterTopic} to a topic that ends in .dlq and is no queue.");
+        }
+
+        share.Counts.Add(DeliveryEvent.DeadLettered, batch.Count - waiting);
+        Finish(selection.Below(batch.End), done, batch.Looping, batch.Lost);
+    }
+
+    /// <summary>For letters that cannot be read now, so that the later ones go first.</summary>
+    private string? SetAside(LetterSelection selection, long end, string cause)
+    {
+        OffsetSet unreadable = selection.Below(end);
+        _lanes.BeginPlacing(selection, end);
+        foreach (OffsetRun<bool> run in unreadable.Within(0, end))
+            _lanes.SetAside(run.First, run.End, cause);
+        Finish(unreadable, new(), 0, new());
+        return null;
+    }
+
+    private void CollectWrites()
+    {
+        if (_writes is not { HasEnded: true })
+            return;
+        OffsetSet done = _writes.Collect(share.Uptime);
+        share.Counts.Add(DeliveryEvent.DeadLettered, done.Length);
+        Finish(new(), done, 0, new());
     }
 
     /// <summary>The own group of such a topic keeps the letters that fail again.</summary>
@@ -237,7 +344,7 @@ internal sealed class DeadLetterPump(SharePartition share, QueueResources resour
     private string? SelectorOf(ClusterImage image) =>
         image.ConfigsOfGroup(share.Group).GetValueOrDefault(SubscriptionConfigs.Selector);
 
-    private async Task<string?> DiscardAsync(RangeMap<RecordState> pending, string? topic)
+    private async Task<string?> DiscardAsync(LetterSelection selection, string? topic)
     {
         if (await AwaitRulesAsync() is { } pause)
             return pause;
@@ -245,9 +352,11 @@ internal sealed class DeadLetterPump(SharePartition share, QueueResources resour
             return null;
 
         var all = new RangeMap<bool>();
-        foreach (OffsetRun<RecordState> run in pending)
+        foreach (OffsetRun<RecordState> run in selection.Letters)
             all.Set(run.First, run.End, true);
-        Finish(pending, long.MaxValue, topic is null || share.ReceivesDeadLetters ? 0 : pending.Length, all);
+        _lanes.BeginPlacing(selection, long.MaxValue);
+        OffsetSet done = selection.Below(long.MaxValue);
+        Finish(done, done, topic is null || share.ReceivesDeadLetters ? 0 : done.Length, all);
         return null;
     }
 
@@ -262,12 +371,16 @@ internal sealed class DeadLetterPump(SharePartition share, QueueResources resour
             : $"Discarding is paused, because {obstacle}.";
     }
 
+    /// <param name="read">The letters that are no longer new.</param>
     /// <param name="lost">The records whose content no dead letter has.</param>
-    private void Finish(RangeMap<RecordState> pending, long end, long looping, RangeMap<bool> lost)
+    private void Finish(OffsetSet read, OffsetSet done, long looping, RangeMap<bool> lost)
     {
         if (looping > 0 && !_hasLoggedLoop)
             QueueLog.DeadLetterLoop(resources.Logger, share.Store.Id, share.Group, looping);
         _hasLoggedLoop |= looping > 0;
+        foreach (OffsetRun<bool> run in done.Within(0, long.MaxValue))
+            _lanes.Forget(run.First, run.End);
+        _lanes.EndPlacing(share.Uptime);
 
         // An offset reset carries the pending records over to a new machine.
         share.Update(machine =>
@@ -284,8 +397,11 @@ internal sealed class DeadLetterPump(SharePartition share, QueueResources resour
                 }
             }
 
-            foreach (OffsetRun<RecordState> run in pending.Within(0, end))
+            foreach (OffsetRun<bool> run in read.Within(0, long.MaxValue))
+                machine.UnreadLetters.Remove(run.First, run.End);
+            foreach (OffsetRun<bool> run in done.Within(0, long.MaxValue))
                 machine.FinishDeadLetters(run.First, run.End);
+            Publish();
         });
     }
 }

@@ -24,9 +24,8 @@ internal sealed class DeadLetterSender(HostedPartitions partitions, Authorizer a
     /// <summary>Creates a dead-letter topic. On failure, returns the reason. Null during startup.</summary>
     public Func<string, Task<string?>>? CreateTopic { get; set; }
 
-    /// <summary>Returns null once all queues of the exchange have the letters, or else the reason.</summary>
-    public Func<ExchangeLetters, Task<string?>> Republish { get; set; } =
-        static _ => Task.FromResult<string?>("The broker is starting.");
+    /// <summary>For dead-letter exchanges. Null during startup.</summary>
+    public Lazy<ILetterRouter>? Exchanges { get; set; }
 
     /// <summary>The state of a topic that refused dead letters, as the rest of a sentence. Null for no fault.</summary>
     public static string? Explain(PartitionFault fault) => fault switch

@@ -59,7 +59,7 @@ internal sealed class DeliveryMachine
         {
             _frontier = Math.Max(_frontier, run.End);
             if (run.Value.IsDeadLetter)
-                DeadLetters.Set(run.First, run.End, run.Value);
+                _failures.AddPending(run.First, run.End, run.Value);
         }
     }
 
@@ -103,6 +103,9 @@ internal sealed class DeliveryMachine
     public RangeMap<RecordState> Changes { get; } = new();
 
     public RangeMap<RecordState> DeadLetters => _failures.DeadLetters;
+
+    /// <inheritdoc cref="FailedRecords.Unread"/>
+    public OffsetSet UnreadLetters => _failures.Unread;
 
     public long InFlight => _locks.Runs.Length;
 
@@ -329,16 +332,13 @@ internal sealed class DeliveryMachine
     {
         if (Ids is not { End: >= 0 } ids)
             return;
+        Func<long, bool> isNew = offset => offset >= Ledger.Start && Ledger.At(offset).Value == default
+            && !(_locks.Runs.TryFind(offset, out OffsetRun<RecordLock> locked) && locked.First == offset);
         foreach (IdentifiedRecord record in records)
         {
-            long offset = record.Offset;
-            bool isNew = offset >= Ledger.Start && Ledger.At(offset).Value == default
-                && !(_locks.Runs.TryFind(offset, out OffsetRun<RecordLock> locked) && locked.First == offset);
-            if (offset < ids.End
-                || !ids.Repeats(record with { Timestamp = Math.Min(record.Timestamp, _now) }, isNew, _uptime))
-            {
+            (long offset, long time) = (record.Offset, Math.Min(record.Timestamp, _now));
+            if (offset < ids.End || !ids.Repeats(record with { Timestamp = time }, isNew(offset), isNew, _uptime))
                 continue;
-            }
 
             Withdraw(offset, offset + 1, RecordState.Finished);
             _failures.CountWithdrawn(DeliveryEvent.Deduplicated, 1);
@@ -346,6 +346,9 @@ internal sealed class DeliveryMachine
 
         ids.End = Math.Max(ids.End, end);
     }
+
+    /// <inheritdoc cref="RecentIds.Find"/>
+    public bool[]? FindIds(UInt128[] ids) => Ids?.Find(ids, _now);
 
     /// <summary>Extends the index up to an offset.</summary>
     /// <param name="records">All deliverable records from <see cref="IndexedEnd"/> to there, in order.</param>

@@ -10,6 +10,9 @@ internal sealed class FailedRecords(ShareLedger ledger, DeliveryCounts counts)
     /// <summary>The records that must be copied to the dead-letter topic before they finish.</summary>
     public RangeMap<RecordState> DeadLetters { get; } = new();
 
+    /// <summary>The dead letters that the pump has not read yet. It skips those that are no longer pending.</summary>
+    public OffsetSet Unread { get; } = new();
+
     /// <summary>The uptime at which a record was last discarded or removed.</summary>
     public long? LastLoss { get; private set; }
 
@@ -20,9 +23,15 @@ internal sealed class FailedRecords(ShareLedger ledger, DeliveryCounts counts)
     {
         counts.Add(KindOf(reason), end - first);
         if (stored.IsDeadLetter)
-            DeadLetters.Set(first, end, stored);
+            AddPending(first, end, stored);
         else
             CountDiscarded(reason, end - first, uptime, hasDeadLetters: false);
+    }
+
+    public void AddPending(long first, long end, RecordState state)
+    {
+        DeadLetters.Set(first, end, state);
+        Unread.Add(first, end);
     }
 
     /// <summary>Counts failed records that finish without a copy of their content.</summary>

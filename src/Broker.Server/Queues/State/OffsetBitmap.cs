@@ -57,6 +57,8 @@ internal sealed class OffsetBitmap
         Count(firstWord, endWord, 1);
     }
 
+    public bool IsSet(int bit) => ((_words[bit / 64] >> (bit % 64)) & 1) != 0;
+
     /// <summary>The next bit with a value, or <see cref="Size"/>.</summary>
     public int Find(int from, bool value)
     {

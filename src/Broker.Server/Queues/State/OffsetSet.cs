@@ -96,7 +96,16 @@ internal sealed class OffsetSet
     /// <summary>The runs in a range, clipped to it. The set may change during the iteration.</summary>
     public Cursor Within(long first, long end) => new(this, first, end);
 
+    public bool Contains(long offset) => _pages.TryFind(offset / Size, out OffsetRun<Page> part)
+        && part.First == offset / Size && part.Value.Bits?.IsSet((int)(offset % Size)) != false;
+
     public void Add(long first, long end) => Fill(first, end, true);
+
+    public void Add(OffsetSet other)
+    {
+        foreach (OffsetRun<bool> run in other.Within(0, long.MaxValue))
+            Add(run.First, run.End);
+    }
 
     public void Remove(long first, long end)
     {

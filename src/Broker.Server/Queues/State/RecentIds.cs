@@ -1,7 +1,11 @@
 namespace Broker.Server.Queues.State;
 
 /// <param name="Id">A hash of the record's message id.</param>
-internal readonly record struct IdentifiedRecord(long Offset, UInt128 Id, long Timestamp);
+internal readonly record struct IdentifiedRecord(long Offset, UInt128 Id, long Timestamp)
+{
+    /// <summary>Set if it came through a delayed exchange.</summary>
+    public DelayStamp? Delay { get; init; }
+}
 
 /// <summary>
 /// The message ids within a group's deduplication window. Each leader derives them from the log (decision 0126). Time
@@ -18,7 +22,10 @@ internal sealed class RecentIds
     public const int EntriesPerId = 2;
 
     private readonly Dictionary<UInt128, long> _offsets = [];
-    private readonly Queue<IdentifiedRecord> _byAge = [];
+    private readonly Queue<(long Offset, UInt128 Id, long Timestamp)> _byAge = [];
+
+    /// <summary>The <see cref="DelayStamp.End"/> of the ids that came through a delayed exchange.</summary>
+    private readonly Dictionary<UInt128, long> _delayEnds = [];
     private long _time;
 
     public long WindowMs { get; set; }
@@ -29,7 +36,7 @@ internal sealed class RecentIds
     public long End { get; set; } = -1;
 
     /// <summary>No remembered record is below this offset.</summary>
-    public long First => _byAge.TryPeek(out IdentifiedRecord oldest) ? oldest.Offset : Math.Max(End, 0);
+    public long First => _byAge.TryPeek(out var oldest) ? oldest.Offset : Math.Max(End, 0);
 
     public int Count => _byAge.Count;
 
@@ -38,31 +45,51 @@ internal sealed class RecentIds
 
     /// <summary>Returns whether the record repeats an id. Call it in offset order.</summary>
     /// <param name="isDroppable">Otherwise it may have been delivered, so it starts a new window.</param>
-    public bool Repeats(in IdentifiedRecord record, bool isDroppable, long uptime)
+    /// <param name="isUndelivered">Whether the record at an offset is waiting for its first delivery.</param>
+    public bool Repeats(in IdentifiedRecord record, bool isDroppable, Func<long, bool> isUndelivered, long uptime)
     {
         Advance(record.Timestamp, uptime);
-        if (isDroppable && _offsets.ContainsKey(record.Id))
+
+        // Consumers retry a message by delaying a copy of it. That is no repeat, so a delayed message is dropped only
+        // if it was published before any consumer can have seen the first one.
+        if (isDroppable && _offsets.TryGetValue(record.Id, out long first)
+            && (record.Delay is not { } stamp || isUndelivered(first)
+                || stamp.Offset < _delayEnds.GetValueOrDefault(record.Id)))
+        {
             return true;
+        }
+
+        if (record.Delay is { End: var end })
+            _delayEnds[record.Id] = end;
         _offsets[record.Id] = record.Offset;
-        _byAge.Enqueue(record with { Timestamp = _time });
+        _byAge.Enqueue((record.Offset, record.Id, _time));
         return false;
+    }
+
+    /// <summary>Returns, for each id, whether a record with it would be dropped at this time.</summary>
+    public bool[] Find(UInt128[] ids, long now)
+    {
+        long expired = _byAge.TakeWhile(each => each.Timestamp <= Math.Max(_time, now) - WindowMs)
+            .Select(each => each.Offset).LastOrDefault(-1);
+        return Array.ConvertAll(ids, id => _offsets.GetValueOrDefault(id, -1) > expired);
     }
 
     /// <summary>Forgets the ids that have left the window, and the oldest ones beyond the limit.</summary>
     public void Advance(long time, long uptime)
     {
         _time = Math.Max(_time, time);
-        while (_byAge.TryPeek(out IdentifiedRecord oldest) && (oldest.Timestamp <= _time - WindowMs || Count > Limit))
+        while (_byAge.TryPeek(out var oldest) && (oldest.Timestamp <= _time - WindowMs || Count > Limit))
         {
             LastEviction = oldest.Timestamp <= _time - WindowMs ? LastEviction : uptime;
-            if (_offsets[_byAge.Dequeue().Id] == oldest.Offset)
-                _offsets.Remove(oldest.Id);
+            if (_offsets[_byAge.Dequeue().Id] == oldest.Offset && _offsets.Remove(oldest.Id))
+                _delayEnds.Remove(oldest.Id);
         }
 
         if (_byAge.Capacity > (4L * Count) + Guaranteed)
         {
             _byAge.TrimExcess();
             _offsets.TrimExcess();
+            _delayEnds.TrimExcess();
         }
     }
 }

@@ -63,13 +63,14 @@ internal sealed class TransientQueue : Deadline
     public async ValueTask<List<int>> AppendAsync(ReadOnlyMemory<byte> batches)
     {
         if (Rules.OfRefused == Overflow.DropOldest)
-            return Append(batches, default, credit: 0);
+            return Append(batches, default, credit: 0, []);
         await _limitedAppends.EnterAsync(CancellationToken.None);
         try
         {
             // In this order, a concurrent fetch can only make the limit too generous.
             long credit = Share.Consumers.Credit;
-            return Append(batches, await BacklogTrimmer.CountAsync(Share), credit);
+            bool[] repeats = Rules.Deduplicates ? await MessageIds.FindAsync(Share, MessageIds.In(batches)) : [];
+            return Append(batches, await BacklogTrimmer.CountAsync(Share), credit, repeats);
         }
         finally
         {
@@ -145,7 +146,9 @@ internal sealed class TransientQueue : Deadline
     }
 
     /// <summary>Stores the records as one batch with this broker's time, from which their TTL counts.</summary>
-    private List<int> Append(ReadOnlyMemory<byte> batches, (long Records, long Bytes) waiting, long credit)
+    /// <param name="repeats">By position. The queue will drop them, so the limits do not apply.</param>
+    private List<int> Append(
+        ReadOnlyMemory<byte> batches, (long Records, long Bytes) waiting, long credit, bool[] repeats)
     {
         List<int> refused = [];
         (long now, int position) = (_resources.Now, 0);
@@ -156,7 +159,11 @@ internal sealed class TransientQueue : Deadline
             for (reader.Open(batch); reader.TryRead(out RecordView record); position++)
             {
                 (long Records, long Bytes) next = (waiting.Records + 1, waiting.Bytes + record.Value.Length);
-                if (Rules.OfRefused != Overflow.DropOldest && Rules.IsExceededBy(next.Records, next.Bytes, credit))
+                if (position < repeats.Length && repeats[position])
+                {
+                    next = waiting;
+                }
+                else if (Rules.OfRefused != Overflow.DropOldest && Rules.IsExceededBy(next.Records, next.Bytes, credit))
                 {
                     refused.Add(position);
                     continue;

@@ -1,4 +1,6 @@
 using Broker.Metadata;
+using Broker.Metadata.Exchanges;
+using Broker.Metadata.Fields;
 using Broker.Protocol.Admin;
 using Broker.Protocol.Records;
 using Broker.Server.Exchanges.Messaging.Messages;
@@ -103,6 +105,105 @@ public sealed class DeduplicationTests
             where seen.Add(body) || !delivery.IsRedelivered
             select body);
     });
+
+    [Theory]
+    [InlineData(true, "x-max-length")]
+    [InlineData(false, "x-max-length")]
+    [InlineData(true, "x-max-length-bytes")]
+    [InlineData(false, "x-max-length-bytes")]
+    public void A_full_queue_confirms_a_repeat_and_does_not_dead_letter_it(bool isDurable, string limit)
+    {
+        using var world = new RoutedWorld();
+        ChannelClient client = new(world, 0);
+        client.Declare("dead", isDurable: true);
+        client.BindFanout("dead");
+        client.Declare(
+            "q", isDurable, (Window, 10_000), (limit, 2), ("x-overflow", "reject-publish-dlx"),
+            ("x-dead-letter-exchange", "amq.fanout"));
+        client.Do(channel => channel.SelectConfirms());
+
+        Assert.Equal("+ + + +", Confirms("a", "a", "a", "b"));
+        Assert.Equal("+ - + - +", Confirms("b", "c a d b"));
+        world.World.RunFor(TimeSpan.FromSeconds(11));
+        Assert.Equal("-", Confirms("a"));
+        Assert.Equal(("a b", "c d a"), (client.Drain("q"), client.Drain("dead")));
+
+        string Confirms(params string[] rounds)
+        {
+            int before = client.Confirmed.Count;
+            foreach (string ids in rounds)
+            {
+                int expected = client.Confirmed.Count + ids.Split(' ').Length;
+                Send(client, ids);
+                world.Until(() => client.Confirmed.Count == expected);
+            }
+
+            return string.Join(' ', client.Confirmed.Values.Skip(before).Select(isAccepted => isAccepted ? "+" : "-"));
+        }
+    }
+
+    [Fact]
+    public void A_full_queue_accepts_the_repeats_of_any_producer()
+    {
+        using var world = new RoutedWorld();
+        ChannelClient client = new(world, 0);
+        client.Declare("q", true, (Window, 600_000), ("x-max-length", 2), ("x-overflow", "reject-publish"));
+        Destination queue = new("q", client.Find("q")!.Id, 1, IsQueue: true);
+
+        Assert.Equal([true, true, true, true, true, false], "a a a b a c".Split(' ').Select(IsAccepted));
+        Assert.Equal("a b", client.Drain("q"));
+
+        bool IsAccepted(string id)
+        {
+            OutgoingRecord record = RoutedWorld.Records(id)[0];
+            record = record with { Headers = [new(QueueHeaders.MessageId, record.Value!.Value.ToArray())] };
+            return world.Run(client.Id, async () => await world.Open(client.Id).ProduceAsync(queue, [record]))
+                is [{ Error: null }];
+        }
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_repeated_delayed_message_is_dropped_but_a_consumer_can_retry_through_a_delay(bool isDurable)
+    {
+        using var world = new RoutedWorld();
+        ChannelClient client = new(world, 0);
+        client.Declare("q", isDurable, (Window, 600_000));
+        world.Run(client.Id, () => client.Connection.Topology.DeclareExchangeAsync(
+            "later", ExchangeDeclaration.Delayed, isDurable: true, isAutoDelete: false, isInternal: false,
+            FieldTable.Of(("x-delayed-type", FieldValue.Of("fanout")))));
+        world.Run(client.Id, () => client.Connection.Topology.BindAsync("later", BindingKind.Queue, "q", "", default));
+
+        // The first copy is still waiting in the queue.
+        Delay("a", 100, thenMs: 2000);
+        Delay("a", 100, thenMs: 2000);
+        client.Consume("q", noAck: true);
+        client.Expect("a");
+
+        // The first copy is delivered before the repeat is due.
+        Delay("b", 3000, thenMs: 2000);
+        Delay("b", 3000, thenMs: 5000);
+        client.Expect("a b");
+
+        // Each follows a delivery.
+        Delay("b", 3000, thenMs: 5000);
+        Delay("b", 3000, thenMs: 5000);
+        client.Expect("a b b b");
+
+        // Another delay or body is another message.
+        Delay("c", 1000, thenMs: 0);
+        Delay("c", 2000, thenMs: 0);
+        Delay("d", 2000, thenMs: 5000, id: "c");
+        client.Expect("a b b b c c d");
+
+        void Delay(string body, int ms, int thenMs, string? id = null)
+        {
+            FieldTable headers = FieldTable.Of(("x-delay", FieldValue.Of(ms)));
+            client.Send("", body, new() { MessageId = id ?? body, Headers = headers }, "later");
+            world.World.RunFor(TimeSpan.FromMilliseconds(thenMs));
+        }
+    }
 
     [Fact]
     public void A_dead_letter_returns_to_its_queue()

@@ -223,9 +223,9 @@ public sealed class BacklogPolicyTests
         using var world = new QueueWorld(1, $"errors.deadletterqueue.loop.action={action}");
         Destination other = world.Brokers.Create("other");
         Configure(world, ConfigResource.Group, "jobs", ShareConfigTable.DeadLetterTopic, other.Name);
-        world.Send("first broker-dlq-hops=15", "looping broker-dlq-hops=16");
+        world.Send("first broker-dlq-hops=15", "looping broker-dlq-hops=16", "last");
         world.Brokers.Work(world.Entry, world.Queue, Settlement.Reject);
-        Assert.Equal(["first"], world.Brokers.ReadAll(world.Entry, other).Select(ValueOf));
+        Assert.Equal(["first", "last"], world.Brokers.ReadAll(world.Entry, other).Select(ValueOf));
         Assert.True(world.Warns(warning));
 
         Configure(world, ConfigResource.Group, "jobs", ShareConfigTable.DeadLetterTopic, "jobs.dlq");

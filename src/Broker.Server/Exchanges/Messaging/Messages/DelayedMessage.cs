@@ -3,6 +3,7 @@ using System.Text;
 using Broker.Metadata.Exchanges;
 using Broker.Metadata.Fields;
 using Broker.Protocol.Records;
+using Broker.Server.Queues.State;
 using Broker.Server.Routing;
 
 namespace Broker.Server.Exchanges.Messaging.Messages;
@@ -25,6 +26,10 @@ internal static class DelayedMessage
             record.Headers![^1],
         ],
     };
+
+    /// <summary>For a due message on its way to a deduplicating queue. The envelope must stay last.</summary>
+    public static OutgoingRecord Stamp(OutgoingRecord record, DelayStamp stamp) =>
+        record with { Headers = [new(DelayStamp.Header, stamp.ToBytes()), .. record.Headers!] };
 
     /// <summary>The message as it is routed once it has expired. Its delay is what remains, or else negative.</summary>
     /// <param name="remainingMs">Zero if it is due.</param>

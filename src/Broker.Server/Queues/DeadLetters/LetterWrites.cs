@@ -1,0 +1,89 @@
+using Broker.Model;
+using Broker.Server.Controller;
+using Broker.Server.Queues.State;
+
+namespace Broker.Server.Queues.DeadLetters;
+
+/// <summary>
+/// The writes in flight from one share-partition to the targets of its dead-letter exchange. They run concurrently, so
+/// a target that does not respond delays only its own letters. Not thread-safe.
+/// </summary>
+/// <param name="changed">Fires when a write ends.</param>
+internal sealed class LetterWrites(ILetterRouter router, LetterLanes lanes, Pulse changed)
+{
+    private const int MaxBytes = 4 << 20;
+    private const int MinBytesPerWrite = 4 << 10;
+
+    private readonly List<Write> _running = [];
+    private long _bytes;
+
+    public bool IsIdle => _running.Count == 0;
+
+    public bool IsFull => _bytes >= MaxBytes;
+
+    public bool HasEnded => _running.Exists(write => write.HasEnded);
+
+    /// <summary>Starts a write if the first letters are next for the target. The task never fails.</summary>
+    public Task? TryStart(TopicId target, IEnumerable<RoutedLetter> letters, long now)
+    {
+        RoutedLetter[] next = [.. letters.Take(lanes.BeginWrite(target, letters.Select(each => each.Offset), now))];
+        if (next is [])
+            return null;
+        Write write = new(target, next, Math.Max(MinBytesPerWrite, next.Sum(each => (long)each.Bytes)));
+        _running.Add(write);
+        _bytes += write.Bytes;
+        return RunAsync(write);
+    }
+
+    /// <summary>Applies the writes that have ended. Returns the letters that all of their targets now have.</summary>
+    public OffsetSet Collect(long now)
+    {
+        OffsetSet done = new();
+        foreach (Write write in _running.FindAll(each => each.HasEnded))
+        {
+            _running.Remove(write);
+            _bytes -= write.Bytes;
+            foreach (long offset in lanes.EndWrite(
+                write.Target, write.Letters.Select(each => each.Offset).Zip(write.Refusals!), now))
+            {
+                done.Add(offset, offset + 1);
+            }
+
+            foreach (RoutedLetter letter in write.Letters.Where(each => done.Contains(each.Offset)))
+                router.CountWritten(letter);
+        }
+
+        return done;
+    }
+
+    private async Task RunAsync(Write write)
+    {
+        try
+        {
+            write.Refusals = await router.WriteAsync(write.Target, write.Letters);
+        }
+        catch (Exception failure)
+        {
+            write.Refusals = [.. Enumerable.Repeat(new LetterRefusal(failure.Message, false), write.Letters.Length)];
+        }
+
+        changed.Fire();
+    }
+
+    private sealed class Write(TopicId target, RoutedLetter[] letters, long bytes)
+    {
+        public TopicId Target => target;
+
+        public RoutedLetter[] Letters => letters;
+
+        public long Bytes => bytes;
+
+        public bool HasEnded => Refusals is not null;
+
+        public LetterRefusal?[]? Refusals
+        {
+            get => Volatile.Read(ref field);
+            set => Volatile.Write(ref field, value);
+        }
+    }
+}
