@@ -22,10 +22,12 @@ internal sealed class LetterLanes
     private const int MaxKeys = 1024;
     private const int ProbeLetters = 16;
 
-    // The pause after a review, as a multiple of its duration, and its limit.
-    private const int PauseIfChanged = 4;
-    private const int PauseIfUnchanged = 50;
+    // The pause after a review is twice its duration. If no route has changed, it also grows with the letters.
+    private const int LettersPerPauseMs = 20;
     private const int MaxPauseMs = 60_000;
+
+    /// <summary>If no route has changed, a review lets new letters go first for this long.</summary>
+    private const int MaxYieldMs = 5_000;
 
     private readonly Dictionary<TopicId, Lane> _lanes = [];
     private readonly Dictionary<TopicId, OffsetSet> _written = [];
@@ -74,7 +76,7 @@ internal sealed class LetterLanes
             {
                 0 => IsFull ? null : Take(unread, pending, int.MaxValue, unread.Remove),
                 1 => SelectLane(pending, now),
-                _ => SelectReview(pending, now, version),
+                _ => SelectReview(pending, now, version, yields: unread.Count > 0 && !IsFull),
             };
             if (found is not null)
                 return found with { IsNew = _turn == 0, Version = version };
@@ -236,11 +238,12 @@ internal sealed class LetterLanes
 
     private long ReviewDue(long version)
     {
-        (bool isChanged, long took) = (version != _review.Version, _review.Ended - _review.Started);
+        long pause = 2 * (_review.Ended - _review.Started);
+        long idlePause = Math.Max(BackoffOf(_aside.Failures), _aside.Offsets.Length / LettersPerPauseMs);
         return _unreviewed is not null ? 0
-            : isChanged && Obstacle.Error is not null ? _review.Ended + Math.Min(PauseIfChanged * took, MaxPauseMs)
+            : version != _review.Version && Obstacle.Error is not null ? _review.Ended + Math.Min(pause, MaxPauseMs)
             : _aside.IsEmpty ? long.MaxValue
-            : _review.Ended + Math.Clamp(PauseIfUnchanged * took, BackoffOf(_aside.Failures), MaxPauseMs);
+            : _review.Ended + Math.Min(Math.Max(pause, idlePause), MaxPauseMs);
     }
 
     private LetterSelection? SelectLane(RangeMap<RecordState> pending, long now)
@@ -254,9 +257,9 @@ internal sealed class LetterLanes
         return selection;
     }
 
-    private LetterSelection? SelectReview(RangeMap<RecordState> pending, long now, long version)
+    private LetterSelection? SelectReview(RangeMap<RecordState> pending, long now, long version, bool yields)
     {
-        if (ReviewDue(version) > now)
+        if (ReviewDue(version) > now - (yields && _unreviewed is null && version == _review.Version ? MaxYieldMs : 0))
             return null;
         if (_unreviewed is null)
         {
