@@ -530,12 +530,18 @@ internal sealed class SharePartition : Deadline
             long done = machine?.Ledger is { } ledger ? ledger.Start + ledger.Finished + ledger.Parked : start;
             long backlog = Math.Max(0, Store.EndOf(readCommitted: false) - done);
             long inFlight = machine is null ? 0 : machine.InFlight + machine.Ledger.Held;
+
+            // The messages of a delayed exchange wait for their expiry, and then become dead letters.
+            bool holdsDelays = _resources.Cluster.Image.Topology.FindQueue(Store.Id.Topic) is { HoldsDelays: true };
+            long delayed = holdsDelays && IsQueue
+                ? backlog - inFlight - (machine?.DeadLetters.Length ?? 0)
+                : machine?.Delayed ?? 0;
             return new ShareStateResult(ErrorCode.None, start, Term.Value, backlog)
             {
                 IsReset = machine?.Ledger.ConfigIndex == long.MaxValue,
                 TakesDeadLetters = machine is { Ledger.TakesDeadLetters: true },
                 InFlight = inFlight,
-                Delayed = Math.Min(machine?.Delayed ?? 0, backlog),
+                Delayed = Math.Clamp(delayed, 0, backlog),
                 IdleMs = inFlight > 0 || _waiters.Count > 0 ? 0 : Uptime - _lastUse,
                 OldestAgeMs = backlog > 0 ? Reader.OldestAgeMs : 0,
                 PendingDeadLetters = machine?.DeadLetters.Length ?? 0,
