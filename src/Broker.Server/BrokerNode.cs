@@ -4,6 +4,7 @@ using Broker.Metadata;
 using Broker.MetadataQuorum;
 using Broker.Model;
 using Broker.Replication;
+using Broker.Server.Admin;
 using Broker.Server.Budgets;
 using Broker.Server.Configuration;
 using Broker.Server.Configuration.Live;
@@ -540,14 +541,15 @@ public sealed class BrokerNode
         NodeAccess.Start(services, control.Watch, router, work);
         AdminTable.AddDiagnostics(services, _failures.Reports, _snapshots);
         AdminTable.AddProtections(services, control, router, consumers, replicas.Queues.Readers);
-        AdminTable.AddTracing(services, router, replicas.Queues.Readers);
+        ResourceAdmins resources = NodeAdmin.Create(services, router, consumers, parts.Peers.Mesh, replicas);
+        AdminTable.AddMessages(services, router, resources.Queues, parts.Peers.Mesh, replicas.Queues);
         TopologyService topology = AdminTable.Start(services, control, router, consumers, parts, Reports, work);
         Lazy<MessageFlow> flow =
             NodeFlow.Prepare(services, parts, control, replicas.Queues, router, consumers, topology);
         AdminTable.Open(services, topology, flow, consumers);
         Services = services;
         Host = new NodeHosts(parts, control, replicas, work)
-            .ForClients(services, router, consumers, tunnels, Reports, topology, flow);
+            .ForClients(services, router, consumers, tunnels, Reports, topology, flow, resources);
         parts.Extensions.Start(Host);
     }
 

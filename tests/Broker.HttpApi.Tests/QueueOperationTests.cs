@@ -35,6 +35,23 @@ public sealed class QueueOperationTests(ApiCluster cluster)
     }
 
     [Fact]
+    public async Task A_transient_queue_is_listed_described_shown_and_purged()
+    {
+        await cluster.Sdk.Exchanges.DeclareQueueAsync(new("fleeting", Durable: false, AutoDelete: true), token: Token);
+        await cluster.Sdk.Exchanges.PublishAsync(new("", "fleeting") { Payload = "a"u8.ToArray() }, false, Token);
+
+        JsonNode listed = (await Api.OkAsync("GET queues?search=fleeting&usage=true&sort=delayed"))["items"]![0]!;
+        JsonNode queue = await Api.OkAsync($"GET queues/{listed["id"]}");
+
+        JsonNode usage = listed["queueUsage"]!;
+        Assert.Equal("1 0 0", $"{usage["ready"]} {usage["delayed"]} {usage["pendingDeadLetters"]}");
+        Assert.Equal("1 0 0", $"{queue["backlog"]} {queue["delayed"]} {queue["pendingDeadLetters"]}");
+        Assert.NotNull(queue["declaredAs"]!["owner"]);
+        Assert.Equal(["a"], Column((await Api.OkAsync("GET queues/fleeting/jobs?topic=fleeting"))["records"], "value"));
+        Assert.Equal(1, (int)(await Api.OkAsync("POST queues/fleeting/purge", "{}"))["purged"]!);
+    }
+
+    [Fact]
     public async Task A_release_checks_its_time_and_its_queue()
     {
         await Api.OkAsync("POST queues", "{'name':'released','partitions':1}");

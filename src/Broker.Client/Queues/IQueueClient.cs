@@ -19,6 +19,14 @@ public interface IQueueClient
     /// <inheritdoc cref="QueueClient.ListAsync"/>
     Task<GroupSurvey> ListAsync(CancellationToken token = default);
 
+    /// <inheritdoc cref="QueueClient.ListCountsAsync"/>
+    Task<QueuePage> ListCountsAsync(ListQueuesRequest? request = null, CancellationToken token = default) =>
+        throw new NotSupportedException($"{GetType().Name} does not implement {nameof(ListCountsAsync)}.");
+
+    /// <inheritdoc cref="QueueClient.FindAsync"/>
+    Task<QueueName> FindAsync(QueueNameRequest request, CancellationToken token = default) =>
+        throw new NotSupportedException($"{GetType().Name} does not implement {nameof(FindAsync)}.");
+
     /// <inheritdoc cref="QueueClient.DescribeAsync"/>
     Task<QueueDescription> DescribeAsync(string group, CancellationToken token = default);
 

@@ -76,6 +76,32 @@ public sealed class QueueClient : IQueueClient
         return all with { Groups = [.. all.Groups.Where(group => group.ProtocolType == "share")] };
     }
 
+    /// <summary>
+    /// Returns one page of the queues and share groups with their counts, including transient queues. Continue until
+    /// its <c>Next</c> is null. Apache Kafka and brokers before 1.4.0 return their share groups in one page.
+    /// </summary>
+    public async Task<QueuePage> ListCountsAsync(ListQueuesRequest? request = null, CancellationToken token = default)
+    {
+        request ??= new();
+        return await Operations.TryRunAsync(QueueOperations.List, request, "the queues can't be listed", token)
+            .ConfigureAwait(false) ?? await ShareGroupCounts.ListAsync(this, request, token).ConfigureAwait(false);
+    }
+
+    /// <summary>
+    /// Finds the id, which the other methods take, of a queue that an application has declared. Without a virtual
+    /// host, the name of a share group, or one that nothing has, is its own id.
+    /// </summary>
+    /// <exception cref="RequestException">The virtual host has no such queue, or the brokers are too old.</exception>
+    public async Task<QueueName> FindAsync(QueueNameRequest request, CancellationToken token = default)
+    {
+        ArgumentNullException.ThrowIfNull(request);
+        string failed = $"queue '{request.Name}' can't be found";
+        return await Operations.TryRunAsync(QueueOperations.DescribeName, request, failed, token).ConfigureAwait(false)
+            ?? (request.VirtualHost is null
+                ? new(request.Name)
+                : throw ApacheKafka.OrOlder(failed, "a virtual host needs brokers of 1.4.0; give the queue's topic"));
+    }
+
     /// <summary>Returns a share group's members and its progress in each partition.</summary>
     /// <exception cref="RequestException">
     /// No share group has this id (<see cref="ErrorCode.GroupIdNotFound"/>).

@@ -3,11 +3,13 @@ using Broker.HttpApi.Endpoints;
 using Broker.HttpApi.Errors;
 using Broker.HttpApi.Pipeline;
 using Broker.Metadata;
+using Broker.Metadata.Exchanges;
 using Broker.Model;
 using Broker.Model.Acls;
 using Broker.Model.Quotas;
 using Broker.Protocol;
 using Broker.Protocol.Admin;
+using Broker.Server.Queues.Admin;
 using Broker.Server.Queues.Services;
 using Broker.Server.Security;
 using Broker.Server.Services;
@@ -74,6 +76,8 @@ internal static class QueueEndpoints
 
     internal static async Task<QueueInfo> DescribeAsync(ApiCall call, string group)
     {
+        if (await call.RunAsync(caller => call.Admin.Queues.FindTransientAsync(caller, group)) is { } transient)
+            return await DescribeTransientAsync(call, transient);
         var (queue, partitions) = await call.RunAsync(caller => call.Admin.Groups.DescribeShareAsync(caller, group));
         string[] operations = call.OperationsOn(Resource.Group(group));
         string? deadLetters = operations.Contains(nameof(AclOperation.DescribeConfigs))
@@ -95,6 +99,10 @@ internal static class QueueEndpoints
             Policies = usage.Policies,
             ActiveConsumer = usage.ActiveConsumer,
             Readers = usage.Readers ?? [],
+            ConsumerCount = QueueReceiver.Count(queue.Members.Length, usage.Consumers),
+            InFlight = isKnown ? partitions.Sum(each => each.InFlight) : null,
+            Delayed = isKnown ? partitions.Sum(each => each.Delayed) : null,
+            PendingDeadLetters = isKnown ? partitions.Sum(each => each.PendingDeadLetters) : null,
         };
     }
 
@@ -141,6 +149,28 @@ internal static class QueueEndpoints
 
     internal static bool IsQueue(ApiCall call, string name) =>
         call.Services.Cluster.Image.FindTopic(name) is { Settings.IsQueue: true };
+
+    /// <summary>It has no group, so the ACLs of its topic name apply.</summary>
+    private static async Task<QueueInfo> DescribeTransientAsync(ApiCall call, QueueRow row)
+    {
+        await call.Admin.Queues.Counter.ReadAllAsync(call.Context with { Timeout = QueueListing.CountTimeout }, [row]);
+        (QueueDeclaration queue, QueueSummary counts) = (row.Queue.Transient!, row.ToSummary());
+        return new(row.Id, counts.State, counts.Backlog, null, call.OperationsOn(Resource.Topic(queue.Topic)), [], [])
+        {
+            OwnsTopic = false,
+            Protections = [],
+            DeclaredAs = DeclaredName.Of(queue),
+            Consumers = [],
+            DeadLetters = null,
+            Policies = null,
+            ActiveConsumer = null,
+            Readers = [],
+            ConsumerCount = counts.Consumers ?? 0,
+            InFlight = counts.InFlight,
+            Delayed = counts.Delayed,
+            PendingDeadLetters = counts.PendingDeadLetters,
+        };
+    }
 
     private static async Task<RedriveResponse> RedriveAllAsync(ApiCall call, string group, RedriveRequest request)
     {
@@ -225,7 +255,16 @@ internal sealed record QueueInfo(
     public required IReadOnlyList<QueueReceiver> Consumers { get; init; }
 
     [Description("The consumers of all protocols.")]
-    public int ConsumerCount => QueueReceiver.Count(Members.Count, Consumers);
+    public int ConsumerCount { get; init; }
+
+    [Description("The part of the backlog that consumers hold. Null if unknown.")]
+    public required long? InFlight { get; init; }
+
+    [Description("The part of the backlog that waits for a time or for its delayed exchange. Null if unknown.")]
+    public required long? Delayed { get; init; }
+
+    [Description("The part of the backlog that waits for its dead-letter destination. Null if unknown.")]
+    public required long? PendingDeadLetters { get; init; }
 
     [Description("Those that were neither redriven nor received. Null if unknown.")]
     public required long? DeadLetters { get; init; }

@@ -1,89 +1,107 @@
 using System.ComponentModel;
+using System.Text.Json.Serialization;
 using Broker.HttpApi.Endpoints;
 using Broker.HttpApi.Statistics;
-using Broker.Server.Routing.Requests;
+using Broker.Metadata.Exchanges;
+using Broker.Server.Queues.Admin;
+using Broker.Server.Security;
 
 namespace Broker.HttpApi.Queues;
 
-/// <summary>Searches, sorts and pages share groups, and adds their declared names, counts and rates.</summary>
+/// <summary>Searches, sorts and pages the broker's list of queues, and adds their rates.</summary>
 internal static class QueueListing
 {
+    /// <summary>For each step of counting. A list must not wait for a failover.</summary>
+    public static readonly TimeSpan CountTimeout = TimeSpan.FromSeconds(3);
+
+    /// <summary>Up to this many share groups are all described at once, so their order does not matter.</summary>
+    private const int FewGroups = 8;
+
     public static async Task<GroupPage> ListAsync(
         ApiCall call, string? search, string? after, int? limit, string? sort, bool? descending, bool? usage)
     {
-        var (all, unavailable) = await call.RunAsync(caller => call.Admin.Groups.ListAsync(caller));
-        QueueRow[] rows =
-        [
-            .. from each in all
-               where each.IsShare
-               let declared = DeclaredName.Of(call, each.Id)
-               where Paging.Matches(each.Id, search) || (declared is not null
-                   && (Paging.Matches(declared.Name, search) || Paging.Matches(declared.VirtualHost, search)))
-               select new QueueRow(each, declared),
-        ];
+        var (all, unavailable) = await call.RunAsync(call.Admin.Queues.ListAsync);
+        QueueRow[] rows = Array.FindAll(all, each => Paging.Matches(each.Id, search)
+            || (each.Queue.Declaration is { } declared
+                && (Paging.Matches(declared.Name, search) || Paging.Matches(declared.VirtualHost, search))));
+        Lazy<Dictionary<(string, JobStep), double>?> rates = new(() => RatesOf(call));
 
         // Only the sorted column is read for all queues, and the others for the page.
-        QueueCounts counts = new(call);
+        (QueueRowCounter counter, CallContext counting) =
+            (call.Admin.Queues.Counter, call.Context with { Timeout = CountTimeout });
         await (sort switch
         {
-            "ready" or "in_flight" => counts.ReadJobsAsync(rows),
-            "dead_letters" => counts.ReadDeadLettersAsync(rows),
-            "consumers" => counts.ReadConsumersAsync(rows),
+            "ready" or "in_flight" or "delayed" or "pending_dead_letters" =>
+                counter.ReadMessagesAsync(counting, await LargestFirstAsync(call, rows)),
+            "dead_letters" => counter.ReadDeadLettersAsync(counting, rows),
+            "consumers" => counter.ReadConsumersAsync(
+                counting, [.. rows.OrderByDescending(each => RateOf(each, JobStep.Delivered))]),
             _ => Task.CompletedTask,
         });
         Page<QueueRow> page = new Sorting<QueueRow>(sort, descending)
-            .Text("name", each => each.Declared?.Name ?? each.Group.Id)
-            .Text("virtual_host", each => each.Declared?.VirtualHost)
-            .Number("ready", each => each.Ready).Number("in_flight", each => each.InFlight)
+            .Text("name", each => each.Queue.Declaration?.Name ?? each.Id)
+            .Text("virtual_host", each => each.Queue.Declaration?.VirtualHost)
+            .Number("ready", each => each.Depth?.Ready).Number("in_flight", each => each.Depth?.Unacknowledged)
+            .Number("delayed", each => each.Depth?.Delayed)
+            .Number("pending_dead_letters", each => each.Depth?.PendingDeadLetters)
             .Number("dead_letters", each => each.DeadLetters).Number("consumers", each => each.Consumers)
-            .Number("published", each => counts.RateOf(each, JobStep.Published))
-            .Number("delivered", each => counts.RateOf(each, JobStep.Delivered))
-            .Number("acknowledged", each => counts.RateOf(each, JobStep.Accepted))
-            .PageOf(rows, each => each.Group.Id, after, limit);
+            .Number("published", each => RateOf(each, JobStep.Published))
+            .Number("delivered", each => RateOf(each, JobStep.Delivered))
+            .Number("acknowledged", each => RateOf(each, JobStep.Accepted))
+            .PageOf(rows, each => each.Id, after, limit);
         if (usage == true)
-            await counts.ReadAllAsync(page.Items);
+            await counter.ReadAllAsync(counting, page.Items);
 
         return GroupPage.Of(
             page.Select(each => GroupSummary.Of(each.Group) with
             {
-                DeclaredAs = each.Declared,
+                DeclaredAs = each.Queue.Declaration is { } declared ? DeclaredName.Of(declared) : null,
                 QueueUsage = usage == true ? UsageOf(each) : null,
             }),
             unavailable);
 
+        double? RateOf(QueueRow row, JobStep step) =>
+            row is { IsDescribable: true, IsTransient: false } && rates.Value is { } known
+            && (row.Store is null || call.Services.Authorizer.CanSeeTopic(call.Context, row.Id))
+                ? Math.Round(known.GetValueOrDefault((row.Id, step)), 3)
+                : null;
+
         QueueUsageInfo UsageOf(QueueRow row) => new(
-            row.Ready, row.InFlight, row.DeadLetters, row.Consumers, counts.RateOf(row, JobStep.Published),
-            counts.RateOf(row, JobStep.Delivered), counts.RateOf(row, JobStep.Accepted));
+            row.Depth?.Ready, row.Depth?.Unacknowledged, row.DeadLetters, row.Consumers, RateOf(row, JobStep.Published),
+            RateOf(row, JobStep.Delivered), RateOf(row, JobStep.Accepted), row.Depth?.Delayed,
+            row.Depth?.PendingDeadLetters);
     }
-}
 
-/// <summary>A share group in a list. A count is null until it has been read.</summary>
-internal sealed class QueueRow(CoordinatedGroup group, DeclaredName? declared)
-{
-    public CoordinatedGroup Group => group;
+    private static Dictionary<(string, JobStep), double>? RatesOf(ApiCall call) => call.Resolve<LagSampler>().Rates
+        .Latest()?.Where(each => call.Services.Authorizer.CanSeeTopic(call.Context, each.Key.Topic))
+        .AggregateBy(each => (each.Key.Group!, each.Key.Step), 0.0, (sum, each) => sum + each.Value).ToDictionary();
 
-    public DeclaredName? Declared => declared;
-
-    public long? Ready { get; set; }
-
-    public long? InFlight { get; set; }
-
-    public long? DeadLetters { get; set; }
-
-    public int? Consumers { get; set; }
-
-    /// <summary>The consumers that its leaders know, which leaves out unnamed HTTP workers.</summary>
-    public int? Sessions { get; set; }
+    /// <summary>Only a limited number of the groups that read ordinary topics is counted.</summary>
+    private static async Task<QueueRow[]> LargestFirstAsync(ApiCall call, QueueRow[] rows)
+    {
+        if (rows.Count(each => each.Store is null) <= FewGroups)
+            return rows;
+        LagSurvey lags = await call.Resolve<ClusterActivity>().LagsAsync(call.Services, call.Token);
+        var backlogs = lags.ByTopic.SelectMany(topic => topic).ToLookup(each => each.Group, each => each.Lag);
+        return [.. rows.OrderByDescending(each => backlogs[each.Id].Sum())];
+    }
 }
 
 /// <summary>The name by which AMQP 0-9-1 clients know a queue.</summary>
 internal sealed record DeclaredName(string Name, string VirtualHost)
 {
+    [Description("The broker that holds a transient queue, which has no topic. Null for a replicated queue.")]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public int? Owner { get; init; }
+
+    public static DeclaredName Of(QueueDeclaration queue) =>
+        new(queue.Name, queue.VirtualHost) { Owner = queue.IsTransient ? queue.Owner.Value : null };
+
     /// <summary>Null if the queue was not declared, or its topic is hidden from the caller.</summary>
     public static DeclaredName? Of(ApiCall call, string group) =>
         call.Services.Cluster.Image is var image && image.FindTopic(group) is { } topic
         && image.Topology.FindQueue(topic.Id) is { } queue && call.Services.Authorizer.CanSeeTopic(call.Context, group)
-            ? new(queue.Name, queue.VirtualHost)
+            ? Of(queue)
             : null;
 }
 
@@ -94,4 +112,6 @@ internal sealed record QueueUsageInfo(
     int? Consumers,
     double? PublishedPerSecond,
     double? DeliveredPerSecond,
-    double? AcknowledgedPerSecond);
+    double? AcknowledgedPerSecond,
+    [property: Description("The part of ready that waits for a time or for its delayed exchange.")] long? Delayed,
+    [property: Description("They wait for their destination, and are not ready.")] long? PendingDeadLetters);

@@ -30,6 +30,18 @@ public static class QueueOperations
             IsIdempotent = true,
         };
 
+    public static AdminOperation<ListQueuesRequest, QueuePage> List { get; } =
+        new("ListQueues", QueueJson.Default.ListQueuesRequest, QueueJson.Default.QueuePage)
+        {
+            IsIdempotent = true,
+        };
+
+    public static AdminOperation<QueueNameRequest, QueueName> DescribeName { get; } =
+        new("DescribeQueueName", QueueJson.Default.QueueNameRequest, QueueJson.Default.QueueName)
+        {
+            IsIdempotent = true,
+        };
+
     public static AdminOperation<ReleaseJobsRequest, ReleaseJobsResponse> Release { get; } =
         new("ReleaseJobs", QueueJson.Default.ReleaseJobsRequest, QueueJson.Default.ReleaseJobsResponse)
         {
@@ -81,6 +93,10 @@ public static class QueueOperations
 [JsonSerializable(typeof(SafeDefaultsResponse))]
 [JsonSerializable(typeof(QueueUsageRequest))]
 [JsonSerializable(typeof(QueueUsage))]
+[JsonSerializable(typeof(ListQueuesRequest))]
+[JsonSerializable(typeof(QueuePage))]
+[JsonSerializable(typeof(QueueNameRequest))]
+[JsonSerializable(typeof(QueueName))]
 [JsonSerializable(typeof(ReleaseJobsRequest))]
 [JsonSerializable(typeof(ReleaseJobsResponse))]
 [JsonSerializable(typeof(ConfigureQueueRequest))]

@@ -71,4 +71,5 @@ public static class PeerMethods
     public static readonly PeerMethod ListConnections = new(209);
     public static readonly PeerMethod CloseConnection = new(210);
     public static readonly PeerMethod ExchangeRates = new(211);
+    public static readonly PeerMethod TransientRead = new(215);
 }

@@ -65,7 +65,5 @@ internal sealed class ExtensionHost : ClusterHost
 
     public required ActivityReports Activity { get; init; }
 
-    public required OffsetRanges Ranges { get; init; }
-
     public required ClientTunnels Tunnels { get; init; }
 }

@@ -1,5 +1,4 @@
 using System.Text.Json.Serialization;
-using System.Text.Json.Serialization.Metadata;
 using Broker.Metadata;
 using Broker.Model;
 using Broker.Replication;
@@ -12,8 +11,7 @@ namespace Broker.Server.Monitoring;
 /// broker is unreachable or predates these calls. Callers authorize. Thread-safe.
 /// </summary>
 internal sealed partial class ActivityReports(
-    PeerMesh mesh, TopicActivity topics, QueueActivity queues, QueueDepths depths,
-    Func<ConnectionQuery, ConnectionReport> connections)
+    PeerMesh mesh, TopicActivity topics, QueueActivity queues, Func<ConnectionQuery, ConnectionReport> connections)
 {
     public static readonly PeerCall<NoBody, TopicUsage[]> TopicsCall = new(
         PeerMethods.TopicActivity, PeerCodec.Empty, PeerCodec.Json(ActivityJson.Default.TopicUsageArray));
@@ -25,14 +23,6 @@ internal sealed partial class ActivityReports(
         PeerMethods.QueueCounters, PeerCodec.Empty, PeerCodec.Json(ActivityJson.Default.QueueCounters))
     {
         RequiredLevel = FeatureLevel.QueuePolicies,
-    };
-
-    public static readonly PeerCall<QueuePart[], QueueDepth?[]> DepthsCall = new(
-        PeerMethods.QueueDepths,
-        PeerCodec.Json(ActivityJson.Default.QueuePartArray),
-        PeerCodec.Json((JsonTypeInfo<QueueDepth?[]>)ActivityJson.Default.QueueDepthArray!))
-    {
-        RequiredLevel = FeatureLevel.Policies,
     };
 
     public static readonly PeerCall<ConnectionQuery, ConnectionReport> ConnectionsCall = new(
@@ -61,11 +51,6 @@ internal sealed partial class ActivityReports(
             await Task.Yield();
             return queues.Read();
         });
-        mesh.Serve(DepthsCall, async (_, parts, _) =>
-        {
-            await Task.Yield();
-            return depths.Read(parts);
-        });
         mesh.Serve(ConnectionsCall, async (_, query, _) =>
         {
             await Task.Yield();
@@ -88,11 +73,6 @@ internal sealed partial class ActivityReports(
             ? queues.Read()
             : (await mesh.SendAsync(broker, QueuesCall, default, CallTimeout, token)).Value;
 
-    public async Task<QueueDepth?[]?> DepthsAsync(BrokerId broker, QueuePart[] parts, CancellationToken token) =>
-        broker == mesh.Self.Broker
-            ? depths.Read(parts)
-            : (await mesh.SendAsync(broker, DepthsCall, parts, CallTimeout, token)).Value;
-
     public async Task<ConnectionReport?> ConnectionsAsync(
         BrokerId broker, ConnectionQuery query, CancellationToken token) =>
         broker == mesh.Self.Broker
@@ -102,8 +82,6 @@ internal sealed partial class ActivityReports(
     [JsonSerializable(typeof(TopicUsage[]))]
     [JsonSerializable(typeof(GroupLag[]))]
     [JsonSerializable(typeof(QueueCounters))]
-    [JsonSerializable(typeof(QueuePart[]))]
-    [JsonSerializable(typeof(QueueDepth[]))]
     [JsonSerializable(typeof(ConnectionQuery))]
     [JsonSerializable(typeof(ConnectionReport))]
     private sealed partial class ActivityJson : JsonSerializerContext;

@@ -9,6 +9,7 @@ using Broker.Protocol.Admin.Replies;
 using Broker.Protocol.Admin.Restoring;
 using Broker.Protocol.Admin.Teams;
 using Broker.Protocol.Admin.Tracing;
+using Broker.Replication;
 using Broker.Server.Admin;
 using Broker.Server.Admin.Checks;
 using Broker.Server.Admin.Protecting;
@@ -39,7 +40,6 @@ internal static class AdminTable
         NodeParts parts, BrokerReports reports, NodeWork work)
     {
         QueueDeleter deleter = AddQueues(services, control, router, consumers, parts, work);
-        AddJobs(services, router);
         AddRestores(services, control, router, parts.Extensions, deleter, reports, work);
         StallAdmin stalls = new(services.Cluster, consumers, services.Authorizer, services.Audit);
         services.Admin.Add(QueueOperations.Release, stalls.ReleaseAsync);
@@ -83,12 +83,21 @@ internal static class AdminTable
         services.Admin.Add(ProtectionOperations.Review, reviewer.ReviewAsync);
     }
 
-    /// <summary>Call before <see cref="Start"/>.</summary>
-    public static void AddTracing(NodeServices services, Router router, ITopicReaders readers)
+    /// <summary>Adds the operations that count, show and purge messages. Call before <see cref="Start"/>.</summary>
+    public static void AddMessages(
+        NodeServices services, Router router, QueueCatalog catalog, PeerMesh mesh, NodeQueues queues)
     {
+        QueueNames names = new(services.Cluster, router.Subscriptions, services.Authorizer);
+        services.Admin.Add(QueueOperations.DescribeName, names.DescribeAsync);
+        services.Admin.Add(QueueOperations.List, catalog.PageAsync);
+        TransientReader transient = new(mesh, queues.Transient);
+        transient.Serve();
+        AddJobs(services, router, names, transient);
         RecordFates fates = new(
-            services.Cluster, readers, services.ShareStates!, new(router.Requests), services.Authorizer, services.Time);
-        MessageTracer tracer = new(services.Cluster, router, fates, services.Authorizer, services.Time);
+            services.Cluster, queues.Readers, services.ShareStates!, new(router.Requests), services.Authorizer,
+            services.Time);
+        MessageTracer tracer =
+            new(services.Cluster, router, names, transient, fates, services.Authorizer, services.Time);
         services.Admin.Add(TraceOperations.Trace, tracer.TraceAsync);
     }
 
@@ -174,23 +183,22 @@ internal static class AdminTable
         ReplyQueues replies = new(services.Admin, log, services.Authorizer);
         services.Admin.Add(ReplyOperations.Open, replies.OpenAsync);
         services.Admin.Add(ReplyOperations.Close, replies.CloseAsync);
-        QueueDirectory directory =
-            new(router.Leaders, consumers, topology, services.ConfigAlteration, services.Admin, services.Audit);
+        QueueDirectory directory = new(router.Leaders, consumers, topology, services.ConfigAlteration, services.Admin);
         services.Admin.Add(ReplyOperations.Send, new ReplySender(router, topology, directory, time).SendAsync);
         return topology;
     }
 
-    private static void AddJobs(NodeServices services, Router router)
+    private static void AddJobs(NodeServices services, Router router, QueueNames names, TransientReader transient)
     {
         JobTopics topics = new(services.Cluster, router.Subscriptions, services.Authorizer);
         JobPurger purger = new(
-            services.Cluster, topics, services.ShareGroupService, services.ShareStates!, services.ProtectionGuard,
-            services.Audit);
+            services.Cluster, names, topics, services.ShareGroupService, services.ShareStates!, router.Leaders,
+            services.ProtectionGuard, services.Audit);
         QueueTrimmer trimmer = new(services.Cluster, services.ShareStates!, services.Authorizer, services.Audit);
         services.Admin.Add(QueueOperations.Trim, trimmer.TrimAsync);
         JobBrowser browser = new(
-            services.Cluster, topics, router, services.ShareStates!, services.QueueUses, services.Options.Groups.Share,
-            services.Time);
+            services.Cluster, names, topics, router, services.ShareStates!, transient, services.QueueUses,
+            services.Options.Groups.Share, services.Time);
         services.Admin.Add(QueueOperations.Purge, purger.PurgeAsync);
         services.Admin.Add(QueueOperations.Peek, browser.PeekAsync);
     }

@@ -1,4 +1,8 @@
+using Broker.Replication;
 using Broker.Server.Admin;
+using Broker.Server.Monitoring;
+using Broker.Server.Queues.Admin;
+using Broker.Server.Queues.Messaging;
 using Broker.Server.Queues.Routing;
 using Broker.Server.Routing;
 using Broker.Server.Routing.Requests;
@@ -8,7 +12,8 @@ namespace Broker.Server.Node;
 /// <summary>Builds the services with which other protocols administer what Kafka clients route themselves.</summary>
 internal static class NodeAdmin
 {
-    public static ResourceAdmins Create(NodeServices services, Router router)
+    public static ResourceAdmins Create(
+        NodeServices services, Router router, ConsumerRegistry consumers, PeerMesh mesh, NodeReplicas replicas)
     {
         var logs = new LogRequests(router.Requests, router.Leaders);
         var topics = new TopicAdmin(services.Cluster, services.MetadataService, services.TopicService, logs);
@@ -19,6 +24,15 @@ internal static class NodeAdmin
             services.Cluster.Self, services.ConfigService, services.ConfigAlteration,
             new BrokerConfigRequests(router.Requests, services.Cluster));
         var placement = new PlacementAdmin(services.ReassignmentService, services.BalancerService, configs);
-        return new ResourceAdmins(topics, groups, configs, placement);
+        var depths = new QueueDepths(
+            services.Cluster, mesh, replicas.Queues.Replicas, replicas.Queues.Transient, services.Time);
+        depths.Serve();
+        var counter = new QueueRowCounter(
+            services.Cluster, depths, new OffsetRanges(mesh, replicas.Partitions), groups, router.Subscriptions,
+            new ShareGroupRequests(router.Requests), consumers, services.Admin, services.LiveOptions,
+            services.Authorizer, services.Time);
+        var names = new QueueNames(services.Cluster, router.Subscriptions, services.Authorizer);
+        var queues = new QueueCatalog(services.Cluster, names, groups, counter, services.Authorizer);
+        return new ResourceAdmins(topics, groups, configs, placement, queues);
     }
 }

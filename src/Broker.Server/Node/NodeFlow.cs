@@ -43,7 +43,7 @@ internal static class NodeFlow
         }
 
         QueueDirectory NewDirectory() =>
-            new(router.Leaders, consumers, topology, services.ConfigAlteration, services.Admin, services.Audit);
+            new(router.Leaders, consumers, topology, services.ConfigAlteration, services.Admin);
 
         FullTeams NewFullTeams() => new(services.Cluster, control.Teams.Bytes, services.Authorizer, services.Time);
     }

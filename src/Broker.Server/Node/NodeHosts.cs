@@ -1,3 +1,4 @@
+using Broker.Server.Admin;
 using Broker.Server.Exchanges.Messaging;
 using Broker.Server.Exchanges.Services;
 using Broker.Server.Extensions;
@@ -36,7 +37,7 @@ internal sealed class NodeHosts(NodeParts parts, NodeControl control, NodeReplic
 
     public ExtensionHost ForClients(
         NodeServices services, Router router, ConsumerRegistry consumers, ClientTunnels tunnels,
-        BrokerReports reports, TopologyService topology, Lazy<MessageFlow> flow) => new()
+        BrokerReports reports, TopologyService topology, Lazy<MessageFlow> flow, ResourceAdmins resources) => new()
         {
             Context = parts.Extensions.Context,
             Cluster = control.View,
@@ -56,7 +57,7 @@ internal sealed class NodeHosts(NodeParts parts, NodeControl control, NodeReplic
             Clients = parts.Listeners.Clients!,
             SchemaLog = new SchemaLog(router, services.CoordinatorTopics.Schemas),
             SubjectGuard = new(control.View, replicas.Queues.Readers, services.ProtectionGuard, services.Authorizer),
-            Resources = NodeAdmin.Create(services, router),
+            Resources = resources,
             AclService = services.AclService,
             UserService = services.UserService,
             QuotaService = services.QuotaService,
@@ -65,7 +66,6 @@ internal sealed class NodeHosts(NodeParts parts, NodeControl control, NodeReplic
             ShareGroupService = services.ShareGroupService,
             Reports = reports,
             Activity = parts.Metrics.ServeActivity(parts, control, replicas),
-            Ranges = new(parts.Peers.Mesh, replicas.Partitions),
             Tunnels = tunnels,
         };
 }

@@ -145,9 +145,7 @@ internal sealed class NodeMetrics(BrokerOptions options, BrokerEnvironment envir
             control.View, replicas.Partitions, new TopicRates(_traffic!, environment.Time), _lag!, replicas.Groups,
             replicas.Queues.Replicas);
         var queues = new QueueActivity(_traffic!, replicas.Queues.Traffic, environment.Time);
-        var depths = new QueueDepths(replicas.Queues.Replicas, replicas.Queues.Transient);
-        var reports =
-            new ActivityReports(parts.Peers.Mesh, topics, queues, depths, parts.Listeners.Clients!.Open.ListKafka);
+        var reports = new ActivityReports(parts.Peers.Mesh, topics, queues, parts.Listeners.Clients!.Open.ListKafka);
         reports.Serve();
         return reports;
     }

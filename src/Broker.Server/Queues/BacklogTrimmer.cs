@@ -92,12 +92,12 @@ internal static class BacklogTrimmer
         await share.Indexer.SweepAsync();
         DropOverflow(share);
         using (share.Enter(out DeliveryMachine? machine))
-        {
-            return machine is null
-                ? default
-                : (Math.Max(0, share.Limit - machine.Cuts.NotWaiting), machine.Cuts.WaitingBytes());
-        }
+            return machine is null ? default : (ReadyIn(share, machine), machine.Cuts.WaitingBytes());
     }
+
+    /// <summary>The records that wait, as every count reports them. Call it under the share-partition's lock.</summary>
+    public static long ReadyIn(SharePartition share, DeliveryMachine machine) =>
+        Math.Max(0, share.Limit - machine.Cuts.NotWaiting);
 
     /// <summary>Applies the limits and expiry that are due, and waits for the resulting dead letters.</summary>
     public static async Task SendDueLettersAsync(SharePartition share, TimeSpan? timeout)

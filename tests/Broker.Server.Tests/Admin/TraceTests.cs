@@ -211,7 +211,7 @@ public sealed class TraceTests
         await using BrokerClient client = await cluster.ConnectAsync(Token);
         (TraceRequest, string)[] cases =
         [
-            (new("", 0), "is empty"), (new("7", 0, Field: "body"), "header:NAME"), (new("7", -1), "'from'"),
+            (new("", 0), "is empty"), (new("7", 0, Field: "subject"), "header:NAME"), (new("7", -1), "'from'"),
             (new("7", 0, Field: "header:"), "header:NAME"), (new("7", 5, 4), "'from'"),
             (new("7", 0, Cursor: "a/b"), "cursor"), (new("7", 0, Topics: ["typo"]), "does not exist"),
         ];

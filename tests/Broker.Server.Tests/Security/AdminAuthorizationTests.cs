@@ -59,6 +59,8 @@ public sealed class AdminAuthorizationTests
             [OnCluster(Alter), OnTopic(Read), OnTopic(Create, "copy")]),
         new("ListTopicRestores", "{'Topic':'orders.dlq'}", [OnTopic(Describe, DeadLetters)]),
         new("DescribeQueueUsage", "{'Group':'orders'}", [OnGroup(Describe)]),
+        new("ListQueues", "{}", []),
+        new("DescribeQueueName", "{'Name':'orders'}", []),
         new("ReleaseJobs", "{'Group':'orders','HeldMs':1000}", [OnGroup(Read)], Audits: "ReleaseJobs"),
         new("ListAccessDependencies", "{}", [OnCluster(Describe)]),
         new("DescribeVisibility", "{'Prefixes':[]}", []),

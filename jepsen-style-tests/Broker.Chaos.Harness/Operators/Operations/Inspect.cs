@@ -21,6 +21,8 @@ internal sealed class Inspect() : OperatorAction("inspect", weight: 2)
         await calls.RunAsync(AccessOperations.ListDependencies, new());
         await calls.RunAsync(AccessOperations.DescribeVisibility, new([]));
         await calls.RunAsync(QueueOperations.DescribeUsage, new(step.Name));
+        await calls.RunAsync(QueueOperations.DescribeName, new(step.Name));
+        await calls.RunAsync(QueueOperations.List, new());
 
         // The operator has no AMQP receivers, so there is nothing to release.
         await calls.RunAsync(QueueOperations.Release, new(step.Name, 1000));

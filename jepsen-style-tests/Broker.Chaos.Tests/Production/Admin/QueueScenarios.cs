@@ -78,6 +78,10 @@ internal static class QueueScenarios
             step = await run.RunAsync(QueueOperations.Redrive, new(name, Cursor: step?.Cursor), ToRedrive(name));
         await SettleAsync(run, Records - 1, "accept");
         await run.FillAsync();
+        Assert.Equal(new(name), await run.RunAsync(QueueOperations.DescribeName, new(name), Topic(name, Describe)));
+        QueuePage listed =
+            await run.RunAsync(QueueOperations.List, new(Id: name), Group(name, Describe), Topic(name, Describe));
+        Assert.Equal(Records, Assert.Single(listed.Queues).Backlog);
         Assert.Equal(Records, (await run.RunAsync(QueueOperations.Peek, new(name), ToPeek(name))).Jobs.Count);
         Assert.Equal(Records, (await run.RunAsync(QueueOperations.Purge, new(name), ToWork(name))).Purged);
         Assert.True((await run.RunAsync(QueueOperations.Delete, new(name), ToDelete(name))).WasQueue);

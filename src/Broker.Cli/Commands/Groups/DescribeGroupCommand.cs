@@ -30,7 +30,7 @@ internal sealed class DescribeGroupCommand : ClientCommand
         Task<GroupDescription> describing = client.Groups.DescribeAsync(id, token);
         if (await GroupTypes.IsShareGroupAsync(client, id, describing, token))
         {
-            await DescribeQueueCommand.PrintAsync(client, id, parsed.GetValue(_format), token);
+            await DescribeQueueCommand.PrintAsync(client, new(id), parsed.GetValue(_format), token);
             return;
         }
 

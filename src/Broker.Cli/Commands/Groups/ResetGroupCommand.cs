@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Globalization;
 using System.Text.Json.Nodes;
+using Broker.Cli.Commands.Queues;
 using Broker.Cli.Output;
 using Broker.Client;
 using Broker.Client.Groups;
@@ -26,6 +27,7 @@ internal sealed class ResetGroupCommand : ClientCommand
 
     private readonly Option<bool> _plan = new("--plan", "--dry-run") { Description = "Only print the new offsets" };
     private readonly Option<OutputFormat> _format = CommonOptions.Format();
+    private readonly Option<string?> _host = QueueArgument.VirtualHost();
     private readonly bool _isQueue;
 
     public ResetGroupCommand(bool isQueue = false)
@@ -37,6 +39,8 @@ internal sealed class ResetGroupCommand : ClientCommand
         Options.Add(_to);
         Options.Add(_plan);
         Options.Add(_format);
+        if (isQueue)
+            Options.Add(_host);
     }
 
     protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
@@ -44,6 +48,12 @@ internal sealed class ResetGroupCommand : ClientCommand
         string group = parsed.GetRequiredValue(_group);
         StartPosition to = PositionText.Parse("--to", parsed.GetRequiredValue(_to));
         string topic = parsed.GetRequiredValue(_topic);
+        if (_isQueue)
+        {
+            string id = await QueueArgument.FindReplicatedAsync(client, new(group, parsed.GetValue(_host)), token);
+            (group, topic) = (id, topic == group ? id : topic);
+        }
+
         var planning = _isQueue ? null : client.Groups.PlanResetAsync(group, topic, to, token);
         bool isQueue = planning is null || await GroupTypes.IsShareGroupAsync(client, group, planning, token);
         var resets = await (isQueue ? client.Queues.PlanResetAsync(group, topic, to, token) : planning!);

@@ -16,7 +16,8 @@ internal sealed class ConfigureQueueCommand : ClientCommand
     // The configs are changed by then, so a broker that hangs must not hold up the command.
     private static readonly TimeSpan ListTimeout = TimeSpan.FromSeconds(5);
 
-    private readonly Argument<string> _group = CommonOptions.Group();
+    private readonly Argument<string> _group = QueueArgument.Name();
+    private readonly Option<string?> _host = QueueArgument.VirtualHost();
     private readonly Option<OutputFormat> _format = CommonOptions.Format();
     private readonly Option<bool> _dryRun = DryRun.Option();
     private readonly PolicyOptions _policies = new();
@@ -31,15 +32,16 @@ internal sealed class ConfigureQueueCommand : ClientCommand
     {
         Aliases.Add("alter");
         Arguments.Add(_group);
-        Options.AddAll(_configs, _deleted, _dryRun, _format);
+        Options.AddAll(_host, _configs, _deleted, _dryRun, _format);
         Options.AddAll(_policies.All);
     }
 
     protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
     {
-        string group = parsed.GetRequiredValue(_group);
         var changes = CommonOptions.Changes(parsed.GetValue(_configs), parsed.GetValue(_deleted));
         var all = _policies.AddTo(changes, parsed);
+        string group = await QueueArgument.FindReplicatedAsync(
+            client, new(parsed.GetRequiredValue(_group), parsed.GetValue(_host)), token);
         if (parsed.GetValue(_dryRun))
         {
             ProposedChange change = new(ProposedChange.Configure, ProposedChange.Queue, group, all);

@@ -14,6 +14,7 @@ internal sealed class ConsumeQueueCommand : ClientCommand
     private const int MaxPrefetch = 1000;
 
     private readonly Argument<string> _topic = CommonOptions.Topic();
+    private readonly Option<string?> _host = QueueArgument.VirtualHost();
     private readonly Option<string?> _group = new("--group", "-g") { Description = "Default: the queue's own group" };
     private readonly Option<long?> _count = new("--count", "-n") { Description = "Exit after this many records" };
     private readonly Option<Outcome?> _ack = new("--ack") { Description = "For each printed record; default: accept" };
@@ -58,7 +59,7 @@ internal sealed class ConsumeQueueCommand : ClientCommand
     {
         Arguments.Add(_topic);
         Options.AddAll(_group, _from, _selector, _ack, _reason, _count, _untilEmpty, _idle, _format, _separator);
-        Options.AddAll(_exclusive, _decoding.Decode, _decoding.LegacyBytes, _registry);
+        Options.AddAll(_host, _exclusive, _decoding.Decode, _decoding.LegacyBytes, _registry);
     }
 
     private enum Outcome
@@ -79,16 +80,19 @@ internal sealed class ConsumeQueueCommand : ClientCommand
 
     protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
     {
-        string topic = parsed.GetRequiredValue(_topic), group = parsed.GetValue(_group) ?? topic;
+        string name = parsed.GetRequiredValue(_topic);
         long count = parsed.GetAtLeast(_count, 0L) ?? long.MaxValue;
         TimeSpan? idleTimeout = parsed.GetDuration(_idle);
         var outcome = (AckType)(parsed.GetValue(_ack) ?? Outcome.Accept);
-        if (string.IsNullOrWhiteSpace(group))
+        if (string.IsNullOrWhiteSpace(parsed.GetValue(_group) ?? name))
             throw new UsageException("--group needs a group id");
         if (parsed.GetValue(_reason) is not null && outcome == AckType.Accept)
             throw new UsageException("--reason needs --ack reject or --ack release");
         if (parsed.GetValue(_selector) is not null && parsed.GetValue(_untilEmpty))
             throw new UsageException("--until-empty would wait for records that --selector skips; use --idle-timeout");
+        string topic = await QueueArgument.FindReplicatedAsync(
+            client, new(name, parsed.GetValue(_host), MayBeTopic: parsed.GetValue(_group) is not null), token);
+        string group = parsed.GetValue(_group) ?? topic;
         if (parsed.GetValue(_group) is null && !await MayBeQueueAsync(client, topic, token))
             throw new UsageException($"'{topic}' is not a queue: --group is required, or run `broker queue create`");
 

@@ -13,7 +13,7 @@ namespace Broker.Cli.Commands.Queues;
 /// <summary><c>broker queue delete GROUP</c></summary>
 internal sealed class DeleteQueueCommand : ClientCommand
 {
-    private readonly Argument<string> _group = CommonOptions.Group();
+    private readonly Argument<string> _group = QueueArgument.Name();
     private readonly Option<OutputFormat> _format = CommonOptions.Format();
     private readonly Option<bool> _dryRun = DryRun.Option();
     private readonly Option<string?> _topic = new("--topic", "-t")
@@ -41,21 +41,28 @@ internal sealed class DeleteQueueCommand : ClientCommand
     protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
     {
         (string group, string? topic) = (parsed.GetRequiredValue(_group), parsed.GetValue(_topic));
+        string? host = parsed.GetValue(_host);
+        if (topic is not null && (parsed.GetValue(_dryRun) || host is not null))
+            throw new UsageException($"use either {(parsed.GetValue(_dryRun) ? "--dry-run" : "--vhost")} or --topic");
+        if (host is null)
+        {
+            // A transient queue has only its declaration.
+            QueueName found = await QueueArgument.FindAsync(client, new(group), token);
+            bool isDeclaration = found.Owner is not null && topic is null;
+            (group, host) = isDeclaration ? (found.Name!, found.VirtualHost) : (found.Id, null);
+        }
+
         if (parsed.GetValue(_dryRun))
         {
-            if (topic is not null)
-                throw new UsageException("use either --dry-run or --topic");
-            ProposedChange change = parsed.GetValue(_host) is { } declaredIn
-                ? new(ProposedChange.Delete, ProposedChange.DeclaredQueue, group) { Host = declaredIn }
+            ProposedChange change = host is not null
+                ? new(ProposedChange.Delete, ProposedChange.DeclaredQueue, group) { Host = host }
                 : new(ProposedChange.Delete, ProposedChange.Queue, group);
             ExitCode = await DryRun.PrintAsync(client, change, parsed.GetValue(_format), token);
             return;
         }
 
-        if (parsed.GetValue(_host) is { } host)
+        if (host is not null)
         {
-            if (topic is not null)
-                throw new UsageException("use either --vhost or --topic");
             bool existed = await client.Exchanges.DeleteQueueAsync(group, host, parsed.GetValue(_force), token);
             ExitCode =
                 DeclarationOutput.PrintDeletion(parsed.GetValue(_format), TopologyNames.OfQueue(host, group), existed);

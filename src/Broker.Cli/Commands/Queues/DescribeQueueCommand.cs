@@ -4,7 +4,9 @@ using Broker.Cli.Commands.Groups;
 using Broker.Cli.Output;
 using Broker.Client;
 using Broker.Client.Administration;
+using Broker.Client.Groups;
 using Broker.Client.Queues;
+using Broker.Metadata.Exchanges;
 using Broker.Model;
 using Broker.Protocol;
 using Broker.Protocol.Admin;
@@ -14,14 +16,20 @@ namespace Broker.Cli.Commands.Queues;
 /// <summary><c>broker queue describe GROUP</c></summary>
 internal sealed class DescribeQueueCommand : WatchableCommand
 {
-    private readonly Argument<string> _group = CommonOptions.Group();
+    private readonly Argument<string> _group = QueueArgument.Name();
+    private readonly Option<string?> _host = QueueArgument.VirtualHost();
 
     public DescribeQueueCommand()
-        : base("describe", "Show a share group's consumers, configs, backlog and dead letters", "until interrupted") =>
-        Arguments.Add(_group);
-
-    public static async Task PrintAsync(BrokerClient client, string group, OutputFormat format, CancellationToken token)
+        : base("describe", "Show a queue's consumers, configs, backlog and dead letters", "until interrupted")
     {
+        Arguments.Add(_group);
+        Options.Add(_host);
+    }
+
+    public static async Task PrintAsync(
+        BrokerClient client, QueueName name, OutputFormat format, CancellationToken token)
+    {
+        string group = name.Id;
         QueueDescription queue = await client.Queues.DescribeAsync(group, token);
         QueueUsage? usage = await client.Queues.DescribeUsageAsync(group, token);
         IReadOnlyList<ConfigEntry>? configs = null;
@@ -36,13 +44,15 @@ internal sealed class DescribeQueueCommand : WatchableCommand
 
         if (format == OutputFormat.Text)
         {
-            Print(queue, usage, configs ?? []);
+            Print(name, queue, usage, configs ?? []);
             return;
         }
 
-        Json.Print(new QueueFigures(queue.Partitions).AddTo(new()
+        Json.Print(QueueFigures.Of(queue.Partitions).AddTo(new()
         {
             ["id"] = queue.Id,
+            ["name"] = name.Name,
+            ["virtualHost"] = name.VirtualHost,
             ["state"] = queue.State,
             ["protocolType"] = "share",
             ["coordinator"] = queue.Coordinator.Value,
@@ -61,14 +71,57 @@ internal sealed class DescribeQueueCommand : WatchableCommand
     protected override async Task<bool> ShowAsync(
         BrokerClient client, ParseResult parsed, OutputFormat format, CancellationToken token)
     {
-        await PrintAsync(client, parsed.GetRequiredValue(_group), format, token);
+        QueueName name =
+            await QueueArgument.FindAsync(client, new(parsed.GetRequiredValue(_group), parsed.GetValue(_host)), token);
+        await (name.Owner is null
+            ? PrintAsync(client, name, format, token)
+            : PrintTransientAsync(client, name, format, token));
         return false;
     }
 
-    private static void Print(QueueDescription queue, QueueUsage? usage, IReadOnlyList<ConfigEntry> configs)
+    private static async Task PrintTransientAsync(
+        BrokerClient client, QueueName name, OutputFormat format, CancellationToken token)
     {
-        string state = new QueueConsumers(queue, usage?.Consumers ?? []).State;
+        string subject = $"transient {TopologyNames.OfQueue(name.VirtualHost!, name.Name!)}";
+        QueueSummary queue = (await client.Queues.ListCountsAsync(new(Id: name.Id), token)).Queues.SingleOrDefault()
+            ?? throw new RequestException(
+                ErrorCode.UnknownTopicOrPartition, $"{subject} can't be described", "it has just ended");
+        QueueFigures figures = QueueFigures.Of(queue);
+        if (format == OutputFormat.Json)
+        {
+            Json.Print(figures.AddTo(new()
+            {
+                ["id"] = name.Id,
+                ["name"] = name.Name,
+                ["virtualHost"] = name.VirtualHost,
+                ["owner"] = name.Owner,
+                ["state"] = queue.State,
+                ["consumerCount"] = queue.Consumers,
+                ["members"] = Array.Empty<MemberDescription>().Select(DescribeGroupCommand.ForMachines).ToJson(),
+                ["consumers"] = Array.Empty<QueueReceiver>().Select(ToJson).ToJson(),
+                ["partitions"] = Array.Empty<QueueProgress>().Select(ToJson).ToJson(),
+            }));
+            return;
+        }
+
+        string state = QueueFigures.StateOf(queue.State, queue.Consumers);
+        Console.WriteLine($"{subject}  state {state}  broker {name.Owner}");
+        Console.WriteLine();
+        TextTable.Print(
+            ["CONSUMERS", .. QueueFigures.Columns, QueueFigures.PendingColumn],
+            [[QueueFigures.Text(queue.Consumers), .. figures.Cells(), QueueFigures.Text(figures.Pending)]]);
+        if (queue.Backlog is null)
+            Console.WriteLine($"broker {name.Owner} did not report the counts");
+    }
+
+    private static void Print(
+        QueueName name, QueueDescription queue, QueueUsage? usage, IReadOnlyList<ConfigEntry> configs)
+    {
+        int consumers = QueueReceiver.Count(queue.Members.Count, usage?.Consumers ?? []);
+        string state = QueueFigures.StateOf(queue.State, consumers);
         Console.WriteLine($"share group {queue.Id}  state {state}  coordinator {queue.Coordinator}");
+        if (name is { Name: { } declared, VirtualHost: { } declaredIn })
+            Console.WriteLine($"declared as {TopologyNames.OfQueue(declaredIn, declared)}");
         foreach (ConfigEntry config in configs.Where(config => !config.IsDefault))
             Console.WriteLine($"  {config.Name}={config.Value}");
         PolicyOptions.Print(usage?.Policies);
@@ -113,12 +166,11 @@ internal sealed class DescribeQueueCommand : WatchableCommand
         }
     }
 
-    private static JsonObject ToJson(QueueProgress progress) => new QueueFigures(progress).AddTo(new()
+    private static JsonObject ToJson(QueueProgress progress) => QueueFigures.Of(progress).AddTo(new()
     {
         ["topic"] = progress.Partition.Topic,
         ["partition"] = progress.Partition.Partition,
         ["startOffset"] = progress.StartOffset?.Value,
-        ["pendingDeadLetters"] = progress.PendingDeadLetters,
         ["deadLetterError"] = progress.DeadLetterError,
         ["error"] = progress.Error,
     });
@@ -148,6 +200,6 @@ internal sealed class DescribeQueueCommand : WatchableCommand
     private static string[] Row(QueueProgress progress) =>
     [
         progress.Partition.Topic, QueueFigures.Text(progress.Partition.Partition),
-        QueueFigures.Text(progress.StartOffset?.Value), .. new QueueFigures(progress).Cells(),
+        QueueFigures.Text(progress.StartOffset?.Value), .. QueueFigures.Of(progress).Cells(),
     ];
 }

@@ -14,7 +14,8 @@ internal sealed class PeekQueueCommand : ClientCommand
     private const int DefaultCount = 10;
     private const int MaxPage = 1000;
 
-    private readonly Argument<string> _group = CommonOptions.Group();
+    private readonly Argument<string> _group = QueueArgument.Name();
+    private readonly Option<string?> _host = QueueArgument.VirtualHost();
     private readonly Option<long?> _count = new("--count", "-n") { Description = "Print this many; default: 10" };
     private readonly Option<bool> _all = new("--all") { Description = "Print all unfinished jobs" };
     private readonly Option<ConsumeFormat> _format = new("--format") { Description = "How to print each record" };
@@ -37,16 +38,18 @@ internal sealed class PeekQueueCommand : ClientCommand
     {
         Arguments.Add(_group);
         Options.AddAll(_count, _all, _topic, _format, _separator, _decoding.Decode, _decoding.LegacyBytes, _registry);
+        Options.Add(_host);
     }
 
     protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
     {
-        string group = parsed.GetRequiredValue(_group);
         long? count = parsed.GetAtLeast(_count, 1L);
         if (count is not null && parsed.GetValue(_all))
             throw new UsageException("use either --count or --all");
 
         long remaining = count ?? (parsed.GetValue(_all) ? long.MaxValue : DefaultCount);
+        QueueName queue =
+            await QueueArgument.FindAsync(client, new(parsed.GetRequiredValue(_group), parsed.GetValue(_host)), token);
         PeekJobsResponse page = await PeekAsync(parsed.GetValue(_topic), after: null);
         using RegistryConnection registry = RegistryOf(client, parsed.GetValue(_registry));
         RecordConverter? decoder = await _decoding.OpenAsync(parsed, registry, page.Topic, token);
@@ -65,7 +68,7 @@ internal sealed class PeekQueueCommand : ClientCommand
         {
             int limit = (int)Math.Min(remaining, MaxPage);
             PeekOptions options = new() { MaxRecords = limit, After = after, Topic = topic };
-            return client.Queues.PeekAsync(group, options, token);
+            return client.Queues.PeekAsync(queue.Id, options, token);
         }
     }
 

@@ -8,7 +8,8 @@ namespace Broker.Cli.Commands.Queues;
 /// <summary><c>broker queue purge GROUP</c></summary>
 internal sealed class PurgeQueueCommand : ClientCommand
 {
-    private readonly Argument<string> _group = CommonOptions.Group();
+    private readonly Argument<string> _group = QueueArgument.Name();
+    private readonly Option<string?> _host = QueueArgument.VirtualHost();
     private readonly Option<OutputFormat> _format = CommonOptions.Format();
     private readonly Option<string?> _topic = new("--topic", "-t")
     {
@@ -24,14 +25,15 @@ internal sealed class PurgeQueueCommand : ClientCommand
         : base("purge", "Discard the waiting and delayed jobs; those that workers hold, and dead letters, stay")
     {
         Arguments.Add(_group);
-        Options.AddAll(_topic, _before, _format);
+        Options.AddAll(_host, _topic, _before, _format);
     }
 
     protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
     {
         string group = parsed.GetRequiredValue(_group);
         DateTimeOffset? before = parsed.GetValue(_before) is { } time ? PositionText.ParseTime("--before", time) : null;
-        long purged = await client.Queues.PurgeAsync(group, parsed.GetValue(_topic), before, token);
+        string id = (await QueueArgument.FindAsync(client, new(group, parsed.GetValue(_host)), token)).Id;
+        long purged = await client.Queues.PurgeAsync(id, parsed.GetValue(_topic), before, token);
         if (parsed.GetValue(_format) == OutputFormat.Json)
             Json.Print(new JsonObject { ["purged"] = purged });
         else

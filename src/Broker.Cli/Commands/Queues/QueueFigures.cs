@@ -1,34 +1,51 @@
 using System.Globalization;
 using System.Text.Json.Nodes;
 using Broker.Client.Queues;
+using Broker.Protocol.Admin;
 
 namespace Broker.Cli.Commands.Queues;
 
-/// <summary>The totals of some partitions of a share group. They are unknown if a partition is unavailable.</summary>
-internal sealed class QueueFigures(params IReadOnlyList<QueueProgress> partitions)
+/// <summary>The counts of a queue, or of some partitions. They are unknown if a partition is unavailable.</summary>
+internal sealed record QueueFigures(long? Backlog, long? InFlight, long? Delayed, long? Pending, TimeSpan? Oldest)
 {
+    public const string PendingColumn = "PENDING DEAD LETTERS";
+
     public static readonly string[] Columns = ["BACKLOG", "IN FLIGHT", "DELAYED", "OLDEST"];
 
-    private TimeSpan? Oldest => partitions.Where(each => each.Backlog != 0).Max(each => each.OldestAge);
+    public static QueueFigures Of(QueueSummary queue) => new(
+        queue.Backlog, queue.InFlight, queue.Delayed, queue.PendingDeadLetters,
+        queue.OldestAgeMs is { } age ? TimeSpan.FromMilliseconds(age) : null);
+
+    public static QueueFigures Of(params IReadOnlyList<QueueProgress> partitions)
+    {
+        return new(
+            Sum(each => each.Backlog), Sum(each => each.InFlight), Sum(each => each.Delayed),
+            partitions.Sum(each => each.PendingDeadLetters),
+            partitions.Where(each => each.Backlog != 0).Max(each => each.OldestAge));
+
+        long? Sum(Func<QueueProgress, long?> figure) =>
+            partitions.All(each => figure(each) is null)
+            || partitions.Any(each => figure(each) is null && each.Error is not null)
+                ? null
+                : partitions.Sum(figure);
+    }
 
     public static string Text(long? number) => number?.ToString(CultureInfo.InvariantCulture) ?? "-";
 
-    public string[] Cells() =>
-        [Text(Sum(each => each.Backlog)), Text(Sum(each => each.InFlight)), Text(Sum(each => each.Delayed)), Age()];
+    /// <summary>A coordinator's state covers only Kafka members.</summary>
+    public static string StateOf(string state, int? consumers) => state == "Empty" && consumers > 0 ? "Stable" : state;
+
+    public string[] Cells() => [Text(Backlog), Text(InFlight), Text(Delayed), Age()];
 
     public JsonObject AddTo(JsonObject json)
     {
-        json["backlog"] = Sum(each => each.Backlog);
-        json["inFlight"] = Sum(each => each.InFlight);
-        json["delayed"] = Sum(each => each.Delayed);
+        json["backlog"] = Backlog;
+        json["inFlight"] = InFlight;
+        json["delayed"] = Delayed;
+        json["pendingDeadLetters"] = Pending;
         json["oldestAgeMs"] = (long?)Oldest?.TotalMilliseconds;
         return json;
     }
-
-    private long? Sum(Func<QueueProgress, long?> figure) =>
-        partitions.All(each => figure(each) is null) || partitions.Any(p => figure(p) is null && p.Error is not null)
-            ? null
-            : partitions.Sum(figure);
 
     private string Age() => Oldest switch
     {

@@ -9,7 +9,8 @@ namespace Broker.Cli.Commands.Queues;
 /// <summary><c>broker queue release GROUP</c></summary>
 internal sealed class ReleaseJobsCommand : ClientCommand
 {
-    private readonly Argument<string> _group = CommonOptions.Group();
+    private readonly Argument<string> _group = QueueArgument.Name();
+    private readonly Option<string?> _host = QueueArgument.VirtualHost();
     private readonly Option<OutputFormat> _format = CommonOptions.Format();
     private readonly Option<string?> _heldFor = new("--held-for")
     {
@@ -20,13 +21,14 @@ internal sealed class ReleaseJobsCommand : ClientCommand
         : base("release", "Take jobs back from stalled consumers, so that other workers get them")
     {
         Arguments.Add(_group);
-        Options.AddAll(_heldFor, _format);
+        Options.AddAll(_host, _heldFor, _format);
     }
 
     protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
     {
-        string group = parsed.GetRequiredValue(_group);
         TimeSpan heldFor = parsed.GetDuration(_heldFor) ?? TimeSpan.FromMinutes(10);
+        string group = await QueueArgument.FindReplicatedAsync(
+            client, new(parsed.GetRequiredValue(_group), parsed.GetValue(_host)), token);
         ReleaseJobsResponse result = await client.Queues.ReleaseAsync(group, heldFor, token);
         if (result.Consumers == 0)
             await client.Queues.DescribeAsync(group, token); // Fails for a mistyped name.

@@ -9,18 +9,20 @@ namespace Broker.Cli.Commands.Queues;
 internal sealed class TrimQueueCommand : ClientCommand
 {
     private readonly Argument<string> _queue = new("queue") { Description = "The queue" };
+    private readonly Option<string?> _host = QueueArgument.VirtualHost();
     private readonly Option<OutputFormat> _format = CommonOptions.Format();
 
     public TrimQueueCommand()
         : base("trim", "Delete the finished jobs that other groups have not read yet; unfinished jobs stay")
     {
         Arguments.Add(_queue);
-        Options.Add(_format);
+        Options.AddAll(_host, _format);
     }
 
     protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
     {
-        string queue = parsed.GetRequiredValue(_queue);
+        string queue = await QueueArgument.FindReplicatedAsync(
+            client, new(parsed.GetRequiredValue(_queue), parsed.GetValue(_host)), token);
         long deleted = await client.Queues.TrimAsync(queue, token);
         if (parsed.GetValue(_format) == OutputFormat.Json)
             Json.Print(new JsonObject { ["deleted"] = deleted });

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Broker.Cli.Commands.Queues;
 using Broker.Cli.Output;
 using Broker.Client;
 using Broker.Protocol.Admin.Tracing;
@@ -12,12 +13,12 @@ internal sealed class TraceCommand : ClientCommand
 
     private readonly Argument<string> _value = new("value")
     {
-        Description = "The exact key, message id or correlation id, or the value of --field",
+        Description = "The exact key, message id or correlation id, or the value of --field; Base64 or hex if binary",
     };
 
     private readonly Option<string?> _field = new("--field")
     {
-        Description = "Search only key, message-id, correlation-id or header:NAME",
+        Description = "Search key, message-id, correlation-id, routing-key, header:NAME, body (any part of it) or any",
     };
 
     private readonly Option<string> _from = new("--from")
@@ -29,8 +30,10 @@ internal sealed class TraceCommand : ClientCommand
     private readonly Option<string?> _to = new("--to") { Description = "The end of the range; default: none" };
     private readonly Option<string[]> _topics = new("--topic", "-t")
     {
-        Description = "Search only this topic; may be repeated. Default: all that you may read",
+        Description = "Search only this topic or queue; may be repeated. Default: all that you may read",
     };
+
+    private readonly Option<string?> _host = QueueArgument.VirtualHost();
 
     private readonly Option<long?> _count = new("--count", "-n")
     {
@@ -48,7 +51,7 @@ internal sealed class TraceCommand : ClientCommand
         : base("trace", "Find a message, and show what each group and queue has done with it")
     {
         Arguments.Add(_value);
-        Options.AddAll(_field, _from, _to, _topics, _count, _maxRecords, _format);
+        Options.AddAll(_field, _from, _to, _topics, _host, _count, _maxRecords, _format);
     }
 
     protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
@@ -63,6 +66,8 @@ internal sealed class TraceCommand : ClientCommand
             parsed.GetValue(_topics));
         if (request.To < request.From)
             throw new UsageException("--to is before --from (default: one hour ago); pass an earlier --from");
+        if (parsed.GetValue(_host) is { } host)
+            request = request with { Topics = await FindQueuesAsync(client, request.Topics, host, token) };
 
         List<TracedRecord> matches = [];
         List<TraceGap> gaps = [];
@@ -77,6 +82,9 @@ internal sealed class TraceCommand : ClientCommand
                 {
                     Matches = matches,
                     Gaps = gaps,
+                    Unsearched = page.Unsearched is null || (total.Next != "" && total.Unsearched is null)
+                        ? null
+                        : [.. (total.Unsearched ?? []).UnionBy(page.Unsearched, each => (each.Topic, each.Cause))],
                     Records = total.Records + page.Records,
                     Bytes = total.Bytes + page.Bytes,
                 };
@@ -93,9 +101,18 @@ internal sealed class TraceCommand : ClientCommand
             if (total.Next != "" && parsed.GetValue(_format) == OutputFormat.Json)
                 Json.Print(TraceReport.JsonOf(total));
             else if (total.Next != "")
-                TraceReport.Print(total);
+                TraceReport.Print(request, total);
         }
 
         ExitCode = TraceReport.IsComplete(total) ? 0 : Incomplete;
+    }
+
+    private static async Task<List<string>> FindQueuesAsync(
+        BrokerClient client, IReadOnlyList<string>? names, string host, CancellationToken token)
+    {
+        List<string> ids = [];
+        foreach (string name in names is [_, ..] ? names : throw new UsageException("--vhost needs --topic QUEUE"))
+            ids.Add((await client.Queues.FindAsync(new(name, host), token)).Id);
+        return ids;
     }
 }

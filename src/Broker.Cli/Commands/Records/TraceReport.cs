@@ -22,20 +22,22 @@ internal static class TraceReport
     {
         ["matches"] = total.Matches.Select(each => JsonValue.Create(each, JsonTypes.Default.TracedRecord)).ToJson(),
         ["gaps"] = total.Gaps.Select(each => JsonValue.Create(each, JsonTypes.Default.TraceGap)).ToJson(),
+        ["unsearched"] = total.Unsearched?.Select(each => JsonValue.Create(each, JsonTypes.Default.TraceGap)).ToJson(),
         ["records"] = total.Records,
         ["bytes"] = total.Bytes,
         ["isComplete"] = IsComplete(total),
     };
 
-    public static void Print(TracePage total)
+    public static void Print(TraceRequest request, TracePage total)
     {
-        foreach (string line in total.Matches.SelectMany(LinesOf).Concat(SummaryOf(total)))
+        foreach (string line in total.Matches.SelectMany(LinesOf).Concat(SummaryOf(request, total)))
             Console.WriteLine(PlainText.Line(line));
     }
 
     private static IEnumerable<string> LinesOf(TracedRecord record)
     {
-        string queue = record.Queue is null ? "" : $" (queue '{record.Queue}' in vhost '{record.VirtualHost}')";
+        string kind = record.IsTransient ? "transient queue" : "queue";
+        string queue = record.Queue is null ? "" : $" ({kind} '{record.Queue}' in vhost '{record.VirtualHost}')";
         yield return $"{TimeOf(record.Timestamp)}  {record.Topic}-{record.Partition} at offset {record.Offset}{queue}";
         if (record.Exchange is not null)
             yield return $"  published to exchange '{record.Exchange}' with the key '{record.RoutingKey}'";
@@ -69,7 +71,7 @@ internal static class TraceReport
         var state => state.Replace('-', ' '),
     };
 
-    private static IEnumerable<string> SummaryOf(TracePage total)
+    private static IEnumerable<string> SummaryOf(TraceRequest request, TracePage total)
     {
         yield return $"{ProgressOf(total)}.";
         if (total.Next is not null)
@@ -77,16 +79,28 @@ internal static class TraceReport
         string[] deleted = [.. total.Gaps.Where(gap => gap.Cause == "deleted").Select(gap => gap.Topic).Distinct()];
         if (deleted.Length > 0)
         {
-            string more = deleted.Length > MaxNames ? $" and {deleted.Length - MaxNames} more" : "";
-            yield return $"Records of this range may have been deleted from {string.Join(", ", deleted.Take(MaxNames))}"
-                + $"{more}. A queue deletes its finished jobs within about a minute.";
+            yield return $"Records of this range may have been deleted from {NamesOf(deleted)}. "
+                + "A queue deletes its finished jobs within about a minute.";
         }
 
         foreach (TraceGap gap in total.Gaps.Where(gap => gap.Cause != "deleted"))
             yield return $"{gap.Topic}-{gap.Partition} was not searched completely: {gap.Detail}";
-        if (total.Matches.Count == 0)
-            yield return "Transient queues, open transactions and topics that you may not read are not searched.";
+        foreach (IGrouping<string, string> topics in (total.Unsearched ?? []).GroupBy(at => at.Detail, at => at.Topic))
+            yield return $"Not searched completely in {NamesOf([.. topics])}: {topics.Key}";
+        if (total.Unsearched is null)
+            yield return "Transient queues were not searched, because the broker is too old.";
+        if (total.Matches.Count > 0)
+            yield break;
+        if (request.Field is null)
+            yield return "Only keys and ids were compared; --field any adds routing keys, headers and bodies.";
+        yield return $"Messages from before {TimeOf(request.From)} were not searched, even if they still wait; "
+            + "see --from.";
+        yield return "Open transactions, the finished messages of transient queues, and topics that you may not read "
+            + "are not searched.";
     }
+
+    private static string NamesOf(string[] topics) => string.Join(", ", topics.Take(MaxNames))
+        + (topics.Length > MaxNames ? $" and {topics.Length - MaxNames} more" : "");
 
     private static string TimeOf(long ms) => DateTimeOffset
         .FromUnixTimeMilliseconds(Math.Clamp(ms, 0, DateTimeOffset.MaxValue.ToUnixTimeMilliseconds()))

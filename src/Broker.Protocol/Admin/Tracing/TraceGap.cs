@@ -1,4 +1,7 @@
 namespace Broker.Protocol.Admin.Tracing;
 
-/// <param name="Cause"><c>deleted</c>, <c>in-transaction</c>, <c>unavailable</c> or <c>unreadable</c>.</param>
+/// <param name="Cause">
+/// <c>deleted</c>, <c>in-transaction</c>, <c>unavailable</c> or <c>unreadable</c>. In
+/// <see cref="TracePage.Unsearched"/>, <c>encoded</c>, <c>omitted</c> or <c>too-old</c>.
+/// </param>
 public sealed record TraceGap(string Topic, int Partition, string Cause, string Detail);

@@ -13,4 +13,11 @@ public sealed record TracePage(
     long Bytes,
     int PartitionsDone,
     int Partitions,
-    string? Next);
+    string? Next)
+{
+    /// <summary>
+    /// What a search cannot see by its nature, so that searching again does not help. Null from brokers of release
+    /// 1.3.0, which search no transient queues.
+    /// </summary>
+    public IReadOnlyList<TraceGap>? Unsearched { get; init; }
+}

@@ -1,6 +1,6 @@
 namespace Broker.Protocol.Admin.Tracing;
 
-/// <summary>One stored copy of a message. Its texts are cut to 256 characters.</summary>
+/// <summary>One stored copy of a message. Its texts are cut to 256 characters, and binary data is in Base64.</summary>
 /// <param name="Timestamp">Unix milliseconds.</param>
 public sealed record TracedRecord(string Topic, int Partition, long Offset, long Timestamp)
 {
@@ -19,6 +19,9 @@ public sealed record TracedRecord(string Topic, int Partition, long Offset, long
     public string? Queue { get; init; }
 
     public string? VirtualHost { get; init; }
+
+    /// <summary>Whether it is in a transient queue, whose id is then the <see cref="Topic"/>.</summary>
+    public bool IsTransient { get; init; }
 
     /// <summary>Set if the record is a dead letter.</summary>
     public TracedLetter? DeadLetter { get; init; }

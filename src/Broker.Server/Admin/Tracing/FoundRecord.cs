@@ -1,11 +1,10 @@
-using System.Globalization;
 using System.Text;
+using System.Text.Unicode;
 using Broker.Metadata;
 using Broker.Protocol.Admin.Tracing;
 using Broker.Protocol.Records;
 using Broker.Server.Exchanges.Messaging.Messages;
 using Broker.Server.Queues.Admin;
-using Broker.Server.Queues.Messaging.Sources;
 using Broker.Server.Routing;
 
 namespace Broker.Server.Admin.Tracing;
@@ -17,7 +16,7 @@ internal sealed record FoundRecord(TopicImage Topic, TracedRecord Record, long D
     /// <summary>The state of a dead letter that is an ordinary message in its new queue.</summary>
     public const string Routed = "routed";
 
-    private const int MaxTextLength = 256;
+    public const int MaxTextLength = 256;
 
     /// <summary>A dead letter without the original's content, which a redrive skips.</summary>
     public bool IsOmitted { get; private init; }
@@ -32,10 +31,16 @@ internal sealed record FoundRecord(TopicImage Topic, TracedRecord Record, long D
     }
 
     /// <param name="isDelayed">It is in the queue of a delayed exchange.</param>
-    public static FoundRecord Of(TopicImage topic, IncomingRecord record, bool isDelayed)
+    public static FoundRecord Of(TopicImage topic, IncomingRecord record, bool isDelayed) =>
+        new(topic, Describe(topic.Name, record, isDelayed), JobBrowser.DueOf(record, isDelayed))
+        {
+            IsOmitted = RedriveBatch.HeadersOf(record).Exists(each => each.Key == QueueHeaders.DeadLetterOmitted),
+        };
+
+    public static TracedRecord Describe(string topic, IncomingRecord record, bool isDelayed)
     {
         var headers = isDelayed ? HeadersOfDelayed(record) : RedriveBatch.HeadersOf(record);
-        TracedRecord traced = new(topic.Name, record.Partition, record.Offset, record.Timestamp)
+        return new(topic, record.Partition, record.Offset, record.Timestamp)
         {
             Key = record.Key is { } key ? TextOf(key.Span) : null,
             MessageId = Header(QueueHeaders.MessageId),
@@ -46,11 +51,6 @@ internal sealed record FoundRecord(TopicImage Topic, TracedRecord Record, long D
                 : Header("x-last-death-queue") is { } queue ? new(queue, Header("x-last-death-reason") ?? "", Routed)
                 : null,
         };
-        string? delay = isDelayed ? Header(DelayedMessage.DelayHeader) : null;
-        long due = long.TryParse(delay, CultureInfo.InvariantCulture, out long ms)
-            ? record.Timestamp + ms
-            : Schedule.Of(record).DeliverAt;
-        return new(topic, traced, due) { IsOmitted = Header(QueueHeaders.DeadLetterOmitted) is not null };
 
         string? Header(string name) =>
             headers.FindLast(each => each.Key == name).Value is { } value ? TextOf(value) : null;
@@ -66,8 +66,11 @@ internal sealed record FoundRecord(TopicImage Topic, TracedRecord Record, long D
             Error = origin.Error is { } error ? Cut(error) : null,
         };
 
-    private static string TextOf(ReadOnlySpan<byte> bytes) =>
-        Cut(Encoding.UTF8.GetString(bytes[..Math.Min(bytes.Length, 4 * MaxTextLength)]));
+    private static string TextOf(ReadOnlySpan<byte> bytes)
+    {
+        ReadOnlySpan<byte> start = bytes[..Math.Min(bytes.Length, 4 * MaxTextLength)];
+        return Cut(Utf8.IsValid(bytes) ? Encoding.UTF8.GetString(start) : Convert.ToBase64String(start));
+    }
 
     private static string Cut(string text) => text.Length <= MaxTextLength
         ? text

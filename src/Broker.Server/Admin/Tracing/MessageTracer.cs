@@ -1,4 +1,5 @@
 using Broker.Metadata;
+using Broker.Metadata.Exchanges;
 using Broker.Model.Acls;
 using Broker.Model.Quotas;
 using Broker.Protocol;
@@ -12,11 +13,12 @@ using Broker.Server.Services;
 namespace Broker.Server.Admin.Tracing;
 
 /// <summary>
-/// Scans the logs for a message, one bounded step at a time. It reads one partition after another, so that a cursor is
-/// a single position, and any broker can continue. Thread-safe.
+/// Scans the logs and transient queues for a message, one bounded step at a time. It reads one partition after another,
+/// so that a cursor is a single position, and any broker can continue. Thread-safe.
 /// </summary>
 internal sealed class MessageTracer(
-    IClusterView cluster, IRouter router, RecordFates fates, Authorizer authorizer, TimeProvider time)
+    IClusterView cluster, IRouter router, QueueNames names, TransientReader transient, RecordFates fates,
+    Authorizer authorizer, TimeProvider time)
 {
     private static readonly TimeSpan CatchUpTimeout = TimeSpan.FromSeconds(1);
 
@@ -28,45 +30,91 @@ internal sealed class MessageTracer(
         TraceCursor at = TraceCursor.Parse(request.Cursor);
         if (request.Cursor is null)
             await cluster.BarrierAsync(CatchUpTimeout, call.Cancellation);
-        TopicImage[] topics = Select(call, request.Topics);
+        TraceSource[] sources = await SelectAsync(call, request.Topics);
 
         // A step waits for the quota, for one partition's range, for a read, and for the states of the matches.
         CallContext reader = call with { IsAuthorized = true, Timeout = call.Timeout / 6 };
         using ICallerSession session = router.Open(reader);
         await ByteRates.AwaitAsync(reader, session, ClientQuota.ConsumerByteRate, time);
         TraceStep step = new(cluster, session, request, filter, time);
-        int index = topics.Count(topic => string.CompareOrdinal(topic.Name, at.Topic) < 0);
-        for (; index < topics.Length; index++)
+        int index = sources.Count(source => string.CompareOrdinal(source.Key, at.Topic) < 0);
+        for (; index < sources.Length; index++)
         {
-            at = at.In(topics[index]);
-            while (at.Partition < topics[index].Partitions.Count && !step.IsOver)
-                at = await step.AdvanceAsync(topics[index], at, call.Cancellation);
-            if (at.Partition < topics[index].Partitions.Count)
+            TraceSource source = sources[index];
+            for (at = at.In(source); at.Partition < source.Partitions && !step.IsOver;)
+            {
+                at = await (source.Transient is { } queue
+                    ? step.AdvanceAsync(queue, at, read => transient.ReadAsync(reader, queue, read))
+                    : step.AdvanceAsync(source.Topic!, at, call.Cancellation));
+            }
+
+            if (at.Partition < source.Partitions)
                 break;
         }
 
-        bool isDone = index == topics.Length;
+        bool isDone = index == sources.Length;
+        call = call with { Timeout = reader.Timeout };
+        Task<TracedRecord[]> stored = fates.DescribeAsync(call, step.Matches);
+        List<TracedRecord> others = await DescribeAsync(call, step.TransientMatches);
         return new(
-            await fates.DescribeAsync(call with { Timeout = reader.Timeout }, step.Matches), step.Gaps, step.Records,
-            step.Bytes, topics.Take(index).Sum(topic => topic.Partitions.Count) + (isDone ? 0 : at.Partition),
-            topics.Sum(topic => topic.Partitions.Count), isDone ? null : $"{at}");
+            [.. await stored, .. others], step.Gaps, step.Records, step.Bytes,
+            sources.Take(index).Sum(source => source.Partitions) + (isDone ? 0 : at.Partition),
+            sources.Sum(source => source.Partitions), isDone ? null : $"{at}")
+        {
+            Unsearched = step.Unsearched,
+        };
     }
 
-    private TopicImage[] Select(CallContext call, IReadOnlyList<string>? names)
+    private async Task<List<TracedRecord>> DescribeAsync(CallContext call, List<TransientMatch> matches)
     {
-        ClusterImage image = cluster.Image;
-        IEnumerable<TopicImage> topics = names is null or []
-            ? image.Topics.Values.Where(topic => !InternalTopics.IsInternal(topic.Name)
-                && authorizer.Allows(call, AclOperation.Read, Resource.Topic(topic.Name)))
-            : names.Distinct().Select(Require);
-        return [.. topics.OrderBy(topic => topic.Name, StringComparer.Ordinal)];
-
-        TopicImage Require(string? name)
+        List<TracedRecord> records = [];
+        long start = time.GetTimestamp();
+        foreach (IGrouping<QueueDeclaration, TransientMatch> ofQueue in matches.GroupBy(each => each.Queue))
         {
-            AdminException.ThrowIfFailed(authorizer.Denial(call, AclOperation.Read, Resource.Topic(name ?? "")));
-            return image.FindTopic(name ?? "") ?? throw new AdminException(
-                ErrorCode.UnknownTopicOrPartition,
-                $"Topic {AuditLog.Quote(name ?? "")} does not exist. Name a queue by its topic, or search all topics.");
+            string id = time.GetElapsedTime(start) < call.Timeout
+                ? await names.IdOfAsync(call, ofQueue.Key)
+                : QueueNames.IdOf(ofQueue.Key, isNameTaken: true);
+            records.AddRange(ofQueue.Select(each => each.Record with
+            {
+                Topic = id,
+                Queue = each.Queue.Name,
+                VirtualHost = each.Queue.VirtualHost,
+                IsTransient = true,
+                Groups = [fates.FateOf(id, each.Job, each.DeliverAt)],
+                HasAllGroups = true,
+            }));
         }
+
+        return records;
+    }
+
+    private async Task<TraceSource[]> SelectAsync(CallContext call, IReadOnlyList<string>? wanted)
+    {
+        List<TraceSource> sources = [];
+        foreach (string? name in wanted?.Distinct() ?? [])
+            sources.Add(await RequireAsync(call, name ?? ""));
+        if (sources.Count == 0)
+        {
+            sources.AddRange(cluster.Image.Topics.Values.Where(topic => !InternalTopics.IsInternal(topic.Name)
+                && authorizer.Allows(call, AclOperation.Read, Resource.Topic(topic.Name))).Select(TraceSource.Of));
+            sources.AddRange(names.Transients(call).Where(queue => names.MayRead(call, queue)).Select(TraceSource.Of));
+        }
+
+        return [.. sources.DistinctBy(source => source.Id).OrderBy(source => source.Key, StringComparer.Ordinal)];
+    }
+
+    private async Task<TraceSource> RequireAsync(CallContext call, string name)
+    {
+        FoundQueue found = await names.ResolveAsync(call, new(name, MayBeTopic: true));
+        if (found.Transient is { } queue)
+        {
+            names.RequireRead(call, queue);
+            return TraceSource.Of(queue);
+        }
+
+        AdminException.ThrowIfFailed(authorizer.Denial(call, AclOperation.Read, Resource.Topic(found.Id)));
+        return TraceSource.Of(cluster.Image.FindTopic(found.Id) ?? throw new AdminException(
+            ErrorCode.UnknownTopicOrPartition,
+            $"Topic or queue {AuditLog.Quote(name)} does not exist. Give its virtual host, or search all topics."));
     }
 }

@@ -47,6 +47,26 @@ internal sealed class RecordFates(
         return [.. records];
     }
 
+    /// <param name="deliverAt">The end of the delay that the job's headers set.</param>
+    public TracedGroup FateOf(string group, JobDetail job, long deliverAt)
+    {
+        RecordState state = new(job.State);
+        long due = Math.Max(deliverAt, state.NotBefore);
+        string name = job.Delivery > 0 ? "locked"
+            : state.Status is RecordStatus.Finished or RecordStatus.Parked ? "finished"
+            : state.Status == RecordStatus.Held ? "in-transaction"
+            : state.IsDeadLetter ? "dead-lettering"
+            : due > time.GetUtcNow().ToUnixTimeMilliseconds() ? "delayed"
+            : "waiting";
+        return new(group, IsShareGroup: true, name)
+        {
+            DeliveryCount = name is "finished" or "in-transaction" ? null : Math.Max(job.Delivery, state.Deliveries),
+            DelayedUntil = name == "delayed" ? due : null,
+            ClientId = job.ClientId,
+            Host = job.Host,
+        };
+    }
+
     private static bool HasNoState(ShareStateResult result) => result is { Error: ErrorCode.None, Jobs: null };
 
     /// <param name="own">The state in the share group that has the name of the dead-letter topic, if any.</param>
@@ -162,23 +182,8 @@ internal sealed class RecordFates(
         // A queue that nothing has fetched from has no state, and starts at its first record.
         bool isQueue = found.Topic.Settings.IsQueue && group == found.Topic.Name;
         JobDetail? job = result.Details?[index] ?? (isQueue && HasNoState(result) ? new(0, 0) : null);
-        if (job is null)
-            return new(group, IsShareGroup: true, HasNoState(result) ? NotReached : Unknown);
-
-        RecordState state = new(job.State);
-        long due = Math.Max(found.DeliverAt, state.NotBefore);
-        string name = job.Delivery > 0 ? "locked"
-            : state.Status is RecordStatus.Finished or RecordStatus.Parked ? "finished"
-            : state.Status == RecordStatus.Held ? "in-transaction"
-            : state.IsDeadLetter ? "dead-lettering"
-            : due > time.GetUtcNow().ToUnixTimeMilliseconds() ? "delayed"
-            : "waiting";
-        return new(group, IsShareGroup: true, name)
-        {
-            DeliveryCount = name is "finished" or "in-transaction" ? null : Math.Max(job.Delivery, state.Deliveries),
-            DelayedUntil = name == "delayed" ? due : null,
-            ClientId = job.ClientId,
-            Host = job.Host,
-        };
+        return job is null
+            ? new(group, IsShareGroup: true, HasNoState(result) ? NotReached : Unknown)
+            : FateOf(group, job, found.DeliverAt);
     }
 }

@@ -1,12 +1,11 @@
 using System.Globalization;
-using Broker.Metadata;
 using Broker.Model;
 using Broker.Protocol;
 using Broker.Server.Services;
 
 namespace Broker.Server.Admin.Tracing;
 
-/// <summary>The position of a trace, which scans the topics in the order of their names.</summary>
+/// <summary>The position of a trace, which scans its sources in the order of their keys.</summary>
 /// <param name="Offset">The next one to read; -1 before the partition's range is known.</param>
 /// <param name="End">Exclusive. It stays fixed, so that a trace of a busy partition ends.</param>
 internal sealed record TraceCursor(string Topic, TopicId Id, int Partition = 0, long Offset = -1, long End = -1)
@@ -22,8 +21,8 @@ internal sealed record TraceCursor(string Topic, TopicId Id, int Partition = 0, 
             : throw new AdminException(
                 ErrorCode.InvalidRequest, "The cursor is invalid; use the 'next' of the previous page, unchanged.");
 
-    /// <summary>This position if it is in the topic, and otherwise the topic's start.</summary>
-    public TraceCursor In(TopicImage topic) => topic.Id == Id ? this : new(topic.Name, topic.Id);
+    /// <summary>This position if it is in the source, and otherwise the source's start.</summary>
+    public TraceCursor In(TraceSource source) => source.Id == Id ? this : new(source.Key, source.Id);
 
     public TraceCursor NextPartition() => new(Topic, Id, Partition + 1);
 

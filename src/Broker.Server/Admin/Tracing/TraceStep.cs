@@ -1,4 +1,5 @@
 using Broker.Metadata;
+using Broker.Metadata.Exchanges;
 using Broker.Model.Quotas;
 using Broker.Protocol;
 using Broker.Protocol.Admin.Tracing;
@@ -9,7 +10,7 @@ using Broker.Server.Services;
 
 namespace Broker.Server.Admin.Tracing;
 
-/// <summary>Reads the logs for one page of a trace, and collects its matches and gaps. Not thread-safe.</summary>
+/// <summary>Reads the sources for one page of a trace, and collects its matches and gaps. Not thread-safe.</summary>
 internal sealed class TraceStep(
     IClusterView cluster, ICallerSession session, TraceRequest request, TraceFilter filter, TimeProvider time)
 {
@@ -25,14 +26,21 @@ internal sealed class TraceStep(
 
     public List<FoundRecord> Matches { get; } = [];
 
+    public List<TransientMatch> TransientMatches { get; } = [];
+
     public List<TraceGap> Gaps { get; } = [];
+
+    /// <summary>At most one for each topic and cause.</summary>
+    public List<TraceGap> Unsearched { get; } = [];
 
     public long Records { get; private set; }
 
     public long Bytes { get; private set; }
 
-    public bool IsOver => _isThrottled || Matches.Count >= MaxMatches || Gaps.Count >= MaxGaps || Bytes >= MaxBytes
+    public bool IsOver => _isThrottled || IsFull || Gaps.Count + Unsearched.Count >= MaxGaps || Bytes >= MaxBytes
         || time.GetElapsedTime(_start) >= MaxTime;
+
+    private bool IsFull => Matches.Count + TransientMatches.Count >= MaxMatches;
 
     /// <summary>Finds a partition's range, or reads once. Returns the next position.</summary>
     public async Task<TraceCursor> AdvanceAsync(TopicImage topic, TraceCursor at, CancellationToken token)
@@ -55,6 +63,71 @@ internal sealed class TraceStep(
         }
 
         return at.NextPartition();
+    }
+
+    /// <summary>Reads a transient queue once. Returns the next position.</summary>
+    public async Task<TraceCursor> AdvanceAsync(
+        QueueDeclaration queue, TraceCursor at, Func<TransientRead, Task<TransientPage>> read)
+    {
+        TraceCursor named = at with { Topic = queue.Topic };
+        try
+        {
+            if (queue.Owner != cluster.Self && !cluster.IsAlive(queue.Owner))
+                throw new AdminException(ErrorCode.BrokerNotAvailable, $"The broker of transient {queue} is down.");
+            TransientPage page = await read(new(queue.Id.Value, Math.Max(0, at.Offset), ReadRecords, IsUse: false));
+            at = at with { Offset = page.Next, End = at.End < 0 ? page.End : at.End };
+            Charge(page.Messages.Sum(each => each.ToRecord().Size));
+            foreach (TransientMessage message in page.Messages.TakeWhile(each => each.Offset < at.End))
+            {
+                Records++;
+                IncomingRecord record = message.ToRecord();
+                if (record.Timestamp < request.From || record.Timestamp > request.To)
+                    continue;
+                if (message.Headers is null)
+                    AddGap(named, "unreadable", $"Offset {record.Offset} of transient {queue} is too large.");
+                else if (IsMatch(named, record, holdsDelays: false))
+                    TransientMatches.Add(TransientMatch.Of(queue, record, message.Job));
+                if (IsFull)
+                    return at with { Offset = record.Offset + 1 };
+            }
+
+            if (at.Offset < at.End)
+                return at;
+        }
+        catch (AdminException failure)
+        {
+            // A queue that has ended has no messages.
+            if (failure.Code == TransientReader.TooOld)
+                AddUnsearched(named, "too-old", failure.Message);
+            else if (failure.Code != ErrorCode.UnknownTopicOrPartition)
+                AddGap(named, "unavailable", $"{failure.Message} Search again.");
+        }
+
+        return at.NextPartition();
+    }
+
+    private void AddUnsearched(TraceCursor at, string cause, string detail)
+    {
+        if (!Unsearched.Exists(each => each.Topic == at.Topic && each.Cause == cause))
+            Unsearched.Add(new(at.Topic, at.Partition, cause, detail));
+    }
+
+    private void Charge(long bytes)
+    {
+        Bytes += bytes;
+        _isThrottled = session.Charge(ClientQuota.ConsumerByteRate, bytes) > TimeSpan.Zero;
+    }
+
+    /// <summary>Notes a record that does not match, but might if it could be searched completely.</summary>
+    private bool IsMatch(TraceCursor at, IncomingRecord record, bool holdsDelays)
+    {
+        if (filter.Matches(record) || (holdsDelays && filter.Matches(FoundRecord.HeadersOfDelayed(record))))
+            return true;
+        if (filter.HasEncodedField(record))
+            AddUnsearched(at, "encoded", "Keys or bodies have a schema, and were compared only by their strings.");
+        if (TraceFilter.IsOmitted(record))
+            AddUnsearched(at, "omitted", "Dead letters lack their original content, which could not be copied.");
+        return false;
     }
 
     private void AddGap(TraceCursor at, string cause, string detail) =>
@@ -96,9 +169,7 @@ internal sealed class TraceStep(
         }
 
         IReadOnlyList<IncomingRecord> records = QueueContents.RecordsOf(page);
-        long bytes = records.Sum(each => each.Size);
-        Bytes += bytes;
-        _isThrottled = session.Charge(ClientQuota.ConsumerByteRate, bytes) > TimeSpan.Zero;
+        Charge(records.Sum(each => each.Size));
         bool holdsDelays = cluster.Image.Topology.FindQueue(topic.Id) is { HoldsDelays: true };
         foreach (IncomingRecord record in records.TakeWhile(each => each.Offset < at.End))
         {
@@ -107,9 +178,9 @@ internal sealed class TraceStep(
                 continue;
             if (record.Large is not null)
                 AddGap(at, "unreadable", $"Offset {record.Offset} needs a broker with a larger heap.");
-            else if (holdsDelays ? filter.Matches(FoundRecord.HeadersOfDelayed(record)) : filter.Matches(record))
+            else if (IsMatch(at, record, holdsDelays))
                 Matches.Add(FoundRecord.Of(topic, record, holdsDelays));
-            if (Matches.Count >= MaxMatches)
+            if (IsFull)
                 return at with { Offset = record.Offset + 1 };
         }
 

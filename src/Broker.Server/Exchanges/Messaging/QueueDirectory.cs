@@ -7,6 +7,7 @@ using Broker.Replication;
 using Broker.Server.Controller;
 using Broker.Server.Exchanges.Services;
 using Broker.Server.Queues.Messaging;
+using Broker.Server.Queues.Transient;
 using Broker.Server.Routing;
 using Broker.Server.Routing.Calls;
 using Broker.Server.Routing.Operations;
@@ -19,7 +20,7 @@ namespace Broker.Server.Exchanges.Messaging;
 /// <summary>Counts, purges and auto-deletes queues of either kind, for authorized callers. Thread-safe.</summary>
 internal sealed class QueueDirectory(
     LeaderCalls leaders, ConsumerRegistry consumers, TopologyService topology, ConfigAlteration configs,
-    AdminService admin, AuditLog audit)
+    AdminService admin)
 {
     private const string AbandonedExpiryMs = "60000";
 
@@ -50,7 +51,7 @@ internal sealed class QueueDirectory(
     public bool IsGone(Destination target, RouteError error) =>
         !Exists(target) || (target.Owner is not null && error.Code == ErrorCode.UnknownTopicOrPartition);
 
-    /// <summary>Null if the queue is deleted.</summary>
+    /// <summary>Applies the limits and expiry that are due, and is a use. Null if the queue is deleted.</summary>
     /// <exception cref="ReplyException">The queue is unavailable.</exception>
     public async Task<QueueCounts?> CountAsync(CallContext call, Destination queue, bool awaitsPending = false)
     {
@@ -74,18 +75,10 @@ internal sealed class QueueDirectory(
     /// <summary>Spares the messages that consumers hold. Returns how many it removed.</summary>
     public async Task<long> PurgeAsync(CallContext call, Destination queue)
     {
-        if (queue.Owner is not null)
-        {
-            var purge = new PurgeCall(call, queue.Id, ReadPosition.All(1)) { Owner = queue.Owner };
-            var result = (QueueResult)(await leaders.RetryAsync(purge))[0];
-            long purged = Math.Max(0, result.Counts.Messages);
-            audit.Changed(call, "PurgeJobs", Resource.Group(queue.Name), result.Error, $"jobs={purged}");
-            return result.Error == ErrorCode.None ? purged : throw ReplyException.Of(result.Error, null);
-        }
-
+        string id = queue.Owner is null ? queue.Name : TransientIds.Of(queue.Id);
         try
         {
-            return (await admin.RunAsync(call, QueueOperations.Purge, new(queue.Name))).Purged;
+            return (await admin.RunAsync(call, QueueOperations.Purge, new(id))).Purged;
         }
         catch (AdminException failure)
         {

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Broker.Metadata;
+using Broker.Metadata.Exchanges;
 using Broker.Model;
 using Broker.Model.Acls;
 using Broker.Model.Quotas;
@@ -7,8 +8,10 @@ using Broker.Protocol;
 using Broker.Protocol.Admin;
 using Broker.Server.Configuration;
 using Broker.Server.Controller;
+using Broker.Server.Exchanges.Messaging.Messages;
 using Broker.Server.Queues.Messaging.Sources;
 using Broker.Server.Queues.Services;
+using Broker.Server.Queues.State;
 using Broker.Server.Routing;
 using Broker.Server.Security;
 using Broker.Server.Services;
@@ -16,12 +19,12 @@ using Broker.Server.Services;
 namespace Broker.Server.Queues.Admin;
 
 /// <summary>
-/// Shows a share group's unfinished jobs without locking them. It reads one partition after another, so that a cursor
-/// is a single position. Thread-safe.
+/// Shows the unfinished jobs of a share group, or of a queue in either store, without locking them. It reads one
+/// partition after another, so that a cursor is a single position. Thread-safe.
 /// </summary>
 internal sealed class JobBrowser(
-    IClusterView cluster, JobTopics topics, IRouter router, ShareStates states, QueueUses uses,
-    ShareGroupOptions options, TimeProvider time)
+    IClusterView cluster, QueueNames names, JobTopics topics, IRouter router, ShareStates states,
+    TransientReader transient, QueueUses uses, ShareGroupOptions options, TimeProvider time)
 {
     private const int MaxJobs = 1000;
     private const int MaxPageBytes = 1 << 20;
@@ -29,11 +32,13 @@ internal sealed class JobBrowser(
     public async Task<PeekJobsResponse> PeekAsync(CallContext call, PeekJobsRequest request)
     {
         long start = time.GetTimestamp();
-        (string group, int limit) = (request.Group, request.Limit);
+        FoundQueue queue = await names.FindAsync(call, request.Group);
+        if (queue.Transient is { } declared)
+            return await PeekTransientAsync(call, queue, declared, request);
+        string group = queue.Id;
         TopicImage topic = OnlyOf(group, await topics.FindAsync(call, AclOperation.Describe, group, request.Topic));
-        if (limit is < 1 or > MaxJobs)
-            throw new AdminException(ErrorCode.InvalidRequest, $"The limit is {limit}; use 1 to {MaxJobs}.");
-        ReadPosition[] at = [Parse(request.After, topic)];
+        int limit = LimitOf(request);
+        ReadPosition[] at = [Parse(request.After, topic.Partitions.Count)];
         uses.Touch(group);
 
         // Each wait below has a third of the time, so that a slow page still reaches the caller.
@@ -68,6 +73,19 @@ internal sealed class JobBrowser(
         bool HasMore() => at[0].Partition < topic.Partitions.Count;
     }
 
+    /// <summary>The end of the delay that a record's headers set, in Unix milliseconds.</summary>
+    /// <param name="holdsDelays">It is in the queue of a delayed exchange.</param>
+    public static long DueOf(IncomingRecord record, bool holdsDelays) =>
+        holdsDelays
+        && RedriveBatch.HeadersOf(record).Find(each => each.Key == DelayedMessage.DelayHeader).Value is { } delay
+        && long.TryParse(delay, CultureInfo.InvariantCulture, out long ms)
+            ? record.Timestamp + ms
+            : Schedule.Of(record).DeliverAt;
+
+    private static int LimitOf(PeekJobsRequest request) => request.Limit is >= 1 and <= MaxJobs
+        ? request.Limit
+        : throw new AdminException(ErrorCode.InvalidRequest, $"The limit is {request.Limit}; use 1 to {MaxJobs}.");
+
     private static TopicImage OnlyOf(string group, TopicImage[] found) => found is [var only]
         ? only
         : throw new AdminException(
@@ -76,20 +94,20 @@ internal sealed class JobBrowser(
                 ? $"Share group '{group}' has not read any topic yet, so it has no jobs."
                 : $"Share group '{group}' reads {found.Length} topics; name one, such as '{found[0].Name}'.");
 
-    private static ReadPosition Parse(string? cursor, TopicImage topic) =>
+    private static ReadPosition Parse(string? cursor, int partitions) =>
         string.IsNullOrEmpty(cursor) ? default
         : cursor.Split('-') is [var first, var second]
             && int.TryParse(first, NumberStyles.None, CultureInfo.InvariantCulture, out int partition)
             && long.TryParse(second, NumberStyles.None, CultureInfo.InvariantCulture, out long offset)
-            && partition < topic.Partitions.Count
+            && partition < partitions
             ? new(partition, offset)
             : throw new AdminException(
                 ErrorCode.InvalidRequest, "The cursor is invalid; use the 'next' of the previous page, unchanged.");
 
     /// <param name="state">-1 for a locked job, and otherwise the end of its backoff.</param>
-    private static PeekedJob JobOf(IncomingRecord record, long state, long now)
+    private static PeekedJob JobOf(IncomingRecord record, long state, long now, bool holdsDelays = false)
     {
-        long due = Math.Max(Schedule.Of(record).DeliverAt, state);
+        long due = Math.Max(DueOf(record, holdsDelays), state);
         return new(
             record.Partition, record.Offset, record.Timestamp, record.Key?.ToArray(), record.Value?.ToArray(),
             RedriveBatch.HeadersOf(record), record.DeliveryCount)
@@ -97,6 +115,38 @@ internal sealed class JobBrowser(
             DelayedUntil = due > now ? due : null,
             IsLocked = state < 0,
         };
+    }
+
+    private async Task<PeekJobsResponse> PeekTransientAsync(
+        CallContext call, FoundQueue queue, QueueDeclaration declared, PeekJobsRequest request)
+    {
+        names.RequireRead(call, declared);
+        JobTopics.RequireNone(queue, request.Topic);
+        TransientRead read = new(declared.Id.Value, Parse(request.After, 1).Offset, LimitOf(request), IsUse: true);
+        call = call with { Timeout = call.Timeout / 3 };
+        using ICallerSession session = router.Open(call);
+        await ByteRates.AwaitAsync(call, session, ClientQuota.ConsumerByteRate, time);
+        TransientPage page = await transient.ReadAsync(call, declared, read);
+
+        // The messages before one that is too large are shown, and the next page reports it.
+        TransientMessage[] shown = [.. page.Messages.TakeWhile(each => each.Headers is not null)];
+        long next = page.Messages.ElementAtOrDefault(shown.Length)?.Offset ?? page.Next;
+        if (shown is [] && page.Messages is not [])
+        {
+            throw new AdminException(
+                ErrorCode.InvalidRecord,
+                $"Offset {next} exceeds the {TransientReader.MaxMessageBytes} bytes that a peek shows of a transient "
+                + "queue; use a consumer.");
+        }
+
+        IncomingRecord[] records = Array.ConvertAll(shown, each => each.ToRecord());
+        session.Charge(ClientQuota.ConsumerByteRate, records.Sum(each => each.Size));
+        long now = time.GetUtcNow().ToUnixTimeMilliseconds();
+        IEnumerable<long> locks =
+            shown.Select(each => each.Job.Delivery > 0 ? -1 : new RecordState(each.Job.State).NotBefore);
+        return new(
+            queue.Id, [.. records.Zip(locks, (record, state) => JobOf(record, state, now))],
+            next < page.End ? FormattableString.Invariant($"0-{next}") : null);
     }
 
     private async Task<PeekedJob[]> DescribeAsync(
@@ -120,6 +170,7 @@ internal sealed class JobBrowser(
         }
 
         long now = time.GetUtcNow().ToUnixTimeMilliseconds();
-        return [.. records.Zip(found, (record, state) => JobOf(record, state, now))];
+        bool holdsDelays = cluster.Image.Topology.FindQueue(topic.Id) is { HoldsDelays: true };
+        return [.. records.Zip(found, (record, state) => JobOf(record, state, now, holdsDelays))];
     }
 }

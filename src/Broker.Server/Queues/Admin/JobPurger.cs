@@ -1,24 +1,49 @@
 using Broker.Metadata;
+using Broker.Metadata.Exchanges;
 using Broker.Model;
 using Broker.Model.Acls;
 using Broker.Protocol;
 using Broker.Protocol.Admin;
 using Broker.Server.Controller;
 using Broker.Server.Queues.Services;
+using Broker.Server.Routing;
+using Broker.Server.Routing.Calls;
+using Broker.Server.Routing.Operations;
 using Broker.Server.Security;
 using Broker.Server.Services;
 using Broker.Server.Services.Protecting;
 
 namespace Broker.Server.Queues.Admin;
 
-/// <summary>Discards the jobs of a share group that no worker holds. Thread-safe.</summary>
+/// <summary>Discards the jobs that no worker holds, of a share group or a queue in either store. Thread-safe.</summary>
 internal sealed class JobPurger(
-    IClusterView cluster, JobTopics topics, ShareGroupService groups, ShareStates states, ProtectionGuard protection,
-    AuditLog audit)
+    IClusterView cluster, QueueNames names, JobTopics topics, ShareGroupService groups, ShareStates states,
+    LeaderCalls leaders, ProtectionGuard protection, AuditLog audit)
 {
     public async Task<PurgeJobsResponse> PurgeAsync(CallContext call, PurgeJobsRequest request)
     {
-        string group = request.Group;
+        FoundQueue queue = await names.FindAsync(call, request.Group);
+        if (queue.Transient is not { } transient)
+            return await PurgeTopicsAsync(call, queue.Id, request);
+        names.RequireRead(call, transient);
+        JobTopics.RequireNone(queue, request.Topic);
+        return request.Before is null ? await PurgeTransientAsync(call, transient) : throw new AdminException(
+            ErrorCode.InvalidRequest, $"Transient {transient} has no time index; purge it without a time (--before).");
+    }
+
+    private async Task<PurgeJobsResponse> PurgeTransientAsync(CallContext call, QueueDeclaration queue)
+    {
+        CallContext authorized = call with { IsAuthorized = true, Cancellation = AuditLog.Uncancelled };
+        PurgeCall purge = new(authorized, queue.Id, ReadPosition.All(1)) { Owner = queue.Owner };
+        var result = (QueueResult)(await leaders.RetryAsync(purge))[0];
+        long purged = Math.Max(0, result.Counts.Messages);
+        audit.Changed(call, "PurgeJobs", Resource.Group(queue.Topic), result.Error, $"jobs={purged}");
+        AdminException.ThrowIfFailed(result.Error, result.Message);
+        return new(purged);
+    }
+
+    private async Task<PurgeJobsResponse> PurgeTopicsAsync(CallContext call, string group, PurgeJobsRequest request)
+    {
         TopicImage[] found = await topics.FindAsync(call, AclOperation.Read, group, request.Topic);
         if (FeatureLevelPlanner.Require(cluster.Image, FeatureLevel.QueuePolicies, "Purging jobs") is { } old)
             throw new AdminException(ErrorCode.UnsupportedVersion, old.Message);

@@ -13,8 +13,14 @@ namespace Broker.Server.Queues.Admin;
 /// <summary>Finds the topics that hold a share group's jobs, and requires Read on them. Thread-safe.</summary>
 internal sealed class JobTopics(IClusterView cluster, ShareSubscriptions subscriptions, Authorizer authorizer)
 {
-    private static readonly TimeSpan CatchUpTimeout = TimeSpan.FromSeconds(1);
+    /// <summary>A transient queue has no topic, so a request can only repeat its id.</summary>
+    public static void RequireNone(FoundQueue transient, string? only)
+    {
+        if (only is not null && only != transient.Id)
+            throw new AdminException(ErrorCode.InvalidRequest, $"Transient {transient.Declaration} has no topic.");
+    }
 
+    /// <param name="group">As <see cref="QueueNames.FindAsync"/> has resolved it.</param>
     /// <param name="operation">What the caller needs on the group.</param>
     /// <param name="only">Null for the group's own topic or, if it has none, all topics that it reads.</param>
     public async Task<TopicImage[]> FindAsync(CallContext call, AclOperation operation, string group, string? only)
@@ -26,8 +32,6 @@ internal sealed class JobTopics(IClusterView cluster, ShareSubscriptions subscri
                 ErrorCode.InvalidGroupId, $"A group id needs 1 to {ShareGroupFinder.MaxIdLength} characters.");
         }
 
-        // The queue may have just been created, or given more partitions, through another broker.
-        await cluster.BarrierAsync(CatchUpTimeout, call.Cancellation);
         bool isOwn = (only ?? group) == group && cluster.Image.FindTopic(group) is { } own
             && (own.Settings.IsQueue || DeadLetterTopics.IsDefaultName(group));
         string[] read = isOwn ? [group] : await FindReadAsync(call, group);

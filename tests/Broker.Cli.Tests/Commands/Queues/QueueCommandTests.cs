@@ -114,6 +114,49 @@ public sealed class QueueCommandTests(CliFixture cli)
         (await cli.RunAsync("queue", "consume", "jobs", "-n", "0", "-b", cluster.BootstrapServers)).Success();
     }
 
+    [Fact]
+    public async Task Every_command_takes_the_declared_name_of_a_queue_in_a_virtual_host()
+    {
+        const string Queue = "mail:out --vhost named";
+        await RunAsync("vhost create named");
+        await RunAsync($"queue declare {Queue}");
+        foreach (string body in (string[])["a", "b"])
+            await RunAsync($"exchange publish amq.default --key {Queue} --body {body}");
+        JsonNode described = await JsonAsync($"queue describe {Queue}");
+
+        Assert.Equal(("mail:out", 2), ((string?)described["name"], (int)described["backlog"]!));
+        Assert.Matches(@"Empty\s+0\s+2\s.*\s0\s+named\s+mail:out", await RunAsync("queue list"));
+        Assert.Equal((string?)described["id"], (string?)(await JsonAsync($"queue configure {Queue}"))["id"]);
+        Assert.Equal("a\nb\n", await RunAsync($"queue peek {Queue}"));
+        Assert.Contains("and found 1.", await RunAsync($"trace b --field body --topic {Queue}"));
+        Assert.Equal("a\n", await RunAsync($"queue consume {Queue} -n 1"));
+        Assert.Equal(0, (int)(await JsonAsync($"queue release {Queue}"))["jobs"]!);
+        Assert.Contains($"{described["id"]}", await RunAsync($"queue reset {Queue} -t mail:out --to latest --plan"));
+        Assert.Contains($"{described["id"]}", await RunAsync($"queue trim {Queue}"));
+        Assert.Contains("in vhost 'named', pass --vhost", (await cli.RunAsync("queue", "purge", "mail:out")).Error);
+        Assert.Equal(1, (int)(await JsonAsync($"queue purge {Queue}"))["purged"]!);
+        await RunAsync($"queue delete {Queue}");
+        await RunAsync("vhost delete named");
+    }
+
+    [Fact]
+    public async Task A_transient_queue_is_listed_described_peeked_traced_purged_and_deleted()
+    {
+        await RunAsync("queue declare brief:one --durable false --auto-delete");
+        await RunAsync("exchange publish amq.default --key brief:one --body hello --message-id brief-7");
+
+        Assert.Matches(@"Empty\s+0\s+1\s.*\(transient\)\s+0\s+/\s+brief:one", await RunAsync("queue list"));
+        Assert.Contains("transient queue 'brief:one' in vhost '/'", await RunAsync("queue describe brief:one"));
+        Assert.Equal(1, (int)(await JsonAsync("queue describe brief:one"))["backlog"]!);
+        Assert.Equal("hello\n", await RunAsync("queue peek brief:one"));
+        Assert.Contains("(transient queue 'brief:one'", await RunAsync("trace brief-7 -t brief:one"));
+        Assert.Contains("--field any adds", await RunAsync("trace hello -t brief:one"));
+        Assert.Contains("is transient", (await cli.RunAsync("queue", "consume", "brief:one")).Error);
+        Assert.Equal(1, (int)(await JsonAsync("queue purge brief:one"))["purged"]!);
+        await RunAsync("queue delete brief:one --force");
+        Assert.DoesNotContain("brief:one", await RunAsync("queue list"));
+    }
+
     private async Task<string> RunAsync(string command) => (await cli.RunAsync(command.Split(' '))).Success();
 
     private async Task<JsonNode> JsonAsync(string line) => JsonNode.Parse(await RunAsync($"{line} --format json"))!;

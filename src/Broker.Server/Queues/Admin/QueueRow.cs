@@ -1,0 +1,51 @@
+using Broker.Model;
+using Broker.Protocol.Admin;
+using Broker.Server.Monitoring;
+using Broker.Server.Routing.Requests;
+
+namespace Broker.Server.Queues.Admin;
+
+/// <summary>A queue or share group in a list. A count is null until it has been read.</summary>
+/// <param name="group">A transient queue stands in as an empty group, whose coordinator is its owner.</param>
+/// <param name="store">The id of its own topic, or of the transient queue. Null for another share group.</param>
+internal sealed class QueueRow(FoundQueue queue, CoordinatedGroup group, TopicId? store)
+{
+    public FoundQueue Queue => queue;
+
+    public string Id => queue.Id;
+
+    public CoordinatedGroup Group => group;
+
+    public TopicId? Store => store;
+
+    public bool IsTransient => queue.Transient is not null;
+
+    /// <summary>Whether the caller may see its counts. Describe on the cluster only lists a group.</summary>
+    public required bool IsDescribable { get; init; }
+
+    /// <summary>Its consumers are those that its leaders know, which leaves out unnamed HTTP workers.</summary>
+    public QueueDepth? Depth { get; set; }
+
+    /// <summary>Its group has been deleted since it was listed.</summary>
+    public bool IsDeleted { get; set; }
+
+    public string[]? Topics { get; set; }
+
+    public long? DeadLetters { get; set; }
+
+    public int? Members { get; set; }
+
+    public int? Consumers { get; set; }
+
+    public QueueSummary ToSummary() => new(queue.ToName(), group.State, Topics ?? [])
+    {
+        Members = Members,
+        Consumers = Consumers,
+        Backlog = Depth?.Backlog ?? Depth?.Ready + Depth?.Unacknowledged,
+        InFlight = Depth?.Unacknowledged,
+        Delayed = Depth?.Delayed,
+        PendingDeadLetters = Depth?.PendingDeadLetters,
+        DeadLetters = DeadLetters,
+        OldestAgeMs = Depth?.OldestAgeMs,
+    };
+}
