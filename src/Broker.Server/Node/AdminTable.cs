@@ -117,11 +117,6 @@ internal static class AdminTable
         QueueCreator creator = new(
             cluster, changes, deleter, groups, router.Subscriptions, topics, services.ConfigAlteration,
             services.LiveOptions, authorizer, audit);
-        LogRequests logs = new(router.Requests, router.Leaders);
-        DeadLetterSpace space = new(cluster, services.ShareStates!, groups, logs, authorizer);
-        Redriver redriver = new(
-            cluster, router, groups, contents, space, services.LiveOptions, services.Ids, authorizer, audit,
-            services.Time);
         QueueExpiry expiry = StartExpiry(services, control, consumers, deleter, parts, work);
         services.Admin.Add(
             QueueOperations.Create,
@@ -130,8 +125,6 @@ internal static class AdminTable
         services.Admin.Add(QueueOperations.Configure, configurer.ConfigureAsync);
         services.Admin.Add(QueueOperations.ApplySafeDefaults, creator.ApplySafeDefaultsAsync);
         services.Admin.Add(QueueOperations.Delete, deleter.DeleteAsync);
-        services.Admin.Add(QueueOperations.Redrive, redriver.StepAsync);
-        services.Admin.Add(QueueOperations.RedriveRecord, redriver.CopyAsync);
         QueueInspector inspector = new(
             cluster, consumers, contents, services.LiveOptions, services.QueueService.SoleConsumers,
             services.ShareStates!, authorizer);
@@ -201,6 +194,23 @@ internal static class AdminTable
             services.Options.Groups.Share, services.Time);
         services.Admin.Add(QueueOperations.Purge, purger.PurgeAsync);
         services.Admin.Add(QueueOperations.Peek, browser.PeekAsync);
+        AddRedrives(services, router, names, browser);
+    }
+
+    private static void AddRedrives(NodeServices services, Router router, QueueNames names, JobBrowser browser)
+    {
+        (IClusterView cluster, Authorizer authorizer) = (services.Cluster, services.Authorizer);
+        QueueRequests groups = new(router.Requests);
+        QueueContents contents = new(cluster, services.ShareStates!, groups, router);
+        LogRequests logs = new(router.Requests, router.Leaders);
+        DeadLetterSpace space = new(cluster, services.ShareStates!, groups, logs, authorizer);
+        Redriver ofTopics = new(
+            cluster, router, groups, contents, space, services.LiveOptions, services.Ids, authorizer, services.Audit,
+            services.Time);
+        ExchangeRedriver redriver = new(
+            cluster, names, new(cluster, names, authorizer), browser, ofTopics, router, services.Audit, services.Time);
+        services.Admin.Add(QueueOperations.Redrive, redriver.StepAsync);
+        services.Admin.Add(QueueOperations.RedriveRecord, ofTopics.CopyAsync);
     }
 
     private static void AddRestores(

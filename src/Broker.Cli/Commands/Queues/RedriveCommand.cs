@@ -10,13 +10,15 @@ namespace Broker.Cli.Commands.Queues;
 /// <summary><c>broker queue redrive GROUP</c></summary>
 internal sealed class RedriveCommand : ClientCommand
 {
-    private readonly Argument<string> _group = CommonOptions.Group();
+    private readonly Argument<string> _group = QueueArgument.Name();
+    private readonly Option<string?> _host = QueueArgument.VirtualHost();
     private readonly Option<OutputFormat> _format = CommonOptions.Format();
     private readonly Option<long?> _count = new("--count", "-n") { Description = "Stop after this many records" };
     private readonly Option<bool> _plan = new("--plan", "--dry-run") { Description = "Only count the records" };
     private readonly Option<string?> _from = new("--from-topic")
     {
-        Description = "Default: the share group's dead-letter topic; required for a hosted topic handler",
+        Description = "Default: the group's dead-letter topic, or the only target of its dead-letter exchange; "
+            + "required for a hosted topic handler",
     };
 
     private readonly Option<string?> _to = new("--to-topic")
@@ -28,7 +30,7 @@ internal sealed class RedriveCommand : ClientCommand
         : base("redrive", "Send a group's dead letters back for processing, except those already redriven")
     {
         Arguments.Add(_group);
-        Options.AddAll(_count, _from, _to, _plan, _format);
+        Options.AddAll(_count, _from, _to, _plan, _host, _format);
     }
 
     protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
@@ -41,6 +43,8 @@ internal sealed class RedriveCommand : ClientCommand
             TargetTopic = parsed.GetValue(_to),
             DryRun = parsed.GetValue(_plan),
         };
+        if (parsed.GetValue(_host) is { } host)
+            group = (await QueueArgument.FindAsync(client, new(group, host), token)).Id;
         RedriveResult result = await client.Queues.RedriveAsync(group, options, token);
         if (parsed.GetValue(_format) == OutputFormat.Json)
         {

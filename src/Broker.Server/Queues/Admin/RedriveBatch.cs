@@ -1,7 +1,9 @@
 using System.Text;
+using Broker.Metadata.Exchanges;
 using Broker.Model.Acls;
 using Broker.Protocol;
 using Broker.Protocol.Records;
+using Broker.Server.Exchanges.Messaging.Messages;
 using Broker.Server.Queues.DeadLetters;
 using Broker.Server.Queues.Routing;
 using Broker.Server.Routing;
@@ -31,11 +33,17 @@ internal sealed class RedriveBatch(
     /// <summary>The offset after the last record that was skipped; 0 if none was.</summary>
     public long SkippedUpTo { get; set; }
 
+    /// <summary>If set, the letters that this queue's dead-letter exchange has written count too.</summary>
+    public QueueDeclaration? Declared { get; init; }
+
     /// <summary>Null if the record is not a dead letter of the group, or has only its origin.</summary>
     public DeadLetterOrigin? OriginOf(IncomingRecord record)
     {
         List<KeyValuePair<string, byte[]?>> headers = HeadersOf(record);
-        return DeadLetterOrigin.From(headers) is { } origin && origin.Group == group
+        DeadLetterOrigin? origin = DeadLetterOrigin.From(headers);
+        if (origin is null && Declared is { } queue && DeathHistory.LastQueueIn(headers) == queue.Name)
+            return new(group, new(queue.Topic, 0), default, 0, RedriveEncoder.ThroughExchange, null);
+        return origin?.Group == group
             && !headers.Exists(header => header.Key == QueueHeaders.DeadLetterOmitted) ? origin : null;
     }
 
@@ -89,7 +97,7 @@ internal sealed class RedriveBatch(
     private async Task<Destination> ResolveAsync(string name, DeadLetterOrigin origin)
     {
         // Any writer of the dead-letter topic can forge the headers, and the copy is written as the caller.
-        if (targetTopic is null && !await (origin.Reason == DeadLetterOrigin.HandlerReason
+        if (targetTopic is null && name != Declared?.Topic && !await (origin.Reason == DeadLetterOrigin.HandlerReason
             ? groups.ConsumerGroupReadsAsync(call with { IsAuthorized = true }, group, name)
             : groups.ShareGroupReadsAsync(call with { IsAuthorized = true }, group, name)))
         {

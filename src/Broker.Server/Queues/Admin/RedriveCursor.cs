@@ -65,5 +65,6 @@ internal sealed record RedriveCursor(Guid Run, Guid Topic, long[] Positions, lon
         this with { Positions = [.. Positions.Select((at, index) => index == partition ? Math.Max(at, offset) : at)] };
 }
 
+[JsonSerializable(typeof(QueueCursor))]
 [JsonSerializable(typeof(RedriveCursor))]
 internal sealed partial class RedriveJson : JsonSerializerContext;

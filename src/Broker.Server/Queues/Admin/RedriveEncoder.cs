@@ -4,6 +4,7 @@ using Broker.Protocol.Records;
 using Broker.Server.Configuration;
 using Broker.Server.Configuration.Live;
 using Broker.Server.Controller;
+using Broker.Server.Exchanges.Messaging.Messages;
 using Broker.Server.Partitions.Reading;
 using Broker.Server.Routing;
 using Broker.Server.Routing.Writing;
@@ -18,6 +19,9 @@ namespace Broker.Server.Queues.Admin;
 internal sealed class RedriveEncoder(
     IClusterView cluster, LiveOptions options, DiskReads decompression, TimeProvider time)
 {
+    /// <summary>The reason of a letter that has only the headers of a dead-letter exchange.</summary>
+    public const string ThroughExchange = "x-death";
+
     public static long SizeOf(OutgoingRecord record) => record.Batch?.Length
         ?? RecordBatchBuilder.MaxSizeOf(record.Key?.Length ?? 0, record.Value?.Length ?? 0, record.Headers);
 
@@ -37,7 +41,11 @@ internal sealed class RedriveEncoder(
         ReadOnlyMemory<byte>? key = letter.Large?.Key is { } large ? large.AsMemory() : letter.Key;
         var record = new OutgoingRecord(key, letter.Value) { Headers = headers };
         int partition = origin.Partition.Partition;
-        if (topic.Name == origin.Partition.Topic && partition < topic.Partitions.Count
+        if (origin.Reason == ThroughExchange && letter.Large is null)
+        {
+            record = DeathHistory.Restore(letter, image.Topology.MessageKey);
+        }
+        else if (topic.Name == origin.Partition.Topic && partition < topic.Partitions.Count
             && !new RecordPlacement(image, topic).HasMovedFrom(record, partition))
         {
             record = record with { Partition = partition };

@@ -1,4 +1,5 @@
 using Broker.Metadata;
+using Broker.Metadata.Exchanges;
 using Broker.Model.Acls;
 using Broker.Model.Quotas;
 using Broker.Protocol;
@@ -51,7 +52,9 @@ internal sealed class Redriver(
     /// <summary>The consumer group and transactional id of a group's redrives.</summary>
     public static string IdOf(string group) => group + OffsetExpiry.RedriveSuffix;
 
-    public async Task<RedriveResponse> StepAsync(CallContext call, RedriveStepRequest request)
+    /// <param name="declared">The group's queue, if its dead-letter exchange has written to the topic.</param>
+    public async Task<RedriveResponse> StepAsync(
+        CallContext call, RedriveStepRequest request, QueueDeclaration? declared = null)
     {
         string id = IdOf(request.Group);
         if (!request.DryRun)
@@ -73,7 +76,12 @@ internal sealed class Redriver(
             return ResponseOf(source, cursor, continues: true);
         try
         {
-            RedriveResponse step = await InTurnAsync(call, () => MoveAsync(call, session, request, source, cursor));
+            RedriveBatch batch = new(call, session, groups, Encoder, request.Group, request.TargetTopic, request.DryRun)
+            {
+                Declared = declared,
+            };
+            RedriveResponse step =
+                await InTurnAsync(call, () => MoveAsync(call, session, request, source, cursor, batch));
             return step.Cursor is null && !request.DryRun && await space.FreeAsync(call, request.Group, source.Id)
                 ? step with { IsComplete = false }
                 : step;
@@ -210,7 +218,8 @@ internal sealed class Redriver(
     }
 
     private async Task<RedriveResponse> MoveAsync(
-        CallContext call, ICallerSession session, RedriveStepRequest request, Destination source, RedriveCursor cursor)
+        CallContext call, ICallerSession session, RedriveStepRequest request, Destination source, RedriveCursor cursor,
+        RedriveBatch batch)
     {
         // Beginning the transaction fences every earlier step, so the position that is read next is final.
         (string group, string id) = (request.Group, IdOf(request.Group));
@@ -222,7 +231,6 @@ internal sealed class Redriver(
         if (cursor.NextPartition() is not (>= 0 and int partition))
             return ResponseOf(source, cursor, continues: false);
 
-        var batch = new RedriveBatch(call, session, groups, Encoder, group, request.TargetTopic, request.DryRun);
         RedriveCursor before = cursor;
         (cursor, bool isAtLimit) = await FillAsync(call, batch, source, cursor, partition, request.MaxRecords);
         if (transaction is not null)

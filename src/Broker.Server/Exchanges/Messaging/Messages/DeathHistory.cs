@@ -1,7 +1,9 @@
+using System.Text;
 using Broker.Metadata.Exchanges;
 using Broker.Metadata.Fields;
 using Broker.Protocol.Records;
 using Broker.Server.Queues.DeadLetters;
+using Broker.Server.Routing;
 
 namespace Broker.Server.Exchanges.Messaging.Messages;
 
@@ -9,6 +11,10 @@ namespace Broker.Server.Exchanges.Messaging.Messages;
 internal static class DeathHistory
 {
     private const string Header = "x-death";
+    private const string LastQueue = "x-last-death-queue";
+
+    /// <summary>RabbitMQ before 3.13 wrote only this one, and such messages can be migrated.</summary>
+    private const string FirstQueue = "x-first-death-queue";
 
     /// <summary>Returns the message as the queue's dead-letter exchange gets it.</summary>
     /// <param name="cause">A constant of <see cref="ExchangeLetters"/>.</param>
@@ -52,6 +58,35 @@ internal static class DeathHistory
     public static bool IsCycle(FieldTable headers, string queue) => DeathsIn(headers)
         .TakeWhile(each => each["reason"].AsText != ExchangeLetters.Rejected)
         .Any(each => each["queue"].AsText == queue);
+
+    /// <summary>The queue that has last dead-lettered a record, or null.</summary>
+    public static string? LastQueueIn(IReadOnlyList<KeyValuePair<string, byte[]?>> headers) =>
+        (headers.LastOrDefault(each => each.Key == LastQueue).Value
+            ?? headers.LastOrDefault(each => each.Key == FirstQueue).Value) is { } name
+            ? Encoding.UTF8.GetString(name)
+            : null;
+
+    /// <summary>A selector for the records whose <see cref="LastQueueIn"/> is this queue.</summary>
+    public static string SelectorOf(string queue)
+    {
+        string name = $"'{queue.Replace("'", "''", StringComparison.Ordinal)}'";
+        return $"(\"{LastQueue}\" = {name} OR (\"{LastQueue}\" IS NULL AND \"{FirstQueue}\" = {name}))";
+    }
+
+    /// <summary>Gives a dead letter the exchange and routing key that it had in its queue. Its history stays.</summary>
+    public static OutgoingRecord Restore(IncomingRecord letter, MessageKeyCreated? signer)
+    {
+        BasicMessage message = BasicRecord.Read(letter, "", signer: signer);
+        var properties = BasicProperties.Parse(message.Properties);
+        FieldTable last = DeathsIn(properties.Headers ?? default).FirstOrDefault();
+        if (last["exchange"].AsText is { } exchange && KeysIn(last["routing-keys"]).FirstOrDefault().AsText is { } key
+            && FieldText.IsName(exchange) && FieldText.IsName(key))
+        {
+            message = message with { Exchange = exchange, RoutingKey = key };
+        }
+
+        return BasicRecord.Write(message, properties, signer) with { Key = letter.Key };
+    }
 
     private static IEnumerable<FieldValue> KeysIn(FieldValue list) =>
         list.Items.Where(each => each.Kind == FieldKind.Text);

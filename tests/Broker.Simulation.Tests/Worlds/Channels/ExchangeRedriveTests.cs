@@ -1,0 +1,140 @@
+using Broker.Metadata.Exchanges;
+using Broker.Protocol.Admin;
+using Broker.Server.Exchanges.Messaging;
+using Broker.Server.Services;
+using Broker.Simulation.Tests.Worlds.Clusters;
+using Xunit;
+
+namespace Broker.Simulation.Tests.Worlds.Channels;
+
+[Trait("Tier", "Default")]
+public sealed class ExchangeRedriveTests : IDisposable
+{
+    private const string Work = "it's work";
+
+    private static readonly (string, object)[] DeadLetters =
+        [("x-dead-letter-exchange", "amq.fanout"), ("x-dead-letter-routing-key", "dead")];
+
+    private readonly RoutedWorld _world = new();
+    private readonly ChannelClient _client;
+
+    public ExchangeRedriveTests() => _client = new(_world, 0);
+
+    public void Dispose() => _world.Dispose();
+
+    [Theory]
+    [InlineData(true, true)]
+    [InlineData(true, false)]
+    [InlineData(false, true)]
+    [InlineData(false, false)]
+    public void A_redrive_moves_only_its_queues_letters_back(bool isDurable, bool isTargetDurable)
+    {
+        Park("parked", isTargetDurable);
+        _client.Declare(Work, isDurable, DeadLetters);
+        _client.Declare("other", true, DeadLetters);
+        Reject(Work, "a b");
+        Reject("other", "x");
+        Reject(Work, "c");
+
+        Assert.Equal((3, 1, true), Redrive(new(Work, DryRun: true)));
+        Assert.Equal((1, 0, false), Redrive(new(Work, MaxRecords: 1)));
+        Assert.Equal((2, 1, true), Redrive(new(Work)));
+        Assert.Equal((0, 1, true), Redrive(new(Work)));
+
+        GetResult first = _client.Get(Work, noAck: true)!;
+        Assert.Equal(("a", "", Work), (ChannelClient.Show(first), first.Message.Exchange, first.Message.RoutingKey));
+        Assert.Equal(("b c", "x"), (_client.Drain(Work), _client.Drain("parked")));
+    }
+
+    [Fact]
+    public void With_several_targets_the_caller_chooses_one()
+    {
+        Park("parked");
+        Park("audit log");
+        _client.Declare(Work, true, DeadLetters);
+        Reject(Work, "a");
+
+        Assert.Contains("'audit log', 'parked'", Assert.Throws<AdminException>(() => Redrive(new(Work))).Message);
+        Assert.Equal((1, 0, true), Redrive(new(Work, "audit log")));
+        Assert.Equal(["a", "", "a"], new[] { Work, "audit log", "parked" }.Select(_client.Drain));
+    }
+
+    [Fact]
+    public void Refused_redrives_use_up_no_deliveries_and_lose_nothing()
+    {
+        _client.Declare("parked", true, ("x-queue-type", "quorum"), ("x-delivery-limit", 1));
+        _client.BindFanout("parked");
+        _client.Declare(Work, true, [.. DeadLetters, ("x-max-length", 1), ("x-overflow", "reject-publish")]);
+        Array.ForEach(["a", "b", "c"], body => Reject(Work, body));
+
+        for (int i = 0; i < 5; i++)
+            Assert.Contains("stay in 'parked'", Assert.Throws<AdminException>(() => Redrive(new(Work))).Message);
+
+        Assert.Equal(("a", "b c"), (_client.Drain(Work), _client.Drain("parked")));
+    }
+
+    [Fact]
+    public void A_letter_that_a_consumer_holds_makes_the_redrive_incomplete()
+    {
+        Park("parked");
+        _client.Declare(Work, true, DeadLetters);
+        Reject(Work, "a b");
+        _client.Get("parked");
+
+        Assert.Equal((1, 0, false), Redrive(new(Work)));
+        Assert.Equal("b", _client.Drain(Work));
+    }
+
+    [Fact]
+    public void Letters_that_fail_again_wait_for_the_next_redrive()
+    {
+        Park("parked");
+        _client.Declare(Work, true, [.. DeadLetters, ("x-message-ttl", 0)]);
+        _client.Send(Work, "a b");
+        _world.World.RunFor(TimeSpan.FromSeconds(2));
+
+        Assert.Equal((2, 0, true), Redrive(new(Work)));
+        _world.World.RunFor(TimeSpan.FromSeconds(2));
+        Assert.Equal("a b", _client.Drain("parked"));
+    }
+
+    [Fact]
+    public void Letters_in_a_topic_are_redriven_once()
+    {
+        _world.Create("failures", isQueue: false);
+        _client.BindFanout("failures", BindingKind.Topic);
+        _client.Declare("work", true, DeadLetters);
+        _client.Declare("other", true, DeadLetters);
+        Reject("work", "a b");
+        Reject("other", "x");
+
+        Assert.Equal((2, 1, true), Redrive(new("work")));
+        Assert.Equal((0, 0, true), Redrive(new("work")));
+        Assert.Equal("a b", _client.Drain("work"));
+    }
+
+    private void Park(string queue, bool isDurable = true)
+    {
+        _client.Declare(queue, isDurable);
+        _client.BindFanout(queue);
+    }
+
+    private void Reject(string queue, string bodies)
+    {
+        _client.Send(queue, bodies);
+        foreach (ulong tag in bodies.Split(' ').Select(_ => _client.Get(queue)!.DeliveryTag))
+            _client.Do(channel => channel.Nack(tag, multiple: false, requeue: false));
+        _world.World.RunFor(TimeSpan.FromSeconds(2));
+    }
+
+    private (long Redriven, long Skipped, bool IsComplete) Redrive(RedriveStepRequest request)
+    {
+        while (true)
+        {
+            RedriveResponse step = _world.Finish(_world.Start(_client.Id, QueueOperations.Redrive, request));
+            if (step.Cursor is null)
+                return (step.Redriven, step.Skipped, step.IsComplete);
+            request = request with { DeadLetterTopic = step.DeadLetterTopic, Cursor = step.Cursor };
+        }
+    }
+}
