@@ -21,6 +21,7 @@ public sealed class AdminOperationTests(ITestOutputHelper output)
         QueuePolicyScenarios.ExclusiveConsumerAsync, QueuePolicyScenarios.SingleActiveConsumerAsync,
         TeamScenarios.TeamsAsync, SetupScenarios.SetupFilesAsync, ExchangeScenarios.ExchangesByCliAsync,
         ExchangeScenarios.ExchangesByHttpAsync, ExchangeScenarios.ExchangesByOperationAsync,
+        RedriveScenarios.ExchangeRedriveAsync,
         ExchangeScenarios.RabbitClientsAsync, PolicyScenarios.PoliciesAsync, PolicyScenarios.ManagementApiAsync,
         SetupScenarios.MigrationAsync, ProtectionScenarios.ProtectionsAsync, ReplyScenarios.RepliesAsync,
         TraceScenarios.TracesAsync, ConnectionScenarios.ConnectionsAsync,

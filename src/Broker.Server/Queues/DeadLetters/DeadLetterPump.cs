@@ -1,13 +1,9 @@
 using Broker.Metadata;
 using Broker.Model;
 using Broker.Replication;
-using Broker.Server.Configuration;
 using Broker.Server.Controller;
-using Broker.Server.Partitions;
-using Broker.Server.Queues.Selectors;
 using Broker.Server.Queues.State;
 using Broker.Server.Timing;
-using Broker.Storage;
 
 namespace Broker.Server.Queues.DeadLetters;
 
@@ -18,11 +14,7 @@ namespace Broker.Server.Queues.DeadLetters;
 /// </summary>
 internal sealed class DeadLetterPump(SharePartition share, QueueResources resources)
 {
-    private const int ReadBytes = 1 << 20;
     private const int FailuresBeforeWarning = 4;
-
-    /// <summary>Nothing has failed, but the batch must be built and sent again.</summary>
-    private const string Repeat = "";
 
     /// <summary>Letters for a busy target must be read twice, so the next batch waits up to this long.</summary>
     private static readonly TimeSpan WriteWait = TimeSpan.FromMilliseconds(200);
@@ -51,6 +43,10 @@ internal sealed class DeadLetterPump(SharePartition share, QueueResources resour
 
     private TimeProvider Time => resources.Deadlines.Time;
 
+    private LetterReader Reader => field ??= new(share, resources);
+
+    private long End => share.Store.EndOf(readCommitted: false);
+
     /// <summary>Starts the pump, or makes the running one look for new letters. Thread-safe.</summary>
     public void Start(bool hasNew = true)
     {
@@ -66,7 +62,7 @@ internal sealed class DeadLetterPump(SharePartition share, QueueResources resour
     /// </summary>
     public async Task DrainAsync(TimeSpan? timeout = null)
     {
-        (Deadlines deadlines, long end) = (resources.Deadlines, share.Store.EndOf(readCommitted: false));
+        (Deadlines deadlines, long end) = (resources.Deadlines, End);
         long deadline = timeout is { } wait ? deadlines.After(wait) : long.MaxValue;
         for (int ms = 1; IsMoving(end) && deadlines.Now < deadline; ms = Math.Min(2 * ms, 64))
             await Task.Delay(TimeSpan.FromMilliseconds(ms), deadlines.Time);
@@ -98,7 +94,7 @@ internal sealed class DeadLetterPump(SharePartition share, QueueResources resour
             Task changed = _changed.Next;
             CollectWrites();
             long version = resources.Cluster.Image.Index;
-            if (!TrySelect(version, out DeliveryMachine? machine, out LetterSelection? selection))
+            if (!TrySelect(version, out LetterSelection? selection))
                 return;
             if (selection is null)
             {
@@ -112,7 +108,7 @@ internal sealed class DeadLetterPump(SharePartition share, QueueResources resour
             try
             {
                 // If the decision were lost in a failover, a dead-lettered record could still be accepted.
-                error = await share.Flush() ? await CopyAsync(machine!, selection) : "The leader is changing.";
+                error = await share.Flush() ? await CopyAsync(selection) : "The leader is changing.";
             }
             catch (Exception failure)
             {
@@ -133,10 +129,10 @@ internal sealed class DeadLetterPump(SharePartition share, QueueResources resour
     }
 
     /// <summary>False if the pump has ended.</summary>
-    private bool TrySelect(long version, out DeliveryMachine? machine, out LetterSelection? selection)
+    private bool TrySelect(long version, out LetterSelection? selection)
     {
         selection = null;
-        using (share.Enter(out machine))
+        using (share.Enter(out DeliveryMachine? machine))
         {
             if (machine is { DeadLetters.Count: > 0 })
             {
@@ -166,37 +162,36 @@ internal sealed class DeadLetterPump(SharePartition share, QueueResources resour
         (_firstMoving, _isFull) = (_lanes.FirstMoving, _lanes.IsFull);
     }
 
-    private async Task<string?> CopyAsync(DeliveryMachine machine, LetterSelection selection)
+    private async Task<string?> CopyAsync(LetterSelection selection)
     {
         ClusterImage image = resources.Cluster.Image;
         QueueRules config = share.Store.ConfigOf(share.Group, image);
-        if (config is { UsesDeadLetterExchange: true, Declaration.Value: var queue })
+        (string? name, TopicImage? topic, RecordClassifier? selector) = (null, null, null);
+        if (!config.UsesDeadLetterExchange)
         {
-            return await SendAsync(machine, selection, image, config, null, (batch, bytes) =>
-                RouteAsync(selection, batch, new(queue, bytes) { End = share.Store.EndOf(readCommitted: false) }));
+            if ((name = config.DeadLetterTopic) is null || name == share.Topic)
+                return await DiscardAsync(selection, name);
+
+            // With a selector, there may be nothing to write.
+            (topic, selector) = (image.FindTopic(name), Reader.SelectionOf(image, config));
+            if (topic is null && selector is null)
+                return await resources.DeadLetters.ProvideTopicAsync(share.Group, name);
+            if (resources.DeadLetters.Denial(share.Group, share.Topic, name, image) is { } denial)
+                return denial;
         }
 
-        if (config.DeadLetterTopic is not { } name || name == share.Topic)
-            return await DiscardAsync(selection, config.DeadLetterTopic);
-
-        // With a selector, there may be nothing to write.
-        (TopicImage? topic, RecordClassifier? selector) = (image.FindTopic(name), SelectionOf(image, config));
-        if (topic is null && selector is null)
-            return await resources.DeadLetters.ProvideTopicAsync(share.Group, name);
-        if (resources.DeadLetters.Denial(share.Group, share.Topic, name, image) is { } denial)
-            return denial;
-
-        return await SendAsync(machine, selection, image, config, selector, async (batch, bytes) =>
-        {
-            if (topic is null)
-                return await resources.DeadLetters.ProvideTopicAsync(share.Group, name) ?? Repeat;
-            int target = (int)((share.Store.Id.Index + _failedSends) % topic.Partitions.Count);
-            string? error = await resources.DeadLetters.SendAsync(topic, target, bytes);
-            _failedSends += error is null ? 0u : 1u;
-            if (error is null)
-                Place(selection, batch, []);
-            return error;
-        });
+        LetterRead read = await Reader.ReadAsync(selection, image, config, selector);
+        if (read.UnreadableEnd > selection.First)
+            SetAside(selection, read.UnreadableEnd, read.Error!);
+        else if (read.Batch is not { } batch)
+            return read.Error;
+        else if (read.Bytes is not { } bytes)
+            Place(selection, batch, []);
+        else if (name is not null)
+            return await WriteAsync(selection, batch, bytes, name, topic);
+        else
+            return await RouteAsync(selection, batch, new(config.Declaration.Value, bytes) { End = End });
+        return null;
     }
 
     private async Task<string?> RouteAsync(LetterSelection selection, DeadLetterBatch batch, ExchangeLetters letters)
@@ -223,66 +218,18 @@ internal sealed class DeadLetterPump(SharePartition share, QueueResources resour
         return null;
     }
 
-    /// <param name="send">Returns null once the batch is placed, or the reason, or <see cref="Repeat"/>.</param>
-    private async Task<string?> SendAsync(
-        DeliveryMachine machine,
-        LetterSelection selection,
-        ClusterImage image,
-        QueueRules config,
-        RecordClassifier? selector,
-        Func<DeadLetterBatch, byte[], Task<string?>> send)
+    /// <summary>Returns null once the batch is written or must be built again, or else the reason.</summary>
+    private async Task<string?> WriteAsync(
+        LetterSelection selection, DeadLetterBatch batch, byte[] bytes, string name, TopicImage? topic)
     {
-        (RangeMap<RecordState> pending, long first) = (selection.Letters, selection.First);
-        long now = Time.GetUtcNow().ToUnixTimeMilliseconds();
-        RangeMap<WorkerError> errors;
-        using (share.Enter(out _))
-            errors = machine.Ledger.Errors.Clone();
-        var batch = new DeadLetterBatch(new(share.Topic, share.Store.Id.Index), share.Group, pending, now)
-        {
-            Errors = errors,
-            Selection = selector,
-            LimitsHops = config.DeadLetterTopic is { } target && !(config.HoldsLoopingLetters && EndsLoop(target)),
-            HoldsLooping = config.HoldsLoopingLetters,
-        };
-        byte[]? bytes;
-        using (var read = new LogSlices())
-        {
-            FetchOutcome outcome =
-                await share.Reader.ReadOrDownloadAsync(first, pending.Length > 1 ? ReadBytes : 1, read);
-            if (outcome.Download is not null || outcome.Message is not null)
-            {
-                string cause = outcome.Message ?? $"Offset {first} is still being downloaded from remote storage.";
-                long end = outcome.UnreadableEnd.Value;
-                return end > first ? SetAside(selection, end, cause) : cause;
-            }
-
-            if (outcome.Fault != PartitionFault.None || read.NextOffset.Value <= first)
-                return $"Offset {first} cannot be read ({outcome.Fault}).";
-            try
-            {
-                bytes = await resources.Decompression.RunAsync(
-                    () => batch.Build(read, config.CopiesDeadLetters, resources.Limits));
-            }
-            catch (UncopiedLetterException failure)
-            {
-                return SetAside(selection, Math.Max(failure.End, first + 1), failure.Message);
-            }
-        }
-
-        // The config decides which records finish without a copy of their content.
-        if (batch.Lost.Count > 0 || batch.Looping > 0 || selector is not null)
-        {
-            if (await AwaitRulesAsync() is { } pause)
-                return pause;
-            if (share.Config != config || SelectorOf(resources.Cluster.Image) != SelectorOf(image))
-                return null;
-        }
-
-        if (bytes is null)
+        if (topic is null)
+            return await resources.DeadLetters.ProvideTopicAsync(share.Group, name);
+        int target = (int)((share.Store.Id.Index + _failedSends) % topic.Partitions.Count);
+        string? error = await resources.DeadLetters.SendAsync(topic, target, bytes);
+        _failedSends += error is null ? 0u : 1u;
+        if (error is null)
             Place(selection, batch, []);
-        else if (await send(batch, bytes) is { } error)
-            return error == Repeat ? null : error;
-        return null;
+        return error;
     }
 
     /// <summary>Gives each letter of a batch its lanes, and finishes those that need none.</summary>
@@ -311,14 +258,13 @@ internal sealed class DeadLetterPump(SharePartition share, QueueResources resour
     }
 
     /// <summary>For letters that cannot be read now, so that the later ones go first.</summary>
-    private string? SetAside(LetterSelection selection, long end, string cause)
+    private void SetAside(LetterSelection selection, long end, string cause)
     {
         OffsetSet unreadable = selection.Below(end);
         _lanes.BeginPlacing(selection, end);
         foreach (OffsetRun<bool> run in unreadable.Within(0, end))
             _lanes.SetAside(run.First, run.End, cause);
         Finish(unreadable, new(), 0, new());
-        return null;
     }
 
     private void CollectWrites()
@@ -330,23 +276,9 @@ internal sealed class DeadLetterPump(SharePartition share, QueueResources resour
         Finish(new(), done, 0, new());
     }
 
-    /// <summary>The own group of such a topic keeps the letters that fail again.</summary>
-    private bool EndsLoop(string topic) => DeadLetterTopics.IsDefaultName(topic)
-        && resources.Cluster.Image.FindTopic(topic) is not { Settings.IsQueue: true };
-
-    /// <summary>A durable subscription's selector. Null if it has none, or this broker's may be outdated.</summary>
-    private RecordClassifier? SelectionOf(ClusterImage image, QueueRules config) =>
-        SelectorOf(image) is { Length: > 0 } text
-        && !share.MayHaveStaleConfig && resources.TypedProperties is { } typed
-            ? new(config, new(Selector.Parse(text), typed))
-            : null;
-
-    private string? SelectorOf(ClusterImage image) =>
-        image.ConfigsOfGroup(share.Group).GetValueOrDefault(SubscriptionConfigs.Selector);
-
     private async Task<string?> DiscardAsync(LetterSelection selection, string? topic)
     {
-        if (await AwaitRulesAsync() is { } pause)
+        if (await Reader.AwaitRulesAsync() is { } pause)
             return pause;
         if (share.Config.DeadLetterTopic != topic || (topic is null && share.Config.HasDeadLetters))
             return null;
@@ -358,17 +290,6 @@ internal sealed class DeadLetterPump(SharePartition share, QueueResources resour
         OffsetSet done = selection.Below(long.MaxValue);
         Finish(done, done, topic is null || share.ReceivesDeadLetters ? 0 : done.Length, all);
         return null;
-    }
-
-    /// <summary>Returns null once the config is known to be current, or else the reason.</summary>
-    private async ValueTask<string?> AwaitRulesAsync()
-    {
-        if (!share.IsReplicated)
-            return null;
-        await resources.Discards.WaitAsync(share.Store.Id, CancellationToken.None);
-        return resources.Discards.Allows(share.Store.Id) || resources.Discards.Obstacle is not { } obstacle
-            ? null
-            : $"Discarding is paused, because {obstacle}.";
     }
 
     /// <param name="read">The letters that are no longer new.</param>
