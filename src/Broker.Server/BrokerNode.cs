@@ -542,10 +542,10 @@ public sealed class BrokerNode
         AdminTable.AddDiagnostics(services, _failures.Reports, _snapshots);
         AdminTable.AddProtections(services, control, router, consumers, replicas.Queues.Readers);
         ResourceAdmins resources = NodeAdmin.Create(services, router, consumers, parts.Peers.Mesh, replicas);
-        AdminTable.AddMessages(services, router, resources.Queues, parts.Peers.Mesh, replicas.Queues);
         TopologyService topology = AdminTable.Start(services, control, router, consumers, parts, Reports, work);
         Lazy<MessageFlow> flow =
             NodeFlow.Prepare(services, parts, control, replicas.Queues, router, consumers, topology);
+        AdminTable.AddMessages(services, router, resources.Queues, parts.Peers.Mesh, replicas.Queues, flow);
         AdminTable.Open(services, topology, flow, consumers);
         Services = services;
         Host = new NodeHosts(parts, control, replicas, work)

@@ -44,19 +44,26 @@ internal sealed class Routes
     public IReadOnlySet<TopicId> Targets => field ??= _paths.Select(each => each.Target).ToHashSet();
 
     /// <summary>What an exchange can reach under any conditions. The cost is linear, so it needs no budget.</summary>
-    public static IEnumerable<TopicId> TargetsOf(ClusterImage image, string host, string exchange)
+    public static IEnumerable<TopicId> TargetsOf(ClusterImage image, string host, string exchange) =>
+        from found in ExchangesFrom(image, host, exchange)
+        from binding in found.Bindings
+        where binding.Kind != BindingKind.Exchange
+        select binding.Target;
+
+    /// <summary>An exchange, if it exists, and those that it can pass a message to.</summary>
+    public static IEnumerable<ExchangeImage> ExchangesFrom(ClusterImage image, string host, string exchange)
     {
         HashSet<string> visited = [exchange];
         for (Queue<string> pending = new(visited); pending.TryDequeue(out string? name);)
         {
-            ExchangeImage? found = image.Topology.FindExchange(host, name);
-            if (found?.Declaration.Alternate is { } alternate && visited.Add(alternate))
+            if (image.Topology.FindExchange(host, name) is not { } found)
+                continue;
+            yield return found;
+            if (found.Declaration.Alternate is { } alternate && visited.Add(alternate))
                 pending.Enqueue(alternate);
-            foreach (BindingDeclaration binding in found?.Bindings ?? BindingDeclaration.None)
+            foreach (BindingDeclaration binding in found.Bindings)
             {
-                if (binding.Kind != BindingKind.Exchange)
-                    yield return binding.Target;
-                else if (visited.Add(binding.Destination))
+                if (binding.Kind == BindingKind.Exchange && visited.Add(binding.Destination))
                     pending.Enqueue(binding.Destination);
             }
         }

@@ -83,16 +83,17 @@ internal static class AdminTable
         services.Admin.Add(ProtectionOperations.Review, reviewer.ReviewAsync);
     }
 
-    /// <summary>Adds the operations that count, show and purge messages. Call before <see cref="Start"/>.</summary>
+    /// <summary>Adds the operations on a queue's messages. Call before <see cref="Open"/>.</summary>
     public static void AddMessages(
-        NodeServices services, Router router, QueueCatalog catalog, PeerMesh mesh, NodeQueues queues)
+        NodeServices services, Router router, QueueCatalog catalog, PeerMesh mesh, NodeQueues queues,
+        Lazy<MessageFlow> flow)
     {
         QueueNames names = new(services.Cluster, router.Subscriptions, services.Authorizer);
         services.Admin.Add(QueueOperations.DescribeName, names.DescribeAsync);
         services.Admin.Add(QueueOperations.List, catalog.PageAsync);
         TransientReader transient = new(mesh, queues.Transient);
         transient.Serve();
-        AddJobs(services, router, names, transient);
+        AddRedrives(services, router, names, AddJobs(services, router, names, transient), flow);
         RecordFates fates = new(
             services.Cluster, queues.Readers, services.ShareStates!, new(router.Requests), services.Authorizer,
             services.Time);
@@ -181,7 +182,7 @@ internal static class AdminTable
         return topology;
     }
 
-    private static void AddJobs(NodeServices services, Router router, QueueNames names, TransientReader transient)
+    private static JobBrowser AddJobs(NodeServices services, Router router, QueueNames names, TransientReader transient)
     {
         JobTopics topics = new(services.Cluster, router.Subscriptions, services.Authorizer);
         JobPurger purger = new(
@@ -194,10 +195,11 @@ internal static class AdminTable
             services.Options.Groups.Share, services.Time);
         services.Admin.Add(QueueOperations.Purge, purger.PurgeAsync);
         services.Admin.Add(QueueOperations.Peek, browser.PeekAsync);
-        AddRedrives(services, router, names, browser);
+        return browser;
     }
 
-    private static void AddRedrives(NodeServices services, Router router, QueueNames names, JobBrowser browser)
+    private static void AddRedrives(
+        NodeServices services, Router router, QueueNames names, JobBrowser browser, Lazy<MessageFlow> flow)
     {
         (IClusterView cluster, Authorizer authorizer) = (services.Cluster, services.Authorizer);
         QueueRequests groups = new(router.Requests);
@@ -208,7 +210,8 @@ internal static class AdminTable
             cluster, router, groups, contents, space, services.LiveOptions, services.Ids, authorizer, services.Audit,
             services.Time);
         ExchangeRedriver redriver = new(
-            cluster, names, new(cluster, names, authorizer), browser, ofTopics, router, services.Audit, services.Time);
+            cluster, names, new(cluster, names, authorizer), browser, ofTopics, router, flow, authorizer,
+            services.Audit, services.Time);
         services.Admin.Add(QueueOperations.Redrive, redriver.StepAsync);
         services.Admin.Add(QueueOperations.RedriveRecord, ofTopics.CopyAsync);
     }

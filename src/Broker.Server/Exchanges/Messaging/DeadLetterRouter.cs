@@ -86,18 +86,36 @@ internal sealed class DeadLetterRouter(
     public async Task<LetterRefusal?[]> WriteAsync(TopicId target, IReadOnlyList<RoutedLetter> letters)
     {
         Destination to = ((Letter)letters[0]).Destinations.First(each => each.Id == target);
+        QueueRules? rules = !to.IsQueue ? null
+            : Topology.FindQueue(to.Id) is { } queue ? RuleResolver.For(Image, queue).Resolve()
+            : new RuleResolver(Image, to.Name).Resolve();
+        bool stamps = ((Letter)letters[0]).Queue.HoldsDelays && !to.HoldsDelays && rules is { Deduplicates: true };
+
+        // Of one batch, a transient queue with a byte limit takes whichever letters fit.
+        long? maxBytes = to.Owner is not null && rules is { DropsBeyondBytes: null } ? rules.MaxBytes : null;
         using ICallerSession session = router.Open(Self);
-        bool stamps = ((Letter)letters[0]).Queue.HoldsDelays && !to.HoldsDelays && Deduplicates(to);
-        ProduceResult[] results = await session.ProduceAsync(to, [.. letters.Cast<Letter>().Select(RecordOf)]);
-        return Array.ConvertAll(results, result => result.Error is { } error && !queues.IsGone(to, error)
-            ? new LetterRefusal(
-                $"The dead-letter exchange cannot write to '{to.Name}': {error.Message}",
-                error.Code is ErrorCode.MessageTooLarge or ErrorCode.RecordListTooLarge or ErrorCode.InvalidRecord)
-            : null);
+        List<LetterRefusal?> refusals = [];
+        foreach (Letter[] some in letters.Cast<Letter>().Chunk(maxBytes is null ? letters.Count : 1))
+        {
+            refusals.AddRange(refusals is [.., { IsOfLetter: false } full]
+                ? [full]
+                : some.Zip(await session.ProduceAsync(to, Array.ConvertAll(some, RecordOf)), RefusalOf));
+        }
+
+        return [.. refusals];
 
         OutgoingRecord RecordOf(Letter letter) => stamps
             ? DelayedMessage.Stamp(letter.Record!, new(letter.Queue.Id.Value, letter.Offset, letter.End))
             : BasicRecord.For(to, letter.Record!, letter.Key, letter.Headers);
+
+        // If the target is deleted, the next routing decides about the letter. Only a reply address is no route.
+        LetterRefusal? RefusalOf(Letter letter, ProduceResult result) =>
+            result.Error is { } error && !(to.Name == TopologyNames.DirectReplyTo && queues.IsGone(to, error))
+                ? new(
+                    $"The dead-letter exchange cannot write to '{to.Name}': {error.Message}",
+                    error.Code is ErrorCode.MessageTooLarge or ErrorCode.RecordListTooLarge or ErrorCode.InvalidRecord
+                    || letter.Message.Body.Length > maxBytes)
+                : null;
     }
 
     public void CountWritten(RoutedLetter letter)
@@ -123,10 +141,6 @@ internal sealed class DeadLetterRouter(
             found = Ascii.Equals(header.Key, name) ? Encoding.UTF8.GetString(header.Value) : found;
         return found;
     }
-
-    private bool Deduplicates(Destination to) => to.IsQueue && (Topology.FindQueue(to.Id) is { } queue
-        ? RuleResolver.For(Image, queue).Resolve().Deduplicates
-        : RuleResolver.Deduplicates(Image, to.Name));
 
     private void Discard(QueueDeclaration queue, List<Letter> unrouted, bool isAllowed)
     {

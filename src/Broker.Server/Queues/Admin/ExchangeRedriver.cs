@@ -1,11 +1,14 @@
 using System.Text.Json;
+using Broker.Metadata;
 using Broker.Metadata.Exchanges;
 using Broker.Model.Acls;
 using Broker.Model.Quotas;
 using Broker.Protocol;
 using Broker.Protocol.Admin;
 using Broker.Server.Controller;
+using Broker.Server.Exchanges.Messaging;
 using Broker.Server.Exchanges.Messaging.Messages;
+using Broker.Server.Exchanges.Services;
 using Broker.Server.Queues.Transient;
 using Broker.Server.Routing;
 using Broker.Server.Routing.Operations;
@@ -21,7 +24,7 @@ namespace Broker.Server.Queues.Admin;
 /// </summary>
 internal sealed class ExchangeRedriver(
     IClusterView cluster, QueueNames names, LetterTargets targets, JobBrowser browser, Redriver topics, IRouter router,
-    AuditLog audit, TimeProvider time)
+    Lazy<MessageFlow> flow, Authorizer authorizer, AuditLog audit, TimeProvider time)
 {
     private const int BatchRecords = 1000;
 
@@ -29,6 +32,7 @@ internal sealed class ExchangeRedriver(
     private const string CursorPrefix = "queue:";
 
     private static readonly TimeSpan ReceiveWait = TimeSpan.FromMilliseconds(500);
+    private static readonly RouteError Full = new(ErrorCode.PolicyViolation, "The queue is full or unavailable.");
 
     public async Task<RedriveResponse> StepAsync(CallContext call, RedriveStepRequest request)
     {
@@ -41,9 +45,16 @@ internal sealed class ExchangeRedriver(
         QueueCursor? cursor = Decode(request.Cursor);
         Destination? source = cursor is null
             ? await targets.FindAsync(call, queue, request.DeadLetterTopic)
-            : targets.Find(new(cursor.Source)) ?? throw Deleted("the queue that has the dead letters");
+            : targets.FindVisible(call, new(cursor.Source)) ?? throw Deleted("the queue that has the dead letters");
         if (source is not null)
             targets.RequireUnambiguous(queue, source);
+        if (source is { IsQueue: false } && queue.IsTransient && request.TargetTopic is null)
+        {
+            throw new AdminException(
+                ErrorCode.InvalidRequest,
+                $"a redrive from the topic '{source.Name}' cannot write to a transient queue; name a target topic");
+        }
+
         if (source is not { IsQueue: true } || (cursor is null && request.Cursor is not null))
         {
             request = request with { Group = queue.Topic, DeadLetterTopic = source?.Name ?? request.DeadLetterTopic };
@@ -59,7 +70,13 @@ internal sealed class ExchangeRedriver(
         if (cursor is null)
         {
             if (!request.DryRun)
+            {
+                Require(call, AclOperation.Read, Resource.Topic(source.Name));
+                Require(call, AclOperation.Read, Resource.Group(source.Name));
+                Require(call, AclOperation.Write, Resource.Topic(target.Name));
                 audit.Changed(call, "StartRedrive", $"{Resource.Group(queue.Topic)}");
+            }
+
             return Continue(source, new(source.Id.Value, time.GetUtcNow().ToUnixTimeMilliseconds(), request.DryRun));
         }
 
@@ -93,6 +110,32 @@ internal sealed class ExchangeRedriver(
         source.Name, cursor.Redriven, cursor.Skipped, IsComplete: false,
         CursorPrefix + JsonSerializer.Serialize(cursor, RedriveJson.Default.QueueCursor));
 
+    private void Require(CallContext call, AclOperation operation, Resource resource) =>
+        AdminException.ThrowIfFailed(authorizer.Denial(call, operation, resource));
+
+    /// <summary>How many of the letters fit. A full queue might otherwise drop its oldest messages for them.</summary>
+    private async Task<int> CountFittingAsync(
+        CallContext call, Destination target, IReadOnlyList<IncomingRecord> letters)
+    {
+        ClusterImage image = cluster.Image;
+        QueueRules rules = (image.Topology.FindQueue(target.Id) is { } queue
+            ? RuleResolver.For(image, queue)
+            : new(image, target.Name)).Resolve();
+        if (!target.IsQueue || rules is { MaxLength: null, MaxBytes: null })
+            return letters.Count;
+        try
+        {
+            (long messages, long bytes, _) =
+                await flow.Value.Queues.CountAsync(call with { IsAuthorized = true }, target) ?? default;
+            return letters.TakeWhile(each => !(++messages > rules.MaxLength * target.Partitions)
+                && !((bytes += each.Value?.Length ?? 0) > rules.MaxBytes)).Count();
+        }
+        catch (ReplyException)
+        {
+            return 0;
+        }
+    }
+
     private async Task<int> MoveAsync(
         CallContext call, ICallerSession session, QueueDeclaration queue, Destination source, Destination target,
         FetchOptions options)
@@ -114,8 +157,13 @@ internal sealed class ExchangeRedriver(
         session.Charge(ClientQuota.ConsumerByteRate, bytes);
         session.Charge(ClientQuota.ProducerByteRate, bytes);
         MessageKeyCreated? signer = cluster.Image.Topology.MessageKey;
+        int fitting = await CountFittingAsync(call, target, letters);
+        OutgoingRecord[] records = [.. letters.Take(fitting).Select(each => DeathHistory.Restore(each, signer))];
         ProduceResult[] results =
-            await session.ProduceAsync(target, [.. letters.Select(each => DeathHistory.Restore(each, signer))]);
+        [
+            .. fitting == 0 ? [] : await session.ProduceAsync(target, records),
+            .. Enumerable.Repeat(new ProduceResult(0, -1, Full), letters.Count - fitting),
+        ];
         var receipts = letters.Zip(results).ToLookup(each => each.Second.Error is null, each => each.First.Receipt);
         RouteError?[] accepted = await SettleAsync([.. receipts[true]], Settlement.Accept);
         await SettleAsync([.. receipts[false]], Settlement.Return);

@@ -29,9 +29,15 @@ internal sealed class LetterTargets(IClusterView cluster, QueueNames names, Auth
         // A policy may have removed the exchange since.
         QueueDeclaration? declared = names.Visible(call, image.FindQueue(queue.VirtualHost, name));
         declared ??= (await names.ResolveAsync(call, new(name) { MayBeTopic = true })).Declaration;
-        Destination? target = Find(declared?.Id ?? image.FindTopic(name)?.Id ?? TopicId.Empty);
-        if (target is null || !(rules.UsesDeadLetterExchange || declared is { IsNative: false }))
+        Destination? target = FindVisible(call, declared?.Id ?? image.FindTopic(name)?.Id ?? TopicId.Empty);
+
+        // Any other topic or queue may have been the group's dead-letter topic before.
+        if (target is null || !(declared is { IsNative: false } || (rules.DeadLetterExchange is { } exchange
+            && (!target.IsQueue || Routes.TargetsOf(image, queue.VirtualHost, exchange).Contains(target.Id)))))
+        {
             return null;
+        }
+
         return declared is { IsNative: false } && declared.VirtualHost != queue.VirtualHost
             ? throw Invalid($"'{name}' is in another virtual host")
             : target;
@@ -42,6 +48,11 @@ internal sealed class LetterTargets(IClusterView cluster, QueueNames names, Auth
         : cluster.Image.Topology.FindQueue(id) is { IsTransient: true } queue
             ? new(queue.Topic, id, 1, IsQueue: true) { Owner = queue.Owner }
         : null;
+
+    public Destination? FindVisible(in CallContext call, TopicId id) =>
+        Find(id) is { } found && authorizer.Allows(call, AclOperation.Describe, Resource.Topic(found.Name))
+            ? found
+            : null;
 
     /// <summary>A dead letter names its queue but not its virtual host, and several hosts can bind one topic.</summary>
     public void RequireUnambiguous(QueueDeclaration queue, Destination target)
@@ -72,7 +83,7 @@ internal sealed class LetterTargets(IClusterView cluster, QueueNames names, Auth
             : $"its dead-letter exchange '{exchange}' routes to '{string.Join("', '", shown)}'; name the one to "
                 + "redrive from (--from-topic)");
 
-        bool IsVisible(Destination at) => authorizer.Allows(call, AclOperation.Describe, Resource.Topic(at.Name));
+        bool IsVisible(Destination target) => FindVisible(call, target.Id) is not null;
 
         string NameOf(Destination target) => image.Topology.FindQueue(target.Id)?.Name ?? target.Name;
     }

@@ -17,7 +17,7 @@ internal sealed class DeadLetterPump(SharePartition share, QueueResources resour
     private const int FailuresBeforeWarning = 4;
 
     /// <summary>Letters for a busy target must be read twice, so the next batch waits up to this long.</summary>
-    private static readonly TimeSpan WriteWait = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan WriteWait = TimeSpan.FromMilliseconds(LetterWrites.SlowMs);
 
     private readonly Pulse _changed = new();
     private int _isRunning;
@@ -81,6 +81,7 @@ internal sealed class DeadLetterPump(SharePartition share, QueueResources resour
     {
         await Task.Yield();
         _lanes = new();
+        RouteVersion routes = new(share);
 
         // The lanes of an earlier run are gone.
         using (share.Enter(out DeliveryMachine? first))
@@ -93,7 +94,7 @@ internal sealed class DeadLetterPump(SharePartition share, QueueResources resour
         {
             Task changed = _changed.Next;
             CollectWrites();
-            long version = resources.Cluster.Image.Index;
+            long version = routes.At(resources.Cluster.Image);
             if (!TrySelect(version, out LetterSelection? selection))
                 return;
             if (selection is null)
@@ -208,7 +209,7 @@ internal sealed class DeadLetterPump(SharePartition share, QueueResources resour
         foreach (var same in routed.SelectMany(each => each.Targets, (letter, target) => (letter, target))
             .GroupBy(each => each.target, each => each.letter))
         {
-            for (; writes.IsFull; CollectWrites())
+            for (; writes.IsBusy(share.Uptime); CollectWrites())
                 await _changed.UntilAsync(() => writes.HasEnded, WriteWait, Time, CancellationToken.None);
             if (writes.TryStart(same.Key, same, share.Uptime) is { } write && selection.IsNew)
                 started.Add(write);

@@ -22,9 +22,8 @@ internal sealed class LetterLanes
     private const int MaxKeys = 1024;
     private const int ProbeLetters = 16;
 
-    // The pause after a review is twice its duration. If no route has changed, it also grows with the letters.
-    private const int LettersPerPauseMs = 20;
-    private const int MaxPauseMs = 60_000;
+    // The pause after a review is twice its duration. If no route has changed, it is also 1 ms for each letter.
+    private const int MaxPauseMs = 300_000;
 
     /// <summary>If no route has changed, a review lets new letters go first for this long.</summary>
     private const int MaxYieldMs = 5_000;
@@ -35,6 +34,9 @@ internal sealed class LetterLanes
 
     /// <summary>The routing keys of the letters that are set aside.</summary>
     private readonly HashSet<string> _keys = [];
+
+    /// <summary>Those that have been without a route since the last review began.</summary>
+    private readonly HashSet<string> _reviewedKeys = [];
 
     /// <summary>The letters that the running review has yet to read; null between two reviews.</summary>
     private OffsetSet? _unreviewed;
@@ -105,6 +107,8 @@ internal sealed class LetterLanes
             SetAside(first, end, error);
             if (_keys.Count < MaxKeys)
                 _keys.Add(letter.Key);
+            if (_keys.Contains(letter.Key))
+                _reviewedKeys.Add(letter.Key);
         }
         else if (selection.IsNew && _keys.Contains(letter.Key)
             && (_unreviewed is not null || selection.Version != _review.Version))
@@ -135,16 +139,17 @@ internal sealed class LetterLanes
                 _lanes.Remove(target);
         }
 
-        if (_aside.IsEmpty)
-        {
+        // A letter that a review has just given a lane may be refused again.
+        if (_aside.IsEmpty && FirstMoving == long.MaxValue)
             (_aside.Error, _aside.Failures) = (null, 0);
+        if (_aside.IsEmpty)
             _keys.Clear();
-        }
 
         if (_unreviewed is not { Count: 0 })
             return;
         (_unreviewed, _review.Ended) = (null, now);
-        _aside.Failures += _aside.IsEmpty ? 0 : 1;
+        _aside.Failures += _aside.Error is null ? 0 : 1;
+        _keys.IntersectWith(_reviewedKeys);
     }
 
     /// <summary>Starts a write, and returns how many of the letters it takes: those that are next in the lane.</summary>
@@ -164,6 +169,9 @@ internal sealed class LetterLanes
         lane.IsWriting = count > 0;
         return count;
     }
+
+    /// <summary>For a write that could begin, but has no memory.</summary>
+    public void CancelWrite(TopicId target, long due) => (_lanes[target].IsWriting, _lanes[target].Due) = (false, due);
 
     /// <param name="results">For each letter of the write, its refusal or null.</param>
     /// <returns>The letters that this write has completed.</returns>
@@ -239,7 +247,7 @@ internal sealed class LetterLanes
     private long ReviewDue(long version)
     {
         long pause = 2 * (_review.Ended - _review.Started);
-        long idlePause = Math.Max(BackoffOf(_aside.Failures), _aside.Offsets.Length / LettersPerPauseMs);
+        long idlePause = Math.Max(BackoffOf(_aside.Failures), _aside.Offsets.Length);
         return _unreviewed is not null ? 0
             : version != _review.Version && Obstacle.Error is not null ? _review.Ended + Math.Min(pause, MaxPauseMs)
             : _aside.IsEmpty ? long.MaxValue
@@ -267,6 +275,7 @@ internal sealed class LetterLanes
             foreach (Lane lane in _lanes.Values.Where(each => each.Error is not null && version != _review.Version))
                 _unreviewed.Add(lane.Offsets);
             _review = (version, now, now);
+            _reviewedKeys.Clear();
         }
 
         LetterSelection? selection = Take(_unreviewed, pending, int.MaxValue, Drop);

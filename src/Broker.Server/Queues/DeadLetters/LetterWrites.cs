@@ -11,25 +11,39 @@ namespace Broker.Server.Queues.DeadLetters;
 /// <param name="changed">Fires when a write ends.</param>
 internal sealed class LetterWrites(ILetterRouter router, LetterLanes lanes, Pulse changed)
 {
-    private const int MaxBytes = 4 << 20;
+    /// <summary>The pump does not wait longer for a write.</summary>
+    public const int SlowMs = 200;
+
+    private const int MaxRecentBytes = 2 << 20;
+
+    /// <summary>Once slow writes hold this much, only small ones start.</summary>
+    private const int MaxBytes = 8 << 20;
+    private const int SmallWriteBytes = 64 << 10;
     private const int MinBytesPerWrite = 4 << 10;
 
     private readonly List<Write> _running = [];
     private long _bytes;
 
-    public bool IsIdle => _running.Count == 0;
-
-    public bool IsFull => _bytes >= MaxBytes;
-
     public bool HasEnded => _running.Exists(write => write.HasEnded);
+
+    /// <summary>Whether the next write should wait. That ends within <see cref="SlowMs"/>.</summary>
+    public bool IsBusy(long now) => _bytes >= MaxRecentBytes
+        && _running.Where(write => now - write.Started < SlowMs).Sum(write => write.Bytes) >= MaxRecentBytes;
 
     /// <summary>Starts a write if the first letters are next for the target. The task never fails.</summary>
     public Task? TryStart(TopicId target, IEnumerable<RoutedLetter> letters, long now)
     {
-        RoutedLetter[] next = [.. letters.Take(lanes.BeginWrite(target, letters.Select(each => each.Offset), now))];
+        int count = lanes.BeginWrite(target, letters.Select(each => each.Offset), now);
+        long free = _bytes < MaxBytes ? long.MaxValue : SmallWriteBytes;
+        RoutedLetter[] next = [.. letters.Take(count).TakeWhile(each => (free -= each.Bytes) >= 0)];
         if (next is [])
+        {
+            if (count > 0)
+                lanes.CancelWrite(target, now + SlowMs);
             return null;
-        Write write = new(target, next, Math.Max(MinBytesPerWrite, next.Sum(each => (long)each.Bytes)));
+        }
+
+        Write write = new(target, next, Math.Max(MinBytesPerWrite, next.Sum(each => (long)each.Bytes)), now);
         _running.Add(write);
         _bytes += write.Bytes;
         return RunAsync(write);
@@ -70,13 +84,15 @@ internal sealed class LetterWrites(ILetterRouter router, LetterLanes lanes, Puls
         changed.Fire();
     }
 
-    private sealed class Write(TopicId target, RoutedLetter[] letters, long bytes)
+    private sealed class Write(TopicId target, RoutedLetter[] letters, long bytes, long started)
     {
         public TopicId Target => target;
 
         public RoutedLetter[] Letters => letters;
 
         public long Bytes => bytes;
+
+        public long Started => started;
 
         public bool HasEnded => Refusals is not null;
 

@@ -59,8 +59,9 @@ internal sealed class RecentIds
             return true;
         }
 
+        // A finished record may be a repeat that an earlier leader dropped, which no consumer has seen.
         if (record.Delay is { End: var end })
-            _delayEnds[record.Id] = end;
+            _delayEnds[record.Id] = isDroppable ? end : 0;
         _offsets[record.Id] = record.Offset;
         _byAge.Enqueue((record.Offset, record.Id, _time));
         return false;

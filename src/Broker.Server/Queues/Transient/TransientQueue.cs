@@ -63,14 +63,16 @@ internal sealed class TransientQueue : Deadline
     public async ValueTask<List<int>> AppendAsync(ReadOnlyMemory<byte> batches)
     {
         if (Rules.OfRefused == Overflow.DropOldest)
-            return Append(batches, default, credit: 0, []);
+            return Append(batches, default, credit: 0, [], []);
         await _limitedAppends.EnterAsync(CancellationToken.None);
         try
         {
             // In this order, a concurrent fetch can only make the limit too generous.
             long credit = Share.Consumers.Credit;
-            bool[] repeats = Rules.Deduplicates ? await MessageIds.FindAsync(Share, MessageIds.In(batches)) : [];
-            return Append(batches, await BacklogTrimmer.CountAsync(Share), credit, repeats);
+            UInt128[] ids = Rules.Deduplicates ? MessageIds.In(batches) : [];
+            bool[] found = ids is [] ? [] : await MessageIds.FindAsync(Share, ids);
+            HashSet<UInt128> known = [.. ids.Where((_, i) => found[i])];
+            return Append(batches, await BacklogTrimmer.CountAsync(Share), credit, ids, known);
         }
         finally
         {
@@ -146,9 +148,11 @@ internal sealed class TransientQueue : Deadline
     }
 
     /// <summary>Stores the records as one batch with this broker's time, from which their TTL counts.</summary>
-    /// <param name="repeats">By position. The queue will drop them, so the limits do not apply.</param>
+    /// <param name="ids">By position, if the queue deduplicates.</param>
+    /// <param name="known">The queue will drop the records with these ids, so the limits do not apply.</param>
     private List<int> Append(
-        ReadOnlyMemory<byte> batches, (long Records, long Bytes) waiting, long credit, bool[] repeats)
+        ReadOnlyMemory<byte> batches, (long Records, long Bytes) waiting, long credit, UInt128[] ids,
+        HashSet<UInt128> known)
     {
         List<int> refused = [];
         (long now, int position) = (_resources.Now, 0);
@@ -159,7 +163,8 @@ internal sealed class TransientQueue : Deadline
             for (reader.Open(batch); reader.TryRead(out RecordView record); position++)
             {
                 (long Records, long Bytes) next = (waiting.Records + 1, waiting.Bytes + record.Value.Length);
-                if (position < repeats.Length && repeats[position])
+                UInt128 id = position < ids.Length ? ids[position] : 0;
+                if (known.Contains(id))
                 {
                     next = waiting;
                 }
@@ -171,6 +176,8 @@ internal sealed class TransientQueue : Deadline
 
                 builder.Append(now, record);
                 waiting = next;
+                if (id != 0)
+                    known.Add(id);
             }
         }
 

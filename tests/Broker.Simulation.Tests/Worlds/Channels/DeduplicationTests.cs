@@ -205,6 +205,58 @@ public sealed class DeduplicationTests
         }
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_retry_after_a_dropped_repeat_survives_a_new_leader(bool failsOver)
+    {
+        using var world = new RoutedWorld();
+        new ChannelClient(world, 0).Declare("q", true, (Window, 600_000));
+        Destination queue = new("q", new ChannelClient(world, 0).Find("q")!.Id, 1, IsQueue: true);
+        ChannelClient client = new(world, world.FollowersOf(queue).Item1);
+        world.Run(client.Id, () => client.Connection.Topology.DeclareExchangeAsync(
+            "later", ExchangeDeclaration.Delayed, isDurable: true, isAutoDelete: false, isInternal: false,
+            FieldTable.Of(("x-delayed-type", FieldValue.Of("fanout")))));
+        world.Run(client.Id, () => client.Connection.Topology.BindAsync("later", BindingKind.Queue, "q", "", default));
+
+        Delay(thenS: 10);
+        Delay(thenS: 25);
+        Assert.Equal("a", client.Drain("q"));
+        Delay(thenS: 10);
+        Assert.Equal("", client.Drain("q"));
+        if (failsOver)
+            world.EndLeader(queue, isPlanned: true);
+        world.World.RunFor(TimeSpan.FromSeconds(40));
+
+        Assert.Equal("a", client.Drain("q").TrimEnd('*'));
+
+        void Delay(int thenS)
+        {
+            FieldTable headers = FieldTable.Of(("x-delay", FieldValue.Of(30_000)));
+            client.Send("", "a", new() { MessageId = "a", Headers = headers }, "later");
+            world.World.RunFor(TimeSpan.FromSeconds(thenS));
+        }
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_repeat_in_the_batch_of_its_first_message_is_confirmed(bool isDurable)
+    {
+        using var world = new RoutedWorld();
+        ChannelClient client = new(world, 0);
+        client.Declare("q", isDurable, (Window, 10_000), ("x-max-length", 2), ("x-overflow", "reject-publish"));
+        client.Do(channel => channel.SelectConfirms());
+        client.Wait(async channel =>
+        {
+            foreach (string id in "a b a".Split(' '))
+                await channel.PublishAsync(ChannelClient.Message("", "q", id, new() { MessageId = id }), true);
+        });
+        world.Until(() => client.Confirmed.Count == 3);
+
+        Assert.Equal([true, true, true], client.Confirmed.Values);
+    }
+
     [Fact]
     public void A_dead_letter_returns_to_its_queue()
     {

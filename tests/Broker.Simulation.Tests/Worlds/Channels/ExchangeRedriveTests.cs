@@ -113,6 +113,36 @@ public sealed class ExchangeRedriveTests : IDisposable
         Assert.Equal("a b", _client.Drain("work"));
     }
 
+    [Fact]
+    public void Letters_in_a_topic_do_not_go_to_the_namesake_of_a_transient_queue()
+    {
+        _world.Create("failures", isQueue: false);
+        var namesake = _world.Create("work", isQueue: false);
+        _client.BindFanout("failures", BindingKind.Topic);
+        _client.Declare("work", false, DeadLetters);
+        Reject("work", "a");
+
+        Assert.Contains("transient queue", Assert.Throws<AdminException>(() => Redrive(new("work"))).Message);
+        Assert.Empty(_world.ReadAll(_client.Id, namesake));
+    }
+
+    [Theory]
+    [InlineData("x-max-length", "drop-head")]
+    [InlineData("x-max-length-bytes", "drop-head")]
+    [InlineData("x-max-length-bytes", "reject-publish")]
+    public void A_redrive_stops_at_a_full_queue(string limit, string overflow)
+    {
+        Park("parked");
+        _client.Declare(Work, true, [.. DeadLetters, (limit, 2), ("x-overflow", overflow)]);
+        Array.ForEach(["a", "b", "c"], body => Reject(Work, body));
+        _client.Send(Work, "L");
+        _world.World.RunFor(TimeSpan.FromSeconds(1));
+
+        Assert.Contains("took 1 more", Assert.Throws<AdminException>(() => Redrive(new(Work))).Message);
+        _world.World.RunFor(TimeSpan.FromSeconds(3));
+        Assert.Equal(("L a", "b c"), (_client.Drain(Work), _client.Drain("parked")));
+    }
+
     private void Park(string queue, bool isDurable = true)
     {
         _client.Declare(queue, isDurable);

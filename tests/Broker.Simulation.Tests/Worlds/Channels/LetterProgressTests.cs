@@ -2,6 +2,7 @@ using Broker.Metadata.Exchanges;
 using Broker.Metadata.Fields;
 using Broker.Server.Exchanges.Messaging.Messages;
 using Broker.Server.Queues;
+using Broker.Server.Queues.DeadLetters;
 using Broker.Server.Routing;
 using Broker.Simulation.Tests.Worlds.Clusters;
 using Xunit;
@@ -108,6 +109,94 @@ public sealed class LetterProgressTests
     }
 
     [Fact]
+    public void A_letter_that_is_too_large_is_reported_by_health()
+    {
+        using Setup test = new("durable");
+        test.World.Create("tiny", isQueue: false, configs: [new("max.message.bytes", "2000")]);
+        test.Bind("out", "tiny", "k", BindingKind.Topic);
+        test.Send($"k:{new string('x', 3000)}");
+        int warned = 0;
+        for (int i = 0; i < 60; i++)
+        {
+            test.World.World.RunFor(TimeSpan.FromMilliseconds(1013));
+            warned += test.Client.Warns("dead_letters_blocked") ? 1 : 0;
+        }
+
+        Assert.Equal((1, 60), (test.Source.PendingDeadLetters, warned));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_target_with_a_byte_limit_gets_its_letters_in_order(bool isDurable)
+    {
+        using Setup test = new("durable");
+        test.Client.Declare("small", isDurable, ("x-max-length-bytes", 5), ("x-overflow", "reject-publish"));
+        test.Bind("out", "small", "k");
+        test.Send("k:aaa k:bbb k:c");
+        test.Client.Consume("small", noAck: true);
+        test.Client.Expect("aaa bbb c");
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(900_000)]
+    public void Large_letters_for_targets_without_a_leader_hold_up_no_others(int bytes)
+    {
+        using Setup test = new("transient");
+        test.Add("healthy", ["fast"]);
+        var lost = Enumerable.Range(0, 24).Select(i => test.World.Create($"lost{i}", replicas: 1)).ToArray()
+            .GroupBy(queue => test.World.LeaderOf(queue)).First(each => each.Key != test.Client.Id);
+        foreach (Destination queue in lost)
+            test.Bind("out", queue.Name, "slow");
+        test.World.World.Seat(lost.Key).Kill();
+        test.World.World.RunFor(TimeSpan.FromSeconds(15));
+        test.Client.Send("slow", new string('x', bytes), exchange: "in");
+        test.World.World.RunFor(TimeSpan.FromSeconds(1));
+        test.Client.Send("fast", "1", exchange: "in");
+        test.World.World.RunFor(TimeSpan.FromSeconds(3));
+
+        Assert.Equal("1", test.Client.Drain("healthy"));
+    }
+
+    [Fact]
+    public void A_letter_waits_if_its_only_target_is_deleted_during_the_write()
+    {
+        using Setup test = new("durable");
+        var source = test.World.LeaderOf(new("wait", test.Client.Find("wait")!.Id, 1, IsQueue: true));
+        Destination lost = Enumerable.Range(0, 20).Select(i => test.World.Create($"lost{i}", 1, false, replicas: 1))
+            .First(at => test.World.LeaderOf(at) != test.Client.Id && test.World.LeaderOf(at) != source);
+        test.Bind("out", lost.Name, "slow", BindingKind.Topic);
+        test.World.World.Seat(test.World.LeaderOf(lost)).Kill();
+        test.World.World.RunFor(TimeSpan.FromSeconds(15));
+        test.Send("slow:a");
+        Assert.Equal(1, test.Source.PendingDeadLetters);
+        var topics = test.World.World.Seat(test.Client.Id).Node!.Services!.TopicService;
+        test.World.Run(test.Client.Id, () => topics.DeleteAsync(RoutedWorld.Caller, [new(lost.Name, default)]));
+        test.World.World.RunFor(TimeSpan.FromSeconds(60));
+
+        Assert.Equal(1, test.Source.PendingDeadLetters);
+    }
+
+    [Fact]
+    public void Only_a_change_of_its_own_routes_makes_a_queue_read_its_waiting_letters_again()
+    {
+        using Setup test = new("durable");
+        RouteVersion routes = new(test.Share);
+        long first = routes.At(test.Client.Host.Cluster.Image);
+
+        test.Client.Declare("reply", isDurable: false);
+        test.Add("other", []);
+        test.Bind("amq.direct", "other", "k");
+        Assert.Equal(first, routes.At(test.Client.Host.Cluster.Image));
+
+        test.Bind("out", "amq.fanout", "k", BindingKind.Exchange);
+        Assert.Equal(first + 1, routes.At(test.Client.Host.Cluster.Image));
+        test.Bind("amq.fanout", "other", "");
+        Assert.Equal(first + 2, routes.At(test.Client.Host.Cluster.Image));
+    }
+
+    [Fact]
     public void Each_target_gets_its_letters_once_and_in_order_however_they_block() => Searches.Run(4, seed =>
     {
         using Setup test = new(seed % 2 == 0 ? "durable" : "transient", seed);
@@ -159,9 +248,11 @@ public sealed class LetterProgressTests
 
         public ChannelClient Client { get; }
 
-        public ShareStateResult Source => World.World.Seats.Select(seat => seat.Node?.Replicas?.Queues)
+        public ShareStateResult Source => Share.Describe();
+
+        public SharePartition Share => World.World.Seats.Select(seat => seat.Node?.Replicas?.Queues)
             .SelectMany(at => at?.Replicas.Led().Concat(at.Transient.All().Select(each => each.Share)) ?? [])
-            .Single(share => share.Topic == (_isDelayed ? "out.delayed" : "wait")).Describe();
+            .Single(share => share.Topic == (_isDelayed ? "out.delayed" : "wait"));
 
         public void Add(string queue, string[] keys, params (string, object)[] arguments)
         {
