@@ -65,6 +65,26 @@ public sealed class QueueTests(ConsoleFixture fixture) : ConsoleTest(fixture)
     }
 
     [Fact]
+    public async Task A_transient_queue_is_listed_and_its_jobs_are_viewed_and_purged()
+    {
+        await using BrokerClient client = BrokerClient.Create(Fixture.ClientOptions);
+        await client.Exchanges.DeclareQueueAsync(new("fleeting", Durable: false, AutoDelete: true), token: Token);
+        await client.Exchanges.PublishAsync(new("", "fleeting") { Payload = "hello"u8.ToArray() }, false, Token);
+
+        await OpenAsync("/queues?search=fleeting");
+        await Expect(Rows).ToContainTextAsync("(transient)");
+        await Link("fleeting").ClickAsync();
+        await Expect(Figure("Backlog")).ToHaveTextAsync("1");
+        await Expect(Figure("Pending dead letters")).ToHaveTextAsync("0");
+        await Expect(Records).ToHaveTextAsync(["hello"]);
+        await Button("Purge jobs").ClickAsync();
+        await Field("Type its name to confirm").FillAsync("fleeting");
+        await Button("Purge").ClickAsync();
+        await Expect(Main).ToContainTextAsync("No jobs");
+        await client.Exchanges.DeleteQueueAsync("fleeting", force: true, token: Token);
+    }
+
+    [Fact]
     public async Task Policies_are_set_at_creation_and_an_edit_changes_only_its_own()
     {
         await OpenAsync("/queues");

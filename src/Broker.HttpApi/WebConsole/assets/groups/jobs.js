@@ -94,8 +94,8 @@ export function jobList(lifetime, id) {
     }
 
     /** @param {Queue} queue */
-    function view({ ownsTopic, partitions }) {
-        const topics = [...new Set([...ownsTopic ? [id] : [], ...partitions.map(each => each.topic)])];
+    function view({ ownsTopic, declaredAs, partitions }) {
+        const topics = [...new Set([...ownsTopic || declaredAs ? [id] : [], ...partitions.map(each => each.topic)])];
         if (topics.length === 0) return empty("Nothing consumed yet");
         if (!shown || !topics.includes(shown.topic)) show(topics[0]);
         return [

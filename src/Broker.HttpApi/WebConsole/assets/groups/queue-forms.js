@@ -40,7 +40,7 @@ export const createQueue = () => openForm({
 /** @param {Queue | undefined} queue */
 const waitingJobs = queue => queue?.backlog == null
     ? "an unknown number"
-    : plural(Math.max(0, queue.partitions.reduce((rest, each) => rest - (each.inFlight ?? 0), queue.backlog)), "job");
+    : plural(Math.max(0, queue.backlog - (queue.inFlight ?? 0) - (queue.pendingDeadLetters ?? 0)), "job");
 
 /** @param {string} id @param {() => Queue | undefined} current @param {() => unknown} purged */
 export const purgeQueue = (id, current, purged) => openForm({

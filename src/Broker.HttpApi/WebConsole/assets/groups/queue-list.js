@@ -10,15 +10,16 @@ import { button, heading, link, muted, needs } from "../ui/widgets.js";
 import { createQueue } from "./queue-forms.js";
 
 /**
- * @typedef {{ id: string, declaredAs?: { name: string, virtualHost: string },
+ * @typedef {{ id: string, declaredAs?: { name: string, virtualHost: string, owner?: number },
  *     queueUsage: { ready: ?number, inFlight: ?number, deadLetters: ?number, consumers: ?number,
+ *         delayed: ?number, pendingDeadLetters: ?number,
  *         publishedPerSecond: ?number, deliveredPerSecond: ?number, acknowledgedPerSecond: ?number } }} Summary
  */
 
 const SORTS = {
     Name: "name", "Virtual host": "virtual_host", Ready: "ready", "In flight": "in_flight",
     "Dead letters": "dead_letters", Consumers: "consumers", "Published/s": "published", "Delivered/s": "delivered",
-    "Acknowledged/s": "acknowledged",
+    "Acknowledged/s": "acknowledged", Delayed: "delayed", "Pending dead letters": "pending_dead_letters",
 };
 
 /** @param {AbortSignal} lifetime @param {Content} whenEmpty @param {string} [name] */
@@ -27,12 +28,16 @@ export function queueList(lifetime, whenEmpty, name) {
     const list = new PagedList(lifetime, "/queues", { sort: "name", usage: true }, { name, sorts: SORTS });
     const view = () => list.view(queues => list.table(queues, queue => queue.id, [
         ["Name", ({ id, declaredAs }) => link(path`/queues/${id}`, declaredAs?.name ?? id), "name"],
-        ["Virtual host", ({ declaredAs }) => declaredAs?.virtualHost ?? muted("–")],
+        ["Virtual host", ({ declaredAs }) => declaredAs
+            ? [declaredAs.virtualHost, declaredAs.owner !== undefined && muted(" (transient)")]
+            : muted("–")],
         numeric("Ready", ({ queueUsage }) => queueUsage.ready),
         numeric("In flight", ({ queueUsage }) => queueUsage.inFlight),
         ["Dead letters", ({ id, queueUsage: { deadLetters } }) =>
             deadLetters ? link(path`/queues/${id}/dead-letters`, count(deadLetters)) : count(deadLetters), "number"],
         numeric("Consumers", ({ queueUsage }) => queueUsage.consumers),
+        numeric("Delayed", ({ queueUsage }) => queueUsage.delayed),
+        numeric("Pending dead letters", ({ queueUsage }) => queueUsage.pendingDeadLetters),
         numeric("Published/s", ({ queueUsage }) => queueUsage.publishedPerSecond, compact),
         numeric("Delivered/s", ({ queueUsage }) => queueUsage.deliveredPerSecond, compact),
         numeric("Acknowledged/s", ({ queueUsage }) => queueUsage.acknowledgedPerSecond, compact),

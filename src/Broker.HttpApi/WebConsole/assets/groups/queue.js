@@ -29,7 +29,8 @@ import { resetOffsets } from "./reset.js";
  *     ownsTopic: boolean, deadLetters: ?number, policies: ?Policies, protections: Covering[],
  *     id: string, readers: { group: ?string, jobs: number }[],
  *     activeConsumer: ?{ clientId: string, host: string, isExclusive: boolean },
- *     consumerCount: number, declaredAs: ?{ name: string, virtualHost: string },
+ *     consumerCount: number, declaredAs: ?{ name: string, virtualHost: string, owner?: number },
+ *     inFlight: ?number, delayed: ?number, pendingDeadLetters: ?number,
  *     consumers: { protocol: string, clientId: string, host: string, broker: number, receivers: number }[],
  *     partitions: { topic: string, partition: number, startOffset: ?number, backlog: ?number, inFlight: ?number,
  *         delayed: ?number, oldestAgeMs: ?number, pendingDeadLetters: number, error: ?string }[] }} Queue
@@ -43,6 +44,25 @@ const TABS = {
     policies: "Policies",
     configuration: "Configuration",
 };
+
+/** @param {Queue} queue */
+const isTransient = queue => queue.declaredAs?.owner !== undefined;
+
+/** @param {Queue} queue */
+const waiting = queue => ({
+    "In flight": count(queue.inFlight),
+    Delayed: count(queue.delayed),
+    "Pending dead letters": count(queue.pendingDeadLetters),
+});
+
+/** It has no topic or group, so only its counts and jobs exist. @param {Queue} queue @param {Content} jobs */
+const transientQueue = (queue, jobs) => [
+    h("p.muted", {},
+        "In virtual host ", h("code", {}, queue.declaredAs?.virtualHost),
+        `. It is transient, and ends with broker ${queue.declaredAs?.owner}.`),
+    figures({ Backlog: count(queue.backlog), ...waiting(queue), Consumers: count(queue.consumerCount) }),
+    h("div.stack", {}, jobs),
+];
 
 /** @param {Queue} queue */
 const readers = queue => queue.readers.map(({ group, jobs }) => h("div.row", {},
@@ -136,7 +156,8 @@ export function queuePage(lifetime, id, tab = "backlog") {
         remember(route, [{ time: Date.now(), value: queue.backlog }]);
         return queue;
     });
-    const changed = () => Promise.all([poll.refresh(), content.refresh?.()]);
+    const changed = () => Promise.all([poll.refresh(), content.refresh?.(), jobs.refresh()]);
+    const jobs = jobList(lifetime, id);
     /** @type {ReturnType<typeof openTab>} */
     const content = openTab(lifetime, id, tab, changed);
     const sendJob = sendButton(lifetime, id);
@@ -144,25 +165,29 @@ export function queuePage(lifetime, id, tab = "backlog") {
     const purge = () => purgeQueue(id, () => poll.data, changed);
     const remove = () => deleteQueue(id, poll.data?.ownsTopic);
 
+    /** @param {Queue} queue */
+    const purgeButton = queue => button("Purge jobs", purge, { class: "danger", ...needs(queue.operations, "Read") });
+
     return () => [
-        heading(poll.data?.declaredAs?.name ?? id, poll.data && [
+        heading(poll.data?.declaredAs?.name ?? id, poll.data && (isTransient(poll.data) ? purgeButton(poll.data) : [
             poll.data.ownsTopic && sendJob(changed),
             poll.data.deadLetterTopic
                 && button("Redrive dead letters", () => redrive(route), needs(poll.data.operations, "Read")),
             button("Reset offsets", reset, needs(poll.data.operations, "Read")),
-            button("Purge jobs", purge, { class: "danger", ...needs(poll.data.operations, "Read") }),
+            purgeButton(poll.data),
             button("Delete queue", remove, { class: "danger", ...needs(poll.data.operations, "Delete") }),
-        ], link("/queues", "Queues")),
-        loaded(poll, queue => [
+        ]), link("/queues", "Queues")),
+        loaded(poll, queue => isTransient(queue) ? transientQueue(queue, jobs.view(queue)) : [
             failure(queue.partitions.find(each => each.error)?.error),
             queue.declaredAs && h("p.muted", {},
                 "In virtual host ", h("code", {}, queue.declaredAs.virtualHost), ".",
                 queue.declaredAs.name !== id
-                    && [" Other protocols, ACLs and commands know it as ", h("code", {}, id), "."]),
+                    && [" Other protocols and ACLs know it as ", h("code", {}, id), "."]),
             protectionStatus(queue.protections),
             figures({
                 State: stateBadge(queue.state, queue.consumerCount),
                 Backlog: count(queue.backlog),
+                ...waiting(queue),
                 Consumers: count(queue.consumerCount),
                 "Dead letters": count(queue.deadLetters),
                 "Dead-letter topic": queue.deadLetterTopic

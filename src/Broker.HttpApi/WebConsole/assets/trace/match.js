@@ -61,7 +61,7 @@ export function matchCard(match, all) {
     const [label, tone] = LETTERS[deadLetter?.state ?? ""] ?? LETTERS.unknown;
     return h("section.card", { key: position, "aria-label": position },
         h("header", {},
-            h("h2", {}, link(path`/topics/${topic}`, match.queue ?? topic),
+            h("h2", {}, link(path`/${match.isTransient ? "queues" : "topics"}/${topic}`, match.queue ?? topic),
                 muted(`${match.queue === null ? "" : ` in ${match.virtualHost}`}`
                     + ` · partition ${partition} · offset ${offset}`)),
             h("div.row", {}, deadLetter && badge(label, tone), muted(dateTime(match.timestamp)))),

@@ -10,7 +10,7 @@ import { sleep } from "../core/poll.js";
  * @typedef {{ topic: string, partition: number, offset: number, timestamp: number, key: string | null,
  *     messageId: string | null, correlationId: string | null, exchange: string | null, routingKey: string | null,
  *     queue: string | null, virtualHost: string | null, deadLetter: Letter | null, groups: Fate[],
- *     hasAllGroups: boolean }} Match
+ *     hasAllGroups: boolean, isTransient: boolean }} Match
  * @typedef {{ topic: string, partition: number, cause: string, detail: string }} Gap
  */
 
@@ -23,6 +23,8 @@ export class TraceSearch {
     matches = [];
     /** @type {Gap[]} */
     gaps = [];
+    /** @type {Gap[]} What searching again would not find either. */
+    unsearched = [];
     records = 0;
     partitionsDone = 0;
     partitions = 0;
@@ -77,6 +79,7 @@ export class TraceSearch {
         this.#query = { ...this.#query, cursor: page.next };
         this.matches = [...this.matches, ...page.matches].sort((a, b) => a.timestamp - b.timestamp);
         this.gaps.push(...page.gaps);
+        this.unsearched.push(...page.unsearched);
         this.records += page.records;
         this.partitionsDone = page.partitionsDone;
         this.partitions = page.partitions;

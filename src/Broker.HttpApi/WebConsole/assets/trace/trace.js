@@ -14,7 +14,10 @@ const FIELDS = {
     "key": "Key",
     "message-id": "Message id",
     "correlation-id": "Correlation id",
+    "routing-key": "Routing key",
     "header": "A header",
+    "body": "Part of the body",
+    "any": "Everything",
 };
 
 const RANGES = {
@@ -53,6 +56,13 @@ function gapNotices(gaps) {
     ];
 }
 
+/** @param {Gap[]} unsearched */
+const limitNotices = unsearched => [...new Set(unsearched.map(each => each.detail))].slice(0, MAX_NAMES).map(detail => {
+    const topics = new Set(unsearched.filter(each => each.detail === detail).map(each => each.topic));
+    return h("p.muted", { key: detail },
+        `Not searched completely in ${[...topics].slice(0, MAX_NAMES).join(", ")}: ${detail}`);
+});
+
 /** @param {TraceSearch} search */
 function results(search) {
     const { matches, isRunning, isComplete } = search;
@@ -67,9 +77,11 @@ function results(search) {
             !isRunning && !isComplete && !search.isFull && button("Continue", () => search.resume())),
         failure(search.error),
         gapNotices(search.gaps),
+        limitNotices(search.unsearched),
         h("div.stack", { key: "matches" }, matches.map(match => matchCard(match, matches))),
         isComplete && matches.length === 0 && empty("No copy was found",
-            "Transient queues, open transactions and topics that you may not read are not searched."));
+            "Only the chosen field and time range were searched. Open transactions, the finished messages of "
+                + "transient queues, and topics that you may not read are not searched."));
 }
 
 /** @param {AbortSignal} lifetime */
