@@ -6,7 +6,7 @@ using Broker.Server.Exchanges.Messaging.Messages;
 using Broker.Server.Routing;
 using Xunit;
 
-namespace Broker.Server.Tests.Admin;
+namespace Broker.Server.Tests.Admin.Tracing;
 
 public sealed class TraceFilterTests
 {
