@@ -116,7 +116,7 @@ internal static class ProjectTable
         ["Broker.Cli"] =
         [
             "System.CommandLine", "Spectre.Console", "HdrHistogram", "Microsoft.Extensions.Hosting", "YamlDotNet",
-            "OpenTelemetry.Extensions.Hosting", "OpenTelemetry.Exporter.Prometheus.AspNetCore", "RabbitMQ.Client",
+            "OpenTelemetry.Extensions.Hosting", "OpenTelemetry.Exporter.Prometheus.AspNetCore",
         ],
         ["Broker.Chaos"] = ["System.CommandLine", "YamlDotNet"],
         ["Broker.Chaos.Harness"] =

@@ -3,7 +3,6 @@ using System.Text.Json.Nodes;
 using Broker.Cli.Migration.RabbitMq;
 using Broker.Cli.Output;
 using Broker.Client;
-using Broker.Protocol.Admin.Exchanges;
 
 namespace Broker.Cli.Commands.Migration;
 
@@ -15,8 +14,18 @@ internal sealed class MigrateMessagesCommand : ClientCommand
     private readonly Option<OutputFormat> _format = CommonOptions.Format();
     private readonly Option<string> _from = new("--from")
     {
-        Description = $"The source, amqp[s]://user@host:port/vhost; password: {RabbitSource.PasswordVariable}",
+        Description = $"The source, amqp[s]://user@host:port/vhost; password: {SourceAddress.PasswordVariable}",
         Required = true,
+    };
+
+    private readonly Option<string?> _api = new("--from-api")
+    {
+        Description = "The source's management API, http[s]://host:port, to check all of its queues",
+    };
+
+    private readonly Option<bool> _acceptLoss = new(TargetQueue.AcceptOption)
+    {
+        Description = "Also move messages that a queue's limit, TTL or expiry could drop",
     };
 
     private readonly Option<string?> _host = new("--vhost") { Description = "The target's; default: the source's" };
@@ -32,43 +41,45 @@ internal sealed class MigrateMessagesCommand : ClientCommand
     public MigrateMessagesCommand()
         : base("messages", "Move the messages of queues in RabbitMQ or another cluster to those of the same names")
     {
-        Options.AddAll(_from, _host, _queues, _follow, _dryRun, _format);
+        Options.AddAll(_from, _api, _host, _queues, _follow, _dryRun, _acceptLoss, _format);
     }
 
     protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
     {
         await using RabbitSource source = new(parsed.GetRequiredValue(_from));
-        string host = parsed.GetValue(_host) ?? source.VirtualHost;
-        var targets = (await client.Exchanges.ListAsync(host, token)).Queues
-            .Where(each => each is { Topic: not null, DelayedExchange: null }).ToDictionary(each => each.Name);
+        using SourceListing? listing = parsed.GetValue(_api) is { } api ? new(api, source.Address) : null;
+        string host = parsed.GetValue(_host) ?? source.Address.VirtualHost;
+        TargetQueues queues = new(client, host);
+        HashSet<string> targets =
+            [.. (await queues.ListAsync(token)).Values.Where(BacklogMove.CanStore).Select(each => each.Name)];
         string[] named = [.. (parsed.GetValue(_queues) ?? []).Distinct()];
-        if (targets.Count == 0 || named.Any(name => !targets.ContainsKey(name)))
+        if (targets.Count == 0 || named.Any(name => !targets.Contains(name)))
         {
-            string missing = Array.Find(named, name => !targets.ContainsKey(name)) is { } one ? $" '{one}'" : "s";
+            string missing = Array.Find(named, name => !targets.Contains(name)) is { } one ? $" '{one}'" : "s";
             throw new UsageException(
                 $"vhost '{host}' has no queue{missing} that this user may describe; import the definitions first, "
                 + "and check the user's ACLs");
         }
 
         await source.ConnectAsync(client.ClientConnections, token);
-        QueueDefinition[] queues = named is [] ? [.. targets.Values] : Array.ConvertAll(named, name => targets[name]);
-        BacklogMove move = new(source, client, queues)
+        BacklogMove move = new(source, listing, client, queues, named)
         {
             Follows = parsed.GetValue(_follow),
-            RequiresAll = named is not [],
+            AcceptsLoss = parsed.GetValue(_acceptLoss),
             Progress = line => Console.Error.WriteLine(line),
         };
         IReadOnlyList<QueueMove> results = await move.RunAsync(parsed.GetValue(_dryRun), token);
         Print(results, parsed.GetValue(_format));
-        if (named is [])
+        if (named is [] && listing is null)
         {
             Console.Error.WriteLine(
-                $"AMQP cannot list the source's queues, so only the {queues.Length} of this cluster were checked. "
-                + "Before you remove the source, check with 'rabbitmqctl list_queues' or 'broker queue list' "
-                + "that it has no messages left.");
+                "AMQP shows neither the source's list of queues nor unacknowledged messages, so only the ready "
+                + $"messages of the {targets.Count} queue(s) of this cluster were checked. Before you remove the "
+                + "source, run this command with --from-api, or check with 'rabbitmqctl list_queues' or "
+                + "'broker queue list' that it has no messages left.");
         }
 
-        bool isComplete = parsed.GetValue(_dryRun) || move.Follows || results.All(each => each.Remaining == 0);
+        bool isComplete = parsed.GetValue(_dryRun) || results.All(each => each.Remaining == 0);
         ExitCode = isComplete && results.All(each => each.Problem is null) ? 0 : FoundProblems;
     }
 

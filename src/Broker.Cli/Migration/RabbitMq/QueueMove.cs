@@ -1,31 +1,41 @@
-using System.Threading.Channels;
-using Broker.Amqp.Rabbit;
 using Broker.Client;
-using Broker.Protocol.Admin.Exchanges;
-using Broker.Protocol.Records;
-using RabbitMQ.Client;
-using RabbitMQ.Client.Events;
-using RabbitMQ.Client.Exceptions;
 
 namespace Broker.Cli.Migration.RabbitMq;
 
-/// <summary>
-/// Moves one queue's messages in rounds. A round is acknowledged at the source only after the target has stored it, and
-/// the next one starts only then, so a failure neither loses a message nor lets a later one pass it.
-/// </summary>
-internal sealed class QueueMove(RabbitSource source, Producer producer, QueueDefinition queue)
+// A message is acknowledged at the source only after the target has stored it. Until then, a failure or a kill returns
+// it to the source, and enough returns make a quorum queue drop it. So:
+//   - a round takes no more than the target has just been checked for;
+//   - after a message that has returned before, a round takes only one;
+//   - a message that is near the limit is replaced with a copy at the end of its queue, whose count starts again.
+
+/// <summary>Moves one queue's messages in rounds. A round starts only after the previous one is stored.</summary>
+/// <param name="target">Null if the target cannot store this queue's messages, which are then only counted.</param>
+internal sealed class QueueMove(RabbitSource source, string name, TargetQueue? target, Action<string> progress)
 {
-    /// <summary>Of bodies and headers. A round fits one record batch, which is stored whole or not at all.</summary>
-    public const int RoundBytes = 384 << 10;
+    /// <summary>Of bodies and headers. A write fits one record batch, which is stored whole or not at all.</summary>
+    public const int WriteBytes = 384 << 10;
 
-    private const int FirstPrefetch = 4;
-    private const int MaxPrefetch = 2000;
-    private const int PrefetchBytes = 16 << 20;
+    private const int MaxRound = 1000;
+    private const int RoundBytes = 16 << 20;
+    private const int MaxRecounts = 50;
 
-    /// <summary>Counted messages may expire before they are delivered.</summary>
-    private static readonly TimeSpan IdleTimeout = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan RecountPause = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan RetryPause = TimeSpan.FromSeconds(5);
 
-    public string Name => queue.Name;
+    private int _round = 1;
+    private bool? _mayAutoDelete;
+    private bool _hasTaken;
+    private long _changed;
+    private string? _loss;
+    private string? _failure;
+    private string? _shortage;
+
+    public string Name => name;
+
+    /// <summary>As the source's management API has reported it.</summary>
+    public DeliveryLimit? ListedLimit { get; init; }
+
+    public bool IsSkipped => target is null;
 
     public bool Exists { get; private set; } = true;
 
@@ -36,167 +46,214 @@ internal sealed class QueueMove(RabbitSource source, Producer producer, QueueDef
 
     public long Remaining { get; private set; }
 
-    public string? Problem { get; private set; }
+    /// <summary>Whether another pass may move messages. A full target may have been drained by then.</summary>
+    public bool CanContinue => _failure is null && !IsSkipped;
 
-    public Task CountAsync() => GuardAsync(async () =>
-    {
-        QueueDeclareOk? state = await source.DescribeAsync(Name, CancellationToken.None);
-        (Exists, Remaining) = (state is not null, state?.MessageCount ?? 0);
-        Problem ??= state is null ? "the source has no such queue"
-            : state.ConsumerCount > 0 ? "it has consumers at the source; stop them first"
-            : null;
-    });
+    public bool IsWaiting => Remaining == 0 || _shortage is not null;
 
-    /// <summary>Moves as many messages as the queue has now, and then counts it again.</summary>
+    public string? Problem => string.Join("; ", Problems().OfType<string>()) is [_, ..] all ? all : null;
+
+    private DeliveryLimit Limit => ListedLimit ?? target!.LikelyLimit;
+
+    public static bool IsFailure(Exception e) =>
+        e is RequestException or IOException or FormatException or TimeoutException;
+
+    public Task CountAsync() => GuardAsync(CountAsync);
+
+    /// <summary>Moves as many messages as the queue had at its last count, and then counts it again.</summary>
     public async Task MoveAsync(CancellationToken stop)
     {
         if (Remaining > 0)
-            await GuardAsync(() => queue.AutoDelete ? PollAsync(stop) : DrainAsync(stop));
+            await GuardAsync(queue => DrainAsync(queue, stop));
         await CountAsync();
     }
 
-    private async Task GuardAsync(Func<Task> step)
+    /// <summary>
+    /// Counts a queue that was empty again, since other queues may have sent it dead letters. It also asks for a
+    /// message, because RabbitMQ counts 0 for a quorum queue that is slow or has no leader.
+    /// </summary>
+    public Task ConfirmEmptyAsync() => Remaining > 0 || _failure is not null ? Task.CompletedTask : GuardAsync(
+        async queue =>
+        {
+            await CountAsync(queue);
+            if (Remaining > 0 || !CanContinue || !await CanTakeAsync() || await TryGetAsync(queue) is not [_] held)
+                return;
+            await TransferAsync(queue, held, CancellationToken.None);
+            await CountAsync(queue);
+            _failure ??= "the source delivered a message after it had counted none; run the command again";
+        });
+
+    /// <summary>Applies the count of the management API, which includes messages that AMQP does not count.</summary>
+    public void AddListed(long? messages)
+    {
+        if (Remaining > 0 || messages == 0)
+            return;
+        Remaining = messages ?? 0;
+        _failure ??= messages is null ? "the source's management API has not counted it; run the command again"
+            : IsSkipped ? null
+            : "it has unacknowledged or delayed messages at the source; close the connections that hold them, or wait";
+    }
+
+    private static async Task<List<SourceMessage>> TryGetAsync(SourceQueue queue)
     {
         try
         {
-            await step();
+            return await queue.GetAsync(1);
         }
-        catch (OperationInterruptedException e)
+        catch (SourceException e) when (e.KeepsConnection)
         {
-            Problem ??= $"the source ended the transfer: {e.ShutdownReason?.ReplyText ?? e.Message}";
-        }
-        catch (Exception e) when (e is RequestException or IOException or FormatException or TimeoutException)
-        {
-            Problem ??= e.Message;
-        }
-    }
-
-    /// <summary>RabbitMQ would delete an auto-delete queue, with its messages, when a consumer is cancelled.</summary>
-    private async Task PollAsync(CancellationToken stop)
-    {
-        await using IChannel channel = await source.OpenAsync(CancellationToken.None);
-        var inbox = Channel.CreateUnbounded<Delivery>();
-        for (bool hasMore = true; hasMore && Remaining > 0 && !stop.IsCancellationRequested;)
-        {
-            for (long bytes = 0; hasMore && bytes < RoundBytes;)
-            {
-                BasicGetResult? got = await channel.BasicGetAsync(Name, autoAck: false, CancellationToken.None);
-                hasMore = got is not null;
-                if (got is not null && Delivery.Of(got) is var delivery && inbox.Writer.TryWrite(delivery))
-                    bytes += delivery.Bytes;
-            }
-
-            while (Take(inbox) is [_, ..] round)
-                await StoreAsync(channel, round);
-        }
-
-        await channel.CloseAsync(CancellationToken.None);
-    }
-
-    private async Task DrainAsync(CancellationToken stop)
-    {
-        await using IChannel channel = await source.OpenAsync(CancellationToken.None);
-        var inbox = Channel.CreateUnbounded<Delivery>();
-        AsyncEventingBasicConsumer consumer = new(channel);
-        consumer.ReceivedAsync += (_, message) => inbox.Writer.WriteAsync(Delivery.Of(message)).AsTask();
-
-        // The size of the messages is unknown at first, and a quorum queue takes a prefetch only from a new consumer.
-        await channel.BasicQosAsync(0, FirstPrefetch, global: false, CancellationToken.None);
-        string tag = await channel.BasicConsumeAsync(Name, autoAck: false, consumer, CancellationToken.None);
-        for (int prefetch = FirstPrefetch; Remaining > 0 && await ReceiveAsync(inbox, stop) is [_, ..] round;)
-        {
-            int fitting = Math.Clamp(PrefetchBytes / round.Max(each => each.Bytes), FirstPrefetch, MaxPrefetch);
-            if (fitting > 2 * prefetch || fitting < prefetch / 2)
-            {
-                await channel.BasicCancelAsync(tag, noWait: false, CancellationToken.None);
-                await channel.BasicQosAsync(0, (ushort)(prefetch = fitting), global: false, CancellationToken.None);
-                tag = await channel.BasicConsumeAsync(Name, autoAck: false, consumer, CancellationToken.None);
-            }
-
-            await StoreAsync(channel, round);
-        }
-
-        // A message that returned to a quorum queue would count as failed, and could lose its place.
-        await channel.BasicCancelAsync(tag, noWait: false, CancellationToken.None);
-        while (consumer.IsRunning && channel.IsOpen)
-            await Task.Delay(10, CancellationToken.None);
-        while (Take(inbox) is [_, ..] rest)
-            await StoreAsync(channel, rest);
-        await channel.CloseAsync(CancellationToken.None);
-    }
-
-    private static async Task<List<Delivery>> ReceiveAsync(Channel<Delivery> inbox, CancellationToken stop)
-    {
-        using var idle = CancellationTokenSource.CreateLinkedTokenSource(stop);
-        idle.CancelAfter(IdleTimeout);
-        try
-        {
-            await inbox.Reader.WaitToReadAsync(idle.Token);
-            return Take(inbox);
-        }
-        catch (OperationCanceledException)
-        {
+            // For example, a quorum queue with a single active consumer has no basic.get.
             return [];
         }
     }
 
-    private static List<Delivery> Take(Channel<Delivery> inbox)
+    private IEnumerable<string?> Problems() =>
+    [
+        _failure,
+        Remaining == 0 ? null
+            : IsSkipped ? "skipped: the target has no replicated queue of this name that this user may describe"
+            : _shortage,
+        _changed == 0 ? null : $"{_changed} moved message(s) lost {_loss}",
+    ];
+
+    private async Task GuardAsync(Func<SourceQueue, Task> step)
     {
-        (List<Delivery> round, long bytes) = ([], 0);
-        while (inbox.Reader.TryPeek(out Delivery? next) && ((bytes += next.Bytes) <= RoundBytes || round is []))
-            round.Add(inbox.Reader.TryRead(out _) ? next : throw new InvalidOperationException("another reader"));
-        return round;
+        try
+        {
+            await source.UseAsync(name, step);
+        }
+        catch (SourceException e) when (IsSkipped && e.KeepsConnection)
+        {
+            // Only the management API can count a queue that is exclusive, or that the user may not access.
+        }
+        catch (Exception e) when (IsFailure(e))
+        {
+            _failure ??= e is SourceException ? $"the source ended the transfer: {e.Message}" : e.Message;
+        }
     }
 
-    private async Task StoreAsync(IChannel channel, List<Delivery> round)
+    private async Task CountAsync(SourceQueue queue)
     {
-        ProducerRecord[] records = [.. round.Select(each => each.ToRecord(queue.Topic!))];
-        List<Task> writes = [];
-        foreach (ProducerRecord record in records)
-            writes.Add(await producer.EnqueueAsync(record));
+        // A quorum queue counts the move's own consumer until it has applied the acknowledgements.
+        (long Ready, long Consumers)? state = await queue.CountAsync();
+        for (int i = 0; _hasTaken && state?.Consumers > 0 && i < MaxRecounts; i++)
+        {
+            await Task.Delay(RecountPause);
+            state = await queue.CountAsync();
+        }
+
+        (Exists, Remaining, _hasTaken) = (state is not null, state?.Ready ?? 0, false);
+        _failure ??= IsSkipped ? null
+            : state is null ? "the source has no such queue"
+            : state.Value.Consumers > 0 ? "it has consumers at the source; stop them first"
+            : null;
+    }
+
+    private async Task<long> CheckAsync(CancellationToken token)
+    {
+        (long capacity, _shortage) = await target!.CheckAsync(token);
+        return !Limit.Drops(0) || target.AcceptsLoss ? capacity : throw new IOException(
+            "its delivery-limit is 0, so the source would drop a message if the move were killed; "
+            + $"raise the limit, or pass {TargetQueue.AcceptOption}");
+    }
+
+    /// <summary>That the target would refuse messages is no problem for an empty queue.</summary>
+    private async Task<bool> CanTakeAsync()
+    {
+        try
+        {
+            return await CheckAsync(CancellationToken.None) > 0;
+        }
+        catch (Exception e) when (IsFailure(e))
+        {
+            return false;
+        }
+    }
+
+    private async Task DrainAsync(SourceQueue queue, CancellationToken stop)
+    {
+        // RabbitMQ would delete an auto-delete queue, with its messages, when a consumer is cancelled.
+        bool polls = _mayAutoDelete ??= await queue.MayAutoDeleteAsync() ?? target!.AutoDelete;
+        while (Remaining > 0 && !stop.IsCancellationRequested && await CheckAsync(stop) is > 0 and long capacity)
+        {
+            int count = (int)Math.Min(_round, Math.Min(capacity, Remaining));
+            if (await (polls ? queue.GetAsync(count) : queue.ConsumeAsync(count)) is not [_, ..] held)
+                return;
+
+            // Returned messages are delivered first, and the size of the next messages is unknown.
+            _round = Limit.AllowsRounds && held.TrueForAll(each => each.Head.Returns == 0)
+                ? Math.Clamp(RoundBytes / held.Max(each => each.Bytes), 1, Math.Min(4 * _round, MaxRound))
+                : 1;
+            await TransferAsync(queue, held, stop);
+        }
+    }
+
+    /// <param name="held">The unacknowledged messages, in order. Those that are left in it return.</param>
+    private async Task TransferAsync(SourceQueue queue, List<SourceMessage> held, CancellationToken stop)
+    {
+        _hasTaken = true;
+        await ReplaceAsync(queue, held, Limit.IsNear);
+        while (held is [_, ..])
+        {
+            try
+            {
+                await StoreAsync(queue, held);
+            }
+            catch (Exception e) when (IsFailure(e) && e is not SourceException)
+            {
+                do
+                {
+                    await ReplaceAsync(queue, held, Limit.MayDrop);
+                    if (stop.IsCancellationRequested || !held.Exists(each => Limit.Drops(each.Head.Returns)))
+                        throw;
+                    progress($"'{name}': the source drops a message if this command stops now. "
+                        + $"It retries until either cluster stores the message. The target: {e.Message}");
+                    await Task.Delay(RetryPause, CancellationToken.None);
+                }
+                while (!await CanTakeAsync());
+            }
+        }
+    }
+
+    private async Task ReplaceAsync(SourceQueue queue, List<SourceMessage> held, Func<long, bool> isAtRisk)
+    {
+        foreach (SourceMessage message in held.FindAll(each => isAtRisk(each.Head.Returns)))
+        {
+            try
+            {
+                await source.AppendCopyAsync(name, message);
+            }
+            catch (SourceException e)
+            {
+                progress($"'{name}': cannot restart the delivery count of a message, because the source did not "
+                    + $"store its copy: {e.Message}");
+                return;
+            }
+
+            await queue.AcknowledgeAsync(message);
+            held.Remove(message);
+            progress($"'{name}': a message is now at the end of the source queue, to restart its delivery count");
+        }
+    }
+
+    private async Task StoreAsync(SourceQueue queue, List<SourceMessage> held)
+    {
+        long bytes = 0;
+        SourceMessage[] batch = [.. held.TakeWhile((each, i) => (bytes += each.Bytes) <= WriteBytes || i == 0)];
+        List<Task> writes = await target!.WriteAsync(batch);
         Task all = Task.WhenAll(writes);
         await all.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        foreach ((Delivery stored, _) in round.Zip(writes).Where(each => each.Second.IsCompletedSuccessfully))
+        foreach ((SourceMessage stored, _) in batch.Zip(writes).Where(each => each.Second.IsCompletedSuccessfully))
         {
-            if (!all.IsCompletedSuccessfully || stored == round[^1])
-                await channel.BasicAckAsync(stored.Tag, multiple: all.IsCompletedSuccessfully);
             (Moved, Remaining) = (Moved + 1, Math.Max(0, Remaining - 1));
-            Redelivered += stored.IsRedelivered ? 1 : 0;
+            Redelivered += stored.Head.IsRedelivered ? 1 : 0;
+            if (stored.Head.Loss is { } loss)
+                (_changed, _loss) = (_changed + 1, _loss is null || _loss == loss ? loss : "a user-id or routing key");
+            held.Remove(stored);
+            if (!all.IsCompletedSuccessfully || stored == batch[^1])
+                await queue.AcknowledgeAsync(stored, andEarlier: all.IsCompletedSuccessfully);
         }
 
         await all;
-    }
-
-    /// <summary>A copy, since the library reuses its buffers.</summary>
-    private sealed record Delivery(
-        ulong Tag, bool IsRedelivered, string Exchange, string RoutingKey, byte[] Properties, byte[] Body)
-    {
-        /// <summary>The properties are stored twice: as they are, and as text.</summary>
-        public int Bytes => Body.Length + (3 * Properties.Length) + 256;
-
-        public static Delivery Of(BasicDeliverEventArgs message) => new(
-            message.DeliveryTag, message.Redelivered, message.Exchange, message.RoutingKey,
-            Encode(message.BasicProperties), message.Body.ToArray());
-
-        public static Delivery Of(BasicGetResult message) => new(
-            message.DeliveryTag, message.Redelivered, message.Exchange, message.RoutingKey,
-            Encode(message.BasicProperties), message.Body.ToArray());
-
-        /// <summary>Messages that were days apart arrive together, so a queue must not take them for repeats.</summary>
-        public ProducerRecord ToRecord(string topic) => new()
-        {
-            Topic = topic,
-            Partition = 0,
-            Value = Body,
-            Headers =
-                [new(QueueHeaders.Redriven, null), .. ImportedMessage.HeadersOf(Exchange, RoutingKey, Properties)],
-        };
-
-        private static byte[] Encode(IReadOnlyBasicProperties received)
-        {
-            IAmqpWriteable properties = new BasicProperties(received);
-            byte[] encoded = new byte[properties.GetRequiredBufferSize()];
-            return encoded[..properties.WriteTo(encoded)];
-        }
     }
 }

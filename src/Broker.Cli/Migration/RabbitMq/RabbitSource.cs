@@ -1,96 +1,79 @@
-using System.Net.Security;
+using System.Collections.Concurrent;
 using Broker.Client;
 using Broker.Client.Access;
 using Broker.Protocol.Admin.Connections;
-using RabbitMQ.Client;
-using RabbitMQ.Client.Exceptions;
 
 namespace Broker.Cli.Migration.RabbitMq;
 
-/// <summary>The connection to RabbitMQ, or another cluster, whose messages are moved. Thread-safe.</summary>
-internal sealed class RabbitSource : IAsyncDisposable
+/// <summary>The connections to RabbitMQ, or another cluster, whose messages are moved. Thread-safe.</summary>
+internal sealed class RabbitSource(string url) : IAsyncDisposable
 {
-    public const string PasswordVariable = "BROKER_FROM_PASSWORD";
+    private readonly string _name = $"broker migrate messages {Guid.NewGuid():N}";
+    private readonly ConcurrentStack<SourceConnection> _idle = [];
 
-    private const ushort NotFound = 404;
-
-    private readonly ConnectionFactory _factory = new()
-    {
-        // After a recovery, acknowledgements would name other messages.
-        AutomaticRecoveryEnabled = false,
-        ClientProvidedName = $"broker migrate messages {Guid.NewGuid():N}",
-        MaxInboundMessageBodySize = 512 << 20,
-    };
-
-    private IConnection? _connection;
-
-    public RabbitSource(string url)
-    {
-        try
-        {
-            _factory.Uri = new(url);
-        }
-        catch (Exception e) when (e is UriFormatException or ArgumentException)
-        {
-            // The URL may contain the password.
-            throw new UsageException("--from must be amqp[s]://user@host:port/vhost, with the vhost / as %2F");
-        }
-
-        // The library reads a trailing slash as an empty name, and accepts any host name in a certificate.
-        if (_factory.VirtualHost == "")
-            _factory.VirtualHost = "/";
-        _factory.Ssl.AcceptablePolicyErrors = SslPolicyErrors.None;
-        _factory.Password = Environment.GetEnvironmentVariable(PasswordVariable) ?? _factory.Password;
-    }
-
-    public string VirtualHost => _factory.VirtualHost;
+    public SourceAddress Address { get; } = new(url);
 
     public async Task ConnectAsync(IConnectionClient target, CancellationToken token)
     {
+        SourceConnection first;
         try
         {
-            _connection = await _factory.CreateConnectionAsync(token);
-
-            // That does not wait for connection.open-ok, so only a channel shows that the source has accepted it.
-            await using IChannel channel = await OpenAsync(token);
+            _idle.Push(first = await OpenAsync(token));
         }
-        catch (Exception e) when (e is BrokerUnreachableException or OperationInterruptedException)
+        catch (SourceException e)
         {
             throw new IOException(
-                $"cannot connect to the source {_factory.Endpoint}: {e.GetBaseException().Message.TrimEnd('.')}. "
-                + $"Check that this is its AMQP port {(_factory.Ssl.Enabled ? "with" : "without")} TLS, and check "
-                + $"the vhost, the user and {PasswordVariable}.");
+                $"cannot connect to the source {Address}: {e.Message.TrimEnd('.')}. "
+                + $"Check that this is its AMQP port {(Address.UsesTls ? "with" : "without")} TLS, and check "
+                + $"the vhost, the user and {SourceAddress.PasswordVariable}.");
         }
 
-        if (_connection.ServerProperties?.TryGetValue("product", out object? name) == true
-            && name is byte[] text && "Broker"u8.SequenceEqual(text))
-        {
+        if (first.Product == "Broker")
             await RequireOtherClusterAsync(target, token);
+    }
+
+    /// <summary>The step must acknowledge what it takes. If it fails, the rest returns to the queue.</summary>
+    public async Task UseAsync(string queue, Func<SourceQueue, Task> step)
+    {
+        SourceConnection connection = _idle.TryPop(out SourceConnection? idle) ? idle : await OpenAsync(default);
+        try
+        {
+            await step(new(connection, queue));
+            _idle.Push(connection);
+        }
+        catch
+        {
+            await connection.DisposeAsync();
+            throw;
         }
     }
 
-    public Task<IChannel> OpenAsync(CancellationToken token) => _connection!.CreateChannelAsync(null, token);
-
-    /// <summary>Null if the queue does not exist.</summary>
-    public async Task<QueueDeclareOk?> DescribeAsync(string queue, CancellationToken token)
+    /// <summary>On a connection of its own, because a blocked publisher could not acknowledge any more.</summary>
+    public async Task AppendCopyAsync(string queue, SourceMessage message)
     {
-        await using IChannel channel = await OpenAsync(token);
-        try
-        {
-            return await channel.QueueDeclarePassiveAsync(queue, token);
-        }
-        catch (OperationInterruptedException e) when (e.ShutdownReason?.ReplyCode == NotFound)
-        {
-            return null;
-        }
+        await using SourceConnection connection = await OpenAsync(default);
+        await new SourceQueue(connection, queue).AppendCopyAsync(message);
     }
 
     public async ValueTask DisposeAsync()
     {
-        if (_connection is null)
-            return;
-        await _connection.AbortAsync();
-        await _connection.DisposeAsync();
+        while (_idle.TryPop(out SourceConnection? connection))
+            await connection.DisposeAsync();
+    }
+
+    private async Task<SourceConnection> OpenAsync(CancellationToken token)
+    {
+        SourceConnection connection = new();
+        try
+        {
+            await connection.OpenAsync(Address, _name, token);
+            return connection;
+        }
+        catch
+        {
+            await connection.DisposeAsync();
+            throw;
+        }
     }
 
     /// <summary>
@@ -103,7 +86,7 @@ internal sealed class RabbitSource : IAsyncDisposable
         ConnectionPage own;
         try
         {
-            own = await target.ListAsync(new(ClientId: _factory.ClientProvidedName), token);
+            own = await target.ListAsync(new(ClientId: _name), token);
         }
         catch (RequestException e)
         {
