@@ -1,4 +1,5 @@
 using Broker.Protocol;
+using Broker.Server.Exchanges.Services;
 using Broker.Server.Routing;
 using Microsoft.Azure.Amqp.Framing;
 
@@ -54,6 +55,18 @@ internal sealed class AmqpFault(string condition, string description) : Exceptio
             _ => InternalError,
         },
         error.MayHaveSucceeded ? $"The outcome is unknown. {error.Message}" : error.Message);
+
+    public static AmqpFault Of(ReplyException refusal) => new(
+        refusal.Code switch
+        {
+            ReplyCode.AccessRefused or ReplyCode.NotAllowed => UnauthorizedAccess,
+            ReplyCode.NotFound => NotFound,
+            ReplyCode.ResourceLocked => ResourceLocked,
+            ReplyCode.PreconditionFailed => PreconditionFailed,
+            ReplyCode.NotImplemented => NotImplemented,
+            _ => InternalError,
+        },
+        refusal.Message);
 
     /// <exception cref="AmqpFault">There is an error.</exception>
     public static void ThrowIf(RouteError? error)

@@ -55,6 +55,7 @@ internal sealed class AmqpListener(IClientListener listener, ExtensionHost host)
             Security = _clients.Security.GetValueOrDefault(AmqpSettings.Listener),
             Topology = host.Topology,
             Flow = host.Flow,
+            Image = () => host.Cluster.Image,
             MaxMessageBytes = HeapShare.AmqpMessage.Of(limits, _clients.Options.Amqp.MaxMessageBytes),
             MaxBodyBytes = HeapShare.AmqpMessage.Of(limits, _clients.Options.Amqp.MaxBodyBytes),
             ReportedVersion = _clients.Options.Amqp.ReportedVersion,

@@ -1,3 +1,4 @@
+using Broker.Metadata;
 using Broker.Server.Configuration;
 using Broker.Server.Exchanges.Messaging;
 using Broker.Server.Exchanges.Services;
@@ -15,11 +16,14 @@ internal sealed record AmqpServices(IRouter Router, ConsumerRegistry Consumers, 
     /// <summary>Null without TLS and SASL.</summary>
     public ListenerSecurity? Security { get; init; }
 
-    /// <summary>Only AMQP 0-9-1 uses it.</summary>
+    /// <summary>AMQP 1.0 uses it only for virtual hosts, exchanges and declared queues.</summary>
     public TopologyService Topology { get; init; } = null!;
 
-    /// <summary>Only AMQP 0-9-1 uses it.</summary>
+    /// <inheritdoc cref="Topology"/>
     public MessageFlow Flow { get; init; } = null!;
+
+    /// <summary>This broker's latest metadata.</summary>
+    public Func<ClusterImage> Image { get; init; } = () => ClusterImage.Empty;
 
     public required int MaxMessageBytes { get; init; }
 

@@ -3,7 +3,9 @@ using System.Text;
 using Broker.Amqp.Links;
 using Broker.Amqp.Wire;
 using Broker.Server.Configuration;
+using Broker.Server.Exchanges.Services;
 using Broker.Server.Monitoring.Connections;
+using Broker.Server.Network;
 using Broker.Server.Queues.Messaging;
 using Microsoft.Azure.Amqp.Framing;
 
@@ -21,6 +23,7 @@ internal sealed class Connection(ConnectionHost host) : IProtocolConnection
 
     private readonly Dictionary<ushort, Session> _byRemoteChannel = [];
     private readonly Dictionary<ushort, Session> _byChannel = [];
+    private TimeSpan _heartbeat;
     private bool _hasHeader;
 
     public AmqpServices Services => host.Services;
@@ -40,6 +43,9 @@ internal sealed class Connection(ConnectionHost host) : IProtocolConnection
     public string ClientName => ContainerId;
 
     public string? Software { get; private set; }
+
+    /// <summary>Null until the client's open frame has arrived.</summary>
+    public VirtualHost VirtualHost { get; private set; } = null!;
 
     public int OwnedQueues { get; set; }
 
@@ -74,6 +80,7 @@ internal sealed class Connection(ConnectionHost host) : IProtocolConnection
         if (!_byChannel.Remove(session.Channel))
             return;
         session.Publisher.Release();
+        session.Exchanges.Close();
         host.Memory.Add(-SessionCost);
     }
 
@@ -81,10 +88,27 @@ internal sealed class Connection(ConnectionHost host) : IProtocolConnection
     {
         await new Handshake(host, Stream, Services.Security).RunAsync(header);
         _hasHeader = true;
+        Accept(await ReadOpenAsync());
+        try
+        {
+            // The frames that a client sends without waiting for the response stay unread until then.
+            if (!VirtualHost.IsDefault)
+                await VirtualHost.OpenAsync();
+        }
+        catch (ReplyException refusal)
+        {
+            throw AmqpFault.Of(refusal);
+        }
     }
 
     public void Dispatch()
     {
+        if (!IsOpen && !host.IsClosing)
+        {
+            host.SendHeartbeats(_heartbeat);
+            SendOpen(isRefused: false);
+        }
+
         while (!host.IsClosing && Stream.TryRead(out InboundFrame frame))
             Dispatch(frame);
     }
@@ -106,17 +130,35 @@ internal sealed class Connection(ConnectionHost host) : IProtocolConnection
         Send(0, new Close { Error = fault?.ToError() });
     }
 
+    private static AmqpFault Unexpected(AmqpDescribed command) =>
+        new(AmqpFault.IllegalState, $"Unexpected {command.DescriptorName}.");
+
+    private async Task<Open> ReadOpenAsync()
+    {
+        while (!host.IsClosing)
+        {
+            if (!Stream.TryRead(out InboundFrame frame))
+            {
+                await Task.Yield();
+                await Stream.ReceiveAsync();
+            }
+            else if (frame.Command is { } command)
+            {
+                return command is Open open && !frame.IsSasl ? open : throw Unexpected(command);
+            }
+        }
+
+        throw new ClientLostException("the connection closed during the handshake");
+    }
+
     private void Dispatch(in InboundFrame frame)
     {
         switch (frame.Command)
         {
             case null:
                 break;
-            case Open open when !IsOpen && !frame.IsSasl:
-                Accept(open);
-                break;
-            case var other when !IsOpen || frame.IsSasl:
-                throw new AmqpFault(AmqpFault.IllegalState, $"Unexpected {other.DescriptorName}.");
+            case var other when frame.IsSasl:
+                throw Unexpected(other);
             case Close close:
                 host.BeginClose(close.Error is null ? LinkEnd.SessionEnded : LinkEnd.Lost);
                 break;
@@ -145,14 +187,13 @@ internal sealed class Connection(ConnectionHost host) : IProtocolConnection
                 + $"{Frames.MinFrameBytes}, and idle-time-out at least {MinHeartbeatMs}.");
         }
 
-        ContainerId = open.ContainerId;
+        (ContainerId, VirtualHost) = (open.ContainerId, new(this, open.HostName));
         Software = ConnectionSummary.SoftwareOf(
             open.Properties?["product"] as string, open.Properties?["version"] as string);
         IsQpidJms = open.Properties?["product"] is "QpidJMS";
         Origin = BitConverter.ToInt64(SHA256.HashData(Encoding.UTF8.GetBytes(ContainerId)));
         MaxFrameBytes = (int)Math.Min(open.MaxFrameSize ?? uint.MaxValue, Frames.MaxFrameBytes);
-        host.SendHeartbeats(TimeSpan.FromMilliseconds((open.IdleTimeOut ?? 0) / 4));
-        SendOpen(isRefused: false);
+        _heartbeat = TimeSpan.FromMilliseconds((open.IdleTimeOut ?? 0) / 4);
     }
 
     private void SendOpen(bool isRefused)

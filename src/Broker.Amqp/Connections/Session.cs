@@ -26,6 +26,7 @@ internal sealed class Session
     public Session(Connection connection, ushort channel, ushort remoteChannel, Begin begin)
     {
         (Connection, Channel, Publisher) = (connection, channel, new Publisher(connection.Client));
+        Exchanges = new(connection);
         (_nextIncoming, _remoteWindow) = (begin.NextOutgoingId ?? 0, begin.IncomingWindow ?? 0);
         Send(new Begin
         {
@@ -42,6 +43,8 @@ internal sealed class Session
     public ushort Channel { get; }
 
     public Publisher Publisher { get; }
+
+    public ExchangePublisher Exchanges { get; }
 
     /// <summary>Whether it has attached a coordinator, as a transacted JMS session does at its start.</summary>
     public bool IsTransacted { get; private set; }

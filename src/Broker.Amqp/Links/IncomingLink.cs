@@ -1,5 +1,6 @@
 using Broker.Amqp.Connections;
 using Broker.Amqp.Messages;
+using Broker.Metadata.Exchanges;
 using Broker.Model.Acls;
 using Broker.Model.Quotas;
 using Broker.Server.Queues.Messaging;
@@ -21,8 +22,9 @@ internal sealed class IncomingLink(Session session, Attach request)
     private readonly Publisher? _publisher =
         session.Connection.Services.Legacy.HasPartitionPerLink ? new(session.Connection.Client) : null;
 
-    /// <summary>Null on an anonymous link, where each message names its destination.</summary>
+    /// <summary>Both are null on an anonymous link, where each message names its destination.</summary>
     private Destination? _destination;
+    private RabbitAddress? _route;
 
     Task<Routed<Destination>> IPublishSink.ResolveAsync(DestinationName? address) => address is { } named
         ? FindAsync(named, AclOperation.Write)
@@ -37,24 +39,56 @@ internal sealed class IncomingLink(Session session, Attach request)
         }
         finally
         {
-            Connection.Inbound.Add(-batch.Sum(each => (long)each.Size));
-            Connection.Stream.Progress.Set();
-            Complete(batch.Count);
+            Finish(batch.Count, batch.Sum(each => (long)each.Size));
         }
     }
+
+    public void OnStored(RoutedArrival sent)
+    {
+        Interlocked.Increment(ref Services.Counts.Accepted);
+        Reply(sent.Arrival, Success);
+        Forget(sent);
+    }
+
+    /// <summary>The link's own queue is gone for good, but an exchange may get a binding.</summary>
+    public void OnUnroutable(RoutedArrival sent)
+    {
+        if (_route is { IsQueue: true, Key: var queue })
+        {
+            string missing = TopologyNames.OfQueue(Connection.VirtualHost.Name, queue);
+            Reject(sent.Arrival, new(AmqpFault.NotFound, $"no {missing}"));
+        }
+        else
+        {
+            Reply(sent.Arrival, new Released());
+        }
+
+        Forget(sent);
+    }
+
+    public void OnRefused(RoutedArrival sent, AmqpFault fault)
+    {
+        Reject(sent.Arrival, fault);
+        Forget(sent);
+    }
+
+    public void Forget(RoutedArrival sent) => Finish(1, sent.Size);
 
     protected override async Task<object> OpenTargetAsync()
     {
         if (Request.Target is not Target target)
             throw new AmqpFault(AmqpFault.InvalidField, "A sender needs a target.");
         bool? wantsQueue = WantsQueue(target.Capabilities);
+        string address = target.Address?.ToString() ?? "";
         if (target.Dynamic == true)
             _destination = await CreateTemporaryAsync(target.Capabilities);
-        else if (target.Address?.ToString() is { Length: > 0 } address)
+        else if (address != "" && (_route = Connection.VirtualHost.Locate(address, wantsQueue)) is not null)
+            await Connection.VirtualHost.CheckTargetAsync(_route);
+        else if (address != "")
             _destination = await ResolveAsync(DestinationName.Parse(address, wantsQueue), AclOperation.Write);
         return new Target
         {
-            Address = _destination is null ? null : target.Dynamic == true ? _destination.Name : target.Address,
+            Address = target.Dynamic == true ? _destination!.Name : address == "" ? null : target.Address,
             Dynamic = target.Dynamic,
             Capabilities = target.Capabilities,
         };
@@ -66,18 +100,25 @@ internal sealed class IncomingLink(Session session, Attach request)
         {
             Transaction? transaction =
                 arrival.State is TransactionalState state ? Connection.Transactions.Find(state.TxnId) : null;
-            var record = new MessageRecord(
-                message, Connection.Origin, isRelayed: _destination is null, Services.Legacy.IgnoresSchedules);
+            bool isRelayed = _destination is null && _route is null;
+            var record = new MessageRecord(message, Connection.Origin, isRelayed, Services.Legacy.IgnoresSchedules);
+            RabbitAddress? route =
+                isRelayed ? Connection.VirtualHost.Locate(record.Address!, record.IsForQueue) : _route;
             DestinationName? address = record.Address is { } to ? DestinationName.Parse(to, record.IsForQueue) : null;
             Publication publication = new(this, record.Record, record.Size, arrival.Id, !arrival.IsSettled, address);
             Caller.Charge(ClientQuota.ProducerByteRate, message.Length);
             if (transaction is null)
             {
                 Connection.Inbound.Add(record.Size);
-                (_publisher ?? Session.Publisher).Publish(publication);
+                if (route is null)
+                    (_publisher ?? Session.Publisher).Publish(publication);
+                else
+                    Session.Exchanges.Publish(new(this, arrival, route, record.Size), record);
                 return;
             }
 
+            if (route is not null)
+                publication = ToQueue(route, publication, record);
             AmqpFault.ThrowIf(transaction.Work.Publish(Session.Publisher, publication));
             Reply(arrival, new TransactionalState { TxnId = transaction.Id, Outcome = Success });
         }
@@ -105,6 +146,27 @@ internal sealed class IncomingLink(Session session, Attach request)
         _publisher?.Release();
     }
 
+    /// <summary>Directs a transaction's message to a queue of the virtual host, which the commit resolves.</summary>
+    private Publication ToQueue(RabbitAddress route, Publication publication, MessageRecord record)
+    {
+        if (!route.IsQueue)
+        {
+            throw new AmqpFault(
+                AmqpFault.NotImplemented, "A transaction cannot send to an exchange. Send to its queues instead.");
+        }
+
+        OutgoingRecord routed = new RoutedMessage(record, route, Connection.VirtualHost.IsDefault).Record;
+        int size = record.Size + routed.Headers!.Sum(each => each.Value?.Length ?? 0);
+        return publication with { Sink = new TransactedQueue(this, route.Key), Record = routed, Size = size };
+    }
+
+    private void Finish(int count, long bytes)
+    {
+        Connection.Inbound.Add(-bytes);
+        Connection.Stream.Progress.Set();
+        Complete(count);
+    }
+
     private void Report(List<Publication> batch, ProduceResult[] results)
     {
         for (int first = 0, end = 1; first < batch.Count; first = end++)
@@ -112,7 +174,13 @@ internal sealed class IncomingLink(Session session, Attach request)
             Arrival arrival = new((uint)batch[first].Tag, !batch[first].NeedsConfirmation, null);
             if (results[first].Error is { } error)
             {
-                Reject(arrival, AmqpFault.Of(error));
+                // As in RabbitMQ, an anonymous link releases a message for a missing queue.
+                var fault = AmqpFault.Of(error);
+                bool isUnroutable = fault.Condition == AmqpFault.NotFound && batch[first].Address is { IsPath: true };
+                if (isUnroutable && !arrival.IsSettled)
+                    Reply(arrival, new Released());
+                else
+                    Reject(arrival, fault);
                 continue;
             }
 

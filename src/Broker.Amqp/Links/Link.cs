@@ -2,6 +2,7 @@ using Broker.Amqp.Connections;
 using Broker.Model.Acls;
 using Broker.Protocol;
 using Broker.Replication;
+using Broker.Server.Exchanges.Services;
 using Broker.Server.Queues.Messaging;
 using Broker.Server.Routing;
 using Microsoft.Azure.Amqp.Encoding;
@@ -229,9 +230,14 @@ internal abstract class Link(Session session, Attach request)
         {
             await step();
         }
-        catch (Exception failure) when (failure is AmqpFault or MessagingException)
+        catch (Exception failure) when (failure is AmqpFault or MessagingException or ReplyException)
         {
-            AmqpFault fault = failure is MessagingException refusal ? AmqpFault.Of(refusal.Error) : (AmqpFault)failure;
+            AmqpFault fault = failure switch
+            {
+                MessagingException refusal => AmqpFault.Of(refusal.Error),
+                ReplyException refusal => AmqpFault.Of(refusal),
+                _ => (AmqpFault)failure,
+            };
             Stop(LinkEnd.Failed, fault);
             _fault ??= fault;
         }

@@ -4,6 +4,7 @@ using Broker.Amqp.Selectors;
 using Broker.Amqp.Wire;
 using Broker.Metadata;
 using Broker.Model.Acls;
+using Broker.Server.Exchanges.Messaging;
 using Broker.Server.Queues.Messaging;
 using Broker.Server.Routing;
 using Microsoft.Azure.Amqp;
@@ -22,6 +23,7 @@ internal sealed class OutgoingLink(Session session, Attach request) : Link(sessi
     private readonly bool _presettles = request.SndSettleMode == (byte)SenderSettleMode.Settled;
     private Consumer? _consumer;
     private Subscription? _subscription;
+    private DeclaredSource? _declared;
     private MessageFilter? _filter;
     private uint _deliveryCount;
 
@@ -156,7 +158,10 @@ internal sealed class OutgoingLink(Session session, Attach request) : Link(sessi
         _filter = new MessageFilter(source.FilterSet, Connection.Origin);
         string address = source.Address?.ToString() ?? "";
         DestinationName node = DestinationName.Parse(address, WantsQueue(source.Capabilities));
+        DeclaredSource? declared =
+            source.Dynamic == true || address == "" ? null : await FindDeclaredAsync(address, node.IsQueue);
         Destination destination = source.Dynamic == true ? await CreateTemporaryAsync(source.Capabilities)
+            : declared is not null ? declared.Destination
             : address != "" ? await ResolveAsync(node, AclOperation.Read)
             : throw new AmqpFault(AmqpFault.InvalidField, "A receiver needs the address of a queue or topic.");
         bool isQueue = destination.IsQueue || (node.IsQueue ?? TakesDeadLetters(destination, source));
@@ -164,8 +169,11 @@ internal sealed class OutgoingLink(Session session, Attach request) : Link(sessi
         spec = spec with { AutoAccepts = _presettles, IsExclusive = Has(source.Capabilities, "exclusive") };
         if (spec is { IsExclusive: true, TakesLocks: false })
             throw new AmqpFault(AmqpFault.InvalidField, "A browser or an unnamed subscriber cannot be exclusive.");
-        _consumer = await Consumer.OpenAsync(Connection.Client, spec, this, Stopping);
+        spec = declared?.Adapt(spec) ?? spec;
+        _consumer = await Consumer.OpenAsync(declared?.Client ?? Connection.Client, spec, this, Stopping);
         Hold();
+        _declared = spec.TakesLocks ? declared : null;
+        await (_declared?.JoinAsync(end => Stop(LinkEnd.Failed, AmqpFault.Of(end))) ?? Task.CompletedTask);
         _consumer.SetCredit(_granted, _isDraining);
         _hasDeadLetters = _subscription?.IsDurable ?? (spec.TakesLocks && destination.IsQueue
             && !destination.Name.StartsWith(Destination.TemporaryPrefix, StringComparison.Ordinal));
@@ -202,6 +210,8 @@ internal sealed class OutgoingLink(Session session, Attach request) : Link(sessi
         };
         if (consumer is not null)
             await consumer.FinishAsync(end);
+        if (_declared is not null)
+            await _declared.LeaveAsync(consumer!, mayDelete: End != LinkEnd.Interrupted);
         if (_subscription is not null)
             await _subscription.LeaveAsync(deletes: End == LinkEnd.Closed && IsAttached);
     }
@@ -220,6 +230,22 @@ internal sealed class OutgoingLink(Session session, Attach request) : Link(sessi
     private bool IsListenerFailure(Delivery released) =>
         Connection.IsQpidJms && _hasDeadLetters && !Session.IsTransacted && !_wasDrained && End is null
         && (Credit > 0 || !_consumer!.HoldsEarlierThan(released)) && !Services.Legacy.HasUncountedReleases;
+
+    /// <summary>Null if the address is the name of a topic or native queue.</summary>
+    private async Task<DeclaredSource?> FindDeclaredAsync(string address, bool? wantsQueue)
+    {
+        if (Connection.VirtualHost.Locate(address, wantsQueue) is not { } located)
+            return null;
+        if (!located.IsQueue)
+        {
+            throw new AmqpFault(
+                AmqpFault.InvalidField,
+                $"An exchange is no source. Bind a queue to it, and receive from {RabbitAddress.QueuePrefix}NAME.");
+        }
+
+        MessageConnection messages = await Connection.VirtualHost.OpenAsync();
+        return new(messages, await messages.FindAsync(located.Key, AclOperation.Read));
+    }
 
     /// <summary>Read on a dead-letter topic alone is enough to subscribe to it.</summary>
     private bool TakesDeadLetters(Destination topic, Source source) => topic.IsDeadLetterTopic
@@ -253,6 +279,7 @@ internal sealed class OutgoingLink(Session session, Attach request) : Link(sessi
     /// <param name="isGlobal">The name is not scoped by the container id.</param>
     private Subscription NamedSubscription(bool isDurable, bool isGlobal)
     {
+        Connection.VirtualHost.RequireTopics();
         string name = Request.LinkName.Split('|')[0];
         if (name.Length is 0 or > Connection.MaxNameLength)
         {

@@ -1,4 +1,5 @@
 using System.Text;
+using Broker.Amqp.Links;
 using Broker.Amqp.Wire;
 using Broker.Metadata.Fields;
 using Broker.Protocol.Records;
@@ -72,6 +73,9 @@ internal static class BasicTypes
                 typed[name] = field;
         }
 
+        // An AMQP 0-9-1 responder uses it as a routing key.
+        if (RabbitAddress.QueueOf(properties.ReplyTo) is { } queue)
+            properties = properties with { ReplyTo = queue };
         return properties with
         {
             Headers = properties.Headers is not { } texts ? null : FieldTable.Of(
@@ -83,7 +87,7 @@ internal static class BasicTypes
     }
 
     /// <summary>Missing for a value that stays text.</summary>
-    private static FieldValue Read(Encoded value)
+    public static FieldValue Read(Encoded value)
     {
         byte code = value.Code;
         if (Array.Find(Numbers, each => each.Code == code).Kind is not FieldKind.Missing and var kind)

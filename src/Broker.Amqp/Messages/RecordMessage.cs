@@ -246,7 +246,7 @@ internal static class RecordMessage
         {
             into.Raw(value.Span);
         }
-        else
+        else if (kind != BodyKind.None || !value.IsEmpty)
         {
             into.Descriptor((byte)(kind is BodyKind.String or BodyKind.Binary ? Section.Value : Section.Data));
             if (kind == BodyKind.String)

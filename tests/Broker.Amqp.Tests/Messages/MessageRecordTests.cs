@@ -21,6 +21,10 @@ public sealed class MessageRecordTests
             Sample.Of(new AmqpValue { Value = Bytes.Value }), Sample.Of(new AmqpSequence(new List<object> { 1, "a" })),
         ];
         Assert.All(messages, message => Assert.Equal(message, Sample.Delivered(RecordOf(message))));
+        Assert.All(messages, message => Assert.Equal(message, Sample.Delivered(RoutedOf(message, exchange: ""))));
+        Assert.All(messages, each => Assert.Equal(BodyOf(each), BodyOf(Sample.Delivered(RoutedOf(each, "x")))));
+
+        static byte[] BodyOf(byte[] message) => message[Sections.Parse(message).BodyStart..];
     }
 
     [Fact]
@@ -116,6 +120,7 @@ public sealed class MessageRecordTests
             else
             {
                 stored++;
+                selector.Matches(Sections.Parse(Sample.Delivered(RoutedOf(message, "x"))));
                 selector.Matches(Sections.Parse(Sample.Delivered(RecordOf(message), random.Next(2))));
             }
 
@@ -131,6 +136,9 @@ public sealed class MessageRecordTests
     }
 
     private static OutgoingRecord RecordOf(byte[] message) => new MessageRecord(message, origin: 1).Record;
+
+    private static OutgoingRecord RoutedOf(byte[] message, string exchange) =>
+        new RoutedMessage(new(message, origin: 1), new(exchange, "key"), isInDefaultHost: true).Record;
 
     private static string HeadersOf(OutgoingRecord record) => string.Join(
         ' ', record.Headers!.SkipLast(1).Select(each => $"{each.Key}={Encoding.UTF8.GetString(each.Value ?? [])}"));

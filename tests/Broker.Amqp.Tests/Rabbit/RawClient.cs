@@ -122,10 +122,10 @@ internal sealed class RawClient : IDisposable
         return await CallAsync(Method.ConnectionStartOk, client, mechanism, Encoding.UTF8.GetBytes(response), "en_US");
     }
 
-    public async Task<Reply> OpenAsync(int frameMax = 131_072)
+    public async Task<Reply> OpenAsync(int frameMax = 131_072, string host = "/")
     {
         await SendAsync(Method.ConnectionTuneOk, (short)2047, frameMax, (short)0);
-        Reply reply = await CallAsync(Method.ConnectionOpen, "/", "", NoBits);
+        Reply reply = await CallAsync(Method.ConnectionOpen, host, "", NoBits);
         return reply.IsClose ? reply : await OpenChannelAsync(1);
     }
 

@@ -7,7 +7,7 @@ namespace Broker.Protocol.Admin.Connections;
 /// <param name="Principal">Null until the client has authenticated.</param>
 /// <param name="ClientId">Kafka's or HTTP's latest client id, or AMQP's connection name or container id.</param>
 /// <param name="Software">The name and version of the client library, if it sent them.</param>
-/// <param name="VirtualHost">Only for AMQP 0-9-1.</param>
+/// <param name="VirtualHost">For AMQP 0-9-1, and for AMQP 1.0 outside the default virtual host.</param>
 /// <param name="ConnectedAt">Unix milliseconds, by its broker's clock.</param>
 /// <param name="AgeMs">The time since it was opened.</param>
 /// <param name="IdleMs">The time since the client's latest request or frame.</param>

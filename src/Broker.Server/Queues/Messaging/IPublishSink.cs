@@ -14,12 +14,15 @@ internal readonly record struct Publication(
 /// <param name="IsQueue">Null if the client did not declare the kind.</param>
 internal readonly record struct DestinationName(string Name, bool? IsQueue)
 {
+    /// <summary>Whether the address has RabbitMQ's form.</summary>
+    public bool IsPath { get; private init; }
+
     /// <summary>Parses an address, also in the forms of ActiveMQ and RabbitMQ.</summary>
     /// <param name="isQueue">The kind that a capability or an annotation declares. A prefix overrides it.</param>
     public static DestinationName Parse(string address, bool? isQueue) =>
         After("queue://", address) is { } queue ? new(queue, true)
         : After("topic://", address) is { } topic ? new(topic, false)
-        : After("/queues/", address) is { } escaped ? new(Uri.UnescapeDataString(escaped), true)
+        : After("/queues/", address) is { } escaped ? new(Uri.UnescapeDataString(escaped), true) { IsPath = true }
         : new(address, isQueue);
 
     private static string? After(string prefix, string address) =>
