@@ -251,6 +251,20 @@ public sealed class VirtualHostTests(AmqpCluster cluster) : IClassFixture<AmqpCl
     }
 
     [Fact]
+    public async Task A_transient_queue_has_no_browser_and_a_virtual_host_no_subscription()
+    {
+        await DeclareAsync("unbrowsed", Staging, isDurable: false);
+        Session session = await ConnectAsync(Staging);
+        Source browser = new() { Address = "unbrowsed", DistributionMode = "copy" };
+
+        Assert.Equal(AmqpFault.NotImplemented, await ConditionOf(new ReceiverLink(session, "copy", browser, null)));
+        Assert.Equal(AmqpFault.NotImplemented, await ConditionOf(new ReceiverLink(session, "s", new Attach(), null)));
+        Assert.Contains(
+            (await cluster.Client.ClientConnections.ListAsync(new(Protocol: "amqp"), Token)).Items,
+            each => each.VirtualHost == Staging);
+    }
+
+    [Fact]
     public async Task A_user_has_the_permissions_of_AMQP_0_9_1_for_as_long_as_they_last()
     {
         TestClusterOptions options = new()
