@@ -1,5 +1,6 @@
 using System.Net;
 using System.Text.Json.Serialization;
+using Broker.HttpApi.Management;
 using Broker.HttpApi.Pipeline;
 using Broker.HttpApi.SignIn;
 using Broker.HttpApi.Statistics;
@@ -42,6 +43,7 @@ public static partial class HttpApiServer
         services.AddSingleton(_ => new ApiPipeline(host));
         services.AddSingleton(_ => new SignInEndpoints(host));
         services.AddSingleton(_ => new ClusterActivity());
+        services.AddSingleton(_ => new LengthHistory());
         services.AddSingleton(all => new LagSampler(host, all.GetRequiredService<ClusterActivity>()));
         services.AddHostedService(all => all.GetRequiredService<LagSampler>());
         services.AddOpenApi(ApiDocument.Configure);

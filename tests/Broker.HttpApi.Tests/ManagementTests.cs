@@ -1,3 +1,5 @@
+using System.Net;
+using System.Net.Sockets;
 using System.Text.Json.Nodes;
 
 namespace Broker.HttpApi.Tests;
@@ -13,6 +15,9 @@ public sealed class ManagementTests(ManagementTests.Managed cluster) : IClassFix
     [Theory]
     [InlineData("GET /api/nodes", null, 501, "not_supported")]
     [InlineData("GET /api/queues/none", null, 404, "Not Found")]
+    [InlineData("DELETE /api/vhosts/none", null, 404, "\"reason\":\"Not Found\"")]
+    [InlineData("PUT /api/vhosts/bad", "{'tracing':true}", 501, "broker trace")]
+    [InlineData("GET /api/queues?lengths_age=60&lengths_incr=0", null, 400, "lengths_incr")]
     [InlineData("GET /api/queues?page=0", null, 400, "Pages start at 1")]
     [InlineData("GET /api/queues?page=2147483647&page_size=500", null, 400, "page_out_of_range")]
     [InlineData("GET /api/queues?page=1&use_regex=true&name=(", null, 400, "name filter")]
@@ -27,6 +32,74 @@ public sealed class ManagementTests(ManagementTests.Managed cluster) : IClassFix
     {
         Refused(await Api.SendAsync(line, body), status, cause);
         Assert.DoesNotContain("\"bad\"", (await Api.SendAsync("GET /api/definitions")).Text);
+    }
+
+    [Fact]
+    public async Task Responses_have_the_members_that_typed_clients_require()
+    {
+        JsonNode overview = await Api.OkAsync("GET /api/overview"), all = await Api.OkAsync("GET /api/definitions");
+
+        Assert.Equal("", (string?)overview["erlang_version"]);
+        Assert.DoesNotContain("<null>", Column(overview["exchange_types"], "description"));
+        Assert.Equal(["node", "description", "path", "port"], KeysOf(overview["contexts"]![0]));
+        Assert.Equal($"{overview["product_name"]} 4.2.0", $"{all["product_name"]} {all["product_version"]}");
+        Assert.All(["users", "permissions", "topic_permissions"], key => Assert.Empty(all[key]!.AsArray()));
+        Assert.Equal([$"{overview["cluster_name"]}"], Column(all["global_parameters"], "value"));
+        Assert.DoesNotContain("users", KeysOf(await Api.OkAsync("GET /api/definitions/%2F")));
+        Assert.Equal("running", (string?)(await Api.OkAsync("GET /api/vhosts"))[0]!["cluster_state"]!["broker@1"]);
+        Assert.Equal("administrator", (string?)(await Api.OkAsync("GET /api/whoami"))["tags"]![0]);
+        await Api.OkAsync("POST /api/definitions", all.ToJsonString());
+    }
+
+    [Fact]
+    public async Task An_exchange_with_a_binding_is_in_use()
+    {
+        await Api.OkAsync("PUT /api/exchanges/%2F/used", "{'durable':true}");
+        await Api.OkAsync("POST /api/bindings/%2F/e/used/e/amq.fanout");
+
+        Refused(
+            await Api.SendAsync("DELETE /api/exchanges/%2F/used?if-unused=true"), 400,
+            "\"exchange 'used' in vhost '/' in use\"");
+    }
+
+    [Fact]
+    public async Task Statistics_are_measured_or_absent()
+    {
+        const string Queue = "GET /api/queues/counted/jobs";
+        await Api.OkAsync("PUT /api/vhosts/counted");
+        await Api.OkAsync("PUT /api/queues/counted/jobs", "{'durable':true}");
+        Reply empty = await Api.UntilAsync($"{Queue}?lengths_age=600&lengths_incr=1", at => at.Text.Contains("sample"));
+        Assert.Equal(["avg", "samples"], KeysOf(empty.Json["messages_details"]));
+
+        await Api.ProduceAsync("counted.jobs", "{'value':1}", "{'value':2}", "{'value':3}");
+
+        JsonNode queue = (await Api.UntilAsync(
+            $"{Queue}?lengths_age=600&lengths_incr=1", at => at.Json["messages_details"]?["rate"] is not null)).Json;
+        JsonNode details = queue["messages_details"]!, samples = details["samples"]!;
+        Assert.Equal(["3", "0"], Column(samples, "sample"));
+        long elapsedMs = (long)samples[0]!["timestamp"]! - (long)samples[1]!["timestamp"]!;
+        Assert.Equal((Math.Round(3000.0 / elapsedMs, 1), 1.5), ((double)details["rate"]!, (double)details["avg"]!));
+        Assert.Equal(["3", "0"], Column(queue["messages_ready_details"]!["samples"], "sample"));
+        Assert.Equal(["0", "0"], Column(queue["messages_unacknowledged_details"]!["samples"], "sample"));
+        Assert.Equal(3, (int)(await Api.OkAsync("GET /api/vhosts/counted"))["messages"]!);
+
+        await Api.UntilAsync(Queue, at => (int?)at.Json["message_stats"]?["publish"] == 3);
+        string[] totalsOnly = KeysOf(await Api.OkAsync($"{Queue}?disable_stats=true&enable_queue_totals=true"));
+        Assert.Equal(
+            ["messages", "messages_ready", "messages_unacknowledged"],
+            totalsOnly.Where(key => key.StartsWith("message", StringComparison.Ordinal)));
+    }
+
+    [Fact]
+    public async Task The_overview_counts_AMQP_connections()
+    {
+        using TcpClient client = new();
+        await client.ConnectAsync(
+            IPAddress.Loopback, cluster.Cluster[1].AmqpUrl.Port, TestContext.Current.CancellationToken);
+
+        await Api.UntilAsync("GET /api/overview", at => (int?)at.Json["object_totals"]!["connections"] == 1);
+        client.Close();
+        await Api.UntilAsync("GET /api/overview", at => (int?)at.Json["object_totals"]!["connections"] == 0);
     }
 
     [Fact]
@@ -103,6 +176,8 @@ public sealed class ManagementTests(ManagementTests.Managed cluster) : IClassFix
         ApiClient nobody = cluster.Api.As("nobody", "p");
 
         Refused(await cluster.Api.As("guest", "guest").SendAsync("GET /api/overview"), 401, "not_authorized");
+        Assert.Equal("management", (string?)(await nobody.OkAsync("GET /api/whoami"))["tags"]![0]);
+        Assert.DoesNotContain("connections", KeysOf((await nobody.OkAsync("GET /api/overview"))["object_totals"]));
         foreach (string list in (string[])["queues", "policies", "bindings", "definitions"])
         {
             Assert.Contains("secret", (await Api.SendAsync($"GET /api/{list}")).Text);
@@ -116,11 +191,22 @@ public sealed class ManagementTests(ManagementTests.Managed cluster) : IClassFix
     private static void Refused(Reply reply, int status, string cause)
     {
         Assert.True(reply.Status == status && reply.Text.Contains(cause), $"{reply.Status}: {reply.Text}");
-        Assert.Equal(["error", "reason"], JsonNode.Parse(reply.Text)!.AsObject().Select(each => each.Key));
+        Assert.Equal(["error", "reason"], KeysOf(JsonNode.Parse(reply.Text)));
     }
+
+    private static string[] KeysOf(JsonNode? json) => [.. json!.AsObject().Select(each => each.Key)];
 
     public sealed class Managed : SecureApiCluster
     {
-        public Managed() => Options = new() { Brokers = 1, Settings = { ["http.api.rabbitmq.enable"] = "true" } };
+        public Managed() => Options = new()
+        {
+            Brokers = 1,
+            Settings =
+            {
+                ["http.api.rabbitmq.enable"] = "true",
+                ["amqp.bind"] = "127.0.0.1:0",
+                ["amqp.security.protocol"] = "SASL_PLAINTEXT",
+            },
+        };
     }
 }

@@ -1,15 +1,15 @@
 using System.Globalization;
 using System.Text.Json.Nodes;
 using Broker.Model;
-using Broker.Protocol.Admin.Exchanges;
+using Broker.Model.Acls;
 using Broker.Protocol.Admin.Health;
 using Broker.Server.Configuration;
-using Broker.Server.Monitoring;
+using Broker.Server.Security;
 using Microsoft.AspNetCore.Http;
 
 namespace Broker.HttpApi.Management;
 
-/// <summary>The overview and the health checks.</summary>
+/// <summary>The cluster's identity and health checks.</summary>
 internal static class ClusterRoutes
 {
     private const string Checks = "health/checks";
@@ -26,10 +26,10 @@ internal static class ClusterRoutes
 
     public static readonly ManagementRoute[] All =
     [
-        new("GET", "overview", OverviewAsync),
+        new("GET", "overview", OverviewRoute.RunAsync),
         new("GET", "cluster-name", call => call.RespondAsync(new() { ["name"] = ClusterNameOf(call) })),
-        new("GET", "whoami", call =>
-            call.RespondAsync(new() { ["name"] = call.Api.Context.Principal.Name, ["tags"] = new JsonArray() })),
+        new("GET", "whoami", call => call.RespondAsync(
+            new() { ["name"] = call.Api.Context.Principal.Name, ["tags"] = new JsonArray(TagOf(call.Api)) })),
         new("GET", "feature-flags", call => ResultList.WriteAsync(call, FeatureFlags, name =>
             new() { ["name"] = name, ["state"] = "enabled", ["stability"] = "required", ["provided_by"] = "broker" })),
         new("GET", $"{Checks}/alarms", call => CheckAlarmsAsync(call, isLocal: false)),
@@ -50,13 +50,15 @@ internal static class ClusterRoutes
             call.Name.Split(',').All(name => name.StartsWith(each.Protocol, StringComparison.OrdinalIgnoreCase)))),
     ];
 
+    public static string ProductName => $"Broker {ProductVersion.Number}";
+
     public static string VersionOf(ManagementCall call) => call.Api.Node.Options.Amqp.ReportedVersion ?? DefaultVersion;
 
     public static string? NodeOf(BrokerId broker) => broker == BrokerId.None ? null : $"broker@{broker.Value}";
 
-    private static string ClusterNameOf(ManagementCall call) => $"{call.Api.Services.Cluster.Image.ClusterId}";
+    public static string ClusterNameOf(ManagementCall call) => $"{call.Api.Services.Cluster.Image.ClusterId}";
 
-    private static IEnumerable<(string Protocol, HostAndPort Bind)> ListenersOf(ManagementCall call)
+    public static IEnumerable<(string Protocol, HostAndPort Bind)> ListenersOf(ManagementCall call)
     {
         BrokerOptions options = call.Api.Node.Options;
         if (options.Amqp.Bind is { } amqp)
@@ -67,42 +69,11 @@ internal static class ClusterRoutes
             yield return ("kafka", listener.Bind);
     }
 
-    private static async Task OverviewAsync(ManagementCall call)
-    {
-        TopologyDefinitions all = await call.ListAsync();
-        QueueSurvey survey = await QueueSurvey.RunAsync(call.Api, all.Queues);
-        QueueDepth total = QueueSurvey.Sum(all.Queues.Select(survey.DepthOf).OfType<QueueDepth>());
-        string? node = NodeOf(call.Api.Services.Cluster.Self);
-        await call.RespondAsync(new()
-        {
-            ["management_version"] = VersionOf(call),
-            ["rabbitmq_version"] = VersionOf(call),
-            ["product_version"] = VersionOf(call),
-            ["product_name"] = $"Broker {ProductVersion.Number}",
-            ["cluster_name"] = ClusterNameOf(call),
-            ["node"] = node,
-            ["rates_mode"] = "basic",
-            ["disable_stats"] = false,
-            ["default_queue_type"] = "classic",
-            ["exchange_types"] = new JsonArray([.. Metadata.Exchanges.ExchangeDeclaration.Types
-                .Select(name => new JsonObject { ["name"] = name, ["enabled"] = true })]),
-            ["queue_totals"] = new JsonObject().With(total),
-            ["message_stats"] = new JsonObject(),
-            ["object_totals"] = new JsonObject
-            {
-                ["consumers"] = total.Consumers,
-                ["exchanges"] = all.Exchanges.Count + all.VirtualHosts.Count,
-                ["queues"] = all.Queues.Count,
-            },
-            ["listeners"] = new JsonArray([.. ListenersOf(call).Select(each => new JsonObject
-            {
-                ["node"] = node,
-                ["protocol"] = each.Protocol,
-                ["ip_address"] = each.Bind.Host,
-                ["port"] = each.Bind.Port,
-            })]),
-        });
-    }
+    /// <summary>RabbitMQ's tag for what the user's ACLs on the cluster allow.</summary>
+    private static string TagOf(ApiCall call) =>
+        call.Services.Authorizer.Allows(call.Context, AclOperation.Alter, Resource.Cluster) ? "administrator"
+        : call.Services.Authorizer.Allows(call.Context, AclOperation.Describe, Resource.Cluster) ? "monitoring"
+        : "management";
 
     private static async Task CheckAlarmsAsync(ManagementCall call, bool isLocal)
     {

@@ -16,6 +16,12 @@ internal static class DefinitionRoutes
     private const string OperatorPolicy = "operator_policy";
     private const int Concurrency = 8;
 
+    /// <summary>
+    /// Typed clients require them. They are empty, because an entry without its password hash would remove that user's
+    /// password from a RabbitMQ that imports the file.
+    /// </summary>
+    private static readonly string[] AccessSections = ["users", "permissions", "topic_permissions"];
+
     private static async Task ExportAsync(ManagementCall call)
     {
         TopologyDefinitions all = await call.ListAsync();
@@ -23,7 +29,14 @@ internal static class DefinitionRoutes
             [.. all.Queues.Where(each => each.Owner is null && !TopologyNames.IsReserved(each.Name))];
         var omitted = all.Queues.Except(queues).Select(each => (each.VirtualHost, each.Name)).ToHashSet();
         string version = ClusterRoutes.VersionOf(call);
-        JsonObject head = new() { ["rabbit_version"] = version, ["rabbitmq_version"] = version };
+        JsonObject head = new()
+        {
+            ["rabbit_version"] = version,
+            ["rabbitmq_version"] = version,
+            ["product_name"] = ClusterRoutes.ProductName,
+            ["product_version"] = version,
+        };
+        JsonObject clusterName = new() { ["name"] = "cluster_name", ["value"] = ClusterRoutes.ClusterNameOf(call) };
         (string Key, IEnumerable<JsonObject> Items)[] sections =
         [
             ("parameters", PolicyRoutes.Of(all, isOperator: true).Select(ToParameter)),
@@ -38,7 +51,12 @@ internal static class DefinitionRoutes
                 call, head.With("original_vhost_name", host),
                 [.. sections.Select(each => (each.Key, each.Items.Select(item => Without(item, "vhost"))))])
             : ResultList.WriteSectionsAsync(
-                call, head, [("vhosts", all.VirtualHosts.Select(HostRoutes.Render)), .. sections]));
+                call, head,
+                [
+                    .. AccessSections.Select(key => (key, Enumerable.Empty<JsonObject>())),
+                    ("vhosts", all.VirtualHosts.Select(HostRoutes.Render)), ("global_parameters", [clusterName]),
+                    .. sections,
+                ]));
     }
 
     private static JsonObject ToParameter(PolicyDefinition policy) => new()
@@ -59,11 +77,8 @@ internal static class DefinitionRoutes
     private static async Task ImportAsync(ManagementCall call)
     {
         Fields file = await call.ReadAsync();
-        if (((string[])["users", "permissions", "topic_permissions"]).FirstOrDefault(key => file.List(key) is not [])
-            is { } section)
-        {
+        if (Array.Find(AccessSections, key => file.List(key) is not []) is { } section)
             throw ManagementErrors.Invalid($"'{section}' is not supported here; import the file with `broker apply`");
-        }
 
         PolicyDefinition[] policies =
         [

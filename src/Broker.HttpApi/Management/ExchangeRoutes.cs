@@ -1,5 +1,7 @@
 using System.Text.Json.Nodes;
+using Broker.Metadata.Exchanges;
 using Broker.Protocol.Admin.Exchanges;
+using Broker.Server.Services;
 
 namespace Broker.HttpApi.Management;
 
@@ -14,12 +16,26 @@ internal static class ExchangeRoutes
         new("PUT", "exchanges/:vhost/:name", async call => call.End(await call.DeclareAsync(
             ExchangeOperations.Declare,
             RabbitJson.ToExchange(await call.ReadAsync(), call.Host!, NameOf(call.Name), isDurable: false)))),
-        new("DELETE", "exchanges/:vhost/:name", call =>
-            call.DeleteAsync(ExchangeOperations.Delete, new(NameOf(call.Name), call.Host!, !call.Has("if-unused")))),
+        new("DELETE", "exchanges/:vhost/:name", DeleteAsync),
     ];
 
     /// <summary>A path cannot have the empty name.</summary>
     public static string NameOf(string segment) => segment == "amq.default" ? "" : segment;
+
+    private static async Task DeleteAsync(ManagementCall call)
+    {
+        string inUse = $"{TopologyNames.OfExchange(call.Host!, NameOf(call.Name))} in use";
+        try
+        {
+            await call.DeleteAsync(
+                ExchangeOperations.Delete, new(NameOf(call.Name), call.Host!, !call.Has("if-unused")));
+        }
+        catch (AdminException refusal) when (refusal.Message.StartsWith(inUse, StringComparison.Ordinal))
+        {
+            // Clients compare the text, and the operation's remedy names an option of the command line.
+            throw ManagementErrors.Invalid(inUse);
+        }
+    }
 
     /// <param name="all">Of one virtual host.</param>
     private static ExchangeDefinition Find(TopologyDefinitions all, string segment) =>

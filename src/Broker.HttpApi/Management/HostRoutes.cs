@@ -1,7 +1,9 @@
 using System.Text.Json.Nodes;
+using Broker.Model;
 using Broker.Model.Acls;
 using Broker.Protocol.Admin.Exchanges;
 using Broker.Protocol.Admin.Protecting;
+using Broker.Server.Controller;
 
 namespace Broker.HttpApi.Management;
 
@@ -9,12 +11,8 @@ internal static class HostRoutes
 {
     public static readonly ManagementRoute[] All =
     [
-        new("GET", "vhosts", async call =>
-            await ResultList.WriteAsync(call, [.. (await call.ListAsync()).VirtualHosts], each => each.Name, Render)),
-        new("GET", "vhosts/:vhost", async call =>
-            await call.RespondAsync(Render((await call.ListAsync()).VirtualHosts[0]))),
-        new("PUT", "vhosts/:vhost", async call =>
-            call.End(await DeclareAsync(call, call.Host!, await call.ReadAsync()))),
+        new("GET", "vhosts vhosts/:vhost", DescribeAsync),
+        new("PUT", "vhosts/:vhost", PutAsync),
         new("DELETE", "vhosts/:vhost", DeleteAsync),
     ];
 
@@ -37,6 +35,34 @@ internal static class HostRoutes
             ? call.DeclareAsync(ExchangeOperations.DeclareHost, new(name))
             : throw ManagementErrors.Invalid(
                 "default_queue_type is not supported; durable queues are replicated whatever their type");
+
+    private static async Task DescribeAsync(ManagementCall call)
+    {
+        TopologyDefinitions all = await call.ListAsync();
+        bool hasCounts = !call.Has("disable_stats");
+        QueueSurvey survey = await QueueSurvey.RunAsync(call.Api, hasCounts ? all.Queues : []);
+        ILookup<string, QueueDefinition> queues = all.Queues.ToLookup(each => each.VirtualHost);
+        IClusterView cluster = call.Api.Services.Cluster;
+        await (call.Host is null
+            ? ResultList.WriteAsync(call, [.. all.VirtualHosts], each => each.Name, Describe)
+            : call.RespondAsync(Describe(all.VirtualHosts[0])));
+
+        // Every running broker serves every virtual host.
+        JsonObject Describe(VirtualHostDefinition host) => Render(host)
+            .With("cluster_state", new JsonObject(cluster.Image.Brokers.Keys.Order().Select(StateOf)))
+            .With(hasCounts ? QueueStatistics.TotalOf(call, survey, queues[host.Name]) : null);
+
+        KeyValuePair<string, JsonNode?> StateOf(BrokerId broker) =>
+            new(ClusterRoutes.NodeOf(broker)!, cluster.IsAlive(broker) ? "running" : "nodedown");
+    }
+
+    private static async Task PutAsync(ManagementCall call)
+    {
+        Fields json = await call.ReadAsync();
+        if (json.Flag("tracing"))
+            throw ManagementErrors.Of(501, "not_supported", "tracing is not supported; use 'broker trace'");
+        call.End(await DeclareAsync(call, call.Host!, json));
+    }
 
     /// <summary>As in RabbitMQ, the queues are deleted too. If a protection refuses any step, none is taken.</summary>
     private static async Task DeleteAsync(ManagementCall call)

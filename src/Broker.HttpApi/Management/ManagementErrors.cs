@@ -30,8 +30,8 @@ internal static class ManagementErrors
         };
 
         // The remedies of invalid requests name the routes of the broker's own API. A denial has its own remedy.
-        string reason = status is 400 or 404 || error == "not_authorised"
-            ? problem.Detail
+        string reason = error == "Object Not Found" ? "Not Found"
+            : status is 400 or 404 || error == "not_authorised" ? problem.Detail
             : $"{problem.Detail} {problem.Remedy}".TrimEnd();
         return ManagementCall.WriteAsync(http, new JsonObject { ["error"] = error, ["reason"] = reason }, status);
     }

@@ -1,5 +1,4 @@
 using System.Text.Json.Nodes;
-using Broker.HttpApi.Statistics;
 using Broker.Metadata.Exchanges;
 using Broker.Model.Acls;
 using Broker.Protocol.Admin.Exchanges;
@@ -81,27 +80,19 @@ internal static class QueueRoutes
     {
         bool hasCounts = !call.Has("disable_stats") || call.Has("enable_queue_totals");
         QueueSurvey survey = await QueueSurvey.RunAsync(call.Api, hasCounts ? queues : []);
-        Dictionary<QueueCounter, double>? rates = call.Api.Resolve<LagSampler>().Rates.Latest();
+        QueueStatistics? statistics = call.Has("disable_stats") ? null : new(call);
         return queue =>
         {
             QueueDepth? depth = survey.DepthOf(queue);
-            return RabbitJson.Of(queue).With("type", RabbitJson.TypeOf(queue)).With("exclusive", queue.Exclusive)
-                .With(queue.AppliedPolicies)
+            JsonObject json = RabbitJson.Of(queue).With("type", RabbitJson.TypeOf(queue))
+                .With("exclusive", queue.Exclusive).With(queue.AppliedPolicies)
                 .With("effective_policy_definition", RabbitJson.Of(queue.AppliedPolicies?.Definition))
                 .With("delivery_limit", DeliveryLimitOf(queue))
                 .With("node", ClusterRoutes.NodeOf(survey.LeaderOf(queue)))
                 .With("state", depth is null && hasCounts ? "down" : "running")
-                .With(depth).With("consumers", depth?.Consumers)
-                .With("message_stats", rates is null || queue.Topic is not { } topic ? null : new JsonObject
-                {
-                    ["publish_details"] = Rate(JobStep.Published, topic),
-                    ["deliver_get_details"] = Rate(JobStep.Delivered, topic),
-                    ["ack_details"] = Rate(JobStep.Accepted, topic),
-                });
+                .With(depth).With("consumers", depth?.Consumers);
+            return statistics?.AddTo(json, queue, depth) ?? json;
         };
-
-        JsonObject Rate(JobStep step, string topic) =>
-            new() { ["rate"] = Math.Round(rates.GetValueOrDefault(new(step, topic, topic)), 1) };
     }
 
     private static JsonNode? DeliveryLimitOf(QueueDefinition queue) => RabbitJson.TypeOf(queue) != "quorum" ? null

@@ -76,6 +76,13 @@ internal sealed class QueueRateHistory(long maxBytes)
             return _samples.LastOrDefault()?.Rates?.DistinctBy(each => each.Counter).ToDictionary();
     }
 
+    /// <summary>The sum of the brokers' latest reports. Each broker counts since its start.</summary>
+    public long TotalOf(QueueCounter counter)
+    {
+        lock (_gate)
+            return _latest.Values.Sum(each => each.Report.Counters.GetValueOrDefault(counter));
+    }
+
     /// <summary>Returns false if the broker has no earlier report with which to compare.</summary>
     private bool TryAddRates(CounterReport report, Dictionary<QueueCounter, double> rates)
     {

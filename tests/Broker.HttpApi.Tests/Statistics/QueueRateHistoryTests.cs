@@ -21,6 +21,7 @@ public sealed class QueueRateHistoryTests
         Add(Report(1, 1_000_140), Report(2, 5_000_160));
 
         Assert.Equal([null, 10, 10, 10, 0], DeliveryRates());
+        Assert.Equal(6_000_300, _history.TotalOf(Delivered));
     }
 
     [Fact]
