@@ -1,7 +1,7 @@
 using Broker.HttpApi.Management;
 using Broker.Model;
 
-namespace Broker.HttpApi.Tests.Statistics;
+namespace Broker.HttpApi.Tests.Management;
 
 public sealed class LengthHistoryTests
 {

@@ -13,7 +13,7 @@ using Broker.Server.Exchanges.Messaging.Messages;
 using Broker.Testing;
 using static Broker.Amqp.Tests.Support.AmqpCluster;
 
-namespace Broker.Amqp.Tests;
+namespace Broker.Amqp.Tests.Connections;
 
 /// <summary>RabbitMQ's virtual hosts and addresses over AMQP 1.0, on real brokers.</summary>
 public sealed class VirtualHostTests(AmqpCluster cluster) : IClassFixture<AmqpCluster>, IAsyncLifetime
