@@ -45,6 +45,9 @@ internal abstract class ResourceKind(string section, string noun)
     /// <summary>The cluster's resources of this kind. It may include some outside the scope.</summary>
     public abstract Task<IEnumerable<Resource>> ReadAsync(ClusterState cluster);
 
+    /// <summary>The declared resource, in the cluster's spelling where both mean the same.</summary>
+    public virtual Resource Align(Resource wanted, Resource current) => wanted;
+
     /// <summary>The change as the broker's dry run takes it; null if there is nothing to review.</summary>
     public virtual Task<ProposedChange?> ProposeAsync(SetupPlan plan, Change change) =>
         Task.FromResult(Propose(change));

@@ -126,7 +126,7 @@ internal sealed class SetupPlan
         {
             File.Limits.Heap?.Require();
             existing.Remove(resource.Name, out Resource? current);
-            Change change = Comparison.Of(kind, current, resource);
+            Change change = Comparison.Of(kind, current, current is null ? resource : kind.Align(resource, current));
             if (current?.Denial is { } denial)
                 _problems.Add(resource.Line, $"{kind.Label(resource.Name)} cannot be compared: {denial}");
             else if (current is null || change.Differences.Count > 0)

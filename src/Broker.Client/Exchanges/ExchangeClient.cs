@@ -54,6 +54,35 @@ public sealed class ExchangeClient : IExchangeClient
         string name, bool validateOnly = false, CancellationToken token = default) =>
         ChangeAsync(ExchangeOperations.DeclareHost, new(new(name), validateOnly), $"create vhost '{name}'", token);
 
+    /// <summary>
+    /// Sets the type of the durable queues that are later declared without <c>x-queue-type</c>, and creates the virtual
+    /// host if it is missing. Needs Alter on the cluster, and feature level 13.
+    /// </summary>
+    /// <param name="virtualHost">Its existing queues keep their types.</param>
+    /// <param name="type"><c>classic</c> or <c>quorum</c>.</param>
+    /// <param name="validateOnly">Changes nothing.</param>
+    /// <param name="token">Cancels the wait.</param>
+    public async Task<bool> SetDefaultQueueTypeAsync(
+        string virtualHost, string type, bool validateOnly = false, CancellationToken token = default)
+    {
+        ArgumentNullException.ThrowIfNull(type);
+        string action = $"set the default queue type of vhost '{virtualHost}'";
+
+        // An older broker would ignore the type. Naming a queue keeps the listing short.
+        ListDefinitionsRequest probe = new(VirtualHostDefinition.DefaultName) { Queue = "" };
+        TopologyDefinitions root = await RunAsync(ExchangeOperations.List, probe, action, token).ConfigureAwait(false);
+        if (root.VirtualHosts is not [{ DefaultQueueType: not null }])
+        {
+            throw ApacheKafka.OrOlder(
+                $"cannot {action}",
+                "that needs feature level 13: upgrade all brokers, and run 'broker cluster finalize'");
+        }
+
+        VirtualHostDefinition host = new(virtualHost) { DefaultQueueType = type };
+        return await ChangeAsync(ExchangeOperations.DeclareHost, new(host, validateOnly), action, token)
+            .ConfigureAwait(false);
+    }
+
     /// <summary>Deletes a virtual host that has no declared queues, with its exchanges and bindings.</summary>
     public Task<bool> DeleteVirtualHostAsync(string name, CancellationToken token = default) =>
         ChangeAsync(ExchangeOperations.DeleteHost, new(name), $"delete vhost '{name}'", token);

@@ -22,6 +22,11 @@ public interface IExchangeClient
     Task<bool> DeclareVirtualHostAsync(
         string name, bool validateOnly = false, CancellationToken token = default);
 
+    /// <inheritdoc cref="ExchangeClient.SetDefaultQueueTypeAsync"/>
+    Task<bool> SetDefaultQueueTypeAsync(
+        string virtualHost, string type, bool validateOnly = false, CancellationToken token = default) =>
+        throw new NotSupportedException($"{GetType().Name} does not implement {nameof(SetDefaultQueueTypeAsync)}.");
+
     /// <inheritdoc cref="ExchangeClient.DeleteVirtualHostAsync"/>
     Task<bool> DeleteVirtualHostAsync(string name, CancellationToken token = default);
 

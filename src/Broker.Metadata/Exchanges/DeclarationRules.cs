@@ -12,9 +12,10 @@ public static class DeclarationRules
 {
     public const int MaxArgumentBytes = 16 << 10;
 
+    internal const string Classic = "classic";
+    internal const string Quorum = "quorum";
+
     private const long TenYearsMs = 315_360_000_000;
-    private const string Classic = "classic";
-    private const string Quorum = "quorum";
     private const string Stream = "stream";
 
     /// <summary>The arguments that a repeated declaration must match, and the only queue type that has each.</summary>
@@ -97,8 +98,14 @@ public static class DeclarationRules
     {
         string? problem = Compare(current, "durable", current.IsDurable, next.IsDurable || current.IsNative)
             ?? Compare(current, "auto_delete", current.IsAutoDelete, next.IsAutoDelete);
-        if (!next.Policy.IsEmpty && next.Policy != current.Policy)
+
+        // The type in its policy may be the default that it was created with.
+        if (!next.Policy.IsEmpty && next.Policy != current.Policy
+            && next.Policy != current.Policy.Without(QueueArguments.TypeArgument).Normalize())
+        {
             problem ??= $"{current} has another policy; delete the queue first, or use 'broker queue configure'";
+        }
+
         if (problem is not null || current.Arguments == next.Arguments)
             return problem;
         if (current.IsNative)
@@ -108,7 +115,9 @@ public static class DeclarationRules
         foreach ((string name, _, _) in QueueRules.Where(rule => (rule.Type ?? type) == type))
             problem ??= Compare(current, name, current.Arguments, next.Arguments);
         string wanted = new QueueArguments(next.Arguments, current.Policy).Type;
-        return problem ?? Compare(current, "x-queue-type", FieldValue.Of(type), FieldValue.Of(wanted));
+        bool isDefault = next.TakesDefaultType && image.Topology.DefaultQueueTypeOf(next.VirtualHost) == type;
+        return problem
+            ?? (isDefault ? null : Compare(current, "x-queue-type", FieldValue.Of(type), FieldValue.Of(wanted)));
     }
 
     public static string? Check(BindingDeclaration binding, ExchangeDeclaration source) =>

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Broker.Metadata.Exchanges.Policies;
+using Broker.Metadata.Fields;
 using Broker.Model;
 using Bindings = System.Collections.Immutable.ImmutableSortedSet<Broker.Metadata.Exchanges.BindingDeclaration>;
 using End = (Broker.Model.TopicId Target, string Host, string Exchange);
@@ -56,6 +57,9 @@ public sealed record ExchangeTopology
 
     private ImmutableDictionary<string, ImmutableDictionary<(string, bool), PolicyDeclaration>> PoliciesByHost
     { get; init; } = [];
+
+    /// <summary>The virtual hosts whose default queue type is quorum.</summary>
+    private ImmutableHashSet<string> QuorumHosts { get; init; } = [];
 
     private ImmutableDictionary<Scoped, ExchangeImage> ExchangesByName { get; init; } = [];
 
@@ -115,6 +119,7 @@ public sealed record ExchangeTopology
     public IEnumerable<TopologyRecord> ToRecords() =>
     [
         .. Hosts.Keys.Where(host => host != TopologyNames.DefaultHost).Select(host => new VirtualHostDeclaration(host)),
+        .. Hosts.Keys.Where(QuorumHosts.Contains).Select(at => new DefaultQueueTypeSet(at, DeclarationRules.Quorum)),
         .. Exchanges.Select(each => each.Declaration).Where(each => !each.IsBuiltIn),
         .. Queues,
         .. Exchanges.SelectMany(each => each.Bindings),
@@ -127,6 +132,19 @@ public sealed record ExchangeTopology
 
     /// <summary>The bindings to an exchange.</summary>
     internal Bindings BindingsTo(string host, string exchange) => BindingsTo((TopicId.Empty, host, exchange));
+
+    internal string DefaultQueueTypeOf(string host) =>
+        QuorumHosts.Contains(host) ? DeclarationRules.Quorum : DeclarationRules.Classic;
+
+    /// <summary>The type is stored with the queue, which keeps it if the default changes.</summary>
+    internal QueueDeclaration WithDefaultType(QueueDeclaration queue) =>
+        queue.TakesDefaultType && QuorumHosts.Contains(queue.VirtualHost)
+            ? queue with
+            {
+                Policy = queue.Policy.With(QueueArguments.TypeArgument, FieldValue.Of(DeclarationRules.Quorum))
+                    .Normalize(),
+            }
+            : queue;
 
     internal IEnumerable<PolicyDeclaration> PoliciesOf(string host) =>
         PoliciesByHost.GetValueOrDefault(host)?.Values ?? [];
@@ -152,6 +170,10 @@ public sealed record ExchangeTopology
     internal ExchangeTopology Apply(MetadataRecord record) => record switch
     {
         VirtualHostDeclaration host => AddHost(host.Name).Count(host, 1),
+        DefaultQueueTypeSet { VirtualHost: var host, Type: var type } => this with
+        {
+            QuorumHosts = type == DeclarationRules.Quorum ? QuorumHosts.Add(host) : QuorumHosts.Remove(host),
+        },
         ExchangeDeclaration exchange => Set(new ExchangeImage(exchange)).Count(exchange, 1).TrackOrphan(exchange),
         QueueDeclaration queue => Set(queue).Count(queue, 1).TrackOrphan(queue),
         PolicyDeclaration policy => Set(policy, isSet: true),
@@ -209,7 +231,11 @@ public sealed record ExchangeTopology
         ExchangeTopology next = RemoveTransient(queue => queue.VirtualHost == host.Name)
             .Remove(from each in ExchangesByName where each.Key.Host == host.Name select each.Value.Declaration);
         next = PoliciesOf(host.Name).Aggregate(next, (all, policy) => all.Set(policy, isSet: false));
-        return next.Count(host, -1) with { Hosts = Hosts.Remove(host.Name) };
+        return next.Count(host, -1) with
+        {
+            Hosts = Hosts.Remove(host.Name),
+            QuorumHosts = QuorumHosts.Remove(host.Name),
+        };
     }
 
     private PolicyDeclaration? FindPolicy(string host, string? name, bool isOperator) =>

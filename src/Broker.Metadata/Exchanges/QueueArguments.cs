@@ -10,13 +10,14 @@ namespace Broker.Metadata.Exchanges;
 /// </summary>
 public readonly record struct QueueArguments(FieldTable Table, FieldTable Policy = default)
 {
+    internal const string TypeArgument = "x-queue-type";
     internal const string DeduplicationWindow = "x-deduplication-window";
     internal const long QuorumDeliveryLimit = 20;
 
     private const string Overflow = "x-overflow";
     private const long MinExpiresMs = 1000;
 
-    public string Type => this["x-queue-type"].AsText is { } type and not ("" or "undefined") ? type : "classic";
+    public string Type => this[TypeArgument].AsText is { } type and not ("" or "undefined") ? type : "classic";
 
     public bool IsQuorum => Type == "quorum";
 

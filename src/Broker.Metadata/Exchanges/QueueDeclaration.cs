@@ -67,6 +67,10 @@ public sealed record QueueDeclaration(
     /// <summary>The waiting messages of a delayed exchange, which is also its dead-letter exchange.</summary>
     internal bool HoldsDelays => Name.StartsWith(DelayQueues.Prefix, StringComparison.Ordinal);
 
+    /// <summary>As in RabbitMQ, a queue that cannot be a quorum queue is classic whatever the default.</summary>
+    internal bool TakesDefaultType =>
+        IsDurable && !IsAutoDelete && !HoldsDelays && Settings[QueueArguments.TypeArgument].IsMissing;
+
     /// <summary>The policy that has set its dead-letter exchange; null if none has.</summary>
     internal PolicyDeclaration? DeadLetterPolicy => Settings.PolicyOf("x-dead-letter-exchange");
 

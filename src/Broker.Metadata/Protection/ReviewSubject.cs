@@ -74,6 +74,9 @@ internal readonly record struct ReviewSubject(SubjectKind Kind, string Name = ""
             or BrokerDraining or AccessChanged or RemoteStorageClaimed or QueueDeletionChanged or TopicRestoreChanged
             or TeamSet or TeamRemoved or TopicCharged or VirtualHostDeclaration or MessageKeyCreated => [],
 
+        // Existing queues keep their types, and so their policies.
+        DefaultQueueTypeSet => [],
+
         // Without its protection, a queue follows its own rules again. That is what lifting one requests.
         ProtectionChanged => [],
         _ => throw new NotSupportedException($"{record.GetType().Name} does not state whether it can discard data."),

@@ -222,6 +222,9 @@ public static class FeatureLevel
     /// <summary>The image stores each broker's static settings that can discard data or must agree.</summary>
     internal const int StaticSettings = 13;
 
+    /// <summary>A virtual host has a default queue type.</summary>
+    internal const int DefaultQueueTypes = 13;
+
     /// <summary>A broker that supports this level pauses deletion without a lease, at any cluster level.</summary>
     internal const int PausedDeletion = 13;
 

@@ -4,7 +4,7 @@ using Broker.Metadata.Exchanges;
 
 namespace Broker.Cli.Setup.Exchanges;
 
-/// <summary>A section whose resources are declared and deleted as in AMQP 0-9-1, and never changed.</summary>
+/// <summary>A section whose resources are declared and deleted as in AMQP 0-9-1.</summary>
 internal abstract class DeclarationKind(string section, string noun) : ResourceKind(section, noun)
 {
     public const string Name = "name";
@@ -23,7 +23,8 @@ internal abstract class DeclarationKind(string section, string noun) : ResourceK
     protected static readonly Field DurableField =
         new(Durable, FieldType.Flag, "The flag that clients declare it with. Default: true.");
 
-    protected virtual string HowToChange => "correct the file, or delete it first";
+    /// <summary>Null if declaring it again changes it.</summary>
+    protected virtual string? HowToChange => "correct the file, or delete it first";
 
     public static string HostOf(Resource resource) => resource[Host] ?? TopologyNames.DefaultHost;
 
@@ -55,7 +56,7 @@ internal abstract class DeclarationKind(string section, string noun) : ResourceK
                 change.Differences.Clear();
                 await ReviewDeletionAsync(planned, change);
             }
-            else if (change.Current is not null)
+            else if (change.Current is not null && HowToChange is not null)
             {
                 (string key, string? from, _) = change.Differences[0];
                 change.Error = $"it exists with {key} {from ?? "unset"}, which cannot change; {HowToChange}";

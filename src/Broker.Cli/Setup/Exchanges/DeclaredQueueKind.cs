@@ -1,3 +1,4 @@
+using System.Text.Json;
 using Broker.Cli.Setup.Configs;
 using Broker.Cli.Setup.Files;
 using Broker.Cli.Setup.Kinds;
@@ -16,7 +17,7 @@ namespace Broker.Cli.Setup.Exchanges;
 internal sealed class DeclaredQueueKind() : DeclarationKind("declaredQueues", "declared queue")
 {
     public const string Policy = "policy";
-    public const string TypeArgument = "x-queue-type";
+    public const string TypeArgument = QueueArguments.TypeArgument;
 
     public override Field[] Fields { get; } =
     [
@@ -55,8 +56,46 @@ internal sealed class DeclaredQueueKind() : DeclarationKind("declaredQueues", "d
         }
     }
 
-    public override async Task<IEnumerable<Resource>> ReadAsync(ClusterState cluster) =>
-        (await cluster.TopologyAsync()).Queues.Where(each => each.DelayedExchange is null).Select(Describe);
+    public override async Task<IEnumerable<Resource>> ReadAsync(ClusterState cluster)
+    {
+        TopologyDefinitions all = await cluster.TopologyAsync();
+        HashSet<string> quorumHosts =
+            [.. all.VirtualHosts.Where(at => at.DefaultQueueType == DeclarationRules.Quorum).Select(at => at.Name)];
+        return all.Queues.Where(each => each.DelayedExchange is null)
+            .Select(each => NameClassicType(Describe(each), isNeeded: quorumHosts.Contains(each.VirtualHost)));
+    }
+
+    /// <summary>A queue may have its type from an argument, from its policy, or from a default.</summary>
+    public override Resource Align(Resource wanted, Resource current)
+    {
+        (QueueDeclaration next, QueueDeclaration old) = (DeclarationOf(wanted), DeclarationOf(current));
+        bool acceptsType = next.Settings.Type == old.Settings.Type
+            || (next.TakesDefaultType && !old.Policy[TypeArgument].IsMissing);
+        Resource aligned = wanted.Copy();
+        foreach (string key in acceptsType ? (string[])[Arguments, Policy] : [])
+        {
+            if (WithoutType(wanted[key]) == WithoutType(current[key]))
+                aligned[key] = current[key];
+        }
+
+        return aligned;
+    }
+
+    /// <summary>Gives a classic queue that type as an argument only where the default would replace it.</summary>
+    /// <param name="isNeeded">The default type of its virtual host is quorum.</param>
+    public static Resource NameClassicType(Resource queue, bool isNeeded)
+    {
+        QueueDeclaration declared = DeclarationOf(queue);
+        if (declared.Settings.IsQuorum || !declared.Policy[TypeArgument].IsMissing)
+            return queue;
+        Dictionary<string, JsonElement> arguments = ArgumentTable.Parse(queue[Arguments]);
+        if (isNeeded && declared is { IsDurable: true, IsAutoDelete: false })
+            arguments.TryAdd(TypeArgument, ArgumentTable.ValueOf(DeclarationRules.Classic));
+        else if (declared.Arguments[TypeArgument].AsText == DeclarationRules.Classic)
+            arguments.Remove(TypeArgument);
+        queue[Arguments] = ArgumentTable.Format(arguments);
+        return queue;
+    }
 
     public override async Task<ProposedChange?> ProposeAsync(SetupPlan plan, Change change) => change.Wanted is null
         ? new(
@@ -120,16 +159,16 @@ internal sealed class DeclaredQueueKind() : DeclarationKind("declaredQueues", "d
         queue[Name]!, HostOf(queue), queue[Durable] != "false", queue[AutoDelete] == "true",
         ArgumentTable.Parse(queue[Arguments]), ArgumentTable.Parse(queue[Policy]));
 
+    private static string? WithoutType(string? table) =>
+        ArgumentTable.Format(ArgumentTable.Parse(table).Where(each => each.Key != TypeArgument));
+
     private static Resource Describe(QueueDefinition queue) => new(Identify(queue.VirtualHost, queue.Name))
     {
         [Name] = queue.Name,
         [Host] = Unless(TopologyNames.DefaultHost, queue.VirtualHost),
         [Durable] = queue.Durable ? null : "false",
         [AutoDelete] = queue.AutoDelete ? "true" : null,
-
-        // RabbitMQ exports the default type, which the application may not declare.
-        [Arguments] = ArgumentTable.Format(queue.Arguments?.Where(each =>
-            (each.Key, $"{each.Value}") != (TypeArgument, "classic") || queue.Policy?.ContainsKey(each.Key) == true)),
+        [Arguments] = ArgumentTable.Format(queue.Arguments),
         [Policy] = ArgumentTable.Format(queue.Policy),
         IsImplicit = queue.Owner is not null || TopologyNames.IsReserved(queue.Name),
     };

@@ -8,16 +8,42 @@ namespace Broker.Cli.Setup.Exchanges;
 
 internal sealed class VirtualHostKind() : DeclarationKind("vhosts", "vhost")
 {
-    public override Field[] Fields { get; } = [NameField];
+    public const string DefaultType = "defaultQueueType";
+
+    public override Field[] Fields { get; } =
+    [
+        NameField,
+        new(
+            DefaultType, FieldType.Choice(DeclarationRules.Classic, DeclarationRules.Quorum),
+            "The type of the durable queues that are declared without x-queue-type. Default: unchanged, or classic.",
+            FieldRole.Optional),
+    ];
+
+    protected override string? HowToChange => null;
 
     public override string? ScopeName(Resource resource) => TopologyNames.PrefixOf(resource.Name);
 
     public override async Task<IEnumerable<Resource>> ReadAsync(ClusterState cluster) =>
         from host in (await cluster.TopologyAsync()).VirtualHosts
-        select new Resource(host.Name) { [Name] = host.Name, IsImplicit = host.Name == TopologyNames.DefaultHost };
+        let type = host.DefaultQueueType == DeclarationRules.Quorum ? DeclarationRules.Quorum : null
+        select new Resource(host.Name)
+        {
+            [Name] = host.Name,
+            [DefaultType] = type,
+            IsImplicit = host.Name == TopologyNames.DefaultHost && type is null,
+        };
+
+    public override Resource Align(Resource wanted, Resource current)
+    {
+        Resource aligned = wanted.Copy();
+        if (wanted[DefaultType] == DeclarationRules.Classic && current[DefaultType] is null)
+            aligned[DefaultType] = null;
+        return aligned;
+    }
 
     public override async Task ValidateAsync(SetupPlan plan, List<Change> changes)
     {
+        changes.RemoveAll(change => change is { Wanted: null, Name: TopologyNames.DefaultHost });
         await plan.Cluster.RequireAsync(AclOperation.Alter, changes);
         await base.ValidateAsync(plan, changes);
 
@@ -44,7 +70,9 @@ internal sealed class VirtualHostKind() : DeclarationKind("vhosts", "vhost")
 
     protected override Task<bool> CreateAsync(
         ExchangeClient client, Resource resource, bool validateOnly, CancellationToken token) =>
-        client.DeclareVirtualHostAsync(resource.Name, validateOnly, token);
+        resource[DefaultType] is { } type
+            ? client.SetDefaultQueueTypeAsync(resource.Name, type, validateOnly, token)
+            : client.DeclareVirtualHostAsync(resource.Name, validateOnly, token);
 
     protected override Task DeleteAsync(ExchangeClient client, Resource resource, CancellationToken token) =>
         client.DeleteVirtualHostAsync(resource.Name, token);

@@ -8,4 +8,10 @@ public sealed record VirtualHostDefinition(string Name)
 
     /// <summary>The start of its names in topics, ACLs and team limits. Set by the broker.</summary>
     public string? Prefix { get; init; }
+
+    /// <summary>
+    /// <c>classic</c> or <c>quorum</c>: the type of a durable queue that is declared without <c>x-queue-type</c>.
+    /// A declaration with null keeps the current value. A listing has null below feature level 13.
+    /// </summary>
+    public string? DefaultQueueType { get; init; }
 }

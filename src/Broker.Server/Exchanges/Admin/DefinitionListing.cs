@@ -54,7 +54,12 @@ internal sealed class DefinitionListing(
             [
                 .. from host in topology.Hosts
                    where IsWanted(host.Key) && (isOperator || host.Value == "" || used.Contains(host.Key))
-                   select new VirtualHostDefinition(host.Key) { Prefix = host.Value },
+                   select new VirtualHostDefinition(host.Key)
+                   {
+                       Prefix = host.Value,
+                       DefaultQueueType =
+                           image.Level < FeatureLevel.DefaultQueueTypes ? null : topology.DefaultQueueTypeOf(host.Key),
+                   },
             ],
             [.. exchanges.Select(each => Describe(each.Declaration, ratesOf))],
             [.. queues.Select(each => Describe(image, each, PolicyOf(each)))],

@@ -22,10 +22,8 @@ internal sealed class ExchangeAdmin(TopologyService topology, TopologyLog log, T
 
     public void AddTo(AdminService admin)
     {
-        Declare(ExchangeOperations.DeclareHost, (call, host, validateOnly) =>
-            ChangeHostAsync(call, new VirtualHostDeclaration(host.Name), validateOnly));
-        Add(ExchangeOperations.DeleteHost, (call, host) =>
-            ChangeHostAsync(call, new DeclarationRemoved(new VirtualHostDeclaration(host.Name)), validateOnly: false));
+        Declare(ExchangeOperations.DeclareHost, DeclareHostAsync);
+        Add(ExchangeOperations.DeleteHost, DeleteHostAsync);
         Declare(ExchangeOperations.Declare, DeclareAsync);
         Add(ExchangeOperations.Delete, DeleteAsync);
         Declare(ExchangeOperations.DeclareQueue, DeclareQueueAsync);
@@ -100,11 +98,26 @@ internal sealed class ExchangeAdmin(TopologyService topology, TopologyLog log, T
         return own is not null && PolicyArguments.Of(own) == given ? own.Policy : given;
     }
 
-    private async Task<bool> ChangeHostAsync(CallContext call, TopologyRecord change, bool validateOnly)
+    private async Task<bool> DeclareHostAsync(CallContext call, VirtualHostDefinition host, bool validateOnly)
     {
         access.Require(call, AclOperation.Alter, Resource.Cluster);
         await topology.PrepareAsync(call);
+        if (host.DefaultQueueType is not null && log.Image.Level < FeatureLevel.DefaultQueueTypes)
+            await log.CatchUpAsync(call);
+
+        // An older metadata leader cannot decode the type, which is always classic in its cluster.
+        TopologyRecord change = host.DefaultQueueType is not { } type
+            || (type == DeclarationRules.Classic && log.Image.Level < FeatureLevel.DefaultQueueTypes)
+                ? new VirtualHostDeclaration(host.Name)
+                : new DefaultQueueTypeSet(host.Name, type);
         return await log.ChangeAsync(call, change, validateOnly);
+    }
+
+    private async Task<bool> DeleteHostAsync(CallContext call, VirtualHostDefinition host)
+    {
+        access.Require(call, AclOperation.Alter, Resource.Cluster);
+        await topology.PrepareAsync(call);
+        return await log.ChangeAsync(call, new DeclarationRemoved(new VirtualHostDeclaration(host.Name)));
     }
 
     private async Task<bool> DeclareAsync(CallContext call, ExchangeDefinition exchange, bool validateOnly)

@@ -108,7 +108,7 @@ internal sealed class QueueDeclarer(
     private QueueDeclaration Prepare(in CallContext call, QueueDeclaration wanted, bool isTransient, long connection)
     {
         string host = wanted.VirtualHost;
-        QueueDeclaration queue = wanted with
+        QueueDeclaration queue = log.Image.Topology.WithDefaultType(wanted) with
         {
             Id = ids.NewTopicId(),
             Topic = TopologyNames.TopicsFor(host, wanted.Name).First(),
