@@ -225,6 +225,9 @@ public static class FeatureLevel
     /// <summary>A virtual host has a default queue type.</summary>
     internal const int DefaultQueueTypes = 13;
 
+    /// <summary>A policy's pattern can have a lookaround anywhere.</summary>
+    internal const int Lookarounds = 13;
+
     /// <summary>A broker that supports this level pauses deletion without a lease, at any cluster level.</summary>
     internal const int PausedDeletion = 13;
 

@@ -107,7 +107,10 @@ public sealed class PolicyTests
     [InlineData("'federation-upstream':'a'", "", "cannot have the key")]
     [InlineData("'expires':5", "(", "not a regular expression")]
     [InlineData("'expires':5", @"(a)\1", "needs backtracking")]
-    [InlineData("'expires':5", "^(?!a)(?!b)(?!c)(?!d)(?!e)(?!f)(?!g)(?!h)(?!i)", "too large")]
+    [InlineData("'expires':5", "a(?=b)(?>c)", "needs backtracking")]
+    [InlineData("'expires':5", "a(?!b)((){99}){99}", "too large")]
+    [InlineData("'expires':5", "a(?!b)((((((((((((((((((c))))))))))))))))))", "too large")]
+    [InlineData("'expires':5", "a(?!b", "not a regular expression")]
     [InlineData("'expires':5", "[[:alpha:]]", "POSIX")]
     public void A_mistake_is_named(string definition, string pattern, string expected) =>
         Assert.Contains(expected, PolicyRules.Check(Policy("p", definition) with { Pattern = pattern }));
@@ -130,6 +133,56 @@ public sealed class PolicyTests
             from name in names
             where PolicyPattern.Matches(pattern, name) != Regex.IsMatch(name, pattern)
             select (pattern, name));
+    }
+
+    [Fact]
+    public void A_lookaround_anywhere_matches_what_a_backtracking_engine_matches()
+    {
+        string[] symbols = @"a b é . \. [^a] []a] \w \x61 {".Split(' ');
+        string[] repeats = ["", "", "", "*", "+?", "?", "{2}", "{1,}", "{0,2}"];
+        Random random = new(2);
+        string[] names =
+            [.. Enumerable.Range(0, 40).Select(_ => new string(random.GetItems<char>("aab.é]{", random.Next(7))))];
+
+        string[] patterns = [.. Enumerable.Range(0, 400).Select(_ => $"{Sequence(1)}{Lookaround(1)}{Sequence(1)}")];
+
+        Assert.Empty(
+            from pattern in patterns
+            let automaton = new LookaroundAutomaton(pattern)
+            let expected = new Regex(pattern)
+            from name in names
+            where automaton.IsMatch(name) != expected.IsMatch(name)
+            select (pattern, name));
+
+        string Pick(params string[] choices) => choices[random.Next(choices.Length)];
+
+        string Lookaround(int depth) =>
+            $"(?{Pick("=", "!", "<=", "<!")}{Sequence(depth)}{Pick(symbols)}{Pick("", "", "|b")})";
+
+        string Sequence(int depth) => string.Concat(Enumerable.Range(0, random.Next(3)).Select(_ =>
+            random.Next(depth == 0 ? 4 : 6) switch
+            {
+                0 => Pick("^", "$", @"\b"),
+                4 => Lookaround(depth - 1),
+                5 => $"({Pick("", "?:")}{Sequence(depth - 1)}a|{Pick(symbols)}){Pick(repeats)}",
+                _ => Pick(symbols) + Pick(repeats),
+            }));
+    }
+
+    [Theory]
+    [InlineData("^orders.(?!parked)", "orders.new", true)]
+    [InlineData("^orders.(?!parked)", "orders.parked", false)]
+    [InlineData(@"^(?!amq\.)shop(?!.*\.dlq$)|^x", "shop.a.dlq", false)]
+    [InlineData("^(?=(a+)+b)", "aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa", false)]
+    public void A_lookaround_after_a_prefix_needs_no_backtracking_but_a_feature_level(
+        string pattern, string name, bool matches)
+    {
+        TopologyRecord[] policy = [Policy("p", "'expires':5") with { Pattern = pattern }];
+        ClusterImage older = _bench.Image with { Level = FeatureLevel.Lookarounds - 1 };
+
+        Assert.Null(PolicyPlanner.Change(_bench.Image, policy, out _).Refusal);
+        Assert.Equal(matches, PolicyPattern.Matches(pattern, name));
+        Assert.Equal(RefusalReason.LevelTooOld, PolicyPlanner.Change(older, policy, out _).Refusal?.Reason);
     }
 
     private QueueDeclaration Queue => _bench.Image.FindQueue("/", "q")!;

@@ -5,8 +5,9 @@ using System.Text.RegularExpressions;
 namespace Broker.Metadata.Exchanges.Policies;
 
 /// <summary>
-/// A policy's regular expression, which may match any part of a name. Matching never backtracks. That excludes
-/// lookarounds, so their usual forms are rewritten as further expressions that must not match. Thread-safe.
+/// A policy's regular expression, which may match any part of a name. Matching never backtracks. The usual
+/// lookarounds are rewritten as further expressions that must not match, which often need no automaton. The others
+/// need a <see cref="LookaroundAutomaton"/>. Thread-safe.
 /// </summary>
 internal sealed partial class PolicyPattern
 {
@@ -15,7 +16,7 @@ internal sealed partial class PolicyPattern
     /// <summary>Of the automata that one virtual host's patterns need.</summary>
     public const int MaxCompiled = 100;
 
-    /// <summary>A further one stays in the expression, which is then refused.</summary>
+    /// <summary>A further one stays in the expression.</summary>
     private const int MaxLookarounds = 8;
 
     /// <summary>An automaton takes far more memory than its pattern, so only this many are kept.</summary>
@@ -29,7 +30,7 @@ internal sealed partial class PolicyPattern
     private const char Any = '\n';
 
     private static readonly ConditionalWeakTable<string, PolicyPattern> Parsed = [];
-    private static readonly ConcurrentDictionary<string, Regex> Automata = [];
+    private static readonly ConcurrentDictionary<string, Func<string, bool>> Automata = [];
 
     private readonly List<(Term Term, bool Matches)> _terms = [];
 
@@ -78,8 +79,8 @@ internal sealed partial class PolicyPattern
         }
         catch (Exception costly) when (costly is NotSupportedException or RegexMatchTimeoutException)
         {
-            return "its pattern is too large, or needs backtracking. Of the lookarounds, only ^(?!…), (?<!…)$ and "
-                + "^((?!…).)*$ work; otherwise exclude names with a policy of a higher priority";
+            return "its pattern is too large, or needs backtracking, as a backreference or an atomic group does; "
+                + "simplify it, or exclude names with a policy of a higher priority";
         }
     }
 
@@ -94,6 +95,11 @@ internal sealed partial class PolicyPattern
 
         return true;
     }
+
+    /// <summary>The feature level from which every broker can match it.</summary>
+    /// <param name="pattern">It has passed <see cref="Check"/>.</param>
+    public static int LevelOf(string pattern) =>
+        Of(pattern)._terms.Exists(each => each.Term.HasLookarounds) ? FeatureLevel.Lookarounds : FeatureLevel.Policies;
 
     /// <summary>The expressions that need an automaton.</summary>
     public static IEnumerable<string> AutomataOf(string pattern) =>
@@ -132,6 +138,8 @@ internal sealed partial class PolicyPattern
     /// <param name="Texts">Null unless the expression is only these alternatives, which need no automaton.</param>
     private sealed record Term(string Expression, string[]? Texts, bool IsAtStart, bool IsAtEnd)
     {
+        public bool HasLookarounds => Texts is null && Compile().Target is LookaroundAutomaton;
+
         public static Term Of(string expression)
         {
             // An empty last alternative is not captured.
@@ -146,7 +154,7 @@ internal sealed partial class PolicyPattern
                 parts["start"].Success && !parts["before"].Success, parts["end"].Success && !parts["after"].Success);
         }
 
-        public bool IsMatch(string name) => Texts?.Any(text => IsMatch(name, text)) ?? Compile().IsMatch(name);
+        public bool IsMatch(string name) => Texts?.Any(text => IsMatch(name, text)) ?? Compile()(name);
 
         private static string Unescape(string text) =>
             EscapeOrDot().Replace(text, found => found.Length == 1 ? $"{Any}" : found.Value[1..]);
@@ -166,13 +174,21 @@ internal sealed partial class PolicyPattern
             return false;
         }
 
-        private Regex Compile()
+        private Func<string, bool> Compile()
         {
-            if (Automata.TryGetValue(Expression, out Regex? known))
+            if (Automata.TryGetValue(Expression, out Func<string, bool>? known))
                 return known;
             if (Automata.Count >= MaxCached)
                 Automata.Clear();
-            return Automata[Expression] = new(Expression, RegexOptions.NonBacktracking | RegexOptions.CultureInvariant);
+            try
+            {
+                Regex automaton = new(Expression, RegexOptions.NonBacktracking | RegexOptions.CultureInvariant);
+                return Automata[Expression] = automaton.IsMatch;
+            }
+            catch (NotSupportedException)
+            {
+                return Automata[Expression] = new LookaroundAutomaton(Expression).IsMatch;
+            }
         }
     }
 }

@@ -28,7 +28,7 @@ internal static class PolicyPlanner
         (ExchangeTopology next, List<TopologyRecord> needed) = (image.Topology, []);
         foreach (TopologyRecord change in changes)
         {
-            if (change is PolicyDeclaration policy && Validate(next, policy) is { } invalid)
+            if (change is PolicyDeclaration policy && Validate(image, policy) is { } invalid)
                 return invalid;
             if (!TopologyPlanner.IsDone(next, change))
             {
@@ -62,11 +62,11 @@ internal static class PolicyPlanner
             : [];
     }
 
-    private static Refusal? Validate(ExchangeTopology topology, PolicyDeclaration policy) =>
-        !topology.Hosts.ContainsKey(policy.VirtualHost)
+    private static Refusal? Validate(ClusterImage image, PolicyDeclaration policy) =>
+        !image.Topology.Hosts.ContainsKey(policy.VirtualHost)
             ? new(RefusalReason.UnknownTopic, $"no vhost '{policy.VirtualHost}'")
         : PolicyRules.Check(policy) is { } problem ? new(RefusalReason.InvalidRequest, $"{policy}: {problem}")
-        : null;
+        : FeatureLevelPlanner.Require(image, PolicyPattern.LevelOf(policy.Pattern), $"The lookaround in {policy}");
 
     private static bool HasTooManyAutomata(ExchangeTopology topology, string host) => topology.PoliciesOf(host)
         .SelectMany(each => PolicyPattern.AutomataOf(each.Pattern)).Distinct().Count() > PolicyPattern.MaxCompiled;
