@@ -228,6 +228,9 @@ public static class FeatureLevel
     /// <summary>A policy's pattern can have a lookaround anywhere.</summary>
     internal const int Lookarounds = 13;
 
+    /// <summary>An ACL can name declared queues or exchanges. An older broker would ignore it.</summary>
+    internal const int DeclaredAcls = 13;
+
     /// <summary>A broker that supports this level pauses deletion without a lease, at any cluster level.</summary>
     internal const int PausedDeletion = 13;
 

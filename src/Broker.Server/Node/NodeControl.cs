@@ -54,7 +54,7 @@ internal sealed class NodeControl
         AuditLog audit = new(environment.Loggers.CreateLogger(AuditLog.Category));
         Authorizer authorizer = new(options.Authorization, () => log.Image.Access.Acls, audit, time)
         {
-            Hosts = () => log.Image.Topology.Hosts,
+            Image = () => log.Image,
         };
         Reviews = new(
             LiveOptions.DefaultsOf,

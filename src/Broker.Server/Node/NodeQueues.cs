@@ -39,7 +39,7 @@ internal sealed class NodeQueues
         var audit = new AuditLog(loggers.CreateLogger(AuditLog.Category));
         var authorizer = new Authorizer(options.Authorization, () => cluster.Image.Access.Acls, audit, deadlines.Time)
         {
-            Hosts = () => cluster.Image.Topology.Hosts,
+            Image = () => cluster.Image,
         };
         _resources = new QueueResources
         {

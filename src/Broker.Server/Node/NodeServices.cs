@@ -82,7 +82,7 @@ internal sealed class NodeServices
 
     public Authorizer Authorizer => field ??= new(Options.Authorization, () => Cluster.Image.Access.Acls, Audit, Time)
     {
-        Hosts = () => Cluster.Image.Topology.Hosts,
+        Image = () => Cluster.Image,
     };
 
     public ProtectionGuard ProtectionGuard => field ??= new(Cluster, (Controller as ControllerClient)?.Lease, Audit);

@@ -117,6 +117,7 @@ internal static class AccessWarnings
     private static string? PrefixOf(AclBinding acl) => AclIndex.WithEffectiveType(acl) switch
     {
         { ResourceType: Resource.HostType, ResourceName: var host } => TopologyNames.PrefixOf(host),
+        { ResourceType: Resource.DeclaredType } => null,
         { PatternType: AclPatternType.Prefixed, ResourceName: var prefix } => prefix,
         _ => null,
     };

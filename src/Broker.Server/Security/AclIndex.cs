@@ -18,12 +18,25 @@ internal sealed class AclIndex
     /// <summary>The ACLs of each virtual host by its prefix, or null without any such ACL.</summary>
     private readonly Dictionary<string, Entries>? _byHost;
 
+    /// <summary>The ACLs on the declared queues, or the exchanges, of each virtual host.</summary>
+    private readonly Dictionary<(bool IsQueue, string Host), Patterns> _declared = [];
+
     /// <param name="hosts">The prefixes of the virtual hosts that exist, by name.</param>
     public AclIndex(IReadOnlyCollection<AclBinding> acls, IReadOnlyDictionary<string, string>? hosts = null)
     {
         (Source, Hosts) = (acls, hosts);
         foreach (var ofType in acls.Select(WithEffectiveType).GroupBy(acl => acl.ResourceType))
         {
+            if (ofType.Key == Resource.DeclaredType)
+            {
+                _declared = (
+                    from acl in ofType
+                    let name = AmqpAclName.Parse(acl.ResourceName)!.Value
+                    group acl with { ResourceName = name.Name } by (name.IsQueue, name.Host))
+                    .ToDictionary(each => each.Key, each => new Patterns(each));
+                continue;
+            }
+
             if (ofType.Key != Resource.HostType)
             {
                 _byType.Add(ofType.Key, new Patterns(ofType));
@@ -44,6 +57,9 @@ internal sealed class AclIndex
     /// <summary>Whether its decisions depend on <see cref="Hosts"/>.</summary>
     public bool HasHostAcls => _byHost is not null;
 
+    /// <summary>Whether its decisions depend on <see cref="Resource.Declared"/>.</summary>
+    public bool HasDeclaredAcls => _declared.Count > 0;
+
     /// <summary>Identifies this index in caches without keeping it alive.</summary>
     public object Version { get; } = new();
 
@@ -55,22 +71,26 @@ internal sealed class AclIndex
     public int? Evaluate(ReadOnlySpan<string> principals, string host, Resource resource, bool asPrefix = false)
     {
         Access access = default;
+        if (resource.Declared is ({ } vhost, var name)
+            && _declared.TryGetValue((resource.Type != Resource.ExchangeType, vhost), out Patterns? declared))
+        {
+            declared.AddTo(ref access, principals, host, name, asPrefix);
+
+            // Declaring a queue sets its group's configs, and deleting it removes them.
+            if (resource.Type == AclResourceType.Group
+                && (access.Result & (Bit(AclOperation.Create) | Bit(AclOperation.Delete))) > 0)
+            {
+                access.Allowed |= Bit(AclOperation.AlterConfigs) | Bit(AclOperation.DescribeConfigs);
+            }
+        }
+
         if (HostOf(resource) is { } ofHost && ofHost != Entries.None)
             ofHost.AddTo(ref access, principals, host);
         if (!_byType.TryGetValue(resource.Type, out Patterns? patterns))
             return access.Result;
 
         patterns.Literal.GetValueOrDefault(AclBinding.Wildcard)?.AddTo(ref access, principals, host);
-        if (!asPrefix)
-            patterns.Literal.GetValueOrDefault(resource.Name)?.AddTo(ref access, principals, host);
-        foreach (int length in patterns.PrefixLengths)
-        {
-            if (length > resource.Name.Length)
-                break;
-            if (patterns.Prefixed.TryGetValue(resource.Name.AsSpan(0, length), out Entries? entries))
-                entries.AddTo(ref access, principals, host);
-        }
-
+        patterns.AddTo(ref access, principals, host, resource.Name, asPrefix);
         return access.Result;
     }
 
@@ -83,6 +103,33 @@ internal sealed class AclIndex
                     & Bit(operation)) > 0 && acl.ResourceName.StartsWith(prefix, StringComparison.Ordinal)))
         || (prefix == "" && _byHost is not null && _byHost.Keys.Any(each =>
             (Evaluate(principals, host, new(type, each), asPrefix: true) & Bit(operation)) > 0));
+
+    /// <summary>Likewise for the declared queues or exchanges of one virtual host, or with null of any.</summary>
+    public bool AllowsAnyDeclared(
+        string[] principals, string host, AclResourceType type, AclOperation operation, string? vhost)
+    {
+        bool isQueue = type != Resource.ExchangeType;
+        return vhost is not null
+            ? AllowsIn(vhost)
+            : _declared.Keys.Any(each => each.IsQueue == isQueue && AllowsIn(each.Host));
+
+        bool AllowsIn(string name) => _declared.TryGetValue((isQueue, name), out Patterns? patterns)
+            && principals.Append(AllUsers).SelectMany(principal => patterns.ByPrincipal[principal]).Any(acl =>
+                (Evaluate(
+                    principals, host,
+                    new(type, TopologyNames.PrefixOf(name) + acl.ResourceName) { Declared = (name, acl.ResourceName) },
+                    acl.PatternType == AclPatternType.Prefixed) & Bit(operation)) > 0);
+    }
+
+    /// <summary>Whether an ACL names the topic or its group, a prefix of them, or their other virtual host.</summary>
+    public bool IsAssignedOutside(string vhost, string topic)
+    {
+        Access access = default;
+        _byType.GetValueOrDefault(AclResourceType.Topic)?.AddTo(ref access, [], "", topic, asPrefix: false);
+        _byType.GetValueOrDefault(AclResourceType.Group)?.AddTo(ref access, [], "", topic, asPrefix: false);
+        return access.IsMatched || (HostOf(Resource.Topic(topic)) is { } owner && owner != Entries.None
+            && owner != HostOf(Resource.Topic(TopologyNames.PrefixOf(vhost))));
+    }
 
     /// <summary>Whether every ACL matches both topics or neither.</summary>
     public bool MatchSamePatterns(string topic, string other)
@@ -107,14 +154,14 @@ internal sealed class AclIndex
     public static bool IsMembership(AclBinding acl) =>
         acl.ResourceType == AclResourceType.User && acl.ResourceName.StartsWith("Role:", StringComparison.Ordinal);
 
-    /// <summary>Subjects, exchanges and virtual hosts get types of their own, which no topic pattern matches.</summary>
+    /// <summary>A topic ACL that stands for something else gets its own type, which no topic pattern matches.</summary>
     public static AclBinding WithEffectiveType(AclBinding acl) =>
         Retype(acl, AclBinding.SubjectPrefix, Resource.SubjectType)
         ?? Retype(acl, AclBinding.ExchangePrefix, Resource.ExchangeType)
         ?? (acl.PatternType == AclPatternType.Literal
             ? Retype(acl, AclBinding.VirtualHostPrefix, Resource.HostType)
             : null)
-        ?? acl;
+        ?? (AmqpAclName.Of(acl) is null ? acl : acl with { ResourceType = Resource.DeclaredType });
 
     private static AclBinding? Retype(AclBinding acl, string prefix, AclResourceType type) =>
         acl.ResourceType == AclResourceType.Topic && acl.ResourceName.StartsWith(prefix, StringComparison.Ordinal)
@@ -168,6 +215,20 @@ internal sealed class AclIndex
         public int[] PrefixLengths { get; }
 
         public ILookup<string, AclBinding> ByPrincipal { get; }
+
+        /// <summary>Adds the ACLs on the name and on its prefixes, but not those on the wildcard.</summary>
+        public void AddTo(ref Access access, ReadOnlySpan<string> principals, string host, string name, bool asPrefix)
+        {
+            if (!asPrefix)
+                Literal.GetValueOrDefault(name)?.AddTo(ref access, principals, host);
+            foreach (int length in PrefixLengths)
+            {
+                if (length > name.Length)
+                    break;
+                if (Prefixed.TryGetValue(name.AsSpan(0, length), out Entries? entries))
+                    entries.AddTo(ref access, principals, host);
+            }
+        }
     }
 
     /// <summary>The ACLs of one resource pattern.</summary>

@@ -1,4 +1,6 @@
 using System.Runtime.CompilerServices;
+using Broker.Metadata;
+using Broker.Metadata.Exchanges;
 using Broker.Model.Acls;
 using Broker.Protocol;
 using Broker.Server.Configuration;
@@ -31,8 +33,10 @@ internal sealed class Authorizer(
     /// <summary>Read it before authorizing. The decision holds while this returns the same instance.</summary>
     public object? Version => options.IsEnabled ? Index.Version : null;
 
-    /// <summary>The prefixes of the virtual hosts by name. Returns the same instance until they change.</summary>
-    public Func<IReadOnlyDictionary<string, string>?> Hosts { get; init; } = () => null;
+    /// <summary>The current image, for its virtual hosts and declared queues.</summary>
+    public Func<ClusterImage> Image { get; init; } = () => ClusterImage.Empty;
+
+    private IReadOnlyDictionary<string, string> Hosts => Image().Topology.Hosts;
 
     private AclIndex Index
     {
@@ -42,10 +46,10 @@ internal sealed class Authorizer(
                 return known;
 
             lock (_gate)
-                return IsCurrent(_index) ? _index : _index = new AclIndex(acls(), Hosts());
+                return IsCurrent(_index) ? _index : _index = new AclIndex(acls(), Hosts);
 
             bool IsCurrent(AclIndex index) =>
-                ReferenceEquals(index.Source, acls()) && (!index.HasHostAcls || ReferenceEquals(index.Hosts, Hosts()));
+                ReferenceEquals(index.Source, acls()) && (!index.HasHostAcls || ReferenceEquals(index.Hosts, Hosts));
         }
     }
 
@@ -107,6 +111,9 @@ internal sealed class Authorizer(
     /// <summary>Whether the same ACLs apply to both topics, so that every user has the same access to them.</summary>
     public bool HaveSameAcls(string topic, string other) => Index.MatchSamePatterns(topic, other);
 
+    /// <inheritdoc cref="AclIndex.IsAssignedOutside"/>
+    public bool IsAssignedOutside(string vhost, string topic) => Index.IsAssignedOutside(vhost, topic);
+
     /// <summary>
     /// Runs an action after each change of the ACLs or users. Authorize again after this call, so that no change is
     /// missed. Null if no change can affect the caller.
@@ -124,7 +131,9 @@ internal sealed class Authorizer(
     /// <summary>Likewise, for the names that start with a prefix.</summary>
     public bool AllowsAny(in CallContext call, AclOperation operation, Resource prefix) =>
         Allows(call, operation, prefix)
-        || Index.AllowsAny(IdentityOf(call.Principal).Names, call.Address, prefix.Type, operation, prefix.Name);
+        || Index.AllowsAny(IdentityOf(call.Principal).Names, call.Address, prefix.Type, operation, prefix.Name)
+        || Index.AllowsAnyDeclared(
+            IdentityOf(call.Principal).Names, call.Address, prefix.Type, operation, prefix.Declared.Host);
 
     /// <summary>Whether the operation is allowed on a whole prefix, and not only on the name that equals it.</summary>
     public bool AllowsAll(in CallContext call, AclOperation operation, Resource prefix) =>
@@ -142,9 +151,20 @@ internal sealed class Authorizer(
         Identity identity = IdentityOf(call.Principal);
         if (identity.IsSuperUser)
             return Everything;
-        int? allowed = Index.Evaluate(identity.Names, call.Address, resource, asPrefix);
+        AclIndex index = Index;
+        if (index.HasDeclaredAcls && !asPrefix)
+            resource = WithDeclaredQueue(resource);
+        int? allowed = index.Evaluate(identity.Names, call.Address, resource, asPrefix);
         return (allowed ?? (options.AllowIfNoAclFound ? Everything : 0)) & LimitOf(call, resource);
     }
+
+    /// <summary>A topic is created together with its declaration, so a decision about that topic stays valid.</summary>
+    private Resource WithDeclaredQueue(Resource resource) =>
+        resource is { Declared.Host: null, Type: AclResourceType.Topic or AclResourceType.Group }
+        && Image() is var image && image.FindTopic(resource.Name) is { } topic
+        && image.Topology.FindQueue(topic.Id) is { } queue
+            ? resource with { Declared = (queue.VirtualHost, DelayQueues.TopicStemOf(queue)) }
+            : resource;
 
     /// <summary>The most that ACLs can allow.</summary>
     private int LimitOf(in CallContext call, Resource resource)

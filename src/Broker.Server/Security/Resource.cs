@@ -16,13 +16,23 @@ internal readonly record struct Resource(AclResourceType Type, string Name)
     /// <summary>Likewise, and only in ACLs: see <see cref="AclBinding.VirtualHostPrefix"/>.</summary>
     public const AclResourceType HostType = (AclResourceType)(-3);
 
+    /// <summary>Likewise: see <see cref="Metadata.AmqpAclName"/>.</summary>
+    public const AclResourceType DeclaredType = (AclResourceType)(-4);
+
     public static Resource Cluster => new(AclResourceType.Cluster, AclBinding.ClusterName);
+
+    /// <summary>
+    /// The virtual host and name of the exchange or declared queue that it stands for. Without them, the authorizer
+    /// looks for a declared queue that has the topic or group.
+    /// </summary>
+    public (string? Host, string Name) Declared { get; init; }
 
     public string TypeName => Type switch
     {
         SubjectType => "Subject",
         ExchangeType => "Exchange",
         HostType => "VirtualHost",
+        DeclaredType => nameof(AclResourceType.Topic),
         _ => $"{Type}",
     };
 

@@ -1,5 +1,6 @@
 using Broker.Cli.Commands.Access;
 using Broker.Cli.Setup.Files;
+using Broker.Metadata;
 using Broker.Metadata.Exchanges;
 using Broker.Model.Acls;
 using Broker.Protocol.Admin.Protecting;
@@ -60,6 +61,8 @@ internal sealed class AclKind() : ResourceKind("acls", "ACL")
 
     public override string? ScopeName(Resource resource) => resource[VirtualHost] is { } host
         ? TopologyNames.PrefixOf(host)
+        : AmqpAclName.Parse(resource["topic"] ?? "") is { } declared
+            ? TopologyNames.PrefixOf(declared.Host) + declared.Name
         : Targets.Select(target => resource[target.Key]).FirstOrDefault(name => name is not null);
 
     public override IEnumerable<Resource> Declare(Resource entry, Problems problems)

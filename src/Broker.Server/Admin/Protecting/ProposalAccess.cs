@@ -74,7 +74,7 @@ internal sealed class ProposalAccess(CallContext call, Authorizer authorizer)
     {
         PolicyDeclaration policy => SeesPolicies(policy.VirtualHost) ? [] : [Resource.Cluster],
         _ when isNew => [],
-        QueueDeclaration queue => [Resource.Topic(TopologyAccess.Absent(queue.VirtualHost, queue.Name).Topic)],
+        QueueDeclaration queue => [TopologyAccess.ResourceOf(TopologyAccess.Absent(queue.VirtualHost, queue.Name))],
         ExchangeDeclaration exchange => [TopologyAccess.ResourceOf(exchange.VirtualHost, exchange.Name)],
         BindingDeclaration binding => [TopologyAccess.ResourceOf(binding.VirtualHost, binding.Source)],
         _ => [Resource.Cluster],

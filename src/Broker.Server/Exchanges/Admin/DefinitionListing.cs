@@ -22,8 +22,9 @@ internal sealed class DefinitionListing(
         queue.IsTransient && TopologyNames.IsReserved(queue.Name)
             ? queue.Principal == $"{call.Principal}"
                 || (authorizer.Allows(call, AclOperation.Describe, Resource.Cluster)
-                    && authorizer.CanSeeTopic(call, queue.Topic))
-            : authorizer.CanSeeTopic(call, queue.Topic);
+                    && authorizer.Allows(call, AclOperation.Describe, TopologyAccess.ResourceOf(queue)))
+            : queue.IsNative ? authorizer.CanSeeTopic(call, queue.Topic)
+            : authorizer.Allows(call, AclOperation.Describe, TopologyAccess.ResourceOf(queue));
 
     public async Task<TopologyDefinitions> ListAsync(CallContext call, ListDefinitionsRequest request)
     {

@@ -72,8 +72,9 @@ internal sealed class FullTeams(IClusterView cluster, TeamBytes bytes, Authorize
         Team[] owners = Array.FindAll(full, team => team.Contains(topic));
         if (origin.Exchange == "" || owners is [] || Array.Exists(owners, team => team.Contains(exchange)))
             return null;
+        Resource resource = Resource.Exchange(exchange) with { Declared = (origin.Host, origin.Exchange) };
         bool isOfOther = cluster.Image.TeamsOf(exchange).Any(team => !team.Contains(topic))
-            || (authorizer.Allows(origin.Publisher, AclOperation.Delete, Resource.Exchange(exchange))
+            || (authorizer.Allows(origin.Publisher, AclOperation.Delete, resource)
                 && !authorizer.Allows(origin.Publisher, AclOperation.Write, Resource.Topic(topic)));
         return isOfOther ? owners[0] : null;
     }

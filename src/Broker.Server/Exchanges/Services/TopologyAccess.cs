@@ -15,7 +15,14 @@ internal sealed class TopologyAccess(Authorizer authorizer)
     public bool IsEnabled => authorizer.IsEnabled;
 
     public static Resource ResourceOf(string host, string exchange) =>
-        Resource.Exchange(TopologyNames.PrefixOf(host) + exchange);
+        Resource.Exchange(TopologyNames.PrefixOf(host) + exchange) with { Declared = (host, exchange) };
+
+    /// <summary>The topic or group of a queue that need not exist. A native one has only its topic's name.</summary>
+    public static Resource ResourceOf(QueueDeclaration queue, AclResourceType type = AclResourceType.Topic) =>
+        new(type, queue.Topic)
+        {
+            Declared = queue.IsNative ? default : (queue.VirtualHost, DelayQueues.TopicStemOf(queue)),
+        };
 
     /// <summary>Stands for a queue that does not exist, so that a denial does not reveal that.</summary>
     public static QueueDeclaration Absent(string host, string name) =>
@@ -23,6 +30,16 @@ internal sealed class TopologyAccess(Authorizer authorizer)
 
     public bool OwnsExchange(in CallContext call, string host, string name) =>
         authorizer.IsEnabled && authorizer.Allows(call, AclOperation.Delete, ResourceOf(host, name));
+
+    /// <summary>
+    /// Whether a new queue must take an alias, because its topic would have a name that ACLs give to other users, who
+    /// may yet create that topic.
+    /// </summary>
+    public bool NeedsAlias(in CallContext call, QueueDeclaration queue) =>
+        queue.Topic == TopologyNames.PrefixOf(queue.VirtualHost) + queue.Name
+        && !authorizer.Allows(call, AclOperation.Create, Resource.Topic(queue.Topic))
+        && !authorizer.Allows(call, AclOperation.Create, Resource.Cluster)
+        && authorizer.IsAssignedOutside(queue.VirtualHost, queue.Topic);
 
     /// <summary>Whether the caller has a permission on any name in a virtual host.</summary>
     public bool MayEnter(in CallContext call, string host) => host == TopologyNames.DefaultHost
@@ -53,9 +70,9 @@ internal sealed class TopologyAccess(Authorizer authorizer)
     {
         if (!authorizer.IsEnabled || IsGranted(call, operation, queue))
             return;
-        (ErrorCode, string?)? denial = Denial(call, operation, Resource.Topic(queue.Topic));
+        (ErrorCode, string?)? denial = Denial(call, operation, ResourceOf(queue));
         if (operation == AclOperation.Read && !queue.IsTransient && !queue.Id.IsEmpty)
-            denial ??= Denial(call, operation, Resource.Group(queue.Topic));
+            denial ??= Denial(call, operation, ResourceOf(queue, AclResourceType.Group));
         if (denial is { } found)
             throw Refuse(call, operation, $"{queue}", found);
     }
@@ -97,6 +114,7 @@ internal sealed class TopologyAccess(Authorizer authorizer)
             {
                 Id = topic.Id,
                 Topic = topic.Name,
+                IsNative = true,
             };
     }
 
@@ -120,7 +138,8 @@ internal sealed class TopologyAccess(Authorizer authorizer)
             || AllowsAny(call, AclOperation.Write, queue.VirtualHost));
 
     private bool AllowsAny(in CallContext call, AclOperation operation, string host) =>
-        authorizer.AllowsAny(call, operation, Resource.Topic(TopologyNames.PrefixOf(host)))
+        authorizer.AllowsAny(
+            call, operation, Resource.Topic(TopologyNames.PrefixOf(host)) with { Declared = (host, "") })
         || authorizer.AllowsAny(call, operation, ResourceOf(host, ""));
 
     // As for topics, Create or Delete on the cluster covers every name. Any permission allows a passive declaration.

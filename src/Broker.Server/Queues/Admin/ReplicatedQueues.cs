@@ -112,17 +112,17 @@ internal sealed class ReplicatedQueues(
         && (!image.GroupConfigs.TryGetValue(name, out var configs)
             || configs.GetValueOrDefault(ShareConfigTable.DeadLetterTopic) == "");
 
-    /// <summary>Returns false if another topic or group has the topic's name.</summary>
+    /// <summary>Returns false if another topic, group or user has the topic's name.</summary>
     private async Task<bool> TryCreateAsync(CallContext call, QueueDeclaration queue, bool validateOnly)
     {
         (string name, ClusterImage image) = (queue.Topic, log.Image);
         if (image.FindQueue(queue.VirtualHost, queue.Name) is not null)
             throw new AdminException(ErrorCode.TopicAlreadyExists, null);
-        if (!IsFree(image, name))
+        if (!IsFree(image, name) || access.NeedsAlias(call, queue))
             return false;
 
         access.RequireQueue(call, AclOperation.Create, queue);
-        access.Require(call, AclOperation.AlterConfigs, Resource.Group(name));
+        access.Require(call, AclOperation.AlterConfigs, TopologyAccess.ResourceOf(queue, AclResourceType.Group));
         CallContext authorized = call with { IsAuthorized = true };
         (Dictionary<string, string?> ofTopic, Dictionary<string, string?> ofGroup) = ConfigsOf(queue.Settings);
         var spec = new TopicWish(name, queue.Id, 1, -1, [], [.. ofTopic]) { Principal = queue.Principal };

@@ -68,6 +68,12 @@ internal sealed class AclService(IClusterView cluster, IController controller, A
             "An ACL on a virtual host must be literal. It covers all names in that host.",
         _ when AclIndex.WithEffectiveType(acl).ResourceType == Resource.HostType =>
             FeatureLevelPlanner.Require(cluster.Image, FeatureLevel.Protections, "An ACL on a virtual host")?.Message,
+        { ResourceType: AclResourceType.Topic }
+            when acl.ResourceName.StartsWith(AmqpAclName.Prefix, StringComparison.Ordinal) =>
+            AmqpAclName.Of(acl) is { } declared && (declared.Name != "" || acl.PatternType == AclPatternType.Prefixed)
+                ? FeatureLevelPlanner.Require(cluster.Image, FeatureLevel.DeclaredAcls, "An ACL on AMQP names")?.Message
+                : "Write amqp:queues/VHOST/NAME or amqp:exchanges/VHOST/NAME, with %2F for a slash in the virtual "
+                    + "host. Only a prefixed ACL may have an empty name.",
         _ when AclIndex.IsMembership(acl)
             && acl != AclBinding.RoleMember(acl.ResourceName[5..], acl.Principal.Split(':', 2)[1]) =>
             "A role membership allows All to a user from every host, on a literal name. Roles cannot be nested.",
