@@ -13,6 +13,9 @@ internal sealed record PlanOptions
     /// <summary>Whether an import creates policies, although an earlier one has copied their values.</summary>
     public bool CreatesPolicies { get; init; }
 
+    /// <summary>Whether an import may leave out what could lose messages, as in a cluster for trials.</summary>
+    public bool AcceptsOmissions { get; init; }
+
     /// <summary>Whether nothing is applied if a change discards data.</summary>
     public bool RefusesLosses { get; init; }
 

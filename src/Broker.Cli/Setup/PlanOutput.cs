@@ -8,7 +8,14 @@ namespace Broker.Cli.Setup;
 internal static class PlanOutput
 {
     public static IEnumerable<string> Lines(SetupPlan plan) =>
-        plan.Changes.SelectMany(Lines).Concat(plan.Notes.Select(note => $"note: {note}")).Append(Summary(plan.Changes));
+    [
+        .. plan.Changes.SelectMany(Lines),
+        .. plan.Notes.Select(note => $"note: {note}"),
+        .. plan.RefusedOmissions.Select(problem => $"problem: {problem}"),
+        plan.Changes is [] && plan.HasRefusedLoss
+            ? "No changes, but a part of the file is not imported."
+            : Summary(plan.Changes),
+    ];
 
     public static IEnumerable<string> Failures(SetupPlan plan) =>
     [
@@ -40,7 +47,8 @@ internal static class PlanOutput
             ["applied"] = change.IsApplied,
             ["error"] = change.Error,
         }).ToJson(),
-        ["notes"] = plan.Notes.ToJson(),
+        ["notes"] = plan.Notes.Concat(plan.RefusedOmissions).ToJson(),
+        ["problems"] = plan.RefusedOmissions.ToJson(),
         ["summary"] = Summary(plan.Changes),
     };
 

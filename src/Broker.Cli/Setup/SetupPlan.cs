@@ -1,4 +1,5 @@
 using Broker.Cli.Setup.Files;
+using Broker.Cli.Setup.RabbitMq;
 using Broker.Client;
 using Broker.Metadata;
 using Broker.Protocol;
@@ -10,6 +11,10 @@ internal sealed class SetupPlan
 {
     private readonly Problems _problems;
     private readonly Dictionary<ResourceKind, List<Change>> _changes = [];
+    private readonly List<(int Line, string Text)> _refusedOmissions = [];
+
+    /// <summary>The names that accept what an import leaves out.</summary>
+    private readonly HashSet<string> _omittedLosses = [];
 
     private SetupPlan(ClusterState cluster, SetupFile file, PlanOptions options) =>
         (Cluster, File, Options, _problems) = (cluster, file, options, new(file.Path));
@@ -21,6 +26,9 @@ internal sealed class SetupPlan
     public PlanOptions Options { get; }
 
     public List<string> Notes { get; } = [];
+
+    /// <summary>What an import leaves out although that could lose messages. Such a plan is not applied.</summary>
+    public IEnumerable<string> RefusedOmissions => _refusedOmissions.Select(at => _problems.Locate(at.Line, at.Text));
 
     /// <summary>In the order in which they are applied.</summary>
     public Change[] Changes { get; private set; } = [];
@@ -42,7 +50,7 @@ internal sealed class SetupPlan
         if (file.Import is { } import)
         {
             await import.AdaptAsync(plan.Cluster, options.CreatesPolicies);
-            plan.Notes.AddRange(import.Notes);
+            plan.AddOmissions(import.Omissions);
         }
 
         plan.CheckScope();
@@ -77,6 +85,7 @@ internal sealed class SetupPlan
     /// <returns>Whether all changes were applied.</returns>
     public async Task<bool> ApplyAsync()
     {
+        _refusedOmissions.ForEach(each => _problems.Add(each.Line, each.Text));
         Refuse(change => change.Blocker);
         foreach (Change[] batch in Changes.GroupBy(change => (change.Stage, change.Kind))
             .SelectMany(step => step.Chunk(step.Key.Kind.BatchSize)))
@@ -96,6 +105,24 @@ internal sealed class SetupPlan
         }
 
         return true;
+    }
+
+    private void AddOmissions(Omissions omissions)
+    {
+        foreach ((int line, string text, string? loss) in omissions.In(Options.Scope))
+        {
+            if (loss is not null)
+                _omittedLosses.Add(loss);
+            if (loss is null || Options.AcceptsOmissions || Options.AcceptedLosses.Contains(loss))
+            {
+                Notes.Add(_problems.Locate(line, text));
+                continue;
+            }
+
+            HasRefusedLoss = true;
+            _refusedOmissions.Add(
+                (line, $"{text}. That could lose messages; to import the rest, add `--accept-data-loss {loss}`"));
+        }
     }
 
     private void CheckScope()
@@ -220,7 +247,7 @@ internal sealed class SetupPlan
                 + $"`--accept-data-loss {NameOf(change)}`";
         }
 
-        foreach (string unused in accepted.Except(losing.Select(NameOf)))
+        foreach (string unused in accepted.Except(losing.Select(NameOf)).Except(_omittedLosses))
             Notes.Add($"the loss of data in '{unused}' is accepted, but the plan has none; remove that name");
 
         // Only topics and queues have bare names, so that no name accepts two losses.

@@ -63,7 +63,7 @@ internal sealed class DevSetup(string path)
             }
         }
 
-        SetupPlan plan = await SetupPlan.CreateAsync(client, _file, new(), token);
+        SetupPlan plan = await SetupPlan.CreateAsync(client, _file, new() { AcceptsOmissions = true }, token);
         plan.Notes.AddRange(notes.Distinct());
         foreach (string line in PlanOutput.Lines(plan))
             print(line);

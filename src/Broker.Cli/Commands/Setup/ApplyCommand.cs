@@ -143,7 +143,11 @@ internal sealed class ApplyCommand : ClientCommand
         else if (plan.Changes.Length > 0 && !failed && !plan.HasRefusedLoss)
             Console.WriteLine(applies ? "Applied." : $"Nothing was changed. To apply the plan, run {next}.");
         if (plan.HasRefusedLoss && !checks)
-            throw new UsageException("the plan discards data, so it can be neither saved nor applied");
+        {
+            string cause = plan.RefusedOmissions.Any() ? "could lose messages" : "discards data";
+            throw new UsageException($"the plan {cause}, so it can be neither saved nor applied");
+        }
+
         ExitCode = failed ? 1 : checks && plan.Changes.Length > 0 ? Drifted : 0;
     }
 

@@ -2,8 +2,10 @@ using System.Text.Json;
 using Broker.Cli.Setup.Exchanges;
 using Broker.Cli.Setup.Files;
 using Broker.Client;
+using Broker.Metadata;
 using Broker.Metadata.Exchanges;
 using Broker.Metadata.Fields;
+using Broker.Model.Acls;
 using Broker.Protocol;
 using Broker.Protocol.Admin.Exchanges;
 using static Broker.Cli.Setup.Exchanges.DeclarationKind;
@@ -15,6 +17,9 @@ internal sealed class DefinitionsImport(SetupFile file, Problems problems)
 {
     public static readonly string[] BuiltInExchanges =
         ["amq.direct", "amq.fanout", "amq.topic", "amq.headers", "amq.match"];
+
+    private const string Classic = DeclarationRules.Classic;
+    private const string Quorum = DeclarationRules.Quorum;
 
     private static readonly string[] Versions = ["rabbit_version", "rabbitmq_version"];
     private static readonly string[] SharedSections =
@@ -30,22 +35,15 @@ internal sealed class DefinitionsImport(SetupFile file, Problems problems)
     ];
 
     private readonly HashSet<(string Type, string Identity)> _skipped = [];
-    private readonly HashSet<string> _quorumHosts = [];
-    private readonly List<(int Line, string Text)> _omissions = [];
-    private readonly List<(int Line, string Text)> _omittedPermissions = [];
-    private bool _hasPlugins = true;
+
+    /// <summary>The default queue types that the file gives its virtual hosts.</summary>
+    private readonly Dictionary<string, string> _defaultTypes = [];
+
+    private ImportTarget _target = new();
     private Node? _document;
     private Definition? _root;
 
-    /// <summary>Why the values of policies are copied into the queues; null if policies are created.</summary>
-    private string? _copying;
-
-    /// <summary>The file's queues that exist with copied values, by identity.</summary>
-    private Dictionary<string, QueueDefinition> _imported = [];
-
-    /// <summary>What the file has, but its translation does not.</summary>
-    public IEnumerable<string> Notes => _omissions.Union(_omittedPermissions).OrderBy(each => each.Line)
-        .Select(each => problems.Locate(each.Line, $"not imported: {each.Text}"));
+    public Omissions Omissions { get; } = new();
 
     /// <summary>Whether a JSON document has keys that only RabbitMQ's format has, and none of a setup file.</summary>
     public static bool Recognizes(Node document)
@@ -64,19 +62,20 @@ internal sealed class DefinitionsImport(SetupFile file, Problems problems)
                 or ("queues", Host or Durable or Arguments)));
     }
 
+    /// <summary>Runs first to validate the file, and again once the cluster is known.</summary>
     public void Read(Node document)
     {
         string host = document.Members!.Find(each => each.Key == "original_vhost_name")?.Value.Text ?? "/";
         Definition root = _root = new(_document = document, "the file", host, problems);
         OmitUnknown(root, [.. Descriptions, .. SharedSections, .. OwnSections]);
-        ReadHost(root, host);
+        PolicyImport policies = new(root, _target, Omissions);
+        ReadHost(root, host, policies);
         foreach (Definition each in Section("vhosts", ResourceKinds.Hosts))
-            ReadHost(each, each.Name);
+            ReadHost(each, each.Name, policies);
 
-        PolicyImport policies = new(root, _copying, Omit);
-        if (_copying is null)
+        if (_target.Copying is null)
             Section("policies", ResourceKinds.Policies);
-        foreach (Resource policy in _copying is null ? policies.Entries : [])
+        foreach (Resource policy in _target.Copying is null ? policies.Entries : [])
         {
             RequireHost(HostOf(policy), policy.Line);
             Add(ResourceKinds.Policies, policy);
@@ -89,7 +88,7 @@ internal sealed class DefinitionsImport(SetupFile file, Problems problems)
         foreach (Definition each in Section("bindings", ResourceKinds.Bindings))
             ReadBinding(each, isComplete: Versions.Any(key => root[key] is not null));
 
-        ReadPermissions(new());
+        ReadPermissions();
         OmitUsersAndParameters(root);
 
         // The file of one virtual host says nothing about the others, so it prunes nothing.
@@ -117,30 +116,47 @@ internal sealed class DefinitionsImport(SetupFile file, Problems problems)
             return;
         }
 
-        _hasPlugins = topology.Policies is not null;
-        _imported = (
+        ImportTarget target = await ImportTarget.ReadAsync(cluster);
+        Dictionary<string, QueueDefinition> imported = (
             from queue in topology.Queues
             where queue.Policy?.Keys.Any(key => key != DeclaredQueueKind.TypeArgument) == true
             select (Id: Identify(queue.VirtualHost, queue.Name), queue))
             .Where(each => file.Declared(ResourceKinds.DeclaredQueues).ContainsKey(each.Id)).ToDictionary();
         createsPolicies |= topology.Policies?.Select(PolicyKind.Describe)
             .Any(each => file.Declared(ResourceKinds.Policies).ContainsKey(each.Name)) == true;
-        _copying = !_hasPlugins ? "policies need feature level 12"
-            : _imported.Count > 0 && !createsPolicies ? "an earlier import copied its values; see --create-policies"
-            : !await MayChangePoliciesAsync(cluster) ? "policies need Alter on the cluster, or the whole vhost"
-            : null;
-        if (_copying is not null || _imported.Count > 0)
+        _target = target with
         {
-            file.Sections.Clear();
-            _skipped.Clear();
-            _quorumHosts.Clear();
-            _omissions.Clear();
-            Read(_document!);
-        }
+            Imported = imported,
+            Copying = target.Level < FeatureLevel.Policies ? "policies need feature level 12"
+                : imported.Count > 0 && !createsPolicies ? "an earlier import copied its values; see --create-policies"
+                : !await MayChangePoliciesAsync(cluster) ? "policies need Alter on the cluster, or the whole vhost"
+                : null,
+            Topics = hasPermissions ? await QueueTopics.ReadAsync(cluster) : new(),
+            Acls = hasPermissions ? await ListAclsAsync(cluster) : [],
+        };
+        file.Sections.Clear();
+        _skipped.Clear();
+        _defaultTypes.Clear();
+        Omissions.Clear();
+        Read(_document!);
 
-        if (hasPermissions)
-            ReadPermissions(await QueueTopics.ReadAsync(cluster));
+        // A development cluster has removed the section.
+        if (!hasPermissions)
+            file.Sections.Remove(ResourceKinds.Acls);
         problems.ThrowIfAny();
+    }
+
+    private static async Task<IReadOnlyList<AclBinding>> ListAclsAsync(ClusterState cluster)
+    {
+        try
+        {
+            return await cluster.Client.Acls.ListAsync(null, cluster.Token);
+        }
+        catch (RequestException e) when (ClusterState.IsUnavailable(e))
+        {
+            // The comparison reports it.
+            return [];
+        }
     }
 
     /// <summary>A user without that permission still gets the values in the file's queues.</summary>
@@ -163,24 +179,19 @@ internal sealed class DefinitionsImport(SetupFile file, Problems problems)
         }
     }
 
-    /// <summary>Runs first to validate the file, and again once the cluster's names are known.</summary>
-    private void ReadPermissions(QueueTopics topics)
+    private void ReadPermissions()
     {
-        file.Sections.Remove(ResourceKinds.Acls);
-        _omittedPermissions.Clear();
-        PermissionImport permissions = new(
-            file, topics, _root!.List("topic_permissions"), (at, text) => _omittedPermissions.Add((at.Line, text)));
+        PermissionImport permissions = new(file, _target, _root!.List("topic_permissions"), Omissions);
         foreach (Definition each in _root.List("permissions"))
             permissions.Translate(each).ForEach(acl => Add(ResourceKinds.Acls, acl));
-        problems.ThrowIfAny();
     }
 
-    private void Omit(Definition entry, string text) => _omissions.Add((entry.Line, text));
+    private void Omit(Definition entry, string text) => Omissions.Add(entry.Line, text);
 
     private void OmitUnknown(Definition entry, string[] known)
     {
         foreach (Member member in entry.Members.ExceptBy(known, each => each.Key))
-            _omissions.Add((member.Line, $"the unknown key '{member.Key}'"));
+            Omissions.Add(member.Line, $"the unknown key '{member.Key}'");
     }
 
     private void OmitUsersAndParameters(Definition root)
@@ -193,7 +204,14 @@ internal sealed class DefinitionsImport(SetupFile file, Problems problems)
         }
 
         foreach (Definition each in root.List("parameters").Where(each => !PolicyImport.IsOperatorPolicy(each)))
-            Omit(each, $"{each.Required("component")} '{each.Name}', which Broker does not support");
+        {
+            string text = $"{each.Required("component")} '{each.Name}', which Broker does not support";
+            if (each.Required("component") is "shovel" or "federation-upstream" or "federation-upstream-set")
+                Omissions.AddLoss(each, each.Name, ResourceKinds.Bindings, "parameters", $"{text}; run it elsewhere");
+            else
+                Omit(each, text);
+        }
+
         foreach (Definition each in root.List("global_parameters"))
         {
             if (each.Name is not ("cluster_name" or "cluster_tags" or "internal_cluster_id"))
@@ -201,25 +219,44 @@ internal sealed class DefinitionsImport(SetupFile file, Problems problems)
         }
     }
 
-    private void ReadHost(Definition host, string name)
+    private void ReadHost(Definition host, string name, PolicyImport policies)
     {
-        const string DefaultType = "default_queue_type";
+        const string Key = "default_queue_type";
         AddHost(name, host.Line);
         if (host["limits"] is not null)
             Omit(host, $"the limits of vhost '{name}'; see `broker team set`");
-        if ((host.Child("metadata").Text(DefaultType) ?? host.Text(DefaultType)) == "quorum" && _quorumHosts.Add(name))
-            Omit(host, $"the default queue type of vhost '{name}' for later queues; those are replicated anyway");
+        string? type = host.Child("metadata").Text(Key) ?? host.Text(Key);
+        if (type is null or "" or "undefined")
+            return;
+
+        _defaultTypes[name] = type;
+        bool differs = (type == Quorum) != _target.QuorumHosts.Contains(name);
+        string text = $"the default queue type {type} of vhost '{name}' for later queues";
+        if (type is not (Classic or Quorum))
+            Lose($"{text}: they would delete the messages that are consumed; bind their exchanges to topics");
+        else if (differs && _target.FixedTypes is { } cause && policies.DependOnTypes(name))
+            Lose($"{text}, which so get other policies, because {cause}");
+        else if (differs && _target.FixedTypes is not null)
+            Omit(host, $"{text}, because {_target.FixedTypes}");
+        else if (differs && file.Declared(ResourceKinds.Hosts).TryGetValue(name, out Resource? declared))
+            declared[VirtualHostKind.DefaultType] = type;
+
+        void Lose(string loss) => Omissions.AddLoss(host, name, ResourceKinds.Hosts, "vhosts", loss);
     }
 
-    private void AddHost(string name, int line) =>
-        Add(ResourceKinds.Hosts, Convert(ResourceKinds.Hosts, line, [new(Name, line, new(line) { Text = name })]));
+    private void AddHost(string name, int line)
+    {
+        if (!file.Declared(ResourceKinds.Hosts).ContainsKey(name))
+            Add(ResourceKinds.Hosts, Convert(ResourceKinds.Hosts, line, [new(Name, line, new(line) { Text = name })]));
+    }
 
     private void ReadExchange(Definition entry)
     {
         if (entry.Name == "" || BuiltInExchanges.Contains(entry.Name))
             return;
         string type = entry.Required(ExchangeKind.Type);
-        if (type is ['x', '-', ..] && (!_hasPlugins || !ExchangeKind.Types.Contains(type)))
+        if (type is ['x', '-', ..]
+            && (_target.Level < FeatureLevel.ExchangePlugins || !ExchangeKind.Types.Contains(type)))
         {
             Skip(entry, BindingDefinition.Exchange, $"the type {type} is not supported");
         }
@@ -238,10 +275,12 @@ internal sealed class DefinitionsImport(SetupFile file, Problems problems)
         if (ReadNamed(entry, ResourceKinds.DeclaredQueues, BindingDefinition.Queue) is not { } queue)
             return;
         QueueDeclaration declared = DeclaredQueueKind.DeclarationOf(queue);
-        bool hasDefault = _quorumHosts.Contains(entry.Host) && declared is { IsDurable: true, IsAutoDelete: false };
         string? own = declared.Arguments[DeclaredQueueKind.TypeArgument].IsMissing ? null : declared.Settings.Type;
-        string type = own ?? entry.Text("type") ?? (hasDefault ? "quorum" : "classic");
-        if (type is not ("classic" or "quorum"))
+        bool hasQuorumDefault = _target.QuorumHosts.Contains(entry.Host);
+        string standard = declared is not { IsDurable: true, IsAutoDelete: false } ? Classic
+            : _defaultTypes.GetValueOrDefault(entry.Host, hasQuorumDefault ? Quorum : Classic);
+        string type = own ?? entry.Text("type") ?? standard;
+        if (type is not (Classic or Quorum))
         {
             Skip(entry, BindingDefinition.Queue, $"the type {type} is not supported; bind its exchange to a topic");
             return;
@@ -255,22 +294,23 @@ internal sealed class DefinitionsImport(SetupFile file, Problems problems)
 
         // The application's own declaration may rely on the default type.
         Dictionary<string, JsonElement> policy = [];
-        if (type == "quorum" && (own is null || hasDefault))
+        if (type == Quorum && (own is null || standard == Quorum))
             policy[DeclaredQueueKind.TypeArgument] = ArgumentTable.ValueOf(type);
         declared = declared with { Policy = FieldJson.ToTable(policy) };
-        if (_imported.TryGetValue(queue.Name, out QueueDefinition? existing))
+        if (_target.Imported.TryGetValue(queue.Name, out QueueDefinition? existing))
         {
-            string? wanted = ArgumentTable.Format(policies.ArgumentsFor(entry, declared));
-            if (ArgumentTable.Format(policy = existing.Policy!.ToDictionary()) != wanted)
-                Omit(entry, $"other values for {declared}, which keeps those that an earlier import copied");
+            policy = existing.Policy!.ToDictionary();
+            policies.CompareCopied(entry, declared, policy);
         }
-        else if (_copying is not null)
+        else if (_target.Copying is not null)
         {
             policy = policies.ArgumentsFor(entry, declared);
         }
 
         queue[DeclaredQueueKind.Policy] = ArgumentTable.Format(policy);
-        Add(ResourceKinds.DeclaredQueues, queue);
+        Add(
+            ResourceKinds.DeclaredQueues,
+            DeclaredQueueKind.NameClassicType(queue, isNeeded: standard == Quorum || hasQuorumDefault));
     }
 
     /// <summary>Null if the exchange or queue is invalid or skipped.</summary>
@@ -281,7 +321,8 @@ internal sealed class DefinitionsImport(SetupFile file, Problems problems)
         Resource? resource = Convert(kind, entry, keys.Select(key => (key, key == "auto_delete" ? AutoDelete : key)));
         if (resource is null || !(TopologyNames.IsReserved(resource.Name) || IsTemporary(resource)))
             return resource;
-        Skip(entry, type, IsTemporary(resource) ? "it is temporary, so clients declare it" : "its name is reserved");
+        string reason = IsTemporary(resource) ? "it is temporary, so clients declare it" : "its name is reserved";
+        Skip(entry, type, reason, isLoss: false);
         return null;
     }
 
@@ -304,10 +345,27 @@ internal sealed class DefinitionsImport(SetupFile file, Problems problems)
         ];
         if (entry.Required(Source) == "" || Convert(ResourceKinds.Bindings, entry, keys) is not { } binding)
             return;
-        if (Array.Find(ExchangeBindingKind.EndsOf(binding), IsAbsent) is (not null, _) absent)
-            Omit(entry, $"a binding to '{destination}', because {absent.Type} '{absent.Name}' is not imported");
-        else
+        (string Type, string Name)[] absent = Array.FindAll(ExchangeBindingKind.EndsOf(binding), IsAbsent);
+        if (absent is [])
+        {
             Add(ResourceKinds.Bindings, binding);
+            return;
+        }
+
+        // A skipped end has its own entry, and the client of an exclusive queue binds it again.
+        string text = $"a binding to '{destination}', because {absent[0].Type} '{absent[0].Name}' is not";
+        if (Array.TrueForAll(absent, IsInternal))
+        {
+            text += " in the file; RabbitMQ exports no internal exchange, so add it";
+            Omissions.AddLoss(entry, destination, ResourceKinds.Bindings, "bindings", text);
+        }
+        else
+        {
+            Omit(entry, $"{text} imported");
+        }
+
+        bool IsInternal((string Type, string Name) end) => end.Type == BindingDefinition.Exchange
+            && !TopologyNames.IsReserved(end.Name) && !_skipped.Contains((end.Type, Identify(entry.Host, end.Name)));
 
         bool IsAbsent((string Type, string Name) end)
         {
@@ -318,10 +376,15 @@ internal sealed class DefinitionsImport(SetupFile file, Problems problems)
         }
     }
 
-    private void Skip(Definition entry, string type, string reason)
+    private void Skip(Definition entry, string type, string reason, bool isLoss = true)
     {
         _skipped.Add((type, Identify(entry.Host, entry.Name)));
-        Omit(entry, $"{type} '{Identify(entry.Host, entry.Name)}': {reason}");
+        string text = $"{type} '{Identify(entry.Host, entry.Name)}': {reason}";
+        ResourceKind kind = type == BindingDefinition.Queue ? ResourceKinds.DeclaredQueues : ResourceKinds.Exchanges;
+        if (isLoss)
+            Omissions.AddLoss(entry, entry.Name, kind, $"{type}s", text);
+        else
+            Omit(entry, text);
     }
 
     private void RequireHost(string host, int line)

@@ -2,15 +2,17 @@ using Broker.Cli.Setup.Exchanges;
 using Broker.Cli.Setup.Files;
 using Broker.Metadata;
 using Broker.Metadata.Exchanges;
+using Broker.Model.Acls;
 
 namespace Broker.Cli.Setup.RabbitMq;
 
 /// <summary>
-/// Translates RabbitMQ's permissions into entries of 'acls'. Where no prefix fits an expression, or a prefix would
-/// reach beyond the virtual host, it grants the matching names of the file instead.
+/// Translates RabbitMQ's permissions into ACLs on the queues and exchanges of their virtual hosts. An older cluster
+/// gets ACLs on topics, groups and exchange names. Where no prefix fits an expression, or a prefix would reach beyond
+/// the virtual host, it grants the matching names of the file instead.
 /// </summary>
 internal sealed class PermissionImport(
-    SetupFile file, QueueTopics topics, Definition[] topicPermissions, Action<Definition, string> omit)
+    SetupFile file, ImportTarget target, Definition[] topicPermissions, Omissions omissions)
 {
     /// <summary>The most names that are granted one by one for an expression.</summary>
     private const int MaxNames = 200;
@@ -29,11 +31,21 @@ internal sealed class PermissionImport(
         .ToLookup(each => each.Key, each => each.Name);
 
     private readonly HashSet<string> _hostPrefixes =
-        [.. file.Declared(ResourceKinds.Hosts).Keys.Union(topics.Hosts).Select(TopologyNames.PrefixOf)];
+        [.. file.Declared(ResourceKinds.Hosts).Keys.Union(target.Topics.Hosts).Select(TopologyNames.PrefixOf)];
+
+    private readonly HashSet<(string Principal, string Name)> _grantedPrefixes =
+    [
+        .. target.Acls.Where(acl => acl is { PatternType: AclPatternType.Prefixed, Permission: AclPermission.Allow })
+            .Select(acl => (acl.Principal, acl.ResourceName)),
+    ];
 
     private readonly Dictionary<(ResourceKind, string, string), (List<NamePattern>, List<string>)> _resolved = [];
     private readonly Dictionary<(ResourceKind, string), string[]> _sorted = [];
+    private readonly Dictionary<string, string[]> _nativeQueues = [];
     private HashSet<string>? _prefixStarts;
+
+    /// <summary>Whether an ACL can name a queue or exchange within its virtual host.</summary>
+    private bool HasDeclaredNames => target.Level >= FeatureLevel.DeclaredAcls;
 
     public List<Resource> Translate(Definition entry)
     {
@@ -47,29 +59,51 @@ internal sealed class PermissionImport(
                 continue;
             (string expression, Func<string, bool> matches) = (entry.Required(key), entry.Pattern(key));
             var exchanges = Resolve(ResourceKinds.Exchanges, host, expression, matches, Restricted(user, host, key));
-            exchanges.Names.ForEach(name => Add("exchange", name, operations));
+            foreach (NamePattern name in exchanges.Names)
+                Grant(isQueue: false, name);
 
             // The default exchange reaches every queue, and Broker checks the queue instead.
-            var queues = key == "write" && matches("amq.default")
-                ? Resolve(ResourceKinds.DeclaredQueues, host, ".*", _ => true, [])
-                : Resolve(ResourceKinds.DeclaredQueues, host, expression, matches, []);
-            queues.Names.ForEach(name => Add("topic", name, operations));
-            if (onGroup is not null)
-                queues.Names.ForEach(name => Add("group", name, onGroup));
+            if (key == "write" && matches("amq.default"))
+                (expression, matches) = (".*", _ => true);
+            var queues = Resolve(ResourceKinds.DeclaredQueues, host, expression, matches, []);
+            foreach (NamePattern name in queues.Names)
+                Grant(isQueue: true, name);
+            foreach (string name in HasDeclaredNames ? NativeQueuesOf(host).Where(matches) : [])
+                GrantTopic(new(TopologyNames.PrefixOf(host) + name, IsPrefix: false));
             gaps.AddRange(exchanges.Gaps.Union(queues.Gaps).Select(gap => (key, gap)));
+
+            void Grant(bool isQueue, NamePattern name)
+            {
+                if (name.IsPrefix)
+                    RemarkOnPrefix(entry, HasDeclaredNames ? TopologyNames.PrefixOf(host) + name.Text : name.Text);
+                if (HasDeclaredNames)
+                    Add("topic", name with { Text = $"{new AmqpAclName(isQueue, host, name.Text)}" }, operations);
+                else if (isQueue)
+                    GrantTopic(name);
+                else
+                    Add("exchange", name, operations);
+            }
+
+            void GrantTopic(NamePattern name)
+            {
+                Add("topic", name, operations);
+                if (onGroup is not null)
+                    Add("group", name, onGroup);
+            }
         }
 
         foreach (var alike in gaps.GroupBy(each => each.Gap, each => $"{each.Key} '{entry.Text(each.Key)}'"))
         {
             string expressions = string.Join(", ", alike);
-            omit(entry, $"{expressions} of user '{user}' in vhost '{host}'{alike.Key}");
+            omissions.Add(entry.Line, $"{expressions} of user '{user}' in vhost '{host}'{alike.Key}");
         }
 
-        if (host == TopologyNames.DefaultHost && gaps.Count > 0)
+        if (!HasDeclaredNames && host == TopologyNames.DefaultHost && gaps.Count > 0)
         {
-            omit(entry, $"user '{user}' may be refused the names that Celery, MassTransit or Spring generate; move it "
-                + $"to its own vhost, or open ALL topics to it: `broker acl add --principal User:{user} --topic '*' "
-                + "--group '*' --exchange '*' --operation All`");
+            omissions.Add(
+                entry.Line,
+                $"user '{user}' may be refused the names that Celery, MassTransit or Spring generate; import the file "
+                    + "again at feature level 13");
         }
 
         return acls;
@@ -84,6 +118,30 @@ internal sealed class PermissionImport(
         });
     }
 
+    /// <summary>Warns of an ACL on a prefix of topics that this import creates, or that an earlier one has.</summary>
+    private void RemarkOnPrefix(Definition entry, string prefix)
+    {
+        string principal = $"User:{entry.Required("user")}";
+        if (HasDeclaredNames && !_grantedPrefixes.Contains((principal, prefix))
+            && !_grantedPrefixes.Contains((principal, AclBinding.ExchangePrefix + prefix)))
+        {
+            return;
+        }
+
+        omissions.AddRemark(
+            entry.Line,
+            $"the ACLs of {principal} on the prefix '{prefix}' also cover Kafka topics, and vhosts with longer names; "
+                + (HasDeclaredNames
+                    ? "if an earlier import created them, remove them with `broker acl remove`"
+                    : "an import at feature level 13 creates exact ones"));
+    }
+
+    /// <summary>The file's queues that another protocol has created. Only ACLs on their topics cover them.</summary>
+    private string[] NativeQueuesOf(string host) => _nativeQueues.TryGetValue(host, out string[]? known)
+        ? known
+        : _nativeQueues[host] =
+            [.. _names[(ResourceKinds.DeclaredQueues, host)].Where(name => target.Topics.IsNative(host, name))];
+
     /// <summary>The exchanges on which the user is limited to some routing keys, which no ACL can express.</summary>
     private string[] Restricted(string user, string host, string key)
     {
@@ -93,7 +151,12 @@ internal sealed class PermissionImport(
                 && (keys == "" || !NamePattern.Of(keys).Patterns.Contains(new("", IsPrefix: true)))),
         ];
         foreach (Definition each in limits)
-            omit(each, $"{key} of user '{user}' on exchange '{each.Text("exchange")}': ACLs cannot limit routing keys");
+        {
+            omissions.Add(
+                each.Line,
+                $"{key} of user '{user}' on exchange '{each.Text("exchange")}': ACLs cannot limit routing keys");
+        }
+
         return [.. limits.Select(each => each.Required("exchange"))];
     }
 
@@ -106,6 +169,7 @@ internal sealed class PermissionImport(
         (string prefix, bool isQueue) = (TopologyNames.PrefixOf(host), kind == ResourceKinds.DeclaredQueues);
         (NamePattern[] all, bool isExact) = NamePattern.Of(expression);
         NamePattern[] usable = Array.FindAll(all, each => !excluded.Any(each.Covers) && (!each.IsPrefix
+            || HasDeclaredNames
             || (StaysInHost(prefix, prefix + each.Text) && (!isQueue || TopicNames.Check($"q{each.Text}") is null))));
         NamePattern[] listed =
         [
@@ -122,7 +186,9 @@ internal sealed class PermissionImport(
         List<string> gaps = gap is null ? [] : [$"{gap}; see `broker acl add`"];
         foreach (NamePattern name in usable.Concat(listed.Length > MaxNames ? [] : listed))
         {
-            if ((isQueue && !name.IsPrefix ? topics.Find(host, name.Text) : prefix + name.Text) is { } full)
+            if (HasDeclaredNames)
+                names.Add(name);
+            else if ((isQueue && !name.IsPrefix ? target.Topics.Find(host, name.Text) : prefix + name.Text) is { } full)
                 names.Add(name with { Text = full });
             else
                 gaps.Add($" for queue '{name.Text}', whose topic name is taken; apply again once the queue exists");

@@ -13,15 +13,17 @@ namespace Broker.Cli.Setup.RabbitMq;
 /// <summary>Translates the policies and operator policies of a definitions file.</summary>
 internal sealed class PolicyImport
 {
-    private readonly string? _copying;
-    private readonly Action<Definition, string> _omit;
+    private readonly ImportTarget _target;
+    private readonly Omissions _omissions;
     private readonly ILookup<string, string> _names;
     private readonly ILookup<string, PolicyDeclaration> _byHost;
 
-    /// <param name="copying">Why the file's queues get the values instead of policies; null if they do not.</param>
-    public PolicyImport(Definition root, string? copying, Action<Definition, string> omit)
+    /// <summary>The policies that cover only the file's names, and why.</summary>
+    private readonly List<(Definition Entry, PolicyDefinition Policy, string Cause)> _narrowed = [];
+
+    public PolicyImport(Definition root, ImportTarget target, Omissions omissions)
     {
-        (_copying, _omit) = (copying, omit);
+        (_target, _omissions) = (target, omissions);
         _names = root.List("queues").Concat(root.List("exchanges")).ToLookup(each => each.Host, each => each.Name);
         Resource?[] all =
         [
@@ -31,23 +33,67 @@ internal sealed class PolicyImport
         ];
         Entries = [.. all.OfType<Resource>()];
         _byHost = Entries.Select(PolicyKind.DeclarationOf).ToLookup(each => each.VirtualHost);
+        foreach ((Definition entry, PolicyDefinition policy, string cause) in _narrowed)
+        {
+            // The other names get the next policy instead.
+            bool hidesLimits = _byHost[policy.VirtualHost].Any(other => other.IsOperator == policy.IsOperator
+                && other.Name != policy.Name && other.Priority <= policy.Priority
+                && other.Definition.Fields.Any(each => PolicyRules.HasEffect(each.Name)));
+            Omit(
+                entry, policy.Name, $"policy '{policy.Name}' for names outside this file, because {cause}",
+                isLoss: hidesLimits || policy.Definition.Keys.Any(KeepsMessages));
+        }
     }
 
     public Resource[] Entries { get; }
 
     public static bool IsOperatorPolicy(Definition parameter) => parameter.Text("component") == "operator_policy";
 
+    /// <summary>Whether a queue's type decides which policies of the virtual host match it.</summary>
+    public bool DependOnTypes(string host) => _byHost[host].Any(PolicyRules.DependsOnType);
+
+    /// <summary>Lists a queue whose values from an earlier import differ from those of the file's policies.</summary>
+    public void CompareCopied(Definition entry, QueueDeclaration queue, Dictionary<string, JsonElement> values)
+    {
+        Dictionary<string, JsonElement> arguments = ArgumentsFor(entry, queue);
+        if (ArgumentTable.Format(arguments) == ArgumentTable.Format(values))
+            return;
+        (FieldTable wanted, FieldTable copied) = (FieldJson.ToTable(arguments), FieldJson.ToTable(values));
+        bool isStricter = copied.Fields.Any(each =>
+            !each.Value.IsEquivalentTo(wanted[each.Name]) && !AppliedPolicies.IsLower(wanted[each.Name], each.Value));
+        bool lacksKey = _target.Copying is not null
+            && wanted.Fields.Any(at => copied[at.Name].IsMissing && KeepsMessages(AppliedPolicies.KeyOf(at.Name)));
+        Omit(
+            entry, queue.Name, $"other values for {queue}, which keeps those that an earlier import copied",
+            isStricter || lacksKey, ResourceKinds.DeclaredQueues);
+    }
+
     /// <summary>The queue's own policy values, and those of the file's policies as arguments.</summary>
     public Dictionary<string, JsonElement> ArgumentsFor(Definition entry, QueueDeclaration queue)
     {
         queue = queue with { Applied = PolicyRules.Select(_byHost[queue.VirtualHost], queue) };
-        if (_copying is not null && queue.Arguments["x-overflow"] is { IsMissing: false } own
+        if (_target.Copying is { } cause && queue.Arguments["x-overflow"] is { IsMissing: false } own
             && queue.Settings["x-overflow"] != own)
         {
-            _omit(entry, $"the policy's overflow for {queue}, which has that argument, because {_copying}");
+            Omit(
+                entry, queue.Name, $"the policy's overflow for {queue}, which has that argument, because {cause}",
+                isLoss: !queue.Settings.DropsHead, ResourceKinds.DeclaredQueues);
         }
 
         return FieldJson.FromTable(PolicyArguments.Of(queue)) ?? [];
+    }
+
+    /// <summary>Whether a queue or exchange without this key of a policy may drop more messages.</summary>
+    private static bool KeepsMessages(string key) => key is PolicyRules.AlternateExchange or "delivery-limit"
+        or "overflow" or "dead-letter-exchange" or "dead-letter-routing-key" or "dead-letter-strategy"
+        or "federation-upstream" or "federation-upstream-set";
+
+    private void Omit(Definition entry, string name, string text, bool isLoss, ResourceKind? kind = null)
+    {
+        if (isLoss)
+            _omissions.AddLoss(entry, name, kind ?? ResourceKinds.Policies, "policies", text);
+        else
+            _omissions.Add(entry.Line, text);
     }
 
     /// <summary>Null if it is invalid, or cannot match anything.</summary>
@@ -63,21 +109,25 @@ internal sealed class PolicyImport
         foreach (IGrouping<string?, string> keys in values.Keys.GroupBy(ReasonFor))
         {
             if (keys.Key is { } reason)
-                _omit(entry, $"{string.Join(", ", keys)} of policy '{name}': {reason}");
+                Omit(entry, name, $"{string.Join(", ", keys)} of policy '{name}': {reason}", keys.Any(KeepsMessages));
         }
 
-        if (_copying is not null && values.Keys.Any(key => ReasonFor(key) is null))
-            _omit(entry, $"policy '{name}' for queues outside this file, because {_copying}");
+        if (_target.Copying is { } cause && values.Keys.Where(key => ReasonFor(key) is null).ToArray() is [_, ..] own)
+        {
+            string text = $"policy '{name}' for queues outside this file, because {cause}";
+            Omit(entry, name, text, isLoss: own.Any(KeepsMessages));
+        }
 
         // A policy without effective keys still keeps those of a lower priority from applying.
         values = values.Where(each => PolicyRules.IsKnown(each.Key)).ToDictionary();
         string[] invalid = [.. values.Keys.Where(key => CheckValue(key) is not null)];
         Array.ForEach(invalid, key => entry.Child("definition").Report(key, $"is invalid: {CheckValue(key)}"));
-        if (invalid is not [] || !PolicyRules.Targets.Contains(target) || PatternOf(entry, name) is not { } pattern)
+        if (invalid is not [] || !PolicyRules.Targets.Contains(target))
             return null;
-        PolicyDefinition policy =
-            new(name, pattern, values, entry.Host, target, int.CreateSaturating(priority ?? 0), isOperator);
-        return PolicyKind.Describe(policy) with { Line = entry.Line };
+        PolicyDefinition policy = new(
+            name, entry.Required("pattern"), values, entry.Host, target, int.CreateSaturating(priority ?? 0),
+            isOperator);
+        return Narrow(entry, policy) is { } usable ? PolicyKind.Describe(usable) with { Line = entry.Line } : null;
 
         string? CheckValue(string key) => PolicyRules.CheckValue(key, FieldJson.ToTable(values)[key]);
     }
@@ -85,18 +135,22 @@ internal sealed class PolicyImport
     private string? ReasonFor(string key) =>
         !PolicyRules.IsKnown(key) ? "not supported"
         : !PolicyRules.HasEffect(key) ? "durable queues are always replicated"
-        : _copying is not null && key == PolicyRules.AlternateExchange
+        : _target.Copying is not null && key == PolicyRules.AlternateExchange
             ? "unroutable messages are dropped unless the exchange has it as an argument"
         : null;
 
-    /// <summary>A pattern that needs backtracking is replaced by the names of the file that it matches.</summary>
-    private string? PatternOf(Definition entry, string name)
+    /// <summary>A pattern that the cluster cannot match is replaced by the names of the file that it matches.</summary>
+    private PolicyDefinition? Narrow(Definition entry, PolicyDefinition policy)
     {
-        string pattern = entry.Required("pattern");
-        if (PolicyPattern.Check(pattern) is not { } problem)
-            return pattern;
+        // If the values are copied, only this process matches the pattern.
+        string? problem = PolicyPattern.Check(policy.Pattern)
+            ?? (_target.Copying is null && PolicyPattern.LevelOf(policy.Pattern) > _target.Level
+                ? "its lookaround needs feature level 13"
+                : null);
+        if (problem is null)
+            return policy;
         string[] names = [.. _names[entry.Host].Distinct().Where(entry.Pattern("pattern")).Select(Regex.Escape)];
-        _omit(entry, $"policy '{name}' for names outside this file, because {problem}");
-        return names is [] ? null : $"^({string.Join('|', names)})$";
+        _narrowed.Add((entry, policy, problem));
+        return names is [] ? null : policy with { Pattern = $"^({string.Join('|', names)})$" };
     }
 }

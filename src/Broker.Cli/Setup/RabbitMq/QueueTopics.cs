@@ -34,6 +34,10 @@ internal sealed class QueueTopics
         return found;
     }
 
+    /// <summary>Whether another protocol has created the queue, so that it has no declared name.</summary>
+    public bool IsNative(string host, string queue) =>
+        !_existing.ContainsKey((host, queue)) && _nativeQueues.Contains(TopologyNames.PrefixOf(host) + queue);
+
     /// <summary>Null if that is unknown until the queue exists.</summary>
     public string? Find(string host, string queue)
     {

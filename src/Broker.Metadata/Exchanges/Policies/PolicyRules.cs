@@ -110,6 +110,10 @@ internal static class PolicyRules
         _ => false,
     };
 
+    public static bool DependsOnType(PolicyDeclaration policy) =>
+        policy.ApplyTo is $"{Classic}_queues" or $"{Quorum}_queues" || (policy.ApplyTo is All or "queues"
+            && policy.Definition.Fields.Any(each => TypeOf(each.Name) is Classic or Quorum));
+
     private static bool Outranks(PolicyDeclaration policy, PolicyDeclaration? other) =>
         other is null || policy.Priority > other.Priority
         || (policy.Priority == other.Priority && string.CompareOrdinal(policy.Name, other.Name) < 0);

@@ -147,15 +147,19 @@ public sealed class DeclarationKindTests
     }
 
     [Fact]
-    public async Task An_imported_user_declares_its_queue_without_the_policy_and_no_ACL_is_pruned()
+    public async Task At_level_12_an_imported_user_declares_its_queue_without_the_policy_and_no_ACL_is_pruned()
     {
-        await using TestCluster cluster = await TestCluster.StartSecureAsync(new() { Brokers = 1 }, Token);
+        TestClusterOptions options = new() { Brokers = 1, Settings = { ["metadata.founding.level"] = "12" } };
+        await using TestCluster cluster = await TestCluster.StartSecureAsync(options, Token);
         await using BrokerClient admin = await cluster.ConnectAsync(Token);
         await admin.ApplyAsync(
             "users: [{name: shop, passwordEnv: X}]\nacls: [{principal: 'User:a', exchange: '*', operations: Read}]");
 
         await admin.ApplyAsync("topics: [{name: log}]\nbindings: [{source: amq.topic, topic: log}]");
-        Assert.Contains("0 to delete", await admin.ApplyAsync(DefinitionsImportTests.Sample, Pruning));
+        string[] accepted = ["rabbitmq/vhosts", "rabbitmq/queues", "rabbitmq/exchanges", "rabbitmq/parameters"];
+        string plan = await admin.ApplyAsync(DefinitionsImportTests.Sample, Pruning with { AcceptedLosses = accepted });
+        Assert.Contains("0 to delete", plan);
+        Assert.Contains("on the prefix 'prod.' also cover Kafka topics", plan);
 
         await using BrokerClient shop = BrokerClient.Create(
             cluster.ClientOptions with { Sasl = new() { Username = "shop", Password = "secret-X" } });

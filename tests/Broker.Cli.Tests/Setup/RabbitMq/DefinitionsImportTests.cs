@@ -21,7 +21,7 @@ public sealed class DefinitionsImportTests
             file.Declared(ResourceKinds.DeclaredQueues)["orders.new' in vhost 'prod"]["policy"]);
         Assert.Equal(["name"], file.Declared(ResourceKinds.DeclaredQueues)["Shop.Order, café"].Values.Keys);
         Assert.Equal(3, file.Declared(ResourceKinds.Bindings).Count);
-        string notes = string.Join('\n', file.Import!.Notes);
+        string notes = string.Join('\n', file.Import!.Omissions.In(SetupScope.Everything).Select(each => each.Text));
         string[] omitted =
             ["password", "tags", "shovel", "ha-mode", "stream", "'reply'", "x-delayed-message", "binding to 'history'"];
         Assert.All(omitted, text => Assert.Contains(text, notes));
@@ -69,25 +69,58 @@ public sealed class DefinitionsImportTests
         Assert.Equal(expected, string.Join(' ', NamePattern.StartsOf(expression).Order(StringComparer.Ordinal)));
 
     [Theory]
-    [InlineData("prod", ".*", "topic", "prod.*")]
-    [InlineData("/", ".*", "topic", "print")]
-    [InlineData("/", "^pr", "topic", "print")]
-    [InlineData("/", "^pri", "topic", "pri*")]
-    [InlineData("/", "^amq.default$", "topic", "print")]
-    [InlineData("/", "^[p]rint", "topic", "print")]
-    [InlineData("prod", "^amq.(top|fan)", "exchange", "prod.amq.fan*")]
-    public void A_permission_reaches_no_other_vhost_or_limited_exchange(
-        string host, string write, string type, string expected)
+    [InlineData("prod", ".*", "exchanges/prod/amq.direct exchanges/prod/amq.fanout exchanges/prod/amq.headers "
+        + "exchanges/prod/amq.match queues/prod/*")]
+    [InlineData("/", ".*", "exchanges/%2F/* queues/%2F/*")]
+    [InlineData("/", "^(pr|a%$)", "exchanges/%2F/a%25 exchanges/%2F/pr* queues/%2F/a%25 queues/%2F/pr*")]
+    [InlineData("/", @"^amq\.default$", "exchanges/%2F/amq.default queues/%2F/*")]
+    [InlineData("/", "^[p]rint", "queues/%2F/print")]
+    [InlineData("prod", @"^amq\.(top|fan)", "exchanges/prod/amq.fan* queues/prod/amq.fan* queues/prod/amq.top*")]
+    public void A_permission_names_its_vhost_and_no_limited_exchange(string host, string write, string expected)
     {
         SetupFile file = SetupFile.Parse("f", $$"""
             {
               "vhosts": [{ "name": "prod" }], "queues": [{ "name": "print" }],
-              "permissions": [{ "user": "u", "vhost": "{{host}}", "configure": "", "write": "{{write}}", "read": "" }],
+              "permissions": [{ "user": "u", "vhost": "{{host}}", "configure": "", "read": "",
+                "write": "{{write.Replace(@"\", @"\\")}}" }],
               "topic_permissions": [{ "user": "u", "vhost": "prod", "exchange": "amq.topic", "write": "^a" }]
             }
             """);
 
-        Resource acl = Assert.Single(file.Declared(ResourceKinds.Acls).Values, each => each[type] is not null);
-        Assert.Equal(expected, acl[type] + (acl["prefixed"] is null ? "" : "*"));
+        IEnumerable<string> names = file.Declared(ResourceKinds.Acls).Values
+            .Select(acl => acl["topic"]!["amqp:".Length..] + (acl["prefixed"] is null ? "" : "*"));
+        Assert.Equal(expected, string.Join(' ', names.Order(StringComparer.Ordinal)));
+    }
+
+    [Theory]
+    [InlineData("'queues': [{'name': 'q', 'arguments': {'x-queue-type': 'stream'}}]", "queues")]
+    [InlineData("'queues': [{'name': 'q', 'arguments': {'x-message-deduplication': true}}]", "queues")]
+    [InlineData("'queues': [{'name': 'q', 'durable': false, 'auto_delete': true}]", "")]
+    [InlineData("'vhosts': [{'name': '/', 'default_queue_type': 'stream'}], 'queues': [{'name': 'q'}]",
+        "vhosts queues")]
+    [InlineData("'vhosts': [{'name': '/', 'limits': {'max-queues': 1}}]", "")]
+    [InlineData("'exchanges': [{'name': 'x', 'type': 'x-random'}]", "exchanges")]
+    [InlineData("'exchanges': [{'name': 'amq.rabbitmq.log', 'type': 'topic'}]", "")]
+    [InlineData("'parameters': [{'name': 's', 'component': 'shovel'}]", "parameters")]
+    [InlineData("'parameters': [{'name': 'limits', 'component': 'vhost-limits'}]", "")]
+    [InlineData("'bindings': [{'source': 'x', 'destination': 'amq.topic', 'destination_type': 'exchange'}]",
+        "bindings")]
+    [InlineData("'bindings': [{'source': 'x', 'destination': 'exclusive', 'destination_type': 'queue'}]", "")]
+    [InlineData("'policies': [{'name': 'p', 'pattern': '', 'definition': {'federation-upstream': 'a'}}]", "policies")]
+    [InlineData("'policies': [{'name': 'p', 'pattern': '', 'definition': {'ha-mode': 'all'}}]", "")]
+    [InlineData("'policies': [{'name': 'p', 'pattern': '(?>a)', 'definition': {'delivery-limit': -1}}]", "policies")]
+    [InlineData("'policies': [{'name': 'p', 'pattern': '(?>a)', 'definition': {'expires': 5}}]", "")]
+    [InlineData("'policies': [{'name': 'p', 'pattern': '(?>a)', 'priority': 1, 'definition': {'expires': 5}}, "
+        + "{'name': 'all', 'pattern': '', 'definition': {'expires': 1}}]", "policies")]
+    public void An_omission_that_could_lose_messages_is_a_loss(string sections, string expected)
+    {
+        string text = $"{{'rabbit_version': '4.2.5', {sections}}}".Replace('\'', '"');
+
+        Omissions omissions = SetupFile.Parse("f", text).Import!.Omissions;
+
+        string?[] losses = [.. omissions.In(SetupScope.Everything).Select(each => each.LossName)];
+        Assert.NotEmpty(losses);
+        Assert.Equal(expected, string.Join(' ', losses.OfType<string>()).Replace("rabbitmq/", ""));
+        Assert.All(omissions.In(new(["other."], [])), each => Assert.Null(each.LossName));
     }
 }
