@@ -233,7 +233,7 @@ internal sealed class DefinitionsImport(SetupFile file, Problems problems)
         bool differs = (type == Quorum) != _target.QuorumHosts.Contains(name);
         string text = $"the default queue type {type} of vhost '{name}' for later queues";
         if (type is not (Classic or Quorum))
-            Lose($"{text}: they would delete the messages that are consumed; bind their exchanges to topics");
+            Lose($"{text}: only classic and quorum are supported; for a stream, bind its exchange to a topic");
         else if (differs && _target.FixedTypes is { } cause && policies.DependOnTypes(name))
             Lose($"{text}, which so get other policies, because {cause}");
         else if (differs && _target.FixedTypes is not null)
