@@ -61,29 +61,24 @@ internal sealed class ExchangeRedriver(
             return await topics.StepAsync(call, request, source is null ? null : queue);
         }
 
-        using ICallerSession session = router.Open(call);
         Destination target = request.TargetTopic is { } other
-            ? (await session.ResolveAsync(other, request.DryRun ? AclOperation.Describe : AclOperation.Write)).OrThrow()
+            ? await ResolveAsync(call, other)
             : targets.Find(queue.Id) ?? throw Deleted("the queue");
         if (target.Id == source.Id)
             throw new AdminException(ErrorCode.InvalidRequest, "the target is the queue that has the dead letters");
+        if (!request.DryRun)
+            Authorize(call, source, target);
         if (cursor is null)
         {
             if (!request.DryRun)
-            {
-                Require(call, AclOperation.Read, Resource.Topic(source.Name));
-                Require(call, AclOperation.Read, Resource.Group(source.Name));
-                Require(call, AclOperation.Write, Resource.Topic(target.Name));
                 audit.Changed(call, "StartRedrive", $"{Resource.Group(queue.Topic)}");
-            }
-
             return Continue(source, new(source.Id.Value, time.GetUtcNow().ToUnixTimeMilliseconds(), request.DryRun));
         }
 
         long limit = Math.Clamp(request.MaxRecords - cursor.Redriven ?? BatchRecords, 0, BatchRecords);
         if (cursor.IsMoved || request.DryRun || limit == 0)
             return await CountAsync(call, request, queue, source, cursor with { IsMoved = true });
-        int moved = await MoveAsync(call, session, queue, source, target, new((int)limit, ReceiveWait)
+        int moved = await MoveAsync(call, queue, source, target, new((int)limit, ReceiveWait)
         {
             Selector = $"JMSTimestamp <= {cursor.Until} AND {DeathHistory.SelectorOf(queue.Name)}",
         });
@@ -110,8 +105,25 @@ internal sealed class ExchangeRedriver(
         source.Name, cursor.Redriven, cursor.Skipped, IsComplete: false,
         CursorPrefix + JsonSerializer.Serialize(cursor, RedriveJson.Default.QueueCursor));
 
-    private void Require(CallContext call, AclOperation operation, Resource resource) =>
-        AdminException.ThrowIfFailed(authorizer.Denial(call, operation, resource));
+    private async Task<Destination> ResolveAsync(CallContext call, string topic)
+    {
+        using ICallerSession session = router.Open(call);
+        return (await session.ResolveAsync(topic, AclOperation.Describe)).OrThrow();
+    }
+
+    /// <summary>As for a consumer of the source, and a producer to the target.</summary>
+    private void Authorize(CallContext call, Destination source, Destination target)
+    {
+        if (cluster.Image.Topology.FindQueue(source.Id) is { IsTransient: true } transient)
+            names.RequireRead(call, transient);
+        else
+            Require(AclOperation.Read, targets.ResourceOf(source, AclResourceType.Group));
+        Require(AclOperation.Read, targets.ResourceOf(source));
+        Require(AclOperation.Write, targets.ResourceOf(target));
+
+        void Require(AclOperation operation, Resource resource) =>
+            AdminException.ThrowIfFailed(authorizer.Denial(call, operation, resource));
+    }
 
     /// <summary>How many of the letters fit. A full queue might otherwise drop its oldest messages for them.</summary>
     private async Task<int> CountFittingAsync(
@@ -137,11 +149,9 @@ internal sealed class ExchangeRedriver(
     }
 
     private async Task<int> MoveAsync(
-        CallContext call, ICallerSession session, QueueDeclaration queue, Destination source, Destination target,
-        FetchOptions options)
+        CallContext call, QueueDeclaration queue, Destination source, Destination target, FetchOptions options)
     {
-        if (cluster.Image.Topology.FindQueue(source.Id) is { IsTransient: true } transient)
-            names.RequireRead(call, transient);
+        using ICallerSession session = router.Open(call with { IsAuthorized = true });
         await ByteRates.AwaitAsync(call, session, ClientQuota.ConsumerByteRate, time);
         await ByteRates.AwaitAsync(call, session, ClientQuota.ProducerByteRate, time);
 

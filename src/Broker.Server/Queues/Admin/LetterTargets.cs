@@ -4,6 +4,7 @@ using Broker.Model;
 using Broker.Model.Acls;
 using Broker.Protocol;
 using Broker.Server.Controller;
+using Broker.Server.Exchanges.Services;
 using Broker.Server.Routing;
 using Broker.Server.Security;
 using Broker.Server.Services;
@@ -50,9 +51,12 @@ internal sealed class LetterTargets(IClusterView cluster, QueueNames names, Auth
         : null;
 
     public Destination? FindVisible(in CallContext call, TopicId id) =>
-        Find(id) is { } found && authorizer.Allows(call, AclOperation.Describe, Resource.Topic(found.Name))
-            ? found
-            : null;
+        Find(id) is { } found && authorizer.Allows(call, AclOperation.Describe, ResourceOf(found)) ? found : null;
+
+    public Resource ResourceOf(Destination target, AclResourceType type = AclResourceType.Topic) =>
+        cluster.Image.Topology.FindQueue(target.Id) is { } queue
+            ? TopologyAccess.ResourceOf(queue, type)
+            : new(type, target.Name);
 
     /// <summary>A dead letter names its queue but not its virtual host, and several hosts can bind one topic.</summary>
     public void RequireUnambiguous(QueueDeclaration queue, Destination target)
