@@ -17,6 +17,9 @@ public sealed class ManagementTests(ManagementTests.Managed cluster) : IClassFix
     [InlineData("GET /api/queues/none", null, 404, "Not Found")]
     [InlineData("DELETE /api/vhosts/none", null, 404, "\"reason\":\"Not Found\"")]
     [InlineData("PUT /api/vhosts/bad", "{'tracing':true}", 501, "broker trace")]
+    [InlineData("PUT /api/vhosts/bad", "{'default_queue_type':'stream'}", 400, "classic or quorum")]
+    [InlineData("PUT /api/vhosts/bad", "{'tags':[1]}", 400, "array of strings")]
+    [InlineData("POST /api/definitions", "{'vhosts':[{'name':'bad'},{'name':'b','tags':7}]}", 400, "tags")]
     [InlineData("GET /api/queues?lengths_age=60&lengths_incr=0", null, 400, "lengths_incr")]
     [InlineData("GET /api/queues?page=0", null, 400, "Pages start at 1")]
     [InlineData("GET /api/queues?page=2147483647&page_size=500", null, 400, "page_out_of_range")]
@@ -49,6 +52,73 @@ public sealed class ManagementTests(ManagementTests.Managed cluster) : IClassFix
         Assert.Equal("running", (string?)(await Api.OkAsync("GET /api/vhosts"))[0]!["cluster_state"]!["broker@1"]);
         Assert.Equal("administrator", (string?)(await Api.OkAsync("GET /api/whoami"))["tags"]![0]);
         await Api.OkAsync("POST /api/definitions", all.ToJsonString());
+    }
+
+    [Fact]
+    public async Task A_virtual_host_has_its_settings_until_it_is_deleted()
+    {
+        const string Put = "PUT /api/vhosts/set";
+        const string Body = "{'description':'EU','tags':'a, b','default_queue_type':'quorum'}";
+
+        Assert.Equal(201, (await Api.SendAsync(Put, Body)).Status);
+        Assert.Equal("quorum|EU|a+b", await SettingsAsync("set"));
+        await Api.OkAsync("PUT /api/queues/set/jobs", "{'durable':true}");
+        Assert.Equal("quorum", (string?)(await Api.OkAsync("GET /api/queues/set/jobs"))["type"]);
+        await Api.OkAsync("POST vhosts", "{'name':'set','defaultQueueType':'classic'}");
+        Assert.Equal("classic|EU|a+b", await SettingsAsync("set"));
+        Assert.Equal(204, (await Api.SendAsync(Put, Body)).Status);
+        Assert.Equal(204, (await Api.SendAsync(Put, "{'tags':['c'],'default_queue_type':'undefined'}")).Status);
+        Assert.Equal("quorum||c", await SettingsAsync("set"));
+
+        Refused(await Api.SendAsync(Put, $"{{'description':'{new string('é', 2049)}'}}"), 400, "4096 bytes");
+        Refused(await Api.SendAsync(Put, $"{{'tags':'{new string('t', 256)}'}}"), 400, "255 bytes");
+        Refused(await Api.SendAsync(Put, $"{{'tags':'{string.Join(',', Enumerable.Range(0, 65))}'}}"), 400, "64 tags");
+        await Api.OkAsync("DELETE /api/vhosts/set");
+        await Api.OkAsync("POST vhosts", "{'name':'set'}");
+        Assert.Equal("classic||", await SettingsAsync("set"));
+    }
+
+    [Fact]
+    public async Task An_import_sets_the_default_type_of_an_existing_virtual_host_or_fails()
+    {
+        const string File = "{'vhosts':[{'name':'old','metadata':{'default_queue_type':'quorum','tags':['t']}}],"
+            + "'queues':[{'name':'jobs','vhost':'old'}]}";
+        await Api.OkAsync("PUT /api/vhosts/old");
+        await Api.OkAsync("PUT users/importer", "{'password':'p'}");
+        ApiClient importer = cluster.Api.As("importer", "p");
+        await importer.OkAsync("POST /api/definitions", "{'vhosts':[{'name':'/','description':'Default'}]}");
+        Refused(await importer.SendAsync("POST /api/definitions", File.Replace("old", "/")), 401, "not_authorised");
+
+        await Api.OkAsync("POST /api/definitions", File);
+
+        Assert.Equal("quorum||t", await SettingsAsync("old"));
+        Assert.Equal("quorum", (string?)(await Api.OkAsync("GET /api/queues/old/jobs"))["type"]);
+        Assert.Contains("quorum", Column((await Api.OkAsync("GET /api/definitions"))["vhosts"], "default_queue_type"));
+    }
+
+    [Fact]
+    public async Task Dead_letters_that_wait_for_their_destination_are_counted()
+    {
+        await Api.OkAsync("PUT /api/vhosts/held");
+        await Api.OkAsync(
+            "PUT /api/queues/held/full",
+            "{'durable':true,'arguments':{'x-max-length':1,'x-overflow':'reject-publish'}}");
+        await Api.OkAsync(
+            "PUT /api/queues/held/jobs",
+            "{'durable':true,'arguments':{'x-queue-type':'quorum','x-message-ttl':1,'x-overflow':'reject-publish',"
+            + "'x-dead-letter-strategy':'at-least-once','x-dead-letter-exchange':'',"
+            + "'x-dead-letter-routing-key':'full'}}");
+        await Api.ProduceAsync("held.full", "{'value':0}");
+        await Api.ProduceAsync("held.jobs", "{'value':1}", "{'value':2}");
+
+        JsonNode queue = (await Api.UntilAsync(
+            "GET /api/queues/held/jobs?lengths_age=600&lengths_incr=1", at => (int?)at.Json["messages_dlx"] == 2)).Json;
+
+        Assert.Equal("2 0 0", $"{queue["messages"]} {queue["messages_ready"]} {queue["messages_unacknowledged"]}");
+        Assert.Equal("2", Column(queue["messages_details"]!["samples"], "sample")[0]);
+        Assert.Equal(3, (int)(await Api.OkAsync("GET /api/vhosts/held"))["messages"]!);
+        Refused(await Api.SendAsync("DELETE /api/queues/held/jobs?if-empty=true"), 400, "");
+        await Api.OkAsync("DELETE /api/vhosts/held");
     }
 
     [Fact]
@@ -195,6 +265,16 @@ public sealed class ManagementTests(ManagementTests.Managed cluster) : IClassFix
     }
 
     private static string[] KeysOf(JsonNode? json) => [.. json!.AsObject().Select(each => each.Key)];
+
+    private async Task<string> SettingsAsync(string name)
+    {
+        JsonNode host = await Api.OkAsync($"GET /api/vhosts/{name}");
+        Assert.Equal(TextOf(host), TextOf(host["metadata"]!));
+        return TextOf(host);
+
+        static string TextOf(JsonNode json) =>
+            $"{json["default_queue_type"]}|{json["description"]}|{string.Join('+', json["tags"]!.AsArray())}";
+    }
 
     public sealed class Managed : SecureApiCluster
     {

@@ -1,6 +1,8 @@
 using System.Text.Json.Nodes;
 using Broker.Metadata.Exchanges;
+using Broker.Model.Acls;
 using Broker.Protocol.Admin.Exchanges;
+using Broker.Server.Security;
 
 namespace Broker.HttpApi.Management;
 
@@ -80,6 +82,9 @@ internal static class DefinitionRoutes
         if (Array.Find(AccessSections, key => file.List(key) is not []) is { } section)
             throw ManagementErrors.Invalid($"'{section}' is not supported here; import the file with `broker apply`");
 
+        VirtualHostDefinition[] hosts = call.Host is not null
+            ? []
+            : [.. file.List("vhosts").Select(each => HostRoutes.Parse(NameOf(each), each.Child("metadata"), each))];
         PolicyDefinition[] policies =
         [
             .. file.List("policies").Select(each => RabbitJson.ToPolicy(each, HostOf(each), NameOf(each), false)),
@@ -101,10 +106,15 @@ internal static class DefinitionRoutes
                 each.Text("routing_key") ?? "", HostOf(each), each.Table("arguments"))),
         ];
 
-        // Only an operator may create a virtual host, so those that exist are not declared again.
-        HashSet<string> hosts = [.. (await call.ListAsync()).VirtualHosts.Select(each => each.Name)];
-        foreach (Fields host in call.Host is null ? file.List("vhosts").Where(at => !hosts.Contains(NameOf(at))) : [])
-            await HostRoutes.DeclareAsync(call, NameOf(host), host);
+        // Only an operator may declare a virtual host. Another user's import needs it, but not its description or tags.
+        var types = (await call.ListAsync()).VirtualHosts.ToDictionary(each => each.Name, HostRoutes.TypeOf);
+        bool mayAlter = call.Api.Services.Authorizer.Allows(call.Api.Context, AclOperation.Alter, Resource.Cluster);
+        foreach (VirtualHostDefinition host in hosts)
+        {
+            if (mayAlter || !types.TryGetValue(host.Name, out string? type) || (host.DefaultQueueType ?? type) != type)
+                await call.DeclareAsync(ExchangeOperations.DeclareHost, host);
+        }
+
         if (policies is not [])
             await call.Api.RunAsync(ExchangeOperations.ChangePolicies, new(policies, []));
         await DeclareAllAsync(exchanges, each => call.DeclareAsync(ExchangeOperations.Declare, each));

@@ -18,6 +18,18 @@ internal sealed class Fields(JsonElement json)
         _ => throw Invalid(key, "a string"),
     };
 
+    /// <summary>An array of strings, or one string with commas. Null if it is missing.</summary>
+    public string[]? Words(string key) => Find(key) switch
+    {
+        null => null,
+        { ValueKind: JsonValueKind.String } text =>
+            Decode(text.GetString).Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries),
+        { ValueKind: JsonValueKind.Array } list
+            when list.EnumerateArray().All(each => each.ValueKind == JsonValueKind.String) =>
+            [.. list.EnumerateArray().Select(each => Decode(each.GetString).Trim())],
+        _ => throw Invalid(key, "a string or an array of strings"),
+    };
+
     public bool Flag(string key, bool standard = false) => Find(key) is not { } value ? standard
         : bool.TryParse(Decode(value.ToString), out bool flag) ? flag
         : throw Invalid(key, "true or false");

@@ -16,25 +16,27 @@ internal static class HostRoutes
         new("DELETE", "vhosts/:vhost", DeleteAsync),
     ];
 
-    public static JsonObject Render(VirtualHostDefinition host) => new()
+    public static JsonObject Render(VirtualHostDefinition host) => SettingsOf(host).With("name", host.Name)
+        .With("tracing", false).With("protected_from_deletion", false).With("metadata", SettingsOf(host));
+
+    /// <summary>A missing description or list of tags is empty, as in RabbitMQ. A missing type stays.</summary>
+    /// <param name="sources">The first one that has a setting decides it.</param>
+    public static VirtualHostDefinition Parse(string name, params Fields[] sources) => new(name)
     {
-        ["name"] = host.Name,
-        ["description"] = "",
-        ["tags"] = new JsonArray(),
-        ["default_queue_type"] = "classic",
-        ["tracing"] = false,
-        ["protected_from_deletion"] = false,
-        ["metadata"] =
-            new JsonObject { ["description"] = "", ["tags"] = new JsonArray(), ["default_queue_type"] = "classic" },
+        DefaultQueueType = sources.Select(each => each.Text("default_queue_type") ?? each.Text("defaultqueuetype"))
+            .FirstOrDefault(type => type is not (null or "" or "undefined")),
+        Description = sources.Select(each => each.Text("description")).FirstOrDefault(text => text is not null) ?? "",
+        Tags = sources.Select(each => each.Words("tags")).FirstOrDefault(tags => tags is not null) ?? [],
     };
 
-    /// <summary>Every durable queue is replicated, so a default type would only change which policies match.</summary>
-    public static Task<bool> DeclareAsync(ManagementCall call, string name, Fields json) =>
-        (json.Text("default_queue_type") ?? json.Child("metadata").Text("default_queue_type"))
-            is null or "" or "undefined" or "classic"
-            ? call.DeclareAsync(ExchangeOperations.DeclareHost, new(name))
-            : throw ManagementErrors.Invalid(
-                "default_queue_type is not supported; durable queues are replicated whatever their type");
+    public static string TypeOf(VirtualHostDefinition host) => host.DefaultQueueType ?? "classic";
+
+    private static JsonObject SettingsOf(VirtualHostDefinition host) => new()
+    {
+        ["description"] = host.Description ?? "",
+        ["tags"] = new JsonArray([.. (host.Tags ?? []).Select(tag => JsonValue.Create(tag))]),
+        ["default_queue_type"] = TypeOf(host),
+    };
 
     private static async Task DescribeAsync(ManagementCall call)
     {
@@ -61,7 +63,9 @@ internal static class HostRoutes
         Fields json = await call.ReadAsync();
         if (json.Flag("tracing"))
             throw ManagementErrors.Of(501, "not_supported", "tracing is not supported; use 'broker trace'");
-        call.End(await DeclareAsync(call, call.Host!, json));
+        VirtualHostDefinition host = Parse(call.Host!, json, json.Child("metadata"));
+        bool existed = call.Api.Services.Cluster.Image.Topology.Hosts.ContainsKey(host.Name);
+        call.End(await call.DeclareAsync(ExchangeOperations.DeclareHost, host) && !existed);
     }
 
     /// <summary>As in RabbitMQ, the queues are deleted too. If a protection refuses any step, none is taken.</summary>

@@ -3,7 +3,7 @@ using Broker.Model;
 namespace Broker.HttpApi.Management;
 
 /// <param name="Time">Unix milliseconds.</param>
-internal sealed record LengthSample(long Time, long Ready, long Unacknowledged);
+internal sealed record LengthSample(long Time, long Ready, long Unacknowledged, long DeadLetters = 0);
 
 /// <summary>
 /// The queue lengths that earlier requests have measured, from which their rates of change are derived. So a queue that

@@ -24,8 +24,8 @@ internal static class QueueRoutes
     /// <summary>Adds the counts that RabbitMQ has for a queue, and for all of them together.</summary>
     public static JsonObject With(this JsonObject json, QueueDepth? depth) => depth is null
         ? json
-        : json.With("messages", depth.Ready + depth.Unacknowledged).With("messages_ready", depth.Ready)
-            .With("messages_unacknowledged", depth.Unacknowledged);
+        : json.With("messages", depth.Ready + depth.Unacknowledged + (depth.PendingDeadLetters ?? 0))
+            .With("messages_ready", depth.Ready).With("messages_unacknowledged", depth.Unacknowledged);
 
     private static async Task ListAsync(ManagementCall call)
     {

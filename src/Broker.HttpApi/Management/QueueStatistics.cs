@@ -14,8 +14,8 @@ internal sealed class QueueStatistics(ManagementCall call)
 
     private static readonly (string Name, Func<LengthSample, long> Of)[] Lengths =
     [
-        ("messages", each => each.Ready + each.Unacknowledged), ("messages_ready", each => each.Ready),
-        ("messages_unacknowledged", each => each.Unacknowledged),
+        ("messages", each => each.Ready + each.Unacknowledged + each.DeadLetters),
+        ("messages_ready", each => each.Ready), ("messages_unacknowledged", each => each.Unacknowledged),
     ];
 
     private readonly QueueRateHistory _counters = call.Api.Resolve<LagSampler>().Rates;
@@ -40,8 +40,9 @@ internal sealed class QueueStatistics(ManagementCall call)
     {
         if (depth is not null && call.Api.Services.Cluster.Image.FindQueue(queue.VirtualHost, queue.Name) is { } found)
         {
-            LengthSample[] samples =
-                call.Api.Resolve<LengthHistory>().Add(found.Id, new(_now, depth.Ready, depth.Unacknowledged));
+            json.With("messages_dlx", depth.PendingDeadLetters);
+            LengthSample[] samples = call.Api.Resolve<LengthHistory>()
+                .Add(found.Id, new(_now, depth.Ready, depth.Unacknowledged, depth.PendingDeadLetters ?? 0));
             foreach ((string name, Func<LengthSample, long> length) in Lengths)
                 json[$"{name}_details"] = DetailsOf(samples, length);
         }

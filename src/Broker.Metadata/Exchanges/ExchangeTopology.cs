@@ -58,8 +58,8 @@ public sealed record ExchangeTopology
     private ImmutableDictionary<string, ImmutableDictionary<(string, bool), PolicyDeclaration>> PoliciesByHost
     { get; init; } = [];
 
-    /// <summary>The virtual hosts whose default queue type is quorum.</summary>
-    private ImmutableHashSet<string> QuorumHosts { get; init; } = [];
+    /// <summary>Without the virtual hosts that have only defaults.</summary>
+    private ImmutableDictionary<string, VirtualHostConfigured> SettingsByHost { get; init; } = [];
 
     private ImmutableDictionary<Scoped, ExchangeImage> ExchangesByName { get; init; } = [];
 
@@ -75,6 +75,7 @@ public sealed record ExchangeTopology
         return record switch
         {
             VirtualHostDeclaration host => Of(BuiltIn.Length + 1, 0, host.Name),
+            VirtualHostConfigured set => Of(set.Tags?.Length ?? 0, 0, [set.Description, .. set.Tags ?? []]),
             ExchangeDeclaration e => Of(2, e.Arguments.Encoded.Length, e.VirtualHost, e.Name, e.Principal),
             QueueDeclaration q => Of(
                 2, q.Arguments.Encoded.Length + q.Policy.Encoded.Length, q.VirtualHost, q.Name, q.Topic, q.Principal,
@@ -119,7 +120,7 @@ public sealed record ExchangeTopology
     public IEnumerable<TopologyRecord> ToRecords() =>
     [
         .. Hosts.Keys.Where(host => host != TopologyNames.DefaultHost).Select(host => new VirtualHostDeclaration(host)),
-        .. Hosts.Keys.Where(QuorumHosts.Contains).Select(at => new DefaultQueueTypeSet(at, DeclarationRules.Quorum)),
+        .. Hosts.Keys.Where(SettingsByHost.ContainsKey).Select(SettingsOf),
         .. Exchanges.Select(each => each.Declaration).Where(each => !each.IsBuiltIn),
         .. Queues,
         .. Exchanges.SelectMany(each => each.Bindings),
@@ -133,12 +134,15 @@ public sealed record ExchangeTopology
     /// <summary>The bindings to an exchange.</summary>
     internal Bindings BindingsTo(string host, string exchange) => BindingsTo((TopicId.Empty, host, exchange));
 
-    internal string DefaultQueueTypeOf(string host) =>
-        QuorumHosts.Contains(host) ? DeclarationRules.Quorum : DeclarationRules.Classic;
+    /// <summary>None of them is null.</summary>
+    internal VirtualHostConfigured SettingsOf(string host) =>
+        SettingsByHost.GetValueOrDefault(host) ?? VirtualHostConfigured.DefaultsOf(host);
+
+    internal string DefaultQueueTypeOf(string host) => SettingsOf(host).DefaultQueueType!;
 
     /// <summary>The type is stored with the queue, which keeps it if the default changes.</summary>
     internal QueueDeclaration WithDefaultType(QueueDeclaration queue) =>
-        queue.TakesDefaultType && QuorumHosts.Contains(queue.VirtualHost)
+        queue.TakesDefaultType && DefaultQueueTypeOf(queue.VirtualHost) == DeclarationRules.Quorum
             ? queue with
             {
                 Policy = queue.Policy.With(QueueArguments.TypeArgument, FieldValue.Of(DeclarationRules.Quorum))
@@ -170,10 +174,7 @@ public sealed record ExchangeTopology
     internal ExchangeTopology Apply(MetadataRecord record) => record switch
     {
         VirtualHostDeclaration host => AddHost(host.Name).Count(host, 1),
-        DefaultQueueTypeSet { VirtualHost: var host, Type: var type } => this with
-        {
-            QuorumHosts = type == DeclarationRules.Quorum ? QuorumHosts.Add(host) : QuorumHosts.Remove(host),
-        },
+        VirtualHostConfigured change => Set(change),
         ExchangeDeclaration exchange => Set(new ExchangeImage(exchange)).Count(exchange, 1).TrackOrphan(exchange),
         QueueDeclaration queue => Set(queue).Count(queue, 1).TrackOrphan(queue),
         PolicyDeclaration policy => Set(policy, isSet: true),
@@ -231,10 +232,19 @@ public sealed record ExchangeTopology
         ExchangeTopology next = RemoveTransient(queue => queue.VirtualHost == host.Name)
             .Remove(from each in ExchangesByName where each.Key.Host == host.Name select each.Value.Declaration);
         next = PoliciesOf(host.Name).Aggregate(next, (all, policy) => all.Set(policy, isSet: false));
-        return next.Count(host, -1) with
+        next = next.Set(VirtualHostConfigured.DefaultsOf(host.Name));
+        return next.Count(host, -1) with { Hosts = Hosts.Remove(host.Name) };
+    }
+
+    private ExchangeTopology Set(VirtualHostConfigured change)
+    {
+        string host = change.VirtualHost;
+        VirtualHostConfigured old = SettingsOf(host), next = change.Over(old);
+        return Count(old, -1).Count(next, 1) with
         {
-            Hosts = Hosts.Remove(host.Name),
-            QuorumHosts = QuorumHosts.Remove(host.Name),
+            SettingsByHost = next.Changes(VirtualHostConfigured.DefaultsOf(host))
+                ? SettingsByHost.SetItem(host, next)
+                : SettingsByHost.Remove(host),
         };
     }
 

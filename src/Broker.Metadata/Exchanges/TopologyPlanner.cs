@@ -15,7 +15,7 @@ public static class TopologyPlanner
     {
         if ((RequireLevel(image) ?? Invalid(FindProblem(image.Topology, record))) is { } refusal)
             return refusal;
-        if (record is DefaultQueueTypeSet set)
+        if (record is VirtualHostConfigured set)
             return set.PlanFor(image);
         if (record is ExchangeDeclaration { Type: var type } && record.RequiredLevel > image.Level)
             return FeatureLevelPlanner.Require(image, record.RequiredLevel, $"The exchange type {type}")!;
@@ -33,7 +33,7 @@ public static class TopologyPlanner
         QueueDeclaration queue => RequireHost(image, queue.VirtualHost) ?? FindConflict(image, queue),
         BindingDeclaration binding => FindMissingEnd(image, binding),
         PolicyDeclaration policy => RequireHost(image, policy.VirtualHost),
-        DefaultQueueTypeSet set => RequireHost(image, set.VirtualHost),
+        VirtualHostConfigured set => RequireHost(image, set.VirtualHost),
         PoliciesApplied applied when image.Topology.Find(applied) is null => Missing($"'{applied.Name}'"),
         QueueOverrides set when image.Topology.FindQueue(set.Queue) is null => Missing($"queue id {set.Queue}"),
         _ => null,
@@ -45,7 +45,7 @@ public static class TopologyPlanner
         ExchangeDeclaration exchange => topology.FindExchange(exchange.VirtualHost, exchange.Name) is not null,
         QueueDeclaration queue => topology.FindQueue(queue.Id) is not null,
         BindingDeclaration binding => topology.Contains(binding),
-        DefaultQueueTypeSet set => topology.DefaultQueueTypeOf(set.VirtualHost) == set.Type,
+        VirtualHostConfigured set => !set.Changes(topology.SettingsOf(set.VirtualHost)),
         MessageKeyCreated => topology.MessageKey is not null,
         PolicyDeclaration policy => policy.HasSameEffectAs(topology.FindPolicy(policy)),
         DeclarationRemoved { Declaration: PolicyDeclaration policy } => topology.FindPolicy(policy) is null,

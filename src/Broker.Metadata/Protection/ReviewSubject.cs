@@ -75,7 +75,7 @@ internal readonly record struct ReviewSubject(SubjectKind Kind, string Name = ""
             or TeamSet or TeamRemoved or TopicCharged or VirtualHostDeclaration or MessageKeyCreated => [],
 
         // Existing queues keep their types, and so their policies.
-        DefaultQueueTypeSet => [],
+        VirtualHostConfigured => [],
 
         // Without its protection, a queue follows its own rules again. That is what lifting one requests.
         ProtectionChanged => [],

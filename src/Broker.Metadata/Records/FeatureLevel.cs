@@ -222,7 +222,7 @@ public static class FeatureLevel
     /// <summary>The image stores each broker's static settings that can discard data or must agree.</summary>
     internal const int StaticSettings = 13;
 
-    /// <summary>A virtual host has a default queue type.</summary>
+    /// <summary>A virtual host has a default queue type, a description and tags.</summary>
     internal const int DefaultQueueTypes = 13;
 
     /// <summary>A policy's pattern can have a lookaround anywhere.</summary>

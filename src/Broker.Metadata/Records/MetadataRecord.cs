@@ -46,7 +46,7 @@ namespace Broker.Metadata;
 [Union(45, typeof(PoliciesApplied))]
 [Union(46, typeof(StaticSettingsReported))]
 [Union(47, typeof(QueueOverrides))]
-[Union(48, typeof(DefaultQueueTypeSet))]
+[Union(48, typeof(VirtualHostConfigured))]
 public abstract record MetadataRecord
 {
     /// <summary>The feature level from which on this record may be proposed.</summary>

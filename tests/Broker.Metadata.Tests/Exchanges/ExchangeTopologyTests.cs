@@ -11,6 +11,23 @@ public sealed class ExchangeTopologyTests
 
     private readonly TopologyBench _bench = new();
 
+    [Fact]
+    public void A_virtual_host_keeps_its_settings_in_a_snapshot_and_frees_their_bytes()
+    {
+        VirtualHostDeclaration host = new("v");
+        _bench.Apply(host);
+        long bare = _bench.Image.Topology.Bytes;
+        _bench.Apply(new VirtualHostConfigured("v", "quorum", "first", ["a"]));
+        _bench.Apply(new VirtualHostConfigured("v", null, "second"));
+
+        ExchangeTopology loaded = ImageCodec.Decode(new(ImageCodec.Encode(_bench.Image))).Topology;
+        Assert.Equal([host, new VirtualHostConfigured("v", "quorum", "second", ["a"])], loaded.ToRecords());
+        Assert.Equal(loaded.Bytes, _bench.Image.Topology.Bytes);
+        Assert.True(loaded.Bytes > bare);
+        _bench.Apply(new DeclarationRemoved(host));
+        Assert.Equal(0, _bench.Image.Topology.Bytes);
+    }
+
     [Property(MaxTest = 50)]
     public void Any_history_leaves_no_dangling_binding_and_equals_its_snapshot(int seed)
     {

@@ -24,7 +24,7 @@ public sealed class RecordCodecTests
             new TeamRemoved("red."),
             new ProtectionChanged("red.", IsPrefix: true),
             new VirtualHostDeclaration("v"),
-            new DefaultQueueTypeSet("v", "quorum"),
+            new VirtualHostConfigured("v", "quorum", "text", ["tag"]),
             new ExchangeDeclaration("v", "x", "topic"),
             new MessageKeyCreated("00FF"),
             new PolicyDeclaration("v", "p", IsOperator: true, "^q", Priority: -1) { Creator = ",red" },

@@ -14,4 +14,13 @@ public sealed record VirtualHostDefinition(string Name)
     /// A declaration with null keeps the current value. A listing has null below feature level 13.
     /// </summary>
     public string? DefaultQueueType { get; init; }
+
+    /// <summary>
+    /// Free text of at most 4,096 bytes. A declaration with null keeps the current value. Below feature level 13, a
+    /// declaration ignores it, and a listing has null.
+    /// </summary>
+    public string? Description { get; init; }
+
+    /// <summary>At most 64 labels of 255 bytes each. Null has the same meaning as in the description.</summary>
+    public IReadOnlyList<string>? Tags { get; init; }
 }

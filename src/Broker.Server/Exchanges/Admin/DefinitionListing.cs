@@ -55,11 +55,13 @@ internal sealed class DefinitionListing(
             [
                 .. from host in topology.Hosts
                    where IsWanted(host.Key) && (isOperator || host.Value == "" || used.Contains(host.Key))
+                   let settings = image.Level < FeatureLevel.DefaultQueueTypes ? null : topology.SettingsOf(host.Key)
                    select new VirtualHostDefinition(host.Key)
                    {
                        Prefix = host.Value,
-                       DefaultQueueType =
-                           image.Level < FeatureLevel.DefaultQueueTypes ? null : topology.DefaultQueueTypeOf(host.Key),
+                       DefaultQueueType = settings?.DefaultQueueType,
+                       Description = settings?.Description,
+                       Tags = settings?.Tags,
                    },
             ],
             [.. exchanges.Select(each => Describe(each.Declaration, ratesOf))],

@@ -102,14 +102,16 @@ internal sealed class ExchangeAdmin(TopologyService topology, TopologyLog log, T
     {
         access.Require(call, AclOperation.Alter, Resource.Cluster);
         await topology.PrepareAsync(call);
-        if (host.DefaultQueueType is not null && log.Image.Level < FeatureLevel.DefaultQueueTypes)
+        bool hasSettings = host is not { DefaultQueueType: null, Description: null, Tags: null };
+        if (hasSettings && log.Image.Level < FeatureLevel.DefaultQueueTypes)
             await log.CatchUpAsync(call);
 
-        // An older metadata leader cannot decode the type, which is always classic in its cluster.
-        TopologyRecord change = host.DefaultQueueType is not { } type
-            || (type == DeclarationRules.Classic && log.Image.Level < FeatureLevel.DefaultQueueTypes)
-                ? new VirtualHostDeclaration(host.Name)
-                : new DefaultQueueTypeSet(host.Name, type);
+        // An older metadata leader cannot decode the settings. Its cluster has the type classic, and ignores the rest.
+        bool isStored = log.Image.Level >= FeatureLevel.DefaultQueueTypes;
+        TopologyRecord change = host.DefaultQueueType is not (null or DeclarationRules.Classic)
+            || (hasSettings && isStored)
+                ? new VirtualHostConfigured(host.Name, host.DefaultQueueType, host.Description, host.Tags?.ToArray())
+                : new VirtualHostDeclaration(host.Name);
         return await log.ChangeAsync(call, change, validateOnly);
     }
 

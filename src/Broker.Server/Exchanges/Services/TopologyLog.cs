@@ -163,8 +163,8 @@ internal sealed class TopologyLog(
                 $"{policy} pattern={policy.Pattern} apply-to={policy.ApplyTo} priority={policy.Priority} "
                 + $"{policy.Definition}"),
             MessageKeyCreated => ("CreateMessageKey", Resource.Cluster, ""),
-            DefaultQueueTypeSet set =>
-                ("DeclareVirtualHost", Resource.Cluster, $"{set.VirtualHost} default-queue-type={set.Type}"),
+            VirtualHostConfigured { VirtualHost: var host, DefaultQueueType: var type } =>
+                ("DeclareVirtualHost", Resource.Cluster, type is null ? host : $"{host} default-queue-type={type}"),
             var host => ($"{verb}VirtualHost", Resource.Cluster, ((VirtualHostDeclaration)host).Name),
         };
     }
