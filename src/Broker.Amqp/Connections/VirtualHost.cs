@@ -58,7 +58,10 @@ internal sealed class VirtualHost(Connection connection, string? hostname)
             return exchange;
         var node = DestinationName.Parse(address, wantsQueue);
         (string name, bool? isQueue) = node;
-        if (name.StartsWith(Destination.TemporaryPrefix, StringComparison.Ordinal))
+        ClusterImage image = Services.Image();
+        bool isDeclared = image.FindQueue(Name, name) is { IsNative: false }
+            || ReplyAddress.Resolve(Name, name) is not null;
+        if (!isDeclared && name.StartsWith(Destination.TemporaryPrefix, StringComparison.Ordinal))
             return null;
         if (isQueue == false)
         {
@@ -67,9 +70,6 @@ internal sealed class VirtualHost(Connection connection, string? hostname)
         }
 
         // Only RabbitMQ's form prefers a declared queue to a topic with the same name.
-        ClusterImage image = Services.Image();
-        bool isDeclared = image.FindQueue(Name, name) is { IsNative: false }
-            || ReplyAddress.Resolve(Name, name) is not null;
         return !IsDefault || (isDeclared && (node.IsPath || image.FindTopic(name) is null))
             ? RabbitAddress.Of("", name)
             : null;

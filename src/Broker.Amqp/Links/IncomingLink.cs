@@ -149,10 +149,11 @@ internal sealed class IncomingLink(Session session, Attach request)
     /// <summary>Directs a transaction's message to a queue of the virtual host, which the commit resolves.</summary>
     private Publication ToQueue(RabbitAddress route, Publication publication, MessageRecord record)
     {
-        if (!route.IsQueue)
+        if (!route.IsQueue || record.HasExtraKeys)
         {
             throw new AmqpFault(
-                AmqpFault.NotImplemented, "A transaction cannot send to an exchange. Send to its queues instead.");
+                AmqpFault.NotImplemented,
+                "A transaction cannot send to an exchange or use x-cc. Send to each queue instead.");
         }
 
         OutgoingRecord routed = new RoutedMessage(record, route, Connection.VirtualHost.IsDefault).Record;

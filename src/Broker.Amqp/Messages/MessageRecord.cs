@@ -39,6 +39,7 @@ internal sealed class MessageRecord
             value = message[(sections.BodyEnd - sections.Body.Content.Length)..sections.BodyEnd];
         if (TextOf(sections.Annotations.Find(KeyAnnotation)) is { } text)
             key = text;
+        HasExtraKeys = !sections.Annotations.Find(ExtraKeysAnnotation).IsNull;
 
         AddApplicationProperties(sections.ApplicationProperties, ignoresSchedules);
         EncodedItems properties = sections.Properties.Items;
@@ -79,7 +80,12 @@ internal sealed class MessageRecord
 
     public static ReadOnlySpan<byte> KeyAnnotation => "x-opt-kafka-key"u8;
 
+    public static ReadOnlySpan<byte> ExtraKeysAnnotation => "x-cc"u8;
+
     public OutgoingRecord Record { get; }
+
+    /// <summary>Whether it lists further routing keys.</summary>
+    public bool HasExtraKeys { get; }
 
     /// <summary>Its approximate size in memory.</summary>
     public int Size { get; }

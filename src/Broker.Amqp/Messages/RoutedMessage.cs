@@ -27,7 +27,7 @@ internal sealed class RoutedMessage
         BasicMessage routed = new(address.Exchange, address.Key, default, Record.Value!.Value);
 
         // Such a route is what readers assume of a record that has none.
-        if (address.IsQueue && isInDefaultHost)
+        if (address.IsQueue && isInDefaultHost && !message.HasExtraKeys)
         {
             Pending = new(routed, headers: default, Record, isMandatory: true);
             return;
@@ -99,7 +99,7 @@ internal sealed class RoutedMessage
 
     private static FieldValue ExtraKeysOf(Encoded annotations)
     {
-        Encoded list = annotations.Find("x-cc"u8);
+        Encoded list = annotations.Find(MessageRecord.ExtraKeysAnnotation);
         List<FieldValue> keys = [];
         bool isValid = list.IsList || list.IsNull;
         for (EncodedItems items = list.Items; isValid && !items.IsEmpty;)

@@ -36,6 +36,7 @@ public sealed class VirtualHostTests(AmqpCluster cluster) : IClassFixture<AmqpCl
     [InlineData("prefixed", "queue://prefixed", true)]
     [InlineData("bare", "bare", true)]
     [InlineData("bare-fleeting", "bare-fleeting", false)]
+    [InlineData("temp-queue.declared", "/queues/temp-queue.declared", true)]
     public async Task An_address_names_the_queue_of_its_own_virtual_host(string queue, string address, bool isDurable)
     {
         string[] hosts = ["/", Staging];
@@ -110,6 +111,28 @@ public sealed class VirtualHostTests(AmqpCluster cluster) : IClassFixture<AmqpCl
 
         Assert.Equal(["both", "no key"], await TakeAsync(session, "/queues/routed-1", 2));
         Assert.Equal(["both", "copied"], await TakeAsync(session, "/queues/routed-2", 2));
+    }
+
+    [Theory]
+    [InlineData("/")]
+    [InlineData(Staging)]
+    public async Task A_message_for_a_queue_reaches_its_further_queues_or_is_rejected(string host)
+    {
+        foreach (string queue in (string[])["named", "copied"])
+            await Topology.DeclareQueueAsync(new(queue, host), token: Token);
+        Session session = await ConnectAsync(host);
+        Message message = new("a") { MessageAnnotations = new() { [new Symbol("x-cc")] = new List { "copied" } } };
+        SenderLink sender = new(session, "out", "/queues/named");
+        SenderLink coordinator = new(session, "tx", new Attach { Target = new Coordinator() }, null);
+
+        byte[] id = ((Declared)await TransferAsync(coordinator, new(new Declare()))).TxnId;
+        await TransferAsync(sender, message, new TransactionalState { TxnId = id });
+        string commit = await SendAsync(coordinator, new(new Discharge { TxnId = id }));
+        string plain = await SendAsync(sender, new("b") { MessageAnnotations = message.MessageAnnotations });
+
+        Assert.Equal(
+            (AmqpFault.TransactionRollback, "accepted", 1, 1),
+            (commit, plain, await CountAsync("named", host), await CountAsync("copied", host)));
     }
 
     [Fact]
@@ -267,17 +290,7 @@ public sealed class VirtualHostTests(AmqpCluster cluster) : IClassFixture<AmqpCl
     [Fact]
     public async Task A_user_has_the_permissions_of_AMQP_0_9_1_for_as_long_as_they_last()
     {
-        TestClusterOptions options = new()
-        {
-            Brokers = 1,
-            Settings =
-            {
-                ["amqp.bind"] = "127.0.0.1:0",
-                ["amqp.security.protocol"] = "SASL_PLAINTEXT",
-                ["listener.name.amqp.sasl.enabled.mechanisms"] = "PLAIN",
-            },
-        };
-        await using TestCluster secure = await TestCluster.StartSecureAsync(options, Token);
+        await using TestCluster secure = await StartSecureAsync();
         await using BrokerClient admin = await secure.ConnectAsync(Token);
         foreach (string host in (string[])["shop", "bank"])
             await admin.Exchanges.DeclareVirtualHostAsync(host, token: Token);
@@ -308,12 +321,66 @@ public sealed class VirtualHostTests(AmqpCluster cluster) : IClassFixture<AmqpCl
         Assert.Equal(Denied, await ConditionOf(receiver));
     }
 
+    [Theory]
+    [InlineData("/", "shop", "shop.eu.jobs")]
+    [InlineData("shop", "shop.eu", "eu.jobs")]
+    public async Task An_ACL_on_the_queues_of_a_virtual_host_opens_no_other(string own, string other, string disguise)
+    {
+        await using TestCluster secure = await StartSecureAsync();
+        await using BrokerClient admin = await secure.ConnectAsync(Token);
+        foreach (string host in (string[])["shop", "shop.eu"])
+            await admin.Exchanges.DeclareVirtualHostAsync(host, token: Token);
+        await admin.Exchanges.DeclareQueueAsync(new("jobs", "shop.eu"), token: Token);
+        await admin.Exchanges.DeclareQueueAsync(new("own", own), token: Token);
+        AclBinding read = new("User:alice", AclOperation.Read, AclResourceType.Topic, "")
+        {
+            ResourceName = $"amqp:queues/{Uri.EscapeDataString(own)}/",
+            PatternType = AclPatternType.Prefixed,
+        };
+        await admin.Acls.CreateAsync([read, read with { Operation = AclOperation.Write }], Token);
+        await admin.Users.SetPasswordAsync("alice", "secret", token: Token);
+        int port = secure[1].AmqpUrl.Port;
+        const string Denied = AmqpFault.UnauthorizedAccess;
+
+        Assert.Equal(Denied, await ConditionOf(await DialAsync(port, $"vhost:{other}", "alice:secret@")));
+        Session session = new(await DialAsync(port, $"vhost:{own}", "alice:secret@"));
+        foreach (string address in (string[])[disguise, $"/queues/{disguise}"])
+        {
+            string expected = own == "/" ? Denied : AmqpFault.NotFound;
+            Assert.Equal(expected, await ConditionOf(new SenderLink(session, $"to {address}", address)));
+            Assert.Equal(expected, await ConditionOf(new ReceiverLink(session, address, address)));
+            Assert.NotEqual("accepted", await SendAsync(session, null, To(address, "denied")));
+        }
+
+        Assert.Equal(Denied, await SendAsync(session, null, To("/exchanges/amq.fanout", "denied")));
+        foreach (string address in (string[])["own", "/queues/own"])
+        {
+            Assert.Equal("accepted", await SendAsync(session, address, new(address)));
+            Assert.Equal([address], await TakeAsync(session, address, 1));
+        }
+    }
+
     public async ValueTask InitializeAsync() => await Topology.DeclareVirtualHostAsync(Staging, token: Token);
 
     public async ValueTask DisposeAsync()
     {
         foreach (Connection connection in _connections.Where(each => !each.IsClosed))
             await connection.CloseAsync();
+    }
+
+    private static async Task<TestCluster> StartSecureAsync()
+    {
+        TestClusterOptions options = new()
+        {
+            Brokers = 1,
+            Settings =
+            {
+                ["amqp.bind"] = "127.0.0.1:0",
+                ["amqp.security.protocol"] = "SASL_PLAINTEXT",
+                ["listener.name.amqp.sasl.enabled.mechanisms"] = "PLAIN",
+            },
+        };
+        return await TestCluster.StartSecureAsync(options, Token);
     }
 
     private static Dictionary<string, JsonElement> Table(string json) => JsonElement.Parse(json.Replace('\'', '"'))
