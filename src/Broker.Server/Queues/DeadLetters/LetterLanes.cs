@@ -171,7 +171,8 @@ internal sealed class LetterLanes
     }
 
     /// <summary>For a write that could begin, but has no memory.</summary>
-    public void CancelWrite(TopicId target, long due) => (_lanes[target].IsWriting, _lanes[target].Due) = (false, due);
+    public void CancelWrite(TopicId target, long due) =>
+        (_lanes[target].IsWriting, _lanes[target].Due) = (false, due);
 
     /// <param name="results">For each letter of the write, its refusal or null.</param>
     /// <returns>The letters that this write has completed.</returns>
