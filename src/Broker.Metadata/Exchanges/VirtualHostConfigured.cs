@@ -34,7 +34,7 @@ internal sealed record VirtualHostConfigured(
             == (other.VirtualHost, other.DefaultQueueType, other.Description, other.Tags?.Length)
         && Tags.SequenceEqual(other.Tags);
 
-    public override int GetHashCode() => HashCode.Combine(VirtualHost, DefaultQueueType, Description);
+    public override int GetHashCode() => VirtualHost.Length;
 
     /// <summary>Also creates the virtual host if it is missing, so that no queue is declared in between.</summary>
     public Plan PlanFor(ClusterImage image)

@@ -152,7 +152,7 @@ internal sealed class LetterLanes
         _keys.IntersectWith(_reviewedKeys);
     }
 
-    /// <summary>Starts a write, and returns how many of the letters it takes: those that are next in the lane.</summary>
+    /// <summary>Starts a write of the letters that are next in the lane, and returns their number.</summary>
     /// <param name="offsets">In ascending order.</param>
     public int BeginWrite(TopicId target, IEnumerable<long> offsets, long now)
     {
