@@ -11,7 +11,7 @@ internal static class PlanOutput
     [
         .. plan.Changes.SelectMany(Lines),
         .. plan.Notes.Select(note => $"note: {note}"),
-        .. plan.RefusedOmissions.Select(problem => $"problem: {problem}"),
+        .. plan.RiskyOmissions.Select(problem => $"problem: {problem}"),
         plan.Changes is [] && plan.HasRefusedLoss
             ? "No changes, but a part of the file is not imported."
             : Summary(plan.Changes),
@@ -47,8 +47,8 @@ internal static class PlanOutput
             ["applied"] = change.IsApplied,
             ["error"] = change.Error,
         }).ToJson(),
-        ["notes"] = plan.Notes.Concat(plan.RefusedOmissions).ToJson(),
-        ["problems"] = plan.RefusedOmissions.ToJson(),
+        ["notes"] = plan.Notes.Concat(plan.RiskyOmissions).ToJson(),
+        ["problems"] = plan.RiskyOmissions.ToJson(),
         ["summary"] = Summary(plan.Changes),
     };
 

@@ -11,7 +11,7 @@ internal sealed class SetupPlan
 {
     private readonly Problems _problems;
     private readonly Dictionary<ResourceKind, List<Change>> _changes = [];
-    private readonly List<(int Line, string Text)> _refusedOmissions = [];
+    private readonly List<(int Line, string Text, bool IsRefused)> _riskyOmissions = [];
 
     /// <summary>The names that accept what an import leaves out.</summary>
     private readonly HashSet<string> _omittedLosses = [];
@@ -27,8 +27,11 @@ internal sealed class SetupPlan
 
     public List<string> Notes { get; } = [];
 
-    /// <summary>What an import leaves out although that could lose messages. Such a plan is not applied.</summary>
-    public IEnumerable<string> RefusedOmissions => _refusedOmissions.Select(at => _problems.Locate(at.Line, at.Text));
+    /// <summary>What an import leaves out although that could lose messages.</summary>
+    public IEnumerable<string> RiskyOmissions => _riskyOmissions.Select(at => _problems.Locate(at.Line, at.Text));
+
+    /// <summary>Whether one of them keeps the plan from being applied.</summary>
+    public bool HasRefusedOmission => _riskyOmissions.Exists(each => each.IsRefused);
 
     /// <summary>In the order in which they are applied.</summary>
     public Change[] Changes { get; private set; } = [];
@@ -50,7 +53,7 @@ internal sealed class SetupPlan
         if (file.Import is { } import)
         {
             await import.AdaptAsync(plan.Cluster, options.CreatesPolicies);
-            plan.AddOmissions(import.Omissions);
+            plan.AddOmissions(import);
         }
 
         plan.CheckScope();
@@ -85,7 +88,7 @@ internal sealed class SetupPlan
     /// <returns>Whether all changes were applied.</returns>
     public async Task<bool> ApplyAsync()
     {
-        _refusedOmissions.ForEach(each => _problems.Add(each.Line, each.Text));
+        _riskyOmissions.FindAll(each => each.IsRefused).ForEach(each => _problems.Add(each.Line, each.Text));
         Refuse(change => change.Blocker);
         foreach (Change[] batch in Changes.GroupBy(change => (change.Stage, change.Kind))
             .SelectMany(step => step.Chunk(step.Key.Kind.BatchSize)))
@@ -107,9 +110,10 @@ internal sealed class SetupPlan
         return true;
     }
 
-    private void AddOmissions(Omissions omissions)
+    private void AddOmissions(DefinitionsImport import)
     {
-        foreach ((int line, string text, string? loss) in omissions.In(Options.Scope))
+        HashSet<string> imported = import.FindImportedHosts();
+        foreach ((int line, string text, string? loss, string? host) in import.Omissions.In(Options.Scope))
         {
             if (loss is not null)
                 _omittedLosses.Add(loss);
@@ -119,9 +123,11 @@ internal sealed class SetupPlan
                 continue;
             }
 
-            HasRefusedLoss = true;
-            _refusedOmissions.Add(
-                (line, $"{text}. That could lose messages; to import the rest, add `--accept-data-loss {loss}`"));
+            // A pipeline that has applied the file before must keep working.
+            bool isRefused = RefusesLosses || !imported.Contains(host!);
+            string remedy = isRefused ? $"; to import the rest, add `--accept-data-loss {loss}`" : "";
+            HasRefusedLoss |= isRefused;
+            _riskyOmissions.Add((line, $"{text}. That could lose messages{remedy}", isRefused));
         }
     }
 

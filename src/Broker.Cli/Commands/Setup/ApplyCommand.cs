@@ -144,7 +144,7 @@ internal sealed class ApplyCommand : ClientCommand
             Console.WriteLine(applies ? "Applied." : $"Nothing was changed. To apply the plan, run {next}.");
         if (plan.HasRefusedLoss && !checks)
         {
-            string cause = plan.RefusedOmissions.Any() ? "could lose messages" : "discards data";
+            string cause = plan.HasRefusedOmission ? "could lose messages" : "discards data";
             throw new UsageException($"the plan {cause}, so it can be neither saved nor applied");
         }
 

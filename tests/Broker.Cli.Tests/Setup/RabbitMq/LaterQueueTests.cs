@@ -117,7 +117,7 @@ public sealed class LaterQueueTests
             { "queues": [{ "name": "old" }], "policies": [{ "name": "p", "pattern": "", "definition": {{values}} }] }
             """);
 
-        Assert.Equal(loses, plan.HasRefusedLoss);
+        Assert.Equal(loses, plan.RiskyOmissions.Any());
     }
 
     private static async Task<string> QueuesWithPolicyAsync(BrokerClient client) => string.Join(
