@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Net;
 using Broker.Cli.Commands.Chaos;
+using Broker.Cli.Commands.Migration;
 using Broker.Cli.Output;
 using Broker.Client;
 using Broker.Client.SchemaRegistry;
@@ -37,7 +38,11 @@ internal static class Invocation
         InvocationConfiguration configuration = new()
         {
             EnableDefaultExceptionHandler = false,
-            ProcessTerminationTimeout = ChaosCommand.Includes(parsed) ? null : StopLimit,
+
+            // A move may hold a message that its source would drop.
+            ProcessTerminationTimeout = ChaosCommand.Includes(parsed) ? null
+                : parsed.CommandResult.Command is MigrateMessagesCommand ? Timeout.InfiniteTimeSpan
+                : StopLimit,
             Output = Console.Out,
             Error = Console.Error,
         };

@@ -22,6 +22,8 @@ internal sealed class BacklogMove(
 
     public bool AcceptsLoss { get; init; }
 
+    public bool RefusesLoss { get; init; }
+
     public required Action<string> Progress { get; init; }
 
     public static bool CanStore(QueueDefinition? queue) => queue is { Topic: not null, DelayedExchange: null };
@@ -33,7 +35,12 @@ internal sealed class BacklogMove(
         Dictionary<string, QueueDefinition> queues = await targets.ListAsync(token);
         Dictionary<string, ListedQueue> listed = listing is null ? [] : await listing.ReadAsync();
         Dictionary<string, TargetQueue> writers = queues.Values.Where(CanStore).ToDictionary(
-            each => each.Name, each => new TargetQueue(client, producer, targets, each) { AcceptsLoss = AcceptsLoss });
+            each => each.Name,
+            each => new TargetQueue(client, producer, targets, each)
+            {
+                AcceptsLoss = AcceptsLoss,
+                RefusesLoss = RefusesLoss,
+            });
         List<QueueMove> all =
         [
             .. from name in named is [] ? queues.Keys.Union(listed.Keys) : named

@@ -1,3 +1,4 @@
+using System.Globalization;
 using Broker.Client;
 
 namespace Broker.Cli.Migration.RabbitMq;
@@ -7,6 +8,7 @@ namespace Broker.Cli.Migration.RabbitMq;
 //   - a round takes no more than the target has just been checked for;
 //   - after a message that has returned before, a round takes only one;
 //   - a message that is near the limit is replaced with a copy at the end of its queue, whose count starts again.
+// AMQP shows a message's count only by delivering it, so only a queue without a limit is safe from every kill.
 
 /// <summary>Moves one queue's messages in rounds. A round starts only after the previous one is stored.</summary>
 /// <param name="target">Null if the target cannot store this queue's messages, which are then only counted.</param>
@@ -78,7 +80,7 @@ internal sealed class QueueMove(RabbitSource source, string name, TargetQueue? t
             await CountAsync(queue);
             if (Remaining > 0 || !CanContinue || !await CanTakeAsync() || await TryGetAsync(queue) is not [_] held)
                 return;
-            await TransferAsync(queue, held, CancellationToken.None);
+            await TransferAsync(queue, held);
             await CountAsync(queue);
             _failure ??= "the source delivered a message after it had counted none; run the command again";
         });
@@ -152,6 +154,14 @@ internal sealed class QueueMove(RabbitSource source, string name, TargetQueue? t
     private async Task<long> CheckAsync(CancellationToken token)
     {
         (long capacity, _shortage) = await target!.CheckAsync(token);
+        if (target.RefusesLoss && ListedLimit is not { Returns: null })
+        {
+            throw new IOException(
+                $"its delivery-limit is {ListedLimit?.Returns?.ToString(CultureInfo.InvariantCulture) ?? "unknown"}, "
+                + "so the source could drop a message if the move were killed; set a policy with delivery-limit -1, "
+                + $"or omit {TargetQueue.RefuseOption}");
+        }
+
         return !Limit.Drops(0) || target.AcceptsLoss ? capacity : throw new IOException(
             "its delivery-limit is 0, so the source would drop a message if the move were killed; "
             + $"raise the limit, or pass {TargetQueue.AcceptOption}");
@@ -184,12 +194,13 @@ internal sealed class QueueMove(RabbitSource source, string name, TargetQueue? t
             _round = Limit.AllowsRounds && held.TrueForAll(each => each.Head.Returns == 0)
                 ? Math.Clamp(RoundBytes / held.Max(each => each.Bytes), 1, Math.Min(4 * _round, MaxRound))
                 : 1;
-            await TransferAsync(queue, held, stop);
+            await TransferAsync(queue, held);
         }
     }
 
+    /// <summary>Cannot be cancelled, because that would return a message that the source then drops.</summary>
     /// <param name="held">The unacknowledged messages, in order. Those that are left in it return.</param>
-    private async Task TransferAsync(SourceQueue queue, List<SourceMessage> held, CancellationToken stop)
+    private async Task TransferAsync(SourceQueue queue, List<SourceMessage> held)
     {
         _hasTaken = true;
         await ReplaceAsync(queue, held, Limit.IsNear);
@@ -204,11 +215,11 @@ internal sealed class QueueMove(RabbitSource source, string name, TargetQueue? t
                 do
                 {
                     await ReplaceAsync(queue, held, Limit.MayDrop);
-                    if (stop.IsCancellationRequested || !held.Exists(each => Limit.Drops(each.Head.Returns)))
+                    if (!held.Exists(each => Limit.Drops(each.Head.Returns)))
                         throw;
-                    progress($"'{name}': the source drops a message if this command stops now. "
+                    progress($"'{name}': the source drops a message if this command is killed now. "
                         + $"It retries until either cluster stores the message. The target: {e.Message}");
-                    await Task.Delay(RetryPause, CancellationToken.None);
+                    await Task.Delay(RetryPause);
                 }
                 while (!await CanTakeAsync());
             }

@@ -1,9 +1,11 @@
 using System.Text.Json;
 using Broker.Client;
 using Broker.Client.Administration;
+using Broker.Client.Queues;
 using Broker.Model;
 using Broker.Model.Acls;
 using Broker.Protocol;
+using Broker.Protocol.Admin;
 using Broker.Protocol.Admin.Exchanges;
 using Broker.Protocol.Messages;
 using Broker.Protocol.Records;
@@ -21,19 +23,26 @@ internal readonly record struct Capacity(long Messages, string? Shortage = null)
 internal sealed class TargetQueue(BrokerClient client, Producer producer, TargetQueues all, QueueDefinition queue)
 {
     public const string AcceptOption = "--accept-data-loss";
+    public const string RefuseOption = "--no-data-loss";
 
-    /// <summary>Less than this is not enough to start a queue's consumers after the move.</summary>
-    private static readonly TimeSpan MinLifetime = TimeSpan.FromMinutes(5);
+    /// <summary>
+    /// Less than this is not enough to start a queue's consumers after the move. A longer lifetime is usually the
+    /// source's too, where the messages would expire sooner.
+    /// </summary>
+    private const long MinLifetimeMs = 10_000;
 
     private readonly TopicPartition _partition = new(queue.Topic!, 0);
     private QueueDefinition _queue = queue;
     private TopicId? _id;
     private long _freeBytes = long.MaxValue;
 
-    /// <summary>What this run has written since it saw the queue empty. No request returns a queue's bytes.</summary>
+    /// <summary>The backlog when it was last measured, and what this run has written since.</summary>
     private (long Messages, long Bytes, long Largest) _written;
 
     public required bool AcceptsLoss { get; init; }
+
+    /// <summary>Whether to refuse a rule that drops messages only after a kill, or if consumers start late.</summary>
+    public required bool RefusesLoss { get; init; }
 
     public bool AutoDelete => _queue.AutoDelete;
 
@@ -58,6 +67,10 @@ internal sealed class TargetQueue(BrokerClient client, Producer producer, Target
         if (!AcceptsLoss)
             await RequireLifetimeAsync(token);
 
+        // A write does not count as a use of the queue, so its time may be nearly over. A peek restarts it.
+        if (Limit("expires") is not null)
+            await PeekAsync(new() { MaxRecords = 1 }, token);
+
         // The limit of bytes refuses only AMQP publishers, and so matters here only if it drops messages.
         bool bytesDrop = (Setting("max-length-bytes-overflow") ?? Setting("overflow"))?.GetString()
             is null or "drop-head";
@@ -73,8 +86,11 @@ internal sealed class TargetQueue(BrokerClient client, Producer producer, Target
         long messages = length - backlog ?? long.MaxValue;
         if (bytes is null)
             return new(messages);
+        bool seemsFull = bytes - _written.Bytes < _written.Largest;
         if (backlog == 0)
             _written = (0, 0, _written.Largest);
+        else if (backlog > _written.Messages || (backlog < _written.Messages && seemsFull))
+            await MeasureAsync(backlog, token);
         _freeBytes = bytes.Value - _written.Bytes;
         return backlog > _written.Messages || (backlog > 0 && _freeBytes < _written.Largest)
             ? Full($"could drop messages at its max-length-bytes of {bytes}")
@@ -141,17 +157,44 @@ internal sealed class TargetQueue(BrokerClient client, Producer producer, Target
     private async Task RequireLifetimeAsync(CancellationToken token)
     {
         // A message with a TTL of 0 is dropped unless a consumer takes it at once, and a backlog arrives faster.
-        if (Lifetime is (var ms, var rule) && ms < MinLifetime.TotalMilliseconds
+        if (Lifetime is (var ms, var rule) && (ms < MinLifetimeMs || RefusesLoss)
             && (ms == 0 || await client.Queues.ListConsumersAsync(_partition.Topic, token) is []))
         {
             throw new IOException(
                 $"the target queue discards messages after {ms} ms ({rule}); "
-                + $"{(ms == 0 ? "" : "start its consumers first, ")}lift that rule, or pass {AcceptOption}");
+                + $"{(ms == 0 ? "" : "start its consumers first, ")}lift that rule, or "
+                + (RefusesLoss ? $"omit {RefuseOption}" : $"pass {AcceptOption}"));
         }
+    }
 
-        // A write does not count as a use of the queue, so its time may be nearly over. A peek restarts it.
-        if (Limit("expires") is not null)
-            await client.Queues.PeekAsync(_partition.Topic, new() { MaxRecords = 1 }, token);
+    /// <summary>Reads the backlog, because no request returns a queue's bytes.</summary>
+    private async Task MeasureAsync(long backlog, CancellationToken token)
+    {
+        (long bytes, long largest, string? next) = (0, _written.Largest, null);
+        do
+        {
+            if (await PeekAsync(new() { MaxRecords = 1000, After = next }, token) is not { } page)
+                return;
+            foreach (int size in page.Jobs.Select(each => each.Value?.Length ?? 0))
+                (bytes, largest) = (bytes + size, Math.Max(largest, size));
+            next = page.Next;
+        }
+        while (next is not null);
+        _written = (backlog, bytes, largest);
+    }
+
+    /// <summary>Null if the user may not read the queue, which a move does not require.</summary>
+    private async Task<PeekJobsResponse?> PeekAsync(PeekOptions options, CancellationToken token)
+    {
+        try
+        {
+            return await client.Queues.PeekAsync(_partition.Topic, options, token);
+        }
+        catch (RequestException e)
+            when (e.Code is ErrorCode.GroupAuthorizationFailed or ErrorCode.TopicAuthorizationFailed)
+        {
+            return null;
+        }
     }
 
     /// <summary>Waits for a leader.</summary>

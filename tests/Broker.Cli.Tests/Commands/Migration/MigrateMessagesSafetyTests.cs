@@ -1,9 +1,10 @@
+using System.Security.Cryptography;
 using System.Text;
 using Broker.Cli.Migration.RabbitMq;
 using Broker.Client;
 using Broker.Client.Access;
+using Broker.Client.Administration;
 using Broker.Model.Acls;
-using Broker.Protocol.Admin.Exchanges;
 using Broker.Testing;
 using RabbitMQ.Client;
 using Xunit;
@@ -49,8 +50,7 @@ public sealed class MigrateMessagesSafetyTests(CliFixture cli) : IAsyncLifetime
     [InlineData("x-max-length", 4, "reject-publish", 4, "max-length of 4")]
     [InlineData("x-max-length-bytes", 35, "drop-head", 3, "max-length-bytes of 35")]
     [InlineData("x-message-ttl", 0, "drop-head", 0, "after 0 ms (message-ttl)")]
-    [InlineData("x-message-ttl", 60_000, "drop-head", 0, "after 60000 ms (message-ttl)")]
-    [InlineData("x-expires", 200_000, "drop-head", 0, "after 200000 ms (expires)")]
+    [InlineData("x-message-ttl", 9000, "drop-head", 0, "after 9000 ms (message-ttl)")]
     [InlineData("x-delivery-limit", 0, "drop-head", 0, "delivery-limit is 0")]
     public async Task Messages_that_could_be_dropped_are_never_taken(
         string argument, int value, string overflow, uint moved, string problem)
@@ -69,8 +69,9 @@ public sealed class MigrateMessagesSafetyTests(CliFixture cli) : IAsyncLifetime
     }
 
     [Theory]
-    [InlineData("x-message-ttl", 200_000, "--accept-data-loss")]
-    [InlineData("x-expires", 3_600_000)]
+    [InlineData("x-message-ttl", 9999, "--accept-data-loss")]
+    [InlineData("x-message-ttl", 120_000)]
+    [InlineData("x-expires", 200_000)]
     public async Task A_lifetime_that_does_not_stop_the_move_is_reported(string name, int ms, params string[] options)
     {
         await FillAsync();
@@ -83,13 +84,84 @@ public sealed class MigrateMessagesSafetyTests(CliFixture cli) : IAsyncLifetime
         Assert.Equal((uint)Count, await _to.MessageCountAsync(Queue, Token));
     }
 
+    [Theory]
+    [InlineData("x-expires", "after 200000 ms (expires)")]
+    [InlineData("x-max-length", "set a policy with delivery-limit -1")]
+    public async Task Any_rule_that_could_drop_a_message_is_refused_on_request(string argument, string problem)
+    {
+        await FillAsync();
+        await DeclareAsync(_to, new() { [argument] = 200_000 });
+
+        CliResult run = await MoveAsync("--no-data-loss", "--from-api", $"{_source[1].HttpUrl}");
+
+        Assert.Equal(3, run.Code);
+        Assert.Contains(problem, run.Output);
+        Assert.Equal(2, (await MoveAsync("--no-data-loss")).Code);
+        await AssertUntouchedAsync(Count);
+    }
+
+    [Theory]
+    [InlineData(1000, 0, Count)]
+    [InlineData(55, 3, 3)]
+    public async Task A_used_queue_is_filled_up_to_its_byte_limit(int limit, int code, uint moved)
+    {
+        await FillAsync();
+        await DeclareAsync(_to, new() { ["x-max-length-bytes"] = limit });
+        for (int i = 0; i < 2; i++)
+            await _to.BasicPublishAsync("", Queue, new byte[10], Token);
+
+        Assert.Equal(code, (await MoveAsync()).Code);
+
+        Assert.Equal(2 + moved, await _to.MessageCountAsync(Queue, Token));
+        await AssertUntouchedAsync(Count - moved);
+    }
+
     [Fact]
-    public async Task A_user_who_may_not_write_takes_no_message()
+    public async Task A_stop_waits_until_a_message_without_a_return_is_stored()
+    {
+        Dictionary<string, object?> arguments = new() { ["x-queue-type"] = "quorum", ["x-delivery-limit"] = 1 };
+        await DeclareAsync(_from, arguments);
+        await DeclareAsync(_to, arguments);
+        await _from.BasicPublishAsync("", Queue, RandomNumberGenerator.GetBytes(2000), Token);
+        await _from.BasicRejectAsync((await _from.BasicGetAsync(Queue, false, Token))!.DeliveryTag, true, Token);
+        await LimitAsync(_source, "1000");
+        await LimitAsync(_target, "1000");
+        await using BrokerClient client = await _target.ConnectAsync(Token);
+        await using RabbitSource source = new($"{_source[1].AmqpUrl}");
+        using CancellationTokenSource stop = new();
+        TaskCompletionSource retrying = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        BacklogMove move = new(source, null, client, new(client, "/"), []) { Progress = Observe };
+
+        Task<IReadOnlyList<QueueMove>> run = move.RunAsync(onlyCounts: false, stop.Token);
+        await Task.WhenAny(run, retrying.Task);
+        await LimitAsync(_target, "9000");
+
+        Assert.Equal(1, Assert.Single(await run).Moved);
+        Assert.Equal((true, 1u), (stop.IsCancellationRequested, await _to.MessageCountAsync(Queue, Token)));
+
+        void Observe(string line)
+        {
+            if (line.Contains("cannot restart the delivery count", StringComparison.Ordinal))
+                stop.Cancel();
+            if (line.Contains("It retries", StringComparison.Ordinal))
+                retrying.TrySetResult();
+        }
+
+        static async Task LimitAsync(TestCluster cluster, string bytes)
+        {
+            await using BrokerClient admin = await cluster.ConnectAsync(Token);
+            Dictionary<string, string?> limit = new() { ["max.message.bytes"] = bytes };
+            await admin.Configs.AlterAsync(ConfigResourceType.Topic, Queue, limit, Token);
+        }
+    }
+
+    [Fact]
+    public async Task A_move_needs_only_Write_and_takes_no_message_without_it()
     {
         await FillAsync();
         await using TestCluster secure = await TestCluster.StartSecureAsync(new() { Brokers = 1 }, Token);
         await using BrokerClient admin = await secure.ConnectAsync(Token);
-        await admin.Exchanges.DeclareQueueAsync(new QueueDefinition(Queue), token: Token);
+        await admin.ApplyAsync("declaredQueues: [{name: jobs, arguments: {x-expires: 3600000}}]");
         await admin.Users.SetPasswordAsync("mover", "a-long-password", token: Token);
         await admin.Acls.CreateAsync([new("User:mover", AclOperation.Describe, AclResourceType.Topic, Queue)], Token);
         await using BrokerClient mover = await BrokerClient.ConnectAsync(
@@ -99,6 +171,11 @@ public sealed class MigrateMessagesSafetyTests(CliFixture cli) : IAsyncLifetime
 
         Assert.Contains("may not write", Assert.Single(await move.RunAsync(onlyCounts: false, Token)).Problem);
         await AssertUntouchedAsync(Count);
+
+        await FillAsync();
+        await admin.Acls.CreateAsync([new("User:mover", AclOperation.Write, AclResourceType.Topic, Queue)], Token);
+        QueueMove allowed = Assert.Single(await move.RunAsync(onlyCounts: false, Token));
+        Assert.Equal((null, Count), (allowed.Problem, allowed.Moved));
     }
 
     [Fact]
