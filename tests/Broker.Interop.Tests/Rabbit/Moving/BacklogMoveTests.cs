@@ -14,11 +14,37 @@ public sealed class BacklogMoveTests(MoveSource source) : IClassFixture<MoveSour
     [Fact]
     public async Task Every_message_arrives_through_refusals_and_kills()
     {
-        foreach (int seed in Search.Seeds(Tier.IsFull ? 3 : 1))
+        await using MoveServers servers = await MoveServers.StartAsync(source);
+        await new FaultyMove(servers, seed: 0).RunAsync(limit: 1);
+    }
+
+    [Fact]
+    [Trait("Tier", "Full")]
+    public async Task Every_message_arrives_at_any_delivery_limit()
+    {
+        foreach (int seed in Search.Seeds(2))
         {
             await using MoveServers servers = await MoveServers.StartAsync(source);
-            await new FaultyMove(servers, seed).RunAsync();
+            await new FaultyMove(servers, seed).RunAsync(limit: 4 - (seed % 4));
         }
+    }
+
+    [Fact]
+    public async Task A_move_without_data_loss_waits_until_a_policy_lifts_the_delivery_limit()
+    {
+        await using MoveServers servers = await MoveServers.StartAsync(source);
+        await servers.DeclareAsync("jobs", MoveServers.Quorum());
+        await servers.PublishAsync("jobs", "a");
+        string[] options = [.. servers.WithApi, "--no-data-loss"];
+
+        (int code, string output) = await servers.MoveAsync(options);
+        Assert.True(code == 3 && output.Contains("its delivery-limit is 20", StringComparison.Ordinal), output);
+        await servers.Rabbit.OkAsync(
+            $"PUT policies/{servers.Host}/p", "{'pattern':'','definition':{'delivery-limit':-1}}");
+        (code, output) = await servers.MoveAsync(options);
+
+        Assert.True(code == 0, output);
+        Assert.Equal(["a"], await servers.DrainTargetAsync("jobs"));
     }
 
     [Fact]

@@ -20,9 +20,8 @@ internal sealed class FaultyMove(MoveServers servers, int seed)
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
-    public async Task RunAsync()
+    public async Task RunAsync(int limit)
     {
-        int limit = seed == 1 ? 3 : _random.Next(1, 5);
         Dictionary<string, object?> arguments = MoveServers.Quorum(limit);
         arguments["x-overflow"] = _random.Next(2) == 0 ? "drop-head" : "reject-publish";
         await servers.DeclareAsync(Queue, arguments);
