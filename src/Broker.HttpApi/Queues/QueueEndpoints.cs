@@ -9,6 +9,7 @@ using Broker.Model.Acls;
 using Broker.Model.Quotas;
 using Broker.Protocol;
 using Broker.Protocol.Admin;
+using Broker.Server.Exchanges.Services;
 using Broker.Server.Queues.Admin;
 using Broker.Server.Queues.Services;
 using Broker.Server.Security;
@@ -150,12 +151,13 @@ internal static class QueueEndpoints
     internal static bool IsQueue(ApiCall call, string name) =>
         call.Services.Cluster.Image.FindTopic(name) is { Settings.IsQueue: true };
 
-    /// <summary>It has no group, so the ACLs of its topic name apply.</summary>
+    /// <summary>It has no group, so the ACLs of its topic name and its declared name apply.</summary>
     private static async Task<QueueInfo> DescribeTransientAsync(ApiCall call, QueueRow row)
     {
         await call.Admin.Queues.Counter.ReadAllAsync(call.Context with { Timeout = QueueListing.CountTimeout }, [row]);
         (QueueDeclaration queue, QueueSummary counts) = (row.Queue.Transient!, row.ToSummary());
-        return new(row.Id, counts.State, counts.Backlog, null, call.OperationsOn(Resource.Topic(queue.Topic)), [], [])
+        string[] operations = call.OperationsOn(TopologyAccess.ResourceOf(queue));
+        return new(row.Id, counts.State, counts.Backlog, null, operations, [], [])
         {
             OwnsTopic = false,
             Protections = [],

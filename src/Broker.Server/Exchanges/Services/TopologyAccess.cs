@@ -77,6 +77,10 @@ internal sealed class TopologyAccess(Authorizer authorizer)
             throw Refuse(call, operation, $"{queue}", found);
     }
 
+    /// <summary>What <see cref="RequireQueue"/> decides for Read on a transient queue, without auditing.</summary>
+    public bool MayReadTransient(in CallContext call, QueueDeclaration queue) =>
+        authorizer.Allows(call, AclOperation.Read, ResourceOf(queue)) || IsGranted(call, AclOperation.Read, queue);
+
     /// <summary>A dead-letter exchange reads the queue, and publishes on the caller's behalf.</summary>
     public void RequireDeadLetters(in CallContext call, ClusterImage image, QueueDeclaration queue)
     {

@@ -77,10 +77,10 @@ internal sealed class QueueNames(IClusterView cluster, ShareSubscriptions groups
             return new(name, Visible(call, image.Topology.FindQueue(topic.Id)));
         }
 
-        // A share group keeps its name, whatever is declared.
+        // A share group keeps its name, whatever is declared, unless the caller needs a topic.
         QueueDeclaration? queue = Visible(call, image.Topology.FindDeclared(TopologyNames.DefaultHost, name))
             ?? (TransientsNamed(call, name) is [var only] ? only : null);
-        return queue is null || await IsShareGroupAsync(call, name)
+        return queue is null || (!request.MayBeTopic && await IsShareGroupAsync(call, name))
             ? new(name, null)
             : new(queue.IsTransient ? name : queue.Topic, queue);
     }
@@ -116,7 +116,7 @@ internal sealed class QueueNames(IClusterView cluster, ShareSubscriptions groups
 
     /// <summary>Whether the caller may see a transient queue's messages, without auditing a denial.</summary>
     public bool MayRead(in CallContext call, QueueDeclaration queue) =>
-        authorizer.Allows(call, AclOperation.Read, Resource.Topic(queue.Topic)) && !IsExclusiveToOther(call, queue);
+        new TopologyAccess(authorizer).MayReadTransient(call, queue) && !IsExclusiveToOther(call, queue);
 
     /// <summary>Authorizes a peek, purge or trace of a transient queue as a consumer of it is authorized.</summary>
     public void RequireRead(in CallContext call, QueueDeclaration queue)
