@@ -43,6 +43,29 @@ internal sealed class AdminOperations(ClientOptions options, MetadataCache metad
     }
 
     /// <summary>
+    /// For an idempotent operation whose fallback knows less. During an upgrade, another broker may have the operation
+    /// before the metadata leader does.
+    /// </summary>
+    /// <returns>Null if all brokers are too old for the operation.</returns>
+    public async Task<TResponse?> TryRunOnNewestAsync<TRequest, TResponse>(
+        AdminOperation<TRequest, TResponse> operation, TRequest request, string failed, CancellationToken token)
+        where TRequest : class
+        where TResponse : class
+    {
+        if (await TryRunAsync(operation, request, failed, token).ConfigureAwait(false) is { } response)
+            return response;
+        if (metadata.Current.Brokers.Count < 2
+            || !(await admin.ConnectToControllerAsync(token).ConfigureAwait(false)).Supports(ApiKey.Admin))
+        {
+            return null;
+        }
+
+        SeparateConnections others = new(options, metadata, this);
+        await using (others.ConfigureAwait(false))
+            return await others.TryRunAsync(operation, request, failed, token).ConfigureAwait(false);
+    }
+
+    /// <summary>
     /// Runs a slow, read-only operation on the first of these brokers that responds. It opens its own connection,
     /// because it would delay the later responses on a shared one.
     /// </summary>

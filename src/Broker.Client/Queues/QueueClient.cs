@@ -83,7 +83,7 @@ public sealed class QueueClient : IQueueClient
     public async Task<QueuePage> ListCountsAsync(ListQueuesRequest? request = null, CancellationToken token = default)
     {
         request ??= new();
-        return await Operations.TryRunAsync(QueueOperations.List, request, "the queues can't be listed", token)
+        return await Operations.TryRunOnNewestAsync(QueueOperations.List, request, "the queues can't be listed", token)
             .ConfigureAwait(false) ?? await ShareGroupCounts.ListAsync(this, request, token).ConfigureAwait(false);
     }
 
@@ -96,7 +96,8 @@ public sealed class QueueClient : IQueueClient
     {
         ArgumentNullException.ThrowIfNull(request);
         string failed = $"queue '{request.Name}' can't be found";
-        return await Operations.TryRunAsync(QueueOperations.DescribeName, request, failed, token).ConfigureAwait(false)
+        return await Operations.TryRunOnNewestAsync(QueueOperations.DescribeName, request, failed, token)
+                .ConfigureAwait(false)
             ?? (request.VirtualHost is null
                 ? new(request.Name)
                 : throw ApacheKafka.OrOlder(failed, "a virtual host needs brokers of 1.4.0; give the queue's topic"));

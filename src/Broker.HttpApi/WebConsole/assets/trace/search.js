@@ -79,7 +79,7 @@ export class TraceSearch {
         this.#query = { ...this.#query, cursor: page.next };
         this.matches = [...this.matches, ...page.matches].sort((a, b) => a.timestamp - b.timestamp);
         this.gaps.push(...page.gaps);
-        this.unsearched.push(...page.unsearched);
+        this.unsearched.push(...page.unsearched ?? []);
         this.records += page.records;
         this.partitionsDone = page.partitionsDone;
         this.partitions = page.partitions;
