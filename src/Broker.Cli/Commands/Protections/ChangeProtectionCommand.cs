@@ -1,7 +1,9 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
+using Broker.Cli.Commands.Queues;
 using Broker.Cli.Output;
 using Broker.Client;
+using Broker.Protocol.Admin;
 using Broker.Protocol.Admin.Protecting;
 
 namespace Broker.Cli.Commands.Protections;
@@ -11,6 +13,7 @@ internal sealed class ChangeProtectionCommand : ClientCommand
 {
     private readonly Argument<string> _name = new("name") { Description = "A topic or queue, or the start of names" };
     private readonly Option<bool> _prefixed = new("--prefixed") { Description = "Treat the name as a prefix" };
+    private readonly Option<string?> _host = QueueArgument.VirtualHost();
     private readonly Option<OutputFormat> _format = CommonOptions.Format();
     private readonly bool _adds;
 
@@ -21,12 +24,16 @@ internal sealed class ChangeProtectionCommand : ClientCommand
     {
         _adds = adds;
         Arguments.Add(_name);
-        Options.AddAll(_prefixed, _format);
+        Options.AddAll(_prefixed, _host, _format);
     }
 
     protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
     {
         var protection = new Protection(parsed.GetRequiredValue(_name), parsed.GetValue(_prefixed));
+        if (!protection.IsPrefix)
+            protection = protection with { Name = await FindAsync(client, protection, parsed.GetValue(_host), token) };
+        else if (parsed.GetValue(_host) is not null)
+            throw new UsageException("use either --prefixed or --vhost; `broker vhost list` shows each host's prefix");
         (bool changed, int topics, Protection? remaining) = await (_adds
             ? client.Protections.AddAsync(protection, token: token)
             : client.Protections.RemoveAsync(protection, token));
@@ -42,7 +49,7 @@ internal sealed class ChangeProtectionCommand : ClientCommand
         if (_adds && topics == 0)
         {
             string hint = protection.IsPrefix ? "" : "; for all names that start so, use --prefixed"
-                + ". For a queue in a virtual host, use the topic that 'broker vhost describe' shows";
+                + ". For a queue in a virtual host, pass --vhost. A transient queue cannot be protected";
             await Console.Error.WriteLineAsync($"broker: warning: no topic or queue matches it yet{hint}");
         }
 
@@ -57,5 +64,14 @@ internal sealed class ChangeProtectionCommand : ClientCommand
 
         if (remaining is not null)
             await Console.Error.WriteLineAsync($"broker: warning: the protection of {remaining} still covers it");
+    }
+
+    /// <summary>A name can be protected before its topic exists, and a queue may have been declared with it.</summary>
+    private async Task<string> FindAsync(BrokerClient client, Protection given, string? host, CancellationToken token)
+    {
+        QueueName found = await QueueArgument.FindTopicOrQueueAsync(client, given.Name, host, token);
+        bool keepsName = host is null && (found.Id == given.Name || found.Owner is not null
+            || (!_adds && (await client.Protections.ListAsync(token)).Any(each => each.Protection == given)));
+        return keepsName ? given.Name : QueueArgument.TopicOf(found);
     }
 }

@@ -13,7 +13,7 @@ internal sealed class ConsumeQueueCommand : ClientCommand
     private const string OffsetReset = "share.auto.offset.reset";
     private const int MaxPrefetch = 1000;
 
-    private readonly Argument<string> _topic = CommonOptions.Topic();
+    private readonly Argument<string> _topic = QueueArgument.TopicOrName();
     private readonly Option<string?> _host = QueueArgument.VirtualHost();
     private readonly Option<string?> _group = new("--group", "-g") { Description = "Default: the queue's own group" };
     private readonly Option<long?> _count = new("--count", "-n") { Description = "Exit after this many records" };

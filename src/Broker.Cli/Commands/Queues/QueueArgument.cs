@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Broker.Client;
 using Broker.Metadata.Exchanges;
+using Broker.Protocol;
 using Broker.Protocol.Admin;
 
 namespace Broker.Cli.Commands.Queues;
@@ -11,6 +12,11 @@ internal static class QueueArgument
     public static Argument<string> Name() => new("group")
     {
         Description = "The id of a queue or share group, or the name with which a queue was declared",
+    };
+
+    public static Argument<string> TopicOrName() => new("topic")
+    {
+        Description = "A topic, or the name with which a queue was declared",
     };
 
     public static Option<string?> VirtualHost() => new("--vhost")
@@ -34,9 +40,35 @@ internal static class QueueArgument
     /// <summary>The topic and share group of a queue, for a command that a transient queue does not support.</summary>
     public static async Task<string> FindReplicatedAsync(
         BrokerClient client, QueueNameRequest request, CancellationToken token) =>
-        await FindAsync(client, request, token) is var found && found.Owner is null
-            ? found.Id
-            : throw new UsageException(
-                $"{TopologyNames.OfQueue(found.VirtualHost!, found.Name!)} is transient, and has no topic or share "
-                + "group. Use list, describe, peek, purge or delete, or declare a durable queue");
+        TopicOf(await FindAsync(client, request, token));
+
+    /// <summary>
+    /// For a command that takes any topic. The name of a topic, or one that no queue has, is its own id. An existing
+    /// topic needs no lookup, so it stays usable without the metadata leader.
+    /// </summary>
+    public static async Task<QueueName> FindTopicOrQueueAsync(
+        BrokerClient client, string name, string? host, CancellationToken token) =>
+        host is null && await IsTopicAsync(client, name, token)
+            ? new(name)
+            : await FindAsync(client, new(name, host, MayBeTopic: true), token);
+
+    /// <exception cref="UsageException">The queue is transient.</exception>
+    public static string TopicOf(QueueName queue) => queue.Owner is null ? queue.Id : throw new UsageException(
+        $"{TopologyNames.OfQueue(queue.VirtualHost!, queue.Name!)} is transient, and has no topic or share group. Use "
+        + "`broker exchange publish` or `broker queue describe`, `peek`, `purge` or `delete`, or a durable queue");
+
+    private static async Task<bool> IsTopicAsync(BrokerClient client, string name, CancellationToken token)
+    {
+        try
+        {
+            await client.Admin.DescribeTopicAsync(name, token);
+            return true;
+        }
+        catch (RequestException e)
+        {
+            // The command itself retries or reports any other error.
+            return e.Code is not (ErrorCode.UnknownTopicOrPartition or ErrorCode.InvalidTopicException
+                or ErrorCode.TopicAuthorizationFailed);
+        }
+    }
 }

@@ -1,15 +1,18 @@
 using System.CommandLine;
+using Broker.Cli.Commands.Queues;
 using Broker.Cli.Input;
 using Broker.Cli.Output;
 using Broker.Client;
 using Broker.Model;
+using Broker.Protocol.Admin;
 
 namespace Broker.Cli.Commands.Records;
 
 /// <summary><c>broker consume</c>: prints the records of a topic.</summary>
 internal sealed class ConsumeCommand : ClientCommand
 {
-    private readonly Argument<string> _topic = CommonOptions.Topic();
+    private readonly Argument<string> _topic = QueueArgument.TopicOrName();
+    private readonly Option<string?> _host = QueueArgument.VirtualHost();
     private readonly Option<string?> _from = new("--from")
     {
         Description = $"Start at {PositionText.Forms}, or -N records before the end; default: latest. "
@@ -54,7 +57,7 @@ internal sealed class ConsumeCommand : ClientCommand
     {
         Arguments.Add(_topic);
         Option[] options = [_from, _last, _count, _untilEnd, _partition, _group, _isolation, _format, _separator];
-        Options.AddAll([.. options, _decoding.Decode, _decoding.LegacyBytes, _registry]);
+        Options.AddAll([.. options, _decoding.Decode, _decoding.LegacyBytes, _registry, _host]);
     }
 
     protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
@@ -62,6 +65,8 @@ internal sealed class ConsumeCommand : ClientCommand
         ConsumeRange range = RangeOf(parsed);
         ConsumerOptions options = OptionsOf(parsed, range);
         using RegistryConnection registry = RegistryOf(client, parsed.GetValue(_registry));
+        QueueName found = await QueueArgument.FindTopicOrQueueAsync(client, range.Topic, parsed.GetValue(_host), token);
+        range = range with { Topic = QueueArgument.TopicOf(found) };
         RecordConverter? decoder = await _decoding.OpenAsync(parsed, registry, range.Topic, token);
         RecordPrinter printer = new(parsed.GetValue(_format), parsed.GetRequiredValue(_separator), decoder, token);
         await using var consumer = client.CreateConsumer<byte[], byte[]>(options);

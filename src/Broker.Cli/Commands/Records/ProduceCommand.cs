@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Text;
 using System.Text.Json.Nodes;
+using Broker.Cli.Commands.Queues;
 using Broker.Cli.Input;
 using Broker.Cli.Output;
 using Broker.Client;
@@ -16,7 +17,8 @@ internal sealed class ProduceCommand : ClientCommand
     /// <summary>Long enough for a broker to create the topic automatically.</summary>
     private static readonly TimeSpan MissingTopicDelay = TimeSpan.FromSeconds(2);
 
-    private readonly Argument<string> _topic = CommonOptions.Topic();
+    private readonly Argument<string> _topic = QueueArgument.TopicOrName();
+    private readonly Option<string?> _host = QueueArgument.VirtualHost();
     private readonly Option<OutputFormat> _format = CommonOptions.Format();
     private readonly Option<string?> _separator = new("--key-separator", "-k")
     {
@@ -78,7 +80,7 @@ internal sealed class ProduceCommand : ClientCommand
         Option[] options =
         [
             _files, _input, _separator, _tombstones, _nullMarker, _headers, _partition, _repartition, _acks,
-            _compression, _format, .. _job.Options, .. _valueSchema.Options, .. _keySchema.Options, _registry,
+            _compression, _format, .. _job.Options, .. _valueSchema.Options, .. _keySchema.Options, _registry, _host,
         ];
         Options.AddAll(options);
     }
@@ -86,13 +88,16 @@ internal sealed class ProduceCommand : ClientCommand
     protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
     {
         using RegistryConnection registry = RegistryOf(client, parsed.GetValue(_registry));
-        RecordConverter converter = new(registry, parsed.GetRequiredValue(_topic));
         (InputSchema? key, InputSchema? value) = (_keySchema.Read(parsed), _valueSchema.Read(parsed));
-        RecordInput input = InputOf(parsed, key, value, converter);
+        ProducerRecord template = TemplateOf(parsed, key);
         OutputFormat format = parsed.GetValue(_format);
 
         // Reports an unreachable cluster now, not after the first line and the delivery timeout.
         await client.Admin.DescribeClusterAsync(token);
+        string topic = QueueArgument.TopicOf(await QueueArgument.FindTopicOrQueueAsync(
+            client, parsed.GetRequiredValue(_topic), parsed.GetValue(_host), token));
+        RecordConverter converter = new(registry, topic);
+        RecordInput input = InputOf(parsed, new(template with { Topic = topic }, key, value), converter);
         if (parsed.GetValue(_input) != InputFormat.Json)
         {
             if (key is not null)
@@ -111,7 +116,7 @@ internal sealed class ProduceCommand : ClientCommand
         });
         ProduceRun run = new(producer, input, position => Report(position, format));
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(token);
-        Task notice = ReportMissingTopicAsync(client, parsed.GetRequiredValue(_topic), run, ended.Token);
+        Task notice = ReportMissingTopicAsync(client, topic, run, ended.Token);
         try
         {
             await run.RunAsync(token);
@@ -156,7 +161,7 @@ internal sealed class ProduceCommand : ClientCommand
         }
     }
 
-    private RecordInput InputOf(ParseResult parsed, InputSchema? key, InputSchema? value, RecordConverter converter)
+    private ProducerRecord TemplateOf(ParseResult parsed, InputSchema? key)
     {
         string[] files = parsed.GetValue(_files) ?? [];
         if (Array.Find(files, file => file != RecordInput.StandardInput && !File.Exists(file)) is { } missing)
@@ -176,15 +181,17 @@ internal sealed class ProduceCommand : ClientCommand
                     .Select(pair => KeyValuePair.Create(pair.Key, (byte[]?)Encoding.UTF8.GetBytes(pair.Value!))),
             ],
         };
-        template = _job.Apply(parsed, template);
-        return new RecordInput(files, parsed.GetValue(_input), new(template, key, value), converter)
+        return _job.Apply(parsed, template);
+    }
+
+    private RecordInput InputOf(ParseResult parsed, InputRecord template, RecordConverter converter) =>
+        new(parsed.GetValue(_files) ?? [], parsed.GetValue(_input), template, converter)
         {
             KeySeparator = KeySeparator.Parse(parsed.GetValue(_separator)),
             NullMarker = parsed.GetValue(_nullMarker) is { } marker ? Encoding.UTF8.GetBytes(marker) : null,
             EmptyValueIsNull = parsed.GetValue(_tombstones),
             Repartition = parsed.GetValue(_repartition),
         };
-    }
 
     private static void Report(RecordPosition position, OutputFormat format)
     {

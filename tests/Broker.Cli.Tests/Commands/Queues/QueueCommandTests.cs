@@ -157,6 +157,63 @@ public sealed class QueueCommandTests(CliFixture cli)
         Assert.DoesNotContain("brief:one", await RunAsync("queue list"));
     }
 
+    [Theory]
+    [InlineData("post:in", "")]
+    [InlineData("post", " --vhost letters")]
+    public async Task The_commands_for_topics_and_queues_take_a_declared_name(string name, string host)
+    {
+        await RunAsync("vhost create letters");
+        await RunAsync($"queue declare {name}{host}");
+        string id = (string)(await JsonAsync($"queue describe {name}{host}"))["id"]!;
+
+        (await cli.PipeAsync("a\n", $"produce {name}{host}".Split(' '))).Success();
+        Assert.Equal("a\n", await RunAsync($"consume {name}{host} --from earliest -e"));
+        Assert.Equal(id, (string?)(await JsonAsync($"protection add {name}{host}"))["name"]);
+        Assert.Contains("protect", (await cli.RunAsync("queue", "purge", id)).Error);
+        await RunAsync($"protection remove {name}{host}");
+        Assert.Equal("a\n", await RunAsync($"queue consume {name}{host} -n 1"));
+        await RunAsync($"queue delete {name}{host} --force");
+        await RunAsync("vhost delete letters");
+    }
+
+    [Fact]
+    public async Task A_topic_keeps_its_name_and_a_protection_is_lifted_by_the_name_that_it_has()
+    {
+        string topic = await cli.NewTopicAsync();
+        await RunAsync($"queue declare {topic} --durable false --auto-delete");
+        await RunAsync("protection add __early");
+        await RunAsync("queue declare __early");
+
+        (await cli.PipeAsync("a\n", "produce", topic)).Success();
+        Assert.Equal("a\n", await RunAsync($"consume {topic} --from earliest -e"));
+        Assert.Equal("__early", (string?)(await JsonAsync("protection remove __early"))["name"]);
+        Assert.Contains("is transient", (await cli.PipeAsync("b\n", "produce", topic, "--vhost", "/")).Error);
+        Assert.Contains("is transient", (await cli.RunAsync("protection", "add", topic, "--vhost", "/")).Error);
+        Assert.Equal(2, (await cli.RunAsync("protection", "add", "a", "--prefixed", "--vhost", "/")).Code);
+        await RunAsync($"queue delete {topic} --vhost / --force");
+        await RunAsync("queue delete __early");
+    }
+
+    [Fact]
+    public async Task Produce_creates_a_topic_only_for_a_name_that_no_queue_has()
+    {
+        TestClusterOptions options = new() { Brokers = 1, Settings = { ["auto.create.topics.enable"] = "true" } };
+        await using TestCluster cluster = await TestCluster.StartAsync(options, TestContext.Current.CancellationToken);
+        string at = $"-b {cluster.BootstrapServers}";
+        await RunAsync($"queue declare brief --durable false --auto-delete {at}");
+        await RunAsync($"vhost create shop {at}");
+        await RunAsync($"queue declare fresh --vhost shop {at}");
+
+        CliResult refused = await cli.PipeAsync("a\n", $"produce brief {at}".Split(' '));
+        CliResult created = await cli.PipeAsync("a\n", $"produce fresh {at}".Split(' '));
+
+        Assert.Contains("broker exchange publish", refused.Error);
+        Assert.DoesNotContain("brief", await RunAsync($"topic list {at}"));
+        Assert.Contains("in vhost 'shop', pass --vhost", created.Error);
+        Assert.Equal("a\n", await RunAsync($"consume fresh --from earliest -e {at}"));
+        Assert.Equal("", await RunAsync($"queue peek fresh --vhost shop {at}"));
+    }
+
     private async Task<string> RunAsync(string command) => (await cli.RunAsync(command.Split(' '))).Success();
 
     private async Task<JsonNode> JsonAsync(string line) => JsonNode.Parse(await RunAsync($"{line} --format json"))!;
