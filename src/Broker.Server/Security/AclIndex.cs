@@ -145,6 +145,15 @@ internal sealed class AclIndex
             length > common && length <= name.Length && patterns.Prefixed.ContainsKey(name.AsSpan(0, length)));
     }
 
+    /// <summary>Whether an ACL matches the declared name of a queue. It never matches another topic.</summary>
+    public bool HasDeclaredAclOn(Resource queue)
+    {
+        Access access = default;
+        if (queue.Declared is ({ } vhost, var name))
+            _declared.GetValueOrDefault((true, vhost))?.AddTo(ref access, [], "", name, asPrefix: false);
+        return access.IsMatched;
+    }
+
     /// <summary>The roles of which a user is a stored member, each with its <c>Role:</c> prefix.</summary>
     public IEnumerable<string> RolesOf(string user) => _byType.TryGetValue(AclResourceType.User, out Patterns? patterns)
         ? patterns.ByPrincipal[user].Concat(patterns.ByPrincipal[AllUsers]).Where(IsMembership)

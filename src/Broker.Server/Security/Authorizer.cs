@@ -109,7 +109,8 @@ internal sealed class Authorizer(
         && (!TemporaryNames.IsOfOther(topic, call.Principal) || IsOperator(call));
 
     /// <summary>Whether the same ACLs apply to both topics, so that every user has the same access to them.</summary>
-    public bool HaveSameAcls(string topic, string other) => Index.MatchSamePatterns(topic, other);
+    public bool HaveSameAcls(string topic, string other) => Index.MatchSamePatterns(topic, other)
+        && !Index.HasDeclaredAclOn(WithDeclaredQueue(Resource.Topic(topic)));
 
     /// <inheritdoc cref="AclIndex.IsAssignedOutside"/>
     public bool IsAssignedOutside(string vhost, string topic) => Index.IsAssignedOutside(vhost, topic);

@@ -1,0 +1,34 @@
+using Broker.Client;
+using Broker.Model.Acls;
+using Broker.Server.Security;
+using Broker.Testing;
+using Xunit;
+
+namespace Broker.Server.Tests.Security;
+
+[Trait("Tier", "Default")]
+public sealed class DeclaredNameAclTests
+{
+    private static CancellationToken Token => TestContext.Current.CancellationToken;
+
+    /// <summary>Otherwise the broker would copy the queue's dead letters there without checking any user.</summary>
+    [Fact]
+    public async Task An_ACL_on_a_declared_queue_does_not_cover_the_topic_with_its_dlq_name()
+    {
+        TestClusterOptions options = new()
+        {
+            Brokers = 1,
+            Settings = { ["authorizer.class.name"] = "StandardAuthorizer", ["super.users"] = "User:ANONYMOUS" },
+        };
+        await using TestCluster cluster = await TestCluster.StartAsync(options, Token);
+        await using BrokerClient root = await cluster.ConnectAsync(Token);
+        await root.Exchanges.DeclareQueueAsync(new("billing"), token: Token);
+        Authorizer authorizer = cluster[1].Node.Services!.Authorizer;
+        Assert.True(authorizer.HaveSameAcls("billing", "billing.dlq"));
+
+        await root.Acls.CreateAsync(
+            [new("User:app", AclOperation.All, AclResourceType.Topic, "amqp:queues/%2F/billing")], Token);
+
+        Assert.False(authorizer.HaveSameAcls("billing", "billing.dlq"));
+    }
+}
