@@ -89,7 +89,10 @@ internal sealed class ShareStates(IClusterView cluster, PeerMesh mesh, ShareRepl
         CancellationToken cancellation) => RouteAsync(
             "", [.. requests.Select(each => (each.Partition, new Letters(each.Request)))], timeout, cancellation);
 
-    /// <summary>Returns, for each message id, whether a reachable partition has stored it within its window.</summary>
+    /// <summary>
+    /// Returns, for each message id, whether a reachable partition has stored it within its window. Those count as
+    /// dropped repeats.
+    /// </summary>
     public async Task<bool[]> FindIdsAsync(string queue, IReadOnlyList<PartitionId> partitions, UInt128[] ids)
     {
         ShareStateResult[] results = await RouteAsync(queue, partitions, new FindIds(ids), AttemptTimeout, default);
@@ -115,6 +118,14 @@ internal sealed class ShareStates(IClusterView cluster, PeerMesh mesh, ShareRepl
             bool takesLetters = machine.Ledger.TakesDeadLetters;
             return new(ErrorCode.None) { Jobs = jobs, Details = details, TakesDeadLetters = takesLetters };
         }
+    }
+
+    private static async Task<ShareStateResult> DropRepeatsAsync(SharePartition share, UInt128[] ids)
+    {
+        bool[] known = await MessageIds.FindAsync(share, ids);
+        if (known.Count(isKnown => isKnown) is > 0 and int repeats)
+            share.Update(machine => machine.CountRepeats(repeats));
+        return new(ErrorCode.None) { KnownIds = known };
     }
 
     private static async Task<ShareStateResult> TrimAsync(ShareReplica replica, SharePartition share)
@@ -235,7 +246,7 @@ internal sealed class ShareStates(IClusterView cluster, PeerMesh mesh, ShareRepl
         return step.Operation switch
         {
             DescribeJobs(long[] offsets) => JobsOf(share, offsets),
-            FindIds(var ids) => new(ErrorCode.None) { KnownIds = await MessageIds.FindAsync(share, ids) },
+            FindIds(var ids) => await DropRepeatsAsync(share, ids),
             Start => await share.Replace(0, onlyIfMissing: true) ? new(ErrorCode.None) : NotLeader,
             Purge(var before) => await (share.Purge = BacklogTrimmer.PurgeAsync(share, before, share.Purge)),
             Trim => await TrimAsync(replica, share),

@@ -350,6 +350,9 @@ internal sealed class DeliveryMachine
     /// <inheritdoc cref="RecentIds.Find"/>
     public bool[]? FindIds(UInt128[] ids) => Ids?.Find(ids, _now);
 
+    /// <summary>For repeats that were confirmed without being written.</summary>
+    public void CountRepeats(long records) => _failures.CountWithdrawn(DeliveryEvent.Deduplicated, records);
+
     /// <summary>Extends the index up to an offset.</summary>
     /// <param name="records">All deliverable records from <see cref="IndexedEnd"/> to there, in order.</param>
     public void AddToIndex(ReadOnlySpan<ScheduledRun> records, long end)

@@ -48,6 +48,8 @@ public sealed class RuleWorldTests
         + "publish a; bind x to=a; unbind x to=b; wait a")]
     [InlineData("queue a dead-letter-exchange=missing; publish a; protect all; take a reject; "
         + "config a dead-letter-topic=sink")]
+    [InlineData("queue a; policy q deduplication-window=1200000 max-length-bytes=200 overflow=reject-publish-dlx; "
+        + "publish a repeat; publish a repeat")]
     public void A_sequence_that_once_broke_the_law_keeps_it(string steps) =>
         Assert.Null(SimulationOptions.Parse(["--world", "rules", "--steps", steps]).Worlds[0].Run(1, null).Finding);
 
