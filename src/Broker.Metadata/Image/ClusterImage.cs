@@ -117,6 +117,11 @@ public sealed record ClusterImage
         init;
     } = ImmutableSortedDictionary<BrokerId, ImmutableSortedDictionary<string, string>>.Empty;
 
+    /// <summary>
+    /// What the restore that created this cluster could not keep; null for nothing. Only the next restore decodes it.
+    /// </summary>
+    internal byte[]? FormerLayout { get; init; }
+
     /// <summary>By name, in ordinal order.</summary>
     public ImmutableSortedDictionary<string, TopicImage> Topics { get; init; } =
         ImmutableSortedDictionary.Create<string, TopicImage>(StringComparer.Ordinal);

@@ -37,6 +37,7 @@ public static class ImageCodec
             AdaptsCatchUp = image.AdaptsCatchUp,
             CreatedAtLevel = image.CreatedAtLevel,
             StaticSettings = image.StaticSettings,
+            FormerLayout = image.FormerLayout,
             TopicRestores = [.. image.TopicRestores.OrderBy(pair => pair.Key.Value)
                 .Select(pair => new TopicRestoreChanged(pair.Key, pair.Value))],
             RemoteStorageClaim = image.RemoteStorageClaim,
@@ -96,6 +97,7 @@ public static class ImageCodec
             AdaptsCatchUp = snapshot.AdaptsCatchUp,
             CreatedAtLevel = snapshot.CreatedAtLevel,
             StaticSettings = snapshot.StaticSettings ?? ClusterImage.Empty.StaticSettings,
+            FormerLayout = snapshot.FormerLayout,
             TopicRestores = snapshot.TopicRestores.ToImmutableDictionary(each => each.Topic, each => each.Restore!),
             RemoteStorageClaim = snapshot.RemoteStorageClaim,
             Topology = snapshot.Topology.Aggregate(ClusterImage.Empty.Topology, (all, each) => all.Apply(each)),

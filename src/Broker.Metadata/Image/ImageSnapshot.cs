@@ -78,4 +78,7 @@ public sealed record ImageSnapshot(
 
     [Key(27)]
     public ImmutableSortedDictionary<BrokerId, ImmutableSortedDictionary<string, string>>? StaticSettings { get; init; }
+
+    [Key(28)]
+    public byte[]? FormerLayout { get; init; }
 }

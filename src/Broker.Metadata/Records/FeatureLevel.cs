@@ -222,6 +222,9 @@ public static class FeatureLevel
     /// <summary>The image stores each broker's static settings that can discard data or must agree.</summary>
     internal const int StaticSettings = 13;
 
+    /// <summary>A restore keeps the rules of the cluster that it replaces, and a site switch can be undone.</summary>
+    internal const int ReviewedMoves = 13;
+
     /// <summary>A virtual host has a default queue type, a description and tags.</summary>
     internal const int DefaultQueueTypes = 13;
 

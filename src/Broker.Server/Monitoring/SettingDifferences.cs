@@ -34,13 +34,28 @@ internal sealed class SettingDifferences(IClusterView cluster, LiveOptions optio
                select Describe(setting, byValue),
         ];
         if (differences is [])
-            return null;
+            return DescribeInherited(image, StaticValues.KeepingMost([.. brokers.Values]));
 
         BrokerId[] stopped = [.. brokers.Keys.Where(id => id != cluster.Self && !cluster.IsAlive(id))];
         return $"the brokers were started with different settings: {string.Join(", ", differences)}. "
             + "Correct the configuration of the brokers that are wrong, and restart them."
             + (stopped is [] ? "" : " A stopped broker counts until it restarts with other settings or is "
                 + $"unregistered: {NamesOf(stopped)}.");
+    }
+
+    private static string? DescribeInherited(ClusterImage image, StaticValues own)
+    {
+        StaticValues agreed = own.KeepingAlso(InheritedSettings.In(image));
+        string[] inForce =
+        [
+            .. from setting in own.KeepingLessThan(agreed)
+               where DynamicSettings.ValueIn(image, BrokerId.None, setting.Key) is null
+               select $"{setting.Key} ({Show(setting, agreed[setting])}, not {Show(setting, own[setting])})",
+        ];
+        return inForce is [] ? null
+            : $"settings of the cluster that this one replaced still apply, because they keep more data: "
+                + $"{string.Join(", ", inForce)}. Add them to the configuration of the brokers. To use the brokers' "
+                + $"own values instead, delete the config {InheritedSettings.Key} with `broker cluster config`.";
     }
 
     private static string Describe(SettingDeclaration setting, ILookup<string, BrokerId> byValue)

@@ -146,9 +146,18 @@ internal sealed class ChangeReviewer(
         BrokerOptions own = options.StaticAt(before) with { Id = ProposedRecords.BrokerOf(change) };
         return from key in change.Configs!.Keys
                let setting = DynamicSettings.Find(key)
-               let description = setting?.DescribeLoss(ValueOf(setting, before), ValueOf(setting, after))
+               from description in key == InheritedSettings.Key
+                   ? LossesOfInherited()
+                   : [setting?.DescribeLoss(ValueOf(setting, before), ValueOf(setting, after))]
                where description is not null
                select new DiscardedData(description, key);
+
+        IEnumerable<string?> LossesOfInherited()
+        {
+            (StaticValues old, StaticValues now) =
+                (StaticValues.Of(options.At(before)), StaticValues.Of(options.At(after)));
+            return now.KeepingLessThan(old).Select(each => each.Role.Discards!.Loss(old[each], now[each]));
+        }
 
         string? ValueOf(DynamicSetting setting, ClusterImage image) =>
             ConfigSynonym.Of(setting.Definition, own, image).Select(at => at.ValueFor(setting.Key)).FirstOrDefault();

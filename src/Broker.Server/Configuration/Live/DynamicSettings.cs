@@ -22,6 +22,7 @@ public static class DynamicSettings
     internal static readonly IReadOnlyList<DynamicSetting> MetadataOnly =
     [
         DynamicSetting.StoredOnly(TopicDefaultSetting.Racks, DynamicScope.ClusterWide(FeatureLevel.LeaderRacks)),
+        DynamicSetting.StoredOnly(InheritedSettings.Setting, DynamicScope.ClusterWide(FeatureLevel.ReviewedMoves)),
         Throttle(ReplicationThrottles.LeaderRate, "Bytes per second that this broker's throttled leaders send."),
         Throttle(
             ReplicationThrottles.FollowerRate,

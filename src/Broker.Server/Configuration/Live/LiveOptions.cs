@@ -7,7 +7,7 @@ namespace Broker.Server.Configuration.Live;
 /// <summary>
 /// A broker's effective options. Per-broker dynamic configs override cluster-wide ones, which override the static
 /// configuration. Of a static setting that can discard data, the value that keeps the most among the registered brokers
-/// applies. Any thread.
+/// and the <see cref="InheritedSettings"/> applies. Any thread.
 /// </summary>
 public sealed class LiveOptions(BrokerOptions own)
 {
@@ -77,6 +77,8 @@ public sealed class LiveOptions(BrokerOptions own)
 
         Reading reading = Read(image);
         string value = reading.Agreed[setting];
+        if (InheritedSettings.In(image).GetValueOrDefault(setting.Key) == value)
+            return $"{setting.Key}={rule.Show(value)} ({InheritedSettings.Key})";
         string source = value == StaticValues.DefaultOf(setting) ? "default" : reading.ByBroker
             .Where(each => each.Value[setting] == value).OrderBy(each => each.Key != own.Id)
             .Select(each => $"static setting of broker {each.Key}").FirstOrDefault("static settings of all brokers");
@@ -111,7 +113,7 @@ public sealed class LiveOptions(BrokerOptions own)
                 unknown.Add(broker.Id);
         }
 
-        var agreed = StaticValues.KeepingMost(byBroker.Values);
+        var agreed = StaticValues.KeepingMost(byBroker.Values).KeepingAlso(InheritedSettings.In(image));
         if (last is not null && last.Sources.Configs == sources.Configs && last.Agreed.DiscardsLike(agreed))
             return last with { Sources = sources, ByBroker = byBroker, Unknown = unknown };
         BrokerOptions options = agreed.ApplyTo(own);
@@ -120,7 +122,7 @@ public sealed class LiveOptions(BrokerOptions own)
     }
 
     // A value that this version cannot parse was set by a newer one that allows more, and is ignored.
-    private static BrokerOptions WithDynamic(BrokerOptions start, ClusterImage image, BrokerId broker) =>
+    internal static BrokerOptions WithDynamic(BrokerOptions start, ClusterImage image, BrokerId broker) =>
         image.ConfigsOf(BrokerId.None).Concat(image.ConfigsOf(broker)).Aggregate(
             start, (options, config) => DynamicSettings.Find(config.Key)?.Set(options, config.Value) ?? options);
 

@@ -59,6 +59,17 @@ internal sealed class StaticValues(IReadOnlyDictionary<string, string> nonDefaul
         .Select(each => (each.Key, Value: brokers.Select(one => one[each]).Aggregate(each.Role.Discards!.KeepingMore)))
         .Where(each => each.Value != Defaults[each.Key]).ToDictionary());
 
+    /// <summary>These values, or the given ones where those keep more. Only of the settings that can discard.</summary>
+    public StaticValues KeepingAlso(IReadOnlyDictionary<string, string> others) => others.Count == 0
+        ? this
+        : KeepingMost([this, new(Discarding.ToDictionary(
+            each => each.Key, each => others.GetValueOrDefault(each.Key, this[each])))]);
+
+    /// <summary>The settings by which these values may discard data that the earlier ones keep.</summary>
+    public IEnumerable<SettingDeclaration> KeepingLessThan(StaticValues earlier) => Discarding.Where(
+        each => this[each] != earlier[each] && each.Role.Discards!.Loss(earlier[each], this[each]) is not null
+            && each.Role.Discards.KeepingMore(earlier[each], this[each]) != this[each]);
+
     public bool DiscardsLike(StaticValues other) => Discarding.All(each => this[each] == other[each]);
 
     /// <summary>Applies the values that can discard. An option that has its value keeps its precision.</summary>
