@@ -45,6 +45,7 @@ namespace Broker.Server;
 //   record this run            so that peers can tell this data directory from an older copy
 //   agree on the cluster time  before anything is timestamped or expired
 //   start the replicas         not earlier: an older image would make valid replicas look stray
+//   confirm the site           a switch can be undone until its new cluster has come this far
 //   serve clients              ready once every partition that this broker leads can serve requests
 
 /// <summary>One broker: composes its components and runs them from startup to controlled shutdown.</summary>
@@ -52,6 +53,7 @@ public sealed class BrokerNode
 {
     private readonly BrokerOptions _options;
     private readonly BrokerEnvironment _environment;
+    private readonly IPeerNetwork _plainNetwork;
     private readonly ClusterClock _clock;
     private readonly ILogger _logger;
     private readonly PartitionLoggers _loggers;
@@ -78,6 +80,7 @@ public sealed class BrokerNode
                 DiskLoops = environment.Replicas.DiskLoops,
             });
         environment.Scheduler.UseNetworkThreads(_options.Threads.Network);
+        _plainNetwork = environment.PeerNetwork;
         Security = new NodeSecurity(_options, environment, () => Cluster!);
         _loggers = new PartitionLoggers(
             environment.Loggers,
@@ -292,8 +295,10 @@ public sealed class BrokerNode
         using var metrics = new NodeMetrics(_options, _environment);
         metrics.ObserveHealth(health);
         await Task.Yield();
+        var probe = new HostProbe(_options, _environment, _plainNetwork, Security);
         await site.WaitUntilActiveAsync(
-            new(_environment, Clients, health, metrics.Meter, problem => _standbyProblem = new(problem), Fail), stop);
+            new(_environment, Clients, health, metrics.Meter, probe, problem => _standbyProblem = new(problem), Fail),
+            stop);
         _standbyProblem = null;
     }
 
@@ -487,6 +492,8 @@ public sealed class BrokerNode
         var recoveryFiles = new RecoveryFiles(_environment.Files, parts.Directory.Root);
         work.Add(new VoterRestoration(recoveryFiles, parts.Log, _environment.Time).RunAsync);
         await replicas.Reconciler.Settled.OrCancelledAsync(stop);
+        if (_options.Site.Name is not null)
+            await parts.Extensions.Find<ISiteMember>()!.WaitUntilConfirmedAsync(stop);
         Readiness = new NodeReadiness(
             parts.Health, Disk, control, replicas.Host, replicas.Reconciler.Quarantine, rejoined, _environment.Time);
         work.Add(Readiness.RunAsync);

@@ -20,6 +20,7 @@ internal sealed class TieringExtension(ExtensionContext context, Func<string, IO
 {
     private BackupService? _backups;
     private SiteMember? _site;
+    private ActiveSite? _active;
 
     public IBackupCatalog? Catalog { get; private set; }
 
@@ -30,6 +31,8 @@ internal sealed class TieringExtension(ExtensionContext context, Func<string, IO
         _site = new SiteMember(context.Options, store);
         return _site.WaitUntilActiveAsync(host, stop);
     }
+
+    public Task WaitUntilConfirmedAsync(CancellationToken stop) => _active!.WaitUntilConfirmedAsync(stop);
 
     public void Attach(StorageHost host)
     {
@@ -50,14 +53,17 @@ internal sealed class TieringExtension(ExtensionContext context, Func<string, IO
         };
         var store = new OwnedStore(new OriginStore(own, Open), ownership);
         StoreMonitor.Register(statistics, ownership, host.Meter, host.Health);
+        var repairs = new RepairRequests();
+        _backups = new BackupService(host, store, repairs);
+        _active = _site?.Attach(host, ownership, _backups);
         host.Run(async stop =>
         {
             using (store)
+            {
+                await (_active?.InheritStoreAsync(stop) ?? Task.CompletedTask);
                 await ownership.RunAsync(stop);
+            }
         });
-        var repairs = new RepairRequests();
-        _backups = new BackupService(host, store, repairs);
-        _site?.Attach(host, ownership, _backups);
 
         var uploads =
             new UploadService(host, store, new OwnedStore(own, ownership), ownership, repairs, _backups.Horizon);

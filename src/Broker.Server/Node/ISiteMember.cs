@@ -12,6 +12,9 @@ internal interface ISiteMember
     /// directory. Until then, the host is a standby.
     /// </summary>
     Task WaitUntilActiveAsync(SiteHost host, CancellationToken stop);
+
+    /// <summary>Called once the broker has opened its replicas. Returns once it may serve clients.</summary>
+    Task WaitUntilConfirmedAsync(CancellationToken stop);
 }
 
 /// <summary>What a broker offers to its <see cref="ISiteMember"/>.</summary>
@@ -20,4 +23,4 @@ internal interface ISiteMember
 /// <param name="Fail">Ends the broker, also after the wait.</param>
 internal sealed record SiteHost(
     BrokerEnvironment Environment, ClientAccess Clients, HealthConditions Health, BrokerMeter Meter,
-    Action<string?> Report, Action<Exception> Fail);
+    HostProbe Probe, Action<string?> Report, Action<Exception> Fail);

@@ -136,7 +136,7 @@ internal sealed class NodePeers : IAsyncDisposable
         return threads.ScalesWithHost ? (int)Math.Clamp(Math.Min(threads.GroupLoops / 4, affordable), 1, 8) : 1;
     }
 
-    private static PeerMeshOptions MeshOptionsOf(PeerMeshOptions nominal, BrokerOptions options) => nominal with
+    internal static PeerMeshOptions MeshOptionsOf(PeerMeshOptions nominal, BrokerOptions options) => nominal with
     {
         // A forwarded request, or a batch that an older broker appended, can be as large as a client's request.
         MaxFrameBytes = Math.Max(nominal.MaxFrameBytes, options.Requests.MaxRequestBytes + (1 << 20)),

@@ -128,6 +128,10 @@ internal sealed partial class NodeSecurity
     /// <summary>Of the listeners' certificates and their CAs; null without TLS.</summary>
     public DateTimeOffset? FirstExpiry => _endpoints.Min(each => (DateTimeOffset?)each.Store.Current.Expiry);
 
+    /// <inheritdoc cref="CertificateStore.Problems"/>
+    public IEnumerable<(string Kind, string Text)> CertificateProblems =>
+        _endpoints.SelectMany(each => each.Store.Problems);
+
     private void PublishExpiry(Meter meter, BrokerId broker) => meter.CreateObservableGauge(
         "broker.tls.certificate.expiry",
         () => _endpoints.Select(endpoint => new Measurement<long>(

@@ -12,6 +12,9 @@ internal sealed class BackupArchive(IObjectStore store)
 {
     private const string Points = "backup/points/";
 
+    /// <summary>Twenty minutes of a site's points. More than that is an outage, not a lag between regions.</summary>
+    public const int MaxUnreadable = 240;
+
     public IObjectStore Store => store;
 
     public PackCache? Packs { get; init; }
@@ -53,6 +56,21 @@ internal sealed class BackupArchive(IObjectStore store)
         foreach ((long number, _) in Enumerable.Reverse(await ListPointsAsync(cancellation)))
             point ??= await FindPointAsync(number, cancellation);
         return point;
+    }
+
+    /// <summary>Like <see cref="FindReadableAsync"/>, and also skips the points that the store cannot deliver.</summary>
+    public async Task<BackupPoint?> FindDeliveredAsync(CancellationToken cancellation)
+    {
+        foreach ((long number, _) in Enumerable.Reverse(await ListPointsAsync(cancellation)).Take(MaxUnreadable))
+        {
+            StoreResult<byte[]> read = await store.WithoutLongRetries.GetAsync(KeyOf(number), cancellation);
+            if (read.IsOk && PointCodec.Decode(read.Value, NameOf(KeyOf(number))) is { } point)
+                return point;
+            if (!read.IsOk && !read.IsUnreadable)
+                break;
+        }
+
+        return await FindReadableAsync(cancellation);
     }
 
     /// <param name="number">Null for the latest point.</param>

@@ -215,8 +215,16 @@ internal sealed class BackupService : IBackupCluster
                 throw new BackupException("Backups need a newer feature level: run 'broker cluster finalize'.");
 
             long latest = await _archive.LatestNumberAsync(stopping);
+            TimeSpan failing = _failingSince is { } since ? _time.GetElapsedTime(since) : TimeSpan.Zero;
+
+            // The last points of a lost predecessor may stay unreadable, which must not stop this cluster's backups.
             if (_latest?.Number != latest)
-                _latest = latest == 0 ? null : await _archive.FindReadableAsync(stopping);
+            {
+                _latest = latest == 0 ? null
+                    : failing >= CarryDelay && _latestOwn is null ? await _archive.FindDeliveredAsync(stopping)
+                    : await _archive.FindReadableAsync(stopping);
+            }
+
             if (_latest?.Cluster == _host.Cluster.Image.ClusterId)
                 _monitor.Learn((_latestOwn = _latest).Time);
             else if (_latest is not null)
@@ -225,7 +233,6 @@ internal sealed class BackupService : IBackupCluster
             // Below this level the other brokers learn of no lost objects, so they must reuse nothing.
             bool isVerified = _host.Cluster.Image.Level >= FeatureLevel.VerifiedBackups;
             BackupPoint? previous = !isVerified && _latest?.Objects.Any(_repairs.IsLost) == true ? null : _latest;
-            TimeSpan failing = _failingSince is { } since ? _time.GetElapsedTime(since) : TimeSpan.Zero;
 
             // An earlier point than the latest may have lost objects, so it serves only to carry partitions.
             if (previous is { IsComplete: true } && previous.Number != latest && failing < CarryDelay)

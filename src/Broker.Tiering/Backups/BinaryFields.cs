@@ -84,6 +84,26 @@ internal static class BinaryFields
     public static ImmutableArray<T> ReadList<T>(this BinaryReader reader, Func<T> read) =>
         [.. Enumerable.Range(0, reader.Read7BitEncodedInt()).Select(_ => read())];
 
+    /// <summary>Whether fields follow that a later version appended. Earlier versions ignore them.</summary>
+    public static bool HasMore(this BinaryReader reader) => reader.BaseStream.Position < reader.BaseStream.Length;
+
+    public static void WriteSettings(this BinaryWriter writer, IReadOnlyDictionary<string, string> settings) =>
+        writer.WriteList(settings.OrderBy(each => each.Key, StringComparer.Ordinal), each =>
+        {
+            writer.Write(each.Key);
+            writer.Write(each.Value);
+        });
+
+    public static ImmutableSortedDictionary<string, string> ReadSettings(this BinaryReader reader) =>
+        reader.ReadList(() => KeyValuePair.Create(reader.ReadString(), reader.ReadString()))
+            .ToImmutableSortedDictionary(StringComparer.Ordinal);
+
+    public static void WriteBrokers(this BinaryWriter writer, IEnumerable<BrokerId> brokers) =>
+        writer.WriteList(brokers, broker => writer.Write(broker.Value));
+
+    public static ImmutableArray<BrokerId> ReadBrokers(this BinaryReader reader) =>
+        reader.ReadList(() => new BrokerId(reader.ReadInt32()));
+
     public static void WritePartitionId(this BinaryWriter writer, PartitionId id)
     {
         writer.WriteGuid(id.Topic.Value);

@@ -4,6 +4,7 @@ using Broker.Metadata;
 using Broker.Model;
 using Broker.Server;
 using Broker.Server.Configuration;
+using Broker.Server.Configuration.Live;
 using Broker.Server.Recovery;
 using Broker.Storage;
 using Broker.Tiering.Backups;
@@ -58,6 +59,9 @@ internal sealed class ClusterRestore
 
     // The owner is a restored cluster that started without this broker.
     private bool _isLate;
+
+    // The promotion can be undone, so the prefix stays with the old cluster.
+    private bool _isProvisional;
 
     private ClusterRestore(
         BrokerOptions options,
@@ -124,7 +128,10 @@ internal sealed class ClusterRestore
         Takeover takeover, CancellationToken cancellation)
     {
         RestoreRequest request = new() { Force = true, AcceptsLoss = takeover.AcceptsLoss };
-        var restore = new ClusterRestore(options, environment, store, store, request);
+        var restore = new ClusterRestore(options, environment, store, store, request)
+        {
+            _isProvisional = takeover.IsProvisional,
+        };
         BackupPoint point = await restore._source.ReadPointAsync(takeover.Restore.Point, cancellation);
         restore._source = new BackupArchive(store) { Packs = new PackCache(store, point.Number) };
         restore.Plan = new RestorePlan(takeover.Restore, point);
@@ -143,6 +150,7 @@ internal sealed class ClusterRestore
             if (Objection is not null && !_request.Force)
                 throw new BackupException(Objection);
             RequireProof();
+            RequireSameRules();
             CheckSpace();
             if (await MayTakeOverAsync(waiting, cancellation)
                 && (!IsNew || await _restores.TryCreateAsync(Plan.Record, cancellation)))
@@ -170,7 +178,7 @@ internal sealed class ClusterRestore
         }
 
         // The claim is read first: a broker that restores concurrently creates the record before it changes the claim.
-        StoreClaim? claim = (await StoreOwnership.ReadAsync(_store, cancellation)).OrThrow();
+        StoreClaim? claim = await StoreOwnership.ReadAfterLossAsync(_store, long.MaxValue, cancellation);
         RestoreRecord? last = await _restores.LatestAsync(cancellation);
         RestoreRecord? begun = FindBegun(last);
         if (begun is not null && !IsComplete && await _restores.IsAbandonedAsync(begun, cancellation))
@@ -190,6 +198,8 @@ internal sealed class ClusterRestore
         if (begun is not null && !matches)
             throw new BackupException($"{Describe(begun)} To start over, empty {_root} and add --force.");
 
+        if (!matches && await new IntactPoints(_source).CheckAsync(_request.Point, cancellation) is { } unreadable)
+            throw new BackupException($"Cannot restore: {unreadable.Advice}.");
         BackupPoint point = await _source.ReadPointAsync(matches ? open!.Point : _request.Point, cancellation);
         (IsNew, Objection, _isLate) = (!matches, null, false);
         Owner = IsComplete || (matches && claim?.Cluster == open!.Cluster) ? null : claim;
@@ -211,7 +221,8 @@ internal sealed class ClusterRestore
         DateTimeOffset now = _environment.Time.GetUtcNow();
         int generation = 1 + Math.Max(last?.Generation ?? 0, origin?.Generation ?? 0);
         var cluster = ClusterId.New(_environment.Random);
-        var record = new RestoreRecord(generation, cluster, now, Source, _request.Point, brokers, voters);
+        var record = new RestoreRecord(generation, cluster, now, Source, _request.Point, brokers, voters)
+            .WithHosts([RestoreHost.Of(_options)], point.DecodeImage());
         Plan = new RestorePlan(record with { FormerClaim = claim?.Generation ?? 0 }, point);
         if (open is not null)
             Objection = $"{Describe(open)} To abandon it, add --force.";
@@ -267,13 +278,11 @@ internal sealed class ClusterRestore
     // A broker that has finished may have voted since, and must not get the restore's state a second time.
     private async Task<bool> IsOpenAsync(RestoreRecord record, CancellationToken cancellation)
     {
-        if (await _restores.IsAbandonedAsync(record, cancellation))
+        if ((await new BackupArchive(_store).FindDeliveredAsync(cancellation))?.Cluster == record.Cluster
+            || await _restores.IsAbandonedAsync(record, cancellation))
+        {
             return false;
-
-        var archive = new BackupArchive(_store);
-        long latest = await archive.LatestNumberAsync(cancellation);
-        if (latest > 0 && (await archive.FindPointAsync(latest, cancellation))?.Cluster == record.Cluster)
-            return false;
+        }
 
         int finished = 0;
         foreach (BrokerId broker in record.Brokers)
@@ -307,6 +316,21 @@ internal sealed class ClusterRestore
             $"Backup point {point.Number} may hold a part of a transaction or lack schemas, because partitions had no "
             + "leader. To restore it, add --accept-data-loss."
             + (point.LastComplete is { } complete ? $" For the last complete point, add --point {complete}." : ""));
+    }
+
+    // The plan knows only the configuration of the broker that began the restore.
+    private void RequireSameRules()
+    {
+        if (_request.AcceptsLoss || Plan.Record.Hosts is not [var first, ..]
+            || RestoredRules.Inherited(Plan.Original, Plan.Record with { Hosts = [RestoreHost.Of(_options)] })
+                .Except(RestoredRules.Inherited(Plan.Original, Plan.Record)).ToArray() is not [_, ..] missing)
+        {
+            return;
+        }
+
+        throw new BackupException(
+            $"Broker {_options.Id} would delete data that the old cluster and broker {first.Broker} keep. Set "
+            + $"{InheritedSettings.Format(missing)} in its configuration, or add --accept-data-loss.");
     }
 
     // They do not stop the restore: the manifest keeps listing such an object, so it can still be put back.
@@ -354,9 +378,9 @@ internal sealed class ClusterRestore
             throw new BackupException($"{_root} has joined cluster {directory.Cluster} meanwhile.");
 
         // The prefix may have changed hands since the plan. Only the current restore may fence its owner.
-        StoreClaim? claim = (await StoreOwnership.ReadAsync(_store, cancellation)).OrThrow();
+        StoreClaim? claim = await StoreOwnership.ReadAfterLossAsync(_store, record.FormerClaim, cancellation);
         if ((await _restores.LatestAsync(cancellation))?.Cluster != record.Cluster
-            || await _restores.IsAbandonedAsync(record, cancellation))
+            || (!_isProvisional && await _restores.IsAbandonedAsync(record, cancellation)))
         {
             throw Abandoned();
         }
@@ -374,7 +398,7 @@ internal sealed class ClusterRestore
             await new BackupArchive(_store).WriteMarkAsync(RemoteKeys.CopiesOrigin, Plan.Point.Number, cancellation);
         }
 
-        if (claim?.Cluster != record.Cluster)
+        if (claim?.Cluster != record.Cluster && !_isProvisional)
             (await StoreOwnership.TransferAsync(_store, record.Cluster, cancellation)).ThrowIfFailed();
         long number = record.Point ?? (await _source.ReadPointAsync(null, cancellation)).Number;
         record = await _restores.MarkTransferredAsync(record with { Point = number }, cancellation);

@@ -39,7 +39,7 @@ internal static class OwnerWatch
         {
             TimeSpan left = wait - time.GetElapsedTime(begun);
             bool hasWritten = await archive.LatestNumberAsync(cancellation) > point;
-            StoreClaim? claim = (await StoreOwnership.ReadAsync(store, cancellation)).OrThrow();
+            StoreClaim? claim = await StoreOwnership.ReadAfterLossAsync(store, owner.Generation, cancellation);
             if (claim is null || claim.Cluster != owner.Cluster)
                 return OwnerState.Replaced;
             if (hasWritten || claim.Generation != owner.Generation)

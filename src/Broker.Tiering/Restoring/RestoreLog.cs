@@ -23,6 +23,12 @@ internal sealed class RestoreLog(IObjectStore store)
         return key is null ? null : await ReadAsync(key, cancellation);
     }
 
+    /// <summary>Reads no object. 0 if there was no restore.</summary>
+    public async Task<int> LatestGenerationAsync(CancellationToken cancellation) =>
+        (await store.ListAllAsync(Prefix, cancellation)).OrThrow()
+            .Select(each => int.TryParse(each.Key[Prefix.Length..].Split('/')[0], out int generation) ? generation : 0)
+            .DefaultIfEmpty().Max();
+
     /// <summary>False if another broker has created a record of this generation first.</summary>
     public async Task<bool> TryCreateAsync(RestoreRecord record, CancellationToken cancellation)
     {
@@ -37,7 +43,7 @@ internal sealed class RestoreLog(IObjectStore store)
     {
         // The mark is read first, so that the claim cannot be from before the transfer.
         bool wasTransferred = await ExistsAsync(FolderOf(record) + TransferredName, cancellation);
-        StoreClaim? claim = (await StoreOwnership.ReadAsync(store, cancellation)).OrThrow();
+        StoreClaim? claim = await StoreOwnership.ReadAfterLossAsync(store, record.FormerClaim, cancellation);
         if (claim is null || claim.Cluster == record.Cluster)
             return false;
         if (wasTransferred)

@@ -25,7 +25,8 @@ internal static class RestoreNeed
                 return $"{root} belongs to cluster {directory.Cluster}";
         }
 
-        return (await StoreOwnership.ReadAsync(store, cancellation)).OrThrow() is { IsTransfer: false } owner
+        return await StoreOwnership.ReadAfterLossAsync(store, long.MaxValue, cancellation)
+                is { IsTransfer: false } owner
             && (await new RestoreLog(store).LatestAsync(cancellation))?.Cluster == owner.Cluster
             && await OwnerWatch.WatchAsync(store, owner, environment.Time, environment.Random, waiting, cancellation)
                 == OwnerState.Running

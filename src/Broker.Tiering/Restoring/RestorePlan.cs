@@ -1,8 +1,8 @@
 using System.Collections.Immutable;
-using System.Globalization;
 using Broker.Metadata;
 using Broker.Model;
 using Broker.Server.Configuration;
+using Broker.Server.Configuration.Live;
 using Broker.Tiering.Backups;
 
 namespace Broker.Tiering.Restoring;
@@ -25,13 +25,18 @@ internal sealed class RestorePlan
     private static readonly TimeSpan ExtensionMargin = TimeSpan.FromHours(1);
 
     private readonly long _index;
-    private int _placed;
 
     public RestorePlan(RestoreRecord record, BackupPoint point)
     {
         (Record, Point, Original) = (record, point, point.DecodeImage());
         _index = Original.Index + IndexGap;
-        ImmutableSortedDictionary<string, string> configs = Original.ConfigsOf(BrokerId.None);
+        FormerLayout former = record.Hosts.IsEmpty ? FormerLayout.None : FormerLayout.Decode(Original.FormerLayout);
+        bool returns = former.Site.Length > 0 && former.Site == SiteOf(record.Hosts[0].Settings.NonDefault);
+        var placement = new RestoredPlacement(record, Original, former, returns);
+        var brokerConfigs = RestoredRules.ConfigsAfter(
+            Original, record, returns ? former.BrokerConfigs : FormerLayout.None.BrokerConfigs);
+        ImmutableSortedDictionary<string, string> configs =
+            brokerConfigs.GetValueOrDefault(BrokerId.None) ?? ClusterImage.Empty.ConfigsOf(BrokerId.None);
         if ((RetentionExtension = ExtensionFor(configs)) is { } extension)
             configs = configs.SetItem(BackupSettings.RetentionExtension.Key, $"{(long)extension.TotalMilliseconds}");
         Image = Original with
@@ -44,11 +49,10 @@ internal sealed class RestorePlan
             NextProducerId = Math.Max(Original.NextProducerId + ProducerIdGap, record.Generation * ProducerIdFloor),
             RemoteStorageClaim = null,
             Brokers = Original.Brokers.Clear(),
-            BrokerConfigs = configs.IsEmpty
-                ? Original.BrokerConfigs.Clear()
-                : Original.BrokerConfigs.Clear().Add(BrokerId.None, configs),
+            BrokerConfigs = configs.IsEmpty ? brokerConfigs : brokerConfigs.SetItem(BrokerId.None, configs),
             Topics = Original.Topics.SetItems(
-                [.. Original.Topics.Values.Select(topic => KeyValuePair.Create(topic.Name, Place(topic)))]),
+                [.. Original.Topics.Values.Select(topic => KeyValuePair.Create(topic.Name, Place(topic, placement)))]),
+            FormerLayout = record.Hosts.IsEmpty ? null : LayoutOf(Original, placement).Encode(),
         };
     }
 
@@ -63,6 +67,12 @@ internal sealed class RestorePlan
 
     /// <summary>Null unless the point is so old that retention would delete much of it at once.</summary>
     public TimeSpan? RetentionExtension { get; }
+
+    /// <summary>The new cluster's <see cref="InheritedSettings"/>; null if it has none.</summary>
+    public string? Inherited => Image.ConfigsOf(BrokerId.None).GetValueOrDefault(InheritedSettings.Key);
+
+    /// <summary>False for a backup without static settings, whose rules the restore cannot keep.</summary>
+    public bool KnowsOldSettings => RestoredRules.AgreedIn(Original) is not null;
 
     public StoredMetadata Metadata => new(Image, (long)Record.Generation * TermFloor, Record.Voters);
 
@@ -87,38 +97,35 @@ internal sealed class RestorePlan
         return earlier + TimeSpan.FromMilliseconds(age) + ExtensionMargin;
     }
 
-    private TopicImage Place(TopicImage topic)
+    private static string SiteOf(IReadOnlyDictionary<string, string>? settings) =>
+        settings?.GetValueOrDefault(SiteSettings.Name.Key) ?? "";
+
+    private static FormerLayout LayoutOf(ClusterImage old, RestoredPlacement placement) =>
+        SiteOf(old.StaticSettings.Values.FirstOrDefault()) is [_, ..] site
+            ? new(
+                site, old.BrokerConfigs.Remove(BrokerId.None),
+                ConsistentCut.PartitionsOf(old).Select(each => (each.Id, Image: each.Topic.Partitions[each.Id.Index]))
+                    .Where(each => each.Image.IsPinned)
+                    .ToImmutableSortedDictionary(each => each.Id, each => each.Image.Target),
+                [.. placement.Lowered])
+            : FormerLayout.None with { Lowered = [.. placement.Lowered] };
+
+    private TopicImage Place(TopicImage topic, RestoredPlacement placement)
     {
-        ImmutableArray<BrokerId> brokers = Record.Brokers;
-        bool keepsReplicas = Original.Brokers.Keys.SequenceEqual(brokers);
+        (var placed, string? minInSync) = placement.Place(topic);
         List<PartitionImage> partitions = [];
-        if (Record.IsPromotion)
-            _placed = (int)(Crc32C.Compute(topic.Id.Value.ToByteArray()) % brokers.Length);
-        foreach (PartitionImage old in topic.Partitions)
+        foreach ((PartitionImage old, (ImmutableArray<BrokerId> replicas, bool isPinned)) in topic.Partitions.Zip(placed))
         {
             Term last = Point.Partitions.GetValueOrDefault(new(topic.Id, partitions.Count))?.LastTerm ?? Term.Zero;
             int term = Math.Max(Math.Max(last.Value, old.Term.Value) + TermGap, checked(Record.Generation * TermFloor));
-            bool keeps = keepsReplicas && old.Target.All(brokers.Contains);
-            ImmutableArray<BrokerId> replicas = keeps
-                ? old.Target
-                : [.. Enumerable.Range(_placed++, Math.Min(old.Target.Length, brokers.Length))
-                    .Select(place => brokers[place % brokers.Length])];
-            var placed = new PartitionImage(replicas, BrokerId.None, new Term(term), [], _index);
-            partitions.Add(placed with { IsPinned = keeps && old.IsPinned });
+            partitions.Add(new(replicas, BrokerId.None, new Term(term), [], _index) { IsPinned = isPinned });
         }
 
         // Throttles name replicas of the lost cluster.
-        ImmutableSortedDictionary<string, string> configs = topic.Configs
+        ImmutableSortedDictionary<string, string> configs = topic.Configs.Remove(TopicConfigTable.MinInSyncReplicas)
             .Remove(TopicConfigTable.LeaderThrottledReplicas).Remove(TopicConfigTable.FollowerThrottledReplicas);
-        int fewest = partitions.Min(partition => partition.Replicas.Length);
-        string? minInSync = configs.GetValueOrDefault(TopicConfigTable.MinInSyncReplicas)
-            ?? Original.ConfigsOf(BrokerId.None).GetValueOrDefault(TopicConfigTable.MinInSyncReplicas);
-        if (fewest < topic.Partitions.Min(partition => partition.Target.Length)
-            && int.TryParse(minInSync, CultureInfo.InvariantCulture, out int required) && required > fewest)
-        {
-            configs = configs.SetItem(TopicConfigTable.MinInSyncReplicas, $"{fewest}");
-        }
-
+        if (minInSync is not null)
+            configs = configs.Add(TopicConfigTable.MinInSyncReplicas, minInSync);
         return new TopicImage(topic.Id, topic.Name, PartitionTable.Of(partitions), configs);
     }
 }

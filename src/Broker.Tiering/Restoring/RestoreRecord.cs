@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Broker.Metadata;
 using Broker.Model;
 using Broker.Tiering.Backups;
 
@@ -28,6 +29,12 @@ internal sealed record RestoreRecord(
     /// <summary>The offsets that each partition of an ordinary topic skips. Only in a promotion.</summary>
     public int OffsetGap { get; init; }
 
+    /// <summary>
+    /// The new brokers whose configuration was known when the restore was planned. Empty if the point's feature level
+    /// lets older releases take part, which would derive another plan.
+    /// </summary>
+    public ImmutableArray<RestoreHost> Hosts { get; init; } = [];
+
     /// <summary>The restore has taken the prefix, and its point is final. Not stored.</summary>
     public bool IsTransferred { get; init; }
 
@@ -41,15 +48,21 @@ internal sealed record RestoreRecord(
             reader.ReadTime(),
             reader.ReadString(),
             reader.ReadInt64() is > 0 and long point ? point : null,
-            reader.ReadList(() => new BrokerId(reader.ReadInt32())),
-            reader.ReadList(() => new BrokerId(reader.ReadInt32())))
+            reader.ReadBrokers(),
+            reader.ReadBrokers())
         {
             FormerClaim = reader.ReadInt64(),
         };
-        return reader.BaseStream.ReadByte() > 0
-            ? record with { IsPromotion = true, OffsetGap = reader.ReadInt32() }
-            : record;
+        return !reader.HasMore() ? record : record with
+        {
+            IsPromotion = reader.ReadBoolean(),
+            OffsetGap = reader.ReadInt32(),
+            Hosts = reader.HasMore() ? reader.ReadList(() => RestoreHost.Read(reader)) : [],
+        };
     }
+
+    public RestoreRecord WithHosts(IEnumerable<RestoreHost> hosts, ClusterImage image) =>
+        image.Level < FeatureLevel.ReviewedMoves ? this : this with { Hosts = [.. hosts.OrderBy(each => each.Broker)] };
 
     public byte[] Encode() => BinaryFields.Seal(writer =>
     {
@@ -58,12 +71,14 @@ internal sealed record RestoreRecord(
         writer.WriteTime(Time);
         writer.Write(Source);
         writer.Write(Point ?? 0);
-        writer.WriteList(Brokers, broker => writer.Write(broker.Value));
-        writer.WriteList(Voters, broker => writer.Write(broker.Value));
+        writer.WriteBrokers(Brokers);
+        writer.WriteBrokers(Voters);
         writer.Write(FormerClaim);
-        if (!IsPromotion)
+        if (!IsPromotion && Hosts.IsEmpty)
             return;
-        writer.Write(true);
+        writer.Write(IsPromotion);
         writer.Write(OffsetGap);
+        if (!Hosts.IsEmpty)
+            writer.WriteList(Hosts, host => host.Write(writer));
     });
 }

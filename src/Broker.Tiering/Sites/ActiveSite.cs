@@ -13,28 +13,22 @@ namespace Broker.Tiering.Sites;
 
 // A switch loses nothing because no client gets a response once its last point is being cut:
 //   1. The record Closing names the live brokers. Each stores it, closes its clients, and refuses all other brokers,
-//      which therefore reach no majority of any partition that the point covers. Each then waits until its partitions
-//      have committed their logs, because acks=1 acknowledges earlier.
-//   2. Once all have confirmed that, the metadata leader writes a complete backup point.
-//   3. It appends Promoting directly after that Closing. A broker serves again only after reading a later record, which
-//      has then taken that number.
+//      which therefore reach no majority of any partition that the point covers.
+//   2. Once all have confirmed that, and then committed their logs, the metadata leader writes a complete backup point.
+//   3. Each votes for the promotion, and states whether the point has all that it acknowledged; see SwitchCalls.
+//   4. The leader appends Promoting directly after that Closing. A broker that has voted serves again only after
+//      reading a later record, which has then taken that number.
+//   5. The new site's leader appends Active once its brokers have formed a cluster. Only then do they serve clients.
 // Any metadata leader continues from the newest record, so a crash at any step only repeats steps.
 
 /// <summary>The duties of the active site's metadata leader: it reports, watches the standbys, and switches.</summary>
 internal sealed partial class ActiveSite
 {
-    private const string Lagging = "lagging";
-
-    /// <summary>Sends a record. The response is the number of the newest one, or <see cref="Lagging"/>.</summary>
-    private static readonly PeerCall<ReadOnlyMemory<byte>, string> ApplyCall =
-        new(PeerMethods.ApplySiteRecord, PeerCodec.Bytes, PeerCodec.Text) { RequiredLevel = FeatureLevel.Sites };
-
-    private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(8);
     private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan SurveyInterval = TimeSpan.FromSeconds(10);
 
-    /// <summary>Clients are refused for at most this long before a switch is given up.</summary>
-    private static readonly TimeSpan ClosingTimeout = TimeSpan.FromSeconds(30);
+    /// <summary>A promoted site waits this long for all its brokers, before it serves with a majority.</summary>
+    private static readonly TimeSpan StragglerTimeout = TimeSpan.FromSeconds(10);
 
     /// <summary>A request that the site has missed must not surprise the operator later.</summary>
     private static readonly TimeSpan RequestLifetime = TimeSpan.FromMinutes(2);
@@ -45,15 +39,20 @@ internal sealed partial class ActiveSite
     private readonly HostReports _reports;
     private readonly StoreOwnership _ownership;
     private readonly BackupService _backups;
+    private readonly SwitchCalls _calls;
+    private readonly Func<IEnumerable<string>> _certificateDefects;
     private readonly HostReport _own;
     private readonly Random _random;
     private readonly ILogger _logger;
     private volatile string? _standbyProblem;
     private volatile string? _error;
+    private long? _confirmingSince;
 
     public ActiveSite(
-        StorageHost host, SiteFollower follower, SiteLog log, StoreOwnership ownership, BackupService backups)
+        StorageHost host, SiteFollower follower, SiteLog log, StoreOwnership ownership, BackupService backups,
+        Func<IEnumerable<string>> certificateDefects)
     {
+        (_calls, _certificateDefects) = (new(host, follower), certificateDefects);
         (_host, _follower, _log, _ownership, _backups) = (host, follower, log, ownership, backups);
         (_reports, _own) = (new(log.Store), HostReport.Of(host.Context.Options, HostRole.Leader));
         (_random, _logger) = (new(host.Context.Random.Next()), host.Context.Loggers.CreateLogger("Broker.Site"));
@@ -69,36 +68,57 @@ internal sealed partial class ActiveSite
     public void Start()
     {
         _follower.Identify(_host.Watch.Image, _host.Mesh);
-        _host.Mesh.Serve(ApplyCall, async (_, bytes, _) =>
-        {
-            // Storing the record blocks.
-            var record = SiteRecord.Decode(bytes.ToArray(), "A site record");
-            await Task.Yield();
-            return await ApplyAsync(record);
-        });
+        _calls.Serve();
         _host.Health.Add("site_log_unavailable", Severity.Warning, () => _follower.Problem);
         _host.Health.Add(Standby.Condition, Severity.Warning, () => Leads ? _standbyProblem : null);
         _host.Run(DecideAsync);
         _host.Run(ReportAsync);
     }
 
-    private async Task<string> ApplyAsync(SiteRecord record)
+    /// <summary>Returns once the broker may serve clients. Call it when it has opened its replicas.</summary>
+    public Task WaitUntilConfirmedAsync(CancellationToken stop)
     {
-        await _follower.ApplyAsync(record);
-        bool isDone = record.Phase != SitePhase.Closing || await TryCommitLogsAsync();
-        return isDone ? $"{_follower.Record?.Number}" : Lagging;
+        _calls.ReplicasOpened();
+        return UntilConfirmedAsync(stop);
     }
 
-    private async Task<bool> TryCommitLogsAsync()
+    /// <summary>Takes the prefix from the predecessor, once the switch that created this cluster is final.</summary>
+    public async Task InheritStoreAsync(CancellationToken stop)
     {
-        var ends = _host.Replicas.Replicas.Select(replica => (Replica: replica, End: replica.Log.NextOffset)).ToList();
-        for (long began = _host.Time.GetTimestamp(); ; await Task.Delay(SiteLog.FastPollInterval, _host.Time))
+        await UntilConfirmedAsync(stop);
+        while (_follower.Record?.Takeover is { IsProvisional: true } takeover
+            && _host.Watch.Image is { RemoteStorageClaim: null } image)
         {
-            ends.RemoveAll(each => !each.Replica.Status.IsLeader || each.Replica.HighWatermark >= each.End);
-            if (ends.Count == 0 || _host.Time.GetElapsedTime(began) > CallTimeout / 2)
-                return ends.Count == 0;
+            // Unlike a transfer, this cannot take the prefix from a later cluster.
+            StoreResult<StoreClaim?> read = await StoreOwnership.ReadAsync(_log.Store, stop);
+            if (read.IsOk && read.Value?.Cluster.Root() != takeover.FromCluster.Root())
+                return;
+            long next = 1 + (read.IsOk ? read.Value!.Generation : takeover.Restore.FormerClaim);
+            if ((await OwnerObjects.CreateAsync(_log.Store, next, image.ClusterId, 0, stop)).IsOk)
+                return;
+            await Task.Delay(RetryDelay, _host.Time, stop);
         }
     }
+
+    // A claim follows the confirmation, and reaches a broker that cannot read the store.
+    private async Task UntilConfirmedAsync(CancellationToken stop)
+    {
+        while (_follower.Record is { CanBeUndone: true } && _host.Watch.Image.RemoteStorageClaim is null
+            || _follower.Record?.RoleOf(_host.Watch.Image.ClusterId) == SiteRole.Retired)
+        {
+            await _follower.NextAsync(stop);
+        }
+    }
+
+    private HostReport Describe() => _own with
+    {
+        Staged = Now,
+        Profile = HostProfile.Of(_host.Options) with { CertificateDefects = [.. _certificateDefects().Distinct()] },
+    };
+
+    // The store's own clock dates the reports. Writing the leader's again would exceed Google's rate for one name.
+    private async Task<StandbySite[]> ReadStandbysAsync(CancellationToken stop) => StandbySite.Among(
+        await _reports.ReadAllAsync(await StoreClock.NowAsync(_log.Store, _random, stop), stop), _own.Site);
 
     private async Task ReportAsync(CancellationToken stop)
     {
@@ -110,14 +130,19 @@ internal sealed partial class ActiveSite
                     _standbyProblem = $"sites need feature level {FeatureLevel.Sites}; run `broker cluster finalize`";
                 if (!Leads || _follower.Record is null || !_follower.IsConfirmed)
                     continue;
-                await _reports.WriteAsync(_own with { Staged = Now }, stop);
+                HostReport report = Describe();
+                await _reports.WriteAsync(report, stop);
                 if (surveyedAt is { } at && _host.Time.GetElapsedTime(at) < SurveyInterval && _standbyProblem is null)
                     continue;
                 surveyedAt = _host.Time.GetTimestamp();
-                StandbySite[] sites = StandbySite.Among(await _reports.ReadAllAsync(null, stop), _own.Site);
-                string cause = sites.FirstOrDefault()?.SwitchProblem ?? "none has reported to the store";
-                _standbyProblem =
-                    sites.Any(each => each.SwitchProblem is null) ? null : $"no standby site is ready: {cause}";
+                string?[] problems =
+                [
+                    .. from site in StandbySite.Among(await _reports.ReadAllAsync(null, stop), _own.Site)
+                       let review = new SiteReview(site, _host.Watch.Image, report)
+                       select review.SwitchProblem ?? review.Shortfalls.FirstOrDefault(),
+                ];
+                _standbyProblem = problems.Contains(null) ? null
+                    : $"no standby site is ready: {problems.FirstOrDefault("none has reported to the store")}";
             }
             catch (IOException)
             {
@@ -128,19 +153,20 @@ internal sealed partial class ActiveSite
 
     private async Task DecideAsync(CancellationToken stop)
     {
-        long? closedAt = null;
         while (true)
         {
+            _calls.Observe();
             SiteRecord? record = _follower.Record;
-            closedAt = record?.Phase == SitePhase.Closing ? closedAt ?? _host.Time.GetTimestamp() : null;
-            TimeSpan closed = closedAt is { } at ? _host.Time.GetElapsedTime(at) : TimeSpan.Zero;
+            TimeSpan left = SiteFollower.ClosingTimeout - _follower.ClosedFor;
             try
             {
                 // Any broker gives up, because the site may have lost its metadata quorum.
-                if (closed > ClosingTimeout)
-                    await CancelAsync(record!, _error ?? "the metadata leader has not completed it in time", stop);
+                if (record?.Vote == ClosingVote.Abandoned)
+                    await CancelAsync(record, "the store was unreachable", stop);
+                else if (record?.Phase == SitePhase.Closing && left < TimeSpan.Zero)
+                    await CancelAsync(record, _error ?? "the metadata leader has not completed it in time", stop);
                 else if (Leads && _host.Watch.Image.Level >= FeatureLevel.Sites && _follower.IsConfirmed)
-                    await StepAsync(record, ClosingTimeout - closed, stop);
+                    await StepAsync(record, left, stop);
             }
             catch (IOException failure)
             {
@@ -171,6 +197,10 @@ internal sealed partial class ActiveSite
                 ? CancelAsync(record, objection, stop)
                 : CloseAsync(record, stop));
         }
+        else if (record is { CanBeUndone: true })
+        {
+            await ConfirmAsync(record, image, stop);
+        }
         else if (_ownership.IsOwner
             && (record?.Phase, record?.Site, record?.Lease, record?.Cluster)
                 != (SitePhase.Active, _own.Site, lease, image.ClusterId))
@@ -193,38 +223,65 @@ internal sealed partial class ActiveSite
     {
         if (Now - request.Time > RequestLifetime)
             return $"the request is from {request.Time:u}; repeat it, and check the clock of its host";
-        await _reports.WriteAsync(_own with { Staged = Now }, stop);
-        StandbySite[] sites = StandbySite.Among(await _reports.ReadAllAsync(null, stop), _own.Site);
+        StandbySite[] sites = await ReadStandbysAsync(stop);
         if (Array.Find(sites, each => each.Name == request.Target) is not { } target)
             return StandbySite.NotFound(request.Target, sites);
 
         // The point also makes the last one small.
-        return target.SwitchProblem ?? await FindUnconfirmedAsync(request, LiveBrokers, stop)
-            ?? (await TryWritePointAsync(ClosingTimeout, stop) is null ? PointProblem() : null);
+        return new SiteReview(target, _host.Watch.Image, Describe()).SwitchProblem
+            ?? FindUnconfirmed(await _calls.SendAsync(request, LiveBrokers, stop))
+            ?? (await TryWritePointAsync(SiteFollower.ClosingTimeout, stop) is null ? PointProblem() : null);
     }
 
     private async Task CompleteAsync(SiteRecord closing, TimeSpan timeout, CancellationToken stop)
     {
+        // The leader's own vote is not part of the record.
+        closing = closing with { Vote = closing.Vote == ClosingVote.None ? ClosingVote.None : ClosingVote.Undecided };
         if (closing.Participants.Except(LiveBrokers).Any())
         {
             await CloseAsync(closing, stop);
             return;
         }
 
-        if (await FindUnconfirmedAsync(closing, closing.Participants, stop) is { } unconfirmed)
-            throw new BackupException(unconfirmed);
+        // The first call closes the brokers. Only the second can find the final ends of their logs.
+        await RequireAllAsync(closing, stop);
+        await RequireAllAsync(closing, stop);
         BackupPoint point = await TryWritePointAsync(timeout, stop) ?? throw new BackupException(PointProblem());
         StandbySite[] sites = StandbySite.Among(await _reports.ReadAllAsync(null, stop), _own.Site);
         StandbySite target = Array.Find(sites, each => each.Name == closing.Target)
             ?? throw new BackupException(StandbySite.NotFound(closing.Target, sites));
-        if (target.FailoverProblem is { } problem)
+        if ((target.FailoverProblem ?? target.QuorumProblem) is { } problem)
             throw new BackupException(problem);
 
         // With the point's own time, the restore extends no retention.
         RestoreRecord restore = await _log.PlanPromotionAsync(closing, target, point, point.Time, _random, stop);
-        var takeover = new Takeover(closing.Site, closing.Cluster, IsSwitch: true, restore);
+        string doubt = _calls.FindDoubt(await RequireAllAsync(closing with { Vote = ClosingVote.Prepared }, stop));
+        var takeover = new Takeover(closing.Site, closing.Cluster, IsSwitch: doubt.Length == 0, restore)
+        {
+            Doubt = doubt,
+            IsProvisional = !restore.Hosts.IsEmpty,
+        };
         if (await _log.TryTransferAsync(closing, target.Name, takeover, point, stop) is { } promoting)
             await _follower.ApplyAsync(promoting);
+    }
+
+    /// <summary>Makes a provisional promotion final, once the new cluster could serve every partition.</summary>
+    private async Task ConfirmAsync(SiteRecord promoting, ClusterImage image, CancellationToken stop)
+    {
+        (Takeover takeover, long since) = (promoting.Takeover!, _confirmingSince ??= _host.Time.GetTimestamp());
+        HashSet<BrokerId> ready = [.. (await _calls.SendAsync(promoting, LiveBrokers, stop))
+            .Where(each => each.Value == SwitchResponse.Done).Select(each => each.Key)];
+        if (!ready.IsSupersetOf(takeover.Restore.Brokers) && !takeover.AcceptsLoss
+            && (_host.Time.GetElapsedTime(since) < StragglerTimeout || image.Topics.Values
+                .SelectMany(topic => topic.Partitions)
+                .Any(each => 2 * each.Replicas.Count(ready.Contains) <= each.Replicas.Length)))
+        {
+            return;
+        }
+
+        SiteRecord active = promoting.Next(SitePhase.Active, Now) with { Lease = _host.Context.Options.Site.Lease };
+        if (await _log.TryAppendAsync(active, stop))
+            await _calls.SendAsync(active, LiveBrokers, stop);
     }
 
     /// <summary>Returns null if no complete point was written in time. Elections can fail some attempts.</summary>
@@ -248,27 +305,31 @@ internal sealed partial class ActiveSite
     private string PointProblem() =>
         $"no complete backup point could be written. {_backups.Failure ?? "The upload is slow."}".TrimEnd(' ', '.');
 
-    private async Task<string?> FindUnconfirmedAsync(
-        SiteRecord record, IEnumerable<BrokerId> brokers, CancellationToken stop)
+    private async Task<SortedDictionary<BrokerId, SwitchResponse>> RequireAllAsync(
+        SiteRecord closing, CancellationToken stop)
     {
-        string? problem = null;
-        foreach ((BrokerId broker, Task<string?> call) in brokers.Select(id => (id, CallAsync(id))).ToArray())
-        {
-            if (await call == Lagging)
-                problem ??= $"broker {broker} has records that no majority has replicated";
-            else if (await call != $"{record.Number}")
-                problem ??= $"broker {broker} does not take part; check that it runs with site.name";
-        }
-
-        return problem;
-
-        async Task<string?> CallAsync(BrokerId broker) => broker == _own.Broker
-            ? await ApplyAsync(record)
-            : (await _host.Mesh.SendAsync(broker, ApplyCall, record.Encode(), CallTimeout, stop)).Value;
+        SortedDictionary<BrokerId, SwitchResponse> responses =
+            await _calls.SendAsync(closing, closing.Participants, stop);
+        return FindUnconfirmed(responses) is { } problem ? throw new BackupException(problem) : responses;
     }
 
+    private static string? FindUnconfirmed(SortedDictionary<BrokerId, SwitchResponse> responses) => responses
+        .Select(each => each.Value switch
+        {
+            SwitchResponse.Lagging => $"broker {each.Key} has records that no majority has replicated",
+            SwitchResponse.Absent => $"broker {each.Key} does not take part; check that it runs with site.name",
+            _ => null,
+        })
+        .FirstOrDefault(each => each is not null);
+
     private Task CloseAsync(SiteRecord record, CancellationToken stop) => AppendAsync(
-        record.Next(SitePhase.Closing, Now) with { Target = record.Target, Participants = LiveBrokers }, stop);
+        record.Next(SitePhase.Closing, Now) with
+        {
+            Target = record.Target,
+            Participants = LiveBrokers,
+            Vote = _host.Watch.Image.Level >= FeatureLevel.ReviewedMoves ? ClosingVote.Undecided : ClosingVote.None,
+        },
+        stop);
 
     private Task CancelAsync(SiteRecord record, string reason, CancellationToken stop) =>
         AppendAsync(record.Next(SitePhase.Active, Now, reason), stop);

@@ -34,6 +34,9 @@ internal sealed record HostReport(
     /// <summary>Why it could not take over at once; null if it could.</summary>
     public string? Problem { get; init; }
 
+    /// <summary>Null from a 1.3.0 host, and in place of a report that cannot be read.</summary>
+    public HostProfile? Profile { get; init; }
+
     /// <summary>By the store's clock. Not stored.</summary>
     public TimeSpan Age { get; init; }
 
@@ -61,11 +64,11 @@ internal sealed record HostReport(
         using BinaryReader? reader = BinaryFields.Unseal(bytes, name);
         return reader is null ? null : new(
             reader.ReadString(), new(reader.ReadInt32()), (HostRole)reader.ReadByte(), reader.ReadString(),
-            reader.ReadList(() => new BrokerId(reader.ReadInt32())),
-            reader.ReadList(() => new BrokerId(reader.ReadInt32())), reader.ReadList(reader.ReadString))
+            reader.ReadBrokers(), reader.ReadBrokers(), reader.ReadList(reader.ReadString))
         {
             Staged = reader.ReadTime() is var time && time != DateTimeOffset.UnixEpoch ? time : null,
             Problem = reader.ReadString() is { Length: > 0 } problem ? problem : null,
+            Profile = reader.HasMore() ? HostProfile.Read(reader) : null,
         };
     }
 
@@ -75,10 +78,11 @@ internal sealed record HostReport(
         writer.Write(Broker.Value);
         writer.Write((byte)Role);
         writer.Write(Version);
-        writer.WriteList(Brokers, broker => writer.Write(broker.Value));
-        writer.WriteList(Voters, broker => writer.Write(broker.Value));
+        writer.WriteBrokers(Brokers);
+        writer.WriteBrokers(Voters);
         writer.WriteList(Features, writer.Write);
         writer.WriteTime(Staged ?? DateTimeOffset.UnixEpoch);
         writer.Write(Problem ?? "");
+        Profile?.Write(writer);
     });
 }

@@ -1,3 +1,4 @@
+using Broker.Model;
 using Broker.Tiering.Stores;
 
 namespace Broker.Tiering.Sites;
@@ -29,16 +30,23 @@ internal sealed class HostReports(IObjectStore store)
 
     /// <summary>The reports with their ages, by site and broker.</summary>
     /// <param name="now">By the store's clock. Null for the time of the newest report, if the caller wrote one.</param>
-    public async Task<List<HostReport>> ReadAllAsync(DateTimeOffset? now, CancellationToken cancellation)
+    public Task<List<HostReport>> ReadAllAsync(DateTimeOffset? now, CancellationToken cancellation) =>
+        ReadAsync(Prefix, now, cancellation);
+
+    /// <summary>The reports of one site, with their ages since the newest of them.</summary>
+    public Task<List<HostReport>> ReadSiteAsync(string site, CancellationToken cancellation) =>
+        ReadAsync($"{Prefix}{site}/", null, cancellation);
+
+    private async Task<List<HostReport>> ReadAsync(string prefix, DateTimeOffset? now, CancellationToken cancellation)
     {
-        List<ObjectInfo> objects = (await store.ListAllAsync(Prefix, cancellation)).OrThrow();
+        List<ObjectInfo> objects = (await store.ListAllAsync(prefix, cancellation)).OrThrow();
         List<HostReport> reports = [];
         foreach (ObjectInfo each in objects)
         {
             TimeSpan age = (now ??= objects.Max(all => all.Modified)) - each.Modified;
             if (age > Retention)
                 await store.DeleteAsync(each.Key, cancellation);
-            else if (await FindAsync(each.Key, cancellation) is { } report)
+            else if (await FindListedAsync(each, age, cancellation) is { } report)
                 reports.Add(report with { Age = age > TimeSpan.Zero ? age : TimeSpan.Zero });
         }
 
@@ -47,9 +55,21 @@ internal sealed class HostReports(IObjectStore store)
 
     private static string LeaderKey(string site) => $"{Prefix}{site}/leader";
 
-    private async Task<HostReport?> FindAsync(string key, CancellationToken cancellation)
+    // The last reports of a lost site may be unreadable, and must not prevent its failover. The listing has their time.
+    private async Task<HostReport?> FindListedAsync(ObjectInfo listed, TimeSpan age, CancellationToken cancellation)
     {
-        StoreResult<byte[]> read = await store.GetAsync(key, cancellation);
-        return read.Status == StoreStatus.NotFound ? null : HostReport.Decode(read.OrThrow(), $"{store.Url}/{key}");
+        StoreResult<byte[]> read = await store.WithoutLongRetries.GetAsync(listed.Key, cancellation);
+        string site = listed.Key[Prefix.Length..].Split('/')[0];
+        return !read.IsUnreadable ? Decode(read, listed.Key)
+            : listed.Key == LeaderKey(site)
+                ? new(site, BrokerId.None, HostRole.Leader, "", [], [], []) { Staged = listed.Modified }
+            : age < HostReport.MaxAge ? await FindAsync(listed.Key, cancellation)
+            : null;
     }
+
+    private async Task<HostReport?> FindAsync(string key, CancellationToken cancellation) =>
+        Decode(await store.GetAsync(key, cancellation), key);
+
+    private HostReport? Decode(StoreResult<byte[]> read, string key) =>
+        read.Status == StoreStatus.NotFound ? null : HostReport.Decode(read.OrThrow(), $"{store.Url}/{key}");
 }

@@ -13,7 +13,8 @@ namespace Broker.Tiering.Sites;
 
 /// <summary>
 /// Finds the records that a failover has lost, in the data directories of the retired site: those after the restored
-/// point, and those of transactions that were open in it and committed later. It changes nothing.
+/// point, those of transactions that were open in it and committed later, and those that only a former leader has. It
+/// changes nothing.
 /// </summary>
 internal sealed class LostRecords
 {
@@ -30,7 +31,7 @@ internal sealed class LostRecords
             .Where(each => each.Id is not null).ToLookup(each => each.Id!.Value);
     }
 
-    /// <summary>The time of the restored point; null after a switch, which loses nothing.</summary>
+    /// <summary>The time of the restored point; null after a switch that provably lost nothing.</summary>
     public DateTimeOffset? Since => _point?.Time;
 
     /// <summary>Why the result may be incomplete. Reading adds to it.</summary>
@@ -107,6 +108,9 @@ internal sealed class LostRecords
                 if (isLost && !header.Attributes.IsControl)
                     yield return (name, entry.Payload);
             }
+
+            foreach (LogEntry entry in FindUnreplicated(id, replica))
+                yield return (name, entry.Payload);
         }
     }
 
@@ -133,6 +137,46 @@ internal sealed class LostRecords
                 : walk.Problems.FirstOrDefault(each => each.IsError)?.ToString();
             return (replica, walk.LastTerm.Value, walk.LastIndex.Value, problem);
         }
+    }
+
+    /// <summary>The batches of former leaders that a later term has replaced. <c>acks=1</c> acknowledged them.</summary>
+    private IEnumerable<LogEntry> FindUnreplicated(PartitionId id, ReplicaDirectory longest)
+    {
+        Term newest = LastTermOf(longest);
+        ReplicaDirectory[] older = [.. _replicas[id].Where(each => each != longest && LastTermOf(each) < newest)];
+        if (older.Length == 0)
+            yield break;
+
+        List<(Term Term, LogIndex First)> terms = [];
+        using (var walk = new LogWalk(_files, longest))
+        {
+            while (walk.TryStep())
+            {
+                if (terms is not [.., var last] || last.Term < walk.Entry.Term)
+                    terms.Add((walk.Entry.Term, walk.Entry.Index));
+            }
+        }
+
+        HashSet<(Term, LogIndex)> found = [];
+        foreach (LogEntry entry in older.SelectMany(replica => BatchesOf(replica, Offset.Zero)))
+        {
+            (Term term, LogIndex index) = (entry.Term, entry.Index);
+            if (terms.Exists(each => each.Term > term && each.First <= index) && found.Add((term, index))
+                && !RecordBatchHeader.Read(entry.Payload.Span).Attributes.IsTransactional)
+            {
+                yield return entry;
+            }
+        }
+    }
+
+    private Term LastTermOf(ReplicaDirectory replica)
+    {
+        using var walk = new LogWalk(_files, replica, new Offset(long.MaxValue));
+        while (walk.TryStep())
+        {
+        }
+
+        return walk.LastTerm;
     }
 
     private IEnumerable<LogEntry> BatchesOf(ReplicaDirectory replica, Offset from)

@@ -34,6 +34,10 @@ internal sealed class SiteDirectory(BrokerOptions options, BrokerEnvironment env
     public SiteRecord? Record =>
         Site.TryRead(RecordName) is { } bytes ? SiteRecord.Decode(bytes, Site.PathOf(RecordName)) : null;
 
+    private SiteRecord? RetiredBy => Site.TryRead(RecoveryFiles.Retired) is { } bytes
+        ? SiteRecord.Decode(bytes, Site.PathOf(RecoveryFiles.Retired))
+        : null;
+
     private RecoveryFiles Site => new(_files, Root, RecoveryFiles.SiteFolder);
 
     /// <summary>Empty for a new directory, which this creates. It takes the lock for a moment.</summary>
@@ -46,6 +50,22 @@ internal sealed class SiteDirectory(BrokerOptions options, BrokerEnvironment env
     public void Save(SiteRecord record) => Site.Write(RecordName, record.Encode());
 
     public void Retire(SiteRecord by) => Site.Write(RecoveryFiles.Retired, by.Encode());
+
+    /// <summary>Whether the directory has retired in a switch that this record has undone, or still allows to undo.</summary>
+    public bool IsNeededBy(SiteRecord latest) => Record is { } own && (latest.CanBeUndone
+        ? latest.Replaces(own.Cluster)
+        : RetiredBy is { CanBeUndone: true } by && by.Replaces(own.Cluster) && latest.Number > by.Number
+            && latest.RoleOf(own.Cluster) != SiteRole.Retired);
+
+    /// <summary>Lets a retired directory serve again, if the record has undone the switch that retired it.</summary>
+    public bool TryReinstate(SiteRecord record)
+    {
+        if (record.CanBeUndone || !IsNeededBy(record))
+            return false;
+        Save(record);
+        Site.Delete(RecoveryFiles.Retired);
+        return true;
+    }
 
     /// <summary>Deletes the logs, the votes and the identity. Repeat it after an interruption.</summary>
     public void Erase()

@@ -18,6 +18,10 @@ internal sealed partial class SiteFollower(
 {
     /// <summary>Without a lease, a broker serves if the store has not responded in this time.</summary>
     private static readonly TimeSpan FirstReadTimeout = TimeSpan.FromSeconds(5);
+
+    /// <summary>Clients are refused for at most this long before a switch is given up.</summary>
+    public static readonly TimeSpan ClosingTimeout = TimeSpan.FromSeconds(30);
+
     private static readonly TimeSpan WarningDelay = TimeSpan.FromSeconds(30);
 
     private readonly TimeProvider _time = host.Environment.Time;
@@ -28,6 +32,7 @@ internal sealed partial class SiteFollower(
     private volatile string? _error;
     private volatile bool _hasPolled;
     private bool _hasStarted;
+    private long? _closedAt;
     private Task _closure = Task.CompletedTask;
     private ClusterId _cluster = directory.ReadCluster();
     private ClusterId? _lineage;
@@ -44,6 +49,16 @@ internal sealed partial class SiteFollower(
         ? $"this broker would not learn of a failover: {_error ?? "the store does not respond"}"
         : null;
 
+    /// <summary>How long this broker has refused clients for a switch; zero if it does not.</summary>
+    public TimeSpan ClosedFor
+    {
+        get
+        {
+            lock (_gate)
+                return _closedAt is { } at ? _time.GetElapsedTime(at) : TimeSpan.Zero;
+        }
+    }
+
     private TimeSpan Silence => _time.GetElapsedTime(Volatile.Read(ref _confirmedAt));
 
     private bool HasLease => options.Lease > TimeSpan.Zero;
@@ -54,7 +69,9 @@ internal sealed partial class SiteFollower(
     {
         _lineage = _record?.Lineage;
         _ = GuardAsync(PollAsync);
-        TimeSpan timeout = HasLease ? Timeout.InfiniteTimeSpan : FirstReadTimeout;
+        TimeSpan timeout = HasLease ? Timeout.InfiniteTimeSpan
+            : _record?.Vote == ClosingVote.Abandoned ? SiteLog.PollInterval
+            : FirstReadTimeout;
         if (HasLease)
             host.Report("waiting for the site log, because of site.lease.ms; the broker's log has the cause");
         await _polled.UntilAsync(() => HasLease ? IsConfirmed : _hasPolled, timeout, _time, stop);
@@ -122,6 +139,10 @@ internal sealed partial class SiteFollower(
         }
     }
 
+    /// <summary>Promises not to serve again before a later record. False if the broker has given that one up.</summary>
+    /// <exception cref="IOException">The vote could not be stored.</exception>
+    public bool TryPrepare(long closing) => TryVote(closing, ClosingVote.Prepared);
+
     public void Dispose()
     {
         lock (_gate)
@@ -136,14 +157,58 @@ internal sealed partial class SiteFollower(
 
     private async Task CloseIfDueAsync()
     {
-        if (_record is not { Phase: SitePhase.Closing } closing)
+        if (_record is not { Phase: SitePhase.Closing, Vote: not ClosingVote.Abandoned } closing)
+        {
+            _closedAt = null;
             return;
+        }
+
+        if (_closedAt is null)
+        {
+            _closedAt = _time.GetTimestamp();
+            _ = GuardAsync(AbandonIfDueAsync);
+        }
 
         // A broker that is starting must not serve at all.
         if (_hasStarted && host.Clients.Reason is null)
             await host.Clients.AnnounceAsync(_time);
         await host.Clients.CloseAsync($"the site is switching to site '{closing.Target}'");
         await (_mesh?.AdmitOnlyAsync(closing.Participants) ?? Task.CompletedTask);
+    }
+
+    private bool TryVote(long closing, ClosingVote vote)
+    {
+        lock (_gate)
+        {
+            if (_stop.IsCancellationRequested || _record is not { Phase: SitePhase.Closing } record
+                || record.Number != closing)
+            {
+                return false;
+            }
+
+            if (record.Vote == ClosingVote.Undecided)
+            {
+                directory.Save(record with { Vote = vote });
+                _record = record with { Vote = vote };
+            }
+
+            return _record.Vote == vote || (_record.Vote, vote) is (ClosingVote.None, ClosingVote.Prepared);
+        }
+    }
+
+    // With a working store, a cancellation comes first.
+    private async Task AbandonIfDueAsync(CancellationToken stop)
+    {
+        await Task.Delay(ClosingTimeout + SiteLog.PollInterval, _time, stop);
+        for (; ClosedFor > ClosingTimeout; await Task.Delay(SiteLog.PollInterval, _time, stop))
+        {
+            if (TryVote(_record!.Number, ClosingVote.Abandoned))
+            {
+                host.Fail(SiteChangedException.Refusal(
+                    $"Site '{options.Name}' has given up its switch without the store, and restarts."));
+                return;
+            }
+        }
     }
 
     private async Task PollAsync(CancellationToken stop)
@@ -173,7 +238,9 @@ internal sealed partial class SiteFollower(
                 LogUnreadable(logger, _error);
             _hasPolled = true;
             _polled.Fire();
-            TimeSpan pause = _record?.IsSwitching == true ? SiteLog.FastPollInterval : SiteLog.PollInterval;
+            TimeSpan pause = _record is { IsSwitching: true } or { CanBeUndone: true }
+                ? SiteLog.FastPollInterval
+                : SiteLog.PollInterval;
             await Task.Delay(pause, _time, stop);
         }
     }

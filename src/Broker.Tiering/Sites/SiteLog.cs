@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Runtime.CompilerServices;
 using Broker.Model;
 using Broker.Tiering.Backups;
 using Broker.Tiering.Restoring;
@@ -19,6 +20,9 @@ internal sealed class SiteLog(IObjectStore store)
 
     private const string Records = "sites/log/";
     private const int MaxRecords = 500;
+
+    /// <summary>The records of one switch.</summary>
+    private const int MaxUnreadable = 5;
 
     private readonly BackupArchive _archive = new(store);
 
@@ -43,17 +47,67 @@ internal sealed class SiteLog(IObjectStore store)
         }
     }
 
-    /// <summary>The takeover that replaced a cluster; null if there is none, or it is no longer kept.</summary>
+    /// <summary>
+    /// The newest record, for an operation that replaces the active site whatever that says. If it is unreadable, the
+    /// one before stands in for it under its number.
+    /// </summary>
+    public async Task<(SiteRecord? Record, bool IsExact)> LatestAfterLossAsync(CancellationToken cancellation)
+    {
+        List<(long Number, DateTimeOffset)> kept = await _archive.ListNumbersAsync(Records, cancellation);
+        foreach ((long number, _) in Enumerable.Reverse(kept).Take(MaxUnreadable))
+        {
+            StoreResult<byte[]> read = await store.WithoutLongRetries.GetAsync(KeyOf(number), cancellation);
+            if (!read.IsUnreadable)
+            {
+                SiteRecord record = SiteRecord.Decode(read.OrThrow(), _archive.NameOf(KeyOf(number)));
+                return (record with { Number = kept[^1].Number }, number == kept[^1].Number);
+            }
+        }
+
+        return (await LatestAsync(null, cancellation), true);
+    }
+
+    /// <summary>
+    /// The takeover that replaced a cluster; null if there is none, or it is no longer kept. If a later takeover went
+    /// back to an older point, the result has that point, because the cluster's disks then hold lost records.
+    /// </summary>
     public async Task<Takeover?> FindEndAsync(ClusterId cluster, CancellationToken cancellation)
     {
-        foreach ((long number, _) in Enumerable.Reverse(await _archive.ListNumbersAsync(Records, cancellation)))
+        Takeover? oldest = null;
+        await foreach (SiteRecord record in ReadBackwardsAsync(cancellation))
         {
-            SiteRecord record = await ReadAsync(number, cancellation);
-            if (record.Replaces(cluster) || record.RoleOf(cluster) != SiteRole.Retired)
-                return record.Replaces(cluster) ? record.Takeover : null;
+            if (record.Replaces(cluster))
+                return oldest?.Restore.Point < record.Takeover!.Restore.Point ? oldest : record.Takeover;
+            if (record.RoleOf(cluster) != SiteRole.Retired)
+                break;
+            if (record.Takeover is { IsLossless: false } later && record.Phase == SitePhase.Promoting
+                && !(oldest?.Restore.Point < later.Restore.Point))
+            {
+                oldest = later;
+            }
         }
 
         return null;
+    }
+
+    /// <summary>Whether a cluster has ended in its provisional promotion, so that it never served a client.</summary>
+    public async Task<bool> HasNeverServedAsync(ClusterId cluster, CancellationToken cancellation) =>
+        await FindLastOfAsync(cluster, cancellation) is { CanBeUndone: true };
+
+    /// <summary>Makes the predecessor of a provisional promotion active again. Null if another record came first.</summary>
+    public async Task<SiteRecord?> TryUndoAsync(
+        SiteRecord promoting, string reason, DateTimeOffset now, CancellationToken cancellation)
+    {
+        Takeover takeover = promoting.Takeover!;
+        SiteRecord former = await FindLastOfAsync(takeover.FromCluster, cancellation)
+            ?? throw new BackupException($"{store.Url} lacks the last record of site '{takeover.FromSite}'.");
+
+        // The generation stays taken, because a host may still be in this promotion.
+        var restores = new RestoreLog(store);
+        await restores.TryCreateAsync(takeover.Restore, cancellation);
+        await restores.MarkTransferredAsync(takeover.Restore, cancellation);
+        SiteRecord next = (former with { Number = promoting.Number }).Next(SitePhase.Active, now, reason);
+        return await TryAppendAsync(next, cancellation) ? next : null;
     }
 
     /// <summary>False if another record has come first. After an exception, it may still take effect.</summary>
@@ -81,16 +135,16 @@ internal sealed class SiteLog(IObjectStore store)
         SiteRecord current, StandbySite target, BackupPoint point, DateTimeOffset now, Random random,
         CancellationToken cancellation)
     {
-        StoreClaim? claim = (await StoreOwnership.ReadAsync(store, cancellation)).OrThrow();
-        RestoreRecord? last = await new RestoreLog(store).LatestAsync(cancellation);
-        int generation = 1 + Math.Max(last?.Generation ?? 0, current.Takeover?.Restore.Generation ?? 0);
+        StoreClaim? claim = await StoreOwnership.ReadAfterLossAsync(store, long.MaxValue, cancellation);
+        int last = await new RestoreLog(store).LatestGenerationAsync(cancellation);
+        int generation = 1 + Math.Max(last, current.Takeover?.Restore.Generation ?? 0);
         if (generation > RestorePlan.MaxGeneration)
             throw new BackupException($"A cluster can be restored or change its site {generation - 1} times.");
-        return new(generation, ClusterId.New(random), now, "", point.Number, target.Brokers, target.Voters)
+        return new RestoreRecord(generation, ClusterId.New(random), now, "", point.Number, target.Brokers, target.Voters)
         {
             FormerClaim = claim?.Generation ?? 0,
             IsPromotion = true,
-        };
+        }.WithHosts(target.Profiles, point.DecodeImage());
     }
 
     /// <summary>Retires the cluster of the current record. Null if another record has come first.</summary>
@@ -112,7 +166,7 @@ internal sealed class SiteLog(IObjectStore store)
     /// <summary>Makes <c>broker restore</c> retire the active site, as a failover does. May be repeated.</summary>
     public async Task RecordRestoreAsync(string site, RestorePlan plan, CancellationToken cancellation)
     {
-        while (await LatestAsync(null, cancellation) is { } current
+        while ((await LatestAfterLossAsync(cancellation)).Record is { } current
             && plan.Record.Generation > (current.Takeover?.Restore.Generation ?? 0))
         {
             var takeover = new Takeover(current.Site, current.Cluster, IsSwitch: false, plan.Record);
@@ -135,6 +189,24 @@ internal sealed class SiteLog(IObjectStore store)
     private static string KeyOf(long number) => string.Create(CultureInfo.InvariantCulture, $"{Records}{number:D12}");
 
     private static string KeyOf(Takeover failover) => $"sites/points/{failover.Restore.Cluster.Value:N}";
+
+    private async Task<SiteRecord?> FindLastOfAsync(ClusterId cluster, CancellationToken cancellation)
+    {
+        await foreach (SiteRecord record in ReadBackwardsAsync(cancellation))
+        {
+            if (record.RoleOf(cluster) != SiteRole.Retired)
+                return record;
+        }
+
+        return null;
+    }
+
+    private async IAsyncEnumerable<SiteRecord> ReadBackwardsAsync(
+        [EnumeratorCancellation] CancellationToken cancellation)
+    {
+        foreach ((long number, _) in Enumerable.Reverse(await _archive.ListNumbersAsync(Records, cancellation)))
+            yield return await ReadAsync(number, cancellation);
+    }
 
     private async Task<SiteRecord> ReadAsync(long number, CancellationToken cancellation) => SiteRecord.Decode(
         (await store.GetAsync(KeyOf(number), cancellation)).OrThrow(), _archive.NameOf(KeyOf(number)));

@@ -14,6 +14,7 @@ internal sealed class SiteMember(BrokerOptions options, IObjectStore store) : ID
 {
     private readonly SiteLog _log = new(store);
     private SiteFollower? _follower;
+    private HostProbe? _probe;
 
     /// <inheritdoc cref="ISiteMember.WaitUntilActiveAsync"/>
     public async Task WaitUntilActiveAsync(SiteHost host, CancellationToken stop)
@@ -27,12 +28,18 @@ internal sealed class SiteMember(BrokerOptions options, IObjectStore store) : ID
             await new Standby(options, host, _log, directory, logger).RunAsync(stop);
         }
 
+        _probe = host.Probe;
         _follower = new SiteFollower(_log, directory, host, options.Site, logger);
         await _follower.StartAsync(stop);
     }
 
-    public void Attach(StorageHost host, StoreOwnership ownership, BackupService backups) =>
-        new ActiveSite(host, _follower!, _log, ownership, backups).Start();
+    public ActiveSite Attach(StorageHost host, StoreOwnership ownership, BackupService backups)
+    {
+        var site = new ActiveSite(
+            host, _follower!, _log, ownership, backups, () => _probe!.CertificateProblems.Select(each => each.Kind));
+        site.Start();
+        return site;
+    }
 
     public void Dispose()
     {

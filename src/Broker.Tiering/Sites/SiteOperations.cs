@@ -8,25 +8,6 @@ using Broker.Tiering.Stores;
 
 namespace Broker.Tiering.Sites;
 
-/// <summary>The sites of a prefix, as the store shows them.</summary>
-/// <param name="Leader">The last report of the active site; null if it has written none.</param>
-/// <param name="Point">The latest backup point; null if there is none.</param>
-internal sealed record SiteSurvey(SiteRecord Record, HostReport? Leader, StandbySite[] Standbys, BackupPoint? Point)
-{
-    public bool IsActiveSiteRunning => Leader is { IsCurrent: true };
-
-    /// <inheritdoc cref="SiteRecord.FindUnreported"/>
-    public string? Unreported => Record.FindUnreported(Point?.Time, Leader);
-
-    public string DescribeSilence() =>
-        $"Site '{Record.Site}' is the active one, but does not report to the store. If it is lost, name the standby "
-        + $"site{(Standbys.Length > 0 ? ": " : "")}{string.Join(", ", Standbys.Select(each => each.Name))}.";
-
-    /// <exception cref="BackupException">There is no such site.</exception>
-    public StandbySite Find(string name) => Array.Find(Standbys, each => each.Name == name)
-        ?? throw new BackupException($"Cannot move to site '{name}': {StandbySite.NotFound(name, Standbys)}.");
-}
-
 /// <param name="Point">Null for the latest.</param>
 /// <param name="Force">Fails over although the active site is running.</param>
 /// <param name="AcceptsLoss">Allows a point that is partial or unproven, or has lost objects.</param>
@@ -52,11 +33,16 @@ internal sealed class SiteOperations(IObjectStore store, TimeProvider time, Rand
 
     public async Task<SiteSurvey> SurveyAsync(CancellationToken cancellation)
     {
-        SiteRecord record = await LatestAsync(null, cancellation);
+        (SiteRecord? latest, bool isExact) = await _log.LatestAfterLossAsync(cancellation);
+        return await SurveyAsync(latest ?? throw NoSites(), cancellation) with { IsExact = isExact };
+    }
+
+    private async Task<SiteSurvey> SurveyAsync(SiteRecord record, CancellationToken cancellation)
+    {
         List<HostReport> reports = await ReadReportsAsync(cancellation);
         return new(
             record, reports.Find(each => each.Role == HostRole.Leader && each.Site == record.Site),
-            StandbySite.Among(reports, record.Site), await _archive.FindReadableAsync(cancellation));
+            StandbySite.Among(reports, record.Site), await _archive.FindDeliveredAsync(cancellation));
     }
 
     /// <summary>Returns once the site is active. Continues a change to that site that has begun.</summary>
@@ -65,7 +51,9 @@ internal sealed class SiteOperations(IObjectStore store, TimeProvider time, Rand
         while (true)
         {
             SiteSurvey survey = await SurveyAsync(cancellation);
-            SiteRecord record = survey.Record;
+            SiteRecord record = survey.IsExact ? survey.Record : await LatestAsync(null, cancellation);
+            if (!survey.IsExact || await TryReturnAsync(record, site, cancellation))
+                continue;
             if ((record.IsSwitching ? record.Target : record.Site) == site)
                 return await AwaitAsync(record, site, cancellation);
             if (FindSwitchProblem(survey, site) is { } problem)
@@ -85,7 +73,7 @@ internal sealed class SiteOperations(IObjectStore store, TimeProvider time, Rand
         { Phase: SitePhase.Promoting } other => $"site '{other.Site}' is still being promoted",
         var active when !survey.IsActiveSiteRunning =>
             $"site '{active.Site}' does not report to the store. If it is lost, run 'broker site failover'",
-        _ => survey.Find(site).SwitchProblem,
+        _ => survey.Review(survey.Find(site)).SwitchProblem,
     };
 
     /// <summary>Returns the newest record, which has no note if it was too late or no switch was running.</summary>
@@ -94,6 +82,13 @@ internal sealed class SiteOperations(IObjectStore store, TimeProvider time, Rand
         while (true)
         {
             SiteRecord record = await LatestAsync(null, cancellation);
+            if (record.CanBeUndone)
+            {
+                if (await _log.TryUndoAsync(record, reason, time.GetUtcNow(), cancellation) is { } undone)
+                    return undone;
+                continue;
+            }
+
             if (!record.IsSwitching)
                 return record with { Note = "" };
             SiteRecord cancelled = record.Next(SitePhase.Active, time.GetUtcNow(), reason);
@@ -102,9 +97,25 @@ internal sealed class SiteOperations(IObjectStore store, TimeProvider time, Rand
         }
     }
 
-    /// <summary>The point that a failover would restore.</summary>
-    public async Task<BackupPoint> FindPointAsync(SiteSurvey survey, long? number, CancellationToken cancellation) =>
-        number is null && survey.Point is { } latest ? latest : await _archive.ReadPointAsync(number, cancellation);
+    /// <summary>The point that a failover would restore, and why it is refused; null if it is not.</summary>
+    public async Task<(BackupPoint Point, string? Problem)> PlanFailoverAsync(
+        SiteSurvey survey, FailoverRequest request, CancellationToken cancellation)
+    {
+        StandbySite target = survey.Find(request.Site);
+        UnreadablePoint? unreadable = await new IntactPoints(_archive).CheckAsync(request.Point, cancellation);
+        BackupPoint point = unreadable?.Intact ?? await _archive.ReadPointAsync(request.Point, cancellation);
+        string? unforced = survey.Unreported is { } unreported ? $"{unreported}. If they are stopped, add --force"
+            : !survey.IsExact ? "the newest record of the site log cannot be read. If the active site is lost, add --force"
+            : target.QuorumProblem is { } split ? $"{split}. To fail over anyway, add --force"
+            : null;
+        string? unaccepted = FindPointProblem(point)
+            ?? (survey.Review(target).Loss is { } loss ? $"{loss}. To fail over anyway, add --accept-data-loss" : null);
+        return (
+            point,
+            target.FailoverProblem ?? (request.Force ? null : unforced)
+                ?? (request is { AcceptsLoss: true, Point: null } ? null : unreadable?.Advice)
+                ?? (request.AcceptsLoss ? null : unaccepted));
+    }
 
     /// <summary>The point that a site was, or is being, promoted from.</summary>
     public Task<BackupPoint> ReadPointAsync(Takeover takeover, CancellationToken cancellation) => takeover.IsLossless
@@ -112,7 +123,7 @@ internal sealed class SiteOperations(IObjectStore store, TimeProvider time, Rand
         : _log.ReadPointAsync(takeover, cancellation);
 
     /// <summary>Null if the point needs no consent.</summary>
-    public static string? FindPointProblem(BackupPoint point) => point.IsComplete ? null
+    private static string? FindPointProblem(BackupPoint point) => point.IsComplete ? null
         : $"backup point {point.Number} is {(point.IsUnproven ? "unproven" : "partial")}, because partitions had no "
             + "leader. To use it, add --accept-data-loss"
             + (point.LastComplete is { } complete ? $". For the last complete point, add --point {complete}" : "");
@@ -124,16 +135,16 @@ internal sealed class SiteOperations(IObjectStore store, TimeProvider time, Rand
         {
             SiteSurvey survey = await SurveyAsync(cancellation);
             SiteRecord? record = survey.Record;
-            if (record.Site != request.Site)
+            if (survey.IsExact && await TryReturnAsync(record, request.Site, cancellation))
+                continue;
+            if (record.Site != request.Site || !survey.IsExact)
             {
                 record = await TryBeginAsync(survey, request, cancellation);
             }
             else if (record is { Phase: SitePhase.Promoting, Takeover.Restore: var begun }
                 && (request.Point ?? begun.Point) != begun.Point)
             {
-                throw new BackupException(
-                    $"Site '{record.Site}' is already being promoted from point {begun.Point}. For another point, stop "
-                    + "its brokers, empty their data directories, and run 'broker restore --point' on each.");
+                record = await TryRestartAsync(record, request, cancellation);
             }
             else if (request.AcceptsLoss && record is { Phase: SitePhase.Promoting, Takeover.AcceptsLoss: false })
             {
@@ -150,11 +161,13 @@ internal sealed class SiteOperations(IObjectStore store, TimeProvider time, Rand
 
     /// <summary>Makes a retired data directory a standby's, and so deletes the records that a failover lost.</summary>
     /// <param name="erases">False only checks that it is retired.</param>
-    /// <returns>False if it belongs to no cluster.</returns>
+    /// <returns>False if it belongs to no cluster, or to one whose switch can still be undone.</returns>
     public async Task<bool> RejoinAsync(
         BrokerOptions options, BrokerEnvironment environment, bool erases, CancellationToken cancellation)
     {
         var directory = new SiteDirectory(options, environment);
+        if (await _log.LatestAsync(null, cancellation) is { } latest && directory.IsNeededBy(latest))
+            return false;
         if (!directory.IsRetired)
         {
             if (directory.IsStaged || !environment.Files.FileExists(Path.Combine(directory.Root, "meta.json")))
@@ -180,10 +193,9 @@ internal sealed class SiteOperations(IObjectStore store, TimeProvider time, Rand
         SiteSurvey survey, FailoverRequest request, CancellationToken cancellation)
     {
         (SiteRecord current, StandbySite target) = (survey.Record, survey.Find(request.Site));
-        if (target.FailoverProblem is { } problem)
+        (BackupPoint point, string? problem) = await PlanFailoverAsync(survey, request, cancellation);
+        if (problem is not null)
             throw new BackupException($"Cannot fail over to site '{target.Name}': {problem}.");
-        if (!request.Force && survey.Unreported is { } unreported)
-            throw new BackupException($"Cannot fail over: {unreported}. If they are stopped, add --force.");
         if (!request.Force && survey.IsActiveSiteRunning && await IsReportingAsync(survey.Leader!, cancellation))
         {
             throw new BackupException(
@@ -191,9 +203,6 @@ internal sealed class SiteOperations(IObjectStore store, TimeProvider time, Rand
                 + "anyway, add --force.");
         }
 
-        BackupPoint point = await _archive.ReadPointAsync(request.Point, cancellation);
-        if (!request.AcceptsLoss && FindPointProblem(point) is { } consent)
-            throw new BackupException($"Cannot fail over: {consent}.");
         RestoreRecord restore =
             await _log.PlanPromotionAsync(current, target, point, time.GetUtcNow(), random, cancellation);
         var takeover = new Takeover(
@@ -202,6 +211,36 @@ internal sealed class SiteOperations(IObjectStore store, TimeProvider time, Rand
             AcceptsLoss = request.AcceptsLoss,
         };
         return await _log.TryTransferAsync(current, target.Name, takeover, point, cancellation);
+    }
+
+    /// <summary>Replaces a promotion that no host could finish by one from another point.</summary>
+    private async Task<SiteRecord?> TryRestartAsync(
+        SiteRecord promoting, FailoverRequest request, CancellationToken cancellation)
+    {
+        Takeover begun = promoting.Takeover!;
+        foreach (BrokerId broker in begun.Restore.Brokers)
+        {
+            if (begun.IsPlanned || await new RestoreLog(store).HasFinishedAsync(begun.Restore, broker, cancellation))
+            {
+                throw new BackupException(
+                    $"Site '{promoting.Site}' is already being promoted from point {begun.Restore.Point}. For another "
+                    + "point, stop its brokers, empty their data directories, and run 'broker restore --point' on each.");
+            }
+        }
+
+        SiteRecord former = promoting with { Site = begun.FromSite, Cluster = begun.FromCluster };
+        SiteSurvey survey = await SurveyAsync(former, cancellation);
+        return await TryBeginAsync(survey, request with { Force = true }, cancellation);
+    }
+
+    /// <summary>A move to the site that an unconfirmed switch has left undoes that switch.</summary>
+    /// <returns>Whether the record is outdated now.</returns>
+    private async Task<bool> TryReturnAsync(SiteRecord record, string site, CancellationToken cancellation)
+    {
+        if (!record.CanBeUndone || record.Takeover!.FromSite != site)
+            return false;
+        await _log.TryUndoAsync(record, $"an operator moved back to site '{site}'", time.GetUtcNow(), cancellation);
+        return true;
     }
 
     /// <summary>Waits until a site that was alive a moment ago writes another report, or has missed two.</summary>
@@ -263,7 +302,9 @@ internal sealed class SiteOperations(IObjectStore store, TimeProvider time, Rand
         await new HostReports(store).ReadAllAsync(await StoreClock.NowAsync(store, random, cancellation), cancellation);
 
     private async Task<SiteRecord> LatestAsync(SiteRecord? known, CancellationToken cancellation) =>
-        await _log.LatestAsync(known, cancellation) ?? throw new BackupException(
-            $"{store.Url} has no sites. Check remote.storage.url, and give the running brokers a site.name. They need "
-            + $"feature level {FeatureLevel.Sites}.");
+        await _log.LatestAsync(known, cancellation) ?? throw NoSites();
+
+    private BackupException NoSites() => new(
+        $"{store.Url} has no sites. Check remote.storage.url, and give the running brokers a site.name. They need "
+        + $"feature level {FeatureLevel.Sites}.");
 }

@@ -7,7 +7,8 @@ namespace Broker.Tiering.Sites;
 
 // A switch:    Active -> Requested -> Closing -> Promoting -> Active at the other site
 // A failover:  any phase -> Promoting -> Active at the other site
-// Requested and Closing return to Active if the switch is cancelled. Promoting is final for the former site.
+// Requested and Closing return to Active if the switch is cancelled, and so does a provisional Promoting. Any other
+// Promoting is final for the former site.
 
 /// <summary>The numbers are stored.</summary>
 internal enum SitePhase : byte
@@ -24,6 +25,22 @@ internal enum SitePhase : byte
     Promoting = 3,
 }
 
+/// <summary>A broker's vote on completing a <see cref="SitePhase.Closing"/>. The numbers are stored.</summary>
+internal enum ClosingVote : byte
+{
+    /// <summary>The leader needs no votes, so only a later record lets the broker serve again.</summary>
+    None = 0,
+
+    /// <summary>The value in the store. The other two are in a broker's own copy of the record, and are final.</summary>
+    Undecided = 1,
+
+    /// <summary>The promotion may have been recorded.</summary>
+    Prepared = 2,
+
+    /// <summary>The promotion cannot be recorded, so the broker serves again without reading the store.</summary>
+    Abandoned = 3,
+}
+
 /// <summary>What a broker may do under a <see cref="SiteRecord"/>.</summary>
 internal enum SiteRole
 {
@@ -33,13 +50,25 @@ internal enum SiteRole
 }
 
 /// <summary>How the cluster of a <see cref="SiteRecord"/> replaces its predecessor.</summary>
-/// <param name="IsSwitch">The point has everything that the predecessor acknowledged.</param>
+/// <param name="IsSwitch">The point is proven to have everything that the predecessor acknowledged.</param>
 internal sealed record Takeover(string FromSite, ClusterId FromCluster, bool IsSwitch, RestoreRecord Restore)
 {
     /// <summary>The point may be unproven, or have lost objects.</summary>
     public bool AcceptsLoss { get; init; }
 
+    /// <summary>Why a switch may have lost <c>acks=1</c> records; otherwise empty.</summary>
+    public string Doubt { get; init; } = "";
+
+    /// <summary>
+    /// Until its <see cref="SitePhase.Active"/> record, the new cluster serves no client and does not own the prefix.
+    /// The predecessor can therefore continue instead.
+    /// </summary>
+    public bool IsProvisional { get; init; }
+
     public bool IsLossless => IsSwitch && !AcceptsLoss;
+
+    /// <summary>The predecessor had closed its clients before it wrote the point.</summary>
+    public bool IsPlanned => IsSwitch || Doubt.Length > 0;
 }
 
 /// <summary>One entry of the <see cref="SiteLog"/>. The newest one decides which cluster may serve clients.</summary>
@@ -65,22 +94,36 @@ internal sealed record SiteRecord(
     /// <summary>Null for the first cluster.</summary>
     public Takeover? Takeover { get; init; }
 
+    public ClosingVote Vote { get; init; }
+
     public bool IsSwitching => Phase is SitePhase.Requested or SitePhase.Closing;
+
+    /// <summary>The new site of a switch has not shown yet that it can serve.</summary>
+    public bool CanBeUndone => Phase == SitePhase.Promoting && Takeover is { IsProvisional: true };
 
     /// <exception cref="BackupException">The bytes are corrupt, or from a newer version.</exception>
     public static SiteRecord Decode(byte[] bytes, string name)
     {
         using BinaryReader reader = BinaryFields.Unseal(bytes, name)
             ?? throw new BackupException($"{name} is corrupt. Put it back, or delete it if an older record exists.");
-        return new(
+        SiteRecord record = new(
             reader.ReadInt64(), (SitePhase)reader.ReadByte(), reader.ReadTime(), new(reader.ReadGuid()),
             reader.ReadString(), new(reader.ReadGuid()))
         {
             Target = reader.ReadString(),
-            Participants = reader.ReadList(() => new BrokerId(reader.ReadInt32())),
+            Participants = reader.ReadBrokers(),
             Lease = TimeSpan.FromMilliseconds(reader.ReadInt64()),
             Note = reader.ReadString(),
             Takeover = reader.ReadBoolean() ? ReadTakeover() : null,
+        };
+        if (!reader.HasMore())
+            return record;
+        (var vote, bool isProvisional, string doubt) =
+            ((ClosingVote)reader.ReadByte(), reader.ReadBoolean(), reader.ReadString());
+        return record with
+        {
+            Vote = vote,
+            Takeover = record.Takeover is { } read ? read with { IsProvisional = isProvisional, Doubt = doubt } : null,
         };
 
         Takeover ReadTakeover() => new(
@@ -93,7 +136,7 @@ internal sealed record SiteRecord(
 
     /// <param name="cluster">The broker's. Empty until it has joined one, and changed by a recovery.</param>
     public SiteRole RoleOf(ClusterId cluster) => !cluster.IsEmpty && cluster.Root() != Cluster.Root() ? SiteRole.Retired
-        : Phase == SitePhase.Closing ? SiteRole.Closed
+        : Phase == SitePhase.Closing && Vote != ClosingVote.Abandoned ? SiteRole.Closed
         : SiteRole.Serving;
 
     /// <summary>Why the cluster would not retire, if a point is much newer than its last report.</summary>
@@ -106,8 +149,16 @@ internal sealed record SiteRecord(
     public bool Replaces(ClusterId cluster) => Takeover?.FromCluster.Root() == cluster.Root();
 
     /// <summary>The next record of the same cluster, outside a switch.</summary>
-    public SiteRecord Next(SitePhase phase, DateTimeOffset now, string note = "") =>
-        this with { Number = Number + 1, Phase = phase, Time = now, Target = "", Participants = [], Note = note };
+    public SiteRecord Next(SitePhase phase, DateTimeOffset now, string note = "") => this with
+    {
+        Number = Number + 1,
+        Phase = phase,
+        Time = now,
+        Target = "",
+        Participants = [],
+        Note = note,
+        Vote = ClosingVote.None,
+    };
 
     public byte[] Encode() => BinaryFields.Seal(writer =>
     {
@@ -118,16 +169,23 @@ internal sealed record SiteRecord(
         writer.Write(Site);
         writer.WriteGuid(Cluster.Value);
         writer.Write(Target);
-        writer.WriteList(Participants, broker => writer.Write(broker.Value));
+        writer.WriteBrokers(Participants);
         writer.Write((long)Lease.TotalMilliseconds);
         writer.Write(Note);
         writer.Write(Takeover is not null);
-        if (Takeover is not { } takeover)
+        if (Takeover is { } takeover)
+        {
+            writer.Write(takeover.FromSite);
+            writer.WriteGuid(takeover.FromCluster.Value);
+            writer.Write(takeover.IsSwitch);
+            writer.WriteBlob(takeover.Restore.Encode());
+            writer.Write(takeover.AcceptsLoss);
+        }
+
+        if (Vote == ClosingVote.None && Takeover is null or { IsProvisional: false, Doubt: "" })
             return;
-        writer.Write(takeover.FromSite);
-        writer.WriteGuid(takeover.FromCluster.Value);
-        writer.Write(takeover.IsSwitch);
-        writer.WriteBlob(takeover.Restore.Encode());
-        writer.Write(takeover.AcceptsLoss);
+        writer.Write((byte)Vote);
+        writer.Write(Takeover?.IsProvisional ?? false);
+        writer.Write(Takeover?.Doubt ?? "");
     });
 }

@@ -22,16 +22,19 @@ internal sealed class Staging(
 
     public RestoreTarget Target { get; } = new(options, environment);
 
+    /// <summary>The site's hosts, whose racks decide which replicas this one gets.</summary>
+    public required Func<IEnumerable<RestoreHost>> Hosts { private get; init; }
+
     /// <summary>Of the point in progress, at most. Any thread.</summary>
     public long RemainingBytes => Math.Max(0, Volatile.Read(ref _remainingBytes));
 
     /// <exception cref="IOException">Some replicas are not staged. After a disk error, dispose this object.</exception>
     public async Task StageAsync(BackupPoint point, CancellationToken cancellation)
     {
-        RestoreRecord record = new(1, point.Cluster, point.Time, "", point.Number, host.Brokers, host.Voters)
+        var record = new RestoreRecord(1, point.Cluster, point.Time, "", point.Number, host.Brokers, host.Voters)
         {
             IsPromotion = true,
-        };
+        }.WithHosts(Hosts().Where(each => host.Brokers.Contains(each.Broker)), point.DecodeImage());
         var plan = new RestorePlan(record, point);
         Target.Prepare(plan, stages: true);
         if (point.Cluster != _source)

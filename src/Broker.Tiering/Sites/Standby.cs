@@ -6,6 +6,7 @@ using Broker.Server.Node;
 using Broker.Storage;
 using Broker.Tiering.Backups;
 using Broker.Tiering.Restoring;
+using Broker.Tiering.Stores;
 using Microsoft.Extensions.Logging;
 
 namespace Broker.Tiering.Sites;
@@ -19,6 +20,9 @@ internal sealed partial class Standby(
 {
     public const string Condition = "standby_not_ready";
 
+    /// <summary>The problem of a host while it writes its directory for a promotion.</summary>
+    public const string Promoting = "it is being promoted";
+
     /// <summary>After a failover, the time that a running site needs to read its record and close.</summary>
     private static readonly TimeSpan RetirementTime = 2 * SiteLog.PollInterval;
 
@@ -29,15 +33,18 @@ internal sealed partial class Standby(
     private readonly HostReports _reports = new(log.Store);
     private readonly BackupArchive _archive = new(log.Store);
     private readonly HostReport _own = HostReport.Of(options, HostRole.Standby);
+    private readonly StandbyChecks _checks = new(options, host.Probe, new(log.Store), host.Environment.Time);
     private volatile SiteRecord? _record;
     private volatile StandbyFeed? _feed;
     private volatile string? _problem = "reading the site log";
     private volatile string? _configProblem;
     private volatile bool _isRetired;
-    private (long Number, bool IsLossless)? _retired;
+    private Retirement? _retirement;
     private ClusterId _awaited;
 
-    private string? Problem => _problem ?? _configProblem ?? (_feed is { } feed ? feed.Problem : "starting");
+    private string? Problem => _problem ?? ConfigProblem ?? (_feed is { } feed ? feed.Problem : "starting");
+
+    private string? ConfigProblem => _configProblem ?? _checks.LinkProblem;
 
     /// <summary>Whether the directory holds no running cluster's data. The host is then a standby at first.</summary>
     public static bool IsNeeded(SiteDirectory directory) => directory.IsRetired || directory.IsStaged
@@ -48,22 +55,24 @@ internal sealed partial class Standby(
     {
         Register();
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(stop);
-        Task reporting = ReportAsync(ending.Token);
+        Task[] background = [ReportAsync(directory.IsStaged, ending.Token), _checks.RunAsync(ending.Token)];
         try
         {
             for (string? logged = null; !await TryStepAsync(stop);)
             {
                 host.Report(Problem);
-                if ((_problem ?? _configProblem) is { } problem && problem != logged)
+                if ((_problem ?? ConfigProblem) is { } problem && problem != logged)
                     LogProblem(logger, logged = problem);
-                bool isDue = _record is { IsSwitching: true } record && record.Target == _own.Site;
+                bool isDue = (_record is { IsSwitching: true } record && record.Target == _own.Site)
+                    || (_isRetired && _record is { CanBeUndone: true });
                 await Task.Delay(isDue ? SiteLog.FastPollInterval : SiteLog.PollInterval, _time, stop);
             }
         }
         finally
         {
             ending.Cancel();
-            await Waiting.FirstAsync(reporting);
+            await Waiting.FirstAsync(Waiting.AllAsync(background));
+            await host.Probe.StopAsync();
             await StopFeedAsync();
         }
     }
@@ -95,13 +104,22 @@ internal sealed partial class Standby(
 
     private async Task<bool> StepAsync(SiteRecord? record, CancellationToken stop)
     {
-        if (directory.IsRetired && !await TryRejoinAsync(record, stop))
-            return false;
+        if (directory.IsRetired)
+        {
+            _isRetired = true;
+            if (record is not null && directory.TryReinstate(record))
+                return true;
+            if (await (_retirement ??= new(log, directory, _time)).StepAsync(record, stop) is { } kept)
+            {
+                _problem = kept;
+                return false;
+            }
+        }
 
         // 'broker site rejoin' locks the directory until it has finished.
         if (_isRetired)
             directory.ReadCluster();
-        (_retired, _isRetired) = (null, false);
+        (_retirement, _isRetired) = (null, false);
         if (record is null)
         {
             _problem = $"no site is active in {log.Store.Url}. Check remote.storage.url, and that the other site's "
@@ -120,6 +138,7 @@ internal sealed partial class Standby(
 
         if (record.Site == _own.Site)
         {
+            await host.Probe.StopAsync();
             await JoinAsync(record, stop);
             return true;
         }
@@ -129,38 +148,10 @@ internal sealed partial class Standby(
             directory.Erase();
         if (_feed is null)
             LogFollowing(logger, record.Site);
+        host.Probe.Listen();
         (_feed ??= NewFeed()).Start(stop);
         _problem = null;
         return false;
-    }
-
-    /// <summary>Erases a retired directory once nothing in it can be needed. False while it is kept.</summary>
-    private async Task<bool> TryRejoinAsync(SiteRecord? record, CancellationToken stop)
-    {
-        _isRetired = true;
-        if (record is not null && _retired?.Number != record.Number && directory.ReadCluster() is var cluster)
-        {
-            bool isLossless = cluster.IsEmpty || await log.FindEndAsync(cluster, stop) is { IsLossless: true };
-            _retired = (record.Number, isLossless);
-        }
-
-        if (_retired is not { IsLossless: true })
-        {
-            _problem = "it has retired, and may have records that the active site lacks. Export them with 'broker site "
-                + "rescue', and then run 'broker site rejoin'";
-            return false;
-        }
-
-        // Until then, the old logs are the only second copy.
-        _problem = $"it has retired, and becomes a standby after the first backup point of site '{record!.Site}'";
-        if (await _archive.FindReadableAsync(stop) is not { IsComplete: true } latest
-            || latest.Cluster.Root() != record.Cluster.Root())
-        {
-            return false;
-        }
-
-        directory.Erase();
-        return true;
     }
 
     /// <summary>Makes the directory one with which a broker joins the record's cluster.</summary>
@@ -169,7 +160,7 @@ internal sealed partial class Standby(
         var restores = new RestoreLog(log.Store);
         if (record.Takeover is { } takeover && await MayPromoteAsync(record, takeover, restores, stop))
         {
-            _problem = "it is being promoted";
+            _problem = Promoting;
             host.Report(_problem);
             try
             {
@@ -203,7 +194,7 @@ internal sealed partial class Standby(
         }
 
         // A host that was down during the promotion may have the only replica of a partition.
-        return record.Phase == SitePhase.Promoting || await _archive.FindReadableAsync(stop) is not { } latest
+        return record.Phase == SitePhase.Promoting || await _archive.FindDeliveredAsync(stop) is not { } latest
             || latest.Cluster.Root() != record.Cluster.Root() || !latest.DecodeImage().Brokers.ContainsKey(options.Id);
     }
 
@@ -212,7 +203,7 @@ internal sealed partial class Standby(
         if (_awaited != record.Cluster)
         {
             LogPromoting(logger, takeover.FromSite, takeover.Restore.Point);
-            if (!takeover.IsSwitch && record.Phase == SitePhase.Promoting)
+            if (!takeover.IsPlanned && record.Phase == SitePhase.Promoting)
                 await Task.Delay(record.Lease > TimeSpan.Zero ? record.Lease + DrainTime : RetirementTime, _time, stop);
             _awaited = record.Cluster;
         }
@@ -230,7 +221,8 @@ internal sealed partial class Standby(
         }
     }
 
-    private StandbyFeed NewFeed() => new(options, host.Environment, log.Store, _own, logger);
+    private StandbyFeed NewFeed() =>
+        new(options, host.Environment, log.Store, _own, logger) { Hosts = () => _checks.Hosts };
 
     private async Task StopFeedAsync()
     {
@@ -247,19 +239,22 @@ internal sealed partial class Standby(
         directory.Erase();
     }
 
-    private async Task ReportAsync(CancellationToken stop)
+    /// <param name="isStaged">The host has been a standby before, so it reports even if it can read no record.</param>
+    private async Task ReportAsync(bool isStaged, CancellationToken stop)
     {
         while (true)
         {
+            bool reports = _record is not null || isStaged;
             try
             {
-                if (_record is { } record)
+                if (_record is { } record && record.Site != _own.Site)
+                    await CompareAsync(record, stop);
+                HostRole role = _isRetired ? HostRole.Retired : HostRole.Standby;
+                if (reports)
                 {
-                    if (record.Site != _own.Site && await _reports.FindLeaderAsync(record.Site, stop) is var active)
-                        _configProblem = record.FindUnreported(_feed?.Staged, active) ?? CompareWith(active);
-                    HostRole role = _isRetired ? HostRole.Retired : HostRole.Standby;
-                    HostReport report = _own with { Role = role, Staged = _feed?.Staged, Problem = Problem };
-                    await _reports.WriteAsync(report, stop);
+                    await _reports.WriteAsync(
+                        _own with { Role = role, Staged = _feed?.Staged, Problem = Problem, Profile = _checks.Profile },
+                        stop);
                 }
             }
             catch (IOException failure)
@@ -268,7 +263,24 @@ internal sealed partial class Standby(
                 _configProblem = failure.Message;
             }
 
-            await Task.Delay(_record is null ? SiteLog.FastPollInterval : HostReport.Interval, _time, stop);
+            await Task.Delay(reports ? HostReport.Interval : SiteLog.FastPollInterval, _time, stop);
+        }
+    }
+
+    // A lost site's last report may be unreadable, and that is when this host's own matters most.
+    private async Task CompareAsync(SiteRecord record, CancellationToken stop)
+    {
+        using var expiry = new CancellationTokenSource(HostReport.Interval, _time);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(expiry.Token, stop);
+        try
+        {
+            HostReport? active = await _reports.FindLeaderAsync(record.Site, either.Token);
+            _configProblem = record.FindUnreported(_feed?.Staged, active) ?? CompareWith(active);
+        }
+        catch (Exception failure) when (
+            failure is StoreException or OperationCanceledException && !stop.IsCancellationRequested)
+        {
+            _configProblem = $"it cannot read the report of site '{record.Site}': {failure.Message}";
         }
     }
 
@@ -276,7 +288,7 @@ internal sealed partial class Standby(
         ? $"broker {options.Id} is no metadata voter, and would get no replicas. Name it in site.brokers on all hosts"
         : active?.Features.Except(_own.Features).ToArray() is [_, ..] missing
         ? $"it lacks what site '{active.Site}' has: {string.Join(", ", missing)}. Configure both sites alike"
-        : null;
+        : _checks.FindCertificateProblem(active?.Profile);
 
     [LoggerMessage(4710, LogLevel.Information, "This host is a standby, and follows the backups of site '{Site}'")]
     private static partial void LogFollowing(ILogger logger, string site);

@@ -34,6 +34,9 @@ internal sealed partial class StandbyFeed(
     private CancellationTokenSource? _stop;
     private Task _running = Task.CompletedTask;
 
+    /// <inheritdoc cref="Staging.Hosts"/>
+    public required Func<IEnumerable<RestoreHost>> Hosts { private get; init; }
+
     /// <summary>The time of the newest point that is staged completely.</summary>
     public DateTimeOffset? Staged => _progress.Time;
 
@@ -66,7 +69,7 @@ internal sealed partial class StandbyFeed(
     public async Task<RestoreTarget> StopAsync()
     {
         await PauseAsync();
-        return (_staging ??= new(options, environment, store, host)).Target;
+        return Open().Target;
     }
 
     public void Dispose()
@@ -74,6 +77,8 @@ internal sealed partial class StandbyFeed(
         _stop?.Dispose();
         _staging?.Dispose();
     }
+
+    private Staging Open() => _staging ??= new(options, environment, store, host) { Hosts = Hosts };
 
     private async Task RunAsync(CancellationToken stop)
     {
@@ -115,7 +120,7 @@ internal sealed partial class StandbyFeed(
     {
         long began = _time.GetTimestamp();
         _progress = _progress with { BusySince = _progress.BusySince ?? began };
-        await (_staging ??= new(options, environment, store, host)).StageAsync(point, stop);
+        await Open().StageAsync(point, stop);
 
         // The changes during a long download are still missing.
         bool isBehind = _time.GetElapsedTime(began) > MaxStagingTime

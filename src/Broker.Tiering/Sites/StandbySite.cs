@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Broker.Model;
+using Broker.Tiering.Restoring;
 
 namespace Broker.Tiering.Sites;
 
@@ -34,6 +35,23 @@ internal sealed record StandbySite(string Name, IReadOnlyList<HostReport> Hosts)
         ?? Brokers.Union(Hosts.Where(each => each.IsCurrent).Select(each => each.Broker))
             .Select(ProblemOf).FirstOrDefault(problem => problem is not null);
 
+    /// <summary>Why no majority of the voters could form a quorum, although it runs; null if one could.</summary>
+    public string? QuorumProblem
+    {
+        get
+        {
+            HostReport[] running = [.. Hosts.Where(each => each.IsCurrent && Voters.Contains(each.Broker))];
+            return running.Length == 0
+                || running.Any(host => 2 * running.Count(other => !Misses(host, other)) > Voters.Length)
+                ? null
+                : running.Select(each => ProblemOf(each.Broker)).FirstOrDefault(each => each is not null);
+        }
+    }
+
+    /// <summary>The brokers that get replicas in a promotion, as far as they have described themselves.</summary>
+    public IEnumerable<RestoreHost> Profiles => Hosts.Where(each => Brokers.Contains(each.Broker))
+        .Select(each => each.Profile?.Host).OfType<RestoreHost>();
+
     private HostReport Newest => Hosts.MinBy(each => each.Age)!;
 
     /// <summary>All sites except the given one that have reported, by name.</summary>
@@ -50,6 +68,10 @@ internal sealed record StandbySite(string Name, IReadOnlyList<HostReport> Hosts)
         + (known.Count > 0 ? $"; the standby sites are: {string.Join(", ", known.Select(each => each.Name))}" : "")
         + ". Start its brokers with site.name, site.standby=true and the same remote.storage.url";
 
+    private static bool Misses(HostReport from, HostReport to) => from.Broker != to.Broker
+        && from.Profile is { PeerAddress.Length: > 0 } tester && to.Profile is { PeerAddress.Length: > 0 }
+        && !tester.Reached.Contains(to.Broker);
+
     private HostReport? HostOf(BrokerId broker) => Hosts.FirstOrDefault(each => each.Broker == broker);
 
     private string? ProblemOf(BrokerId broker) => HostOf(broker) switch
@@ -58,6 +80,8 @@ internal sealed record StandbySite(string Name, IReadOnlyList<HostReport> Hosts)
         { IsCurrent: false } silent =>
             $"broker {broker} of site '{Name}' has not reported for {(long)silent.Age.TotalSeconds} s; start it",
         { Problem: { } problem } => $"broker {broker} of site '{Name}' is not ready: {problem.TrimEnd('.')}",
+        var host when Hosts.FirstOrDefault(other => other.IsCurrent && Misses(host, other)) is { } other =>
+            $"broker {broker} of site '{Name}' has not tested its link to broker {other.Broker} yet",
         _ => null,
     };
 }

@@ -12,6 +12,11 @@ internal interface IObjectStore : IDisposable
     string Url { get; }
 
     /// <summary>
+    /// The same store for reads that have a fallback: its calls do not wait for the end of an outage. Do not dispose it.
+    /// </summary>
+    IObjectStore WithoutLongRetries => this;
+
+    /// <summary>
     /// Creates or replaces an object, atomically and durably. The data must stay unchanged afterwards, unless the
     /// result is a success without <see cref="StoreResult.MayStillRead"/>.
     /// </summary>

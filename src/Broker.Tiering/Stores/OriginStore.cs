@@ -20,6 +20,8 @@ internal sealed class OriginStore(IObjectStore inner, Func<string, IObjectStore>
 
     public string Url => inner.Url;
 
+    public IObjectStore WithoutLongRetries => inner.WithoutLongRetries;
+
     public Task<StoreResult> PutAsync(string key, ReadOnlyMemory<byte> data, CancellationToken cancellation) =>
         inner.PutAsync(key, data, cancellation);
 

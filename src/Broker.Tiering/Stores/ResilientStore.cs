@@ -31,6 +31,10 @@ internal sealed class ResilientStore(
 
     public string Url => inner.Url;
 
+    public IObjectStore WithoutLongRetries => OutageTimeout == TimeSpan.Zero
+        ? this
+        : field ??= new ResilientStore(inner, options, time, new Random(0), Statistics);
+
     /// <summary>
     /// How long a call outlasts an outage. It applies once the store has responded, so a wrong address fails quickly.
     /// </summary>

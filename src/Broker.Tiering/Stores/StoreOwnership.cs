@@ -80,6 +80,29 @@ internal sealed partial class StoreOwnership(
     }
 
     /// <summary>
+    /// Like <see cref="ReadAsync"/>, for the successor of a lost cluster. Unreadable claims count as renewals of the last
+    /// readable one, or of an unknown cluster's.
+    /// </summary>
+    /// <param name="lostUpTo">A later generation is not the lost cluster's, and must be read.</param>
+    /// <exception cref="StoreException">The store failed.</exception>
+    public static async Task<StoreClaim?> ReadAfterLossAsync(
+        IObjectStore store, long lostUpTo, CancellationToken cancellation)
+    {
+        List<ObjectInfo> claims = (await OwnerObjects.ListAsync(store, cancellation)).OrThrow();
+        if (claims is not [.., var latest] || OwnerObjects.GenerationOf(latest) > lostUpTo)
+            return (await OwnerObjects.ReadLatestAsync(store, claims, cancellation)).OrThrow();
+
+        StoreClaim known = new(0, default, 0, default);
+        for (int count = claims.Count; count > 0 && known.Generation == 0; count--)
+        {
+            var read = await OwnerObjects.ReadLatestAsync(store.WithoutLongRetries, claims[..count], cancellation);
+            known = read.IsUnreadable ? known : read.OrThrow()!;
+        }
+
+        return known with { Generation = OwnerObjects.GenerationOf(latest), Renewed = latest.Modified };
+    }
+
+    /// <summary>
     /// Gives a prefix to a cluster. No write of the previous owner succeeds from then on. May be repeated.
     /// </summary>
     public static async Task<StoreResult> TransferAsync(

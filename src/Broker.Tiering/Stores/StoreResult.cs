@@ -55,6 +55,12 @@ internal readonly record struct StoreResult<T>(StoreStatus Status, T Value, stri
 {
     public bool IsOk => Status == StoreStatus.Ok;
 
+    /// <summary>
+    /// The object may exist, but the store does not deliver it. A bucket that spans regions lists the newest objects of
+    /// a lost region, and fails in this way until the region is back.
+    /// </summary>
+    public bool IsUnreadable => Status is StoreStatus.Unavailable or StoreStatus.TimedOut;
+
     public StoreResult Outcome => new(Status, Error);
 
     /// <exception cref="StoreException">The call failed.</exception>

@@ -173,6 +173,10 @@ internal sealed class RestoreCommand : BucketCommand
                 + "log.retention.extension.ms");
         }
 
+        if (plan.Inherited is { } inherited)
+            Console.WriteLine($"  kept settings:     {inherited}; this configuration would delete more");
+        else if (!plan.KnowsOldSettings)
+            Console.WriteLine("  static settings:   not in this backup; check that log.retention.ms is as before");
         if (restore.Owner is { } owner)
         {
             Console.WriteLine(
@@ -217,6 +221,7 @@ internal sealed class RestoreCommand : BucketCommand
         ["ownerLastSeen"] = restore.Owner?.Renewed,
         ["needsForce"] = restore.IsComplete ? null : restore.Objection,
         ["retentionExtensionMs"] = (long?)restore.Plan.RetentionExtension?.TotalMilliseconds,
+        ["inheritedSettings"] = restore.Plan.Inherited,
         ["isHistoryUnchecked"] = restore.IsHistoryUnchecked,
         ["losses"] = restore.Losses.Select(loss => new JsonObject
         {

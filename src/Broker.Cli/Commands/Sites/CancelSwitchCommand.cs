@@ -6,7 +6,7 @@ namespace Broker.Cli.Commands.Sites;
 
 /// <summary><c>broker site cancel</c>. Exits with 1 if it is too late.</summary>
 internal sealed class CancelSwitchCommand()
-    : SiteCommand("cancel", "Cancel a switch, unless the other site is already being promoted")
+    : SiteCommand("cancel", "Cancel a switch, unless the other site already serves clients")
 {
     protected override async Task<int> RunAsync(ParseResult parsed, Context context, CancellationToken token)
     {

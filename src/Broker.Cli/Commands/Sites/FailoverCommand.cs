@@ -16,7 +16,7 @@ internal sealed class FailoverCommand : TakeoverCommand
 
     private readonly Option<bool> _acceptLoss = new("--accept-data-loss")
     {
-        Description = "Use a point that is partial, may split a transaction, or has lost objects",
+        Description = "Use a point that is partial, may split a transaction or has lost objects, or skip unreadable ones",
     };
 
     private readonly Option<long?> _offsetGap = new("--offset-gap")
@@ -34,17 +34,16 @@ internal sealed class FailoverCommand : TakeoverCommand
         ParseResult parsed, Context context, SiteSurvey survey, string site, CancellationToken token)
     {
         (FailoverRequest request, StandbySite target) = (RequestOf(parsed, site), survey.Find(site));
-        BackupPoint point = await context.Sites.FindPointAsync(survey, request.Point, token);
+        (BackupPoint point, string? problem) = await context.Sites.PlanFailoverAsync(survey, request, token);
         return new(survey.Record.Site, site, point, IsDone: false)
         {
             IsLossless = false,
             HasLease = survey.Record.Lease > TimeSpan.Zero,
-            Brokers = target.Brokers.Length,
+            Review = survey.Review(target),
             Warning = survey.IsActiveSiteRunning && !request.Force
                 ? $"site '{survey.Record.Site}' was running a moment ago. If it still is, the failover is refused"
                 : target.FailoverProblem is null ? target.SwitchProblem : null,
-            Problem = target.FailoverProblem ?? (request.AcceptsLoss ? null : SiteOperations.FindPointProblem(point))
-                ?? (request.Force ? null : survey.Unreported),
+            Problem = problem,
         };
     }
 

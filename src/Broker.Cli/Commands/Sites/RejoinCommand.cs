@@ -20,7 +20,7 @@ internal sealed class RejoinCommand : SiteCommand
         (string root, bool erases) = (Path.GetFullPath(context.Options.DataDirectory), parsed.GetValue(_yes));
         if (!await context.Sites.RejoinAsync(context.Options, environment, erases, token))
         {
-            Console.WriteLine($"Nothing to do: {root} holds no retired cluster.");
+            Console.WriteLine($"Nothing to do: {root} holds no cluster that has retired for good.");
         }
         else if (erases)
         {

@@ -44,6 +44,9 @@ internal abstract class SiteCommand : Command
     {
         SitePhase.Requested => $"site '{record.Site}' is checking whether it can switch to '{record.Target}'",
         SitePhase.Closing => $"site '{record.Site}' refuses clients, and writes its last backup point",
+        SitePhase.Promoting when record.CanBeUndone =>
+            $"site '{record.Site}' is being promoted; until it serves, 'broker site cancel' returns to "
+            + $"'{record.Takeover!.FromSite}'",
         SitePhase.Promoting => $"site '{record.Site}' is being promoted, and '{record.Takeover?.FromSite}' is retired",
         _ => $"site '{record.Site}' is active",
     };

@@ -5,7 +5,7 @@ using Broker.Tiering.Sites;
 
 namespace Broker.Cli.Commands.Sites;
 
-/// <summary><c>broker site status</c>. Exits with 1 unless a site is active, and another could take over.</summary>
+/// <summary><c>broker site status</c>. Exits with 1 unless <see cref="SiteSurvey.IsCovered"/>.</summary>
 internal sealed class SiteStatusCommand : SiteCommand
 {
     private readonly Option<OutputFormat> _format = CommonOptions.Format();
@@ -21,8 +21,7 @@ internal sealed class SiteStatusCommand : SiteCommand
             Json.Print(ToJson(survey));
         else
             Print(survey);
-        return survey is { Record.Phase: SitePhase.Active, IsActiveSiteRunning: true }
-            && survey.Standbys.Any(each => each.SwitchProblem is null) ? 0 : 1;
+        return survey.IsCovered ? 0 : 1;
     }
 
     private static double? LagOf(DateTimeOffset? staged) =>
@@ -46,7 +45,9 @@ internal sealed class SiteStatusCommand : SiteCommand
             Console.WriteLine($"  backup point: {point.Number}, {LagOf(point.Time)} s old");
         if (record.Note.Length > 0)
             Console.WriteLine($"  last switch:  cancelled at {Text(record.Time)}: {record.Note}");
-        if (record.Takeover is { IsLossless: false } failover)
+        if (record.Takeover is { Doubt: [_, ..] doubt } unproven)
+            Console.WriteLine($"  switched:     from '{unproven.FromSite}', maybe without some acks=1 records: {doubt}");
+        else if (record.Takeover is { IsLossless: false } failover)
             Console.WriteLine($"  failed over:  from '{failover.FromSite}', whose disks 'broker site rescue' can read");
         Console.WriteLine();
         if (survey.Standbys.Length == 0)
@@ -62,9 +63,21 @@ internal sealed class SiteStatusCommand : SiteCommand
                 host.Site, $"{host.Broker}", StateOf(host), LagOf(host.Staged) is { } lag ? $"{lag} s" : "-",
                 host.Version,
             ]));
-        foreach (string problem in survey.Standbys.Select(each => each.SwitchProblem).OfType<string>())
-            Console.WriteLine($"{problem}.");
+        foreach (SiteReview review in survey.Standbys.Select(survey.Review))
+        {
+            foreach (string problem in ShortfallsOf(survey, review).Prepend(review.SwitchProblem).OfType<string>())
+                Console.WriteLine($"{problem}.");
+            if (review.Inherited is [_, ..] settings)
+            {
+                Console.WriteLine(
+                    $"The settings of site '{review.Standby.Name}' would delete more, so the cluster keeps {settings}.");
+            }
+        }
     }
+
+    private static IEnumerable<string> ShortfallsOf(SiteSurvey survey, SiteReview review) => review.Shortfalls
+        .Append(survey.StalePoint).Append(survey.IsExact ? null : "the newest record of the site log cannot be read")
+        .OfType<string>();
 
     private static JsonObject ToJson(SiteSurvey survey) => new()
     {
@@ -78,13 +91,15 @@ internal sealed class SiteStatusCommand : SiteCommand
         ["pointTime"] = survey.Point?.Time,
         ["lastCompletePoint"] = survey.Point is { IsComplete: true } whole ? whole.Number : survey.Point?.LastComplete,
         ["cancelledBecause"] = survey.Record.Note.Length > 0 ? survey.Record.Note : null,
-        ["standbys"] = survey.Standbys.Select(site => new JsonObject
+        ["standbys"] = survey.Standbys.Select(survey.Review).Select(review => new JsonObject
         {
-            ["site"] = site.Name,
-            ["isReady"] = site.SwitchProblem is null,
-            ["canFailOver"] = site.FailoverProblem is null,
-            ["problem"] = site.SwitchProblem,
-            ["hosts"] = site.Hosts.Select(host => new JsonObject
+            ["site"] = review.Standby.Name,
+            ["isReady"] = review.SwitchProblem is null,
+            ["canFailOver"] = (review.Standby.FailoverProblem ?? review.Standby.QuorumProblem) is null,
+            ["problem"] = review.SwitchProblem,
+            ["shortfalls"] = ShortfallsOf(survey, review).ToJson(),
+            ["inheritedSettings"] = review.Inherited is [_, ..] settings ? settings : null,
+            ["hosts"] = review.Standby.Hosts.Select(host => new JsonObject
             {
                 ["broker"] = host.Broker.Value,
                 ["state"] = StateOf(host),

@@ -13,7 +13,7 @@ internal sealed class SwitchSiteCommand()
         ParseResult parsed, Context context, SiteSurvey survey, string site, CancellationToken token) =>
         Task.FromResult(new Outcome(survey.Record.Site, site, survey.Point, IsDone: false)
         {
-            Brokers = survey.Find(site).Brokers.Length,
+            Review = survey.Review(survey.Find(site)),
             Problem = SiteOperations.FindSwitchProblem(survey, site),
         });
 

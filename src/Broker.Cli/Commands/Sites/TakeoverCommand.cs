@@ -38,6 +38,23 @@ internal abstract class TakeoverCommand : SiteCommand
             throw new IOException(survey.DescribeSilence());
         }
 
+        if (record is { CanBeUndone: true } && record.Takeover!.FromSite == site)
+        {
+            Outcome back = new(record.Site, site, null, IsDone: false)
+            {
+                Warning = $"this undoes the switch to site '{record.Site}', which has served no client",
+            };
+            if (!parsed.GetValue(_yes))
+                return Print(back, isJson);
+            if ((await ChangeAsync(parsed, context, site, timeout.Token)).Cluster == record.Takeover.FromCluster)
+            {
+                await OfflineAudit.RecordAsync(new(context.Store), AuditAction, $"to={site}", token);
+                return Print(back with { IsDone = true }, isJson);
+            }
+
+            record = (survey = await context.Sites.SurveyAsync(token)).Record;
+        }
+
         if (record.Site == site && record.Phase == SitePhase.Active && record.Takeover is null or { IsLossless: true })
             return Print(new(record.Site, site, null, IsDone: true), isJson);
         if (!parsed.GetValue(_yes) && record.Site != site)
@@ -64,7 +81,9 @@ internal abstract class TakeoverCommand : SiteCommand
         Outcome done = new(takeover?.FromSite ?? site, site, point, IsDone: record.Phase != SitePhase.Promoting)
         {
             IsLossless = takeover?.IsLossless != false,
-            HasLease = survey.Record.Lease > TimeSpan.Zero,
+            HasLease = survey.Record.Lease > TimeSpan.Zero || takeover is { IsPlanned: true },
+            Doubt = takeover is { AcceptsLoss: false, Doubt: [_, ..] doubt } ? doubt : null,
+            Review = Array.Find(survey.Standbys, each => each.Name == site) is { } target ? survey.Review(target) : null,
         };
         return Print(done, isJson);
     }
@@ -80,10 +99,8 @@ internal abstract class TakeoverCommand : SiteCommand
         (ClusterImage image, BackupPoint? point) = (outcome.Point?.DecodeImage() ?? ClusterImage.Empty, outcome.Point);
         int aborted = point?.Partitions.Values.SelectMany(each => each.OpenProducers).Distinct().Count() ?? 0;
         string[] transient = [.. image.Topology.Queues.Where(each => each.IsTransient).Select(each => each.Topic)];
-        int? replicas = image.Topics.Values.SelectMany(topic => topic.Partitions).Max(each => (int?)each.Target.Length);
-        string? warning = outcome.Warning ?? (replicas > outcome.Brokers
-            ? $"site '{outcome.To}' has {outcome.Brokers} broker(s), so replication factors are lowered to that"
-            : null);
+        string[] warnings = [.. (outcome.Review?.Shortfalls ?? []).Prepend(outcome.Warning).OfType<string>()];
+        string? inherited = outcome.Review?.Inherited is [_, ..] settings ? settings : null;
         if (isJson)
         {
             Json.Print(new JsonObject
@@ -96,7 +113,10 @@ internal abstract class TakeoverCommand : SiteCommand
                 ["abortedTransactions"] = aborted,
                 ["transientQueues"] = transient.ToJson(),
                 ["problem"] = outcome.Problem,
-                ["warning"] = warning,
+                ["warning"] = warnings.FirstOrDefault(),
+                ["warnings"] = warnings.ToJson(),
+                ["inheritedSettings"] = inherited,
+                ["unprovenBecause"] = outcome.Doubt,
                 ["partitions"] = outcome.IsLossless ? null : EndsOf(point!, image).ToJson(),
             });
             return outcome.Problem is null ? 0 : 1;
@@ -107,7 +127,9 @@ internal abstract class TakeoverCommand : SiteCommand
             : $"Site '{outcome.To}' takes over from site '{outcome.From}'.");
         if (point is not null)
             PrintLosses(outcome, point, aborted, transient);
-        if (warning is not null)
+        if (inherited is not null)
+            Console.WriteLine($"  kept settings:     {inherited}; those of site '{outcome.To}' would delete more");
+        foreach (string warning in warnings)
             Console.WriteLine($"Warning: {warning}.");
         if (outcome.Problem is { } problem)
             Console.WriteLine($"Cannot continue: {problem}.");
@@ -118,8 +140,12 @@ internal abstract class TakeoverCommand : SiteCommand
 
     private static void PrintLosses(Outcome outcome, BackupPoint point, int aborted, string[] transient)
     {
-        Console.WriteLine(outcome.IsLossless
-            ? "  lost records:      none that were acknowledged"
+        Console.WriteLine(
+            outcome.IsLossless && outcome.IsDone ? "  lost records:      none that were acknowledged"
+            : outcome.IsLossless ? "  lost records:      none, unless a broker fails while it has acks=1 records"
+            : outcome.Doubt is { } doubt
+                ? $"  lost records:      possibly some with acks=1, because {doubt}. Run 'broker site rescue' on the "
+                    + "old disks, and then 'broker site rejoin'"
             : $"  lost records:      those after {Text(point.Time)}; 'broker site rescue' exports them from the disks");
         if (!outcome.IsLossless && !point.Carried.IsEmpty)
         {
@@ -155,8 +181,11 @@ internal abstract class TakeoverCommand : SiteCommand
 
         public bool HasLease { get; init; }
 
-        /// <summary>The number of the new site's brokers, in a plan.</summary>
-        public int? Brokers { get; init; }
+        /// <inheritdoc cref="Takeover.Doubt"/>
+        public string? Doubt { get; init; }
+
+        /// <summary>Null if the new site was not a standby when the command began.</summary>
+        public SiteReview? Review { get; init; }
 
         /// <summary>What may delay a plan, or make it fail.</summary>
         public string? Warning { get; init; }

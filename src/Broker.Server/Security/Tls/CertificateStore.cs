@@ -45,6 +45,10 @@ internal sealed partial class CertificateStore
         ? $"TLS on '{_use.Name}' keeps its previous certificates until the broker restarts: {refusal}"
         : ExpiresSoon ? $"TLS on '{_use.Name}': {DescribeExpiry()}. Replace it." : null;
 
+    /// <summary>Why the other side may reject the current certificates.</summary>
+    public IEnumerable<(string Kind, string Text)> Problems => ProblemsOf(Current)
+        .Select(problem => (problem.Kind, $"TLS on '{_use.Name}': {problem.Text}"));
+
     private bool ExpiresSoon => _current.Expiry - _time.GetUtcNow() < ExpiryNotice;
 
     private EndpointCertificates Refresh(TimeSpan interval)

@@ -1,0 +1,71 @@
+using System.Collections.Immutable;
+using Broker.Metadata;
+using Broker.Model;
+using Broker.Server.Configuration;
+using Broker.Server.Configuration.Live;
+using BrokerConfigs = System.Collections.Immutable.ImmutableSortedDictionary<
+    Broker.Model.BrokerId, System.Collections.Immutable.ImmutableSortedDictionary<string, string>>;
+
+namespace Broker.Tiering.Restoring;
+
+/// <summary>
+/// Reviews the change of rules that a restore is: static settings and the configs of single brokers end with the old
+/// brokers. A restore cannot refuse, so the new cluster inherits every value that keeps more. Pure.
+/// </summary>
+internal static class RestoredRules
+{
+    /// <summary>The static values by which a cluster discards data; null if its metadata lacks them.</summary>
+    public static StaticValues? AgreedIn(ClusterImage image) => image.StaticSettings.IsEmpty ? null
+        : StaticValues.KeepingMost([.. image.StaticSettings.Values.Select(each => new StaticValues(each))])
+            .KeepingAlso(InheritedSettings.In(image));
+
+    /// <summary>The values of the old cluster that some of the new brokers would not keep by themselves.</summary>
+    public static IEnumerable<(string Key, string Value)> Inherited(ClusterImage old, RestoreRecord record)
+    {
+        if (AgreedIn(old) is not { } agreed || record.Hosts.IsEmpty)
+            return InheritedSettings.In(old).Select(each => (each.Key, each.Value));
+
+        // A copy has backups of its own.
+        return from setting in StaticValues.Discarding
+               where record.Hosts.Any(host => host.Settings.KeepingLessThan(agreed).Contains(setting))
+                   && (record.Source.Length == 0 || !setting.Key.StartsWith("backup.", StringComparison.Ordinal))
+               select (setting.Key, agreed[setting]);
+    }
+
+    /// <summary>The dynamic broker configs of the new cluster.</summary>
+    /// <param name="returning">The configs that single brokers had when the cluster was last at this site.</param>
+    public static BrokerConfigs ConfigsAfter(ClusterImage old, RestoreRecord record, BrokerConfigs returning)
+    {
+        ImmutableSortedDictionary<string, string> shared = old.ConfigsOf(BrokerId.None).Remove(InheritedSettings.Key);
+        if (InheritedSettings.Format(Inherited(old, record)) is [_, ..] inherited)
+            shared = shared.Add(InheritedSettings.Key, inherited);
+        BrokerConfigs configs = returning.RemoveRange(returning.Keys.Except(record.Brokers));
+        ClusterImage next = old with { BrokerConfigs = shared.IsEmpty ? configs : configs.Add(BrokerId.None, shared) };
+        if (AgreedIn(old) is not { } agreed || record.Hosts.IsEmpty)
+            return next.BrokerConfigs;
+
+        // A config of one broker overrides a cluster-wide one, so only the same kind of config can keep its effect.
+        StaticValues kept = EffectiveIn(old, agreed, old.Brokers.Keys);
+        StaticValues own = StaticValues.KeepingMost([.. record.Hosts.Select(each => each.Settings), agreed]);
+        foreach (SettingDeclaration setting in EffectiveIn(next, own, record.Brokers).KeepingLessThan(kept)
+            .Where(each => each.Dynamic is { IsOfCluster: false }))
+        {
+            next = next with
+            {
+                BrokerConfigs = next.BrokerConfigs.SetItems(record.Brokers.Select(broker => KeyValuePair.Create(
+                    broker,
+                    next.ConfigsOf(broker).RemoveRange(SettingAlias.NamesOf(setting.Key))
+                        .Add(setting.Key, kept[setting])))),
+            };
+        }
+
+        return next.BrokerConfigs;
+    }
+
+    private static StaticValues EffectiveIn(ClusterImage image, StaticValues agreed, IEnumerable<BrokerId> brokers)
+    {
+        BrokerOptions options = agreed.ApplyTo(SettingBinding.Defaults);
+        return StaticValues.KeepingMost(
+            [.. brokers.Select(broker => StaticValues.Of(LiveOptions.WithDynamic(options, image, broker)))]);
+    }
+}

@@ -1,0 +1,72 @@
+using Broker.Model;
+using Broker.Tiering.Backups;
+
+namespace Broker.Tiering.Sites;
+
+/// <summary>
+/// Decides what becomes of a retired data directory: it serves again if its switch is undone, is erased once nothing in
+/// it can be needed, and is otherwise kept for a rescue. One call at a time.
+/// </summary>
+internal sealed class Retirement(SiteLog log, SiteDirectory directory, TimeProvider time)
+{
+    /// <summary>A new site that has not formed its cluster in this time, and restores nothing, never will.</summary>
+    public static readonly TimeSpan PromotionTimeout = TimeSpan.FromMinutes(2);
+
+    private ClusterId? _cluster;
+    private (long Number, bool IsLossless, bool HasServed)? _known;
+    private (ClusterId Successor, long Since) _waiting;
+
+    /// <summary>Returns why the directory is kept; null if it was erased.</summary>
+    public async Task<string?> StepAsync(SiteRecord? record, CancellationToken stop)
+    {
+        ClusterId cluster = _cluster ??= directory.ReadCluster();
+        if (record is { CanBeUndone: true } && record.Replaces(cluster))
+        {
+            await UndoIfDueAsync(record, stop);
+            return $"it serves again if the switch to site '{record.Site}' is undone";
+        }
+
+        if (record is not null && _known?.Number != record.Number)
+        {
+            bool hasServed = !cluster.IsEmpty && !await log.HasNeverServedAsync(cluster, stop);
+            _known = (
+                record.Number, !hasServed || await log.FindEndAsync(cluster, stop) is { IsLossless: true }, hasServed);
+        }
+
+        if (_known is not { IsLossless: true } known)
+        {
+            return "it has retired, and may have records that the active site lacks. Export them with 'broker site "
+                + "rescue', and then run 'broker site rejoin'";
+        }
+
+        // Until then, the old logs are the only second copy.
+        if (known.HasServed && (await new BackupArchive(log.Store).FindReadableAsync(stop) is not { IsComplete: true } latest
+            || latest.Cluster.Root() != record!.Cluster.Root()))
+        {
+            return $"it has retired, and becomes a standby after the first backup point of site '{record!.Site}'";
+        }
+
+        directory.Erase();
+        return null;
+    }
+
+    private async Task UndoIfDueAsync(SiteRecord promoting, CancellationToken stop)
+    {
+        if (_waiting.Successor != promoting.Cluster)
+            _waiting = (promoting.Cluster, time.GetTimestamp());
+        if (promoting.Takeover!.AcceptsLoss || time.GetElapsedTime(_waiting.Since) < PromotionTimeout)
+            return;
+
+        // This host reports too, so the newest report is current.
+        if ((await new HostReports(log.Store).ReadAllAsync(null, stop))
+            .Exists(each => each is { IsCurrent: true, Problem: Standby.Promoting } && each.Site == promoting.Site))
+        {
+            _waiting.Since = time.GetTimestamp();
+            return;
+        }
+
+        string reason = $"site '{promoting.Site}' has not formed its cluster within {PromotionTimeout.TotalMinutes} "
+            + "minutes; see the logs of its brokers";
+        await log.TryUndoAsync(promoting, reason, time.GetUtcNow(), stop);
+    }
+}

@@ -1,0 +1,37 @@
+using Broker.Metadata;
+using Broker.Tiering.Backups;
+
+namespace Broker.Tiering.Sites;
+
+/// <summary>The sites of a prefix, as the store shows them.</summary>
+/// <param name="Leader">The last report of the active site; null if it has written none.</param>
+/// <param name="Point">The latest backup point that can be read; null if there is none.</param>
+internal sealed record SiteSurvey(SiteRecord Record, HostReport? Leader, StandbySite[] Standbys, BackupPoint? Point)
+{
+    /// <summary>False if the newest record is unreadable, so that <see cref="Record"/> is an earlier one.</summary>
+    public bool IsExact { get; init; } = true;
+
+    /// <inheritdoc cref="SiteReview.FindStalePoint"/>
+    public string? StalePoint => SiteReview.FindStalePoint(Point, Leader);
+
+    /// <summary>Whether some standby could take over now, and keep the data, its durability and its access rules.</summary>
+    public bool IsCovered => Record.Phase == SitePhase.Active && IsActiveSiteRunning && IsExact && StalePoint is null
+        && Standbys.Select(Review).Any(each => each.SwitchProblem is null && !each.Shortfalls.Any());
+
+    public bool IsActiveSiteRunning => Leader is { IsCurrent: true };
+
+    /// <inheritdoc cref="SiteRecord.FindUnreported"/>
+    public string? Unreported => Record.FindUnreported(Point?.Time, Leader);
+
+    private ClusterImage Image => field ??= Point?.DecodeImage() ?? ClusterImage.Empty;
+
+    public SiteReview Review(StandbySite standby) => new(standby, Image, Leader);
+
+    public string DescribeSilence() =>
+        $"Site '{Record.Site}' is the active one, but does not report to the store. If it is lost, name the standby "
+        + $"site{(Standbys.Length > 0 ? ": " : "")}{string.Join(", ", Standbys.Select(each => each.Name))}.";
+
+    /// <exception cref="BackupException">There is no such site.</exception>
+    public StandbySite Find(string name) => Array.Find(Standbys, each => each.Name == name)
+        ?? throw new BackupException($"Cannot move to site '{name}': {StandbySite.NotFound(name, Standbys)}.");
+}

@@ -1,0 +1,134 @@
+using System.Collections.Immutable;
+using Broker.Metadata;
+using Broker.Model;
+using Broker.Replication;
+using Broker.Server.Extensions;
+
+namespace Broker.Tiering.Sites;
+
+/// <summary>A broker's response to a record of a switch.</summary>
+internal enum SwitchResponse
+{
+    /// <summary>It is unreachable, has no site, or has a newer record.</summary>
+    Absent,
+
+    /// <summary>It leads a partition with uncommitted records, or is still opening its replicas.</summary>
+    Lagging,
+
+    Done,
+
+    /// <summary>It has voted for the promotion, but may have acknowledged records that are not committed.</summary>
+    Unproven,
+}
+
+// An acks=1 record is acknowledged before it is committed, and a point has only committed records. So a switch is
+// lossless only if every broker that was running at its request can state that:
+//   - it has run ever since, because a crash loses the memory of what it acknowledged;
+//   - none of its logs has dropped a record since, as that of a former leader does;
+//   - all its logs were committed after every broker had closed, because an open broker forwards writes to the others.
+
+/// <summary>Both ends of the call by which the metadata leader takes the brokers through a switch. Thread-safe.</summary>
+internal sealed class SwitchCalls(StorageHost host, SiteFollower follower)
+{
+    private const string LaggingText = "lagging";
+    private const string UnprovenSuffix = " unproven";
+
+    /// <summary>Sends a record. The response is the number of the newest one, or <see cref="LaggingText"/>.</summary>
+    private static readonly PeerCall<ReadOnlyMemory<byte>, string> ApplyCall =
+        new(PeerMethods.ApplySiteRecord, PeerCodec.Bytes, PeerCodec.Text) { RequiredLevel = FeatureLevel.Sites };
+
+    private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(8);
+
+    private volatile Baseline? _before;
+    private volatile bool _isCommitted;
+    private volatile bool _hasOpenedReplicas;
+
+    public void Serve() => host.Mesh.Serve(ApplyCall, async (_, bytes, _) =>
+    {
+        // Storing the record blocks.
+        var record = SiteRecord.Decode(bytes.ToArray(), "A site record");
+        await Task.Yield();
+        return await ApplyAsync(record);
+    });
+
+    /// <summary>Call it often, so that the state just before a switch is known.</summary>
+    public void Observe()
+    {
+        var now = new Baseline(host.Watch.Image.Brokers, host.Replicas.Truncations);
+        if (follower.Record is not { IsSwitching: true })
+            _before = now;
+    }
+
+    public void ReplicasOpened() => _hasOpenedReplicas = true;
+
+    /// <summary>Makes these brokers act on a record that is in the store, or vote on it.</summary>
+    public async Task<SortedDictionary<BrokerId, SwitchResponse>> SendAsync(
+        SiteRecord record, IEnumerable<BrokerId> brokers, CancellationToken stop)
+    {
+        SortedDictionary<BrokerId, SwitchResponse> responses = [];
+        foreach ((BrokerId broker, Task<string?> call) in brokers.Select(id => (id, CallAsync(id))).ToArray())
+        {
+            string? text = await call;
+            responses[broker] = text == LaggingText ? SwitchResponse.Lagging
+                : text == $"{record.Number}" ? SwitchResponse.Done
+                : text == $"{record.Number}{UnprovenSuffix}" ? SwitchResponse.Unproven
+                : SwitchResponse.Absent;
+        }
+
+        return responses;
+
+        async Task<string?> CallAsync(BrokerId broker) => broker == host.Context.Options.Id
+            ? await ApplyAsync(record)
+            : (await host.Mesh.SendAsync(broker, ApplyCall, record.Encode(), CallTimeout, stop)).Value;
+    }
+
+    /// <summary>Why the last point may lack acknowledged records; empty if it provably has all.</summary>
+    public string FindDoubt(IReadOnlyDictionary<BrokerId, SwitchResponse> votes)
+    {
+        ClusterImage image = host.Watch.Image;
+        IEnumerable<BrokerId> stopped = _before is not { } before ? [host.Context.Options.Id]
+            : from broker in before.Brokers.Values
+              where broker.IsAlive && (!votes.ContainsKey(broker.Id)
+                  || image.Brokers.GetValueOrDefault(broker.Id)?.Process != broker.Process)
+              select broker.Id;
+        return stopped.Select(broker => $"broker {broker} stopped or restarted during the switch")
+            .Concat(votes.Where(each => each.Value != SwitchResponse.Done)
+                .Select(each => $"broker {each.Key} had records that were not replicated"))
+            .FirstOrDefault("");
+    }
+
+    private async Task<string> ApplyAsync(SiteRecord record)
+    {
+        if (record.Vote == ClosingVote.Prepared)
+        {
+            bool isProven = _isCommitted && _before?.Truncations == host.Replicas.Truncations;
+            return follower.TryPrepare(record.Number) ? $"{record.Number}{(isProven ? "" : UnprovenSuffix)}" : "";
+        }
+
+        await follower.ApplyAsync(record);
+        if (follower.Record?.Vote == ClosingVote.Abandoned)
+            return "";
+        bool isDone = record.Phase == SitePhase.Closing ? await TryCommitLogsAsync()
+            : record.Phase != SitePhase.Promoting || _hasOpenedReplicas;
+        return isDone ? $"{follower.Record?.Number}" : LaggingText;
+    }
+
+    /// <summary>False while a leader has uncommitted records. Those of other replicas only leave a doubt.</summary>
+    private async Task<bool> TryCommitLogsAsync()
+    {
+        _isCommitted = false;
+        var ends = host.Replicas.Replicas.Select(replica => (Replica: replica, End: replica.Log.NextOffset)).ToList();
+        for (long began = host.Time.GetTimestamp(); ; await Task.Delay(SiteLog.FastPollInterval / 4, host.Time))
+        {
+            // A log that has shrunk is counted as truncated.
+            ends.RemoveAll(each => each.Replica.HighWatermark >= Offset.Min(each.End, each.Replica.Log.NextOffset));
+            if (ends.Count == 0 || host.Time.GetElapsedTime(began) > CallTimeout / 2)
+                break;
+        }
+
+        _isCommitted = ends.Count == 0;
+        return !ends.Exists(each => each.Replica.Status.IsLeader);
+    }
+
+    private sealed record Baseline(ImmutableSortedDictionary<BrokerId, BrokerRegistration> Brokers, long Truncations);
+}
