@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Runtime.CompilerServices;
 using Broker.Model;
 using Broker.Tiering.Stores;
 
@@ -12,8 +13,8 @@ internal sealed class BackupArchive(IObjectStore store)
 {
     private const string Points = "backup/points/";
 
-    /// <summary>Twenty minutes of a site's points. More than that is an outage, not a lag between regions.</summary>
-    public const int MaxUnreadable = 240;
+    /// <summary>Bounds the requests to a store that delivers nothing. By default, fewer points are kept.</summary>
+    private const int MaxUnreadable = 512;
 
     public IObjectStore Store => store;
 
@@ -58,19 +59,33 @@ internal sealed class BackupArchive(IObjectStore store)
         return point;
     }
 
-    /// <summary>Like <see cref="FindReadableAsync"/>, and also skips the points that the store cannot deliver.</summary>
+    /// <summary>Like <see cref="FindReadableAsync"/>, but skips the points that the store cannot deliver.</summary>
     public async Task<BackupPoint?> FindDeliveredAsync(CancellationToken cancellation)
     {
-        foreach ((long number, _) in Enumerable.Reverse(await ListPointsAsync(cancellation)).Take(MaxUnreadable))
+        long[] numbers = [.. (await ListPointsAsync(cancellation)).Select(each => each.Number).Reverse()];
+        await foreach (long number in SkipUnreadableAsync(numbers, cancellation))
         {
-            StoreResult<byte[]> read = await store.WithoutLongRetries.GetAsync(KeyOf(number), cancellation);
-            if (read.IsOk && PointCodec.Decode(read.Value, NameOf(KeyOf(number))) is { } point)
+            if (await FindPointAsync(number, cancellation) is { } point)
                 return point;
-            if (!read.IsOk && !read.IsUnreadable)
-                break;
         }
 
-        return await FindReadableAsync(cancellation);
+        return numbers is [] ? null : await FindReadableAsync(cancellation);
+    }
+
+    /// <summary>Those of the points that the store delivers, in order. It tries the first one alone.</summary>
+    public async IAsyncEnumerable<long> SkipUnreadableAsync(
+        IReadOnlyList<long> numbers, [EnumeratorCancellation] CancellationToken cancellation)
+    {
+        foreach (long[] some in numbers.Take(1).Chunk(1).Concat(numbers.Take(MaxUnreadable).Skip(1).Chunk(16)))
+        {
+            Task<StoreResult<byte[]>>[] probes =
+                [.. some.Select(each => store.WithoutLongRetries.GetRangeAsync(KeyOf(each), 0, 1, cancellation))];
+            foreach ((long number, Task<StoreResult<byte[]>> probe) in some.Zip(probes))
+            {
+                if (!(await probe).IsUnreadable)
+                    yield return number;
+            }
+        }
     }
 
     /// <param name="number">Null for the latest point.</param>

@@ -28,7 +28,8 @@ internal sealed class IntactPoints(BackupArchive archive)
         long wanted = number ?? numbers.FirstOrDefault();
         if (!numbers.Contains(wanted) || (await ReadAsync(wanted, Rounds, cancellation)).Error is not { } error)
             return null;
-        foreach (long earlier in numbers.Where(each => each < wanted).Take(BackupArchive.MaxUnreadable))
+        long[] before = Array.FindAll(numbers, each => each < wanted);
+        await foreach (long earlier in archive.SkipUnreadableAsync(before, cancellation))
         {
             if (await ReadAsync(earlier, 1, cancellation) is ({ } intact, null))
                 return new(wanted, error, intact);
@@ -45,8 +46,8 @@ internal sealed class IntactPoints(BackupArchive archive)
         if (!read.IsOk || PointCodec.Decode(read.Value, archive.NameOf(key)) is not { } point)
             return (null, read.IsUnreadable ? read.Error : null);
 
-        string[] keys =
-            [.. point.Objects.OrderByDescending(each => each.Point).Select(each => each.Key).Distinct().Take(ProbedObjects)];
+        string[] keys = [.. point.Objects.OrderByDescending(each => each.Point).Select(each => each.Key).Distinct()
+            .Take(ProbedObjects)];
         foreach (string[] some in keys.Chunk(Width))
         {
             if (FindError() is not null)

@@ -114,7 +114,7 @@ internal sealed class RestorePlan
     {
         (var placed, string? minInSync) = placement.Place(topic);
         List<PartitionImage> partitions = [];
-        foreach ((PartitionImage old, (ImmutableArray<BrokerId> replicas, bool isPinned)) in topic.Partitions.Zip(placed))
+        foreach ((PartitionImage old, (var replicas, bool isPinned)) in topic.Partitions.Zip(placed))
         {
             Term last = Point.Partitions.GetValueOrDefault(new(topic.Id, partitions.Count))?.LastTerm ?? Term.Zero;
             int term = Math.Max(Math.Max(last.Value, old.Term.Value) + TermGap, checked(Record.Generation * TermFloor));

@@ -139,7 +139,7 @@ internal sealed class LostRecords
         }
     }
 
-    /// <summary>The batches of former leaders that a later term has replaced. <c>acks=1</c> acknowledged them.</summary>
+    /// <summary>A former leader's batches that a later term replaced, which <c>acks=1</c> acknowledged.</summary>
     private IEnumerable<LogEntry> FindUnreplicated(PartitionId id, ReplicaDirectory longest)
     {
         Term newest = LastTermOf(longest);

@@ -40,7 +40,8 @@ internal sealed class Retirement(SiteLog log, SiteDirectory directory, TimeProvi
         }
 
         // Until then, the old logs are the only second copy.
-        if (known.HasServed && (await new BackupArchive(log.Store).FindReadableAsync(stop) is not { IsComplete: true } latest
+        var archive = new BackupArchive(log.Store);
+        if (known.HasServed && (await archive.FindReadableAsync(stop) is not { IsComplete: true } latest
             || latest.Cluster.Root() != record!.Cluster.Root()))
         {
             return $"it has retired, and becomes a standby after the first backup point of site '{record!.Site}'";

@@ -51,7 +51,7 @@ internal sealed class SiteDirectory(BrokerOptions options, BrokerEnvironment env
 
     public void Retire(SiteRecord by) => Site.Write(RecoveryFiles.Retired, by.Encode());
 
-    /// <summary>Whether the directory has retired in a switch that this record has undone, or still allows to undo.</summary>
+    /// <summary>Whether the directory has retired in a switch that is undone, or can still be undone.</summary>
     public bool IsNeededBy(SiteRecord latest) => Record is { } own && (latest.CanBeUndone
         ? latest.Replaces(own.Cluster)
         : RetiredBy is { CanBeUndone: true } by && by.Replaces(own.Cluster) && latest.Number > by.Number

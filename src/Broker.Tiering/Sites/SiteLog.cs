@@ -94,7 +94,7 @@ internal sealed class SiteLog(IObjectStore store)
     public async Task<bool> HasNeverServedAsync(ClusterId cluster, CancellationToken cancellation) =>
         await FindLastOfAsync(cluster, cancellation) is { CanBeUndone: true };
 
-    /// <summary>Makes the predecessor of a provisional promotion active again. Null if another record came first.</summary>
+    /// <summary>Makes the predecessor of a provisional promotion active. Null if another record came first.</summary>
     public async Task<SiteRecord?> TryUndoAsync(
         SiteRecord promoting, string reason, DateTimeOffset now, CancellationToken cancellation)
     {
@@ -140,7 +140,8 @@ internal sealed class SiteLog(IObjectStore store)
         int generation = 1 + Math.Max(last, current.Takeover?.Restore.Generation ?? 0);
         if (generation > RestorePlan.MaxGeneration)
             throw new BackupException($"A cluster can be restored or change its site {generation - 1} times.");
-        return new RestoreRecord(generation, ClusterId.New(random), now, "", point.Number, target.Brokers, target.Voters)
+        var cluster = ClusterId.New(random);
+        return new RestoreRecord(generation, cluster, now, "", point.Number, target.Brokers, target.Voters)
         {
             FormerClaim = claim?.Generation ?? 0,
             IsPromotion = true,

@@ -105,7 +105,7 @@ internal sealed class SiteOperations(IObjectStore store, TimeProvider time, Rand
         UnreadablePoint? unreadable = await new IntactPoints(_archive).CheckAsync(request.Point, cancellation);
         BackupPoint point = unreadable?.Intact ?? await _archive.ReadPointAsync(request.Point, cancellation);
         string? unforced = survey.Unreported is { } unreported ? $"{unreported}. If they are stopped, add --force"
-            : !survey.IsExact ? "the newest record of the site log cannot be read. If the active site is lost, add --force"
+            : !survey.IsExact ? "the newest site record cannot be read. If the active site is lost, add --force"
             : target.QuorumProblem is { } split ? $"{split}. To fail over anyway, add --force"
             : null;
         string? unaccepted = FindPointProblem(point)
@@ -224,7 +224,8 @@ internal sealed class SiteOperations(IObjectStore store, TimeProvider time, Rand
             {
                 throw new BackupException(
                     $"Site '{promoting.Site}' is already being promoted from point {begun.Restore.Point}. For another "
-                    + "point, stop its brokers, empty their data directories, and run 'broker restore --point' on each.");
+                    + "point, stop its brokers, empty their data directories, and run 'broker restore --point' on "
+                    + "each.");
             }
         }
 

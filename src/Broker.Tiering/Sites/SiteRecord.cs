@@ -31,7 +31,7 @@ internal enum ClosingVote : byte
     /// <summary>The leader needs no votes, so only a later record lets the broker serve again.</summary>
     None = 0,
 
-    /// <summary>The value in the store. The other two are in a broker's own copy of the record, and are final.</summary>
+    /// <summary>The value in the store. The next two are in a broker's own copy, and are final.</summary>
     Undecided = 1,
 
     /// <summary>The promotion may have been recorded.</summary>

@@ -16,10 +16,12 @@ internal sealed record SiteReview(StandbySite Standby, ClusterImage Image, HostR
     /// <summary>As for the health condition <c>backup_overdue</c>.</summary>
     private static readonly TimeSpan PointGrace = TimeSpan.FromSeconds(5);
 
-    private static readonly HashSet<string> AccessKeys =
-        [.. SecuritySettings.Table.Declarations.Concat(AuthorizationSettings.Table.Declarations).Select(each => each.Key)];
+    private static readonly SettingDeclaration Factor = Settings.Find(Settings.ReplicationFactor.Key)!;
 
-    /// <summary>For each setting that protects writes, whether the first value protects them less than the second.</summary>
+    private static readonly HashSet<string> AccessKeys = [.. SecuritySettings.Table.Declarations
+        .Concat(AuthorizationSettings.Table.Declarations).Select(each => each.Key)];
+
+    /// <summary>For each setting that protects writes, whether the standby's value protects them less.</summary>
     private static readonly Dictionary<string, Func<long, long, bool>> Durability = new()
     {
         [TopicConfigTable.MinInSyncReplicas] = (standby, active) => standby < active,
@@ -76,6 +78,14 @@ internal sealed record SiteReview(StandbySite Standby, ClusterImage Image, HostR
                 + "of none";
         }
 
+        int factor = FactorOf(Active?.Host, Leader?.Voters.Length ?? 0);
+        if (Active is not null && factor <= Standby.Brokers.Length && !IsOverridden(Factor)
+            && Standby.Profiles.FirstOrDefault(each => FactorOf(each, Standby.Voters.Length) < factor) is { } lower)
+        {
+            yield return $"broker {lower.Broker} of site '{Standby.Name}' creates topics with fewer than {factor} "
+                + $"replicas; see {Factor.Key}";
+        }
+
         int before = Math.Min(replicas, CountRacks(Image.Brokers.Values.Select(each => each.Details.Rack)));
         int after = CountRacks(Standby.Profiles.Select(each => each.Rack));
         if (before > after && Standby.Profiles.Count() == Standby.Brokers.Length)
@@ -83,6 +93,9 @@ internal sealed record SiteReview(StandbySite Standby, ClusterImage Image, HostR
 
         static int CountRacks(IEnumerable<string?> racks) => Math.Max(1, racks.Distinct().Count());
     }
+
+    private int FactorOf(RestoreHost? host, int voters) =>
+        int.TryParse(host?.Settings[Factor], out int factor) ? factor : DefaultReplication.BuiltIn(Image, voters);
 
     private IEnumerable<(BrokerId Broker, string Subject, string Text)> OfHosts()
     {

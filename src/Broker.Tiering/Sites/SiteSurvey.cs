@@ -14,7 +14,7 @@ internal sealed record SiteSurvey(SiteRecord Record, HostReport? Leader, Standby
     /// <inheritdoc cref="SiteReview.FindStalePoint"/>
     public string? StalePoint => SiteReview.FindStalePoint(Point, Leader);
 
-    /// <summary>Whether some standby could take over now, and keep the data, its durability and its access rules.</summary>
+    /// <summary>Whether a standby could take over now, and keep the data, its durability and access rules.</summary>
     public bool IsCovered => Record.Phase == SitePhase.Active && IsActiveSiteRunning && IsExact && StalePoint is null
         && Standbys.Select(Review).Any(each => each.SwitchProblem is null && !each.Shortfalls.Any());
 

@@ -6,8 +6,8 @@ using Broker.Tiering.Restoring;
 namespace Broker.Tiering.Sites;
 
 /// <summary>
-/// Tests a standby host's links to the other hosts of its site, its listeners and its certificates. It has a loop of its
-/// own, because a test may take longer than a report stays current. The properties are thread-safe.
+/// Tests a standby host's links to the other hosts of its site, its listeners and its certificates. It has its own
+/// loop, because a test may take longer than a report stays current. The properties are thread-safe.
 /// </summary>
 internal sealed class StandbyChecks(BrokerOptions options, HostProbe probe, HostReports reports, TimeProvider time)
 {
@@ -84,8 +84,8 @@ internal sealed class StandbyChecks(BrokerOptions options, HostProbe probe, Host
     }
 
     private async Task<string?> TestLinkAsync(HostReport other, CancellationToken stop) =>
-        options.MetadataVoters.Where(each => each.Id == other.Broker).Select(each => each.Address).ToArray() is [var voter]
-            ? await probe.TestLinkAsync(other.Broker, voter, stop)
+        options.MetadataVoters.Where(each => each.Id == other.Broker).ToArray() is [var voter]
+            ? await probe.TestLinkAsync(other.Broker, voter.Address, stop)
         : HostAndPort.TryParse(other.Profile!.PeerAddress, out HostAndPort advertised)
             ? await probe.TestLinkAsync(other.Broker, advertised, stop)
         : $"'{other.Profile.PeerAddress}' is no address";

@@ -27,7 +27,7 @@ internal enum SwitchResponse
 //   - none of its logs has dropped a record since, as that of a former leader does;
 //   - all its logs were committed after every broker had closed, because an open broker forwards writes to the others.
 
-/// <summary>Both ends of the call by which the metadata leader takes the brokers through a switch. Thread-safe.</summary>
+/// <summary>Both ends of the call by which the leader takes the brokers through a switch. Thread-safe.</summary>
 internal sealed class SwitchCalls(StorageHost host, SiteFollower follower)
 {
     private const string LaggingText = "lagging";

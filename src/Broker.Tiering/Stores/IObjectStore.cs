@@ -12,7 +12,7 @@ internal interface IObjectStore : IDisposable
     string Url { get; }
 
     /// <summary>
-    /// The same store for reads that have a fallback: its calls do not wait for the end of an outage. Do not dispose it.
+    /// The same store for reads that have a fallback: it does not wait for the end of an outage. Do not dispose it.
     /// </summary>
     IObjectStore WithoutLongRetries => this;
 

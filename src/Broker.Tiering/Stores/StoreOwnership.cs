@@ -80,8 +80,8 @@ internal sealed partial class StoreOwnership(
     }
 
     /// <summary>
-    /// Like <see cref="ReadAsync"/>, for the successor of a lost cluster. Unreadable claims count as renewals of the last
-    /// readable one, or of an unknown cluster's.
+    /// Like <see cref="ReadAsync"/>, for the successor of a lost cluster. Unreadable claims count as renewals of the
+    /// last readable one, or of an unknown cluster's.
     /// </summary>
     /// <param name="lostUpTo">A later generation is not the lost cluster's, and must be read.</param>
     /// <exception cref="StoreException">The store failed.</exception>

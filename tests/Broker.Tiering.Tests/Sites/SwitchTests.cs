@@ -25,6 +25,7 @@ public sealed class SwitchTests
         foreach ((string name, SiteBroker[] old) in new[] { ("b", sites.A), ("a", sites.B) })
         {
             await sites.SwitchAsync(name);
+            Assert.True((await sites.Operations.SurveyAsync(Token)).Record.Takeover!.IsLossless);
             Assert.DoesNotContain(old, host => host.IsServing);
             await load.ProgressAsync();
         }
@@ -134,13 +135,14 @@ public sealed class SwitchTests
             await sites.UntilSurveyAsync("the standby", survey => survey.Standbys is [{ SwitchProblem: null }]);
         sites.A[0].Start();
 
-        Task resumed = sites.Operations.SwitchAsync("b", Token);
+        Task<SiteRecord> resumed = sites.Operations.SwitchAsync("b", Token);
         await sites.UntilAsync("the switch", () =>
         {
             Assert.False(sites.B[0].IsServing && sites.A[0].IsServing);
             return resumed.IsCompleted;
         });
-        await resumed;
+        // A crash before the last point is complete loses the memory of what was acknowledged.
+        Assert.Equal(writer == "b", (await resumed).Takeover!.IsLossless);
         await load.ProgressAsync();
         await load.StopAndVerifyAsync();
 

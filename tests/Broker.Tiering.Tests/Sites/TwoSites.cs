@@ -15,9 +15,15 @@ internal sealed class TwoSites : IAsyncDisposable
     private readonly PortReservation _ports = new();
 
     public TwoSites(int brokers, params string[] settings)
+        : this((brokers, settings), (brokers, settings))
+    {
+    }
+
+    /// <summary>In a setting's value, <c>#</c> stands for the broker's id.</summary>
+    public TwoSites((int Brokers, string[] Settings) a, (int Brokers, string[] Settings) b)
     {
         Operations = new(Files.Archive.Store, TimeProvider.System, new Random());
-        (A, B) = (Create("a", brokers, settings), Create("b", brokers, settings));
+        (A, B) = (Create("a", a.Brokers, a.Settings), Create("b", b.Brokers, b.Settings));
     }
 
     public BackupSite Files { get; } = new();
@@ -35,9 +41,14 @@ internal sealed class TwoSites : IAsyncDisposable
     public static async Task<TwoSites> StartAsync(int brokers, params string[] settings)
     {
         var sites = new TwoSites(brokers, settings);
-        Array.ForEach(sites.All, host => host.Start());
-        await sites.UntilServingAsync(sites.A);
+        await sites.StartAsync();
         return sites;
+    }
+
+    public Task StartAsync()
+    {
+        Array.ForEach(All, host => host.Start());
+        return UntilServingAsync(A);
     }
 
     public static Task KillAsync(SiteBroker[] site) => Task.WhenAll(site.Select(host => host.KillAsync()));
@@ -71,6 +82,7 @@ internal sealed class TwoSites : IAsyncDisposable
     {
         await UntilReadyAsync(site);
         await Operations.SwitchAsync(site, Token);
+        await UntilServingAsync(site == "a" ? A : B);
     }
 
     public Task<SiteRecord> FailOverAsync(string site, int gap = 0) =>
@@ -124,7 +136,7 @@ internal sealed class TwoSites : IAsyncDisposable
         BrokerOptions Load(Dictionary<string, string> all)
         {
             foreach (string[] setting in settings.Select(each => each.Split('=')))
-                all[setting[0]] = setting[1];
+                all[setting[0]] = setting[1].Replace("#", all["broker.id"]);
             return BrokerOptionsLoader.Load(
                 "the test", "{}", [], [.. all.Select(each => $"--{each.Key}={each.Value}")]);
         }

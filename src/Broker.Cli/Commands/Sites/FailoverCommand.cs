@@ -12,11 +12,14 @@ internal sealed class FailoverCommand : TakeoverCommand
         Description = "The number of a backup point; default: the latest",
     };
 
-    private readonly Option<bool> _force = new("--force") { Description = "Fail over although the site is running" };
+    private readonly Option<bool> _force = new("--force")
+    {
+        Description = "Fail over although the site may be running, or the standby's hosts cannot connect",
+    };
 
     private readonly Option<bool> _acceptLoss = new("--accept-data-loss")
     {
-        Description = "Use a point that is partial, may split a transaction or has lost objects, or skip unreadable ones",
+        Description = "Use a point that is partial, may split a transaction or has lost objects; skip unreadable ones",
     };
 
     private readonly Option<long?> _offsetGap = new("--offset-gap")

@@ -46,7 +46,7 @@ internal sealed class SiteStatusCommand : SiteCommand
         if (record.Note.Length > 0)
             Console.WriteLine($"  last switch:  cancelled at {Text(record.Time)}: {record.Note}");
         if (record.Takeover is { Doubt: [_, ..] doubt } unproven)
-            Console.WriteLine($"  switched:     from '{unproven.FromSite}', maybe without some acks=1 records: {doubt}");
+            Console.WriteLine($"  switched:     from '{unproven.FromSite}', maybe losing acks=1 records: {doubt}");
         else if (record.Takeover is { IsLossless: false } failover)
             Console.WriteLine($"  failed over:  from '{failover.FromSite}', whose disks 'broker site rescue' can read");
         Console.WriteLine();
@@ -70,7 +70,7 @@ internal sealed class SiteStatusCommand : SiteCommand
             if (review.Inherited is [_, ..] settings)
             {
                 Console.WriteLine(
-                    $"The settings of site '{review.Standby.Name}' would delete more, so the cluster keeps {settings}.");
+                    $"Site '{review.Standby.Name}' has settings that delete more, so the cluster keeps {settings}.");
             }
         }
     }

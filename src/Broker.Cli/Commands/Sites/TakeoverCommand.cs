@@ -83,7 +83,7 @@ internal abstract class TakeoverCommand : SiteCommand
             IsLossless = takeover?.IsLossless != false,
             HasLease = survey.Record.Lease > TimeSpan.Zero || takeover is { IsPlanned: true },
             Doubt = takeover is { AcceptsLoss: false, Doubt: [_, ..] doubt } ? doubt : null,
-            Review = Array.Find(survey.Standbys, each => each.Name == site) is { } target ? survey.Review(target) : null,
+            Review = survey.Standbys.Where(each => each.Name == site).Select(survey.Review).FirstOrDefault(),
         };
         return Print(done, isJson);
     }
