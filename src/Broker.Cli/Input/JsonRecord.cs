@@ -19,6 +19,7 @@ internal static class JsonRecord
         new() { AllowDuplicateProperties = false, MaxDepth = SchemaLimits.MaxJsonDepth + 3 };
 
     private static readonly string[] HeaderFields = ["key", "value", "valueBase64", "encoding"];
+    private static readonly string[] PlaceFields = ["partition", "offset", "timestamp"];
     private static readonly string[] PageFields =
         ["records", "cursor", "caughtUp", "unavailable", "lockDurationMs", "topic", "next"];
 
@@ -50,6 +51,29 @@ internal static class JsonRecord
         }
     }
 
+    /// <summary>Whether the line has records as a broker's tools print them, each with its place in a log.</summary>
+    public static bool IsExport(ReadOnlyMemory<byte> line)
+    {
+        try
+        {
+            using JsonDocument document = JsonDocument.Parse(line, Strict);
+            JsonElement json = document.RootElement;
+            return HasPlace(json) || (HasOnly(json, PageFields)
+                && Field(json, "records") is { ValueKind: JsonValueKind.Array } page
+                && page.EnumerateArray().Any(HasPlace));
+        }
+        catch (Exception invalid) when (invalid is JsonException or InvalidOperationException)
+        {
+            return false;
+        }
+
+        static bool HasPlace(JsonElement json) => HasOnly(json, Fields)
+            && Array.TrueForAll(PlaceFields, name => Field(json, name) is { ValueKind: JsonValueKind.Number });
+
+        static bool HasOnly(JsonElement json, string[] fields) =>
+            json.ValueKind == JsonValueKind.Object && json.EnumerateObject().All(field => fields.Contains(field.Name));
+    }
+
     private static InputRecord ParseRecord(JsonElement json, InputRecord template)
     {
         long? time = Number(Validate(json, Fields), "timestamp", -1, DateTimeOffset.MaxValue.ToUnixTimeMilliseconds());
@@ -63,7 +87,8 @@ internal static class JsonRecord
             Partition = template.Record.Partition ?? (int?)Number(json, "partition", 0, int.MaxValue),
             Timestamp = time >= 0 ? DateTimeOffset.FromUnixTimeMilliseconds(time.Value) : null,
         };
-        return new InputRecord(record, keySchema, valueSchema);
+        string? source = Field(json, "topic") is { ValueKind: JsonValueKind.String } topic ? topic.GetString() : null;
+        return new InputRecord(record, keySchema, valueSchema) { SourceTopic = source };
     }
 
     // A misspelled "value" would otherwise turn the record into a tombstone.

@@ -11,19 +11,19 @@ internal readonly record struct InputPosition(string Source, long Line)
 }
 
 /// <summary>Turns files or standard input into records that are otherwise like <paramref name="template"/>.</summary>
+/// <param name="format">Null for the default, which is lines.</param>
 internal sealed class RecordInput(
-    IReadOnlyList<string> files, InputFormat format, InputRecord template, RecordConverter converter)
+    IReadOnlyList<string> files, InputFormat? format, InputRecord template, RecordConverter converter)
 {
     public const string StandardInput = "-";
-
-    private const string CarriageReturnWarning =
-        "a carriage return alone does not end a record; if it should, save the input with LF or CR LF line endings";
 
     /// <summary>
     /// Ctrl-C also kills the process that writes to a pipe, and the end of its output can arrive before the signal.
     /// This much waiting keeps a truncated record from being sent.
     /// </summary>
     private static readonly TimeSpan SignalDelay = TimeSpan.FromMilliseconds(200);
+
+    private readonly InputWarnings _warnings = new(format, template.Record.Topic);
 
     /// <summary>Divides a line into key and value; empty: the line is the value.</summary>
     public byte[] KeySeparator { get; init; } = [];
@@ -58,10 +58,14 @@ internal sealed class RecordInput(
             bool isRaw = format == InputFormat.Raw;
             await foreach (ReadOnlyMemory<byte> line in LineReader.ReadAsync(input, isRaw, delay, token))
             {
-                if (format == InputFormat.Lines && Position.Line == 1 && line.Span.Contains((byte)'\r'))
-                    await Console.Error.WriteLineAsync($"warning: {Position}: {CarriageReturnWarning}");
+                if (Position.Line == 1)
+                    Warn(_warnings.OfFirstLine(line));
                 foreach (InputRecord record in Parse(line))
+                {
+                    Warn(_warnings.Of(record));
                     yield return await FinishAsync(record, token);
+                }
+
                 Position = Position with { Line = Position.Line + 1 };
             }
         }
@@ -92,6 +96,12 @@ internal sealed class RecordInput(
         }
 
         return true;
+    }
+
+    private void Warn(string? warning)
+    {
+        if (warning is not null)
+            Console.Error.WriteLine($"warning: {Position}: {warning}");
     }
 
     private InputRecord[] Parse(ReadOnlyMemory<byte> line)

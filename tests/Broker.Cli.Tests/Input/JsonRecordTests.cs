@@ -30,6 +30,20 @@ public sealed class JsonRecordTests
     public void Invalid_records_name_the_cause(string line, string cause) =>
         Assert.Contains(cause, Assert.Throws<FormatException>(() => Parse(line)).Message);
 
+    [Theory]
+    [InlineData("""{"topic":"t","partition":0,"offset":7,"timestamp":1,"valueBase64":"/w=="}""", true)]
+    [InlineData("""{"partition":0,"offset":7,"timestamp":1,"key":"deleted"}""", true)]
+    [InlineData("""{"records":[{"partition":0,"offset":7,"timestamp":1,"value":"v"}],"cursor":"c"}""", true)]
+    [InlineData("""{"key":"temperature","value":21,"timestamp":1}""", false)]
+    [InlineData("""{"partition":0,"offset":7,"timestamp":1,"disk":"sda"}""", false)]
+    [InlineData("""{"records":[1,{"id":2}]}""", false)]
+    [InlineData("""{"\ud800":1}""", false)]
+    [InlineData("[1]", false)]
+    [InlineData("text", false)]
+    [InlineData("", false)]
+    public void An_export_is_told_from_the_json_of_an_application(string line, bool expected) =>
+        Assert.Equal(expected, JsonRecord.IsExport(Encoding.UTF8.GetBytes(line)));
+
     [Fact]
     public void Structured_values_keep_their_text()
     {

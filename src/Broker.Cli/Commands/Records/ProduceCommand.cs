@@ -47,10 +47,10 @@ internal sealed class ProduceCommand : ClientCommand
         Description = "Read this file instead of standard input; may be repeated",
     };
 
-    private readonly Option<InputFormat> _input = new("--input", "--input-format")
+    private readonly Option<InputFormat?> _input = new("--input", "--input-format")
     {
         Description = "lines (default): a record per line; raw: the same, keeping CR and byte order marks; "
-            + "json: the output of consume --format json or of the HTTP API; whole: a record per file",
+            + "json: the output of consume --format json, site rescue or the HTTP API; whole: a record per file",
     };
 
     private readonly Option<bool> _tombstones = new("--tombstones", "-Z")
@@ -77,6 +77,7 @@ internal sealed class ProduceCommand : ClientCommand
         : base("produce", "Write records from standard input or files, and wait until all are acknowledged")
     {
         Arguments.Add(_topic);
+        _format.Description = "The output format; json prints each record's offset. For the input, see --input";
         Option[] options =
         [
             _files, _input, _separator, _tombstones, _nullMarker, _headers, _partition, _repartition, _acks,

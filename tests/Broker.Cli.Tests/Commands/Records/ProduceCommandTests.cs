@@ -1,4 +1,6 @@
 using System.Diagnostics;
+using System.Text.RegularExpressions;
+using Broker.Cli.Tests.Contracts;
 using Broker.Testing;
 using Xunit;
 
@@ -40,6 +42,49 @@ public sealed class ProduceCommandTests(CliFixture cli)
     public async Task Lines_that_end_in_carriage_returns_cause_a_warning() => Assert.Matches(
         "line 1: a carriage return.*\n1 record ",
         (await cli.PipeAsync("a\rb\r", "produce", await cli.NewTopicAsync())).Error);
+
+    [Fact]
+    public async Task Json_records_that_are_stored_as_lines_cause_one_warning()
+    {
+        (string source, string copy) = (await cli.NewTopicAsync(), await cli.NewTopicAsync());
+        (await cli.PipeAsync("a:1\nb:2\n", "produce", source, "-k", ":")).Success();
+        string json = await ConsumeAsync(source, "json");
+
+        CliResult result = await cli.PipeAsync(json, "produce", copy, "--format", "json");
+
+        Assert.Equal(0, result.Code);
+        Assert.Matches("^warning: standard input, line 1: .*pass --input json.*\n2 records ", result.Error);
+        Assert.Equal(json, await ConsumeAsync(copy, "value"));
+        Assert.Equal("2 records acknowledged\n", (await cli.PipeAsync(json, "produce", copy, "--input=lines")).Error);
+    }
+
+    [Theory]
+    [InlineData("a a a", "^3 records ")]
+    [InlineData("a a b c", "^warning: standard input, line 3: .*'a' and 'b'.*\n4 records ")]
+    public async Task Json_records_of_several_topics_cause_one_warning(string topics, string expected)
+    {
+        string input = string.Join('\n', topics.Split(' ').Select(each => $$"""{"topic":"{{each}}","value":"v"}"""));
+
+        CliResult result = await cli.PipeAsync(input, "produce", await cli.NewTopicAsync(), "--input", "json");
+
+        Assert.Equal(0, result.Code);
+        Assert.Matches(expected, result.Error);
+    }
+
+    [Fact]
+    public void The_manual_passes_input_json_wherever_it_produces_json_records()
+    {
+        string[] commands =
+        [
+            .. from page in Directory.GetFiles(Path.Combine(Checkout.Root, "docs"), "*.md", SearchOption.AllDirectories)
+               from line in File.ReadLines(page)
+               where Regex.IsMatch(line, @"(--format json|site rescue).*\| *broker produce |broker produce .*\.jsonl")
+               select line[line.IndexOf("broker produce ", StringComparison.Ordinal)..],
+        ];
+
+        Assert.NotEmpty(commands);
+        Assert.All(commands, command => Assert.Contains("--input json", command));
+    }
 
     [Fact]
     public async Task An_invalid_line_reports_its_number_and_the_count_written()
