@@ -228,6 +228,9 @@ public static class FeatureLevel
     /// <summary>A virtual host has a default queue type, a description and tags.</summary>
     internal const int DefaultQueueTypes = 13;
 
+    /// <summary>A failover with an offset gap moves the offsets of caught-up groups past the gap.</summary>
+    public const int OffsetsPastGaps = 13;
+
     /// <summary>A policy's pattern can have a lookaround anywhere.</summary>
     internal const int Lookarounds = 13;
 

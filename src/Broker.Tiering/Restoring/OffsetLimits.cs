@@ -7,28 +7,58 @@ using Broker.Tiering.Backups;
 
 namespace Broker.Tiering.Restoring;
 
-/// <summary>Lowers the group offsets that are beyond the end of a carried partition. Pure.</summary>
+/// <summary>
+/// Decides where a restored partition ends, and moves the group offsets that must follow that end. Pure, because the
+/// replicas of the offsets topic must get identical entries.
+/// </summary>
 internal static class OffsetLimits
 {
     private const int BatchBytes = 512 << 10;
 
+    /// <summary>The offsets that each partition of <paramref name="topic"/> skips after its restored entries.</summary>
+    public static int GapOf(RestorePlan plan, TopicImage topic) =>
+        // A queue would count the gap as backlog, and its consumers keep no offsets.
+        topic.Settings.IsQueue || InternalTopics.IsInternal(topic.Name) || DeadLetterTopics.IsDefaultName(topic.Name)
+            ? 0
+            : plan.Record.OffsetGap;
+
     /// <summary>The record batches to append to a partition of <paramref name="topic"/>; mostly none.</summary>
     public static IEnumerable<byte[]> BatchesFor(RestorePlan plan, TopicImage topic, LogCheckpoint checkpoint)
     {
-        BackupPoint point = plan.Point;
-        if (topic.Name != InternalTopics.ConsumerOffsets || point.Carried.IsEmpty)
+        if (topic.Name != InternalTopics.ConsumerOffsets || (plan.Point.Carried.IsEmpty && !MovesPastGaps(plan)))
             return [];
 
-        Dictionary<TopicPartition, Offset> ends = point.Carried.Keys.ToDictionary(
-            id => CarriedCuts.NameOf(plan.Original, id),
-            id => point.Partitions.GetValueOrDefault(id)?.EndOffset ?? Offset.Zero);
-        List<GroupRecord> lowered = [];
+        // The old leader epoch ended before the new offset, which a consumer would take for a truncation.
+        List<GroupRecord> moved = [];
         foreach (OffsetRecord record in StoredState.OffsetsIn(checkpoint))
         {
-            if (ends.TryGetValue(record.Partition, out Offset end) && record.Offset!.Offset > end.Value)
-                lowered.Add(record with { Offset = record.Offset with { Offset = end.Value, LeaderEpoch = -1 } });
+            if (TargetOf(plan, record.Partition, record.Offset!.Offset) is { } target)
+                moved.Add(record with { Offset = record.Offset with { Offset = target, LeaderEpoch = -1 } });
         }
 
-        return GroupBatch.Split(lowered, plan.Record.Time.ToUnixTimeMilliseconds(), BatchBytes);
+        return GroupBatch.Split(moved, plan.Record.Time.ToUnixTimeMilliseconds(), BatchBytes);
+    }
+
+    // Below the level, another host may run a release that does not move these offsets.
+    private static bool MovesPastGaps(RestorePlan plan) =>
+        plan.Record.OffsetGap > 0 && plan.Original.Level >= FeatureLevel.OffsetsPastGaps;
+
+    /// <summary>Null if the offset stays.</summary>
+    private static long? TargetOf(RestorePlan plan, TopicPartition partition, long committed)
+    {
+        if (plan.Image.FindTopic(partition.Topic) is not { } topic)
+            return null;
+        var id = new PartitionId(topic.Id, partition.Partition);
+        PartitionBackup? backup = plan.Point.Partitions.GetValueOrDefault(id);
+        long end = backup?.EndOffset.Value ?? 0;
+        if (committed < end)
+            return null;
+
+        // No record lies between the two ends, only abort markers and the gap, which every tool would count as lag.
+        if (MovesPastGaps(plan) && GapOf(plan, topic) is > 0 and int gap)
+            end += (backup?.OpenProducers.Length ?? 0) + (long)gap;
+
+        // A carried partition is older than the offsets, so a group may have read records that it lacks.
+        return committed < end || (committed > end && plan.Point.Carried.ContainsKey(id)) ? end : null;
     }
 }

@@ -11,8 +11,8 @@ namespace Broker.Tiering.Restoring;
 
 /// <summary>
 /// Writes the replicas of a stopped broker from a backup point. All replicas of a partition get identical entries: the
-/// backup's, then the new members in a new term, then an abort marker for each open transaction, then any lowered group
-/// offsets.
+/// backup's, then the new members in a new term, then an abort marker for each open transaction, then any moved group
+/// offsets or the offset gap.
 /// </summary>
 /// <param name="downloaded">Counts bytes.</param>
 internal sealed class ReplicaRestore(
@@ -72,13 +72,7 @@ internal sealed class ReplicaRestore(
             target.Log.AppendAbort(placed.Term, producer, now);
         foreach (byte[] batch in checkpoint is { } state ? OffsetLimits.BatchesFor(plan, topic, state) : [])
             target.Log.AppendBatch(placed.Term, batch);
-
-        // A queue would count the gap as backlog, and its consumers keep no offsets.
-        if (!topic.Settings.IsQueue && !InternalTopics.IsInternal(topic.Name)
-            && !DeadLetterTopics.IsDefaultName(topic.Name))
-        {
-            target.Log.AppendGap(placed.Term, target.Log.NextOffset + plan.Record.OffsetGap, now);
-        }
+        target.Log.AppendGap(placed.Term, target.Log.NextOffset + OffsetLimits.GapOf(plan, topic), now);
 
         target.Finish();
         return [];
