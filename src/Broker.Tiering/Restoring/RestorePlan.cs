@@ -31,10 +31,14 @@ internal sealed class RestorePlan
         (Record, Point, Original) = (record, point, point.DecodeImage());
         _index = Original.Index + IndexGap;
         FormerLayout former = record.Hosts.IsEmpty ? FormerLayout.None : FormerLayout.Decode(Original.FormerLayout);
-        bool returns = former.Site.Length > 0 && former.Site == SiteOf(record.Hosts[0].Settings.NonDefault);
-        var placement = new RestoredPlacement(record, Original, former, returns);
-        var brokerConfigs = RestoredRules.ConfigsAfter(
-            Original, record, returns ? former.BrokerConfigs : FormerLayout.None.BrokerConfigs);
+        (FormerLayout last, string site) =
+            (LayoutOf(Original), SiteOf(record.Hosts.FirstOrDefault()?.Settings.NonDefault));
+
+        // One of the two layouts may be of the new cluster's own site. The other one is kept for a later move.
+        (FormerLayout own, FormerLayout kept) = site.Length > 0 && last.Site == site ? (last, former)
+            : (site.Length > 0 && former.Site == site ? former : FormerLayout.None, last);
+        var placement = new RestoredPlacement(record, Original, own with { Lowered = former.Lowered });
+        var brokerConfigs = RestoredRules.ConfigsAfter(Original, record, own.BrokerConfigs);
         ImmutableSortedDictionary<string, string> configs =
             brokerConfigs.GetValueOrDefault(BrokerId.None) ?? ClusterImage.Empty.ConfigsOf(BrokerId.None);
         if ((RetentionExtension = ExtensionFor(configs)) is { } extension)
@@ -52,7 +56,7 @@ internal sealed class RestorePlan
             BrokerConfigs = configs.IsEmpty ? brokerConfigs : brokerConfigs.SetItem(BrokerId.None, configs),
             Topics = Original.Topics.SetItems(
                 [.. Original.Topics.Values.Select(topic => KeyValuePair.Create(topic.Name, Place(topic, placement)))]),
-            FormerLayout = record.Hosts.IsEmpty ? null : LayoutOf(Original, placement).Encode(),
+            FormerLayout = record.Hosts.IsEmpty ? null : (kept with { Lowered = [.. placement.Lowered] }).Encode(),
         };
     }
 
@@ -100,15 +104,15 @@ internal sealed class RestorePlan
     private static string SiteOf(IReadOnlyDictionary<string, string>? settings) =>
         settings?.GetValueOrDefault(SiteSettings.Name.Key) ?? "";
 
-    private static FormerLayout LayoutOf(ClusterImage old, RestoredPlacement placement) =>
+    private static FormerLayout LayoutOf(ClusterImage old) =>
         SiteOf(old.StaticSettings.Values.FirstOrDefault()) is [_, ..] site
             ? new(
                 site, old.BrokerConfigs.Remove(BrokerId.None),
                 ConsistentCut.PartitionsOf(old).Select(each => (each.Id, Image: each.Topic.Partitions[each.Id.Index]))
                     .Where(each => each.Image.IsPinned)
                     .ToImmutableSortedDictionary(each => each.Id, each => each.Image.Target),
-                [.. placement.Lowered])
-            : FormerLayout.None with { Lowered = [.. placement.Lowered] };
+                [])
+            : FormerLayout.None;
 
     private TopicImage Place(TopicImage topic, RestoredPlacement placement)
     {

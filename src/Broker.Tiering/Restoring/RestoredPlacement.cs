@@ -9,9 +9,8 @@ namespace Broker.Tiering.Restoring;
 /// Chooses the replicas of a restored cluster, topic by topic in the order of their names. It spreads them over the
 /// racks, and undoes what an earlier restore on fewer brokers had to lower. Deterministic, and not thread-safe.
 /// </summary>
-/// <param name="former">What the restore of the old cluster could not keep.</param>
-/// <param name="returns">Whether the new cluster is at the site of <paramref name="former"/>.</param>
-internal sealed class RestoredPlacement(RestoreRecord record, ClusterImage old, FormerLayout former, bool returns)
+/// <param name="former">The pins and replication factors to return to.</param>
+internal sealed class RestoredPlacement(RestoreRecord record, ClusterImage old, FormerLayout former)
 {
     private const string MinInSyncKey = TopicConfigTable.MinInSyncReplicas;
 
@@ -63,7 +62,7 @@ internal sealed class RestoredPlacement(RestoreRecord record, ClusterImage old, 
     private (ImmutableArray<BrokerId> Replicas, bool IsPinned) Place(PartitionId id, PartitionImage was, int wanted)
     {
         int count = Math.Min(Math.Max(wanted, was.Target.Length), _brokers.Length);
-        if (returns && former.Pins.TryGetValue(id, out ImmutableArray<BrokerId> pinned) && Fits(pinned))
+        if (former.Pins.TryGetValue(id, out ImmutableArray<BrokerId> pinned) && Fits(pinned))
             return (pinned, true);
         if (_hasSameBrokers && Fits(was.Target)
             && (was.IsPinned || CountRacks(was.Target) == Math.Min(count, CountRacks(_brokers))))

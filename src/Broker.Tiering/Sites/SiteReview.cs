@@ -69,8 +69,8 @@ internal sealed record SiteReview(StandbySite Standby, ClusterImage Image, HostR
         int replicas = partitions.Select(each => each.Target.Length).DefaultIfEmpty().Max();
         if (replicas > Standby.Brokers.Length)
         {
-            yield return $"site '{Standby.Name}' has {Standby.Brokers.Length} broker(s), so replication factors of up "
-                + $"to {replicas} are lowered to that";
+            int count = Standby.Brokers.Length;
+            yield return $"site '{Standby.Name}' has {count} broker(s), so replication factors are lowered to that";
         }
         else if (Standby.Voters.Length < 3 && Leader?.Voters.Length >= 3)
         {

@@ -34,6 +34,11 @@ internal static class RemoteValues
         (@"(exchange (?!publish)|vhost ).*\.type", [.. Metadata.Exchanges.ExchangeDeclaration.Types]),
         (@"log dump \.entry\.kind", Names("Broker.Storage", "EntryKind")),
         (@"user list .*\.mechanism", Literals("src/Broker.Protocol/Security", @"""(SCRAM-SHA-\d+)""")),
+        (@"site (switch|failover) \.warning",
+        [
+            .. Literals("src/Broker.Tiering/Sites", @"\$""(site [^""]* lowered to that)""")
+                .Select(text => Regex.Replace(text, @"\{[\w.]+}", "{}")),
+        ]),
         (@"perf .* \.mode", [.. PerfCommand.Group().Subcommands.Select(command => command.Name)]),
         (@"chaos .* \.findings\[]\.name", Literals("src/Broker.Chaos/Checkers", @"string Name => ""([\w-]+)""")),
     ];

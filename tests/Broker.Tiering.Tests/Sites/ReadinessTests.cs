@@ -154,7 +154,7 @@ public sealed class ReadinessTests
             TopicId.New(new(1)), "t", PartitionTable.Of([.. Enumerable.Repeat(old, 12)]),
             ClusterImage.Empty.ConfigsOf(BrokerId.None));
 
-        var placed = new RestoredPlacement(record, ClusterImage.Empty, FormerLayout.None, returns: false)
+        var placed = new RestoredPlacement(record, ClusterImage.Empty, FormerLayout.None)
             .Place(topic).Partitions.Select(each => each.Replicas).ToArray();
 
         Assert.All(placed, each => Assert.Equal(3, each.Distinct().Count()));

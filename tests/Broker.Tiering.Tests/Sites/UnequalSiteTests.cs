@@ -60,7 +60,7 @@ public sealed class UnequalSiteTests
         string before = Describe(ImageOf(sites.A));
         await sites.UntilReadyAsync("b");
         await sites.UntilSurveyAsync("the shortfall", survey => survey.Review(survey.Find("b")).Shortfalls
-            .Contains("site 'b' has 1 broker(s), so replication factors of up to 3 are lowered to that"));
+            .Contains("site 'b' has 1 broker(s), so replication factors are lowered to that"));
         Assert.False((await sites.Operations.SurveyAsync(Token)).IsCovered);
 
         await sites.SwitchAsync("b");
