@@ -146,7 +146,7 @@ internal sealed class ProductionCluster : IAsyncDisposable
     {
         foreach (Node node in Cluster.All)
         {
-            node.AddSettings([new("broker.rack", $"rack-{node.Id}")]);
+            node.AddSettings([new("broker.rack", $"rack-{Cluster.PositionOf(node.Id)}")]);
             node.AddSettings([new("schema.registry.bind", $"{node.Addresses.SchemaRegistry}"), .. settings]);
         }
 

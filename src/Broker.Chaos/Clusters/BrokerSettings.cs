@@ -7,7 +7,7 @@ namespace Broker.Chaos.Clusters;
 /// <summary>The configuration of a run's brokers.</summary>
 internal static class BrokerSettings
 {
-    /// <summary>The brokers with ids up to this one are the metadata voters.</summary>
+    /// <summary>This many of the first brokers of a site are its metadata voters.</summary>
     public const int Voters = 3;
 
     private const int SmallestSegment = 1 << 20;

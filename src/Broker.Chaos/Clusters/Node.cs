@@ -9,7 +9,7 @@ namespace Broker.Chaos.Clusters;
 /// One broker: a process, its configuration, its log and its data. Faults overlap, so each verb does nothing where
 /// there is nothing to do for it.
 /// </summary>
-/// <param name="host">Its place in the network. That is its id, except at a second site.</param>
+/// <param name="host">Its place in the network. That is its id, unless a second site reuses the ids.</param>
 internal sealed class Node(int id, int host, string folder, INetwork network, IReadOnlyList<string> executable)
     : IDisposable
 {

@@ -34,6 +34,9 @@ internal sealed class NodeCluster : IAsyncDisposable
     /// <param name="settings">Broker settings that replace the defaults of a run.</param>
     /// <param name="isSecure">Whether to use TLS, SASL and ACLs.</param>
     /// <param name="sites">The number of sites, each with <paramref name="count"/> brokers.</param>
+    /// <param name="reusesIds">
+    /// Whether all sites have the same broker ids. librdkafka 2.0 then forgets the addresses of a site that it leaves.
+    /// </param>
     public NodeCluster(
         string folder,
         int count,
@@ -42,7 +45,8 @@ internal sealed class NodeCluster : IAsyncDisposable
         int replicas = DefaultReplicas,
         IReadOnlyDictionary<string, string>? settings = null,
         bool isSecure = false,
-        int sites = 1)
+        int sites = 1,
+        bool reusesIds = false)
     {
         Executable = executable;
         _access = isSecure ? new ClusterAccess(this, Path.Combine(folder, "tls")) : null;
@@ -51,7 +55,7 @@ internal sealed class NodeCluster : IAsyncDisposable
         All =
         [
             .. from at in Enumerable.Range(0, sites * count)
-               select new Node((at % count) + 1, at + 1, folder, network, executable),
+               select new Node((reusesIds ? at % count : at) + 1, at + 1, folder, network, executable),
         ];
         Nodes = [.. All.Take(count)];
         foreach (Node[] site in All.Chunk(count))
@@ -80,7 +84,11 @@ internal sealed class NodeCluster : IAsyncDisposable
     public ClientOptions Connection =>
         (_access?.Connection ?? ClientOptions.For(Bootstrap)) with { ClientId = ClientId };
 
-    public Node this[int id] => Nodes[id - 1];
+    /// <summary>The broker of the active site that has this id, or that id's position at another site.</summary>
+    public Node this[int id] => Nodes[PositionOf(id) - 1];
+
+    /// <summary>A broker's number within its site, from 1. At the first site, that is its id.</summary>
+    public int PositionOf(int id) => ((id - 1) % Nodes.Count) + 1;
 
     /// <summary>Null unless the cluster is secure. Call it after <see cref="BootstrapAsync"/>.</summary>
     public ProxyTls? LoadTls() => _access?.LoadTls();

@@ -21,14 +21,15 @@ internal sealed class SitePair
     {
         _cluster = cluster;
         string store = new Uri(Directory.CreateDirectory(Path.Combine(folder, "site-store")).FullName).AbsoluteUri;
+        ILookup<string, int> ids = cluster.All.ToLookup(NameOf, node => node.Id);
         foreach (Node node in cluster.All)
         {
             node.AddSettings(
             [
                 new("remote.storage.url", store),
                 new("site.name", NameOf(node)),
-                new("site.brokers", string.Join(',', cluster.Nodes.Select(each => each.Id))),
-                new("site.standby", node.Host == node.Id ? "false" : "true"),
+                new("site.brokers", string.Join(',', ids[NameOf(node)])),
+                new("site.standby", cluster.Nodes.Contains(node) ? "false" : "true"),
             ]);
         }
     }
@@ -43,7 +44,7 @@ internal sealed class SitePair
     public async Task StartStandbysAsync(CancellationToken token)
     {
         await Task.WhenAll(Standbys.Select(node => node.StartAsync()));
-        await WaitForStandbysAsync("ready", token);
+        await WaitForStandbysAsync("ready", hosts => hosts.All(IsReady), token);
     }
 
     /// <summary>Waits until the backup has the run's topics and users, which a site loss must not take.</summary>
@@ -72,16 +73,33 @@ internal sealed class SitePair
     public async Task<int> RescueAsync()
     {
         await Task.WhenAll(Standbys.Select(node => node.StartAsync()));
-        await WaitForStandbysAsync("retired", CancellationToken.None);
-        string output = await RunAsync(Standbys[0], ["rescue", .. Standbys.Select(node => node.Data)]);
-        ConsumedRecord[] lost = [.. output.Split('\n').Where(line => line.StartsWith('{')).Select(Parse)];
+        await WaitForStandbysAsync("retired", hosts => hosts.All(NeedsRescue), CancellationToken.None);
+        ConsumedRecord[] lost = await RescueAndRejoinAsync();
         OnLoss(lost);
-        foreach (Node node in Standbys)
-            await RunAsync(node, ["rejoin", "--yes"]);
         return lost.Length;
     }
 
-    private static string NameOf(Node node) => node.Host == node.Id ? "a" : "b";
+    /// <summary>
+    /// After a switch that was not proved lossless, the old site stays retired until it is rescued and rejoined. What
+    /// the rescue finds does not go to <see cref="OnLoss"/>, because a switch must keep every acknowledged record.
+    /// </summary>
+    /// <returns>The number of rescued records; null if the old site has become a standby by itself.</returns>
+    public async Task<int?> RejoinIfRetiredAsync()
+    {
+        await Task.WhenAll(Standbys.Select(node => node.StartAsync()));
+        bool isRetired = false;
+        await WaitForStandbysAsync(
+            "ready or retired",
+            hosts => (isRetired = hosts.All(NeedsRescue)) || hosts.All(IsReady),
+            CancellationToken.None);
+        return isRetired ? (await RescueAndRejoinAsync()).Length : null;
+    }
+
+    private static bool IsReady(JsonElement host) => host.GetProperty("state").ValueEquals("ready");
+
+    // A host is also retired after a lossless switch, but only until the new site's first point.
+    private static bool NeedsRescue(JsonElement host) => host.GetProperty("state").ValueEquals("retired")
+        && $"{host.GetProperty("problem")}".Contains("site rescue", StringComparison.Ordinal);
 
     private static ConsumedRecord Parse(string line)
     {
@@ -98,6 +116,16 @@ internal sealed class SitePair
         : json.TryGetProperty(name, out JsonElement text) && text.GetString() is { } utf8 ? Encoding.UTF8.GetBytes(utf8)
         : null;
 
+    private string NameOf(Node node) => node.Host <= _cluster.Nodes.Count ? "a" : "b";
+
+    private async Task<ConsumedRecord[]> RescueAndRejoinAsync()
+    {
+        string output = await RunAsync(Standbys[0], ["rescue", .. Standbys.Select(node => node.Data)]);
+        foreach (Node node in Standbys)
+            await RunAsync(node, ["rejoin", "--yes"]);
+        return [.. output.Split('\n').Where(line => line.StartsWith('{')).Select(Parse)];
+    }
+
     private async Task MoveAsync(params string[] command)
     {
         Node[] standbys = Standbys;
@@ -106,12 +134,15 @@ internal sealed class SitePair
         await _cluster.StartAsync(CancellationToken.None);
     }
 
-    private Task WaitForStandbysAsync(string state, CancellationToken token) => UntilAsync(
-        $"the hosts of site {NameOf(Standbys[0])} to be {state}",
-        status => status.GetProperty("isRunning").GetBoolean() && Standbys.Length == status.GetProperty("standbys")
-            .EnumerateArray().SelectMany(site => site.GetProperty("hosts").EnumerateArray())
-            .Count(host => host.GetProperty("state").ValueEquals(state)),
-        token);
+    /// <summary>Waits until the standby's hosts, as <c>site status</c> lists them, meet a condition.</summary>
+    private Task WaitForStandbysAsync(string what, Func<JsonElement[], bool> holds, CancellationToken token) =>
+        UntilAsync(
+            $"the hosts of site {NameOf(Standbys[0])} to be {what}",
+            status => status.GetProperty("isRunning").GetBoolean()
+                && status.GetProperty("standbys").EnumerateArray()
+                    .SelectMany(site => site.GetProperty("hosts").EnumerateArray()).ToArray() is var hosts
+                && hosts.Length == Standbys.Length && holds(hosts),
+            token);
 
     private Task UntilAsync(string what, Func<JsonElement, bool> holds, CancellationToken token) => Deadline.UntilAsync(
         what, StandbyTimeout,

@@ -108,10 +108,10 @@ internal sealed class Nemesis(Rig rig, Sights sights, IRecorder recorder)
             _groups = await RaftGroups.DescribeAsync(rig.Cluster, IsChecked, rig.MinInSync) ?? _groups;
         Victims victims = await sights.FindAsync(strike, dice);
         Tell(Functions.Start + strike.Fault.Name, $"{victims}");
-        int[] ids = [.. victims.Nodes.Select(node => node.Id)];
-        SetImpaired(strike.Fault, Impairment.Of(strike.Fault, ids, rig.Cluster.Nodes.Count));
+        int[] positions = [.. victims.Nodes.Select(node => rig.Cluster.PositionOf(node.Id))];
+        SetImpaired(strike.Fault, Impairment.Of(strike.Fault, positions, rig.Cluster.Nodes.Count));
         string told = await strike.Fault.BeginAsync(rig, victims.Nodes, dice);
-        SetImpaired(strike.Fault, Impairment.Of(strike.Fault, ids, rig.Cluster.Nodes.Count));
+        SetImpaired(strike.Fault, Impairment.Of(strike.Fault, positions, rig.Cluster.Nodes.Count));
         OnInjected?.Invoke();
         if (told != Fault.NoEffect)
         {

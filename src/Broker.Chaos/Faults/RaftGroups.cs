@@ -13,6 +13,7 @@ internal sealed record RaftGroup(IReadOnlyList<int> Members, int MinInSync = 1)
 }
 
 /// <summary>Decides whether faults leave every Raft group a healthy majority (docs/start/availability.md).</summary>
+/// <remarks>Brokers are numbered by <see cref="NodeCluster.PositionOf"/>, which is the same at every site.</remarks>
 internal sealed class RaftGroups(int brokers, IReadOnlyList<RaftGroup> groups)
 {
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(3);
@@ -39,9 +40,9 @@ internal sealed class RaftGroups(int brokers, IReadOnlyList<RaftGroup> groups)
                 from topic in await client.Admin.ListTopicsAsync()
                 where topic.IsInternal || isChecked(topic.Name)
                 from partition in topic.Partitions
-                select new RaftGroup([.. partition.Replicas.Select(id => id.Value)], minInSync);
-            return quorum.Voters.Count == 0 ? null : new RaftGroups(
-                cluster.Nodes.Count, [new([.. quorum.Voters.Select(voter => voter.Broker.Value)]), .. partitions]);
+                select new RaftGroup([.. partition.Replicas.Select(id => cluster.PositionOf(id.Value))], minInSync);
+            int[] voters = [.. quorum.Voters.Select(voter => cluster.PositionOf(voter.Broker.Value))];
+            return voters.Length == 0 ? null : new RaftGroups(cluster.Nodes.Count, [new(voters), .. partitions]);
         }
         catch (Exception failure) when (failure is RequestException or UnreachableException)
         {

@@ -102,5 +102,5 @@ internal sealed class Sights(NodeCluster cluster, Func<TopicPartition, bool> isP
     }
 
     private Victims? Named(BrokerId leader, string why) =>
-        leader.Value >= 1 && leader.Value <= cluster.Nodes.Count ? new Victims([cluster[leader.Value]], why) : null;
+        cluster.Nodes.FirstOrDefault(node => node.Id == leader.Value) is { } found ? new Victims([found], why) : null;
 }

@@ -30,7 +30,8 @@ internal sealed class FaultPlan(RunOptions options)
     }
 
     /// <summary>Injects faults until the plan, the time or the token ends. All are healed when it returns.</summary>
-    public async Task PlayAsync(Nemesis nemesis, CommandFaults commands, Sweep? sweep, CancellationToken token)
+    public async Task PlayAsync(
+        NodeCluster cluster, Nemesis nemesis, CommandFaults commands, Sweep? sweep, CancellationToken token)
     {
         using CancellationTokenSource end = CancellationTokenSource.CreateLinkedTokenSource(token);
         end.CancelAfter(options.Time ?? Timeout.InfiniteTimeSpan);
@@ -46,7 +47,7 @@ internal sealed class FaultPlan(RunOptions options)
             if (sweep is not null)
                 return sweep.RunAsync(end.Token);
             if (options.Scenario is { } scenario)
-                return PlayAsync(scenario, nemesis, commands, end.Token);
+                return PlayAsync(scenario, cluster, nemesis, commands, end.Token);
             if (_faults.IsEmpty)
                 return Deadline.SleepAsync(options.Time ?? TimeWithoutFaults, end.Token);
             bool areLong = options.HasLongFaults || _faults.Any(fault => fault.IsSustained || fault is LongOutage);
@@ -56,7 +57,8 @@ internal sealed class FaultPlan(RunOptions options)
         });
     }
 
-    private Task PlayAsync(Scenario scenario, Nemesis nemesis, CommandFaults commands, CancellationToken until)
+    private Task PlayAsync(
+        Scenario scenario, NodeCluster cluster, Nemesis nemesis, CommandFaults commands, CancellationToken until)
     {
         Random dice = new(options.Seed);
         return scenario.PlayAsync(InjectAsync, repeatsForever: options.Time is not null, until);
@@ -64,6 +66,7 @@ internal sealed class FaultPlan(RunOptions options)
         async Task<bool> InjectAsync(FaultStep step)
         {
             step = step.IsLong ? step with { Duration = options.LongFault } : step;
+            step = step.Broker is { } id ? step with { Broker = cluster[id].Id } : step;
             if (step.Commands is not null)
                 return await commands.InjectAsync(step, until);
             if (!IsScheduled(step.Name))

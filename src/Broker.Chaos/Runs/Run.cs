@@ -194,7 +194,7 @@ internal sealed class Run(
         if (options.UsesLongFaults)
             progress.Say($"a long fault lasts {Text.Of(options.LongFault)}, beyond the timers and the recovery limit");
 
-        Task PlayAsync(CancellationToken until) => _plan.PlayAsync(nemesis, commands, sweep, until);
+        Task PlayAsync(CancellationToken until) => _plan.PlayAsync(rig.Cluster, nemesis, commands, sweep, until);
         async Task DirectAsync(CancellationToken until)
         {
             await (program?.DirectAsync(PlayAsync, until) ?? PlayAsync(until));

@@ -46,7 +46,8 @@ public sealed class SiteClientTests
     {
         _ledger = Path.Combine(folder, "pika");
         await using INetwork network = await ProxyNetwork.CreateAsync(6);
-        await using var cluster = new NodeCluster(folder, 3, network, [Tree.Executable], isSecure: true, sites: 2);
+        await using var cluster =
+            new NodeCluster(folder, 3, network, [Tree.Executable], isSecure: true, sites: 2, reusesIds: true);
         var sites = new SitePair(cluster, folder) { OnLoss = _rescued.AddRange };
         IReadOnlyList<HostAndPort> amqp = cluster.EnableAmqp();
         await cluster.BootstrapAsync(Token);

@@ -40,5 +40,5 @@ internal abstract class SiteFault : Fault
 
     protected abstract Task MoveAsync(SitePair sites, IReadOnlyList<Node> active);
 
-    protected virtual Task RepairAsync(SitePair sites) => Task.CompletedTask;
+    protected abstract Task RepairAsync(SitePair sites);
 }
