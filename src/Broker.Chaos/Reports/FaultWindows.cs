@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Broker.Chaos.Checkers.Cluster;
+using Broker.Chaos.Faults.Sites;
 using Broker.Chaos.Histories;
 
 namespace Broker.Chaos.Reports;
@@ -52,10 +53,16 @@ internal static class FaultWindows
         FaultWindow Measure(FaultWindow window, int at) => window with
         {
             LongestOutage = longest[at],
-            Failover = failovers[at],
-            WithoutMajority = withoutMajority[at],
+            Failover = IsMove(window) ? longest[at] : failovers[at],
+            WithoutMajority = IsMove(window) ? TimeSpan.Zero : withoutMajority[at],
         };
     }
+
+    /// <summary>
+    /// A move between sites counts as a lost majority, because no recovery limit applies to it. But the standby site is
+    /// healthy throughout, so the whole pause is the failover.
+    /// </summary>
+    private static bool IsMove(FaultWindow window) => window.Name is SiteSwitch.FaultName or SiteLoss.FaultName;
 
     private static FaultWindow With(FaultWindow window, string deed) => deed.Length == 0
         ? window

@@ -7,7 +7,8 @@ namespace Broker.Chaos.Reports;
 internal static class Summary
 {
     private const int Examples = 3;
-    private const string Title = "write pause";
+    private const string WithoutMajority = "  max without a majority";
+    private const string WholePause = "  max write pause";
 
     public static void Write(TextWriter to, Report report, bool withFailovers = true)
     {
@@ -78,16 +79,20 @@ internal static class Summary
     {
         if (rows.Count == 0)
             return;
-        int width = Math.Max(rows.Max(row => row.Fault.Length), Title.Length) + 2;
+
+        // The percentiles leave out the time without a majority, and are then shorter than the write pauses.
+        bool isSplit = rows.Any(row => row.WithoutMajority > TimeSpan.Zero);
+        (string title, string parts) = isSplit ? ("failover time", WithoutMajority + WholePause) : ("write pause", "");
+        int width = Math.Max(rows.Max(row => row.Fault.Length), title.Length) + 2;
         string delay = rows[0].Delay is null ? "" : "  max record delay";
-        string lost = rows.Any(row => row.WithoutMajority > TimeSpan.Zero) ? "  max without a majority" : "";
-        to.WriteLine($"\n{Title.PadRight(width)}times{"p50",9}{"p99",9}{"max",9}{delay}{lost}");
+        to.WriteLine($"\n{title.PadRight(width)}times{"p50",9}{"p99",9}{"max",9}{delay}{parts}");
         foreach (FailoverRow row in rows)
         {
             (TimeSpan p50, TimeSpan p99, TimeSpan max) = row.Failover;
             to.WriteLine($"{row.Fault.PadRight(width)}{row.Times,5}{Text.Of(p50),9}{Text.Of(p99),9}{Text.Of(max),9}"
                 + (row.Delay is { } longest ? $"{Text.Of(longest),18}" : "")
-                + (lost.Length > 0 ? Text.Of(row.WithoutMajority).PadLeft(lost.Length) : ""));
+                + (isSplit ? Text.Of(row.WithoutMajority).PadLeft(WithoutMajority.Length) : "")
+                + (isSplit ? Text.Of(row.Total.Max).PadLeft(WholePause.Length) : ""));
         }
 
         to.WriteLine();
