@@ -66,6 +66,17 @@ internal sealed class RestoreLog(IObjectStore store)
         return await ReadAsync(key, cancellation);
     }
 
+    /// <summary>Uses up the generation of a restore that does not get the prefix. Reads no object.</summary>
+    public async Task AbandonAsync(RestoreRecord record, CancellationToken cancellation)
+    {
+        string key = FolderOf(record) + TransferredName;
+        if (await ExistsAsync(key, cancellation))
+            return;
+        StoreResult result = await store.CreateAsync(key, record.Encode(), cancellation);
+        if (result.Status != StoreStatus.AlreadyExists)
+            result.ThrowIfFailed();
+    }
+
     public Task<bool> HasFinishedAsync(RestoreRecord record, BrokerId broker, CancellationToken cancellation) =>
         ExistsAsync(MarkOf(record, broker), cancellation);
 

@@ -103,9 +103,7 @@ internal sealed class SiteLog(IObjectStore store)
             ?? throw new BackupException($"{store.Url} lacks the last record of site '{takeover.FromSite}'.");
 
         // The generation stays taken, because a host may still be in this promotion.
-        var restores = new RestoreLog(store);
-        await restores.TryCreateAsync(takeover.Restore, cancellation);
-        await restores.MarkTransferredAsync(takeover.Restore, cancellation);
+        await new RestoreLog(store).AbandonAsync(takeover.Restore, cancellation);
         SiteRecord next = (former with { Number = promoting.Number }).Next(SitePhase.Active, now, reason);
         return await TryAppendAsync(next, cancellation) ? next : null;
     }
