@@ -53,9 +53,9 @@ internal sealed class SettingDifferences(IClusterView cluster, LiveOptions optio
                select $"{setting.Key} ({Show(setting, agreed[setting])}, not {Show(setting, own[setting])})",
         ];
         return inForce is [] ? null
-            : $"settings of the cluster that this one replaced still apply, because they keep more data: "
+            : "settings of the cluster that this one replaced still apply, because they keep more data: "
                 + $"{string.Join(", ", inForce)}. Add them to the configuration of the brokers. To use the brokers' "
-                + $"own values instead, delete the config {InheritedSettings.Key} with `broker cluster config`.";
+                + $"own values instead, run `broker cluster config --delete-config {InheritedSettings.Key}`.";
     }
 
     private static string Describe(SettingDeclaration setting, ILookup<string, BrokerId> byValue)

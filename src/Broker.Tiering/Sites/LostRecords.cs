@@ -80,7 +80,12 @@ internal sealed class LostRecords
     public IEnumerable<(TopicPartition Partition, ReadOnlyMemory<byte> Batch)> Read(string? only)
     {
         if (only is not null && _image.FindTopic(only) is null)
-            throw new BackupException($"The retired cluster has no topic '{only}'.");
+        {
+            only = _image.Topology.FindDeclared("/", only) is { IsTransient: false } queue
+                ? queue.Topic
+                : throw new BackupException($"The retired cluster has no topic '{only}'.");
+        }
+
         if (_point is null)
             yield break;
 
