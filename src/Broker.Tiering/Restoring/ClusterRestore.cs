@@ -226,8 +226,8 @@ internal sealed class ClusterRestore
         Plan = new RestorePlan(record with { FormerClaim = claim?.Generation ?? 0 }, point);
         if (open is not null)
             Objection = $"{Describe(open)} To abandon it, add --force.";
-        else if (last is not null && claim?.Cluster == last.Cluster && last.Brokers.Contains(_options.Id))
-            _isLate = !await _restores.HasFinishedAsync(last, _options.Id, cancellation);
+        else if (claim is not null && await _restores.FindAsync(claim.Cluster, cancellation) is { } own)
+            _isLate = await _restores.LacksAsync(own, _options.Id, cancellation);
     }
 
     /// <summary>False if the plan is outdated.</summary>

@@ -15,12 +15,20 @@ internal sealed class RestoreLog(IObjectStore store)
     private const string RecordName = "/record";
     private const string TransferredName = "/transferred";
 
-    public async Task<RestoreRecord?> LatestAsync(CancellationToken cancellation)
+    public async Task<RestoreRecord?> LatestAsync(CancellationToken cancellation) =>
+        await ListAsync(cancellation) is [.., var key] ? await ReadAsync(key, cancellation) : null;
+
+    /// <summary>The restore that created a cluster; null if none did. Undone switches may have followed it.</summary>
+    public async Task<RestoreRecord?> FindAsync(ClusterId cluster, CancellationToken cancellation)
     {
-        // The mark sorts after the record of its generation.
-        string? key = (await store.ListAllAsync(Prefix, cancellation)).OrThrow().Select(each => each.Key)
-            .LastOrDefault(each => each.EndsWith(RecordName, StringComparison.Ordinal) || IsTransferMark(each));
-        return key is null ? null : await ReadAsync(key, cancellation);
+        foreach (string key in (await ListAsync(cancellation)).Reverse())
+        {
+            RestoreRecord record = await ReadAsync(key, cancellation);
+            if (record.Cluster == cluster || !record.IsPromotion)
+                return record.Cluster == cluster ? record : null;
+        }
+
+        return null;
     }
 
     /// <summary>Reads no object. 0 if there was no restore.</summary>
@@ -80,6 +88,10 @@ internal sealed class RestoreLog(IObjectStore store)
     public Task<bool> HasFinishedAsync(RestoreRecord record, BrokerId broker, CancellationToken cancellation) =>
         ExistsAsync(MarkOf(record, broker), cancellation);
 
+    /// <summary>Whether the broker belongs to the restore, and has not finished it.</summary>
+    public async Task<bool> LacksAsync(RestoreRecord record, BrokerId broker, CancellationToken cancellation) =>
+        record.Brokers.Contains(broker) && !await HasFinishedAsync(record, broker, cancellation);
+
     public async Task FinishAsync(RestoreRecord record, BrokerId broker, CancellationToken cancellation) =>
         (await store.PutAsync(MarkOf(record, broker), record.Encode(), cancellation)).ThrowIfFailed();
 
@@ -89,6 +101,13 @@ internal sealed class RestoreLog(IObjectStore store)
     private static string MarkOf(RestoreRecord record, BrokerId broker) => $"{FolderOf(record)}/broker-{broker}";
 
     private static bool IsTransferMark(string key) => key.EndsWith(TransferredName, StringComparison.Ordinal);
+
+    // The mark sorts after the record of its generation.
+    private async Task<string[]> ListAsync(CancellationToken cancellation) =>
+    [
+        .. (await store.ListAllAsync(Prefix, cancellation)).OrThrow().Select(each => each.Key)
+            .Where(each => each.EndsWith(RecordName, StringComparison.Ordinal) || IsTransferMark(each)),
+    ];
 
     private async Task<RestoreRecord> ReadAsync(string key, CancellationToken cancellation)
     {

@@ -27,7 +27,7 @@ internal static class RestoreNeed
 
         return await StoreOwnership.ReadAfterLossAsync(store, long.MaxValue, cancellation)
                 is { IsTransfer: false } owner
-            && (await new RestoreLog(store).LatestAsync(cancellation))?.Cluster == owner.Cluster
+            && await new RestoreLog(store).FindAsync(owner.Cluster, cancellation) is not null
             && await OwnerWatch.WatchAsync(store, owner, environment.Time, environment.Random, waiting, cancellation)
                 == OwnerState.Running
             ? $"the restored cluster {owner.Cluster} is running, and this broker gets its replicas from it"

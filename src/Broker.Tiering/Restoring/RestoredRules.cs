@@ -46,20 +46,28 @@ internal static class RestoredRules
 
         // A config of one broker overrides a cluster-wide one, so only the same kind of config can keep its effect.
         StaticValues kept = EffectiveIn(old, agreed, old.Brokers.Keys);
-        StaticValues own = StaticValues.KeepingMost([.. record.Hosts.Select(each => each.Settings), agreed]);
-        foreach (SettingDeclaration setting in EffectiveIn(next, own, record.Brokers).KeepingLessThan(kept)
-            .Where(each => each.Dynamic is { IsOfCluster: false }))
+        StaticValues own = StaticValues.KeepingMost([.. record.Hosts.Select(each => each.Settings)])
+            .KeepingAlso(InheritedSettings.In(next));
+        StaticValues baseline = EffectiveIn(next, own, [BrokerId.None]);
+        StaticValues best = EffectiveIn(next, own, record.Brokers);
+        foreach (BrokerId broker in record.Brokers)
         {
-            next = next with
+            StaticValues effective = EffectiveIn(next, own, [broker]);
+            ImmutableSortedDictionary<string, string> ofBroker = next.ConfigsOf(broker);
+            foreach (SettingDeclaration setting in effective.KeepingLessThan(kept)
+                .Where(each => each.Dynamic is { IsOfCluster: false }))
             {
-                BrokerConfigs = next.BrokerConfigs.SetItems(record.Brokers.Select(broker => KeyValuePair.Create(
-                    broker,
-                    next.ConfigsOf(broker).RemoveRange(SettingAlias.NamesOf(setting.Key))
-                        .Add(setting.Key, kept[setting])))),
-            };
+                // If a returning config has the kept value, the last move only copied it to the other brokers.
+                if (best[setting] != kept[setting] && baseline.KeepingLessThan(kept).Contains(setting))
+                    ofBroker = ofBroker.RemoveRange(SettingAlias.NamesOf(setting.Key)).Add(setting.Key, kept[setting]);
+                else if (effective.KeepingLessThan(baseline).Contains(setting))
+                    ofBroker = ofBroker.RemoveRange(SettingAlias.NamesOf(setting.Key));
+            }
+
+            configs = ofBroker.IsEmpty ? configs.Remove(broker) : configs.SetItem(broker, ofBroker);
         }
 
-        return next.BrokerConfigs;
+        return shared.IsEmpty ? configs : configs.Add(BrokerId.None, shared);
     }
 
     private static StaticValues EffectiveIn(ClusterImage image, StaticValues agreed, IEnumerable<BrokerId> brokers)

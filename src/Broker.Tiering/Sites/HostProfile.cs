@@ -12,6 +12,8 @@ namespace Broker.Tiering.Sites;
 /// <param name="Entrances">The ways for a client to connect and log in, as phrases.</param>
 internal sealed record HostProfile(RestoreHost Host, ImmutableArray<string> Entrances, TimeSpan BackupInterval)
 {
+    private const string JaasUser = "the JAAS user ";
+
     /// <summary>Where a standby responds to link tests; empty if it does not.</summary>
     public string PeerAddress { get; init; } = "";
 
@@ -48,6 +50,10 @@ internal sealed record HostProfile(RestoreHost Host, ImmutableArray<string> Entr
         writer.Write(ListenerProblem);
     }
 
+    /// <summary>An entrance as health may show it, to users who must not see principals.</summary>
+    public static string Redact(string entrance) =>
+        entrance.StartsWith(JaasUser, StringComparison.Ordinal) ? "a user in sasl.jaas.config" : entrance;
+
     private static IEnumerable<string> EntrancesOf(BrokerOptions options)
     {
         foreach (ListenerOptions listener in options.Listeners)
@@ -64,6 +70,6 @@ internal sealed record HostProfile(RestoreHost Host, ImmutableArray<string> Entr
 
         // Unlike the other users, these are not in the metadata.
         foreach (string user in options.Security.JaasUsers?.Keys ?? [])
-            yield return $"the JAAS user '{user}'";
+            yield return JaasUser + user;
     }
 }

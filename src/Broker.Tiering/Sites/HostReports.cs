@@ -11,6 +11,9 @@ internal sealed class HostReports(IObjectStore store)
     /// <summary>The report of a host that was removed is deleted after this time.</summary>
     private static readonly TimeSpan Retention = TimeSpan.FromDays(7);
 
+    /// <summary>The active site, whose unreadable reports are skipped even if they are current.</summary>
+    public string? Active { get; init; }
+
     public async Task WriteAsync(HostReport report, CancellationToken cancellation)
     {
         string key = report.Role == HostRole.Leader ? LeaderKey(report.Site) : $"{Prefix}{report.Site}/{report.Broker}";
@@ -63,7 +66,7 @@ internal sealed class HostReports(IObjectStore store)
         return !read.IsUnreadable ? Decode(read, listed.Key)
             : listed.Key == LeaderKey(site)
                 ? new(site, BrokerId.None, HostRole.Leader, "", [], [], []) { Staged = listed.Modified }
-            : age < HostReport.MaxAge ? await FindAsync(listed.Key, cancellation)
+            : age < HostReport.MaxAge && site != Active ? await FindAsync(listed.Key, cancellation)
             : null;
     }
 

@@ -55,9 +55,10 @@ internal sealed class LostRecords
             throw new BackupException($"{roots[odd]} and {roots[images.IndexOf(newest)]} are of different clusters.");
 
         var log = new SiteLog(store);
-        Takeover end = await log.FindEndAsync(newest.ClusterId, cancellation) ?? throw new BackupException(
-            $"{roots[0]} belongs to cluster {newest.ClusterId}, which has not retired according to {store.Url}. Name "
-            + "the data directories of the site that was lost.");
+        Takeover end = await log.FindEndAsync(newest.ClusterId, cancellation, skipsUnreadable: true)
+            ?? throw new BackupException(
+                $"{roots[0]} belongs to cluster {newest.ClusterId}, which has not retired according to {store.Url}. "
+                + "Name the data directories of the site that was lost.");
         BackupPoint? point = end.IsLossless ? null : await log.ReadPointAsync(end, cancellation);
         LostRecords lost = new(files, roots, newest, point);
         if (copies.Any(copy => copy.Header.MinIndex > newest.Index))

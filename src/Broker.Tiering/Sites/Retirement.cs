@@ -1,5 +1,6 @@
 using Broker.Model;
 using Broker.Tiering.Backups;
+using Broker.Tiering.Stores;
 
 namespace Broker.Tiering.Sites;
 
@@ -15,6 +16,7 @@ internal sealed class Retirement(SiteLog log, SiteDirectory directory, TimeProvi
     private ClusterId? _cluster;
     private (long Number, bool IsLossless, bool HasServed)? _known;
     private (ClusterId Successor, long Since) _waiting;
+    private long _lookedAt = time.GetTimestamp();
 
     /// <summary>Returns why the directory is kept; null if it was erased.</summary>
     public async Task<string?> StepAsync(SiteRecord? record, CancellationToken stop)
@@ -44,27 +46,40 @@ internal sealed class Retirement(SiteLog log, SiteDirectory directory, TimeProvi
         if (known.HasServed && (await archive.FindReadableAsync(stop) is not { IsComplete: true } latest
             || latest.Cluster.Root() != record!.Cluster.Root()))
         {
-            return $"it has retired, and becomes a standby after the first backup point of site '{record!.Site}'";
+            return $"it has retired, and becomes a standby after the first backup point of site '{record!.Site}'. If "
+                + "that site is lost, run 'broker site rejoin'";
         }
 
         directory.Erase();
         return null;
     }
 
+    private async Task<bool> IsRestoringAsync(string site, CancellationToken stop)
+    {
+        try
+        {
+            return (await new HostReports(log.Store).ReadAllAsync(null, stop))
+                .Exists(each => each is { IsCurrent: true, Problem: Standby.Promoting } && each.Site == site);
+        }
+        catch (StoreException)
+        {
+            return false;
+        }
+    }
+
     private async Task UndoIfDueAsync(SiteRecord promoting, CancellationToken stop)
     {
         if (_waiting.Successor != promoting.Cluster)
             _waiting = (promoting.Cluster, time.GetTimestamp());
-        if (promoting.Takeover!.AcceptsLoss || time.GetElapsedTime(_waiting.Since) < PromotionTimeout)
+        if (promoting.Takeover!.AcceptsLoss || time.GetElapsedTime(_lookedAt) < HostReport.Interval)
             return;
 
         // This host reports too, so the newest report is current.
-        if ((await new HostReports(log.Store).ReadAllAsync(null, stop))
-            .Exists(each => each is { IsCurrent: true, Problem: Standby.Promoting } && each.Site == promoting.Site))
-        {
+        _lookedAt = time.GetTimestamp();
+        if (await IsRestoringAsync(promoting.Site, stop))
             _waiting.Since = time.GetTimestamp();
+        if (time.GetElapsedTime(_waiting.Since) < PromotionTimeout)
             return;
-        }
 
         string reason = $"site '{promoting.Site}' has not formed its cluster within {PromotionTimeout.TotalMinutes} "
             + "minutes; see the logs of its brokers";

@@ -71,10 +71,12 @@ internal sealed class SiteLog(IObjectStore store)
     /// The takeover that replaced a cluster; null if there is none, or it is no longer kept. If a later takeover went
     /// back to an older point, the result has that point, because the cluster's disks then hold lost records.
     /// </summary>
-    public async Task<Takeover?> FindEndAsync(ClusterId cluster, CancellationToken cancellation)
+    /// <param name="skipsUnreadable">For an operator's command, which must work while a lost region is down.</param>
+    public async Task<Takeover?> FindEndAsync(
+        ClusterId cluster, CancellationToken cancellation, bool skipsUnreadable = false)
     {
         Takeover? oldest = null;
-        await foreach (SiteRecord record in ReadBackwardsAsync(cancellation))
+        await foreach (SiteRecord record in ReadBackwardsAsync(skipsUnreadable ? MaxUnreadable : 0, cancellation))
         {
             if (record.Replaces(cluster))
                 return oldest?.Restore.Point < record.Takeover!.Restore.Point ? oldest : record.Takeover;
@@ -191,7 +193,7 @@ internal sealed class SiteLog(IObjectStore store)
 
     private async Task<SiteRecord?> FindLastOfAsync(ClusterId cluster, CancellationToken cancellation)
     {
-        await foreach (SiteRecord record in ReadBackwardsAsync(cancellation))
+        await foreach (SiteRecord record in ReadBackwardsAsync(0, cancellation))
         {
             if (record.RoleOf(cluster) != SiteRole.Retired)
                 return record;
@@ -201,10 +203,15 @@ internal sealed class SiteLog(IObjectStore store)
     }
 
     private async IAsyncEnumerable<SiteRecord> ReadBackwardsAsync(
-        [EnumeratorCancellation] CancellationToken cancellation)
+        int skippable, [EnumeratorCancellation] CancellationToken cancellation)
     {
         foreach ((long number, _) in Enumerable.Reverse(await _archive.ListNumbersAsync(Records, cancellation)))
-            yield return await ReadAsync(number, cancellation);
+        {
+            StoreResult<byte[]> read =
+                await (skippable > 0 ? store.WithoutLongRetries : store).GetAsync(KeyOf(number), cancellation);
+            if (!read.IsUnreadable || skippable-- <= 0)
+                yield return SiteRecord.Decode(read.OrThrow(), _archive.NameOf(KeyOf(number)));
+        }
     }
 
     private async Task<SiteRecord> ReadAsync(long number, CancellationToken cancellation) => SiteRecord.Decode(

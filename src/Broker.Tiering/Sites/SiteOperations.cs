@@ -22,6 +22,9 @@ internal sealed class SiteOperations(IObjectStore store, TimeProvider time, Rand
     /// <summary>A running site decides on a request within this time.</summary>
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(60);
 
+    /// <summary>Most promotions are confirmed sooner.</summary>
+    private static readonly TimeSpan ConfirmationNotice = TimeSpan.FromSeconds(20);
+
     private readonly SiteLog _log = new(store);
     private readonly BackupArchive _archive = new(store);
 
@@ -39,7 +42,7 @@ internal sealed class SiteOperations(IObjectStore store, TimeProvider time, Rand
 
     private async Task<SiteSurvey> SurveyAsync(SiteRecord record, CancellationToken cancellation)
     {
-        List<HostReport> reports = await ReadReportsAsync(cancellation);
+        List<HostReport> reports = await ReadReportsAsync(record, cancellation);
         return new(
             record, reports.Find(each => each.Role == HostRole.Leader && each.Site == record.Site),
             StandbySite.Among(reports, record.Site), await _archive.FindDeliveredAsync(cancellation));
@@ -166,7 +169,8 @@ internal sealed class SiteOperations(IObjectStore store, TimeProvider time, Rand
         BrokerOptions options, BrokerEnvironment environment, bool erases, CancellationToken cancellation)
     {
         var directory = new SiteDirectory(options, environment);
-        if (await _log.LatestAsync(null, cancellation) is { } latest && directory.IsNeededBy(latest))
+        (SiteRecord? latest, bool isExact) = await _log.LatestAfterLossAsync(cancellation);
+        if (latest is not null && isExact && directory.IsNeededBy(latest))
             return false;
         if (!directory.IsRetired)
         {
@@ -177,10 +181,10 @@ internal sealed class SiteOperations(IObjectStore store, TimeProvider time, Rand
             ClusterId cluster = directory.Record?.Cluster ?? directory.ReadCluster();
             if (cluster.IsEmpty)
                 return false;
-            if (await _log.FindEndAsync(cluster, cancellation) is null)
+            if (await _log.FindEndAsync(cluster, cancellation, skipsUnreadable: true) is null)
                 throw new BackupException($"{directory.Root} belongs to cluster {cluster}, which has not retired.");
             if (erases)
-                directory.Retire(await LatestAsync(null, cancellation));
+                directory.Retire(latest!);
         }
 
         if (erases)
@@ -285,7 +289,15 @@ internal sealed class SiteOperations(IObjectStore store, TimeProvider time, Rand
             if (record.Phase == SitePhase.Promoting && time.GetElapsedTime(surveyedAt) > HostReport.MaxAge)
             {
                 surveyedAt = time.GetTimestamp();
-                foreach (HostReport host in await ReadReportsAsync(cancellation))
+                if (record is { CanBeUndone: true, Takeover.AcceptsLoss: false }
+                    && time.GetElapsedTime(since) > ConfirmationNotice && reported.Add(""))
+                {
+                    Waiting?.Invoke(
+                        $"site '{site}' to form its cluster, with a majority of each partition. To serve without the "
+                        + $"missing brokers, run 'broker site failover --to {site} --accept-data-loss'");
+                }
+
+                foreach (HostReport host in await ReadReportsAsync(record, cancellation))
                 {
                     if (host is { IsCurrent: true, Problem: not null } && host.Site == site
                         && $"broker {host.Broker}: {host.Problem}" is var line && reported.Add(line))
@@ -299,8 +311,9 @@ internal sealed class SiteOperations(IObjectStore store, TimeProvider time, Rand
         }
     }
 
-    private async Task<List<HostReport>> ReadReportsAsync(CancellationToken cancellation) =>
-        await new HostReports(store).ReadAllAsync(await StoreClock.NowAsync(store, random, cancellation), cancellation);
+    private async Task<List<HostReport>> ReadReportsAsync(SiteRecord record, CancellationToken cancellation) =>
+        await new HostReports(store) { Active = record.Site }
+            .ReadAllAsync(await StoreClock.NowAsync(store, random, cancellation), cancellation);
 
     private async Task<SiteRecord> LatestAsync(SiteRecord? known, CancellationToken cancellation) =>
         await _log.LatestAsync(known, cancellation) ?? throw NoSites();

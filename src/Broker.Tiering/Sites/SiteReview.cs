@@ -113,9 +113,9 @@ internal sealed record SiteReview(StandbySite Standby, ClusterImage Image, HostR
                 continue;
             foreach (SettingDeclaration setting in StaticValues.Compared.Where(each => Weakens(each, host.Settings)))
                 yield return (host.Broker, setting.Key, $"differs from the active site: {Contrast(setting, host)}");
-            foreach (string entrance in Active.Entrances.Except(profile.Entrances))
+            foreach (string entrance in Active.Entrances.Except(profile.Entrances).Select(HostProfile.Redact))
                 yield return (host.Broker, entrance, $"lacks what clients use at the active site: {entrance}");
-            foreach (string entrance in profile.Entrances.Except(Active.Entrances))
+            foreach (string entrance in profile.Entrances.Except(Active.Entrances).Select(HostProfile.Redact))
                 yield return (host.Broker, entrance, $"has what the active site does not allow: {entrance}");
         }
     }

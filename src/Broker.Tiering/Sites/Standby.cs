@@ -39,12 +39,16 @@ internal sealed partial class Standby(
     private volatile string? _problem = "reading the site log";
     private volatile string? _configProblem;
     private volatile bool _isRetired;
+    private volatile bool _isRecordUnreadable;
     private Retirement? _retirement;
     private ClusterId _awaited;
 
-    private string? Problem => _problem ?? ConfigProblem ?? (_feed is { } feed ? feed.Problem : "starting");
+    private string? Problem => OwnProblem ?? _checks.LinkProblem;
 
-    private string? ConfigProblem => _configProblem ?? _checks.LinkProblem;
+    /// <summary>Readiness ignores links. Otherwise a rolling restart that repairs them could not continue.</summary>
+    private string? OwnProblem => _problem ?? _configProblem ?? (_feed is { } feed ? feed.Problem : "starting");
+
+    private bool WasRetired => _isRetired || _retirement is not null;
 
     /// <summary>Whether the directory holds no running cluster's data. The host is then a standby at first.</summary>
     public static bool IsNeeded(SiteDirectory directory) => directory.IsRetired || directory.IsStaged
@@ -55,13 +59,13 @@ internal sealed partial class Standby(
     {
         Register();
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(stop);
-        Task[] background = [ReportAsync(directory.IsStaged, ending.Token), _checks.RunAsync(ending.Token)];
+        Task[] background = [ReportAsync(ending.Token), _checks.RunAsync(ending.Token)];
         try
         {
             for (string? logged = null; !await TryStepAsync(stop);)
             {
-                host.Report(Problem);
-                if ((_problem ?? ConfigProblem) is { } problem && problem != logged)
+                host.Report(OwnProblem);
+                if ((_problem ?? _configProblem ?? _checks.LinkProblem) is { } problem && problem != logged)
                     LogProblem(logger, logged = problem);
                 bool isDue = (_record is { IsSwitching: true } record && record.Target == _own.Site)
                     || (_isRetired && _record is { CanBeUndone: true });
@@ -92,13 +96,28 @@ internal sealed partial class Standby(
     {
         try
         {
-            return await StepAsync(_record = await log.LatestAsync(_record, stop), stop);
+            return await StepAsync(_record = await ReadRecordAsync(stop), stop);
         }
         catch (IOException failure)
-            when (failure is not FlushFailedException && (_isRetired || failure is not DataDirectoryException))
+            when (failure is not FlushFailedException && (WasRetired || failure is not DataDirectoryException))
         {
             _problem = failure.Message;
             return false;
+        }
+    }
+
+    // The last record of a lost site may be unreadable. This host cannot act then, but a failover needs its report.
+    private async Task<SiteRecord?> ReadRecordAsync(CancellationToken stop)
+    {
+        try
+        {
+            return await log.LatestAsync(_record, stop);
+        }
+        catch (StoreException)
+        {
+            _isRetired = directory.IsRetired;
+            _isRecordUnreadable = _record is null && !(await log.LatestAfterLossAsync(stop)).IsExact;
+            throw;
         }
     }
 
@@ -117,7 +136,7 @@ internal sealed partial class Standby(
         }
 
         // 'broker site rejoin' locks the directory until it has finished.
-        if (_isRetired)
+        if (_retirement is not null)
             directory.ReadCluster();
         (_retirement, _isRetired) = (null, false);
         if (record is null)
@@ -160,12 +179,15 @@ internal sealed partial class Standby(
         var restores = new RestoreLog(log.Store);
         if (record.Takeover is { } takeover && await MayPromoteAsync(record, takeover, restores, stop))
         {
-            _problem = Promoting;
+            // A retry keeps the error of the last attempt, so that it does not look like progress.
+            if (_awaited != record.Cluster)
+                _problem = Promoting;
             host.Report(_problem);
             try
             {
-                await PromoteAsync(record, takeover, stop);
+                // First, because a promoted directory without its record would not learn that it has retired.
                 directory.Save(record);
+                await PromoteAsync(record, takeover, stop);
                 return;
             }
             catch (BackupException failure) when (record.Phase != SitePhase.Promoting)
@@ -239,12 +261,11 @@ internal sealed partial class Standby(
         directory.Erase();
     }
 
-    /// <param name="isStaged">The host has been a standby before, so it reports even if it can read no record.</param>
-    private async Task ReportAsync(bool isStaged, CancellationToken stop)
+    private async Task ReportAsync(CancellationToken stop)
     {
         while (true)
         {
-            bool reports = _record is not null || isStaged;
+            bool reports = _record is not null || _isRecordUnreadable;
             try
             {
                 if (_record is { } record && record.Site != _own.Site)

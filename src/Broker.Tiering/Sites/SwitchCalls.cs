@@ -94,6 +94,9 @@ internal sealed class SwitchCalls(StorageHost host, SiteFollower follower)
         return stopped.Select(broker => $"broker {broker} stopped or restarted during the switch")
             .Concat(votes.Where(each => each.Value != SwitchResponse.Done)
                 .Select(each => $"broker {each.Key} had records that were not replicated"))
+            .Concat(image.Brokers.Values
+                .Where(each => votes.ContainsKey(each.Id) && each.Details.NewestLevel < FeatureLevel.ReviewedMoves)
+                .Select(each => $"broker {each.Id} runs a release that does not check its records"))
             .FirstOrDefault("");
     }
 

@@ -35,7 +35,7 @@ public sealed class ReadinessTests
         refused = await Assert.ThrowsAsync<BackupException>(
             () => sites.Operations.FailOverAsync(new("b", null, Force: false, AcceptsLoss: true, 0), Token));
         Assert.Contains("To fail over anyway, add --force", refused.Message);
-        Assert.DoesNotContain(sites.B, host => host.Node!.IsCaughtUp);
+        Assert.All(sites.B, host => Assert.True(host.Node!.IsStandby));
     }
 
     [Fact]

@@ -48,6 +48,22 @@ public sealed class UndoTests
     }
 
     [Fact]
+    public async Task A_host_stores_the_record_of_its_promotion_before_it_can_finish()
+    {
+        await using var sites = new TwoSites(1);
+        var directory = new SiteDirectory(sites.B[0].Options, SiteBroker.NewEnvironment());
+        SitePhase? stored = null;
+        sites.B[0].Wrap = store => new InterruptedStore(store, 1, ReadAsync) { OnlyCreationsIn = "/transferred" };
+        await sites.StartAsync();
+
+        await sites.SwitchAsync("b");
+
+        Assert.Equal(SitePhase.Promoting, stored);
+
+        Task ReadAsync() => Task.FromResult(stored = directory.Record?.Phase);
+    }
+
+    [Fact]
     public async Task A_closed_site_serves_again_while_the_store_is_down_and_then_cancels_the_switch()
     {
         await using var sites = new TwoSites(1);

@@ -47,7 +47,7 @@ public sealed class UnequalSiteTests
     [Fact]
     public async Task A_move_to_a_smaller_site_and_back_leaves_the_cluster_as_it_was()
     {
-        await using var sites = new TwoSites((3, ["log.retention.bytes=-1"]), (1, ["log.retention.bytes=9000000"]));
+        await using var sites = new TwoSites((3, ["log.cleanup.policy=compact"]), (1, []));
         await sites.StartAsync();
         await using BrokerClient client = sites.Connect();
         await client.Admin.CreateTopicAsync(
@@ -56,8 +56,12 @@ public sealed class UnequalSiteTests
         foreach (int broker in (int[])[2, 3])
             await client.Admin.ReassignAsync("placed", 0, [new(broker)], Token);
         await client.BrokerConfigs.AlterAsync(new BrokerId(2), Configs("log.retention.ms", "-1"), [], Token);
-        await sites.UntilAsync("the move", () => ImageOf(sites.A).Topics["placed"].Partitions[0].Replicas is [{ Value: 3 }]);
+        await sites.UntilAsync(
+            "the move", () => ImageOf(sites.A).Topics["placed"].Partitions[0].Replicas is [{ Value: 3 }]);
         string before = Describe(ImageOf(sites.A));
+
+        // This one must not return: the other site has kept what it would delete.
+        await client.BrokerConfigs.AlterAsync(new BrokerId(3), Configs("log.retention.bytes", "9000000"), [], Token);
         await sites.UntilReadyAsync("b");
         await sites.UntilSurveyAsync("the shortfall", survey => survey.Review(survey.Find("b")).Shortfalls
             .Contains("site 'b' has 1 broker(s), so replication factors are lowered to that"));
@@ -66,6 +70,7 @@ public sealed class UnequalSiteTests
         await sites.SwitchAsync("b");
         await using (var producer = client.CreateProducer<string, string>())
             await producer.SendAsync(new("safe", "key", ""), Token);
+        Assert.Equal("compact", sites.B[0].Node!.Host!.Options.Topics.Configs.Values["cleanup.policy"]);
         Assert.Equal("-1", sites.B[0].Node!.Host!.Options.Topics.Configs.Values["retention.ms"]);
         await sites.SwitchAsync("a");
 

@@ -59,11 +59,12 @@ internal sealed class StaticValues(IReadOnlyDictionary<string, string> nonDefaul
         .Select(each => (each.Key, Value: brokers.Select(one => one[each]).Aggregate(each.Role.Discards!.KeepingMore)))
         .Where(each => each.Value != Defaults[each.Key]).ToDictionary());
 
-    /// <summary>These values, or the given ones where those keep more. Only of the settings that can discard.</summary>
-    public StaticValues KeepingAlso(IReadOnlyDictionary<string, string> others) => others.Count == 0
-        ? this
-        : KeepingMost([this, new(Discarding.ToDictionary(
-            each => each.Key, each => others.GetValueOrDefault(each.Key, this[each])))]);
+    /// <summary>These values, but the given ones where these keep less. Only those that can discard.</summary>
+    public StaticValues KeepingAlso(IReadOnlyDictionary<string, string> others) => others.Count == 0 ? this : new(
+        Discarding.ToDictionary(
+            each => each.Key,
+            each => others.GetValueOrDefault(each.Key) is { } other
+                && each.Role.Discards!.KeepingMore(other, this[each]) != this[each] ? other : this[each]));
 
     /// <summary>The settings by which these values may discard data that the earlier ones keep.</summary>
     public IEnumerable<SettingDeclaration> KeepingLessThan(StaticValues earlier) => Discarding.Where(
