@@ -112,8 +112,7 @@ internal sealed class SetupPlan
 
     private void AddOmissions(DefinitionsImport import)
     {
-        HashSet<string> imported = import.FindImportedHosts();
-        foreach ((int line, string text, string? loss, string? host) in import.Omissions.In(Options.Scope))
+        foreach ((int line, string text, string? loss) in import.Omissions.In(Options.Scope))
         {
             if (loss is not null)
                 _omittedLosses.Add(loss);
@@ -123,8 +122,8 @@ internal sealed class SetupPlan
                 continue;
             }
 
-            // A pipeline that has applied the file before must keep working.
-            bool isRefused = RefusesLosses || !imported.Contains(host!);
+            // A pipeline that applied such a file with an earlier release must keep working.
+            bool isRefused = RefusesLosses;
             string remedy = isRefused ? $"; to import the rest, add `--accept-data-loss {loss}`" : "";
             HasRefusedLoss |= isRefused;
             _riskyOmissions.Add((line, $"{text}. That could lose messages{remedy}", isRefused));

@@ -146,17 +146,6 @@ internal sealed class DefinitionsImport(SetupFile file, Problems problems)
         problems.ThrowIfAny();
     }
 
-    /// <summary>
-    /// The virtual hosts for which this is not the first import. One of which the file imports nothing stays empty, so
-    /// the file's other virtual hosts decide for it.
-    /// </summary>
-    public HashSet<string> FindImportedHosts()
-    {
-        ResourceKind[] kinds = [ResourceKinds.DeclaredQueues, ResourceKinds.Exchanges, ResourceKinds.Policies];
-        HashSet<string> filled = [.. kinds.SelectMany(kind => file.Declared(kind).Values).Select(HostOf)];
-        return [.. _target.UsedHosts, .. filled.Overlaps(_target.UsedHosts) ? _target.Hosts.Except(filled) : []];
-    }
-
     private static async Task<IReadOnlyList<AclBinding>> ListAclsAsync(ClusterState cluster)
     {
         try

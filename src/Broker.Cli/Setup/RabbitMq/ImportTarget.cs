@@ -11,11 +11,6 @@ internal sealed record ImportTarget
     /// <summary>The feature level, as far as a listing shows it.</summary>
     public int Level { get; private init; } = FeatureLevel.Newest;
 
-    public HashSet<string> Hosts { get; private init; } = [];
-
-    /// <summary>The virtual hosts that have declared queues, exchanges or policies.</summary>
-    public HashSet<string> UsedHosts { get; private init; } = [];
-
     /// <summary>The virtual hosts whose default queue type is quorum.</summary>
     public HashSet<string> QuorumHosts { get; private init; } = [];
 
@@ -42,13 +37,6 @@ internal sealed record ImportTarget
         return new()
         {
             Level = level,
-            Hosts = [.. all.VirtualHosts.Select(each => each.Name)],
-            UsedHosts =
-            [
-                .. all.Queues.Where(each => each.Owner is null).Select(each => each.VirtualHost),
-                .. all.Exchanges.Where(each => !each.IsBuiltIn).Select(each => each.VirtualHost),
-                .. (all.Policies ?? []).Select(each => each.VirtualHost),
-            ],
             QuorumHosts =
                 [.. all.VirtualHosts.Where(at => at.DefaultQueueType == DeclarationRules.Quorum).Select(at => at.Name)],
             FixedTypes = level < FeatureLevel.DefaultQueueTypes ? "that needs feature level 13"

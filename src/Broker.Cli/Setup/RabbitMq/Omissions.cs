@@ -23,16 +23,16 @@ internal sealed class Omissions
     public void AddLoss(Definition entry, string name, ResourceKind kind, string section, string text)
     {
         (string host, string local) = kind == ResourceKinds.Hosts ? (name, "") : (entry.Host, name);
-        Loss loss = new($"rabbitmq/{section}", host, kind, TopologyNames.PrefixOf(host) + local);
+        Loss loss = new($"rabbitmq/{section}", kind, TopologyNames.PrefixOf(host) + local);
         _all.Add((entry.Line, $"not imported: {text}", loss));
     }
 
     /// <summary>Each with the name that accepts its loss, or null if it loses nothing within the scope.</summary>
-    public IEnumerable<(int Line, string Text, string? LossName, string? Host)> In(SetupScope scope) =>
+    public IEnumerable<(int Line, string Text, string? LossName)> In(SetupScope scope) =>
         from each in _all
         orderby each.Line
         let counts = each.Loss is { } loss && scope.Kinds.Contains(loss.Kind) && scope.Includes(loss.ScopeName)
-        select (each.Line, each.Text, counts ? each.Loss!.Name : null, each.Loss?.Host);
+        select (each.Line, each.Text, counts ? each.Loss!.Name : null);
 
-    private sealed record Loss(string Name, string Host, ResourceKind Kind, string ScopeName);
+    private sealed record Loss(string Name, ResourceKind Kind, string ScopeName);
 }

@@ -88,7 +88,7 @@ public sealed class LaterQueueTests
         await using TestCluster cluster = await TestCluster.StartAsync(options, Token);
         await using BrokerClient client = await cluster.ConnectAsync(Token);
 
-        SetupPlan plan = await client.PlanAsync(Definitions);
+        SetupPlan plan = await client.PlanAsync(Definitions, Defaults with { RefusesLosses = true });
         Assert.True(plan.HasRefusedLoss);
         Assert.Contains("problem: f.yaml:3: not imported: the default queue type quorum", plan.Text());
         string refusal = await client.RefusalAsync(Definitions, Defaults with { AcceptedLosses = ["rabbitmq/vhosts"] });

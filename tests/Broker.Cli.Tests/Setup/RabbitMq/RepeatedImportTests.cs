@@ -6,7 +6,7 @@ using static Broker.Cli.Tests.Setup.SetupRuns;
 
 namespace Broker.Cli.Tests.Setup.RabbitMq;
 
-/// <summary>A problem stops only the first import of its virtual host, so that pipelines keep working.</summary>
+/// <summary>A problem stops an import only on request, so that pipelines keep working.</summary>
 [Trait("Tier", "Default")]
 public sealed class RepeatedImportTests(CliFixture cli) : IDisposable
 {
@@ -25,20 +25,14 @@ public sealed class RepeatedImportTests(CliFixture cli) : IDisposable
     public void Dispose() => File.Delete(_file);
 
     [Theory]
-    [InlineData("topics: [{name: t}]", true)]
-    [InlineData("vhosts: [{name: shop}]", true)]
-    [InlineData("{vhosts: [{name: shop}], declaredQueues: [{name: q}]}", true)]
-    [InlineData("{vhosts: [{name: shop}], declaredQueues: [{name: q, vhost: shop}]}", false)]
-    [InlineData("{vhosts: [{name: shop}], exchanges: [{name: x, vhost: shop, type: topic}]}", false)]
-    [InlineData("vhosts: [{name: shop}]\npolicies: [{name: p, vhost: shop, pattern: z, definition: {expires: 5}}]",
-        false)]
-    public async Task A_problem_stops_the_import_of_an_unused_vhost(string existing, bool stops)
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_problem_stops_a_first_import_only_on_request(bool stops)
     {
         await using TestCluster cluster = await TestCluster.StartAsync(1, Token);
         await using BrokerClient client = await cluster.ConnectAsync(Token);
-        await client.ApplyAsync(existing);
 
-        CliResult run = await ImportAsync(cluster);
+        CliResult run = await ImportAsync(cluster, stops ? ["--no-data-loss"] : []);
 
         Assert.Equal(stops ? 2 : 0, run.Code);
         Assert.Matches("problem: .*the type stream is not supported", run.Output);
