@@ -40,6 +40,9 @@ internal sealed class MetadataGroup
     /// <summary>At which feature level the cluster begins.</summary>
     public int FoundingLevel { get; init; } = FeatureLevel.Newest;
 
+    /// <summary>The image that the log begins with. It is empty unless the cluster was restored.</summary>
+    public ClusterImage Origin { get; init; } = ClusterImage.Empty;
+
     /// <summary>Told of every committed entry, with the image before it.</summary>
     public Action<MetadataEntry, ClusterImage>? Committed { get; set; }
 
@@ -50,13 +53,14 @@ internal sealed class MetadataGroup
     public MetadataLeadership Leadership { get; private set; } = MetadataLeadership.None;
 
     /// <summary>The index of the last committed entry.</summary>
-    public long Last => _log.Count;
+    public long Last => Origin.Index + _log.Count;
 
     public ClusterImage Image => ImageAt(Last);
 
-    public ClusterImage ImageAt(long index) => index == 0 ? ClusterImage.Empty : _log[(int)index - 1].Image;
+    public ClusterImage ImageAt(long index) =>
+        index == 0 ? ClusterImage.Empty : index == Origin.Index ? Origin : EntryAt(index).Image;
 
-    public MetadataEntry EntryAt(long index) => _log[(int)index - 1];
+    public MetadataEntry EntryAt(long index) => _log[(int)(index - Origin.Index) - 1];
 
     public void Begin() => LookAgain();
 

@@ -22,7 +22,7 @@ public sealed record SimulationOptions
                        draining: brokers are decommissioned; raft, raft-members, raft-sleep, raft-relaxed: the
                        consensus core alone, with members that change, with groups that sleep, with relaxed ones;
                        raft-torn: with torn log tails; operator: random admin operations; rules: random changes of
-                       the rules and routes of AMQP queues
+                       the rules and routes of AMQP queues; sites: switches and failovers between two sites
           --steps      with --world operator or rules: run this sequence instead of the seed's, and do not shrink it
           --trace      print every event
           --seeds N    run N seeds, starting at SEED

@@ -2,6 +2,7 @@ using Broker.Raft.Tests.Worlds;
 using Broker.Simulation.Worlds;
 using Broker.Simulation.Worlds.Clusters;
 using Broker.Simulation.Worlds.Replicas;
+using Broker.Simulation.Worlds.Sites;
 using World = Broker.Simulation.Worlds.World;
 
 namespace Broker.Simulation.Running;
@@ -35,6 +36,7 @@ public sealed record WorldKind(string Name, Func<int, TextWriter?, WorldOutcome>
         OfReplicas("replica-large-hosts", WorldOptions.LargeHosts),
         new("operator", (seed, lines) => OperatorWorld.Search(seed, new(), lines)),
         new(RuleWorld.Name, (seed, lines) => RuleWorld.Search(seed, new(), lines)),
+        Of(SiteWorld.Name, (seed, lines) => new SiteWorld(seed, lines)),
         new("raft", (seed, lines) => OfCores(WorldSetup.Draw(seed), lines)),
         new("raft-members", (seed, lines) => OfCores(WorldSetup.DrawMoving(seed), lines)),
         new("raft-sleep", (seed, lines) => OfCores(WorldSetup.DrawSleeping(seed), lines)),

@@ -15,12 +15,17 @@ public abstract class Machine
     private readonly Findings _findings;
 
     protected Machine(World world, BrokerId id, SimulatedFileSystem disk)
+        : this(world, id, disk, world.Network, $"broker {id}")
+    {
+    }
+
+    protected Machine(World world, BrokerId id, SimulatedFileSystem disk, SimulatedNetwork network, string name)
     {
         Queue = world.Queue;
-        _network = world.Network;
+        _network = network;
         _findings = world.Findings;
         Id = id;
-        Name = $"broker {id}";
+        Name = name;
         Disk = disk;
         Pace = new DiskPace(Queue);
         Life = new Life(Name, Queue);

@@ -156,6 +156,7 @@ internal static class JobCatalog
             new("operator", "Worlds.Clusters.OperatorWorldTests.") { SearchSeconds = 90 },
             new("replicas", "Worlds.Replicas.") { SearchSeconds = 3 },
             new("rules", "Worlds.Clusters.RuleWorldTests.") { SearchSeconds = 120 },
+            new("sites", "Worlds.SiteWorldTests.") { SearchSeconds = 120 },
             new("") { Parts = 3, SearchSeconds = 5 },
         ],
         ["Server"] =

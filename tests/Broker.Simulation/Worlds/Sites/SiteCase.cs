@@ -1,0 +1,25 @@
+namespace Broker.Simulation.Worlds.Sites;
+
+/// <summary>The moves and outcomes that a seed can reach.</summary>
+internal enum SiteCase
+{
+    Switch,
+    SwitchWithoutFaults,
+    Cancel,
+    OldSiteLostInSwitch,
+    NewSiteLostInSwitch,
+    UnreadableObjectsInSwitch,
+    StandbyWithoutLinks,
+    PromotionWithoutLinks,
+    OutageWhileClosing,
+    FailoverFromRunningSite,
+    FailoverFromSiteWithoutStore,
+    FailoverFromLostSite,
+    FailoverWithUnreadableObjects,
+    NewSiteLostInFailover,
+    TwoWritableWithoutLease,
+    RescuedRecords,
+    LosslessSwitch,
+    LossySwitch,
+    UndoneSwitch,
+}

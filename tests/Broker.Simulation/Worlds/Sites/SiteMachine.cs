@@ -1,0 +1,101 @@
+using Broker.Metadata;
+using Broker.MetadataQuorum;
+using Broker.Model;
+using Broker.Server;
+using Broker.Server.Configuration;
+using Broker.Simulation.Metadata;
+using Broker.Simulation.Time;
+using Broker.Tiering;
+using Broker.Tiering.Sites;
+
+namespace Broker.Simulation.Worlds.Sites;
+
+/// <summary>A host of a site. Like <c>broker serve</c>, it starts a new broker whenever its role changes.</summary>
+internal sealed class SiteMachine(SiteWorld world, Site site, BrokerOptions options)
+    : Machine(world, options.Id, NewDisk(world.Queue), site.Network, $"{site.Name}-{options.Id}")
+{
+    public const string Root = "/data";
+
+    public Site Site => site;
+
+    public BrokerOptions Options => options;
+
+    public StoreLink Store { get; } = new();
+
+    /// <summary>Null while it is down.</summary>
+    public BrokerNode? Node { get; private set; }
+
+    /// <summary>That of the cluster which it has joined last.</summary>
+    public MetadataGroup? Group { get; private set; }
+
+    public bool IsThere => IsUp && Life.PausedUntil <= Queue.Now;
+
+    public string Describe() => $"{Name}: {(Node is null ? "down" : Node.NotReadyReason ?? "ready")}";
+
+    /// <summary>The environment of a process on this host.</summary>
+    public BrokerEnvironment EnvironmentOf(Life life)
+    {
+        var time = new SimulatedTime(Queue, life);
+        return new BrokerEnvironment
+        {
+            Time = time,
+            Scheduler = new SimulatedScheduler(Queue, life),
+            Files = new LifeFileSystem(Disk, life),
+            NewMeter = world.Meters.Create,
+            BootId = BootId,
+            PeerNetwork = site.Network.For(Id, life),
+            Listen = _ => site.ClientNetwork.Listen(Id, life),
+            OpenMetadataLog = (quorum, _, _, stop) => OpenMetadataAsync(quorum, life, stop),
+            MetadataStore = site,
+            Random = new Random(Queue.Random.Next()),
+            Loggers = new TraceLoggers(Queue, Name),
+            Limits = new(long.MaxValue, int.MaxValue),
+            Replicas = world.HostOptions,
+        }.WithTiering(_ => world.Bucket.Open(Store, time));
+    }
+
+    protected override async Task LiveAsync(Life life)
+    {
+        try
+        {
+            await (Node = new BrokerNode(options, EnvironmentOf(life))).RunAsync(CancellationToken.None);
+        }
+        catch (Exception ended) when (SiteChangedException.IsCauseOf(ended))
+        {
+            Queue.Trace.Note(Queue.Now, Name, ended.Message);
+        }
+
+        Queue.After(1, life, "restarts", () =>
+        {
+            Kill();
+            Start();
+        });
+    }
+
+    protected override void Starting() => site.ClientNetwork.PowerOn(Id);
+
+    protected override void Ended() => Node = null;
+
+    protected override void ProcessGone() => site.ClientNetwork.ProcessGone(Id);
+
+    protected override void PoweredOff() => site.ClientNetwork.PowerOff(Id);
+
+    private async ValueTask<IMetadataLog> OpenMetadataAsync(QuorumOptions quorum, Life life, CancellationToken stop)
+    {
+        // An empty directory joins the cluster of its site record.
+        ClusterId cluster = quorum.Cluster.IsEmpty
+            ? new SiteDirectory(options, EnvironmentOf(life)).Record?.Cluster ?? default
+            : quorum.Cluster;
+        MetadataGroup? group;
+        do
+        {
+            await Task.Delay(TimeSpan.FromMilliseconds(Queue.Draw(1, 50)), new SimulatedTime(Queue, life), stop);
+        }
+        while ((group = site.GroupOf(cluster)) is null);
+
+        Group = group;
+        var member = new MetadataMember(Queue, group, life, Id, quorum.Cluster.IsEmpty ? 0 : group.Origin.Index);
+        group.Join(member);
+        return member;
+    }
+}
