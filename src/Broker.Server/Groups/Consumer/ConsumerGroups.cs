@@ -158,7 +158,8 @@ internal sealed partial class ConsumerGroups(
             areTopicsNew: !ReferenceEquals(known.Shapes, live.Seen),
             resources.Groups.Consumers,
             PolicyOf(live, before),
-            live.Access);
+            live.Access,
+            live.Seen);
         live.Moved = null;
         GroupRecord[] records = RecordsOf(before, after);
         void Tell(ErrorCode error)

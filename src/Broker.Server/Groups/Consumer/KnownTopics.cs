@@ -1,22 +1,49 @@
-using System.Text.RegularExpressions;
 using Broker.Metadata;
 using Broker.Model;
 
 namespace Broker.Server.Groups.Consumer;
 
-/// <summary>The cluster's topic metadata that assignors use. Immutable.</summary>
+/// <summary>The cluster's topic metadata that assignors use. Thread-safe.</summary>
 /// <param name="shapes">By name, in ordinal order.</param>
 /// <param name="racksOf">Returns the known racks of a partition's replicas.</param>
 internal sealed class KnownTopics(
     IReadOnlyDictionary<string, TopicShape> shapes, Func<PartitionId, IReadOnlyList<string>> racksOf)
 {
+    private volatile Difference? _lastDifference;
+
     /// <summary>The same instance until a topic is created, deleted or given more partitions.</summary>
     public IReadOnlyDictionary<string, TopicShape> Shapes { get; } = shapes;
 
     public IReadOnlyList<string> RacksOf(PartitionId partition) => racksOf(partition);
 
     /// <summary>The topics whose whole name matches. Internal topics must be subscribed to by name.</summary>
-    public IReadOnlyList<string> Matching(string pattern) => TopicPattern.TryParse(pattern, out Regex? parsed)
-        ? [.. Shapes.Keys.Where(topic => !InternalTopics.IsInternal(topic) && parsed.IsMatch(topic))]
-        : [];
+    /// <param name="candidates">The topics to test; null for all.</param>
+    public IReadOnlyList<string> Matching(string pattern, IEnumerable<string>? candidates = null)
+    {
+        Func<string, bool> matches = TopicPattern.MatcherOf(pattern);
+        return [.. (candidates ?? Shapes.Keys).Where(topic => !InternalTopics.IsInternal(topic) && matches(topic))];
+    }
+
+    /// <summary>The topics that are new or have another shape. The groups of a broker share the result.</summary>
+    public IReadOnlyList<string> ChangedSince(IReadOnlyDictionary<string, TopicShape> earlier)
+    {
+        if (_lastDifference is { } last && ReferenceEquals(last.Earlier, earlier))
+            return last.Topics;
+
+        List<string> changed = [];
+        using IEnumerator<KeyValuePair<string, TopicShape>> old = earlier.GetEnumerator();
+        bool hasOld = old.MoveNext();
+        foreach ((string name, TopicShape shape) in Shapes)
+        {
+            while (hasOld && string.CompareOrdinal(old.Current.Key, name) < 0)
+                hasOld = old.MoveNext();
+            if (!hasOld || old.Current.Key != name || old.Current.Value != shape)
+                changed.Add(name);
+        }
+
+        _lastDifference = new(earlier, changed);
+        return changed;
+    }
+
+    private sealed record Difference(IReadOnlyDictionary<string, TopicShape> Earlier, IReadOnlyList<string> Topics);
 }

@@ -19,6 +19,7 @@ internal static class Round
     /// <param name="options">The broker's group settings.</param>
     /// <param name="streams">Applies to a streams group, and to heartbeats of that protocol.</param>
     /// <param name="access">The topics that pattern subscribers may see.</param>
+    /// <param name="seen">The topics of the last round, or null. Patterns are tested only against the changes.</param>
     public static (ConsumerGroup Group, IReadOnlyList<HeartbeatResult> Answers) Decide(
         ConsumerGroup group,
         IReadOnlyList<string> lost,
@@ -27,7 +28,8 @@ internal static class Round
         bool areTopicsNew,
         ConsumerGroupOptions options,
         StreamsPolicy streams = default,
-        PatternAccess? access = null)
+        PatternAccess? access = null,
+        IReadOnlyDictionary<string, TopicShape>? seen = null)
     {
         ConsumerGroup now = lost.Aggregate(group, (left, member) => left.Without(member));
         bool isReplaced = false;
@@ -48,7 +50,7 @@ internal static class Round
         if (now.Topology is not null)
             now = StreamsTarget.Update(now, topics, mustShare, areTopicsNew, streams);
         else if (mustShare || areTopicsNew)
-            now = TargetAssignment.Share(now, topics, mustShare, options.Assignors, access);
+            now = TargetAssignment.Share(now, topics, mustShare, options.Assignors, access, seen);
 
         var holders = new Holders(now);
         for (int i = 0; i < answers.Length; i++)

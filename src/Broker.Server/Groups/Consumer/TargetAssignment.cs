@@ -11,13 +11,16 @@ internal static class TargetAssignment
     /// <param name="mustShare">Members have joined, left or changed their subscriptions.</param>
     /// <param name="assignors">The permitted assignors, with the default first.</param>
     /// <param name="access">The topics that pattern subscribers may see.</param>
+    /// <param name="seen">The cluster's topics when the group's were last computed, or null.</param>
     /// <returns>The same instance if no new assignment is needed.</returns>
     public static ConsumerGroup Share(
         ConsumerGroup group, KnownTopics topics, bool mustShare, IReadOnlyList<string> assignors,
-        PatternAccess? access = null)
+        PatternAccess? access = null, IReadOnlyDictionary<string, TopicShape>? seen = null)
     {
+        // With the same subscriptions, a topic that did not match before still does not.
+        IEnumerable<string>? candidates = mustShare || seen is null ? null : Candidates(group, topics, seen);
         var matches = new Dictionary<string, IReadOnlyList<string>>();
-        Reader[] readers = [.. group.Members.Values.Select(member => ReaderOf(member, topics, matches))];
+        Reader[] readers = [.. group.Members.Values.Select(member => ReaderOf(member, topics, candidates, matches))];
         ImmutableSortedDictionary<string, TopicShape> read = ConsumerGroup.NoTopics.AddRange(readers
             .SelectMany(reader => reader.Topics).Distinct()
             .Select(topic => KeyValuePair.Create(topic, topics.Shapes[topic])));
@@ -43,15 +46,24 @@ internal static class TargetAssignment
     public static string AssignorOf(ConsumerGroup group, IReadOnlyList<string> assignors) => assignors.MaxBy(
         name => group.Members.Values.Count(member => member.Subscription.Assignor == name))!;
 
+    // Lazy, so that a group without patterns computes nothing.
+    private static IEnumerable<string> Candidates(
+        ConsumerGroup group, KnownTopics topics, IReadOnlyDictionary<string, TopicShape> seen)
+    {
+        foreach (string topic in group.Topics.Keys.Where(topics.Shapes.ContainsKey).Union(topics.ChangedSince(seen)))
+            yield return topic;
+    }
+
     private static Reader ReaderOf(
-        ConsumerMember member, KnownTopics topics, Dictionary<string, IReadOnlyList<string>> matches)
+        ConsumerMember member, KnownTopics topics, IEnumerable<string>? candidates,
+        Dictionary<string, IReadOnlyList<string>> matches)
     {
         Subscription said = member.Subscription;
         var read = new SortedSet<string>(said.Topics.Where(topics.Shapes.ContainsKey), StringComparer.Ordinal);
         if (said.Pattern is { } pattern)
         {
             if (!matches.TryGetValue(pattern, out IReadOnlyList<string>? matching))
-                matches.Add(pattern, matching = topics.Matching(pattern));
+                matches.Add(pattern, matching = topics.Matching(pattern, candidates));
             read.UnionWith(matching);
         }
 

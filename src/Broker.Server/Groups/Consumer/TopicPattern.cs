@@ -25,14 +25,28 @@ internal static class TopicPattern
         {
             string translated = new Re2Syntax(text).Translate();
 
-            // Compiled alone first, because an unbalanced ')' would close the wrapping group below.
-            _ = new Regex(translated, Options);
+            // Parsed alone first, because an unbalanced ')' would close the wrapping group below.
+            _ = new Regex(translated, RegexOptions.CultureInvariant);
             pattern = new Regex($@"\A(?:{translated})\z", Options);
             return true;
         }
         catch (Exception refused) when (refused is ArgumentException or NotSupportedException)
         {
             return false;
+        }
+    }
+
+    /// <summary>Returns a test for topic names, which one thread at a time may use.</summary>
+    /// <param name="text">It has passed <see cref="TryParse"/>.</param>
+    public static Func<string, bool> MatcherOf(string text)
+    {
+        try
+        {
+            return new PatternAutomaton(PatternParser.Parse(new Re2Syntax(text).Translate())).IsMatch;
+        }
+        catch (Exception refused) when (refused is ArgumentException or NotSupportedException)
+        {
+            return TryParse(text, out Regex? large) ? large.IsMatch : _ => false;
         }
     }
 }

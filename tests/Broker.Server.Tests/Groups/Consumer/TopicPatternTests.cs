@@ -32,6 +32,8 @@ public sealed class TopicPatternTests
         Assert.True(TopicPattern.TryParse(text, out Regex? pattern));
         Assert.Matches(pattern, matching);
         Assert.DoesNotMatch(pattern, other);
+        Assert.True(TopicPattern.MatcherOf(text)(matching));
+        Assert.False(TopicPattern.MatcherOf(text)(other));
     }
 
     [Theory]
