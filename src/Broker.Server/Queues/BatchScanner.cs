@@ -10,7 +10,8 @@ namespace Broker.Server.Queues;
 /// <summary>Lists the records of stored batches as runs. Not thread-safe.</summary>
 internal sealed class BatchScanner(SharePartition share, QueueResources resources)
 {
-    private const int InlineInflatedBytes = 2 << 20;
+    /// <summary>Larger batches are decompressed on a dedicated loop.</summary>
+    public const int InlineInflatedBytes = 2 << 20;
 
     /// <summary>Bounds the list, since a small compressed batch can hold millions of records.</summary>
     private const int MaxRuns = 1 << 16;

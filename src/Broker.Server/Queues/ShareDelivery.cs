@@ -25,7 +25,10 @@ internal sealed class ShareDelivery(string member, MemoryBudget budget)
     /// <summary>Why the last attempt could not reach remote storage or the metadata quorum, or null.</summary>
     public string? Obstacle { get; set; }
 
-    public bool HasSpareMemory => budget.Used < budget.Limit / 4;
+    /// <summary>How much more the recent reads of all share-partitions may keep.</summary>
+    public long SpareBytes => (budget.Limit / 4) - budget.Used;
+
+    public bool HasSpareMemory => SpareBytes > 0;
 
     public LogSlices NewRead() => new() { Budget = budget };
 
@@ -37,13 +40,15 @@ internal sealed class ShareDelivery(string member, MemoryBudget budget)
         Add(batch);
     }
 
-    /// <summary>Adds a copy of the acquired records of an uncompressed batch.</summary>
-    public void AddAcquired(ReadOnlyMemory<byte> batch, int[]? positions)
+    /// <summary>Adds a copy of the acquired records of an uncompressed batch, unless that exceeds a size.</summary>
+    public bool TryAddAcquired(ReadOnlyMemory<byte> batch, int[]? positions, int maxBytes)
     {
-        SharedBuffer copy = StoredBatches.Filter(batch, CollectionsMarshal.AsSpan(Ranges), positions);
+        if (StoredBatches.Filter(batch, CollectionsMarshal.AsSpan(Ranges), positions, maxBytes) is not { } copy)
+            return false;
         budget.Reserve(copy.Capacity);
         (_copies ??= []).Add(copy);
         Add(copy.Memory);
+        return true;
     }
 
     public void Clear()

@@ -32,6 +32,9 @@ internal sealed class ShareReader(SharePartition share, QueueResources resources
     /// <summary>The records that a fetch picks are scattered, so it reads past a short run of them.</summary>
     private const int ScatteredReadBytes = 64 << 10;
 
+    /// <summary>A consumer decompresses at most so many records for each that it gets, to save bytes.</summary>
+    private const int MaxDecompressedPerRecord = 8;
+
     /// <summary>After waiting so long for older records in remote storage, fetches take local ones.</summary>
     private const int MaxDownloadMs = 2_000;
 
@@ -416,21 +419,43 @@ internal sealed class ShareReader(SharePartition share, QueueResources resources
                 if (header.RecordCount == header.LastOffsetDelta + 1L && TryOfferUnscanned(turn, rest))
                     break;
 
-                long? end = await _scanner.ScanAsync(batch, ready.First, turn.Classifier);
+                ReadOnlyMemory<byte>? plain = await UncompressedAsync(turn, read, batch, turn.Fetch.Target - before);
+                long? end = await _scanner.ScanAsync(plain ?? batch, ready.First, turn.Classifier);
                 isReadable = end is not null;
                 Offer(turn, rest with { End = end ?? rest.End });
             }
 
             turn.Position = header.NextOffset.Value;
             int acquired = delivery.Acquisition.Count - before;
-            bool canFilter = isReadable && header.Attributes.Compression == CompressionType.None;
-            if (acquired > 0 && acquired < header.RecordCount && canFilter)
-                delivery.AddAcquired(batch, read.PositionsIn(batch, header.BaseOffset.Value));
-            else if (acquired > 0)
+            bool canCut = isReadable && acquired < header.RecordCount;
+            if (acquired > 0 && !(canCut && await TryAddCutAsync(turn, read, batch, acquired)))
                 delivery.Add(batch, read);
         }
 
         SkipTo(turn, read.Slices.NextOffset.Value);
+    }
+
+    /// <summary>Null if the batch stays compressed. It is not decompressed for half of its records or more.</summary>
+    private ValueTask<ReadOnlyMemory<byte>?> UncompressedAsync(
+        Turn turn, SharedRead read, ReadOnlyMemory<byte> batch, int records)
+    {
+        RecordBatchHeader header = RecordBatchHeader.Read(batch.Span);
+        return header.Attributes.Compression == CompressionType.None ? new(batch)
+            : 2L * records >= header.RecordCount ? new(read.FindDecompressed(header.BaseOffset.Value))
+            : read.DecompressAsync(batch, header.BaseOffset.Value, turn.Delivery.SpareBytes, resources);
+    }
+
+    /// <summary>Adds only the acquired records of a batch. Returns false if it should be sent whole.</summary>
+    private async ValueTask<bool> TryAddCutAsync(Turn turn, SharedRead read, ReadOnlyMemory<byte> batch, int acquired)
+    {
+        if (await UncompressedAsync(turn, read, batch, acquired) is not { } plain)
+            return false;
+
+        RecordBatchHeader header = RecordBatchHeader.Read(batch.Span);
+        int maxBytes = (long)acquired * MaxDecompressedPerRecord >= header.RecordCount
+            ? batch.Length
+            : Math.Max(batch.Length, turn.MaxBytes - turn.Delivery.Bytes);
+        return turn.Delivery.TryAddAcquired(plain, read.PositionsIn(plain, header.BaseOffset.Value), maxBytes);
     }
 
     private bool TryFindReady(Turn turn, long limit, out OffsetRun<bool> ready)

@@ -64,7 +64,9 @@ internal static class StoredBatches
 
     /// <summary>Copies an uncompressed batch with only the given records, as compaction would leave it.</summary>
     /// <param name="positions">From <see cref="PositionsIn"/>, to skip the other records.</param>
-    public static SharedBuffer Filter(ReadOnlyMemory<byte> batch, ReadOnlySpan<AcquiredRange> ranges, int[]? positions)
+    /// <returns>Null if the copy would exceed <paramref name="maxBytes"/>.</returns>
+    public static SharedBuffer? Filter(
+        ReadOnlyMemory<byte> batch, ReadOnlySpan<AcquiredRange> ranges, int[]? positions, int maxBytes)
     {
         List<Range> kept = [];
         RecordBatchHeader header = RecordBatchHeader.Read(batch.Span);
@@ -102,6 +104,9 @@ internal static class StoredBatches
             else
                 kept.Add(start..end);
         }
+
+        if (size > maxBytes)
+            return null;
 
         SharedBuffer buffer = SharedBuffer.Rent(size);
         Span<byte> copy = buffer.Span, rest = copy[RecordBatchLayout.HeaderSize..];

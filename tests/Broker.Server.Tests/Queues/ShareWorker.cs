@@ -36,15 +36,20 @@ internal sealed class ShareWorker(KafkaClient connection, string group, string m
     {
         List<Received> received = [];
         while (received.Count < count)
-        {
-            ShareFetchRequest request = NextFetch(count - received.Count, int.MaxValue);
-            request.ShareAcquireMode = 1;
-            ShareFetchResponse response = await connection.AskAsync(request, 2);
-            Assert.Equal(ErrorCode.None, response.Responses[0].Partitions[0].ErrorCode);
-            Decode(response.Responses[0].Partitions[0], received);
-        }
-
+            await FetchAtMostAsync(count - received.Count, received);
         return received;
+    }
+
+    /// <summary>One long poll in the record-limit mode.</summary>
+    public async Task<ShareFetchResponse.PartitionData> FetchAtMostAsync(
+        int count, List<Received> into, int maxBytes = int.MaxValue)
+    {
+        ShareFetchRequest request = NextFetch(count, int.MaxValue);
+        (request.ShareAcquireMode, request.MaxBytes) = (1, maxBytes);
+        ShareFetchResponse.PartitionData data = (await connection.AskAsync(request, 2)).Responses[0].Partitions[0];
+        Assert.Equal(ErrorCode.None, data.ErrorCode);
+        Decode(data, into);
+        return data;
     }
 
     public async Task<ErrorCode> AcknowledgeAsync(long first, long last, params AcknowledgeType[] types)
