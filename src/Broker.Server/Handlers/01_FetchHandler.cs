@@ -46,26 +46,27 @@ internal sealed class FetchHandler(
     protected override async ValueTask<bool> AnswerAsync(Answers exchange, RequestContext context)
     {
         FetchRequest request = exchange.Request;
-        bool byId = context.Version >= FirstById;
         FetchRound round = fetch.Rent();
         exchange.Kept = round;
-        exchange.Response.ErrorCode = Begin(round, request, byId, context.Call.Principal, out FetchSession? session);
+        exchange.Response.ErrorCode = Begin(round, request, context, out FetchSession? session);
         if (exchange.Response.ErrorCode != ErrorCode.None)
             return true;
 
         // At most one second's worth per response keeps throttle times short.
         if (context.Quotas?.LimitOf(context.Call, ClientQuota.ConsumerByteRate) is { } rate && rate < request.MaxBytes)
             (request.MaxBytes, request.MinBytes) = ((int)rate, Math.Min(request.MinBytes, (int)Math.Ceiling(rate / 2)));
-        fetch.Locate(context.Call, round, byId, request.RackId);
-        refresh.Apply(round, context);
-        round.SetConnection(context.Session.Closed);
+        bool refreshes = refresh.TakeDueForFetch(context);
+        session?.Gather(request, round, ConditionsOf(request, context), addsAll: refreshes);
+        Locate(round, 0, request, session, context);
+        if (refreshes)
+            refresh.Apply(round);
         ServeAsFollower(round, context);
         if (!await fetch.ReadAsync(round, request.MinBytes, request.MaxBytes))
         {
             if (round.AwaitsDownload && request.MaxWaitMs < DownloadWaitMs)
                 (request.MaxWaitMs, request.MinBytes) = (DownloadWaitMs, Math.Min(request.MinBytes, 1));
             if (request.MaxWaitMs > 0)
-                await WaitAsync(round, request, context);
+                await WaitAsync(round, request, session, context);
         }
 
         fetch.RefuseExhausted(round, context.Session.LeaderSearch, TimeSpan.FromMilliseconds(request.MaxWaitMs));
@@ -77,6 +78,17 @@ internal sealed class FetchHandler(
         return true;
     }
 
+    private FetchConditions ConditionsOf(FetchRequest request, in RequestContext context) =>
+        fetch.ConditionsOf(context.Call, request.IsolationLevel == 1, request.RackId);
+
+    private void Locate(
+        FetchRound round, int from, FetchRequest request, FetchSession? session, in RequestContext context)
+    {
+        fetch.Locate(context.Call, round, context.Version >= FirstById, request.RackId, from);
+        session?.Watch(request, round, from, fetch);
+        round.SetConnection(context.Session.Closed);
+    }
+
     // A former leader keeps serving a consumer without leader hints until it refreshes its metadata. A stopping broker
     // does so until all of the consumer's partitions have new leaders, so that the consumer moves only once.
     private void ServeAsFollower(FetchRound round, in RequestContext context)
@@ -84,7 +96,7 @@ internal sealed class FetchHandler(
         if (context.Version < FirstWithLeaders)
         {
             round.Stay(!shutdown.IsInProgress
-                || !(shutdown.IsTransferred || AreLedElsewhere(round.Parts, context.Listener)));
+                || !(shutdown.IsTransferred || (!round.OmitsQuiet && AreLedElsewhere(round.Parts, context.Listener))));
         }
     }
 
@@ -96,10 +108,10 @@ internal sealed class FetchHandler(
     private bool AreLedElsewhere(IEnumerable<FetchPart> parts, string listener) =>
         parts.All(part => finder.IsLedElsewhere(part.Topic, part.Index, listener));
 
-    private ErrorCode Begin(FetchRound round, FetchRequest request, bool byId, Principal user, out FetchSession? kept)
+    private ErrorCode Begin(FetchRound round, FetchRequest request, in RequestContext context, out FetchSession? kept)
     {
         kept = null;
-        int most = limits.MaxPartitions;
+        (int most, Principal user) = (limits.MaxPartitions, context.Call.Principal);
         if (request.SessionEpoch is InitialEpoch or FinalEpoch)
         {
             sessions.Close(request.SessionId, user);
@@ -110,28 +122,46 @@ internal sealed class FetchHandler(
             return ErrorCode.FetchSessionIdNotFound;
 
         int before = session.Count;
-        ErrorCode refusal = session.Begin(request, byId, most, round);
-        if (session.Count == 0 || session.Count > most || (session.Count > before && !sessions.Fits(0)))
-            sessions.Close(session.Id, user);
-        else
+        ErrorCode refusal = session.Begin(request, context.Version >= FirstById, most);
+        if (session.Count > 0 && session.Count <= most && (session.Count <= before || sessions.Fits(0)))
+        {
             kept = session;
+            return refusal;
+        }
+
+        // The response is that of a full fetch.
+        sessions.Close(session.Id, user);
+        if (refusal == ErrorCode.None)
+            session.Gather(request, round, ConditionsOf(request, context), addsAll: true);
         return refusal;
     }
 
-    private async ValueTask WaitAsync(FetchRound round, FetchRequest request, RequestContext context)
+    private async ValueTask WaitAsync(
+        FetchRound round, FetchRequest request, FetchSession? session, RequestContext context)
     {
         var wait = new FetchWait();
         Action end = wait.End;
         CallContext call = context.Call with { Timeout = context.LongPollOf(request.MaxWaitMs) };
         context.Session.BeginWait((short)ApiKey.Fetch, end);
+        session?.BeginWait(wait);
         try
         {
-            await fetch.WaitAsync(
-                call, round, request.MinBytes, request.MaxBytes, wait, () => ServeAsFollower(round, context));
+            await fetch.WaitAsync(call, round, request.MinBytes, request.MaxBytes, wait, AddChanged);
         }
         finally
         {
+            session?.EndWait(wait);
             context.Session.EndWait((short)ApiKey.Fetch, end);
+        }
+
+        void AddChanged()
+        {
+            int located = round.Count;
+            if (session?.Gather(request, round, ConditionsOf(request, context)) == false)
+                wait.End();
+            if (round.Count > located)
+                Locate(round, located, request, session, context);
+            ServeAsFollower(round, context);
         }
     }
 

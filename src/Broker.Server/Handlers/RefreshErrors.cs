@@ -29,12 +29,13 @@ internal sealed class RefreshErrors(IClusterView cluster, TimeProvider time)
 
     private readonly ConditionalWeakTable<ClientSession, Refusal> _refusals = [];
 
-    /// <summary>Fails one partition of each topic, because librdkafka refreshes only the topics with errors.</summary>
-    public void Apply(FetchRound round, in RequestContext context)
-    {
-        if (!RetriesFetch(context) || !context.Session.MetadataRefresh.TakeDue(cluster, time))
-            return;
+    /// <summary>If this returns true, pass all of the fetch's partitions to <see cref="Apply"/>.</summary>
+    public bool TakeDueForFetch(in RequestContext context) =>
+        RetriesFetch(context) && context.Session.MetadataRefresh.TakeDue(cluster, time);
 
+    /// <summary>Fails one partition of each topic, because librdkafka refreshes only the topics with errors.</summary>
+    public void Apply(FetchRound round)
+    {
         FetchPart? failed = null;
         foreach (FetchPart part in round.Parts)
         {

@@ -73,6 +73,7 @@ internal sealed class HostedPartitions(
         {
             _sorted = new();
             partition.Budget.Close();
+            partition.WakeReaders();
             leadershipChanged(id);
         }
     }

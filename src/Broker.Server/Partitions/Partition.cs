@@ -236,6 +236,9 @@ internal sealed class Partition : IReplicaStateMachine, IPartition
             return;
         _settings = settings;
         _replica?.Configure(settings);
+
+        // The log start of a tiered partition depends on the settings, the manifest and the evicted part.
+        _waiters.WakeAll();
     }
 
     /// <summary>
@@ -262,6 +265,7 @@ internal sealed class Partition : IReplicaStateMachine, IPartition
         Remote.EvictedBelow = below;
         Transactions.Forget(below);
         Budget.Recount();
+        _waiters.WakeAll();
     }
 
     public ValueTask<ProduceOutcome> ProduceAsync(in ProduceBatch batch, short acks, long deadline)
@@ -331,7 +335,7 @@ internal sealed class Partition : IReplicaStateMachine, IPartition
 
     public void Unwatch(PartitionWaiter waiter) => _waiters.Remove(waiter);
 
-    /// <summary>Makes waiting fetches read again, after a download from remote storage.</summary>
+    /// <summary>Makes waiting fetches read again, as after a download from remote storage.</summary>
     public void WakeReaders() => _waiters.WakeAll();
 
     public ValueTask<OffsetOutcome> LookUpAsync(long timestamp, Term expectedEpoch, bool readCommitted) =>
@@ -480,8 +484,11 @@ internal sealed class Partition : IReplicaStateMachine, IPartition
     {
         Producers.Committed(commit);
         Transactions.Committed(commit);
+        RemoteManifest? manifest = Remote.Manifest;
         Remote.Committed(commit);
         Budget.Committed();
+        if (!ReferenceEquals(manifest, Remote.Manifest))
+            _waiters.WakeAll();
         if (highWatermark.Value <= _highWatermark)
             return;
         // Readers load these in the opposite order, so they never see a last stable offset above the high watermark.

@@ -33,9 +33,28 @@ internal sealed class FakePartition(PartitionId id) : IPartition
 
     public PartitionFault ReadFault { get; set; }
 
-    public EpochEnd? Diverging { get; set; }
+    public EpochEnd? Diverging
+    {
+        get;
+        set
+        {
+            field = value;
+            Become(ReadFault);
+        }
+    }
 
-    public Offset LogStart { get; set; }
+    public Offset LogStart
+    {
+        get;
+        set
+        {
+            field = value;
+            Become(ReadFault);
+        }
+    }
+
+    /// <summary>Runs after each read, before its caller sees the result.</summary>
+    public Action? AfterRead { get; set; }
 
     public OffsetOutcome LookUp { get; set; }
 
@@ -119,13 +138,20 @@ internal sealed class FakePartition(PartitionId id) : IPartition
 
     public ValueTask<FetchOutcome> ReadAsync(FetchPosition position, int maxBytes, bool atLeastOne, LogSlices into)
     {
+        FetchOutcome outcome = ReadNow(position, maxBytes, atLeastOne, into);
+        AfterRead?.Invoke();
+        return new(outcome);
+    }
+
+    private FetchOutcome ReadNow(FetchPosition position, int maxBytes, bool atLeastOne, LogSlices into)
+    {
         lock (_gate)
         {
             Reads++;
             Read = position;
             var end = new Offset(_entries.Count);
             if (ReadFault != PartitionFault.None)
-                return new(new FetchOutcome(ReadFault, new Offset(-1), new Offset(-1), new Offset(-1), null));
+                return new FetchOutcome(ReadFault, new Offset(-1), new Offset(-1), new Offset(-1), null);
 
             for (long at = position.Offset.Value; at < _entries.Count; at++)
             {
@@ -136,7 +162,7 @@ internal sealed class FakePartition(PartitionId id) : IPartition
                 into.AddPayload(entry);
             }
 
-            return new(new FetchOutcome(PartitionFault.None, end, end, LogStart, Diverging));
+            return new FetchOutcome(PartitionFault.None, end, end, LogStart, Diverging);
         }
     }
 

@@ -15,6 +15,8 @@ internal sealed class FakePartitions : IPartitions
         return partition;
     }
 
+    public void Remove(FakePartition partition) => _hosted.Remove(partition.Id);
+
     public IPartition? Find(in PartitionId id) => _hosted.GetValueOrDefault(id);
 
     public IReadOnlyList<IPartition> All() => [.. _hosted.Values.OrderBy(partition => partition.Id)];

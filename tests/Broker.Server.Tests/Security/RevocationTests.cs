@@ -42,6 +42,30 @@ public sealed class RevocationTests
         Assert.Equal((0, -1, 0), (data.Records.Length, data.HighWatermark, partition.Waiters));
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_session_loses_its_quiet_partitions(bool isWaiting)
+    {
+        using var bench = new HandlerBench(AuthorizerOn);
+        bench.Partitions.Host(bench.Cluster.AddTopic(Name, 1), 0);
+        Grant(bench, OnTopic(Read));
+        FetchRequest request = DepartureTests.Fetching(0);
+        request.SessionEpoch = 0;
+        int id = (await bench.AskAsync(request, 11)).SessionId;
+        await FetchAsync(epoch: 1, maxWaitMs: 0);
+
+        Task<FetchResponse>? waiting = isWaiting ? FetchAsync(2, int.MaxValue) : null;
+        Grant(bench, OnTopic(Read), OnTopic(Read) with { Permission = AclPermission.Deny });
+        bench.Services.Authorizer.NotifyWatchers();
+
+        FetchResponse response = await (waiting ?? FetchAsync(2, int.MaxValue));
+        Assert.Equal(ErrorCode.TopicAuthorizationFailed, response.Responses[0].Partitions[0].ErrorCode);
+
+        Task<FetchResponse> FetchAsync(int epoch, int maxWaitMs) => bench.AskAsync(
+            new FetchRequest { SessionId = id, SessionEpoch = epoch, MaxWaitMs = maxWaitMs, MinBytes = 1 }, 11);
+    }
+
     [Fact]
     public async Task A_fetch_outlasts_a_change_that_leaves_its_access()
     {

@@ -18,23 +18,20 @@ internal sealed class FetchSessionCache(int slots, TimeSpan patience, TimeProvid
     // In the order of creation.
     private readonly LinkedList<FetchSession> _sessions = [];
 
+    // Closed after the lock is released, since that takes each session's own.
+    private readonly ConcurrentQueue<FetchSession> _removed = [];
+
     /// <summary>The most partitions in all sessions together.</summary>
     public int MaxPartitions { get; init; } = int.MaxValue;
 
     /// <summary>Whether that many more partitions fit. Evicts unused sessions to make them fit.</summary>
     public bool Fits(int partitions)
     {
+        bool fits;
         lock (_gate)
-        {
-            long total = partitions + _sessions.Sum(static session => (long)session.Count);
-            while (total > MaxPartitions && LeastRecentlyUsed() is { } oldest && IsOver(oldest.UsedAt))
-            {
-                total -= oldest.Count;
-                Remove(oldest);
-            }
-
-            return total <= MaxPartitions;
-        }
+            fits = TryMakeFit(partitions);
+        CloseRemoved();
+        return fits;
     }
 
     /// <summary>Marks a session as used. Returns null if it is unknown, evicted, or another user's.</summary>
@@ -52,20 +49,15 @@ internal sealed class FetchSessionCache(int slots, TimeSpan patience, TimeProvid
     /// <returns>The session id, or 0 if the cache is full.</returns>
     public int Open(FetchRound round, bool byId, Principal? user = null)
     {
+        int id = 0;
         lock (_gate)
         {
-            if ((_sessions.Count >= slots && !TryEvict(round.Count)) || !Fits(round.Count))
-                return 0;
-
-            int id = newId();
-            while (_byId.ContainsKey(id))
-                id = newId();
-            var session = new FetchSession(id, byId, round) { Owner = user };
-            session.MadeAt = session.UsedAt = time.GetTimestamp();
-            _byId[id] = session;
-            _sessions.AddLast(session.Node);
-            return id;
+            if ((_sessions.Count < slots || TryEvict(round.Count)) && TryMakeFit(round.Count))
+                id = Add(round, byId, user);
         }
+
+        CloseRemoved();
+        return id;
     }
 
     public void Close(int id, Principal? user = null)
@@ -78,6 +70,32 @@ internal sealed class FetchSessionCache(int slots, TimeSpan patience, TimeProvid
             if (_byId.TryGetValue(id, out FetchSession? session) && session.Owner == user)
                 Remove(session);
         }
+
+        CloseRemoved();
+    }
+
+    private int Add(FetchRound round, bool byId, Principal? user)
+    {
+        int id = newId();
+        while (_byId.ContainsKey(id))
+            id = newId();
+        var session = new FetchSession(id, byId, round) { Owner = user };
+        session.MadeAt = session.UsedAt = time.GetTimestamp();
+        _byId[id] = session;
+        _sessions.AddLast(session.Node);
+        return id;
+    }
+
+    private bool TryMakeFit(int partitions)
+    {
+        long total = partitions + _sessions.Sum(static session => (long)session.Count);
+        while (total > MaxPartitions && LeastRecentlyUsed() is { } oldest && IsOver(oldest.UsedAt))
+        {
+            total -= oldest.Count;
+            Remove(oldest);
+        }
+
+        return total <= MaxPartitions;
     }
 
     private bool TryEvict(int partitions)
@@ -110,5 +128,12 @@ internal sealed class FetchSessionCache(int slots, TimeSpan patience, TimeProvid
     {
         _byId.TryRemove(session.Id, out _);
         _sessions.Remove(session.Node);
+        _removed.Enqueue(session);
+    }
+
+    private void CloseRemoved()
+    {
+        while (_removed.TryDequeue(out FetchSession? session))
+            session.Close();
     }
 }

@@ -41,6 +41,13 @@ internal sealed class FetchPart(MemoryBudget budget)
     public bool IsFull => (Slices.Bytes > 0 ? Slices.NextOffset : Position.Offset)
         < (Position.ReadCommitted ? Outcome.LastStable : Outcome.HighWatermark);
 
+    /// <summary>Its session has watched it since before the read, and only a wake-up can change its result.</summary>
+    public bool IsWatched { get; set; }
+
+    /// <summary>Whether the last read found nothing to return, to report or to retry.</summary>
+    public bool IsCaughtUp => Error == ErrorCode.None && Slices.Bytes == 0 && !IsFull && MaxBytes > 0
+        && Outcome is { Fault: PartitionFault.None, Diverging: null, IsRemote: false };
+
     /// <summary>The error code to return for the partition.</summary>
     public ErrorCode Code => Error != ErrorCode.None ? Error : FaultCode.OfRead(Outcome.Fault);
 
@@ -61,7 +68,7 @@ internal sealed class FetchPart(MemoryBudget budget)
     public void Ask(in FetchKey key, in FetchPosition position, int maxBytes, SessionPartition? remembered = null)
     {
         (Key, Position, MaxBytes, Remembered) = (key, position, maxBytes, remembered);
-        (IsTold, Preferred) = (true, BrokerId.None);
+        (IsTold, IsWatched, Preferred) = (true, false, BrokerId.None);
     }
 
     /// <summary>Lets this replica serve the fetch even if it is a follower.</summary>

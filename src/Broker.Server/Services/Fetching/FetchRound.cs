@@ -28,6 +28,9 @@ internal sealed class FetchRound(FetchRoundPool pool, ResponseMemory memory) : I
     /// <summary>The authorizer's version when the parts were last authorized.</summary>
     public object? AclVersion { get; set; }
 
+    /// <summary>Whether its session has further partitions, which this broker leads and which have no news.</summary>
+    public bool OmitsQuiet { get; set; }
+
     public int Count { get; private set; }
 
     public FetchPart this[int index] => _parts[index];
@@ -53,7 +56,7 @@ internal sealed class FetchRound(FetchRoundPool pool, ResponseMemory memory) : I
         IsThrottled = room == 0 && maxBytes > 0;
         long total = 0, counted = 0;
         int wasted = 0;
-        bool isDecided = false, isDownloading = false, canGrow = false;
+        bool isDecided = false, isDownloading = false, canGrow = OmitsQuiet;
         for (int i = 0; i < Count; i++)
         {
             FetchPart part = _parts[i];
@@ -132,7 +135,7 @@ internal sealed class FetchRound(FetchRoundPool pool, ResponseMemory memory) : I
         for (int i = 0; i < Count; i++)
             _parts[i].Clear();
 
-        (Count, AclVersion) = (0, null);
+        (Count, AclVersion, OmitsQuiet) = (0, null, false);
         pool.Return(this);
     }
 

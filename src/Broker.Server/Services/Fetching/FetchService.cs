@@ -27,24 +27,43 @@ internal sealed class FetchService(
 
     private readonly FetchRoundPool _rounds = new(memory);
     private readonly ReplicaSelector _selector = new(options, cluster);
+    private volatile ImageVersion? _image;
 
     /// <summary>Raised with the topic name and the bytes returned from a partition. Handlers must not block.</summary>
     public event Action<string, long>? Fetched;
 
     public FetchRound Rent() => _rounds.Rent();
 
-    /// <summary>Authorizes and finds each partition. Runs for every fetch, so ACL changes reach sessions.</summary>
-    /// <param name="rack">The consumer's rack, or empty.</param>
-    public void Locate(in CallContext call, FetchRound round, bool byId, string rack)
+    /// <summary>Call it before <see cref="Locate"/>, so that a concurrent change shows in the next result.</summary>
+    public FetchConditions ConditionsOf(in CallContext call, bool readCommitted, string rack)
     {
-        round.AclVersion = finder.Authorizer.Version;
+        ClusterImage image = cluster.Image;
+        if (_image is not { } known || !ReferenceEquals(known.Image, image))
+            _image = known = new(image, new object());
+        bool mayRedirect = _selector.Heeds(rack) && !_selector.IsNear(rack);
+        return new(known.Version, finder.Authorizer.Version, call.Principal, call.Address, readCommitted, mayRedirect);
+    }
+
+    /// <summary>
+    /// Whether the part's replica is still the hosted one, and leads. What a follower may serve also changes with time.
+    /// </summary>
+    public bool Leads(FetchPart part) => part.Partition?.Leader.Leader == cluster.Self
+        && finder.Find(part.Topic, part.Index, out IPartition? hosted) == ErrorCode.None && hosted == part.Partition;
+
+    /// <summary>Authorizes and finds each partition.</summary>
+    /// <param name="rack">The consumer's rack, or empty.</param>
+    /// <param name="from">The parts before this one are located already.</param>
+    public void Locate(in CallContext call, FetchRound round, bool byId, string rack, int from = 0)
+    {
+        if (from == 0)
+            round.AclVersion = finder.Authorizer.Version;
         TopicImage? topic = null;
         ErrorCode error = ErrorCode.None;
-        for (int i = 0; i < round.Count; i++)
+        for (int i = from; i < round.Count; i++)
         {
             FetchPart part = round[i];
             FetchKey key = part.Key;
-            if (i == 0 || !key.IsOfSameTopic(round[i - 1].Key))
+            if (i == from || !key.IsOfSameTopic(round[i - 1].Key))
                 error = finder.FindTopic(call, AclOperation.Read, TopicRef.Of(key.Name, key.Topic, byId), out topic);
 
             IPartition? partition = null;
@@ -53,19 +72,20 @@ internal sealed class FetchService(
         }
 
         if (_selector.Heeds(rack))
-            SendNear(round, rack, call.Listener);
+            SendNear(round, from, rack, call.Listener);
     }
 
     /// <summary>Reads once. Returns false if waiting could give a fuller result.</summary>
-    public ValueTask<bool> ReadAsync(FetchRound round, int minBytes, int maxBytes) => round.Count == 0
-        ? new(true)
-        : round.ReadAsync(minBytes, Math.Clamp(maxBytes, 0, options.Requests.MaxFetchBytes));
+    public ValueTask<bool> ReadAsync(FetchRound round, int minBytes, int maxBytes) =>
+        round is { Count: 0, OmitsQuiet: false }
+            ? new(true)
+            : round.ReadAsync(minBytes, Math.Clamp(maxBytes, 0, options.Requests.MaxFetchBytes));
 
     /// <summary>Reads until there are enough bytes, the wait times out or is ended, or access is revoked.</summary>
-    /// <param name="woken">Runs before each further read.</param>
+    /// <param name="beforeRead">Runs before each read, and may add parts.</param>
     [AsyncMethodBuilder(typeof(PooledTaskBuilder))]
     public async ValueTask WaitAsync(
-        CallContext call, FetchRound round, int minBytes, int maxBytes, FetchWait wait, Action? woken = null)
+        CallContext call, FetchRound round, int minBytes, int maxBytes, FetchWait wait, Action? beforeRead = null)
     {
         deadlines.Add(wait.Deadline, deadlines.After(call.Timeout));
         using CancellationTokenRegistration registration =
@@ -75,6 +95,7 @@ internal sealed class FetchService(
         {
             while (true)
             {
+                beforeRead?.Invoke();
                 round.Watch(wait);
                 bool isComplete = await ReadAsync(round, minBytes, maxBytes);
                 if (RefuseRevoked(call, round, wait) || isComplete || wait.IsOver)
@@ -87,7 +108,6 @@ internal sealed class FetchService(
                 else
                     await wait.WaitAsync();
                 round.Unwatch(wait);
-                woken?.Invoke();
                 if (minBytes > 1 && !wait.IsOver)
                     await Task.Delay(LookAgain, deadlines.Time, CancellationToken.None);
             }
@@ -163,10 +183,10 @@ internal sealed class FetchService(
         return round.Has(ErrorCode.TopicAuthorizationFailed);
     }
 
-    private void SendNear(FetchRound round, string rack, string listener)
+    private void SendNear(FetchRound round, int from, string rack, string listener)
     {
         bool isNear = _selector.IsNear(rack);
-        for (int i = 0; i < round.Count; i++)
+        for (int i = from; i < round.Count; i++)
         {
             FetchPart part = round[i];
             if (part.Partition is null)
@@ -177,4 +197,6 @@ internal sealed class FetchService(
                 part.Preferred = _selector.Choose(part.Topic!, part.Index, part.Partition, rack, listener);
         }
     }
+
+    private sealed record ImageVersion(ClusterImage Image, object Version);
 }

@@ -8,7 +8,7 @@ namespace Broker.Server.Services.Fetching;
 /// A fetch session's state for one partition: the last requested position, and the offsets last returned. The session's
 /// lock guards it.
 /// </summary>
-internal sealed class SessionPartition
+internal sealed class SessionPartition(FetchKey key, ActivePartitions active) : PartitionWaiter
 {
     // No partition has this offset, so the next result counts as a change.
     private static readonly Offset NotTold = new(-1);
@@ -16,21 +16,36 @@ internal sealed class SessionPartition
     private Offset _highWatermark = NotTold;
     private Offset _logStart = NotTold;
 
-    public SessionPartition(in FetchKey key)
-    {
-        Key = key;
-        Node = new LinkedListNode<SessionPartition>(this);
-    }
+    public FetchKey Key => key;
 
-    public FetchKey Key { get; }
+    /// <summary>Rises when it returns records. The lowest is read first, so that full responses starve none.</summary>
+    public long Turn { get; set; }
 
-    public LinkedListNode<SessionPartition> Node { get; }
+    /// <summary>Whether the next fetch reads it. Otherwise <see cref="Watched"/> is set.</summary>
+    public bool IsActive { get; set; }
+
+    /// <summary>The current request lists it, as a consumer does after each response with its records.</summary>
+    public bool IsListed { get; set; }
+
+    /// <summary>The replica that will wake it, or null.</summary>
+    public IPartition? Watched { get; set; }
 
     public FetchPosition Position { get; private set; }
 
     public int MaxBytes { get; private set; }
 
     public void Ask(in FetchPosition position, int maxBytes) => (Position, MaxBytes) = (position, maxBytes);
+
+    public override void Wake() => active.OnChanged(this);
+
+    /// <param name="replica">Null only ends the current watch.</param>
+    public void Watch(IPartition? replica)
+    {
+        if (replica == Watched)
+            return;
+        Watched?.Unwatch(this);
+        (Watched = replica)?.Watch(this);
+    }
 
     /// <summary>
     /// Records a result, and returns whether it must be sent: it has records, an error, a redirect, a diverging epoch,

@@ -155,7 +155,7 @@ public sealed class FetchSessionTests : IDisposable
         FetchRequest request = Request(12, session, 1);
         request.MaxWaitMs = 20_000;
         Task<FetchResponse> waiting = _bench.AskAsync(request, 12);
-        await Eventually.HoldsAsync(() => _partitions[1].Waiters == 1);
+        await Eventually.HoldsAsync(() => _partitions[1].Waiters == 2);
         _partitions[1].Append(30);
         Tells(await waiting, 1);
     }
@@ -167,7 +167,7 @@ public sealed class FetchSessionTests : IDisposable
         FetchRequest request = Request(12, session, 1);
         request.MaxWaitMs = 20_000;
         Task<FetchResponse> waiting = _bench.AskAsync(request, 12);
-        await Eventually.HoldsAsync(() => _partitions[0].Waiters == 1);
+        await Eventually.HoldsAsync(() => _partitions[0].Waiters == 2);
         Assert.Equal(ErrorCode.None, (await AskAsync(12, session, 2)).ErrorCode);
         _partitions[0].Append(30);
         Assert.Equal(ErrorCode.InvalidFetchSessionEpoch, (await waiting).ErrorCode);
