@@ -20,6 +20,8 @@ internal sealed class ConsumerState(TimeProvider clock, ILogger? log = null)
 
     public OrderedDictionary<TopicPartition, PartitionCursor> Cursors { get; } = [];
 
+    public CursorChanges Changes { get; } = new();
+
     public bool IsSubscribed { get; set; }
 
     public bool IsClosed { get; set; }
@@ -80,6 +82,7 @@ internal sealed class ConsumerState(TimeProvider clock, ILogger? log = null)
     {
         lock (Lock)
         {
+            Changes.Invalidate();
             change();
             Notify();
         }
@@ -142,9 +145,11 @@ internal sealed class ConsumerState(TimeProvider clock, ILogger? log = null)
             Cursors.Remove(removed, out PartitionCursor? cursor);
             LostUncommitted |= cursor!.HasUncommitted;
             cursor.DropBuffer();
+            cursor.Slot = null;
         }
 
         foreach (TopicPartition partition in partitions)
-            Cursors.TryAdd(partition, new PartitionCursor(partition));
+            Cursors.TryAdd(partition, new PartitionCursor(partition, Changes));
+        Changes.Renumber(Cursors.Values);
     });
 }

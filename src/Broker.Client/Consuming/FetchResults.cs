@@ -48,27 +48,29 @@ internal sealed class FetchResults(
         return null;
     }
 
-    public void Apply(
-        FetchSession session,
-        FetchResponse response,
-        ResponseBuffer buffer,
-        Dictionary<TopicPartition, CursorRequest> sent)
+    /// <summary>Returns whether the response had only records and offsets, so that no route can have changed.</summary>
+    public bool Apply(BrokerFetch fetch, FetchResponse response, ResponseBuffer buffer)
     {
-        if (!session.Accept(response))
-            return;
+        fetch.Served.Clear();
+        if (!fetch.Session.Accept(response))
+            return false;
         if (response.ErrorCode != ErrorCode.None)
         {
-            Fail(sent.Values, new RequestException(response.ErrorCode, "fetching failed"));
-            return;
+            Fail(fetch.Parts.Values, new RequestException(response.ErrorCode, "fetching failed"));
+            return false;
         }
 
+        bool isPlain = true;
         foreach (FetchResponse.FetchableTopicResponse topic in response.Responses)
         {
-            string name = string.IsNullOrEmpty(topic.Topic) ? session.NameOf(topic.TopicId) : topic.Topic;
+            string name = string.IsNullOrEmpty(topic.Topic) ? fetch.Session.NameOf(topic.TopicId) : topic.Topic;
             foreach (FetchResponse.PartitionData data in topic.Partitions)
             {
-                if (!sent.TryGetValue(new(name, data.PartitionIndex), out CursorRequest part) || !part.IsCurrent)
+                if (!fetch.Parts.TryGetValue(new(name, data.PartitionIndex), out CursorRequest part) || !part.IsCurrent)
                     continue;
+                fetch.Served.Add(part);
+                isPlain &= data is { ErrorCode: ErrorCode.None, PreferredReadReplica.Value: < 0 }
+                    and not { DivergingEpoch.EndOffset: >= 0 };
                 if (data.ErrorCode == ErrorCode.None && !topic.TopicId.IsEmpty)
                     part.Cursor.TopicId = topic.TopicId;
                 if (data.ErrorCode != ErrorCode.None)
@@ -79,6 +81,8 @@ internal sealed class FetchResults(
                     ApplyRecords(part.Cursor, data, buffer);
             }
         }
+
+        return isPlain;
     }
 
     public void Fail(IEnumerable<CursorRequest> sent, Exception cause)

@@ -23,6 +23,9 @@ internal sealed class FetchSession(int maxPartitionBytes)
     private int _id;
     private int _epoch;
 
+    /// <summary>Whether the next request can be incremental.</summary>
+    public bool IsOpen => _epoch != OpeningEpoch;
+
     public string NameOf(TopicId topic) => _names.GetValueOrDefault(topic, "");
 
     /// <summary>Makes the request fetch exactly these partitions.</summary>
@@ -72,15 +75,12 @@ internal sealed class FetchSession(int maxPartitionBytes)
         return wasFull;
     }
 
-    /// <summary>After an empty response in a session, accepts it and makes the request poll again.</summary>
-    public bool TryRepeat(FetchRequest request, FetchResponse response)
+    /// <summary>Makes the request fetch the same partitions as the last, of which only these can have moved.</summary>
+    public void Continue(FetchRequest request, ClusterSnapshot snapshot, List<CursorRequest> served)
     {
-        if (response is not { ErrorCode: ErrorCode.None, SessionId: not 0, Responses: [] } || !Accept(response))
-            return false;
         (request.SessionId, request.SessionEpoch) = (_id, _epoch);
-        request.Topics.Clear();
-        request.ForgottenTopicsData.Clear();
-        return true;
+        IEnumerable<Entry> entries = served.Select(part => Entry.Of(part, snapshot));
+        Add(request, [.. entries.Where(entry => _entries[entry.Partition] != entry)]);
     }
 
     /// <summary>The next request closes this session and opens another.</summary>

@@ -25,6 +25,13 @@ internal sealed class Fetcher(
     private readonly HashSet<HostAndPort> _inFlight = [];
     private readonly HashSet<HostAndPort> _interrupted = [];
     private readonly Dictionary<HostAndPort, FetchSession> _sessions = [];
+
+    // Those between two requests of their sessions.
+    private readonly List<BrokerFetch> _continuing = [];
+
+    // What the last pass over all cursors was based on; null if another is needed.
+    private (ClusterSnapshot Snapshot, long Version, int Brokers)? _planned;
+    private long _nextPlan;
     private bool _isRefreshing;
 
     public async Task RunAsync(CancellationToken token)
@@ -71,6 +78,38 @@ internal sealed class Fetcher(
     {
         long now = options.Clock.GetTimestamp();
         ClusterSnapshot snapshot = metadata.Current;
+        if (_planned is { } last && ReferenceEquals(last.Snapshot, snapshot) && last.Version == state.Changes.Version
+            && now < _nextPlan)
+        {
+            Continue(requests, last.Brokers, token);
+        }
+        else
+        {
+            PlanAll(requests, snapshot, now, token);
+        }
+
+        return options.Clock.GetElapsedTime(now, _nextPlan) + TimeSpan.FromMilliseconds(1);
+    }
+
+    private void Continue(List<Func<Task>> requests, int brokers, CancellationToken token)
+    {
+        for (int i = _continuing.Count - 1; i >= 0; i--)
+        {
+            BrokerFetch fetch = _continuing[i];
+            if (fetch.CountUnread() * brokers >= settings.ReadAhead)
+                continue;
+            _continuing.RemoveAt(i);
+            _inFlight.Add(fetch.Address);
+            FetchRequest request = NewRequest();
+            fetch.Session.Continue(request, fetch.Snapshot, fetch.Served);
+            requests.Add(() => FetchAsync(fetch, request, token));
+        }
+    }
+
+    private void PlanAll(List<Func<Task>> requests, ClusterSnapshot snapshot, long now, CancellationToken token)
+    {
+        _continuing.ForEach(static fetch => fetch.End());
+        _continuing.Clear();
         Dictionary<HostAndPort, List<PartitionCursor>> byBroker = [];
         LimitPausedBuffers();
         foreach (PartitionCursor cursor in state.Cursors.Values)
@@ -84,14 +123,15 @@ internal sealed class Fetcher(
             cursors.Add(cursor);
         }
 
+        _planned = (snapshot, state.Changes.Version, byBroker.Count);
         foreach ((HostAndPort address, List<PartitionCursor> cursors) in byBroker)
         {
-            int unread = cursors.SelectMany(cursor => cursor.Buffered).DistinctBy(fetched => fetched.Buffer).Count();
-            cursors.RemoveAll(cursor => cursor.IsBusy || cursor.NotBefore > now);
-            if (cursors.Count == 0 || unread * byBroker.Count >= settings.ReadAhead)
+            if (!cursors.Exists(cursor => IsDue(cursor, now)))
                 continue;
-            if (_inFlight.Add(address))
-                requests.Add(PrepareFetch(address, snapshot, cursors, token));
+            if (BrokerFetch.CountUnread(cursors) * byBroker.Count >= settings.ReadAhead)
+                _planned = null;
+            else if (_inFlight.Add(address))
+                requests.Add(PrepareFetch(address, snapshot, cursors, now, token));
             else if (_interrupted.Add(address))
                 requests.Add(() => InterruptAsync(address, token));
         }
@@ -103,10 +143,11 @@ internal sealed class Fetcher(
             requests.Add(() => RefreshAsync(token));
         }
 
-        long next = state.Cursors.Values.Select(cursor => cursor.NotBefore).Where(time => time > now)
+        _nextPlan = state.Cursors.Values.Select(cursor => cursor.NotBefore).Where(time => time > now)
             .Append(now + Deadlines.Ticks(options, IdleCheck)).Min();
-        return options.Clock.GetElapsedTime(now, next) + TimeSpan.FromMilliseconds(1);
     }
+
+    private static bool IsDue(PartitionCursor cursor, long now) => !cursor.IsBusy && cursor.NotBefore <= now;
 
     /// <summary>Paused partitions keep their records, so that resuming is cheap, but only up to a limit.</summary>
     private void LimitPausedBuffers()
@@ -122,24 +163,18 @@ internal sealed class Fetcher(
         }
     }
 
-    private Func<Task> PrepareFetch(
-        HostAndPort address, ClusterSnapshot snapshot, List<PartitionCursor> cursors, CancellationToken token)
+    private FetchRequest NewRequest() => new()
     {
-        FetchRequest request = new()
-        {
-            MaxWaitMs = (int)settings.MaxWait.TotalMilliseconds,
-            MinBytes = settings.MinBytes,
-            MaxBytes = settings.MaxBytes,
-            IsolationLevel = (sbyte)settings.Isolation!,
-            RackId = settings.Rack ?? "",
-        };
-        Dictionary<TopicPartition, CursorRequest> sent = new(cursors.Count);
-        foreach (PartitionCursor cursor in cursors)
-        {
-            cursor.TriedEpoch = snapshot.LeaderOf(cursor.Partition)!.Value.Epoch;
-            sent.Add(cursor.Partition, CursorRequest.Begin(cursor));
-        }
+        MaxWaitMs = (int)settings.MaxWait.TotalMilliseconds,
+        MinBytes = settings.MinBytes,
+        MaxBytes = settings.MaxBytes,
+        IsolationLevel = (sbyte)settings.Isolation!,
+        RackId = settings.Rack ?? "",
+    };
 
+    private Func<Task> PrepareFetch(
+        HostAndPort address, ClusterSnapshot snapshot, List<PartitionCursor> cursors, long now, CancellationToken token)
+    {
         if (!_sessions.TryGetValue(address, out FetchSession? session))
         {
             foreach (HostAndPort gone in _sessions.Keys.Except(snapshot.Brokers.Values).ToArray())
@@ -147,60 +182,65 @@ internal sealed class Fetcher(
             _sessions[address] = session = new(settings.MaxPartitionBytes);
         }
 
-        session.Prepare(request, snapshot, sent);
-        return () => FetchAsync(address, snapshot, session, request, sent, token);
+        var fetch = new BrokerFetch(address, snapshot, session, state.Changes.Version);
+        foreach (PartitionCursor cursor in cursors)
+            fetch.Add(cursor, IsDue(cursor, now));
+        FetchRequest request = NewRequest();
+        session.Prepare(request, snapshot, fetch.Parts);
+        return () => FetchAsync(fetch, request, token);
     }
 
-    private async Task FetchAsync(
-        HostAndPort address,
-        ClusterSnapshot snapshot,
-        FetchSession session,
-        FetchRequest request,
-        Dictionary<TopicPartition, CursorRequest> sent,
-        CancellationToken token)
+    private async Task FetchAsync(BrokerFetch fetch, FetchRequest request, CancellationToken token)
     {
         try
         {
-            for (bool repeats = true; repeats;)
-            {
-                (FetchResponse response, ResponseBuffer buffer) = await _leaders
-                    .WaitAsync(address, sent.Keys, settings.MaxWait, SendAsync, token).ConfigureAwait(false);
-                lock (state.Lock)
-                    repeats = response.Responses.Count == 0 && IsUnchanged() && session.TryRepeat(request, response);
-                if (!repeats)
-                    Finish(() => _results.Apply(session, response, buffer, sent));
-                buffer.Release();
-            }
+            (FetchResponse response, ResponseBuffer buffer) = await _leaders
+                .WaitAsync(fetch.Address, fetch.Parts.Keys, settings.MaxWait, SendAsync, token).ConfigureAwait(false);
+            Finish(fetch, () => _results.Apply(fetch, response, buffer));
+            buffer.Release();
         }
         catch (Exception e) when (e is UnreachableException or RequestException)
         {
-            Finish(() =>
+            Finish(fetch, () =>
             {
-                session.Reset();
-                _results.Fail(sent.Values, e);
+                fetch.Session.Reset();
+                _results.Fail(fetch.Parts.Values, e);
+                return false;
             });
         }
 
-        // An idle consumer then polls again without planning all of its partitions.
-        bool IsUnchanged() => ReferenceEquals(metadata.Current, snapshot) && !_interrupted.Contains(address)
-            && sent.Values.All(static each =>
-                each is { IsCurrent: true, Cursor: { IsReadable: true, Error: null, PreferredReplica: null } });
-
         async Task<(FetchResponse, ResponseBuffer)> SendAsync(CancellationToken abandon)
         {
-            BrokerConnection connection = await pool.GetAsync(address, abandon).ConfigureAwait(false);
+            BrokerConnection connection = await pool.GetAsync(fetch.Address, abandon).ConfigureAwait(false);
             return await connection.FetchAsync(request, options.RequestTimeout + settings.MaxWait, abandon)
                 .ConfigureAwait(false);
         }
+    }
 
-        void Finish(Action apply) => state.Update(() =>
+    // It leaves the cursors' version alone, or the fetches of two brokers would keep ending each other.
+    private void Finish(BrokerFetch fetch, Func<bool> apply)
+    {
+        lock (state.Lock)
         {
-            _inFlight.Remove(address);
-            _interrupted.Remove(address);
-            foreach (CursorRequest each in sent.Values.Where(each => each.IsCurrent))
-                each.Cursor.IsBusy = false;
-            apply();
-        });
+            _inFlight.Remove(fetch.Address);
+            bool wasInterrupted = _interrupted.Remove(fetch.Address);
+            bool continues = apply() && !wasInterrupted
+                && fetch.CanContinue(metadata.Current, state.Changes, options.Clock.GetTimestamp());
+            if (continues)
+            {
+                _continuing.Add(fetch);
+            }
+            else
+            {
+                fetch.End();
+                _planned = null;
+            }
+
+            if (!continues || fetch.Served.Count > 0)
+                state.Notify();
+        }
+
+        state.FetchSignal.Set();
     }
 
     /// <summary>

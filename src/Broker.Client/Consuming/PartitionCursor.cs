@@ -6,7 +6,7 @@ namespace Broker.Client.Consuming;
 /// The state of one assigned partition, guarded by <see cref="ConsumerState.Lock"/>. Once it has a position,
 /// Stored &lt;= Delivered &lt;= Position &lt;= FetchOffset. A partition that is assigned again gets a new cursor.
 /// </summary>
-internal sealed class PartitionCursor(TopicPartition partition)
+internal sealed class PartitionCursor(TopicPartition partition, CursorChanges? changes = null)
 {
     public const int NoEpoch = -1;
     public static readonly Offset Unknown = new(-1);
@@ -15,6 +15,9 @@ internal sealed class PartitionCursor(TopicPartition partition)
     private CancellationTokenSource? _decoding;
 
     public TopicPartition Partition => partition;
+
+    /// <summary>Its index in the assignment; null once it is removed.</summary>
+    public int? Slot { get; set; }
 
     /// <summary>The topic that the position refers to; null until the first fetch.</summary>
     public TopicId? TopicId { get; set; }
@@ -28,7 +31,16 @@ internal sealed class PartitionCursor(TopicPartition partition)
     public StartPosition? Start { get; private set; }
 
     /// <summary>The next offset to return.</summary>
-    public Offset Position { get; set; } = Unknown;
+    public Offset Position
+    {
+        get;
+        set
+        {
+            field = value;
+            if (value >= Limit)
+                changes?.Invalidate();
+        }
+    } = Unknown;
 
     /// <summary>The leader epoch of the offset before <see cref="Position"/>.</summary>
     public int PositionEpoch { get; set; } = NoEpoch;
@@ -69,13 +81,30 @@ internal sealed class PartitionCursor(TopicPartition partition)
     /// <summary>Changes whenever responses to earlier requests become obsolete.</summary>
     public int Version { get; private set; }
 
-    /// <summary>Whether a fetch or lookup for this version is in flight.</summary>
+    /// <summary>Whether a <see cref="BrokerFetch"/> or a lookup has this version.</summary>
     public bool IsBusy { get; set; }
 
-    public bool IsPaused { get; set; }
+    public bool IsPaused
+    {
+        get;
+        set
+        {
+            field = value;
+            changes?.Invalidate();
+        }
+    }
 
     /// <summary>Thrown to the reader after the buffered records. Fetching stops until then.</summary>
-    public Exception? Error { get; set; }
+    public Exception? Error
+    {
+        get;
+        set
+        {
+            field = value;
+            changes?.Invalidate();
+            changes?.Note(this);
+        }
+    }
 
     /// <summary>The next record, if it could not be deserialized.</summary>
     public RecordDeserializationException? Undecodable { get; set; }
@@ -110,6 +139,7 @@ internal sealed class PartitionCursor(TopicPartition partition)
     {
         Buffered.Enqueue(fetched);
         (FetchOffset, FetchEpoch) = (fetched.NextOffset, fetched.LastEpoch);
+        changes?.Note(this);
     }
 
     /// <summary>Marks the returned records before an offset as processed, including interrupted ones.</summary>
@@ -190,6 +220,7 @@ internal sealed class PartitionCursor(TopicPartition partition)
         (FetchOffset, FetchEpoch) = (Position, PositionEpoch);
         (Error, Undecodable, IsBusy) = (null, null, false);
         Version++;
+        changes?.Invalidate();
         if (Pending is null)
             return;
 

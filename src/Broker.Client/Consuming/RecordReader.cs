@@ -256,8 +256,15 @@ internal sealed class RecordReader<TKey, TValue>(
         for (int visited = 0; visited < state.Cursors.Count && count < into.Length; visited++)
         {
             _turn = _turn < state.Cursors.Count ? _turn : 0;
+            if (Math.Min(state.Changes.CountIdle(_turn), state.Cursors.Count - visited) is > 0 and int idle)
+            {
+                (_turn, _takenInTurn, visited) = (_turn + idle, 0, visited + idle - 1);
+                continue;
+            }
+
             PartitionCursor cursor = state.Cursors.GetAt(_turn).Value;
             int taken = Take(cursor, into[count..]);
+            state.Changes.Note(cursor);
             if (taken > 0 && cursor.IterationStart is null)
             {
                 cursor.IterationStart = into[count].Offset;
