@@ -32,6 +32,7 @@ internal sealed class SharePartition : Deadline
 
     // The members with a fetch in progress, by selector.
     private readonly Dictionary<string, List<string>> _fetching = [];
+    private HashSet<QuietWatch>? _watches;
     private DeliveryMachine? _machine;
     private ClusterImage? _configImage;
     private BrokerOptions? _configOptions;
@@ -127,7 +128,7 @@ internal sealed class SharePartition : Deadline
                 // A queue that delays messages for its dead-letter exchange has no workers.
                 if (Config.DeadLetterExchange is not null && _machine?.Index?.NextExpiry < long.MaxValue)
                     return false;
-                return IsQueue && _waiters.Count == 0 && Uptime - _lastFetch >= HealthWindowMs
+                return IsQueue && _waiters.Count == 0 && IdleMsSince(_lastFetch) >= HealthWindowMs
                     && Describe() is { InFlight: 0, OldestAgeMs: >= HealthWindowMs } state
                     && state.Backlog > state.Delayed;
             }
@@ -220,10 +221,16 @@ internal sealed class SharePartition : Deadline
     /// <summary>Monotonic milliseconds since this share-partition was created.</summary>
     public long Uptime => (long)_resources.Deadlines.Since(_createdAt).TotalMilliseconds;
 
+    /// <summary>Whether all readable records are finished. Under the lock.</summary>
+    private bool IsDrained => !_isClosed && Store.IsAttached && _machine is { Ledger.IsProvisional: false } machine
+        && machine.Ledger.FirstOpen >= Limit && !machine.TryFindReady(0, Limit, out _);
+
     private bool IsExtended => _resources.Cluster.Image.Level >= FeatureLevel.QueueSemantics;
 
     /// <summary>The members that compete for a fetch's records. Use it only inside <see cref="Enter"/>.</summary>
-    public List<string> FetchingLike(Acquisition fetch) => _fetching[fetch.Selector?.Text ?? ""];
+    public List<string> FetchingLike(Acquisition fetch) => _watches is { Count: > 0 } && fetch.Selector is null
+        ? [.. _fetching[""], .. _watches.Where(static each => each.IsFetching).Select(static each => each.Member)]
+        : _fetching[fetch.Selector?.Text ?? ""];
 
     /// <summary>Takes the lock and brings the machine up to date. Call <see cref="Flush"/> after leaving it.</summary>
     /// <param name="machine">Null if the group has no state, or the leadership has ended.</param>
@@ -503,7 +510,7 @@ internal sealed class SharePartition : Deadline
         lock (_gate)
         {
             _fetching.TryAdd(fetch.Selector?.Text ?? "", []);
-            FetchingLike(fetch).Add(fetch.Member);
+            _fetching[fetch.Selector?.Text ?? ""].Add(fetch.Member);
             _waiters.Add(waiter);
         }
     }
@@ -512,10 +519,38 @@ internal sealed class SharePartition : Deadline
     {
         lock (_gate)
         {
-            if (FetchingLike(fetch) is var members && members.Remove(fetch.Member) && members.Count == 0)
+            List<string> members = _fetching[fetch.Selector?.Text ?? ""];
+            if (members.Remove(fetch.Member) && members.Count == 0)
                 _fetching.Remove(fetch.Selector?.Text ?? "");
             _lastFetch = _lastUse = Uptime;
             _waiters.Remove(waiter);
+            WakeIfReady();
+        }
+    }
+
+    /// <summary>If this is drained, wakes the watch as soon as it may not be. Only for a replicated one.</summary>
+    public bool TryWatch(QuietWatch watch)
+    {
+        Store.Partition!.Watch(watch);
+        lock (_gate)
+        {
+            if (IsDrained)
+                return (_watches ??= []).Add(watch);
+        }
+
+        Store.Partition.Unwatch(watch);
+        return false;
+    }
+
+    public void Unwatch(QuietWatch watch)
+    {
+        Store.Partition!.Unwatch(watch);
+        lock (_gate)
+        {
+            (_lastFetch, _lastUse) = (Uptime - IdleMsSince(_lastFetch, watch), Uptime - IdleMsSince(_lastUse, watch));
+            _watches!.Remove(watch);
+
+            // Other fetches may have left it a share.
             WakeIfReady();
         }
     }
@@ -542,7 +577,7 @@ internal sealed class SharePartition : Deadline
                 TakesDeadLetters = machine is { Ledger.TakesDeadLetters: true },
                 InFlight = inFlight,
                 Delayed = Math.Clamp(delayed, 0, backlog),
-                IdleMs = inFlight > 0 || _waiters.Count > 0 ? 0 : Uptime - _lastUse,
+                IdleMs = inFlight > 0 || _waiters.Count > 0 ? 0 : IdleMsSince(_lastUse),
                 OldestAgeMs = backlog > 0 ? Reader.OldestAgeMs : 0,
                 PendingDeadLetters = machine?.DeadLetters.Length ?? 0,
                 DeadLetterError = machine?.DeadLetters.Count > 0 ? DeadLetters.Error : null,
@@ -740,15 +775,34 @@ internal sealed class SharePartition : Deadline
         deadlines.Add(this, _timerDue = due);
     }
 
+    /// <summary>Since an uptime, or since a later fetch of a session that skips this share-partition.</summary>
+    private long IdleMsSince(long uptime) =>
+        _watches is { Count: > 0 } ? _watches.Min(each => IdleMsSince(uptime, each)) : Uptime - uptime;
+
+    private long IdleMsSince(long uptime, QuietWatch watch) => watch.IsFetching
+        ? 0
+        : Math.Min(Uptime - uptime, (long)_resources.Deadlines.Since(watch.FetchedAt).TotalMilliseconds);
+
     private void WakeIfReady()
     {
         if (_waiters.Count > 0 && _machine is not null && _machine.TryFindReady(0, Limit, out _))
             WakeAll();
+        else
+            WakeWatches();
+    }
+
+    private void WakeWatches()
+    {
+        if (_watches is not { Count: > 0 } || IsDrained)
+            return;
+        foreach (QuietWatch watch in _watches)
+            watch.Wake();
     }
 
     private void WakeAll()
     {
         foreach (PartitionWaiter waiter in _waiters)
             waiter.Wake();
+        WakeWatches();
     }
 }

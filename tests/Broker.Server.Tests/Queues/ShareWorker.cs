@@ -52,11 +52,15 @@ internal sealed class ShareWorker(KafkaClient connection, string group, string m
         return data;
     }
 
-    public async Task<ErrorCode> AcknowledgeAsync(long first, long last, params AcknowledgeType[] types)
+    public Task<ErrorCode> AcknowledgeAsync(long first, long last, params AcknowledgeType[] types) =>
+        AcknowledgeInAsync(0, first, last, types);
+
+    public async Task<ErrorCode> AcknowledgeInAsync(int index, long first, long last, params AcknowledgeType[] types)
     {
         var request = new ShareAcknowledgeRequest { GroupId = group, MemberId = member, ShareSessionEpoch = Epoch++ };
         (request.IsRenewAck, request.Topics.Add().TopicId) = (types.Contains(AcknowledgeType.Renew), topic);
-        var batch = request.Topics[0].Partitions.Add().AcknowledgementBatches.Add();
+        request.Topics[0].Partitions.Add().PartitionIndex = index;
+        var batch = request.Topics[0].Partitions[0].AcknowledgementBatches.Add();
         (batch.FirstOffset, batch.LastOffset) = (first, last);
         batch.AcknowledgeTypes.AddRange(types.Select(type => (sbyte)type));
         ShareAcknowledgeResponse response = await connection.AskAsync(request, 2);

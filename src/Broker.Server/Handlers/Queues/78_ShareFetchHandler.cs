@@ -47,6 +47,10 @@ internal sealed class ShareFetchHandler(
     private static bool IsValid(ShareFetchRequest.HeldRange range) =>
         range.FirstOffset >= 0 && range.LastOffset >= range.FirstOffset && range.LastOffset < long.MaxValue;
 
+    /// <summary>Whether the fetch may skip drained partitions.</summary>
+    private static bool IsOrdinary(ShareFetchRequest request) =>
+        !request.IsExclusive && string.IsNullOrWhiteSpace(request.Selector);
+
     private static string? Validate(ShareFetchRequest request)
     {
         if (request.IsRenewAck && request is not { MaxBytes: 0, MinBytes: 0, MaxRecords: 0, MaxWaitMs: 0 })
@@ -98,6 +102,9 @@ internal sealed class ShareFetchHandler(
         };
     }
 
+    private QuietShares.Conditions ConditionsOf(PartitionId[] partitions, in RequestContext context) =>
+        new(partitions, finder.Image.Index, finder.Authorizer.Version, context.Call.Principal);
+
     private async ValueTask FetchAsync(
         Exchange<ShareFetchRequest, ShareFetchResponse> exchange, ShareSessions.Session session, RequestContext context)
     {
@@ -118,17 +125,31 @@ internal sealed class ShareFetchHandler(
         }
 
         bool movesLocks = session.MovesLocks = request.MovesLocks && queues.SupportsClaims;
-        foreach (PartitionId id in request is { MaxRecords: > 0, MaxBytes: > 0 } ? fetched : [])
+        fetched = request is { MaxRecords: > 0, MaxBytes: > 0 } ? fetched : [];
+        List<PartitionId>? active = fetched.Length >= QuietShares.MinPartitions && IsOrdinary(request)
+            ? session.Quiet?.TryBegin(round, ConditionsOf(fetched, context))
+            : null;
+        try
         {
-            SharePart part = parts.Of(id);
-            (part.Fetches, part.Delivery.Acquisition.MovesLocks) = (true, movesLocks);
-            part.Delivery.Acquisition.Kind = movesLocks ? LockKind.Receipt : LockKind.ShareSession;
+            foreach (PartitionId id in active ?? fetched.AsEnumerable())
+                parts.Fetch(id, movesLocks);
+            if (active is not null)
+            {
+                round.AddChanged = () => Array.ConvertAll(
+                    session.Quiet!.TakeChanged(finder.Authorizer.Version), id => parts.Fetch(id, movesLocks));
+            }
+
+            ConsumerLifetime lifetime = session.IsTransient ? ConsumerLifetime.Request : ConsumerLifetime.Session;
+            (response.ErrorCode, response.ErrorMessage) = queues.Select(round, request.Selector)
+                ?? queues.Identify(round, new(lifetime, request.IsExclusive))
+                ?? (await RunAsync(round, LimitsOf(request, context), context), null);
+        }
+        finally
+        {
+            if (active is not null)
+                session.Quiet!.End(round);
         }
 
-        ConsumerLifetime lifetime = session.IsTransient ? ConsumerLifetime.Request : ConsumerLifetime.Session;
-        (response.ErrorCode, response.ErrorMessage) = queues.Select(round, request.Selector)
-            ?? queues.Identify(round, new(lifetime, request.IsExclusive))
-            ?? (await RunAsync(round, LimitsOf(request, context), context), null);
         if (!sessions.Delivered(session, round))
             round.Dispose();
         if (isFinal)

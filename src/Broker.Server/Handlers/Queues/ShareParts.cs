@@ -15,6 +15,15 @@ internal sealed class ShareParts(ShareRound round, bool allowsRenew)
     public SharePart Of(PartitionId id) =>
         ById.TryGetValue(id, out SharePart? part) ? part : ById[id] = round.Add(new TopicRef(null, id.Topic), id.Index);
 
+    /// <summary>Makes the round acquire records in a partition.</summary>
+    public SharePart Fetch(PartitionId id, bool movesLocks)
+    {
+        SharePart part = Of(id);
+        (part.Fetches, part.Delivery.Acquisition.MovesLocks) = (true, movesLocks);
+        part.Delivery.Acquisition.Kind = movesLocks ? LockKind.Receipt : LockKind.ShareSession;
+        return part;
+    }
+
     /// <param name="types">One for the whole range, or one per offset.</param>
     public void Acknowledge(
         SharePart part, long first, long last, List<sbyte> types, bool isUnread = false, string? error = null)

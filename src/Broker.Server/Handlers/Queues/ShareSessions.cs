@@ -39,10 +39,10 @@ internal sealed class ShareSessions(
             return default;
         }
 
-        Session? evicted = null;
+        Session? evicted = null, known;
         lock (_gate)
         {
-            Session? known = _sessions.GetValueOrDefault((group!, member!));
+            known = _sessions.GetValueOrDefault((group!, member!));
             if (epoch != InitialEpoch)
             {
                 if (known is null || known.Caller.Principal != call.Principal)
@@ -64,11 +64,15 @@ internal sealed class ShareSessions(
             // A member that replaces its session keeps its locks.
             if (known is not null)
                 Remove(known);
-            session = new Session((group!, member!), call, known?.Delivered ?? []);
+            session = new Session((group!, member!), call, known?.Delivered ?? [])
+            {
+                Quiet = queues.NewQuietShares(member!),
+            };
             WatchAccess(session);
             _sessions[session.Key] = session;
         }
 
+        known?.Quiet!.Close();
         if (evicted is not null)
             Release(evicted);
         session.Disconnect = call.Cancellation.UnsafeRegister(opened => OnDisconnect((Session)opened!), session);
@@ -93,9 +97,10 @@ internal sealed class ShareSessions(
             if (!IsOpen(session))
                 return [];
             _partitions -= session.Partitions.Count;
-            session.Partitions.UnionWith(added);
-            session.Partitions.ExceptWith(forgotten);
+            int changes = added.Count(session.Partitions.Add) + forgotten.Count(session.Partitions.Remove);
             _partitions += session.Partitions.Count;
+            if (changes > 0)
+                session.Listed = [.. session.Partitions];
             while (_partitions > maxPartitions
                 && Evict(session.Key.Group, session.Caller, static each => each.Partitions.Count, maxPartitions, 0)
                     is { } other)
@@ -103,7 +108,7 @@ internal sealed class ShareSessions(
                 (evicted ??= []).Add(other);
             }
 
-            partitions = _partitions <= maxPartitions ? [.. session.Partitions] : null;
+            partitions = _partitions <= maxPartitions ? session.Listed : null;
         }
 
         evicted?.ForEach(Release);
@@ -159,9 +164,15 @@ internal sealed class ShareSessions(
 
         if (releases)
             Release(session);
+        else
+            session.Quiet!.Close();
     }
 
-    private void Release(Session session) => queues.Release(session.Key.Group, session.Key.Member, session.Delivered);
+    private void Release(Session session)
+    {
+        session.Quiet!.Close();
+        queues.Release(session.Key.Group, session.Key.Member, session.Delivered);
+    }
 
     /// <summary>Owners are the names of groups and, for a user with many groups, principals.</summary>
     private Session? Evict(string group, in CallContext call, Func<Session, int> sizeOf, long limit, int growth) =>
@@ -214,6 +225,12 @@ internal sealed class ShareSessions(
         public bool MovesLocks { get; set; }
 
         public SortedSet<PartitionId> Partitions { get; } = [];
+
+        /// <summary>A copy of <see cref="Partitions"/>, which is replaced only when they change.</summary>
+        public PartitionId[] Listed { get; set; } = [];
+
+        /// <summary>Null for a transient session.</summary>
+        public QuietShares? Quiet { get; init; }
 
         /// <summary>The partitions in which the member is a consumer, including forgotten ones.</summary>
         public HashSet<PartitionId> Delivered => delivered;

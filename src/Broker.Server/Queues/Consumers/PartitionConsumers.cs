@@ -43,6 +43,10 @@ internal sealed class PartitionConsumers(SharePartition share, SoleConsumer? inh
 
     public bool IsReserved => Volatile.Read(ref _sole) is not null;
 
+    /// <summary>Whether no consumer's turn depends on the requests of another.</summary>
+    public bool AreAlike => !IsReserved && !Volatile.Read(ref _hasPriorities)
+        && share.Config is { IsDeclared: false, HasSingleActiveConsumer: false };
+
     public bool MayHaveExclusive
     {
         get

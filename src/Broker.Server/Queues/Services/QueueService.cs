@@ -89,6 +89,8 @@ internal sealed class QueueService(
         return identity.IsExclusive ? SoleConsumers.CheckExclusive(cluster.Image) : null;
     }
 
+    public QuietShares NewQuietShares(string member) => new(member, deadlines);
+
     public ShareRound Begin(string group, string member) => new(group, member, memory.Budget)
     {
         // Scrambled, so that callers in a fixed rotation do not each get the same first partition every time.
@@ -345,6 +347,20 @@ internal sealed class QueueService(
         }
     }
 
+    /// <summary>Adds partitions to a fetch in progress.</summary>
+    private void Join(in CallContext call, ShareRound round, SharePart[] added, List<SharePart> fetching)
+    {
+        foreach (SharePart part in added)
+        {
+            part.Error = Locate(call, round.Group, part);
+            round.IsRevoked |= part.Error == ErrorCode.TopicAuthorizationFailed;
+        }
+
+        List<SharePart> located = [.. added.Where(static part => part.Share is not null)];
+        SoleConsumers.Enter(call, round, located);
+        fetching.AddRange(located);
+    }
+
     /// <summary>Returns whether it had to wait.</summary>
     private async ValueTask<bool> FetchAsync(
         CallContext call, ShareRound round, List<SharePart> parts, ShareLimits limits)
@@ -364,6 +380,12 @@ internal sealed class QueueService(
         {
             for (bool hasWaited = false; !call.Cancellation.IsCancellationRequested; hasWaited = true)
             {
+                if (round.AddChanged?.Invoke() is { Length: > 0 } changed)
+                {
+                    Join(call, round, changed, parts);
+                    SetCredit(parts, limits.MaxRecords, wait);
+                }
+
                 if (IsRevoked(call, round))
                     break;
 

@@ -45,6 +45,11 @@ internal sealed class ShareRound(string group, string member, MemoryBudget budge
     /// <summary>Whether the caller lost the group or a topic during the fetch, which then delivers nothing.</summary>
     public bool IsRevoked { get; set; }
 
+    /// <summary>
+    /// Set if the round skips quiet partitions. Adds the parts of those that have changed since, and returns them.
+    /// </summary>
+    public Func<SharePart[]>? AddChanged { get; set; }
+
     public QueueRules? Config { get; set; }
 
     public int LockDurationMs => (int)(Config?.LockDuration.TotalMilliseconds ?? 0);
