@@ -30,6 +30,20 @@ public sealed class QueueConsumerTests(SharedCluster shared) : QueueTest(shared)
     }
 
     [Fact]
+    public async Task A_worker_of_many_quiet_partitions_gets_the_jobs_of_each()
+    {
+        await PrepareAsync(30, 0);
+        await using var consumer = Join();
+        foreach (int value in Numbers(0, 40))
+        {
+            await WriteAsync(30, [value]);
+            QueueRecord<string, int> record = await NextAsync(consumer);
+            Assert.Equal(value, record.Value);
+            record.Accept();
+        }
+    }
+
+    [Fact]
     public async Task A_selector_skips_other_records_and_a_dead_letter_carries_the_reason()
     {
         await PrepareAsync(1, 3);

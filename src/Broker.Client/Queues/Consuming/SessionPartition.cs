@@ -26,10 +26,38 @@ internal sealed class SessionPartition(QueueState state, TopicId topic, TopicPar
 
     public TopicPartition Name => name;
 
-    /// <summary>Whether it is assigned to the member and led by this broker.</summary>
-    public bool IsWanted { get; set; }
+    public (TopicId Topic, int Index) Key => (topic, name.Partition);
 
-    public bool IsInSession { get; set; }
+    /// <summary>Notified of everything that can end <see cref="IsIdle"/>. Null once it has been removed.</summary>
+    public SessionPartitions? Owner { get; set; }
+
+    /// <summary>Whether its owner lists it as active.</summary>
+    public bool IsActive { get; set; }
+
+    public bool IsIdle => IsWanted && IsInSession && !IsSuspended && _held.Count + _transactional.Count == 0
+        && !_finals.HasAny && !_renewals.HasAny;
+
+    /// <summary>Whether it is assigned to the member and led by this broker.</summary>
+    public bool IsWanted
+    {
+        get;
+        set
+        {
+            field = value;
+            Owner?.Activate(this);
+        }
+    }
+
+    public bool IsInSession
+    {
+        get;
+        set
+        {
+            field = value;
+            Owner?.Activate(this);
+            Owner?.OnSessionChanged();
+        }
+    }
 
     /// <summary>Whether another broker leads it.</summary>
     public bool IsLeaving { get; set; }
@@ -40,7 +68,15 @@ internal sealed class SessionPartition(QueueState state, TopicId topic, TopicPar
     public bool HasSuspendedLocks => IsSuspended && _held.Count > 0;
 
     /// <summary>After an error, it is left out of fetches until this time.</summary>
-    public long NotBefore { get; set; }
+    public long NotBefore
+    {
+        get;
+        set
+        {
+            field = value;
+            Owner?.Activate(this);
+        }
+    }
 
     public IReadOnlyCollection<RecordLock> Held => _held.Values;
 
@@ -51,6 +87,8 @@ internal sealed class SessionPartition(QueueState state, TopicId topic, TopicPar
 
     public void Add(RecordLock record)
     {
+        Owner?.Activate(this);
+
         // The earlier delivery has expired. Its acknowledgement would apply to this one.
         if (_held.Remove(record.First, out RecordLock? earlier) && !earlier.IsSent)
             earlier.Complete(AckResult.LockLost);
@@ -63,6 +101,7 @@ internal sealed class SessionPartition(QueueState state, TopicId topic, TopicPar
 
     public void Enqueue(RecordLock record, bool isRenewal)
     {
+        Owner?.Activate(this);
         (isRenewal ? _renewals.New : record.Transaction is null ? _finals.New : _transactional).Add(record);
         if (record.IsRead && !isRenewal)
             state.Demand.NoteAcknowledged();
@@ -72,6 +111,7 @@ internal sealed class SessionPartition(QueueState state, TopicId topic, TopicPar
     /// <summary>Queues a release in place of an acknowledgement that its transaction never sent.</summary>
     public void EnqueueRelease(RecordLock record)
     {
+        Owner?.Activate(this);
         _transactional.Remove(record);
         _finals.New.Add(record);
         state.ScheduleAcknowledgements();
@@ -104,6 +144,7 @@ internal sealed class SessionPartition(QueueState state, TopicId topic, TopicPar
     /// <param name="renewedUntil">The locks' new expiry time, if the request was a renewal.</param>
     public void Apply(List<RecordLock> sent, ErrorCode code, string? message, long? renewedUntil)
     {
+        Owner?.Activate(this);
         if (state.MovesLocks && (renewedUntil is not null || sent[0].Transaction?.MayRetry != false)
             && code is ErrorCode.NotLeaderOrFollower or ErrorCode.FencedLeaderEpoch or ErrorCode.NetworkException)
         {
@@ -186,6 +227,8 @@ internal sealed class SessionPartition(QueueState state, TopicId topic, TopicPar
             LoseLocks();
             return;
         }
+
+        Owner?.Activate(this);
 
         // The application must not begin a record whose lock may be gone.
         _claimBy ??= Deadlines.After(state.Options, ClaimTimeout);

@@ -133,9 +133,13 @@ internal sealed class ShareFetcher(
             if (_moving.Contains((topic, index)))
                 continue;
             ShareSession session = SessionWith(leader);
-            if (session.Partitions.TryAdd((topic, index), new(state, topic, name)))
+            if (session.Partitions.Find((topic, index)) is not { } partition)
+            {
+                session.Partitions.Put(partition = new(state, topic, name));
                 session.InterruptPoll(now);
-            session.Partitions[(topic, index)].IsWanted = true;
+            }
+
+            partition.IsWanted = true;
         }
 
         Assignment = assignment;
@@ -166,7 +170,7 @@ internal sealed class ShareFetcher(
 
         (TopicId, int) key = (partition.Topic, partition.Name.Partition);
         ShareSession to = SessionWith(leader);
-        SessionPartition? replaced = to.Partitions.GetValueOrDefault(key);
+        SessionPartition? replaced = to.Partitions.Find(key);
         if (from.Awaits(partition) || (replaced is not null && to.Awaits(replaced)))
         {
             _moving.Add(key);
@@ -176,11 +180,11 @@ internal sealed class ShareFetcher(
         }
 
         // The old session must still forget the partition.
-        from.Partitions[key] = new(state, partition.Topic, partition.Name)
+        from.Partitions.Put(new(state, partition.Topic, partition.Name)
         {
             IsInSession = partition.IsInSession,
             IsLeaving = true,
-        };
+        });
         if (replaced is { Held.Count: > 0 })
         {
             partition.LoseLocks();
@@ -188,7 +192,8 @@ internal sealed class ShareFetcher(
         }
 
         (partition.IsInSession, partition.IsLeaving) = (replaced is { IsInSession: true }, false);
-        (to.Partitions[key], partition.NotBefore) = (partition, 0);
+        partition.NotBefore = 0;
+        to.Partitions.Put(partition);
     }
 
     private void RefreshIfDue(long now)
@@ -227,14 +232,7 @@ internal sealed class ShareFetcher(
     {
         _nextTick = now + Deadlines.Ticks(options, Tick);
         foreach (ShareSession session in _sessions.Values)
-        {
-            foreach ((var key, SessionPartition partition) in session.Partitions)
-            {
-                partition.Maintain(now);
-                if (partition is { IsWanted: false, IsInSession: false, Held.Count: 0 })
-                    session.Partitions.Remove(key);
-            }
-        }
+            session.Partitions.Maintain(now, session.LastFetchAt);
     }
 
     private void Send(long now)

@@ -36,7 +36,7 @@ internal sealed class ShareSession(
     private bool _isPolling;
     private long _nextAttach;
 
-    public Dictionary<(TopicId Topic, int Index), SessionPartition> Partitions { get; } = [];
+    public SessionPartitions Partitions { get; } = new();
 
     /// <summary>No fetch is sent before this time, after a failure or when throttled.</summary>
     public long NotBefore { get; private set; }
@@ -50,7 +50,7 @@ internal sealed class ShareSession(
 
     public bool IsBusy => _calls.Count > 0;
 
-    public bool HasUnsent => Partitions.Values.Any(
+    public bool HasUnsent => Partitions.Active.Any(
         each => each.HasUnsent(false) || each.HasUnsent(true) || each.NextTransaction is not null);
 
     public bool CanFetch(long now) => !IsFetching && now >= NotBefore && Partitions.Values.Any(p => IsDue(p, now))
@@ -103,15 +103,16 @@ internal sealed class ShareSession(
         }
 
         ShareFetchRequest request = ShareRequests.Fetch(state, NextEpoch(), records, wait);
-        ShareRequests.Toggle(request, Partitions.Values.Where(each => each.IsInSession != IsDue(each, now)));
-        Send(request, [.. Partitions.Values.Where(each => each.IsInSession)], wait);
+        ShareRequests.Toggle(request, Partitions.Active.Where(each => each.IsInSession != IsDue(each, now)));
+        Send(request, Partitions.InSession, Partitions.InSessionByKey, wait);
     }
 
     /// <summary>Claims the locks of suspended partitions, and keeps an exclusive consumer attached.</summary>
     public void Claim(long now)
     {
         bool attaches = state.Settings.Exclusive && !IsFetching && now >= _nextAttach;
-        if (now < NotBefore || !Partitions.Values.Any(IsClaimed))
+        IEnumerable<SessionPartition> candidates = attaches ? Partitions.Values : Partitions.Active;
+        if (now < NotBefore || !candidates.Any(IsClaimed))
             return;
         if (IsFetching)
         {
@@ -120,11 +121,15 @@ internal sealed class ShareSession(
         }
 
         IsFetching = true;
-        SessionPartition[] claimed = [.. Partitions.Values.Where(IsClaimed)];
+        SessionPartition[] claimed = [.. candidates.Where(IsClaimed)];
         if (_connection is null)
+        {
             Plan(TimeSpan.Zero, ConnectAsync);
-        else
-            Send(ShareRequests.Claim(state, NextEpoch(), claimed), claimed, TimeSpan.Zero);
+            return;
+        }
+
+        ShareFetchRequest request = ShareRequests.Claim(state, NextEpoch(), claimed);
+        Send(request, claimed, claimed.ToDictionary(each => each.Key), TimeSpan.Zero);
 
         // Even without records: the response to a fetch may have been lost, and its locks moved.
         bool IsClaimed(SessionPartition each) => !each.IsLeaving && now >= each.NotBefore
@@ -142,7 +147,7 @@ internal sealed class ShareSession(
                 break;
             List<RecordLock>[] sent =
             [
-                .. Partitions.Values.Where(each => each.HasUnsent(isRenewal))
+                .. Partitions.Active.Where(each => each.HasUnsent(isRenewal))
                     .Select(each => each.TakeUnsent(isRenewal)).Where(records => records.Count > 0),
             ];
             if (sent.Length > 0 && isRenewal && _connection!.VersionOf(ApiKey.ShareAcknowledge) < FirstRenewVersion)
@@ -154,7 +159,7 @@ internal sealed class ShareSession(
         // A request names one transaction, so these cannot be batched while they wait.
         for (; transactions < MaxTransactionsInFlight && NextTransaction() is { } next; transactions++)
         {
-            var sent = Partitions.Values.Select(each => each.TakeUnsent(next)).Where(records => records.Count > 0);
+            var sent = Partitions.Active.Select(each => each.TakeUnsent(next)).Where(records => records.Count > 0);
             Acknowledge([.. sent], isRenewal: false, NextEpoch(), now);
         }
     }
@@ -224,7 +229,7 @@ internal sealed class ShareSession(
         partition is { IsWanted: true, IsSuspended: false } && now >= partition.NotBefore;
 
     private TransactionAcknowledgements? NextTransaction() =>
-        Partitions.Values.Select(each => each.NextTransaction).FirstOrDefault(each => each is not null);
+        Partitions.Active.Select(each => each.NextTransaction).FirstOrDefault(each => each is not null);
 
     private RequestException NoSelectors() => new(
         ErrorCode.UnsupportedVersion,
@@ -245,17 +250,20 @@ internal sealed class ShareSession(
 
     private Call Plan(TimeSpan wait, Func<CancellationToken, Task<Action>> send)
     {
-        TopicPartition[] watched = [.. Partitions.Values.Select(partition => partition.Name)];
+        TopicPartition[] watched = Partitions.Names;
         Call call = new(() => _leaders.WaitAsync(address, watched, wait, send, CancellationToken.None));
         _calls.Enqueue(call);
         _isPolling = false;
         return call;
     }
 
-    private void Send(ShareFetchRequest request, SessionPartition[] partitions, TimeSpan wait)
+    private void Send(
+        ShareFetchRequest request,
+        SessionPartition[] partitions,
+        IReadOnlyDictionary<(TopicId, int), SessionPartition> known,
+        TimeSpan wait)
     {
         BrokerConnection connection = _connection!;
-        var known = partitions.ToDictionary(each => (each.Topic, each.Name.Partition));
         Call call = Plan(wait, async token =>
         {
             // The buffer is released as soon as the records are deserialized.
@@ -362,7 +370,7 @@ internal sealed class ShareSession(
             });
         }
 
-        if (Partitions.Values.All(each => each.NotBefore <= LastFetchAt))
+        if (Partitions.Active.All(each => each.NotBefore <= LastFetchAt))
             _backoff = new(_options);
         if (HasBacklog)
             state.NotifyReaders();
