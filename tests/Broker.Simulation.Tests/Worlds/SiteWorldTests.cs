@@ -11,6 +11,22 @@ public sealed class SiteWorldTests
     public void One_site_is_writable_and_every_loss_is_reported() =>
         Searches.RunWorlds<SiteWorld>(SiteWorld.Name, [1, 2, 3], static _ => { });
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_switch_is_not_called_lossless_if_a_running_leader_has_lost_its_records(bool closesLate)
+    {
+        // Whether the followers elect a leader before the brokers fence the old one depends on the seed.
+        Assert.Contains(Enumerable.Range(1, 30), seed =>
+        {
+            var world = new SiteWorld(seed, null) { OnlyMove = at => at.SwitchWhileALeaderIsReplaced(closesLate) };
+            if (world.East.Ids.Length == 1)
+                return false;
+            Assert.Null(world.Run());
+            return world.History.Records.Exists(each => $"{each.Record.Takeover?.Doubt}".Contains("not replicated"));
+        });
+    }
+
     [Fact]
     [Trait("Tier", "Full")]
     public void One_site_is_writable_and_every_loss_is_reported_after_every_kind_of_move()

@@ -35,6 +35,15 @@ internal sealed class SiteMoves(SiteWorld world)
             () => FailOverAndLoseNewSite(from, to))();
     }
 
+    /// <summary>A switch in which no broker stops, but a leader is replaced while it has acks=1 records.</summary>
+    /// <param name="closesLate">The leader also accepts records after the other brokers have closed.</param>
+    public void SwitchWhileALeaderIsReplaced(bool closesLate)
+    {
+        _faults.At(SitePhase.Closing, 0, _ => _faults.ReplaceLeader(closesLate));
+        _operator.Finish(_operator.Switch(world.Other(world.Active)));
+        AwaitEnd();
+    }
+
     public void ReturnWithoutFaults()
     {
         world.Cover(SiteCase.SwitchWithoutFaults);
@@ -108,10 +117,6 @@ internal sealed class SiteMoves(SiteWorld world)
         if (_queue.Chance(0.3))
         {
             world.Cover(SiteCase.UnreadableObjectsInSwitch);
-
-            // No command can replace a site while the record that has completed its switch is unreadable.
-            if (lost == to && Record.Phase == SitePhase.Active)
-                intactAt = world.History.Records[^1].At;
             world.Bucket.Withhold(lost, _queue.Draw(intactAt, _queue.Now));
         }
 

@@ -66,15 +66,33 @@ internal sealed class SiteNemesis
     public void LoseLeader()
     {
         Site site = _world.Active;
-        PartitionId partition = _world.Clients.IdOf(_world.OneOf(SiteClients.Partitions));
-        BrokerId? leader = site.GroupOf(_world.History.Latest!.Cluster)?.Image.FindPartition(partition)?.Leader;
-        if (leader is not { } id || id == BrokerId.None)
+        if (AnyLeader() is not { } id)
             return;
 
         Lasts(MachineFaultTime);
         site.Faults.Isolate(site.Host(id));
         if (_queue.Chance(0.6))
             Later(site.Faults.Some(600), () => Crash(site.Host(id)));
+    }
+
+    /// <summary>Isolates a partition's leader for about as long as its followers need to elect another one.</summary>
+    /// <param name="cutsStore">The leader does not read the site log meanwhile.</param>
+    public void ReplaceLeader(bool cutsStore)
+    {
+        (Site site, long ticks) = (_world.Active, _queue.Draw(Second, 3 * Second));
+        if (AnyLeader() is not { } leader)
+            return;
+
+        Lasts(ticks);
+        foreach (BrokerId other in site.Ids.Where(other => other != leader))
+        {
+            site.Network.Block(leader, other, rejects: false);
+            site.Network.Block(other, leader, rejects: false);
+        }
+
+        if (cutsStore)
+            ImpairStore([site.Host(leader).Store], ticks, kind: 0);
+        Later(ticks, site.Faults.Heal);
     }
 
     /// <summary>All requests fail, or all hang.</summary>
@@ -135,6 +153,13 @@ internal sealed class SiteNemesis
             site.Faults.Heal();
             site.Faults.IsRunning = true;
         }
+    }
+
+    private BrokerId? AnyLeader()
+    {
+        PartitionId partition = _world.Clients.IdOf(_world.OneOf(SiteClients.Partitions));
+        return _world.Active.GroupOf(_world.History.Latest!.Cluster)?.Image.FindPartition(partition)?.Leader
+            is { } leader && leader != BrokerId.None ? leader : null;
     }
 
     private void Step(SiteMachine? host, bool isDisk)

@@ -17,7 +17,7 @@ internal sealed class SiteWorld : World
         : base(seed, Limits, lines)
     {
         HostOptions = DrawHostOptions();
-        Lease = TimeSpan.FromSeconds(Queue.Chance(0.25) ? Queue.Draw(4, 10) : 0);
+        Lease = TimeSpan.FromSeconds(Queue.Chance(0.25) ? Queue.Draw(4, 30) : 0);
         string[] common =
         [
             $"site.lease.ms={Lease.TotalMilliseconds}",
@@ -33,6 +33,9 @@ internal sealed class SiteWorld : World
         Clients = new SiteClients(this);
         Faults = new SiteNemesis(this);
     }
+
+    /// <summary>Replaces the random moves.</summary>
+    public Action<SiteMoves>? OnlyMove { get; init; }
 
     public override int Acknowledged => Ledger.Count;
 
@@ -101,8 +104,8 @@ internal sealed class SiteWorld : World
 
         var moves = new SiteMoves(this);
         string layout = Layout();
-        for (int i = 0; i < MovesWithFaults && moves.Settle(); i++)
-            moves.MoveAtRandom();
+        for (int i = 0; i < (OnlyMove is null ? MovesWithFaults : 1) && moves.Settle(); i++)
+            (OnlyMove ?? (each => each.MoveAtRandom()))(moves);
         if (moves.Settle() && Active != East)
             moves.ReturnWithoutFaults();
         if (Findings.First is null && Layout() != layout)
