@@ -20,8 +20,8 @@ internal sealed class KnownTopics(
     /// <param name="candidates">The topics to test; null for all.</param>
     public IReadOnlyList<string> Matching(string pattern, IEnumerable<string>? candidates = null)
     {
-        Func<string, bool> matches = TopicPattern.MatcherOf(pattern);
-        return [.. (candidates ?? Shapes.Keys).Where(topic => !InternalTopics.IsInternal(topic) && matches(topic))];
+        string[] names = [.. (candidates ?? Shapes.Keys).Where(static topic => !InternalTopics.IsInternal(topic))];
+        return [.. names.Where(TopicPattern.MatcherOf(pattern, names.Length))];
     }
 
     /// <summary>The topics that are new or have another shape. The groups of a broker share the result.</summary>

@@ -26,6 +26,8 @@ internal sealed class PatternAutomaton
         _visitedIn = new long[_states.Count];
     }
 
+    public int StateCount => _states.Count;
+
     public bool IsMatch(string name)
     {
         _current.Push(_start);

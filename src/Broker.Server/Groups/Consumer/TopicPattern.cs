@@ -12,6 +12,9 @@ internal static class TopicPattern
     /// <summary>In UTF-16 units.</summary>
     public const int MaxLength = 1000;
 
+    /// <summary>Of states times names. Above it, .NET's automaton is faster, because it caches transitions.</summary>
+    private const long MaxUncachedWork = 1_000_000;
+
     private const RegexOptions Options = RegexOptions.NonBacktracking | RegexOptions.CultureInvariant;
 
     /// <summary>Returns false if the text is empty, too long or not valid RE2.</summary>
@@ -38,15 +41,20 @@ internal static class TopicPattern
 
     /// <summary>Returns a test for topic names, which one thread at a time may use.</summary>
     /// <param name="text">It has passed <see cref="TryParse"/>.</param>
-    public static Func<string, bool> MatcherOf(string text)
+    /// <param name="names">How many names will be tested.</param>
+    public static Func<string, bool> MatcherOf(string text, int names = 1)
     {
         try
         {
-            return new PatternAutomaton(PatternParser.Parse(new Re2Syntax(text).Translate())).IsMatch;
+            var automaton = new PatternAutomaton(PatternParser.Parse(new Re2Syntax(text).Translate()));
+            return (long)automaton.StateCount * names <= MaxUncachedWork ? automaton.IsMatch : Compile(text);
         }
         catch (Exception refused) when (refused is ArgumentException or NotSupportedException)
         {
-            return TryParse(text, out Regex? large) ? large.IsMatch : _ => false;
+            return Compile(text);
         }
     }
+
+    private static Func<string, bool> Compile(string text) =>
+        TryParse(text, out Regex? pattern) ? pattern.IsMatch : _ => false;
 }

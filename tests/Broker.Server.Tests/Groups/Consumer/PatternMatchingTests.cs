@@ -60,6 +60,18 @@ public sealed class PatternMatchingTests
         Assert.False(matches("ab"));
     }
 
+    [Theory]
+    [InlineData(10, typeof(PatternAutomaton))]
+    [InlineData(10_000, typeof(Regex))]
+    public void A_large_pattern_is_compiled_for_many_topics(int topics, Type expected)
+    {
+        Func<string, bool> matches = TopicPattern.MatcherOf("(.*){300}a", topics);
+
+        Assert.IsType(expected, matches.Target);
+        Assert.True(matches("ba"));
+        Assert.False(matches("ab"));
+    }
+
     // Allocated bytes stand for the work. Building one of .NET's automata allocates megabytes.
     [Fact]
     public void An_unrelated_topic_costs_a_pattern_group_no_compilation()
