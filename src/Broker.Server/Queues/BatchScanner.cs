@@ -10,7 +10,7 @@ namespace Broker.Server.Queues;
 /// <summary>Lists the records of stored batches as runs. Not thread-safe.</summary>
 internal sealed class BatchScanner(SharePartition share, QueueResources resources)
 {
-    /// <summary>Larger batches are decompressed on a dedicated loop.</summary>
+    /// <summary>Larger batches are decompressed and parsed on a dedicated loop.</summary>
     public const int InlineInflatedBytes = 2 << 20;
 
     /// <summary>Bounds the list, since a small compressed batch can hold millions of records.</summary>
@@ -36,7 +36,8 @@ internal sealed class BatchScanner(SharePartition share, QueueResources resource
     /// the consumer to handle.
     /// </returns>
     public async ValueTask<long?> ScanAsync(ReadOnlyMemory<byte> batch, long from, RecordClassifier? classifier) =>
-        TryScan(batch, from, classifier, InlineInflatedBytes) ?? await ScanLargeAsync(batch, from, classifier);
+        (batch.Length > InlineInflatedBytes ? null : TryScan(batch, from, classifier, InlineInflatedBytes))
+        ?? await ScanLargeAsync(batch, from, classifier);
 
     public void Trim()
     {

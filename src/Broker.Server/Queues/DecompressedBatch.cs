@@ -34,9 +34,11 @@ internal sealed class DecompressedBatch(MemoryBudget budget) : IDisposable
                 resources.Limits.DecompressionBytes);
             copy.Grow((int)Math.Min((long)ExpectedRatio * batch.Length, maxBytes));
             copy.Append(batch.Span[..RecordBatchLayout.HeaderSize], maxBytes);
-            if (!copy.TryFill(decoder, BatchScanner.InlineInflatedBytes, maxBytes))
-                await resources.Decompression.RunAsync(() => copy.TryFill(decoder, int.MaxValue, maxBytes));
-            if (!copy.TrySeal(header))
+            bool isSealed = copy.TryFill(decoder, BatchScanner.InlineInflatedBytes, maxBytes)
+                ? copy.TrySeal(header)
+                : await resources.Decompression.RunAsync(
+                    () => copy.TryFill(decoder, int.MaxValue, maxBytes) && copy.TrySeal(header));
+            if (!isSealed)
                 return null;
 
             (DecompressedBatch result, copy) = (copy, null);

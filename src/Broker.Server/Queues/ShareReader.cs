@@ -35,6 +35,9 @@ internal sealed class ShareReader(SharePartition share, QueueResources resources
     /// <summary>A consumer decompresses at most so many records for each that it gets, to save bytes.</summary>
     private const int MaxDecompressedPerRecord = 8;
 
+    /// <summary>The records cut from a compressed batch are at most so many times as large as that batch.</summary>
+    private const int MaxCutGrowth = 4;
+
     /// <summary>After waiting so long for older records in remote storage, fetches take local ones.</summary>
     private const int MaxDownloadMs = 2_000;
 
@@ -454,7 +457,7 @@ internal sealed class ShareReader(SharePartition share, QueueResources resources
         RecordBatchHeader header = RecordBatchHeader.Read(batch.Span);
         int maxBytes = (long)acquired * MaxDecompressedPerRecord >= header.RecordCount
             ? batch.Length
-            : Math.Max(batch.Length, turn.MaxBytes - turn.Delivery.Bytes);
+            : (int)Math.Clamp(turn.MaxBytes - turn.Delivery.Bytes, batch.Length, (long)MaxCutGrowth * batch.Length);
         return turn.Delivery.TryAddAcquired(plain, read.PositionsIn(plain, header.BaseOffset.Value), maxBytes);
     }
 

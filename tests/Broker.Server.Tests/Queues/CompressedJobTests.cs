@@ -43,8 +43,9 @@ public sealed class CompressedJobTests(ShareFetchTests.OneBroker broker) : IClas
     [Theory]
     [InlineData(Jobs, 1 << 20)]
     [InlineData(Jobs / 4, 1 << 20)]
+    [InlineData(Jobs / 10, 1 << 20)]
     [InlineData(10, 1000)]
-    public async Task The_smaller_original_is_sent_for_many_jobs_or_a_low_byte_limit(int count, int maxBytes)
+    public async Task The_smaller_original_is_sent_for_many_jobs_a_large_cut_or_a_low_limit(int count, int maxBytes)
     {
         string[] jobs = [.. Enumerable.Repeat(new string('x', 1000), Jobs)];
         using ShareWorker worker = await StartAsync($"whole-{count}", CompressionType.Zstd, jobs);
@@ -54,11 +55,13 @@ public sealed class CompressedJobTests(ShareFetchTests.OneBroker broker) : IClas
         Assert.Equal(CompressionType.Zstd, RecordBatchHeader.Read(data.Records.Memory.Span).Attributes.Compression);
     }
 
-    [Fact]
-    public async Task A_batch_of_megabytes_is_cut_too()
+    [Theory]
+    [InlineData(4000)]
+    [InlineData(2 * BatchScanner.InlineInflatedBytes / Jobs)]
+    public async Task A_batch_of_megabytes_is_cut_too(int jobBytes)
     {
-        string[] jobs = [.. Enumerable.Range(0, Jobs).Select(i => new string('x', 4000) + i)];
-        using ShareWorker worker = await StartAsync("large", CompressionType.Lz4, jobs);
+        string[] jobs = [.. Enumerable.Range(0, Jobs).Select(i => new string('x', jobBytes) + i)];
+        using ShareWorker worker = await StartAsync($"large-{jobBytes}", CompressionType.Lz4, jobs);
         List<ShareWorker.Received> received = [];
 
         ShareFetchResponse.PartitionData data = await worker.FetchAtMostAsync(2, received);
