@@ -10,8 +10,11 @@ internal abstract class QuietWatch : PartitionWaiter
 {
     public abstract string Member { get; }
 
-    /// <summary>Whether the session has a fetch in progress, which is due a fair share of new records.</summary>
+    /// <summary>Whether the session has a fetch in progress.</summary>
     public abstract bool IsFetching { get; }
+
+    /// <summary>Whether that fetch can still acquire, and so is due a fair share of new records.</summary>
+    public abstract bool IsCompeting { get; }
 
     /// <summary>The timestamp at which the session's last fetch ended.</summary>
     public abstract long FetchedAt { get; }

@@ -229,7 +229,7 @@ internal sealed class SharePartition : Deadline
 
     /// <summary>The members that compete for a fetch's records. Use it only inside <see cref="Enter"/>.</summary>
     public List<string> FetchingLike(Acquisition fetch) => _watches is { Count: > 0 } && fetch.Selector is null
-        ? [.. _fetching[""], .. _watches.Where(static each => each.IsFetching).Select(static each => each.Member)]
+        ? [.. _fetching[""], .. _watches.Where(static each => each.IsCompeting).Select(static each => each.Member)]
         : _fetching[fetch.Selector?.Text ?? ""];
 
     /// <summary>Takes the lock and brings the machine up to date. Call <see cref="Flush"/> after leaving it.</summary>
@@ -534,12 +534,23 @@ internal sealed class SharePartition : Deadline
         Store.Partition!.Watch(watch);
         lock (_gate)
         {
-            if (IsDrained)
+            // Checked under the lock, so that InterruptWatches cannot miss this watch.
+            if (IsDrained && Consumers.AreAlike)
                 return (_watches ??= []).Add(watch);
         }
 
         Store.Partition.Unwatch(watch);
         return false;
+    }
+
+    /// <summary>Makes the sessions that skip this share-partition fetch from it again, even if it is drained.</summary>
+    public void InterruptWatches()
+    {
+        lock (_gate)
+        {
+            foreach (QuietWatch watch in _watches ?? [])
+                watch.Wake();
+        }
     }
 
     public void Unwatch(QuietWatch watch)

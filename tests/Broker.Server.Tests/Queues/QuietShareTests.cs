@@ -5,9 +5,12 @@ using Broker.Protocol;
 using Broker.Protocol.Messages;
 using Broker.Protocol.Records;
 using Broker.Server.Queues;
+using Broker.Server.Queues.Consumers;
+using Broker.Server.Queues.Services;
 using Broker.Server.Queues.State;
 using Broker.Server.Services.Fetching;
 using Broker.Server.Tests.Node;
+using Broker.Storage;
 using Xunit;
 
 namespace Broker.Server.Tests.Queues;
@@ -109,6 +112,59 @@ public sealed class QuietShareTests(ShareFetchTests.OneBroker broker) : IClassFi
         Assert.Equal([(Last, 1L)], Acquired(await waiting));
     }
 
+    [Fact]
+    public async Task A_consumer_priority_makes_a_waiting_fetch_visit_the_partition()
+    {
+        await CreateAsync("priority");
+        using ShareWorker worker = await JoinAsync("m");
+        Task<ShareFetchResponse> waiting = await WaitAsync(worker);
+        PartitionConsumers consumers = ShareOf(Last).Consumers;
+
+        consumers.Exit(consumers.Enter("low", new(ConsumerLifetime.Session) { Priority = -1 }, default));
+
+        await Eventually.HoldsAsync(() => ShareOf(Last).HasFetches);
+        await ProduceAsync(Last, 1);
+        Assert.Equal([(Last, 1L)], Acquired(await waiting));
+    }
+
+    [Fact]
+    public async Task A_fetch_that_has_stopped_acquiring_is_left_no_share_and_keeps_its_woken_partitions()
+    {
+        (QuietShares quiet, QuietShares.Conditions conditions) = await WatchLastAsync("stopped");
+        using ShareRound round = NewRound(), next = NewRound();
+        SharePartition share = ShareOf(Last);
+        var fetch = new Acquisition("d");
+        share.BeginFetch(fetch, new FetchWait());
+        quiet.TryBegin(round, conditions);
+        Assert.Equal(["d", "m"], Competitors());
+
+        quiet.StopCompeting();
+        Assert.Equal(["d"], Competitors());
+
+        share.InterruptWatches();
+        quiet.StopCompeting();
+        quiet.End(round);
+        Assert.Equal(conditions.Partitions, quiet.TryBegin(next, conditions)!.OrderBy(id => id));
+
+        string[] Competitors()
+        {
+            using (share.Enter(out _))
+                return [.. share.FetchingLike(fetch)];
+        }
+    }
+
+    [Fact]
+    public async Task A_round_that_cannot_skip_partitions_ends_the_watches()
+    {
+        (QuietShares quiet, QuietShares.Conditions conditions) = await WatchLastAsync("shrunk");
+        using ShareRound round = NewRound();
+
+        quiet.Reset(round);
+
+        Assert.Empty(quiet.TakeChanged(acls: new object()));
+        Assert.Equal(conditions.Partitions, quiet.TryBegin(round, conditions));
+    }
+
     private static (int Partition, long Count)[] Acquired(ShareFetchResponse response) =>
     [
         .. from data in response.Responses.SelectMany(topic => topic.Partitions)
@@ -128,6 +184,31 @@ public sealed class QuietShareTests(ShareFetchTests.OneBroker broker) : IClassFi
         Task<ShareFetchResponse> waiting = FetchAsync(worker, int.MaxValue);
         await Eventually.HoldsAsync(() => Enumerable.Range(0, Partitions).Any(index => ShareOf(index).HasFetches));
         return waiting;
+    }
+
+    /// <summary>A session of the first and the last partition, which watches the last.</summary>
+    private async Task<(QuietShares, QuietShares.Conditions)> WatchLastAsync(string name)
+    {
+        await CreateAsync(name);
+        using ShareWorker other = await JoinAsync("other");
+        QuietShares quiet = broker.Cluster.Brokers[0].Node.Services!.QueueService.NewQuietShares("m");
+        QuietShares.Conditions conditions = new([new(_queue.Id, 0), new(_queue.Id, Last)], 1, null, new("u"));
+        using ShareRound round = NewRound(Last);
+        quiet.TryBegin(round, conditions);
+        quiet.End(round);
+        return (quiet, conditions);
+    }
+
+    private ShareRound NewRound(params int[] others)
+    {
+        var round = new ShareRound(_queue.Name, "m", new MemoryBudget(1));
+        foreach (int index in others.Prepend(0))
+        {
+            SharePart part = round.Add(new(null, _queue.Id), index);
+            (part.Fetches, part.IsAdmitted, part.Share) = (true, true, ShareOf(index));
+        }
+
+        return round;
     }
 
     private SharePartition ShareOf(int index)

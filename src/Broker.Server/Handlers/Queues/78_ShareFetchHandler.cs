@@ -125,8 +125,11 @@ internal sealed class ShareFetchHandler(
         }
 
         bool movesLocks = session.MovesLocks = request.MovesLocks && queues.SupportsClaims;
+        bool canSkip = fetched.Length >= QuietShares.MinPartitions && IsOrdinary(request);
+        if (!canSkip)
+            session.Quiet?.Reset(round);
         fetched = request is { MaxRecords: > 0, MaxBytes: > 0 } ? fetched : [];
-        List<PartitionId>? active = fetched.Length >= QuietShares.MinPartitions && IsOrdinary(request)
+        List<PartitionId>? active = canSkip && fetched.Length > 0
             ? session.Quiet?.TryBegin(round, ConditionsOf(fetched, context))
             : null;
         try
@@ -137,6 +140,7 @@ internal sealed class ShareFetchHandler(
             {
                 round.AddChanged = () => Array.ConvertAll(
                     session.Quiet!.TakeChanged(finder.Authorizer.Version), id => parts.Fetch(id, movesLocks));
+                round.StopCompeting = session.Quiet!.StopCompeting;
             }
 
             ConsumerLifetime lifetime = session.IsTransient ? ConsumerLifetime.Request : ConsumerLifetime.Session;

@@ -98,7 +98,11 @@ internal sealed class PartitionConsumers(SharePartition share, SoleConsumer? inh
             {
                 _present[member] = presence = new(member, identity, call.ClientId, call.Address, ++_arrivals);
                 presence.ReadyUntil = share.Uptime + QueueRules.CreditGraceMs;
-                _hasPriorities |= identity.Priority != 0;
+                if (identity.Priority != 0 && !_hasPriorities)
+                {
+                    _hasPriorities = true;
+                    share.InterruptWatches();
+                }
             }
 
             presence.Fetches++;

@@ -145,6 +145,7 @@ internal sealed class QueueService(
         finally
         {
             SoleConsumers.Exit(fetching);
+            round.StopCompeting?.Invoke();
         }
 
         round.Config = round.Parts.Find(static part => part.Share is not null)?.Share!.Config

@@ -18,6 +18,7 @@ internal sealed class QuietShares(string member, Deadlines deadlines)
     private readonly Lock _gate = new();
     private readonly List<Watch> _woken = [];
     private volatile ShareRound? _owner;
+    private volatile bool _isCompeting;
     private long _fetchedAt;
     private bool _isClosed;
 
@@ -39,6 +40,9 @@ internal sealed class QuietShares(string member, Deadlines deadlines)
             _owner = round;
         }
 
+        _isCompeting = true;
+        List<PartitionId> active = [.. _active];
+        _active.Clear();
         if (conditions != _conditions || !ReferenceEquals(conditions.Login, _conditions.Login))
         {
             _conditions = conditions;
@@ -46,7 +50,8 @@ internal sealed class QuietShares(string member, Deadlines deadlines)
             return [.. conditions.Partitions];
         }
 
-        return [.. _active, .. round.Parts.Select(IdOf).Where(Stop)];
+        active.AddRange(round.Parts.Select(IdOf).Where(Stop));
+        return active;
     }
 
     /// <summary>Returns the partitions that the owner must now add to its round; all after a change of ACLs.</summary>
@@ -58,10 +63,17 @@ internal sealed class QuietShares(string member, Deadlines deadlines)
         return StopAll();
     }
 
+    /// <summary>Gives up the owner's fair shares, and wakes the fetches that have left records for it.</summary>
+    public void StopCompeting()
+    {
+        _isCompeting = false;
+        _active.AddRange(TakeWoken());
+    }
+
     /// <summary>Starts to watch the round's drained partitions.</summary>
     public void End(ShareRound round)
     {
-        _active.Clear();
+        _isCompeting = false;
 
         // A round needs one share-partition to wait in, and to take its config from.
         bool hasActive = round.Parts.Exists(static part => part.Delivery.Acquisition.Count > 0);
@@ -76,14 +88,22 @@ internal sealed class QuietShares(string member, Deadlines deadlines)
             _conditions = default;
         _active.AddRange(TakeWoken());
         Volatile.Write(ref _fetchedAt, deadlines.Now);
+        Disown();
+    }
+
+    /// <summary>Ends the watches for a round that cannot skip partitions, unless another is in progress.</summary>
+    public void Reset(ShareRound round)
+    {
         lock (_gate)
         {
-            _owner = null;
-            if (!_isClosed)
+            if (_owner is not null || _isClosed || _watches.Count == 0)
                 return;
+            _owner = round;
         }
 
+        _conditions = default;
         StopAll();
+        Disown();
     }
 
     /// <summary>Ends the watches, at the latest when the round in progress ends.</summary>
@@ -101,6 +121,18 @@ internal sealed class QuietShares(string member, Deadlines deadlines)
     }
 
     private static PartitionId IdOf(SharePart part) => new(part.Wanted.Id, part.Index);
+
+    private void Disown()
+    {
+        lock (_gate)
+        {
+            _owner = null;
+            if (!_isClosed)
+                return;
+        }
+
+        StopAll();
+    }
 
     private bool TryWatch(SharePart part)
     {
@@ -175,6 +207,8 @@ internal sealed class QuietShares(string member, Deadlines deadlines)
         public override string Member => session.Member;
 
         public override bool IsFetching => session._owner is not null;
+
+        public override bool IsCompeting => session._isCompeting;
 
         public override long FetchedAt => Volatile.Read(ref session._fetchedAt);
 

@@ -50,6 +50,9 @@ internal sealed class ShareRound(string group, string member, MemoryBudget budge
     /// </summary>
     public Func<SharePart[]>? AddChanged { get; set; }
 
+    /// <summary>Set if the round skips quiet partitions. Called once it acquires no more records.</summary>
+    public Action? StopCompeting { get; set; }
+
     public QueueRules? Config { get; set; }
 
     public int LockDurationMs => (int)(Config?.LockDuration.TotalMilliseconds ?? 0);
