@@ -23,7 +23,7 @@ public sealed class SettingsTests
 
         Assert.Empty(values.OfType<SettingTable>().SelectMany(each => each.Declarations).Except(Settings.Declarations));
         Assert.Equal(
-            ["broker.maintenance", "leader.racks"],
+            ["broker.maintenance", "inherited.settings", "leader.racks"],
             values.OfType<SettingDefinition>().Except(Settings.All).Select(each => each.Key).Order());
     }
 
