@@ -18,6 +18,7 @@ public sealed class InternalsTests
         ("Broker.Metadata", "Broker.HttpApi", "filters names with the patterns of policies, which never backtrack"),
         ("Broker.Metadata", "Broker.MetadataQuorum", "writes the first entry, which the simulator must share"),
         ("Broker.Metadata", "Broker.Server", "applies the rules of protection, which no other program needs"),
+        ("Broker.Metadata", "Broker.Tiering", "derives a restored image from the static settings of the old one"),
         ("Broker.Metadata", "broker", "plans with the broker's rules of data loss if a cluster has no dry run"),
         ("Broker.Protocol", "Broker.Server", "shares size limits, and the admin operations that only the CLI calls"),
         ("Broker.Protocol", "broker", "shares size limits, and the admin operations that only the CLI calls"),
