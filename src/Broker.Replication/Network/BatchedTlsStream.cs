@@ -21,6 +21,7 @@ public sealed class BatchedTlsStream : DuplexStream
     private readonly TlsRecordBuffer _records;
     private readonly Queue<ReadOnlyMemory<byte>> _slices = new();
     private long _unsent;
+    private int _expected;
 
     /// <summary>The rest of the slice that was last taken from the queue.</summary>
     private ReadOnlyMemory<byte> _slice;
@@ -40,9 +41,11 @@ public sealed class BatchedTlsStream : DuplexStream
         return new BatchedTlsStream(records, await handshake(records));
     }
 
+    public override void Expect(int bytes) => _expected = bytes;
+
     public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken token = default)
     {
-        _records.Wanted = buffer.Length;
+        (_records.Wanted, _records.Expected, _expected) = (buffer.Length, _expected, 0);
         return Tls.ReadAsync(buffer, token);
     }
 

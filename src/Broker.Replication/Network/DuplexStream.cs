@@ -20,6 +20,11 @@ public abstract class DuplexStream : Stream
         set => throw new NotSupportedException();
     }
 
+    /// <summary>Passes <see cref="PolledSocket.Expect"/> to the socket, if there is one, for the next read.</summary>
+    public virtual void Expect(int bytes)
+    {
+    }
+
     public abstract override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken token = default);
 
     public abstract override ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken token = default);

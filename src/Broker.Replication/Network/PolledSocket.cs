@@ -17,23 +17,33 @@ public sealed class PolledSocket : IDisposable, IPolled
     [ThreadStatic]
     private static byte[]? _joined;
 
+    private static SlowSenders? _slowSenders;
+
     private readonly Socket _socket;
     private readonly Lock _closing = new();
     private readonly AsyncSignal _readable = new();
     private readonly AsyncSignal _writable = new();
+    private readonly ReceiveWatermark _watermark;
     private readonly SocketPoller? _poller;
     private readonly int _descriptor;
     private readonly long _key;
     private volatile bool _hasEnded;
     private volatile bool _isClosed;
     private int _operations;
+    private int _expected;
     private LoopMeter? _sendLoop;
     private LoopMeter? _receiveLoop;
 
     /// <summary>Takes ownership of the socket, also if it throws.</summary>
     public PolledSocket(Socket socket)
+        : this(socket, LazyInitializer.EnsureInitialized(ref _slowSenders, CreateSlowSenders))
+    {
+    }
+
+    internal PolledSocket(Socket socket, SlowSenders slowSenders)
     {
         _socket = socket;
+        _watermark = new ReceiveWatermark(socket, _readable, slowSenders);
         if (HostPlatform.UsesPortableIo)
             return;
 
@@ -51,14 +61,16 @@ public sealed class PolledSocket : IDisposable, IPolled
         }
     }
 
-    /// <summary>Whether received bytes are waiting in the kernel. Any thread.</summary>
+    /// <summary>
+    /// Whether received bytes are waiting in the kernel, and are as many as a pending receive waits for. Any thread.
+    /// </summary>
     public bool HasUnreadData
     {
         get
         {
             try
             {
-                return _socket.Available > 0;
+                return _socket.Available >= _watermark.Awaited;
             }
             catch (Exception failure) when (failure is SocketException or ObjectDisposedException)
             {
@@ -66,6 +78,12 @@ public sealed class PolledSocket : IDisposable, IPolled
             }
         }
     }
+
+    /// <summary>
+    /// Announces that at least this many bytes will follow, such as the rest of a frame. If the next receive has to
+    /// wait, it waits for many of them at once.
+    /// </summary>
+    public void Expect(int bytes) => _expected = bytes;
 
     /// <summary>Receives at least one byte, or none at the end of the stream. An empty buffer may end early.</summary>
     public ValueTask<int> ReceiveAsync(Memory<byte> into, CancellationToken token = default) =>
@@ -107,6 +125,7 @@ public sealed class PolledSocket : IDisposable, IPolled
         lock (_closing)
             _poller?.Remove(_descriptor, _key);
         _socket.Blocking = true;
+        _watermark.BeginWait(expected: 0);
         return new NetworkStream(_socket, ownsSocket: true);
     }
 
@@ -175,6 +194,13 @@ public sealed class PolledSocket : IDisposable, IPolled
     private static LoopMeter? Claim(ref LoopMeter? last) =>
         RunQueue.IsInTurn ? last = LoopMeter.Current ??= last : last;
 
+    // The timer outlives the connection that happens to create it.
+    private static SlowSenders CreateSlowSenders()
+    {
+        using (ExecutionContext.SuppressFlow())
+            return new SlowSenders(TimeProvider.System);
+    }
+
     private static bool TryJoin(List<ArraySegment<byte>> segments, out ReadOnlySpan<byte> joined)
     {
         joined = segments is [var only] ? only.AsSpan() : default;
@@ -211,15 +237,23 @@ public sealed class PolledSocket : IDisposable, IPolled
         using CancellationTokenRegistration wake =
             token.UnsafeRegister(static readable => ((AsyncSignal)readable!).Set(), _readable);
         LoopMeter? loop = Claim(ref _receiveLoop);
+        (int expected, _expected) = (_expected, 0);
         Interlocked.Increment(ref _operations);
         try
         {
             while (true)
             {
-                ValueTask ready = _readable.WaitAsync();
-                if (ready.IsCompleted && RunQueue.IsTurnOver)
+                if (!_readable.TryTake())
+                {
+                    _watermark.BeginWait(expected);
+                    await _readable.WaitAsync();
+                    _watermark.EndWait();
+                }
+                else if (RunQueue.IsTurnOver)
+                {
                     await Task.Yield();
-                await ready;
+                }
+
                 loop?.Claim();
                 if (TryReceive(into.Span, token) is { } count)
                     return count;

@@ -13,6 +13,8 @@ internal sealed class PolledStream(PolledSocket socket) : DuplexStream
     private readonly List<ArraySegment<byte>> _segment = [default];
     private volatile bool _isDisposed;
 
+    public override void Expect(int bytes) => socket.Expect(bytes);
+
     [AsyncMethodBuilder(typeof(PooledTaskBuilder<>))]
     public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken token = default)
     {

@@ -68,7 +68,13 @@ public sealed class StreamPeerConnection(IPeerConnection inner, Func<Stream, Can
                     PeerConnectionError.Protocol, $"{Remote}: invalid frame size {length}");
 
             body = SharedBuffer.Rent((int)BitOperations.RoundUpToPowerOf2((uint)Math.Max(length, 1)));
-            await stream.ReadExactlyAsync(body.Memory[..length], token);
+            for (int filled = 0; filled < length;)
+            {
+                stream.Expect(length - filled);
+                int count = await stream.ReadAsync(body.Memory[filled..length], token);
+                filled += count > 0 ? count : throw new EndOfStreamException("closed in the middle of a frame");
+            }
+
             var frame = new ReceivedFrame((PeerFrameKind)(byte)rest, body, (int)(rest >> 8), length);
             body = null;
             return frame;

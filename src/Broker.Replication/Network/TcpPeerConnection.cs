@@ -136,6 +136,7 @@ internal sealed class TcpPeerConnection(PolledSocket socket, string remote) : IP
             _from += filled;
             while (filled < length)
             {
+                socket.Expect(length - filled);
                 int count = await socket.ReceiveAsync(body.Memory[filled..length], token);
                 if (count == 0)
                     throw Cut();

@@ -35,11 +35,16 @@ internal sealed class TlsRecordBuffer(Stream transport, Func<bool> hasUnreadData
     /// </summary>
     public int Wanted { get; set; }
 
+    /// <summary>How many decrypted bytes the current reader knows to follow.</summary>
+    public int Expected { get; set; }
+
     public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken token = default)
     {
         if (_input is not null)
             return ValueTask.FromResult(TakeInput(_input, buffer.Span));
 
+        // TLS reads only when it has returned all complete records, and no record is shorter than its content.
+        (transport as DuplexStream)?.Expect(Expected - MaxRecordBytes);
         int ahead = Math.Min(Wanted - MaxRecordBytes, MaxReadBytes);
         return !buffer.IsEmpty && ahead > buffer.Length && hasUnreadData()
             ? ReadAheadAsync(buffer, ahead, token)

@@ -16,6 +16,11 @@ public interface IClientTransport : IDisposable
     /// <remarks>Only while no receive is running.</remarks>
     bool IsClosed => false;
 
+    /// <summary>Announces that at least this many bytes will follow, so that the next receive wakes less.</summary>
+    void Expect(int bytes)
+    {
+    }
+
     /// <summary>Receives at least one byte, or 0 at the end of what the client sent.</summary>
     /// <exception cref="ClientLostException">The connection is broken or aborted.</exception>
     ValueTask<int> ReceiveAsync(Memory<byte> into);

@@ -49,6 +49,8 @@ public sealed class SocketTransport : IClientTransport
         }
     }
 
+    public void Expect(int bytes) => _polled.Expect(bytes);
+
     [AsyncMethodBuilder(typeof(PooledTaskBuilder<>))]
     public async ValueTask<int> ReceiveAsync(Memory<byte> into)
     {

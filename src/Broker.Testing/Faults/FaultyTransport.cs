@@ -19,6 +19,8 @@ internal sealed class FaultyTransport(IClientTransport inner, ActiveFaults fault
 
     public bool HasUnreadData => inner.HasUnreadData;
 
+    public void Expect(int bytes) => inner.Expect(bytes);
+
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     public async ValueTask<int> ReceiveAsync(Memory<byte> into)
     {

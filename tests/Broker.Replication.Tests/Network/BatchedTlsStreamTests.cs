@@ -105,6 +105,50 @@ public sealed class BatchedTlsStreamTests : IAsyncLifetime
         Assert.InRange(_in.LargestRead, 1, 32 << 10);
     }
 
+    // A read that returns one byte makes the receiver wait at every possible position of the frame.
+    [Theory]
+    [InlineData(16 << 10, 1)]
+    [InlineData(16 << 10, 30_000)]
+    [InlineData(5000, 1)]
+    [InlineData(3, 50)]
+    [InlineData(3, 30_000)]
+    public async Task However_a_frame_is_split_no_read_expects_more_than_its_rest(int recordBytes, int maxPerRead)
+    {
+        byte[] sent = RandomBytes(70_000);
+        var wire = new MemoryStream();
+        _out.Redirect(wire);
+        _in.Redirect(wire);
+        foreach (byte[] record in sent.Chunk(recordBytes))
+            await _sender.WriteAsync(record, Token);
+        wire.Position = 0;
+        var random = new Random(recordBytes);
+        _in.NextReadLimit = () => 1 + random.Next(maxPerRead);
+
+        byte[] received = new byte[sent.Length];
+        await ReceiveAsync(received.AsMemory(0, 4));
+        for (int at = 4; at < received.Length;)
+        {
+            _receiver.Expect(received.Length - at);
+            at += await _receiver.ReadAsync(received.AsMemory(at), Token);
+        }
+
+        Assert.Equal(sent, received);
+        Assert.Equal(0, _in.LargestExcess);
+        Assert.True(_in.LargestExpected >= ReceiveWatermark.Min);
+    }
+
+    [Fact]
+    public async Task An_expectation_ends_with_its_read()
+    {
+        MemoryStream wire = await RecordAsync([RandomBytes(100_000)]);
+        _receiver.Expect(100_000);
+        int first = await _receiver.ReadAsync(new byte[10], Token);
+        await ReceiveAsync(new byte[100_000 - first]);
+
+        Assert.Equal(0, await _receiver.ReadAsync(new byte[Mebibyte], Token));
+        Assert.Equal((wire.Length, 0L), (wire.Position, _in.LargestExcess));
+    }
+
     [Fact]
     public async Task A_changed_byte_fails_the_read()
     {
@@ -206,6 +250,20 @@ public sealed class BatchedTlsStreamTests : IAsyncLifetime
 
         public int LargestWrite { get; private set; }
 
+        public int LargestExpected { get; private set; }
+
+        /// <summary>By how much a read expected more than the memory still had.</summary>
+        public long LargestExcess { get; private set; }
+
+        public Func<int> NextReadLimit { get; set; } = () => int.MaxValue;
+
+        public override void Expect(int bytes)
+        {
+            LargestExpected = Math.Max(LargestExpected, bytes);
+            if (_target is MemoryStream memory)
+                LargestExcess = Math.Max(LargestExcess, bytes - (memory.Length - memory.Position));
+        }
+
         public bool HasUnreadData() =>
             _target is MemoryStream memory ? memory.Position < memory.Length : _socket.HasUnreadData;
 
@@ -215,7 +273,7 @@ public sealed class BatchedTlsStreamTests : IAsyncLifetime
         {
             Calls += buffer.IsEmpty ? 0 : 1;
             LargestRead = Math.Max(LargestRead, buffer.Length);
-            return _target.ReadAsync(buffer, token);
+            return _target.ReadAsync(buffer[..Math.Min(buffer.Length, NextReadLimit())], token);
         }
 
         public override ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken token = default)

@@ -138,6 +138,7 @@ internal sealed class FrameReader
             _from += got;
             while (got < length)
             {
+                _transport.Expect(length - got);
                 int received = await _transport.ReceiveAsync(frame.Memory[got..]);
                 if (received == 0)
                     throw ClientLostException.MidRequest();

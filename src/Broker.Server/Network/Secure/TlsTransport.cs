@@ -47,6 +47,8 @@ internal sealed class TlsTransport(IClientTransport inner, ListenerSecurity list
         return principal;
     }
 
+    public void Expect(int bytes) => _stream!.Expect(bytes);
+
     [AsyncMethodBuilder(typeof(PooledTaskBuilder<>))]
     public async ValueTask<int> ReceiveAsync(Memory<byte> into)
     {

@@ -9,6 +9,8 @@ internal sealed class TransportStream(IClientTransport transport) : DuplexStream
 {
     private readonly List<ArraySegment<byte>> _segment = [default];
 
+    public override void Expect(int bytes) => transport.Expect(bytes);
+
     public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken token = default) =>
         transport.ReceiveAsync(buffer);
 
