@@ -60,8 +60,6 @@ internal static partial class UnknownSettings
             "Save the certificates in a PEM file, and set ssl.truststore.location instead.",
         _ when key.Split('.') is [.., "ssl", "keystore", "key"] or [.., "ssl", "keystore", "certificate", "chain"] =>
             "Save the key and its certificates in one PEM file, and set ssl.keystore.location instead.",
-        _ when key.EndsWith("ssl.cipher.suites", StringComparison.Ordinal) =>
-            "The operating system's TLS policy selects the cipher suites; remove it.",
         _ when key.EndsWith("callback.handler.class", StringComparison.Ordinal) =>
             "Plugins cannot be loaded; remove it, and use 'broker user set' or the sasl.oauthbearer.* settings.",
         _ when key.EndsWith("principal.builder.class", StringComparison.Ordinal) =>
@@ -86,7 +84,7 @@ internal static partial class UnknownSettings
         + @"|oauthbearer\.(secured\.)?OAuthBearerValidatorCallbackHandler)$")]
     private static partial Regex KafkaDefaultClass();
 
-    [GeneratedRegex(@"(\.class(\.name)?|ssl\.cipher\.suites|\.secret\.key)$")]
+    [GeneratedRegex(@"(\.class(\.name)?|\.secret\.key)$")]
     private static partial Regex UnsetByDefault();
 
     [GeneratedRegex(@"^[\w-]+(\.[\w-]+)+$")]

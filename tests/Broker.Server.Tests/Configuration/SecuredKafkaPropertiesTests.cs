@@ -114,13 +114,27 @@ public sealed class SecuredKafkaPropertiesTests
     }
 
     [Fact]
+    public void Cipher_suites_must_fit_an_enabled_version()
+    {
+        const string Lines =
+            """
+            ssl.enabled.protocols=TLSv1.2
+            ssl.cipher.suites=TLS_AES_256_GCM_SHA384
+            """;
+
+        Assert.Contains(
+            "ssl.cipher.suites: no suite belongs to a version in ssl.enabled.protocols",
+            Assert.Throws<ConfigurationException>(() => Load(Plain + Tls + Lines)).Message);
+    }
+
+    [Fact]
     public void One_run_lists_every_key_to_change()
     {
         _files["/k.jks"] = [0xFE, 0xED, 0xFE, 0xED, 0];
         const string Lines =
             """
             ssl.truststore.location=
-            ssl.cipher.suites=TLS_AES_256_GCM_SHA384
+            ssl.cipher.suites=TLS_RSA_WITH_3DES_EDE_CBC_SHA
             principal.builder.class=com.example.Builder
             sasl.enabled.mechanisms=GSSAPI
             log.dirs=/a,/b

@@ -1,3 +1,4 @@
+using System.Net.Security;
 using System.Security.Authentication;
 using Broker.Model;
 
@@ -106,6 +107,9 @@ internal sealed class EndpointTlsOptions
     public ClientAuth ClientAuth { get; init; }
 
     public SslProtocols Protocols { get; init; }
+
+    /// <summary>In order of preference; empty for those of the operating system.</summary>
+    public IReadOnlyList<TlsCipherSuite> CipherSuites { get; init; } = [];
 
     public required PrincipalRules Rules { get; init; }
 

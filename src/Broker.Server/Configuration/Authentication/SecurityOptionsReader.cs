@@ -113,11 +113,24 @@ internal sealed class SecurityOptionsReader(SettingValues values, List<string> e
         Issuers = Text(Truststore, name),
         TruststorePassword = Text(TruststorePassword, name),
         ClientAuth = clientAuth,
-        Protocols = Get(TlsVersions, name).Aggregate(
-            SslProtocols.None, (all, each) => all | (each == "TLSv1.2" ? SslProtocols.Tls12 : SslProtocols.Tls13)),
+        Protocols = ReadTlsVersions(name),
+        CipherSuites = Get(Ciphers, name),
         Rules = Get(MappingRules, name),
         PrefixesUser = values.Get(PrincipalPrefixes),
     };
+
+    private SslProtocols ReadTlsVersions(string name)
+    {
+        SslProtocols enabled = Get(TlsVersions, name).Aggregate(
+            SslProtocols.None, (all, each) => all | (each == "TLSv1.2" ? SslProtocols.Tls12 : SslProtocols.Tls13));
+        SslProtocols usable = CipherSuites.Restrict(enabled, Get(Ciphers, name));
+        string key = OverrideOf(Ciphers, name) ?? Ciphers.Key;
+        if (usable == SslProtocols.None)
+            errors.Add($"{key}: no suite belongs to a version in {TlsVersions.Key} on '{name}'; add one.");
+        else if (OperatingSystem.IsWindows() && Get(Ciphers, name).Count > 0)
+            errors.Add($"{key}: on Windows, the system's TLS policy selects the cipher suites; remove it.");
+        return usable;
+    }
 
     private TokenOptions ReadTokens()
     {

@@ -1,3 +1,4 @@
+using System.Net.Security;
 using Broker.Model;
 using static Broker.Server.Configuration.SettingRole;
 
@@ -55,6 +56,12 @@ internal static class SecuritySettings
 
     public static readonly Setting<IReadOnlyList<string>> TlsVersions = SettingKind.Names(
         "ssl.enabled.protocols", "TLSv1.2,TLSv1.3", ["TLSv1.2", "TLSv1.3"], "The accepted TLS versions.")
+        .Declare(Table, Local);
+
+    public static readonly Setting<IReadOnlyList<TlsCipherSuite>> Ciphers = new Setting<IReadOnlyList<TlsCipherSuite>>(
+        "ssl.cipher.suites", "", CipherSuites.Allowed,
+        "The accepted cipher suites, in order of preference; empty: those of the operating system. Not on Windows.",
+        CipherSuites.Parse)
         .Declare(Table, Local);
 
     public static readonly Setting<PrincipalRules> MappingRules = new Setting<PrincipalRules>(
@@ -190,7 +197,7 @@ internal static class SecuritySettings
     private static readonly SettingDefinition[] PerListener =
     [
         Keystore, KeyFile, KeystorePassword, KeyPassword, KeystoreType,
-        Truststore, TruststorePassword, TruststoreType, ClientCertificates, TlsVersions, MappingRules,
+        Truststore, TruststorePassword, TruststoreType, ClientCertificates, TlsVersions, Ciphers, MappingRules,
         Mechanisms, MaxSession, HandshakeTimeout, FailureDelay, HandshakeBytes,
     ];
 

@@ -19,6 +19,9 @@ internal sealed class TlsEndpoint(string name, EndpointTlsOptions options, Certi
     /// <summary>Each port has its own, so that a flood of clients does not delay the handshakes of brokers.</summary>
     private readonly Turns _handshakeTurns = new(Math.Max(1, Environment.ProcessorCount / 2));
 
+    private readonly CipherSuitesPolicy? _cipherSuites =
+        options.CipherSuites.Count == 0 || OperatingSystem.IsWindows() ? null : new(options.CipherSuites);
+
     private long _handshakes;
 
     public string Name => name;
@@ -82,6 +85,7 @@ internal sealed class TlsEndpoint(string name, EndpointTlsOptions options, Certi
             CertificateChainPolicy = certificates.Trust,
             ClientCertificateRequired = options.ClientAuth != ClientAuth.None,
             EnabledSslProtocols = options.Protocols,
+            CipherSuitesPolicy = _cipherSuites,
             AllowTlsResume = false,
             RemoteCertificateValidationCallback = Validator(null, reject),
         };
@@ -96,6 +100,7 @@ internal sealed class TlsEndpoint(string name, EndpointTlsOptions options, Certi
             ClientCertificateContext = certificates.Identity,
             CertificateChainPolicy = certificates.Trust,
             EnabledSslProtocols = options.Protocols,
+            CipherSuitesPolicy = _cipherSuites,
             AllowTlsResume = false,
             RemoteCertificateValidationCallback = Validator(host, reject),
         };

@@ -104,6 +104,29 @@ public sealed class TlsListenerTests(SecureBroker broker) : IClassFixture<Secure
         Assert.Empty(await client.Users.ListAsync(token: Token));
     }
 
+    [Theory]
+    [InlineData("TLS_AES_128_GCM_SHA256,TLS_AES_256_GCM_SHA384", TlsCipherSuite.TLS_AES_128_GCM_SHA256)]
+    [InlineData("TLS_AES_256_GCM_SHA384, TLS_AES_128_GCM_SHA256", TlsCipherSuite.TLS_AES_256_GCM_SHA384)]
+    [InlineData("TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256", TlsCipherSuite.TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256)]
+    public async Task The_first_configured_cipher_suite_is_used(string suites, TlsCipherSuite expected)
+    {
+        Assert.SkipUnless(OperatingSystem.IsLinux(), "The operating system selects the cipher suites.");
+        var options = new TestClusterOptions { Brokers = 2, Settings = { ["ssl.cipher.suites"] = suites } };
+        await using TestCluster cluster = await TestCluster.StartSecureAsync(options, Token);
+        using var client = new TcpClient();
+        await client.ConnectAsync(IPEndPoint.Parse(cluster.BootstrapServers.Split(',')[0]), Token);
+        await using var tls = new SslStream(client.GetStream());
+        await tls.AuthenticateAsClientAsync(
+            new SslClientAuthenticationOptions
+            {
+                TargetHost = "127.0.0.1",
+                CertificateChainPolicy = Certificates.LoadTrust(cluster.Security!.Authority.CertificateFile, null),
+            },
+            Token);
+
+        Assert.Equal(expected, tls.NegotiatedCipherSuite);
+    }
+
     [Fact]
     public async Task Http_is_served_over_tls()
     {
