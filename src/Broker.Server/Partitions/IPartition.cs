@@ -47,6 +47,9 @@ public interface IPartition
     /// </summary>
     ValueTask<FetchOutcome> ReadAsync(FetchPosition position, int maxBytes, bool atLeastOne, LogSlices into);
 
+    /// <summary>Counts the changes that wake waiters, also while there are none. Read it before the state.</summary>
+    long Changes { get; }
+
     /// <summary>
     /// Wakes the waiter once, when the high watermark or log start advances or leadership changes. Register before
     /// reading the state, so that no change is missed.

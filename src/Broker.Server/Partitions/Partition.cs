@@ -331,6 +331,8 @@ internal sealed class Partition : IReplicaStateMachine, IPartition
             ? _reads.ReadAsync(replica, position, maxBytes, atLeastOne, into)
             : ValueTask.FromResult(PartitionReads.Refuse(PartitionFault.NotLeader));
 
+    public long Changes => _waiters.Changes;
+
     public void Watch(PartitionWaiter waiter) => _waiters.Add(waiter);
 
     public void Unwatch(PartitionWaiter waiter) => _waiters.Remove(waiter);

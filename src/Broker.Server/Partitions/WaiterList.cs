@@ -7,6 +7,10 @@ internal sealed class WaiterList
     private List<PartitionWaiter> _waiters = [];
     private List<PartitionWaiter>? _spare = [];
     private volatile bool _any;
+    private long _changes;
+
+    /// <summary>How often <see cref="WakeAll"/> was called. It rises before any waiter is woken.</summary>
+    public long Changes => Volatile.Read(ref _changes);
 
     public void Add(PartitionWaiter waiter)
     {
@@ -34,7 +38,7 @@ internal sealed class WaiterList
     public void WakeAll()
     {
         // A waiter that registers after this check is certain to see the change when it reads the state.
-        Interlocked.MemoryBarrier();
+        Interlocked.Increment(ref _changes);
         if (!_any)
             return;
 

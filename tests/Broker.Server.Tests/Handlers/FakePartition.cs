@@ -12,6 +12,7 @@ internal sealed class FakePartition(PartitionId id) : IPartition
     private readonly Lock _gate = new();
     private readonly List<LogEntry> _entries = [];
     private readonly HashSet<PartitionWaiter> _waiters = [];
+    private long _changes;
 
     public PartitionId Id => id;
 
@@ -77,6 +78,8 @@ internal sealed class FakePartition(PartitionId id) : IPartition
                 return new Offset(_entries.Count);
         }
     }
+
+    public long Changes => Volatile.Read(ref _changes);
 
     public int Waiters
     {
@@ -205,6 +208,7 @@ internal sealed class FakePartition(PartitionId id) : IPartition
 
     private PartitionWaiter[] TakeWaiters()
     {
+        Interlocked.Increment(ref _changes);
         PartitionWaiter[] waiters = [.. _waiters];
         _waiters.Clear();
         return waiters;

@@ -115,7 +115,7 @@ public sealed class FetchHandlerTests : IDisposable
         FetchResponse.PartitionData data = One(await _bench.AskAsync(request, 12));
         Assert.Equal((ErrorCode.None, 0), (data.ErrorCode, data.Records.Length));
         Assert.False(data.Records.IsNull);
-        Assert.InRange(_partition.Reads, 2, 4);
+        Assert.Equal(1, _partition.Reads);
     }
 
     [Fact]

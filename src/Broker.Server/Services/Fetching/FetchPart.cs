@@ -44,6 +44,17 @@ internal sealed class FetchPart(MemoryBudget budget)
     /// <summary>Its session has watched it since before the read, and only a wake-up can change its result.</summary>
     public bool IsWatched { get; set; }
 
+    /// <summary>
+    /// The replica's <see cref="IPartition.Changes"/> before the first read; null if it did not lead. What a follower
+    /// may serve also changes with time.
+    /// </summary>
+    public long? LeaderChanges { get; set; }
+
+    public bool WasRead { get; set; }
+
+    /// <summary>Whether another read would find nothing again.</summary>
+    public bool IsUnchanged => WasRead && LeaderChanges == Partition?.Changes && IsCaughtUp;
+
     /// <summary>Whether the last read found nothing to return, to report or to retry.</summary>
     public bool IsCaughtUp => Error == ErrorCode.None && Slices.Bytes == 0 && !IsFull && MaxBytes > 0
         && Outcome is { Fault: PartitionFault.None, Diverging: null, IsRemote: false };
@@ -68,7 +79,7 @@ internal sealed class FetchPart(MemoryBudget budget)
     public void Ask(in FetchKey key, in FetchPosition position, int maxBytes, SessionPartition? remembered = null)
     {
         (Key, Position, MaxBytes, Remembered) = (key, position, maxBytes, remembered);
-        (IsTold, IsWatched, Preferred) = (true, false, BrokerId.None);
+        (IsTold, IsWatched, WasRead, LeaderChanges, Preferred) = (true, false, false, null, BrokerId.None);
     }
 
     /// <summary>Lets this replica serve the fetch even if it is a follower.</summary>

@@ -46,7 +46,8 @@ internal sealed class FetchRound(FetchRoundPool pool, ResponseMemory memory) : I
     }
 
     /// <summary>
-    /// Reads all partitions again. Returns true if there are enough bytes, or a result that cannot wait.
+    /// Reads all partitions, except those that had nothing to return and have not changed since. Returns true if there
+    /// are enough bytes, or a result that cannot wait.
     /// </summary>
     [AsyncMethodBuilder(typeof(PooledTaskBuilder<>))]
     public async ValueTask<bool> ReadAsync(int minBytes, int maxBytes)
@@ -60,8 +61,15 @@ internal sealed class FetchRound(FetchRoundPool pool, ResponseMemory memory) : I
         for (int i = 0; i < Count; i++)
         {
             FetchPart part = _parts[i];
+            if (part.Partition is not null && part.IsUnchanged)
+            {
+                canGrow = true;
+                continue;
+            }
+
             if (part.Partition is not null)
             {
+                part.WasRead = true;
                 bool reads = part.Preferred == BrokerId.None && !IsThrottled && wasted < MaxWastedReads;
                 int most = reads ? (int)Math.Clamp(room - total, 0, part.MaxBytes) : 0;
 

@@ -69,6 +69,8 @@ internal sealed class FetchService(
             IPartition? partition = null;
             part.Error = topic is null ? error : finder.Find(topic, part.Index, out partition);
             (part.Topic, part.Partition) = (topic, partition);
+            long? changes = partition?.Changes;
+            (part.LeaderChanges, part.WasRead) = (partition?.Leader.Leader == cluster.Self ? changes : null, false);
         }
 
         if (_selector.Heeds(rack))
@@ -93,10 +95,12 @@ internal sealed class FetchService(
         using IDisposable? watch = round.AclVersion is null ? null : finder.Authorizer.Watch(call, wait.Wake);
         try
         {
-            while (true)
+            for (bool isWoken = false; ;)
             {
+                // The read after a wake-up usually ends the fetch, so the watches are renewed only if it does not.
                 beforeRead?.Invoke();
-                round.Watch(wait);
+                if (!isWoken)
+                    round.Watch(wait);
                 bool isComplete = await ReadAsync(round, minBytes, maxBytes);
                 if (RefuseRevoked(call, round, wait) || isComplete || wait.IsOver)
                     return;
@@ -105,9 +109,11 @@ internal sealed class FetchService(
                 round.ReleaseRecords();
                 if (round.IsThrottled)
                     await Task.Delay(MemoryRetry, deadlines.Time, CancellationToken.None);
-                else
+                else if (!isWoken)
                     await wait.WaitAsync();
-                round.Unwatch(wait);
+                isWoken = !isWoken && !round.IsThrottled && minBytes <= 1;
+                if (!isWoken)
+                    round.Unwatch(wait);
                 if (minBytes > 1 && !wait.IsOver)
                     await Task.Delay(LookAgain, deadlines.Time, CancellationToken.None);
             }

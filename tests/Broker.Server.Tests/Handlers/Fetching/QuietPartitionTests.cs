@@ -7,7 +7,7 @@ using Xunit;
 
 namespace Broker.Server.Tests.Handlers.Fetching;
 
-/// <summary>A fetch session reads only the partitions that have changed, and misses no change.</summary>
+/// <summary>A fetch reads only the partitions that have changed, and misses no change.</summary>
 public sealed class QuietPartitionTests : IDisposable
 {
     private const int Forever = int.MaxValue;
@@ -42,6 +42,34 @@ public sealed class QuietPartitionTests : IDisposable
         }
 
         Assert.Equal(before, Reads - _partitions[7].Reads);
+    }
+
+    [Fact]
+    public async Task Without_a_session_only_the_changed_partitions_are_read_again()
+    {
+        Task<FetchResponse> waiting = FetchAsync(Full(Forever));
+
+        // This wake-up finds nothing, and must not end the watch.
+        int reads = _partitions[7].Reads;
+        _partitions[7].Become(PartitionFault.None);
+        await Eventually.HoldsAsync(() => _partitions[7].Reads > reads && _partitions[7].Waiters == 1);
+        _partitions[7].Append(50);
+
+        Assert.Equal(50, (await waiting).Responses[0].Partitions[7].Records.Length);
+        Assert.Equal(99, Reads - _partitions[7].Reads);
+        Assert.All(_partitions, each => Assert.Equal(0, each.Waiters));
+    }
+
+    [Fact]
+    public async Task Without_a_session_a_record_before_the_watch_is_not_missed()
+    {
+        _partitions[99].AfterRead = () =>
+        {
+            _partitions[99].AfterRead = null;
+            _partitions[3].Append(50);
+        };
+
+        Assert.Equal(50, (await FetchAsync(Full(Forever))).Responses[0].Partitions[3].Records.Length);
     }
 
     [Theory]
@@ -165,11 +193,16 @@ public sealed class QuietPartitionTests : IDisposable
 
     private async Task OpenAsync()
     {
-        FetchRequest request = Next(0, 0, 0);
+        _session = (await FetchAsync(Full(0))).SessionId;
+        await FetchAsync(Next(0));
+    }
+
+    private FetchRequest Full(int maxWaitMs)
+    {
+        FetchRequest request = Next(maxWaitMs, 0, 0);
         for (int i = 1; i < _partitions.Length; i++)
             request.Topics[0].Partitions.Add(new() { Partition = i, PartitionMaxBytes = 1000 });
-        _session = (await FetchAsync(request)).SessionId;
-        await FetchAsync(Next(0));
+        return request;
     }
 
     private Task<FetchResponse> FetchAsync(FetchRequest request) => _bench.AskAsync(request, 16);
