@@ -13,7 +13,7 @@ namespace Broker.Replication;
 
 /// <summary>
 /// Tracks whether a group's disks are full, and which replicas may lead then. The local replica is full while its last
-/// write was refused or the broker's disk is short of space. OWNER only.
+/// write or snapshot was refused, or the broker's disk is short of space. OWNER only.
 /// </summary>
 internal sealed class GroupDiskSpace(
     RaftCore core, DiskReserve reserve, LeaderlessTime leaderless, PeerHeartbeats beats)
@@ -21,6 +21,7 @@ internal sealed class GroupDiskSpace(
     private readonly List<BrokerId> _fullPeers = [];
     private readonly List<BrokerId> _roomyPeers = [];
     private bool _refusedWrite;
+    private bool _refusedSnapshot;
     private bool _mustNotLead;
     private bool _needsFullFollower;
 
@@ -75,9 +76,19 @@ internal sealed class GroupDiskSpace(
     }
 
     /// <summary>Records the result of a write round. Returns whether <see cref="IsFull"/> changed.</summary>
-    public bool Report(bool isFull)
+    public bool Report(bool isFull, bool hasWritten)
     {
         _refusedWrite = isFull;
+
+        // A replica that appends again no longer needs the snapshot.
+        _refusedSnapshot &= !hasWritten;
+        return Judge();
+    }
+
+    /// <summary>Records whether the leader's snapshot fitted. Returns whether <see cref="IsFull"/> changed.</summary>
+    public bool ReportSnapshot(bool isFull)
+    {
+        _refusedSnapshot = isFull;
         return Judge();
     }
 
@@ -96,7 +107,7 @@ internal sealed class GroupDiskSpace(
     private bool Judge()
     {
         bool was = IsFull;
-        IsFull = _refusedWrite || reserve.IsShort;
+        IsFull = _refusedWrite || _refusedSnapshot || reserve.IsShort;
         CheckFollowers();
         bool mustNotLead = IsFull
             && (core.Role == RaftRole.Leader ? SomebodyElseCould() : !leaderless.IsLong);

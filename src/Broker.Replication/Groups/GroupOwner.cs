@@ -262,8 +262,13 @@ internal sealed partial class GroupOwner
 
     public void BaseCame(in FetchedSnapshot received)
     {
-        if (!_stopped)
-            _beginningAnew.Came(received);
+        if (_stopped)
+            return;
+
+        // Only the end of staging shows whether the disk has space.
+        if ((received.IsWhole || received.IsDiskFull) && _room.ReportSnapshot(received.IsDiskFull))
+            RoomChanged();
+        _beginningAnew.Came(received);
     }
 
     public LogIndex CleanPoint() => _stopped ? LogIndex.Zero : LogStarts.CleanPoint;
@@ -370,7 +375,7 @@ internal sealed partial class GroupOwner
             _core.Persisted(report.Index, report.Term);
         }
 
-        if (_room.Report(report.IsFull))
+        if (_room.Report(report.IsFull, hasWritten: report.Bytes > 0))
             RoomChanged(report.Failure);
         _checkpoints.Written(report.Bytes);
         _sender.Written(report.Bytes);

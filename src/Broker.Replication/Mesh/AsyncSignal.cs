@@ -24,6 +24,17 @@ internal sealed class AsyncSignal
         _completion.SetResult(true);
     }
 
+    /// <summary>Consumes the signal if it is set. Only for the waiter, between its waits.</summary>
+    public bool TryTake()
+    {
+        lock (_gate)
+        {
+            bool was = _signalled;
+            _signalled = false;
+            return was;
+        }
+    }
+
     /// <summary>One waiter at a time.</summary>
     public ValueTask WaitAsync()
     {

@@ -9,7 +9,7 @@ namespace Broker.Replication;
 // 1. The leader repeatedly notifies the replica that it needs a snapshot (Ready.BeginAnew).
 // 2. The replica requests the leader's log start and applied state. A few groups do this at a time.
 // 3. If the log is compacted, it fetches the compacted segments in chunks, which the leader's CatchUpLane reads.
-// 4. It stops acknowledging entries, and stores the snapshot beside its log (SnapshotInstaller, SnapshotFile).
+// 4. It writes the snapshot beside its log, stops acknowledging entries, and commits the file (SnapshotInstaller).
 // 5. The broker reopens it, as after corruption, and its log starts after the snapshot.
 // 6. It catches up like any lagging follower: from disk, throttled, on the bulk lane (CatchUpLane).
 //
@@ -85,41 +85,55 @@ internal sealed class Rebuilds
             // The broker is stopping.
         }
 
-        var received = new FetchedSnapshot(found, leader, IsWhole: found?.Segments.IsEmpty ?? true);
+        var received = new FetchedSnapshot(found, leader, IsWhole: false);
         owner.Replica.Tell(told => told.BaseCame(received));
     }
 
-    /// <summary>Fetches a snapshot's compacted segments, and posts the result to the owner exactly once.</summary>
+    /// <summary>Stages a snapshot and its compacted segments, and posts the result to the owner exactly once.</summary>
     public async Task FetchAsync(GroupOwner owner, BrokerId from, LogBase begin)
     {
-        bool isWhole = false;
+        (bool isWhole, bool isDiskFull) = (false, false);
         try
         {
-            await _fetches.EnterAsync(_ended.Token);
-            try
-            {
-                isWhole = await FetchAllAsync(owner, from, begin);
-            }
-            finally
-            {
-                _fetches.Leave();
-            }
+            isWhole = (begin.Segments.IsEmpty || await FetchInTurnAsync(owner, from, begin))
+                && await owner.Lane.RunAsync(() => TryPrepare(owner, begin));
         }
         catch (OperationCanceledException)
         {
             // The broker is stopping.
         }
+        catch (StorageFullException)
+        {
+            isDiskFull = true;
+        }
         catch (StorageException failure) when (failure is not FlushFailedException)
         {
             _log.BaseRefused(owner.Id, failure.Message);
         }
+        catch (Exception failure) when (GroupOwner.IsUnexpected(failure))
+        {
+            owner.Fail(failure);
+        }
 
         // After a failure, the fetched chunks are kept for the retry that the leader soon triggers.
-        var received = new FetchedSnapshot(isWhole ? begin : null, from, isWhole);
+        var received = new FetchedSnapshot(isWhole ? begin : null, from, isWhole, isDiskFull);
         owner.Replica.Tell(told => told.BaseCame(received));
     }
 
     public void End() => _ended.Cancel();
+
+    private async Task<bool> FetchInTurnAsync(GroupOwner owner, BrokerId from, LogBase begin)
+    {
+        await _fetches.EnterAsync(_ended.Token);
+        try
+        {
+            return await FetchAllAsync(owner, from, begin);
+        }
+        finally
+        {
+            _fetches.Leave();
+        }
+    }
 
     private async Task<bool> FetchAllAsync(GroupOwner owner, BrokerId from, LogBase begin)
     {
@@ -142,6 +156,15 @@ internal sealed class Rebuilds
             }
         }
 
+        return true;
+    }
+
+    // DISK.
+    private static bool TryPrepare(GroupOwner owner, LogBase begin)
+    {
+        if (owner.IsClosed)
+            return false;
+        owner.Log.Log.PrepareSnapshot(begin);
         return true;
     }
 

@@ -7,7 +7,7 @@ namespace Broker.Replication;
 /// <summary>
 /// Installs the leader's snapshot when the leader no longer has the entries that this replica lacks. If only the
 /// checkpoint was lost, it replaces the checkpoint and keeps the log. OWNER only.
-/// States: idle → requesting → fetching, if the snapshot has compacted segments → storing the snapshot or checkpoint →
+/// States: idle → requesting → staging the snapshot and its compacted segments → storing the snapshot or checkpoint →
 /// done, when the replica must be reopened. A failed or unneeded request returns to idle. The replica is unaffected
 /// until the snapshot is stored.
 /// </summary>

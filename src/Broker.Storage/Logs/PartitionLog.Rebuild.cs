@@ -55,6 +55,9 @@ public sealed partial class PartitionLog
     /// <summary>DISK. Discards the received part of a snapshot's segment that cannot be completed.</summary>
     public void Unstage(BaseSegment segment) => _staged.Drop(segment);
 
+    /// <summary>DISK. Takes the space for <see cref="BeginAnewFrom"/>, and leaves the log unchanged.</summary>
+    public void PrepareSnapshot(LogBase begin) => _base.Prepare(begin);
+
     /// <summary>
     /// DISK. Stores a snapshot, which replaces the log when it is next opened. Durable on return. All its segments must
     /// be staged. The caller ensures that later appends to this log count towards no majority, and that the snapshot

@@ -19,7 +19,22 @@ internal sealed class SnapshotFile(LogResources resources, LogFiles files, Stage
 
     private readonly IFileSystem _fileSystem = resources.FileSystem;
 
+    private LogBase? _prepared;
+
     private string FilePath => Path.Combine(files.Directory, Name);
+
+    private string FreshPath => FilePath + ".new";
+
+    /// <summary>Takes the disk space that <see cref="Write"/> needs. It has no effect on the log.</summary>
+    public void Prepare(LogBase begin)
+    {
+        _prepared = null;
+        using IFile file = _fileSystem.Open(FreshPath, FileMode.OpenOrCreate);
+        file.SetLength(0);
+        file.Write(begin.ToBytes(), 0);
+        file.FlushWithMetadata();
+        _prepared = begin;
+    }
 
     /// <summary>
     /// Durable on return. The replica must stop counting towards a majority before this call, because entries that it
@@ -27,15 +42,10 @@ internal sealed class SnapshotFile(LogResources resources, LogFiles files, Stage
     /// </summary>
     public void Write(LogBase begin)
     {
-        string fresh = FilePath + ".new";
-        using (IFile file = _fileSystem.Open(fresh, FileMode.OpenOrCreate))
-        {
-            file.SetLength(0);
-            file.Write(begin.ToBytes(), 0);
-            file.FlushWithMetadata();
-        }
-
-        _fileSystem.Rename(fresh, FilePath);
+        if (!ReferenceEquals(_prepared, begin))
+            Prepare(begin);
+        _prepared = null;
+        _fileSystem.Rename(FreshPath, FilePath);
         files.FlushDirectory();
     }
 

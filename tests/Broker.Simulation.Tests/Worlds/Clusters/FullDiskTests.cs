@@ -19,6 +19,7 @@ public sealed class FullDiskTests
         WorldOptions.Moving with { HasNemesis = false, HasMoves = false, HasLosses = true };
 
     [Theory]
+    [InlineData(0)]
     [InlineData(1)]
     [InlineData(200)]
     [InlineData(1000)]
