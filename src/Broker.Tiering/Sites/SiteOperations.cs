@@ -22,6 +22,9 @@ internal sealed class SiteOperations(IObjectStore store, TimeProvider time, Rand
     /// <summary>A running site decides on a request within this time.</summary>
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(60);
 
+    /// <summary>Standby hosts that have just started test and report their links within this time.</summary>
+    private static readonly TimeSpan LinkTestTimeout = TimeSpan.FromSeconds(20);
+
     /// <summary>Most promotions are confirmed sooner.</summary>
     private static readonly TimeSpan ConfirmationNotice = TimeSpan.FromSeconds(20);
 
@@ -51,7 +54,7 @@ internal sealed class SiteOperations(IObjectStore store, TimeProvider time, Rand
     /// <summary>Returns once the site is active. Continues a change to that site that has begun.</summary>
     public async Task<SiteRecord> SwitchAsync(string site, CancellationToken cancellation)
     {
-        while (true)
+        for (long began = time.GetTimestamp(); ;)
         {
             SiteSurvey survey = await SurveyAsync(cancellation);
             SiteRecord record = survey.IsExact ? survey.Record : await LatestAsync(null, cancellation);
@@ -60,7 +63,14 @@ internal sealed class SiteOperations(IObjectStore store, TimeProvider time, Rand
             if ((record.IsSwitching ? record.Target : record.Site) == site)
                 return await AwaitAsync(record, site, cancellation);
             if (FindSwitchProblem(survey, site) is { } problem)
-                throw new BackupException($"Cannot switch to site '{site}': {problem}.");
+            {
+                bool isTesting = survey.Standbys.Any(each => each.Name == site && each.IsTestingLinks);
+                if (!isTesting || time.GetElapsedTime(began) > LinkTestTimeout)
+                    throw new BackupException($"Cannot switch to site '{site}': {problem}.");
+                await Task.Delay(2 * SiteLog.FastPollInterval, time, cancellation);
+                continue;
+            }
+
             SiteRecord request = record.Next(SitePhase.Requested, time.GetUtcNow()) with { Target = site };
             if (await _log.TryAppendAsync(request, cancellation))
                 return await AwaitAsync(request, site, cancellation);

@@ -33,7 +33,7 @@ internal sealed record StandbySite(string Name, IReadOnlyList<HostReport> Hosts)
     /// <summary>Why it could not take over at once and with all its brokers; null if it could.</summary>
     public string? SwitchProblem => FailoverProblem
         ?? Brokers.Union(Hosts.Where(each => each.IsCurrent).Select(each => each.Broker))
-            .Select(ProblemOf).FirstOrDefault(problem => problem is not null);
+            .Select(broker => ProblemOf(broker)).FirstOrDefault(problem => problem is not null);
 
     /// <summary>Why no majority of the voters could form a quorum, although it runs; null if one could.</summary>
     public string? QuorumProblem
@@ -47,6 +47,10 @@ internal sealed record StandbySite(string Name, IReadOnlyList<HostReport> Hosts)
                 : running.Select(each => ProblemOf(each.Broker)).FirstOrDefault(each => each is not null);
         }
     }
+
+    /// <summary>Whether the only obstacle to a switch may be a first link test, which takes a few seconds.</summary>
+    public bool IsTestingLinks => Hosts.All(each => each.Problem is null || !each.IsCurrent)
+        && Hosts.Any(each => each.IsCurrent && FindUntestedLink(each) is not null);
 
     /// <summary>The brokers that get replicas in a promotion, as far as they have described themselves.</summary>
     public IEnumerable<RestoreHost> Profiles => Hosts.Where(each => Brokers.Contains(each.Broker))
@@ -68,20 +72,27 @@ internal sealed record StandbySite(string Name, IReadOnlyList<HostReport> Hosts)
         + (known.Count > 0 ? $"; the standby sites are: {string.Join(", ", known.Select(each => each.Name))}" : "")
         + ". Start its brokers with site.name, site.standby=true and the same remote.storage.url";
 
+    /// <summary>Why a running host is not ready; null if it is.</summary>
+    public string? ProblemOf(HostReport host) => host.Problem ?? FindUntestedLink(host);
+
     private static bool Misses(HostReport from, HostReport to) => from.Broker != to.Broker
         && from.Profile is { PeerAddress.Length: > 0 } tester && to.Profile is { PeerAddress.Length: > 0 }
         && !tester.Reached.Contains(to.Broker);
 
     private HostReport? HostOf(BrokerId broker) => Hosts.FirstOrDefault(each => each.Broker == broker);
 
+    private string? FindUntestedLink(HostReport host) =>
+        Hosts.FirstOrDefault(other => other.IsCurrent && Misses(host, other)) is { } other
+            ? $"it has not tested its link to broker {other.Broker} yet"
+            : null;
+
     private string? ProblemOf(BrokerId broker) => HostOf(broker) switch
     {
         null => $"broker {broker} of site '{Name}' has never reported; start it",
         { IsCurrent: false } silent =>
             $"broker {broker} of site '{Name}' has not reported for {(long)silent.Age.TotalSeconds} s; start it",
-        { Problem: { } problem } => $"broker {broker} of site '{Name}' is not ready: {problem.TrimEnd('.')}",
-        var host when Hosts.FirstOrDefault(other => other.IsCurrent && Misses(host, other)) is { } other =>
-            $"broker {broker} of site '{Name}' has not tested its link to broker {other.Broker} yet",
+        var host when ProblemOf(host) is { } problem =>
+            $"broker {broker} of site '{Name}' is not ready: {problem.TrimEnd('.')}",
         _ => null,
     };
 }

@@ -40,6 +40,23 @@ public sealed class ReadinessTests
 
     [Fact]
     [Trait("Tier", "Default")]
+    public async Task A_host_is_not_ready_before_its_first_link_test()
+    {
+        await using var sites = new TwoSites((1, []), (3, []));
+        await sites.StartAsync();
+        await sites.UntilReadyAsync("b");
+        StandbySite site = (await sites.Operations.SurveyAsync(Token)).Find("b");
+        HostReport untested = site.Hosts[0] with { Profile = site.Hosts[0].Profile! with { Reached = [] } };
+        StandbySite testing = site with { Hosts = [untested, .. site.Hosts.Skip(1)] };
+
+        Assert.False(site.IsTestingLinks);
+        Assert.True(testing.IsTestingLinks);
+        Assert.Contains("has not tested its link", testing.ProblemOf(untested));
+        Assert.False((site with { Hosts = [untested with { Problem = "a closed port" }] }).IsTestingLinks);
+    }
+
+    [Fact]
+    [Trait("Tier", "Default")]
     public async Task A_host_is_not_ready_while_its_certificate_has_expired()
     {
         DirectoryInfo folder = Directory.CreateTempSubdirectory("standby-");

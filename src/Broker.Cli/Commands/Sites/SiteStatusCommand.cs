@@ -27,9 +27,9 @@ internal sealed class SiteStatusCommand : SiteCommand
     private static double? LagOf(DateTimeOffset? staged) =>
         staged is { } time ? Math.Round(Math.Max(0, (DateTimeOffset.UtcNow - time).TotalSeconds), 1) : null;
 
-    private static string StateOf(HostReport host) => !host.IsCurrent ? "down"
+    private static string StateOf(StandbySite site, HostReport host) => !host.IsCurrent ? "down"
         : host.Role == HostRole.Retired ? "retired"
-        : host.Problem is null ? "ready"
+        : site.ProblemOf(host) is null ? "ready"
         : "not ready";
 
     private static void Print(SiteSurvey survey)
@@ -58,9 +58,9 @@ internal sealed class SiteStatusCommand : SiteCommand
 
         TextTable.Print(
             ["STANDBY", "BROKER", "STATE", "LAG", "VERSION"],
-            survey.Standbys.SelectMany(site => site.Hosts).Select(string[] (host) =>
+            survey.Standbys.SelectMany(site => site.Hosts, string[] (site, host) =>
             [
-                host.Site, $"{host.Broker}", StateOf(host), LagOf(host.Staged) is { } lag ? $"{lag} s" : "-",
+                host.Site, $"{host.Broker}", StateOf(site, host), LagOf(host.Staged) is { } lag ? $"{lag} s" : "-",
                 host.Version,
             ]));
         foreach (SiteReview review in survey.Standbys.Select(survey.Review))
@@ -102,10 +102,10 @@ internal sealed class SiteStatusCommand : SiteCommand
             ["hosts"] = review.Standby.Hosts.Select(host => new JsonObject
             {
                 ["broker"] = host.Broker.Value,
-                ["state"] = StateOf(host),
+                ["state"] = StateOf(review.Standby, host),
                 ["lagSeconds"] = LagOf(host.Staged),
                 ["version"] = host.Version,
-                ["problem"] = host.Problem,
+                ["problem"] = review.Standby.ProblemOf(host),
             }).ToJson(),
         }).ToJson(),
     };
