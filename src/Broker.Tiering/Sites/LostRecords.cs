@@ -34,6 +34,9 @@ internal sealed class LostRecords
     /// <summary>The time of the restored point; null after a switch that provably lost nothing.</summary>
     public DateTimeOffset? Since => _point?.Time;
 
+    /// <summary>Why a switch could not prove that it kept every <c>acks=1</c> record; otherwise null.</summary>
+    public string? Doubt { get; private init; }
+
     /// <summary>Why the result may be incomplete. Reading adds to it.</summary>
     public IReadOnlyList<string> Warnings => _warnings;
 
@@ -60,7 +63,10 @@ internal sealed class LostRecords
                 $"{roots[0]} belongs to cluster {newest.ClusterId}, which has not retired according to {store.Url}. "
                 + "Name the data directories of the site that was lost.");
         BackupPoint? point = end.IsLossless ? null : await log.ReadPointAsync(end, cancellation);
-        LostRecords lost = new(files, roots, newest, point);
+        LostRecords lost = new(files, roots, newest, point)
+        {
+            Doubt = end is { AcceptsLoss: false, Doubt: [_, ..] doubt } ? doubt : null,
+        };
         if (copies.Any(copy => copy.Header.MinIndex > newest.Index))
         {
             lost._warnings.Add($"{ImageCopyFile.Name} is incomplete, so the newest topics and partitions may be "

@@ -54,6 +54,12 @@ internal sealed class RescueCommand : SiteCommand
         lines.Add(lost.Since is { } since
             ? $"{counts.Values.Sum()} record(s) are not in the backup point of {Text(since)}."
             : "The site has retired in a switch, which lost nothing.");
+        if (lost.Doubt is { } doubt)
+        {
+            lines.Add($"The switch may have lost acks=1 records, because {doubt}. If that broker has rejoined its "
+                + "site since, it has truncated them as after any change of leader, and no disk has them.");
+        }
+
         lines.AddRange(lost.Warnings.Select(warning => $"broker: {warning}"));
         if (!lost.HasMajorities)
         {
