@@ -77,7 +77,16 @@ internal sealed class ScriptedGroup : IPartitionReplica, IDisposable
 
     public LogIndex LastIndex => _log.LastIndex;
 
-    public Offset LogStart => _log.LogStartOffset;
+    public int LogStartReads { get; private set; }
+
+    public Offset LogStart
+    {
+        get
+        {
+            LogStartReads++;
+            return _log.LogStartOffset;
+        }
+    }
 
     public Offset EvictedBelow { get; set; }
 

@@ -31,6 +31,9 @@ internal sealed class PartitionReads(Partition partition, PartitionResources res
     private const long LatestTiered = -5;
     private const long EarliestPendingUpload = -6;
 
+    /// <summary>Consumers without a fetch session repeat the read at a quiet partition's end in every fetch.</summary>
+    private volatile ReadAtEnd? _atEnd;
+
     PartitionId IRemoteLog.Id => partition.Id;
 
     RemoteManifest? IRemoteLog.Manifest => partition.Remote.Manifest;
@@ -52,6 +55,7 @@ internal sealed class PartitionReads(Partition partition, PartitionResources res
         IPartitionReplica replica, in FetchPosition position, int maxBytes, bool atLeastOne, LogSlices into)
     {
         // Read once: after an election during this call, a follower's offsets must not count as the leader's.
+        long changes = partition.Changes;
         ReplicaStatus? status = partition.Status;
         bool leads = status is { IsLeader: true };
         bool isKept = !leads && position.Stays && partition.KeepsReaders;
@@ -61,6 +65,14 @@ internal sealed class PartitionReads(Partition partition, PartitionResources res
             : Fence(status, position.CurrentEpoch, leaderOnly: false);
         if (fault != PartitionFault.None)
             return ValueTask.FromResult(Refuse(fault));
+
+        // The offsets are compared too, because a commit publishes them before it counts as a change.
+        if (leads && _atEnd is { } known && known.Changes == changes && known.Position == position
+            && known.Outcome.HighWatermark == partition.HighWatermark
+            && known.Outcome.LastStable == partition.LastStable)
+        {
+            return ValueTask.FromResult(known.Outcome);
+        }
 
         // Read in this order: the offsets only increase, so the log start is never reported above the high watermark.
         Offset logStart = replica.LogStart;
@@ -94,6 +106,8 @@ internal sealed class PartitionReads(Partition partition, PartitionResources res
             return ValueTask.FromResult(found with { Fault = isGone ? PartitionFault.OffsetOutOfRange : late });
         }
 
+        if (leads && position.Offset == limit && _atEnd?.Changes != changes)
+            _atEnd = new ReadAtEnd(changes, position, found);
         if (position.Offset >= limit || maxBytes <= 0)
             return ValueTask.FromResult(found);
 
@@ -413,4 +427,7 @@ internal sealed class PartitionReads(Partition partition, PartitionResources res
             return PartitionFault.UnknownEpoch;
         return status is { IsLeader: true, IsLeaderReady: false } ? PartitionFault.LeaderNotReady : PartitionFault.None;
     }
+
+    /// <summary>A leader's read that found no records. It holds until the partition changes.</summary>
+    private sealed record ReadAtEnd(long Changes, FetchPosition Position, FetchOutcome Outcome);
 }

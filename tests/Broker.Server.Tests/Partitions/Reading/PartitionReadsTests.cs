@@ -48,6 +48,25 @@ public sealed class PartitionReadsTests : IDisposable
     }
 
     [Fact]
+    public async Task A_repeated_read_at_the_end_uses_the_log_only_after_a_change()
+    {
+        _bench.Group.Lead(term: 1);
+        await _bench.StoreAsync(records: 3);
+        FetchOutcome first = (await _bench.FetchAsync(3)).Outcome;
+        int reads = _bench.Group.LogStartReads;
+
+        Assert.Equal(first, (await _bench.FetchAsync(3)).Outcome);
+        Assert.Equal(reads, _bench.Group.LogStartReads);
+        Assert.Equal(PartitionFault.OffsetOutOfRange, (await _bench.FetchAsync(4)).Outcome.Fault);
+        Assert.True((await _bench.FetchAsync(0)).Bytes > 0);
+
+        _bench.Group.MoveLogStart(_bench.Group.LastIndex, new Offset(2));
+        Assert.Equal(new Offset(2), (await _bench.FetchAsync(3)).Outcome.LogStart);
+        await _bench.StoreAsync(records: 1);
+        Assert.True((await _bench.FetchAsync(3)).Bytes > 0);
+    }
+
+    [Fact]
     public async Task Epochs_older_and_newer_than_the_leader_s_are_fenced()
     {
         _bench.Group.Lead(term: 4);
