@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Text.Json.Serialization;
 using Broker.Metadata;
 using Broker.Model;
@@ -9,7 +10,8 @@ namespace Broker.Server.Monitoring;
 
 /// <summary>
 /// Counts the messages of each exchange in windows of five seconds, and sums the last complete window of all brokers.
-/// It keeps two windows and has no timer, so an idle or deleted exchange costs nothing. Thread-safe.
+/// It keeps two windows and has no timer, so an idle or deleted exchange costs nothing. Thread-safe, and a
+/// publisher takes no lock once its exchange is in the window.
 /// </summary>
 internal sealed partial class ExchangeTraffic(TimeProvider time)
 {
@@ -23,30 +25,14 @@ internal sealed partial class ExchangeTraffic(TimeProvider time)
 
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(5);
 
-    private readonly Lock _gate = new();
-    private Window _current = new();
-    private Window _previous = new();
-    private long _index;
+    private Windows _windows = new(long.MinValue, new(), new());
 
     /// <param name="copies">The number of its destinations.</param>
-    public void Count(string host, string exchange, int copies)
-    {
-        lock (_gate)
-        {
-            Advance();
-            _current.Of(host, exchange).Add(1, copies, copies == 0 ? 1 : 0);
-        }
-    }
+    public void Count(string host, string exchange, int copies) =>
+        Advance().Current.Of(host, exchange).Add(1, copies, copies == 0 ? 1 : 0);
 
     /// <summary>This broker's last complete window.</summary>
-    public Counts[] Read()
-    {
-        lock (_gate)
-        {
-            Advance();
-            return [.. _previous.All];
-        }
-    }
+    public Counts[] Read() => Advance().Previous.Read();
 
     public void Serve(PeerMesh mesh) => mesh.Serve(Call, async (_, _, _) =>
     {
@@ -70,17 +56,24 @@ internal sealed partial class ExchangeTraffic(TimeProvider time)
                 sum.Of(each.Host, each.Exchange).Add(each.Published, each.Routed, each.Unroutable);
         }
 
-        return isComplete ? (host, exchange) => sum.Of(host, exchange).ToRates() : null;
+        return isComplete ? (host, exchange) => sum.Of(host, exchange).Read(host, exchange).ToRates() : null;
 
         async Task<Counts[]?> ReadAsync(BrokerId broker) =>
             broker == cluster.Self ? Read() : (await mesh.SendAsync(broker, Call, default, CallTimeout, token)).Value;
     }
 
-    private void Advance()
+    /// <summary>A thread that has read the clock before another one advanced counts in the newer window.</summary>
+    private Windows Advance()
     {
         long index = time.GetTimestamp() / (WindowSeconds * time.TimestampFrequency);
-        if (index != _index)
-            (_previous, _current, _index) = (index == _index + 1 ? _current : new(), new(), index);
+        Windows known;
+        while ((known = Volatile.Read(ref _windows)).Index < index)
+        {
+            Windows next = new(index, index == known.Index + 1 ? known.Current : new(), new());
+            Interlocked.CompareExchange(ref _windows, next, known);
+        }
+
+        return known;
     }
 
     internal sealed record Counts(string Host, string Exchange)
@@ -91,25 +84,45 @@ internal sealed partial class ExchangeTraffic(TimeProvider time)
 
         public long Unroutable { get; set; }
 
-        public void Add(long published, long routed, long unroutable) =>
-            (Published, Routed, Unroutable) = (Published + published, Routed + routed, Unroutable + unroutable);
-
         public ExchangeRates ToRates() =>
             new((double)Published / WindowSeconds, (double)Routed / WindowSeconds, (double)Unroutable / WindowSeconds);
     }
 
+    private sealed record Windows(long Index, Window Previous, Window Current);
+
     private sealed class Window
     {
-        private readonly Dictionary<string, Dictionary<string, Counts>> _hosts = [];
+        private readonly ConcurrentDictionary<(string Host, string Exchange), Counter> _exchanges = [];
 
-        public IEnumerable<Counts> All => _hosts.Values.SelectMany(exchanges => exchanges.Values);
+        public Counter Of(string host, string exchange) => _exchanges.GetOrAdd((host, exchange), static _ => new());
 
-        public Counts Of(string host, string exchange)
+        public Counts[] Read() =>
+        [
+            .. _exchanges.Select(each => each.Value.Read(each.Key.Host, each.Key.Exchange))
+                .OrderBy(at => at.Host, StringComparer.Ordinal).ThenBy(at => at.Exchange, StringComparer.Ordinal),
+        ];
+    }
+
+    private sealed class Counter
+    {
+        private long _published;
+        private long _routed;
+        private long _unroutable;
+
+        public void Add(long published, long routed, long unroutable)
         {
-            if (!_hosts.TryGetValue(host, out Dictionary<string, Counts>? exchanges))
-                _hosts[host] = exchanges = [];
-            return exchanges.GetValueOrDefault(exchange) ?? (exchanges[exchange] = new(host, exchange));
+            Interlocked.Add(ref _published, published);
+            Interlocked.Add(ref _routed, routed);
+            if (unroutable > 0)
+                Interlocked.Add(ref _unroutable, unroutable);
         }
+
+        public Counts Read(string host, string exchange) => new(host, exchange)
+        {
+            Published = Volatile.Read(ref _published),
+            Routed = Volatile.Read(ref _routed),
+            Unroutable = Volatile.Read(ref _unroutable),
+        };
     }
 
     [JsonSourceGenerationOptions(GenerationMode = JsonSourceGenerationMode.Metadata)]

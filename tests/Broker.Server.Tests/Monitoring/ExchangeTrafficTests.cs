@@ -23,4 +23,40 @@ public sealed class ExchangeTrafficTests
         time.Advance(TimeSpan.FromSeconds(10));
         Assert.Empty(traffic.Read());
     }
+
+    [Fact]
+    public void A_publisher_that_is_preempted_holds_up_no_other_and_is_still_counted()
+    {
+        PreemptingClock time = new();
+        ExchangeTraffic traffic = new(time);
+        time.Meanwhile = () =>
+        {
+            time.Seconds = 5;
+            Thread other = new(() => traffic.Count("/", "x", copies: 1)) { IsBackground = true };
+            other.Start();
+            Assert.True(other.Join(TimeSpan.FromSeconds(30)), "The other publisher is blocked.");
+        };
+        traffic.Count("/", "x", copies: 1);
+
+        time.Seconds = 10;
+        Assert.Equal(2, Assert.Single(traffic.Read()).Published);
+    }
+
+    private sealed class PreemptingClock : TimeProvider
+    {
+        public long Seconds { get; set; }
+
+        /// <summary>Runs once, after the next caller has read the clock.</summary>
+        public Action? Meanwhile { get; set; }
+
+        public override long TimestampFrequency => 1;
+
+        public override long GetTimestamp()
+        {
+            (long now, Action? action) = (Seconds, Meanwhile);
+            Meanwhile = null;
+            action?.Invoke();
+            return now;
+        }
+    }
 }
