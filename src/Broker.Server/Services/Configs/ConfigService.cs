@@ -28,6 +28,7 @@ internal sealed class ConfigService(
     {
         bool isCurrent = !queries.Any(IsOfImage) || await cluster.BarrierAsync(BarrierTimeout, call.Cancellation);
         ClusterImage image = cluster.Image;
+        ConfigDescriber describer = new(options.StaticAt(image), image);
         List<DescribedConfigs> results = [];
         foreach (ConfigQuery query in queries)
         {
@@ -36,7 +37,7 @@ internal sealed class ConfigService(
                 ?? (IsOfImage(query) && !isCurrent
                     ? RefusalCode.Of(ControllerFault.NoController, null)
                     : Check(query, image));
-            IEnumerable<ConfigEntry> entries = error == ErrorCode.None ? EntriesOf(query, image) : [];
+            IEnumerable<ConfigEntry> entries = error == ErrorCode.None ? EntriesOf(query, image, describer) : [];
             if (query.ConfigurationKeys is { Count: > 0 } keys)
                 entries = entries.Where(entry => keys.Contains(entry.Name));
             results.Add(new DescribedConfigs(query, error, message, entries));
@@ -124,12 +125,10 @@ internal sealed class ConfigService(
     }
 
     private IEnumerable<ConfigEntry> EntriesOf(
-        ConfigQuery resource, ClusterImage image) => resource.ResourceType switch
+        ConfigQuery resource, ClusterImage image, ConfigDescriber describer) => resource.ResourceType switch
         {
-            ConfigResource.Topic => TopicConfigEntry
-                .All(image.Topics[resource.ResourceName].Configs, options.StaticAt(image), image)
-                .Select(entry => ConfigEntry.Of(entry.Definition, entry.Synonyms, entry.IsReadOnly)),
-            ConfigResource.Group => GroupConfigEntries.Of(resource.ResourceName, options.StaticAt(image), image),
+            ConfigResource.Topic => describer.OfTopic(resource.ResourceName),
+            ConfigResource.Group => describer.OfGroup(resource.ResourceName),
             ConfigResource.BrokerLogger => loggers.Entries,
             _ => EntriesOfBroker(resource.ResourceName, image),
         };

@@ -43,5 +43,5 @@ internal readonly record struct ConfigSynonym(string Name, string? Value, sbyte 
     }
 
     /// <summary>The value in the unit of the named config, of which this is a synonym.</summary>
-    public string? ValueFor(string config) => SettingAlias.Convert(Value, Name, config);
+    public string? ValueFor(string config) => Name == config ? Value : SettingAlias.Convert(Value, Name, config);
 }
