@@ -30,9 +30,9 @@ internal static class NodeFlow
         MessageFlow Start()
         {
             QueueDirectory queues = NewDirectory();
-            var watch = new QueueWatch(services.Cluster, queues.Exists, shares.Transient, services.Time);
+            var watch = new QueueWatch(queues.Exists, shares.Transient.HasAny, shares.Transient.Refresh, services.Time);
             shares.Transient.Delete = topology.RemoveQueueAsync;
-            control.Watch.Changed += watch.OnMetadataChanged;
+            parts.Log.Subscribe(watch);
             topology.Remover.AwaitLetters = shares.Transient.AwaitLettersAsync;
             parts.Log.Subscribe(topology.Remover);
             return new(router, queues, shares.Transient, watch, deadLetters.Value, monitor, NewFullTeams(), unwritten)

@@ -255,7 +255,7 @@ internal sealed class ChannelConsumer(
         }
         finally
         {
-            Flow.Watch.Remove(_recheck.Set);
+            Flow.Watch.Remove(_recheck.Set, _destination);
         }
     }
 

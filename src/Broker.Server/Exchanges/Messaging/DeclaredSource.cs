@@ -74,7 +74,7 @@ internal sealed class DeclaredSource(MessageConnection messages, QueueDeclaratio
         }
         finally
         {
-            messages.Flow.Watch.Remove(_recheck.Set);
+            messages.Flow.Watch.Remove(_recheck.Set, Destination);
         }
     }
 }

@@ -36,7 +36,12 @@ internal sealed class TransientQueues(ProcessIncarnation process, SpillFiles fil
     /// <summary>Whether a write was lately refused for lack of both memory and disk space.</summary>
     public bool IsFull => resources.Deadlines.Now < Volatile.Read(ref _fullUntil);
 
-    public bool IsEmpty => _queues.Count == 0;
+    /// <summary>It takes the lock, so that it misses no queue that an older image is adding.</summary>
+    public bool HasAny()
+    {
+        lock (_gate)
+            return _queues.Count > 0;
+    }
 
     public TransientQueue[] All()
     {
@@ -92,9 +97,13 @@ internal sealed class TransientQueues(ProcessIncarnation process, SpillFiles fil
     }
 
     /// <summary>Frees the queues that the metadata no longer has, and applies the policies of the others.</summary>
-    public void RemoveDeleted()
+    /// <param name="queues">Null for all. Those that this broker does not have are skipped.</param>
+    public void Refresh(IEnumerable<TopicId>? queues)
     {
-        foreach (TopicId id in All().Select(each => each.Store.Id.Topic).Where(id => Find(id) is null))
+        TopicId[] owned;
+        lock (_gate)
+            owned = [.. queues?.Where(_queues.ContainsKey) ?? _queues.Keys];
+        foreach (TopicId id in owned.Where(id => Find(id) is null))
             Remove(id);
     }
 
