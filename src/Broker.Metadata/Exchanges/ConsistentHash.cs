@@ -52,7 +52,7 @@ internal static class ConsistentHash
     }
 
     /// <summary>FNV-1a.</summary>
-    private static ulong Hash(ReadOnlySpan<byte> bytes)
+    public static ulong Hash(ReadOnlySpan<byte> bytes)
     {
         ulong hash = 0xcbf29ce484222325;
         foreach (byte each in bytes)
@@ -61,7 +61,7 @@ internal static class ConsistentHash
     }
 
     /// <summary>The finalizer of SplitMix64.</summary>
-    private static ulong Mix(ulong value)
+    public static ulong Mix(ulong value)
     {
         value = unchecked((value ^ (value >> 30)) * 0xbf58476d1ce4e5b9);
         value = unchecked((value ^ (value >> 27)) * 0x94d049bb133111eb);

@@ -10,6 +10,18 @@ public sealed record ExchangeImage(ExchangeDeclaration Declaration)
     /// <summary>The index of a topic exchange, or of a direct one, whose keys count as one word.</summary>
     internal KeyTrie Keys { get; private init; } = KeyTrie.Empty;
 
+    /// <summary>The index of a headers exchange.</summary>
+    internal HeaderIndex Headers { get; private init; } = HeaderIndex.Empty;
+
+    /// <summary>The bindings whose destination has this name, in order.</summary>
+    internal IEnumerable<BindingDeclaration> BindingsTo(string destination)
+    {
+        // No binding to that name sorts before this one.
+        int index = Bindings.IndexOf(new(Declaration.VirtualHost, Declaration.Name, BindingKind.Queue, destination));
+        for (int i = index < 0 ? ~index : index; i < Bindings.Count && Bindings[i].Destination == destination; i++)
+            yield return Bindings[i];
+    }
+
     internal ExchangeImage With(BindingDeclaration binding, bool isBound) => this with
     {
         Bindings = isBound ? Bindings.Add(binding) : Bindings.Remove(binding),
@@ -19,5 +31,6 @@ public sealed record ExchangeImage(ExchangeDeclaration Declaration)
             ExchangeDeclaration.Topic => Keys.With(KeyTrie.WordsOf(binding.RoutingKey), binding, isBound),
             _ => Keys,
         },
+        Headers = Declaration.MatchType == ExchangeDeclaration.Headers ? Headers.With(binding, isBound) : Headers,
     };
 }

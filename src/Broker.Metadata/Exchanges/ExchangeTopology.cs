@@ -55,8 +55,7 @@ public sealed record ExchangeTopology
 
     internal Fallbacks Fallbacks { get; private init; } = Fallbacks.None;
 
-    private ImmutableDictionary<string, ImmutableDictionary<(string, bool), PolicyDeclaration>> PoliciesByHost
-    { get; init; } = [];
+    private ImmutableDictionary<string, PolicySet> PoliciesByHost { get; init; } = [];
 
     /// <summary>Without the virtual hosts that have only defaults.</summary>
     private ImmutableDictionary<string, VirtualHostConfigured> SettingsByHost { get; init; } = [];
@@ -66,6 +65,9 @@ public sealed record ExchangeTopology
     private ImmutableDictionary<Scoped, QueueDeclaration> QueuesByName { get; init; } = [];
 
     private ImmutableDictionary<TopicId, QueueDeclaration> QueuesById { get; init; } = [];
+
+    /// <summary>By <see cref="QueueDeclaration.Topic"/>, which queues of several virtual hosts can share.</summary>
+    private ImmutableDictionary<string, ImmutableList<TopicId>> TransientsByTopic { get; init; } = [];
 
     private ImmutableDictionary<End, Bindings> Incoming { get; init; } = [];
 
@@ -78,13 +80,13 @@ public sealed record ExchangeTopology
             VirtualHostConfigured set => Of(set.Tags?.Length ?? 0, 0, [set.Description, .. set.Tags ?? []]),
             ExchangeDeclaration e => Of(2, e.Arguments.Encoded.Length, e.VirtualHost, e.Name, e.Principal),
             QueueDeclaration q => Of(
-                2, q.Arguments.Encoded.Length + q.Policy.Encoded.Length, q.VirtualHost, q.Name, q.Topic, q.Principal,
-                q.Creator),
+                q.IsTransient ? 3 : 2, q.Arguments.Encoded.Length + q.Policy.Encoded.Length, q.VirtualHost, q.Name,
+                q.Topic, q.Principal, q.Creator),
             BindingDeclaration b => Of(
-                3 + b.RoutingKey.AsSpan().Count('.'), b.Arguments.Encoded.Length, b.VirtualHost, b.Source,
-                b.Destination, b.RoutingKey, b.Principal),
+                3 + b.RoutingKey.AsSpan().Count('.') + b.Arguments.Fields.Take(HeaderIndex.MaxConditions).Count(),
+                b.Arguments.Encoded.Length, b.VirtualHost, b.Source, b.Destination, b.RoutingKey, b.Principal),
             PolicyDeclaration p => Of(
-                3, p.Definition.Encoded.Length + (2 * p.Pattern.Length), p.VirtualHost, p.Name, p.Pattern, p.Principal,
+                4, p.Definition.Encoded.Length + (2 * p.Pattern.Length), p.VirtualHost, p.Name, p.Pattern, p.Principal,
                 p.Creator),
             _ => 0,
         };
@@ -150,8 +152,19 @@ public sealed record ExchangeTopology
             }
             : queue;
 
-    internal IEnumerable<PolicyDeclaration> PoliciesOf(string host) =>
-        PoliciesByHost.GetValueOrDefault(host)?.Values ?? [];
+    internal IEnumerable<PolicyDeclaration> PoliciesOf(string host) => PolicySetOf(host).All;
+
+    /// <summary>The policies that a queue or exchange would get now. Null for none, and for other records.</summary>
+    internal AppliedPolicies? SelectPolicies(TopologyRecord resource) => resource switch
+    {
+        QueueDeclaration queue => PolicySetOf(queue.VirtualHost).Select(queue),
+        ExchangeDeclaration exchange => PolicySetOf(exchange.VirtualHost).Select(exchange),
+        _ => null,
+    };
+
+    /// <summary>The transient queues for which ACLs use this name.</summary>
+    internal IEnumerable<QueueDeclaration> TransientsNamed(string topic) =>
+        TransientsByTopic.GetValueOrDefault(topic, []).Select(id => QueuesById[id]);
 
     /// <summary>The stored policy with the same name and kind.</summary>
     internal PolicyDeclaration? FindPolicy(PolicyDeclaration policy) =>
@@ -176,7 +189,7 @@ public sealed record ExchangeTopology
         VirtualHostDeclaration host => AddHost(host.Name).Count(host, 1),
         VirtualHostConfigured change => Set(change),
         ExchangeDeclaration exchange => Set(new ExchangeImage(exchange)).Count(exchange, 1).TrackOrphan(exchange),
-        QueueDeclaration queue => Set(queue).Count(queue, 1).TrackOrphan(queue),
+        QueueDeclaration queue => Set(queue).Count(queue, 1).TrackOrphan(queue).TrackTransient(queue, exists: true),
         PolicyDeclaration policy => Set(policy, isSet: true),
         PoliciesApplied applied => Set(applied),
         QueueOverrides set => Set(QueuesById[set.Queue] with { Overrides = set.Configs.IsEmpty ? null : set }),
@@ -195,7 +208,7 @@ public sealed record ExchangeTopology
     internal ExchangeTopology RemoveTarget(TopicId id, bool keepsTopic = false)
     {
         ExchangeTopology next = Remove(BindingsTo(id).Where(each => !keepsTopic || each.Kind != BindingKind.Topic));
-        return FindQueue(id) is not { } queue ? next : next.Count(queue, -1) with
+        return FindQueue(id) is not { } queue ? next : next.Count(queue, -1).TrackTransient(queue, false) with
         {
             QueuesByName = QueuesByName.Remove((queue.VirtualHost, queue.Name)),
             QueuesById = QueuesById.Remove(id),
@@ -249,13 +262,16 @@ public sealed record ExchangeTopology
     }
 
     private PolicyDeclaration? FindPolicy(string host, string? name, bool isOperator) =>
-        name is null ? null : PoliciesByHost.GetValueOrDefault(host)?.GetValueOrDefault((name, isOperator));
+        name is null ? null : PolicySetOf(host).Find(name, isOperator);
+
+    private PolicySet PolicySetOf(string host) => PoliciesByHost.GetValueOrDefault(host, PolicySet.Empty);
 
     private ExchangeTopology Set(PolicyDeclaration policy, bool isSet)
     {
-        (string host, var key) = (policy.VirtualHost, (policy.Name, policy.IsOperator));
-        var all = PoliciesByHost.GetValueOrDefault(host, []);
-        all = isSet ? all.SetItem(key, policy) : all.Remove(key);
+        string host = policy.VirtualHost;
+        PolicySet all = isSet
+            ? PolicySetOf(host).With(policy)
+            : PolicySetOf(host).Without(policy.Name, policy.IsOperator);
         return this with
         {
             Bytes = Bytes + (isSet ? SizeOf(policy) : 0) - (FindPolicy(policy) is { } old ? SizeOf(old) : 0),
@@ -281,6 +297,19 @@ public sealed record ExchangeTopology
         QueuesById = QueuesById.SetItem(queue.Id, queue),
         Fallbacks = Fallbacks.Replace(FindQueue(queue.Id), queue),
     };
+
+    private ExchangeTopology TrackTransient(QueueDeclaration queue, bool exists)
+    {
+        if (!queue.IsTransient)
+            return this;
+        ImmutableList<TopicId> ids = TransientsByTopic.GetValueOrDefault(queue.Topic, []);
+        ids = exists ? ids.Add(queue.Id) : ids.Remove(queue.Id);
+        return this with
+        {
+            TransientsByTopic =
+                ids.IsEmpty ? TransientsByTopic.Remove(queue.Topic) : TransientsByTopic.SetItem(queue.Topic, ids),
+        };
+    }
 
     private ExchangeTopology TrackOrphan(ExchangeDeclaration exchange) =>
         exchange.Type == ExchangeDeclaration.Delayed && FindDelayQueue(exchange) is { } queue

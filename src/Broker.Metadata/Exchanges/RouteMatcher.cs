@@ -111,35 +111,38 @@ public sealed class RouteMatcher
         string type = declared.MatchType;
         if (type == ExchangeDeclaration.ConsistentHash)
             return ConsistentHash.Select(exchange, _keys[0], headers, properties) is { } one && Follow(image, one);
-        if (type is ExchangeDeclaration.Fanout or ExchangeDeclaration.Headers)
-            return Follow(image, exchange.Bindings, type == ExchangeDeclaration.Headers ? headers : null);
+        if (type == ExchangeDeclaration.Fanout)
+            return Follow(image, exchange.Bindings);
 
         bool hasMatch = false;
+        if (type == ExchangeDeclaration.Headers)
+        {
+            _headers ??= headers.Fields.DistinctBy(each => each.Name).ToDictionary();
+            foreach (BindingDeclaration binding in exchange.Headers.Match(_headers))
+                hasMatch = Follow(image, binding);
+            return hasMatch;
+        }
+
         foreach (string key in _keys)
         {
             if (type == ExchangeDeclaration.Direct)
             {
-                hasMatch |= exchange.Keys.Child(key) is { } exact && Follow(image, exact.Bindings, null);
+                hasMatch |= exchange.Keys.Child(key) is { } exact && Follow(image, exact.Bindings);
                 continue;
             }
 
             foreach (KeyTrie node in exchange.Keys.Match(key))
-                hasMatch |= Follow(image, node.Bindings, null);
+                hasMatch |= Follow(image, node.Bindings);
         }
 
         return hasMatch;
     }
 
-    private bool Follow(ClusterImage image, ImmutableSortedSet<BindingDeclaration> bindings, FieldTable? headers)
+    private bool Follow(ClusterImage image, ImmutableSortedSet<BindingDeclaration> bindings)
     {
-        bool hasMatch = false;
         foreach (BindingDeclaration binding in bindings)
-        {
-            if (headers is not { } table || Matches(binding.Arguments, table))
-                hasMatch = Follow(image, binding);
-        }
-
-        return hasMatch;
+            Follow(image, binding);
+        return !bindings.IsEmpty;
     }
 
     private bool Follow(ClusterImage image, BindingDeclaration binding)
@@ -149,24 +152,6 @@ public sealed class RouteMatcher
         else
             Add(image, binding.Target, isByName: false);
         return true;
-    }
-
-    private bool Matches(FieldTable arguments, FieldTable headers)
-    {
-        _headers ??= headers.Fields.DistinctBy(each => each.Name).ToDictionary();
-        string? mode = arguments["x-match"].AsText;
-        (bool needsOne, bool includesX) = (mode is "any" or "any-with-x", mode is "all-with-x" or "any-with-x");
-        foreach ((string name, FieldValue wanted) in arguments.Fields)
-        {
-            if (includesX ? name == "x-match" : name.StartsWith("x-", StringComparison.Ordinal))
-                continue;
-            bool isMatch = _headers.TryGetValue(name, out FieldValue value)
-                && (wanted.Kind == FieldKind.Void || wanted.IsEquivalentTo(value));
-            if (isMatch == needsOne)
-                return isMatch;
-        }
-
-        return !needsOne;
     }
 
     private void Add(ClusterImage image, TopicId id, bool isByName)

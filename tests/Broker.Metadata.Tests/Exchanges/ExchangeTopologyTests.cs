@@ -50,6 +50,7 @@ public sealed class ExchangeTopologyTests
         var loaded = new TopologyBench { Image = ImageCodec.Decode(new(ImageCodec.Encode(bench.Image))) };
         Assert.Equal(topology.ToRecords(), loaded.Image.Topology.ToRecords());
         Assert.Equal(replayed.Image.Topology.Bytes, topology.Bytes);
+        Assert.Equal(topology.Queues, topology.TransientsNamed("").OrderBy(each => each.Name, StringComparer.Ordinal));
         Assert.Equal(ImageHash.Of(bench.Image), ImageHash.Of(loaded.Image));
         Assert.All(Enumerable.Range(0, 8), i => Assert.Equal(bench.Route($"x{i}"), loaded.Route($"x{i}")));
 

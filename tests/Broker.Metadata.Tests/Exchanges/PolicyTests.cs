@@ -185,6 +185,52 @@ public sealed class PolicyTests
         Assert.Equal(RefusalReason.LevelTooOld, PolicyPlanner.Change(older, policy, out _).Refusal?.Reason);
     }
 
+    [Fact]
+    public void Every_name_that_a_pattern_matches_starts_with_the_prefix_of_its_index()
+    {
+        Random random = new(1);
+        string[] parts = ["a", "b", "a", @"\.", ".", "*", "?", "+", "{0,1}", "|", "(?#c)", "(?i)", "(b)", "[ab]", "$"];
+        string[] names = [.. Enumerable.Range(0, 100).Select(i => new string(random.GetItems<char>("abA.", i % 5)))];
+        for (int i = 0; i < 2000; i++)
+        {
+            string pattern = (i % 10 == 0 ? "" : "^") + string.Concat(random.GetItems(parts, random.Next(1, 5)));
+            if (PolicySet.PrefixOf(pattern) is [_, ..] prefix && PolicyPattern.Check(pattern) is null)
+                Assert.All(names.Where(at => PolicyPattern.Matches(pattern, at)), at => Assert.StartsWith(prefix, at));
+        }
+    }
+
+    [Fact]
+    public void A_policy_is_found_by_its_current_pattern_among_many()
+    {
+        Set([.. Enumerable.Range(0, 20).Select(i => Policy($"p{i}", "'expires':5") with { Pattern = $"^t{i}" })]);
+        Set(Policy("any", "'expires':5") with { Pattern = "q$", Priority = -1 });
+        Set(Policy("p1", "'expires':5") with { Pattern = "^other" }, new DeclarationRemoved(Policy("p2", "")));
+
+        Assert.Equal(
+            ["p3", "p12", "p1", null, "any"],
+            ((string[])["t3", "t12.q", "other", "t1", "t2.q"])
+                .Select(name => _bench.Image.Topology.SelectPolicies(new QueueDeclaration("/", name))?.Policy!.Name));
+    }
+
+    // Allocated bytes stand for the work, because matching a pattern allocates.
+    [Fact]
+    public void A_declaration_does_not_match_the_policies_for_other_prefixes()
+    {
+        long few = AllocatedBeside(20);
+        Assert.InRange(AllocatedBeside(2000), 1, 2 * few);
+
+        long AllocatedBeside(int idle)
+        {
+            PolicyDeclaration policy = Policy("", "'expires':5");
+            Set([.. Enumerable.Range(0, idle).Select(i => policy with { Name = $"p{i}", Pattern = $@"^team{i}\." })]);
+            QueueDeclaration queue = new("/", "orders");
+            Assert.Empty(PolicyPlanner.Adopt(_bench.Image, queue));
+            long before = GC.GetAllocatedBytesForCurrentThread();
+            Assert.Empty(PolicyPlanner.Adopt(_bench.Image, queue));
+            return GC.GetAllocatedBytesForCurrentThread() - before;
+        }
+    }
+
     private QueueDeclaration Queue => _bench.Image.FindQueue("/", "q")!;
 
     private static PolicyDeclaration Policy(string name, string definition) =>

@@ -1,4 +1,5 @@
 using Broker.Metadata.Exchanges;
+using Broker.Metadata.Fields;
 using FsCheck.Xunit;
 using Xunit;
 
@@ -60,6 +61,89 @@ public sealed class RouteMatcherTests
     {
         _bench.Bind("amq.headers", "q", "ignored", arguments);
         Assert.Equal(isRouted, _bench.Route("amq.headers", headers: headers) is ["q"]);
+    }
+
+    [Property(MaxTest = 100)]
+    public void A_headers_exchange_agrees_with_a_check_of_every_binding(int seed)
+    {
+        var (random, bench) = (new Random(seed), new TopologyBench());
+        string[] modes = ["all", "any", "all-with-x", "any-with-x"];
+        string[] names = ["a", "b", "c", "d", "e", "f", "g", "h", "i", "j", "x-a"];
+        string[] values = ["1", "1", "1", "1", "2", "'1'", "1.5", "true", "null", "[1]"];
+        BindingDeclaration[] all = [.. Enumerable.Range(10, 40).Select(i =>
+            bench.Bind("amq.headers", $"q{i}", "", $"'x-match':'{modes[i % 4]}'{Draw(random.Next(2) == 0 ? 3 : 12)}"))];
+        Array.ForEach(all[..10], each => bench.Apply(new DeclarationRemoved(each)));
+        foreach (string headers in Enumerable.Range(0, 30).Select(_ => $"'z':0{Draw(12)}")
+            .Concat(all.Select(each => string.Join(',', each.Arguments.Fields.Select(at => $"'{at.Name}':1")))))
+        {
+            Assert.Equal(
+                all[10..].Where(each => Matches(each.Arguments, TopologyBench.Table(headers)))
+                    .Select(each => each.Destination),
+                bench.Route("amq.headers", headers: headers));
+        }
+
+        string Draw(int limit)
+        {
+            int choices = random.Next(2) == 0 ? 1 : values.Length;
+            random.Shuffle(names);
+            return string.Concat(
+                names.Take(random.Next(limit)).Select(name => $",'{name}':{values[random.Next(choices)]}"));
+        }
+
+        static bool Matches(FieldTable arguments, FieldTable headers)
+        {
+            string mode = arguments["x-match"].AsText!;
+            bool[] results =
+            [
+                .. from each in arguments.Fields
+                   where each.Name != "x-match" && (each.Name != "x-a" || mode.EndsWith('x'))
+                   select !headers[each.Name].IsMissing
+                       && (each.Value.Kind == FieldKind.Void || each.Value.IsEquivalentTo(headers[each.Name])),
+            ];
+            return mode.StartsWith("any", StringComparison.Ordinal) ? results.Contains(true) : !results.Contains(false);
+        }
+    }
+
+    [Fact]
+    public void A_header_matches_an_equivalent_value_of_another_type()
+    {
+        (FieldValue Bound, FieldValue Sent)[] pairs =
+        [
+            (FieldValue.Of(-7L), FieldValue.From(FieldKind.I8, new byte[] { 0xf9 })),
+            (FieldValue.Of(1.5), FieldValue.From(FieldKind.F32, new byte[] { 0x3f, 0xc0, 0, 0 })),
+            (FieldValue.Of(2.5), FieldValue.From(FieldKind.Scaled, new byte[] { 1, 0, 0, 0, 25 })),
+            (FieldValue.Of(0.0), FieldValue.Of(double.NegativeZero)),
+            (FieldValue.Of(true), FieldValue.From(FieldKind.Bool, new byte[] { 2 })),
+            (FieldValue.Of("a"), FieldValue.From(FieldKind.Bytes, "a"u8.ToArray())),
+        ];
+        BindingDeclaration other = _bench.Bind("amq.headers", "q", arguments: "'other':1");
+        Assert.All(pairs, pair =>
+        {
+            _bench.Apply(other with { Arguments = FieldTable.Of(("h", pair.Bound)) });
+            FieldTable headers = FieldTable.Of(("h", pair.Sent));
+            Assert.Single(new RouteMatcher().Match(_bench.Image, "/", "amq.headers", "", headers));
+        });
+    }
+
+    // Allocated bytes stand for the work, because reading a binding's arguments allocates.
+    [Theory]
+    [InlineData("all")]
+    [InlineData("any")]
+    public void A_headers_exchange_does_not_read_the_bindings_for_other_values(string mode)
+    {
+        Assert.InRange(AllocatedBeside(2000), 1, 2 * AllocatedBeside(20));
+
+        long AllocatedBeside(int idle)
+        {
+            TopologyBench bench = new();
+            string shared = mode == "all" ? "'format':'pdf'," : "";
+            for (int i = 0; i < idle; i++)
+                bench.Bind("amq.headers", $"q{i}", "", $"{shared}'tenant':{i},'x-match':'{mode}'");
+            bench.Route("amq.headers", headers: "'format':'pdf','tenant':7");
+            long before = GC.GetAllocatedBytesForCurrentThread();
+            Assert.Equal(["q7"], bench.Route("amq.headers", headers: "'format':'pdf','tenant':7"));
+            return GC.GetAllocatedBytesForCurrentThread() - before;
+        }
     }
 
     [Fact]

@@ -54,13 +54,10 @@ internal static class PolicyPlanner
         (PolicyDeclaration)((change as DeclarationRemoved)?.Declaration ?? change);
 
     /// <summary>The records that give a new queue or exchange its policies.</summary>
-    public static IEnumerable<MetadataRecord> Adopt(ClusterImage image, TopologyRecord created)
-    {
-        string? host = (created as QueueDeclaration)?.VirtualHost ?? (created as ExchangeDeclaration)?.VirtualHost;
-        return host is not null && PolicyRules.Select(image.Topology.PoliciesOf(host), created) is { } applied
+    public static IEnumerable<MetadataRecord> Adopt(ClusterImage image, TopologyRecord created) =>
+        image.Topology.SelectPolicies(created) is { } applied
             ? RecordsOf(image, new(created, With(created, applied)))
             : [];
-    }
 
     private static Refusal? Validate(ClusterImage image, PolicyDeclaration policy) =>
         !image.Topology.Hosts.ContainsKey(policy.VirtualHost)
@@ -75,14 +72,15 @@ internal static class PolicyPlanner
     private static IEnumerable<PolicyMove> FindMoves(ExchangeTopology next, string host, PolicyDeclaration[] changed)
     {
         var ids = changed.Select(each => each.Id).ToHashSet();
-        PolicyDeclaration[] set = [.. changed.Select(next.FindPolicy).OfType<PolicyDeclaration>()];
+        PolicySet set = changed.Select(next.FindPolicy).OfType<PolicyDeclaration>()
+            .Aggregate(PolicySet.Empty, (all, policy) => all.With(policy));
         return from resource in next.ResourcesOf(host, IsConcerned)
-               let applied = PolicyRules.Select(next.PoliciesOf(host), resource)
+               let applied = next.SelectPolicies(resource)
                where applied != AppliedTo(resource)
                select new PolicyMove(resource, With(resource, applied));
 
         bool IsConcerned(TopologyRecord resource) => AppliedTo(resource)?.All.Any(each => ids.Contains(each.Id)) == true
-            || Array.Exists(set, policy => PolicyRules.Matches(policy, resource));
+            || set.Select(resource) is not null;
     }
 
     private static TopologyRecord With(TopologyRecord resource, AppliedPolicies? applied) =>

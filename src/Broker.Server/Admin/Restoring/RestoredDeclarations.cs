@@ -80,7 +80,7 @@ internal static class RestoredDeclarations
             return queue with { IsAutoDelete = false, Arguments = Strip(old.Arguments), Policy = policy };
         }
 
-        AppliedPolicies? applied = PolicyRules.Select(current.Topology.PoliciesOf(queue.VirtualHost), queue);
+        AppliedPolicies? applied = current.Topology.SelectPolicies(queue);
         if ((queue with { Applied = applied }).Settings is not { MessageTtlMs: null, ExpiresMs: null })
             notes.Add($"{copy.Name} keeps its TTL or expiry. To keep all messages, restore it under another name.");
         try

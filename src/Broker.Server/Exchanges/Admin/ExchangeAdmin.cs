@@ -92,7 +92,7 @@ internal sealed class ExchangeAdmin(TopologyService topology, TopologyLog log, T
             {
                 Policy = FieldJson.ToTable(queue.DeclaredPolicy),
             };
-            own = own with { Applied = PolicyRules.Select(topology.PoliciesOf(queue.VirtualHost), own) };
+            own = own with { Applied = topology.SelectPolicies(own) };
         }
 
         return own is not null && PolicyArguments.Of(own) == given ? own.Policy : given;
@@ -198,8 +198,8 @@ internal sealed class ExchangeAdmin(TopologyService topology, TopologyLog log, T
     {
         FieldTable given = FieldJson.ToTable(binding.Arguments);
         ExchangeImage? source = given.IsEmpty ? null : image.Topology.FindExchange(binding.VirtualHost, binding.Source);
-        return source?.Bindings.FirstOrDefault(each =>
-            (each.Destination, each.RoutingKey, each.Kind) == (binding.Destination, binding.RoutingKey, KindOf(binding))
+        return source?.BindingsTo(binding.Destination).FirstOrDefault(each =>
+            (each.RoutingKey, each.Kind) == (binding.RoutingKey, KindOf(binding))
             && FieldJson.ToTable(FieldJson.FromTable(each.Arguments)) == given)?.Arguments ?? given;
     }
 }

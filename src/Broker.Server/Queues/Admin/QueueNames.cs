@@ -147,10 +147,7 @@ internal sealed class QueueNames(IClusterView cluster, ShareSubscriptions groups
             : null;
 
     private QueueDeclaration[] TransientsNamed(CallContext call, string name) =>
-    [
-        .. cluster.Image.Topology.Queues
-            .Where(each => each.IsTransient && each.Topic == name && Visible(call, each) is not null),
-    ];
+        [.. cluster.Image.Topology.TransientsNamed(name).Where(each => Visible(call, each) is not null)];
 
     /// <summary>False for a group that is hidden from the caller, as it is in a list.</summary>
     private async Task<bool> IsShareGroupAsync(CallContext call, string name)
