@@ -38,6 +38,34 @@ public sealed class ManagementTests(ManagementTests.Managed cluster) : IClassFix
     }
 
     [Fact]
+    public async Task A_route_for_one_name_lists_only_its_bindings()
+    {
+        await Api.OkAsync("PUT /api/vhosts/one", "{}");
+        foreach (string name in (string[])["a", "b"])
+        {
+            await Api.OkAsync($"PUT /api/exchanges/one/{name}", "{'type':'direct'}");
+            await Api.OkAsync($"PUT /api/queues/one/{name}", "{'durable':true}");
+        }
+
+        foreach (string ends in (string[])["a/q/a", "a/q/b", "a/e/b", "b/q/b"])
+            await Api.OkAsync($"POST /api/bindings/one/e/{ends}", $"{{'routing_key':'{ends.Replace("/", "")}'}}");
+
+        Assert.Equal(["aqa", "aqb", "aeb"], await KeysAsync("exchanges/one/a/bindings/source"));
+        Assert.Equal(["a", "b"], await KeysAsync("exchanges/one/amq.default/bindings/source"));
+        Assert.Equal(["aeb"], await KeysAsync("exchanges/one/b/bindings/destination"));
+        Assert.Equal(["aqb"], await KeysAsync("bindings/one/e/a/q/b"));
+        Assert.Equal(["b"], await KeysAsync("bindings/one/e/amq.default/q/b"));
+        Assert.Empty(await KeysAsync("bindings/one/e/missing/q/b"));
+        Assert.Equal("", (string?)(await Api.OkAsync("GET /api/exchanges/one/amq.default"))["name"]);
+        await Api.OkAsync("DELETE /api/bindings/one/e/a/e/b/aeb");
+        Refused(await Api.SendAsync("GET /api/bindings/one/e/a/e/b/aeb"), 404, "Not Found");
+        await Api.OkAsync("DELETE /api/vhosts/one");
+
+        async Task<string[]> KeysAsync(string path) =>
+            [.. Column(await Api.OkAsync($"GET /api/{path}"), "routing_key")];
+    }
+
+    [Fact]
     public async Task Responses_have_the_members_that_typed_clients_require()
     {
         JsonNode overview = await Api.OkAsync("GET /api/overview"), all = await Api.OkAsync("GET /api/definitions");

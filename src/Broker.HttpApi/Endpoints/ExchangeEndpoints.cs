@@ -59,7 +59,8 @@ internal static class ExchangeEndpoints
         new Sorting<VirtualHostDefinition>(sort, descending)
             .Text("name", each => each.Name).Text("prefix", each => each.Prefix)
             .PageOf(
-                (await ListAsync(call, null)).VirtualHosts.Where(each => Paging.Matches(each.Name, search)),
+                (await ListAsync(call, null, new(DefinitionKinds.None))).VirtualHosts
+                    .Where(each => Paging.Matches(each.Name, search)),
                 each => each.Name, after, limit);
 
     internal static async Task<Page<ExchangeDefinition>> ListExchangesAsync(
@@ -70,8 +71,9 @@ internal static class ExchangeEndpoints
             .Text("type", each => each.Type).Number("published", each => each.Rates?.Published)
             .Number("routed", each => each.Rates?.Routed).Number("unroutable", each => each.Rates?.Unroutable)
             .PageOf(
-                (await ListAsync(call, virtualHost, usage == true || sort is "published" or "routed" or "unroutable"))
-                    .Exchanges
+                (await ListAsync(
+                    call, virtualHost, new(DefinitionKinds.Exchanges),
+                    hasRates: usage == true || sort is "published" or "routed" or "unroutable")).Exchanges
                     .Where(each => (builtIn == true || !each.IsBuiltIn) && Paging.Matches(each.Name, search)),
                 each => KeyOf(each.VirtualHost, each.Name), after, limit);
 
@@ -81,13 +83,14 @@ internal static class ExchangeEndpoints
             .Text("name", each => each.Name).Text("virtual_host", each => each.VirtualHost)
             .Text("topic", each => each.Topic)
             .PageOf(
-                (await ListAsync(call, virtualHost)).Queues.Where(each => Paging.Matches(each.Name, search)),
+                (await ListAsync(call, virtualHost, new(DefinitionKinds.Queues))).Queues
+                    .Where(each => Paging.Matches(each.Name, search)),
                 each => KeyOf(each.VirtualHost, each.Name), after, limit);
 
     internal static async Task<Page<BindingDefinition>> ListBindingsAsync(
         ApiCall call, string? virtualHost, string? search, string? after, int? limit, string? sort, bool? descending) =>
         PageOf(
-            (await ListAsync(call, virtualHost)).Bindings
+            (await ListAsync(call, virtualHost, new(DefinitionKinds.Bindings))).Bindings
                 .Where(each => Paging.Matches(each.Source, search) || Paging.Matches(each.Destination, search)),
             new(sort, descending), after, limit);
 
@@ -100,9 +103,11 @@ internal static class ExchangeEndpoints
         List<BindingDefinition> bindings = [];
         if (image.FindTopic(group) is { Settings.IsQueue: true } topic)
         {
-            foreach (string host in image.Topology.BindingsTo(topic.Id).Select(each => each.VirtualHost).Distinct())
+            foreach ((string host, string name) in
+                image.Topology.BindingsTo(topic.Id).Select(each => (each.VirtualHost, each.Destination)).Distinct())
             {
-                bindings.AddRange((await ListAsync(call, host)).Bindings.Where(each => each.DestinationType switch
+                TopologyDefinitions listed = await ListAsync(call, host, new(DefinitionKinds.Bindings, name));
+                bindings.AddRange(listed.Bindings.Where(each => each.DestinationType switch
                 {
                     BindingDefinition.Queue => image.FindQueue(host, each.Destination)?.Id == topic.Id,
                     BindingDefinition.Topic => each.Destination == group,
@@ -121,7 +126,8 @@ internal static class ExchangeEndpoints
             .Text("pattern", each => each.Pattern).Text("apply_to", each => each.ApplyTo)
             .Number("priority", each => (double)each.Priority - int.MinValue)
             .PageOf(
-                ((await ListAsync(call, virtualHost)).Policies ?? []).Where(each => Paging.Matches(each.Name, search)),
+                ((await ListAsync(call, virtualHost, new(DefinitionKinds.Policies))).Policies ?? [])
+                    .Where(each => Paging.Matches(each.Name, search)),
                 each => KeyOf(each.VirtualHost, each.Name, $"{each.IsOperator}"), after, limit);
 
     internal static async Task<PolicyEffect> SetPolicyAsync(ApiCall call, bool? dryRun) => await ChangeAsync(
@@ -193,9 +199,9 @@ internal static class ExchangeEndpoints
         return (await (request.ValidateOnly ? change : call.ConfirmAsync(change))).Effects[0];
     }
 
-    private static Task<TopologyDefinitions> ListAsync(ApiCall call, string? host, bool hasRates = false) =>
-        ExplainAsync(call.RunAsync(
-            ExchangeOperations.List, new(host) { IncludesRates = hasRates, IncludesPolicyValues = true }));
+    private static Task<TopologyDefinitions> ListAsync(
+        ApiCall call, string? host, DefinitionFilter filter, bool hasRates = false) => ExplainAsync(call.RunAsync(
+        ExchangeOperations.List, new(host) { Filter = filter, IncludesRates = hasRates, IncludesPolicyValues = true }));
 
     private static async Task<Declared> DeclareAsync<T>(
         ApiCall call, AdminOperation<DeclareRequest<T>, DeclarationResponse> operation, T definition)

@@ -12,14 +12,14 @@ internal static class BindingRoutes
 
     public static readonly ManagementRoute[] All =
     [
-        new("GET", "bindings bindings/:vhost", call => ListAsync(call, _ => true)),
+        new("GET", "bindings bindings/:vhost", call => RespondAsync(call, ListAsync(call))),
         new("GET", "queues/:vhost/:name/bindings", async call =>
-            await ResultList.WriteAsync(call, WithDefaults(await call.ListAsync(call.Name)).ToArray(), Render)),
+            await ResultList.WriteAsync(call, WithDefaults(await call.ListQueueAsync()).ToArray(), Render)),
         new("GET", "exchanges/:vhost/:name/bindings/source", call =>
-            ListAsync(call, each => each.Source == ExchangeRoutes.NameOf(call.Name))),
+            RespondAsync(call, ListAsync(call, ExchangeRoutes.NameOf(call.Name)))),
         new("GET", "exchanges/:vhost/:name/bindings/destination", call =>
-            ListAsync(call, at => (at.DestinationType, at.Destination) == (BindingDefinition.Exchange, call.Name))),
-        new("GET", Between, call => ListAsync(call, each => IsBetween(call, each))),
+            RespondAsync(call, ListAsync(call, source: null, call.Name, BindingDefinition.Exchange))),
+        new("GET", Between, call => RespondAsync(call, ListBetweenAsync(call))),
         new("POST", Between, BindAsync),
         new("GET", $"{Between}/:key", async call => await call.RespondAsync(Render(await FindAsync(call)))),
         new("DELETE", $"{Between}/:key", async call =>
@@ -34,11 +34,27 @@ internal static class BindingRoutes
         .Select(each => new BindingDefinition("", each.Name, BindingDefinition.Queue, each.Name, each.VirtualHost))
         .Concat(Explicit(all)).OrderBy(each => each.VirtualHost, StringComparer.Ordinal);
 
-    private static async Task ListAsync(ManagementCall call, Func<BindingDefinition, bool> selects) =>
-        await ResultList.WriteAsync(call, WithDefaults(await call.ListAsync()).Where(selects).ToArray(), Render);
+    /// <summary>Null selects every source, destination or type of destination.</summary>
+    private static async Task<BindingDefinition[]> ListAsync(
+        ManagementCall call, string? source = null, string? destination = null, string? type = null)
+    {
+        // Each queue has a binding of the default exchange.
+        DefinitionKinds kinds = DefinitionKinds.Bindings | (source is null or "" ? DefinitionKinds.Queues : 0);
+        return
+        [
+            .. WithDefaults(await call.ListAsync(kinds, destination, source))
+                .Where(each => (type ?? each.DestinationType) == each.DestinationType),
+        ];
+    }
 
-    private static async Task<BindingDefinition> FindAsync(ManagementCall call) => WithDefaults(await call.ListAsync())
-        .FirstOrDefault(each => IsBetween(call, each) && IsKey(call["key"], KeyOf(each)))
+    private static Task<BindingDefinition[]> ListBetweenAsync(ManagementCall call) =>
+        ListAsync(call, ExchangeRoutes.NameOf(call["source"]), call.Name, TypeOf(call));
+
+    private static async Task RespondAsync(ManagementCall call, Task<BindingDefinition[]> bindings) =>
+        await ResultList.WriteAsync(call, await bindings, Render);
+
+    private static async Task<BindingDefinition> FindAsync(ManagementCall call) =>
+        Array.Find(await ListBetweenAsync(call), each => IsKey(call["key"], KeyOf(each)))
         ?? throw ManagementErrors.NotFound();
 
     private static async Task BindAsync(ManagementCall call)
@@ -59,10 +75,6 @@ internal static class BindingRoutes
         "e" => BindingDefinition.Exchange,
         _ => throw ManagementErrors.NotFound(),
     };
-
-    private static bool IsBetween(ManagementCall call, BindingDefinition binding) =>
-        (binding.Source, binding.DestinationType, binding.Destination)
-        == (ExchangeRoutes.NameOf(call["source"]), TypeOf(call), call.Name);
 
     /// <summary>Some clients encode the key for the path, and others use it as it is.</summary>
     private static bool IsKey(string segment, string key) => segment == key || segment == Uri.UnescapeDataString(key);

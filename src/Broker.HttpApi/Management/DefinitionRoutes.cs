@@ -26,7 +26,7 @@ internal static class DefinitionRoutes
 
     private static async Task ExportAsync(ManagementCall call)
     {
-        TopologyDefinitions all = await call.ListAsync();
+        TopologyDefinitions all = await call.ListAsync(DefinitionKinds.All);
         QueueDefinition[] queues =
             [.. all.Queues.Where(each => each.Owner is null && !TopologyNames.IsReserved(each.Name))];
         var omitted = all.Queues.Except(queues).Select(each => (each.VirtualHost, each.Name)).ToHashSet();
@@ -107,7 +107,8 @@ internal static class DefinitionRoutes
         ];
 
         // Only an operator may declare a virtual host. Another user's import needs it, but not its description or tags.
-        var types = (await call.ListAsync()).VirtualHosts.ToDictionary(each => each.Name, HostRoutes.TypeOf);
+        var types = (await call.ListAsync(DefinitionKinds.None)).VirtualHosts
+            .ToDictionary(each => each.Name, HostRoutes.TypeOf);
         bool mayAlter = call.Api.Services.Authorizer.Allows(call.Api.Context, AclOperation.Alter, Resource.Cluster);
         foreach (VirtualHostDefinition host in hosts)
         {

@@ -9,10 +9,10 @@ internal static class ExchangeRoutes
 {
     public static readonly ManagementRoute[] All =
     [
-        new("GET", "exchanges exchanges/:vhost", async call =>
-            await ResultList.WriteAsync(call, WithDefaults(await call.ListAsync()), each => each.Name, Render)),
-        new("GET", "exchanges/:vhost/:name", async call =>
-            await call.RespondAsync(Render(Find(await call.ListAsync(), call.Name)))),
+        new("GET", "exchanges exchanges/:vhost", async call => await ResultList.WriteAsync(
+            call, WithDefaults(await call.ListAsync(DefinitionKinds.Exchanges)), each => each.Name, Render)),
+        new("GET", "exchanges/:vhost/:name", async call => await call.RespondAsync(
+            Render(Find(await call.ListAsync(DefinitionKinds.Exchanges, NameOf(call.Name)), call.Name)))),
         new("PUT", "exchanges/:vhost/:name", async call => call.End(await call.DeclareAsync(
             ExchangeOperations.Declare,
             RabbitJson.ToExchange(await call.ReadAsync(), call.Host!, NameOf(call.Name), isDurable: false)))),

@@ -40,9 +40,9 @@ internal static class HostRoutes
 
     private static async Task DescribeAsync(ManagementCall call)
     {
-        TopologyDefinitions all = await call.ListAsync();
         bool hasCounts = !call.Has("disable_stats");
-        QueueSurvey survey = await QueueSurvey.RunAsync(call.Api, hasCounts ? all.Queues : []);
+        TopologyDefinitions all = await call.ListAsync(hasCounts ? DefinitionKinds.Queues : DefinitionKinds.None);
+        QueueSurvey survey = await QueueSurvey.RunAsync(call.Api, all.Queues);
         ILookup<string, QueueDefinition> queues = all.Queues.ToLookup(each => each.VirtualHost);
         IClusterView cluster = call.Api.Services.Cluster;
         await (call.Host is null
@@ -72,7 +72,7 @@ internal static class HostRoutes
     private static async Task DeleteAsync(ManagementCall call)
     {
         call.Api.RequireCluster(AclOperation.Alter);
-        string host = (await call.ListAsync()).VirtualHosts[0].Name;
+        string host = (await call.ListAsync(DefinitionKinds.None)).VirtualHosts[0].Name;
         if (host != VirtualHostDefinition.DefaultName)
         {
             ProposedChange deletion = new(ProposedChange.Delete, ProposedChange.VirtualHost, host);

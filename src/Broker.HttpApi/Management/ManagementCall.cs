@@ -46,23 +46,11 @@ internal sealed partial class ManagementCall(ApiCall call, Dictionary<string, st
     /// What the caller may describe in the route's virtual host, which must exist. As with RabbitMQ's plugin, a delayed
     /// exchange has no queue.
     /// </summary>
-    /// <param name="queue">Lists only this queue and its bindings.</param>
-    public async Task<TopologyDefinitions> ListAsync(string? queue = null)
-    {
-        TopologyDefinitions all = await call.RunAsync(ExchangeOperations.List, new(Host) { Queue = queue });
-        call.Reserve((long)BytesPerDefinition * (all.Exchanges.Count + all.Queues.Count + all.Bindings.Count));
-        if (Host is not null && queue is null && all.VirtualHosts is [])
-            throw ManagementErrors.NotFound();
-        return all with
-        {
-            Queues = [.. all.Queues.Where(each => !IsHidden(each.Name))],
-            Bindings =
-            [
-                .. all.Bindings
-                    .Where(each => each.DestinationType != BindingDefinition.Queue || !IsHidden(each.Destination)),
-            ],
-        };
-    }
+    public Task<TopologyDefinitions> ListAsync(DefinitionKinds kinds, string? name = null, string? source = null) =>
+        ListAsync(new ListDefinitionsRequest(Host) { Filter = new(kinds, name, source) });
+
+    /// <summary>Lists the route's queue, with its bindings and policies.</summary>
+    public Task<TopologyDefinitions> ListQueueAsync() => ListAsync(new ListDefinitionsRequest(Host) { Queue = Name });
 
     /// <summary>An empty body is an empty object.</summary>
     public async Task<Fields> ReadAsync()
@@ -90,6 +78,23 @@ internal sealed partial class ManagementCall(ApiCall call, Dictionary<string, st
     /// <summary>Applies the <c>columns</c> parameter. Null is a missing object.</summary>
     public Task RespondAsync(JsonObject? body) =>
         WriteAsync(call.Http, ResultList.Select(body ?? throw ManagementErrors.NotFound(), Query("columns")));
+
+    private async Task<TopologyDefinitions> ListAsync(ListDefinitionsRequest request)
+    {
+        TopologyDefinitions all = await call.RunAsync(ExchangeOperations.List, request);
+        call.Reserve((long)BytesPerDefinition * (all.Exchanges.Count + all.Queues.Count + all.Bindings.Count));
+        if (Host is not null && request.Queue is null && all.VirtualHosts is [])
+            throw ManagementErrors.NotFound();
+        return all with
+        {
+            Queues = [.. all.Queues.Where(each => !IsHidden(each.Name))],
+            Bindings =
+            [
+                .. all.Bindings
+                    .Where(each => each.DestinationType != BindingDefinition.Queue || !IsHidden(each.Destination)),
+            ],
+        };
+    }
 
     [JsonSerializable(typeof(JsonElement))]
     private sealed partial class BodyJson : JsonSerializerContext;

@@ -18,7 +18,7 @@ internal static class OverviewRoute
 
     public static async Task RunAsync(ManagementCall call)
     {
-        TopologyDefinitions all = await call.ListAsync();
+        TopologyDefinitions all = await call.ListAsync(DefinitionKinds.Exchanges | DefinitionKinds.Queues);
         Task<int?> connections = CountConnectionsAsync(call.Api);
         QueueDepth? total = QueueStatistics.TotalOf(call, await QueueSurvey.RunAsync(call.Api, all.Queues), all.Queues);
         string? node = ClusterRoutes.NodeOf(call.Api.Services.Cluster.Self);

@@ -12,10 +12,11 @@ internal static class PolicyRoutes
 
     private static ManagementRoute[] For(string path, bool isOperator) =>
     [
-        new("GET", $"{path} {path}/:vhost", async call =>
-            await ResultList.WriteAsync(call, Of(await call.ListAsync(), isOperator), RabbitJson.Of)),
-        new("GET", $"{path}/:vhost/:name", async call => await call.RespondAsync(Of(await call.ListAsync(), isOperator)
-            .Where(each => each.Name == call.Name).Select(RabbitJson.Of).FirstOrDefault())),
+        new("GET", $"{path} {path}/:vhost", async call => await ResultList.WriteAsync(
+            call, Of(await call.ListAsync(DefinitionKinds.Policies), isOperator), RabbitJson.Of)),
+        new("GET", $"{path}/:vhost/:name", async call => await call.RespondAsync(
+            Of(await call.ListAsync(DefinitionKinds.Policies, call.Name), isOperator)
+                .Select(RabbitJson.Of).FirstOrDefault())),
         new("PUT", $"{path}/:vhost/:name", async call => call.End(isCreated: !await ChangeAsync(
             call, new([RabbitJson.ToPolicy(await call.ReadAsync(), call.Host!, call.Name, isOperator)], [])))),
         new("DELETE", $"{path}/:vhost/:name", async call =>

@@ -29,7 +29,7 @@ internal static class QueueRoutes
 
     private static async Task ListAsync(ManagementCall call)
     {
-        IReadOnlyList<QueueDefinition> all = (await call.ListAsync()).Queues;
+        IReadOnlyList<QueueDefinition> all = (await call.ListAsync(DefinitionKinds.Queues)).Queues;
         QueueDefinition[] queues = ResultList.Filter(call, all, each => each.Name);
         await ResultList.WriteAsync(call, queues, some => RendererAsync(call, some), all.Count);
     }
@@ -41,7 +41,7 @@ internal static class QueueRoutes
     }
 
     private static async Task<QueueDefinition> FindAsync(ManagementCall call) =>
-        (await call.ListAsync(call.Name)).Queues.SingleOrDefault() ?? throw ManagementErrors.NotFound();
+        (await call.ListQueueAsync()).Queues.SingleOrDefault() ?? throw ManagementErrors.NotFound();
 
     private static async Task DeleteAsync(ManagementCall call)
     {

@@ -15,4 +15,7 @@ public sealed record ListDefinitionsRequest(string? VirtualHost = null)
     /// this, because they would export those values as the queue's own.
     /// </summary>
     public bool IncludesPolicyValues { get; init; }
+
+    /// <summary>For calls within a broker: it is not serialized. Null for everything.</summary>
+    internal DefinitionFilter? Filter { get; init; }
 }

@@ -35,26 +35,10 @@ internal sealed class DefinitionListing(
         if (request.VirtualHost is { } named && !topology.Hosts.ContainsKey(named))
             throw new AdminException(ErrorCode.UnknownTopicOrPartition, $"no vhost '{named}'; check its name");
 
-        bool isOperator = authorizer.Allows(call, AclOperation.Describe, Resource.Cluster);
-
-        // Programs poll single queues, so that does not list the others.
-        IEnumerable<QueueDeclaration> candidates = request.Queue is null ? topology.Queues
-            : topology.FindDeclared(request.VirtualHost ?? TopologyNames.DefaultHost, request.Queue) is { } one ? [one]
-            : [];
-        QueueDeclaration[] queues = [.. candidates.Where(each => IsWanted(each.VirtualHost) && SeesQueue(each))];
-        ExchangeImage[] exchanges = request.Queue is not null
-            ? []
-            : [.. topology.Exchanges.Where(each => SeesExchange(each.Declaration.VirtualHost, each.Declaration.Name))];
-        IEnumerable<BindingDeclaration> bindings = request.Queue is null
-            ? exchanges.SelectMany(each => each.Bindings)
-            : queues.SelectMany(each => topology.BindingsTo(each.Id))
-                .Where(each => each.Kind == BindingKind.Queue && SeesExchange(each.VirtualHost, each.Source));
-        HashSet<string> used =
-            [.. exchanges.Select(each => each.Declaration.VirtualHost), .. queues.Select(each => each.VirtualHost)];
+        DefinitionSelection selected = new(image, request, authorizer, call);
         return new(
             [
-                .. from host in topology.Hosts
-                   where IsWanted(host.Key) && (isOperator || host.Value == "" || used.Contains(host.Key))
+                .. from host in selected.Hosts()
                    let settings = image.Level < FeatureLevel.DefaultQueueTypes ? null : topology.SettingsOf(host.Key)
                    select new VirtualHostDefinition(host.Key)
                    {
@@ -64,45 +48,15 @@ internal sealed class DefinitionListing(
                        Tags = settings?.Tags,
                    },
             ],
-            [.. exchanges.Select(each => Describe(each.Declaration, ratesOf))],
-            [.. queues.Select(each => Describe(image, each, PolicyOf(each)))],
-            [.. bindings.Where(SeesBinding).Select(Describe)])
+            [.. selected.Exchanges.Select(each => Describe(each.Declaration, ratesOf))],
+            [.. selected.Queues.Select(each => Describe(image, each, PolicyOf(each)))],
+            [.. selected.Bindings().Select(Describe)])
         {
-            Policies = image.Level < FeatureLevel.Policies ? null : [.. VisiblePolicies().Select(Describe)],
+            Policies = image.Level < FeatureLevel.Policies ? null : [.. selected.Policies().Select(Describe)],
         };
-
-        // Others see only the policies of what they may describe.
-        IEnumerable<PolicyDeclaration> VisiblePolicies()
-        {
-            TopologyAccess access = new(authorizer);
-            var applied = exchanges.Select(each => each.Declaration.Applied).Concat(queues.Select(each => each.Applied))
-                .SelectMany(each => each?.All ?? []).Select(each => each.Id).ToHashSet();
-            return request.Queue is not null ? queues.SelectMany(each => each.Applied?.All ?? [])
-                : from host in topology.Policies.GroupBy(each => each.VirtualHost)
-                  where IsWanted(host.Key)
-                  let seesAll = isOperator || access.OwnsHost(call, host.Key)
-                  from policy in host
-                  where seesAll || applied.Contains(policy.Id)
-                  select policy;
-        }
 
         FieldTable PolicyOf(QueueDeclaration queue) =>
             request.IncludesPolicyValues ? PolicyArguments.Of(queue) : queue.Policy;
-
-        bool IsWanted(string host) => (request.VirtualHost ?? host) == host;
-
-        bool SeesExchange(string host, string name) => name != "" && IsWanted(host)
-            && authorizer.Allows(call, AclOperation.Describe, TopologyAccess.ResourceOf(host, name));
-
-        bool SeesQueue(QueueDeclaration queue) => Sees(authorizer, call, queue);
-
-        bool SeesBinding(BindingDeclaration each) => SeesDestination(each)
-            || authorizer.Allows(call, AclOperation.Delete, TopologyAccess.ResourceOf(each.VirtualHost, each.Source));
-
-        bool SeesDestination(BindingDeclaration binding) =>
-            binding.Kind == BindingKind.Exchange ? SeesExchange(binding.VirtualHost, binding.Destination)
-            : topology.FindQueue(binding.Target) is { } queue ? SeesQueue(queue)
-            : authorizer.CanSeeTopic(call, image.FindTopic(binding.Target)!.Name);
     }
 
     private static ExchangeDefinition Describe(
