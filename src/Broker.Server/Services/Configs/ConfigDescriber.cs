@@ -16,21 +16,13 @@ internal sealed class ConfigDescriber(BrokerOptions own, ClusterImage image)
             .Select(entry => ConfigEntry.Of(entry.Definition, entry.Synonyms, entry.IsReadOnly)),
     ];
 
-    private ConfigEntry[] GroupDefaults => field ??= [.. GroupConfigEntries.Inherited(own, image)];
+    private ConfigEntry[] InheritedByGroups => field ??= [.. GroupConfigEntries.Inherited(own, image)];
 
     public IEnumerable<ConfigEntry> OfTopic(string name) =>
         Override(TopicDefaults, image.Topics[name].Configs, ConfigSynonym.OnTopic);
 
-    /// <summary>A queue's own defaults replace the broker's.</summary>
-    public IEnumerable<ConfigEntry> OfGroup(string id)
-    {
-        var ofQueue = QueueConfigs.GroupDefaults(id, image);
-        IEnumerable<ConfigEntry> defaults = GroupDefaults.Select(entry =>
-            ofQueue.TryGetValue(entry.Name, out string? value)
-                ? entry with { Synonyms = [new(entry.Name, value, ConfigSynonym.Default)] }
-                : entry);
-        return Override(defaults, image.ConfigsOfGroup(id), ConfigSynonym.OnGroup);
-    }
+    public IEnumerable<ConfigEntry> OfGroup(string id) => Override(
+        GroupConfigEntries.DefaultsOf(id, InheritedByGroups, image), image.ConfigsOfGroup(id), ConfigSynonym.OnGroup);
 
     private static IEnumerable<ConfigEntry> Override(
         IEnumerable<ConfigEntry> defaults, IReadOnlyDictionary<string, string> configs, sbyte source) =>

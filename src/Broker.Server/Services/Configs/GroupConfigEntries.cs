@@ -13,6 +13,15 @@ internal static class GroupConfigEntries
         GroupConfigTable.All.Select(
             config => ConfigEntry.Of(config, [.. Fallbacks(config, own, image)], isReadOnly: false));
 
+    /// <summary>A queue's own defaults replace the inherited ones.</summary>
+    public static IEnumerable<ConfigEntry> DefaultsOf(string group, ConfigEntry[] inherited, ClusterImage image)
+    {
+        var ofQueue = QueueConfigs.GroupDefaults(group, image);
+        return inherited.Select(entry => ofQueue.TryGetValue(entry.Name, out string? value)
+            ? entry with { Synonyms = [new(entry.Name, value, ConfigSynonym.Default)] }
+            : entry);
+    }
+
     public static Dictionary<string, string> Defaults(BrokerOptions own, ClusterImage image) =>
         GroupConfigTable.All.ToDictionary(
             config => config.Name, config => Fallbacks(config, own, image).First().Value!);
