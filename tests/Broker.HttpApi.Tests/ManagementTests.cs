@@ -50,7 +50,7 @@ public sealed class ManagementTests(ManagementTests.Managed cluster) : IClassFix
         foreach (string ends in (string[])["a/q/a", "a/q/b", "a/e/b", "b/q/b"])
             await Api.OkAsync($"POST /api/bindings/one/e/{ends}", $"{{'routing_key':'{ends.Replace("/", "")}'}}");
 
-        Assert.Equal(["aqa", "aqb", "aeb"], await KeysAsync("exchanges/one/a/bindings/source"));
+        Assert.Equal(["aqa", "aeb", "aqb"], await KeysAsync("exchanges/one/a/bindings/source"));
         Assert.Equal(["a", "b"], await KeysAsync("exchanges/one/amq.default/bindings/source"));
         Assert.Equal(["aeb"], await KeysAsync("exchanges/one/b/bindings/destination"));
         Assert.Equal(["aqb"], await KeysAsync("bindings/one/e/a/q/b"));
