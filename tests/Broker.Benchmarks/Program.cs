@@ -4,6 +4,7 @@ using Broker.Benchmarks.Clients;
 using Broker.Benchmarks.Disks;
 using Broker.Benchmarks.Groups;
 using Broker.Benchmarks.Metadata;
+using Broker.Benchmarks.Neighbours;
 using Broker.Benchmarks.Queues;
 using Broker.Benchmarks.Quorum;
 using Broker.Benchmarks.Rabbit;
@@ -65,6 +66,10 @@ if (args is ["queue-rates", string cluster, string jobs])
     return await QueueRates.RunAsync(cluster, int.Parse(jobs));
 if (args is ["queue-latency", string broker, string listener])
     return await BacklogLatency.RunAsync(broker, listener);
+
+// Operations beside idle resources: started by scripts/bench neighbours.
+if (args is ["neighbours", string executable, .. string[] only])
+    return await NeighbourTable.RunAsync(executable, only);
 
 // What a disk does, likewise.
 if (args is ["flush-layout", .. string[] rest])
