@@ -31,11 +31,14 @@ internal sealed class GroupAdmin(
     /// <summary>For a coordinator that is being elected, or is loading its groups.</summary>
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(15);
 
+    /// <param name="types">Empty for groups of all types.</param>
     /// <returns>The visible groups, and the live brokers whose groups are missing.</returns>
-    public async Task<(CoordinatedGroup[] Groups, BrokerId[] Unavailable)> ListAsync(CallContext call)
+    public async Task<(CoordinatedGroup[] Groups, BrokerId[] Unavailable)> ListAsync(
+        CallContext call, params string[] types)
     {
         BrokerId[] brokers = [.. cluster.Image.Brokers.Keys.Where(cluster.IsAlive).Order()];
-        var lists = Array.ConvertAll(brokers, broker => groups.ListAsync(call with { Timeout = Timeout }, broker));
+        var lists = Array.ConvertAll(
+            brokers, broker => groups.ListAsync(call with { Timeout = Timeout }, broker, types));
         await Waiting.AllAsync(lists);
 
         // Two brokers may list a group whose coordinator is moving.

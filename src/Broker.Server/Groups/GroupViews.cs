@@ -31,15 +31,18 @@ internal readonly struct GroupViews(GroupTable table, LiveGroups live)
     public IReadOnlyList<ListedGroup> List() =>
         [.. table.Ids.Union(live.Ids).Order(StringComparer.Ordinal).Select(ListedOf)];
 
+    /// <summary>Like <see cref="List"/>, without reading the groups of other types.</summary>
+    public IReadOnlyList<ListedGroup> ListShares() => [.. table.ShareGroups.Select(each => each.Id).Select(ListedOf)];
+
     /// <summary>A copy of every committed offset.</summary>
     public List<(string Group, TopicPartition Partition, long Offset)> Commits() =>
         [.. table.Ids.SelectMany(table.OffsetsOf, (group, commit) => (group, commit.Key, commit.Value.Offset))];
 
-    public List<ShareGroup> ShareGroups() => [.. table.Ids.Select(table.ShareOf).OfType<ShareGroup>()];
+    public List<ShareGroup> ShareGroups() => [.. table.ShareGroups];
 
     /// <summary>Every topic that a share group reads.</summary>
     public List<(string Group, string Topic)> SharedTopics() =>
-        [.. table.Ids.Select(table.ShareOf).SelectMany(each => each?.Topics ?? [], (each, topic) => (each!.Id, topic))];
+        [.. table.ShareGroups.SelectMany(each => each.Topics, (each, topic) => (each.Id, topic))];
 
     /// <summary>
     /// The internal topics of Streams applications: all that streams groups declare, and those of the candidates that

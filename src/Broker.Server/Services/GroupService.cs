@@ -26,13 +26,14 @@ internal sealed class GroupService(
     private ConsumerGroupOptions Options => options.At(cluster.Image).Groups.Consumers;
 
     /// <summary>The groups that the caller may describe; all of them with Describe on the cluster.</summary>
-    public (ErrorCode Error, List<ListedGroup> Groups) List(CallContext call)
+    public (ErrorCode Error, List<ListedGroup> Groups) List(CallContext call, bool onlyShares = false)
     {
         bool seesAll = authorizer.Allows(call, AclOperation.Describe, Resource.Cluster);
         (ErrorCode Error, List<ListedGroup> Groups) result = (ErrorCode.None, []);
         foreach (GroupCoordinator coordinator in groups.All())
         {
-            (ErrorCode error, IReadOnlyList<ListedGroup>? found) = coordinator.Look(known => known.List());
+            (ErrorCode error, IReadOnlyList<ListedGroup>? found) =
+                coordinator.Look(known => onlyShares ? known.ListShares() : known.List());
             if (error is not (ErrorCode.None or ErrorCode.NotCoordinator))
                 result.Error = error;
             result.Groups.AddRange((found ?? []).Where(

@@ -16,6 +16,7 @@ internal sealed class GroupTable
     private static readonly SortedList<TopicPartition, CommittedOffset> NoOffsets = new(ByTopic.Order);
 
     private readonly SortedDictionary<string, Group> _groups = new(StringComparer.Ordinal);
+    private readonly SortedDictionary<string, ShareGroup> _shares = new(StringComparer.Ordinal);
     private string _lastTopic = "";
 
     /// <summary>Gets a group, and its changes to <see cref="GroupBytes"/> and <see cref="MemberBytes"/>.</summary>
@@ -23,6 +24,9 @@ internal sealed class GroupTable
 
     /// <summary>The groups that have metadata or offsets, sorted by id.</summary>
     public IReadOnlyCollection<string> Ids => _groups.Keys;
+
+    /// <summary>Sorted by id.</summary>
+    public IReadOnlyCollection<ShareGroup> ShareGroups => _shares.Values;
 
     /// <summary>The offsets of open transactions.</summary>
     public PendingOffsets Pending { get; } = new();
@@ -91,6 +95,7 @@ internal sealed class GroupTable
         foreach ((string id, Group group) in _groups)
             Resize(id, group, -group.Bytes, -group.MemberBytes);
         _groups.Clear();
+        _shares.Clear();
         Pending.Clear();
     }
 
@@ -146,6 +151,10 @@ internal sealed class GroupTable
             case ShareRecord share:
                 ShareGroup updated = share.ApplyTo(group.Share ?? new ShareGroup(record.Group));
                 group.Share = updated.Exists ? updated : null;
+                if (updated.Exists)
+                    _shares[record.Group] = updated;
+                else
+                    _shares.Remove(record.Group);
                 break;
         }
 

@@ -1,6 +1,7 @@
 using Broker.Protocol;
 using Broker.Protocol.Messages;
 using Broker.Server.Groups;
+using Broker.Server.Groups.Share;
 using Broker.Server.Handlers.Dispatch;
 using Broker.Server.Services;
 using Answers = Broker.Server.Handlers.Dispatch.Exchange<
@@ -15,7 +16,8 @@ internal sealed class ListGroupsHandler(GroupService groups)
     protected override ValueTask<bool> AnswerAsync(Answers exchange, RequestContext context)
     {
         (ListGroupsRequest request, ListGroupsResponse response) = (exchange.Request, exchange.Response);
-        (response.ErrorCode, List<ListedGroup> visible) = groups.List(context.Call);
+        bool onlyShares = request.TypesFilter is [_] && IsAmong(request.TypesFilter, ShareGroup.Type);
+        (response.ErrorCode, List<ListedGroup> visible) = groups.List(context.Call, onlyShares);
         foreach (ListedGroup group in visible.Where(group => IsWanted(request, group)))
         {
             ListGroupsResponse.ListedGroup entry = response.Groups.Add();

@@ -59,7 +59,7 @@ internal sealed class QueueCatalog(
     /// <returns>The rows without their counts, and the live brokers whose groups are missing.</returns>
     public async Task<(QueueRow[] Rows, BrokerId[] Unavailable)> ListAsync(CallContext call)
     {
-        (CoordinatedGroup[] listed, BrokerId[] unavailable) = await groups.ListAsync(call);
+        (CoordinatedGroup[] listed, BrokerId[] unavailable) = await groups.ListAsync(call, "share");
         ClusterImage image = cluster.Image;
         QueueRow[] shares = [.. listed.Where(each => each.IsShare).Select(RowOf)];
         HashSet<string> taken = [.. shares.Select(each => each.Id)];

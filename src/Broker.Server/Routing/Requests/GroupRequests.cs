@@ -16,11 +16,13 @@ internal sealed class GroupRequests(BrokerRequests requests, LeaderCalls leaders
     private const string HasMembers = "it has members; stop them first, or wait for their sessions to time out.";
 
     /// <summary>The groups that a broker coordinates. Null if it does not respond, or keeps loading them.</summary>
-    public async Task<CoordinatedGroup[]?> ListAsync(CallContext call, BrokerId broker)
+    /// <param name="types">Empty for groups of all types.</param>
+    public async Task<CoordinatedGroup[]?> ListAsync(CallContext call, BrokerId broker, params string[] types)
     {
+        var request = new ListGroupsRequest();
+        request.TypesFilter.AddRange(types);
         BrokerReply<ListGroupsResponse> reply = await leaders.Retries(call.Timeout).RunAsync(
-            () => requests.TryBrokerAsync(
-                call, broker, new ListGroupsRequest(), 5, () => !leaders.Cluster.IsAlive(broker)),
+            () => requests.TryBrokerAsync(call, broker, request, 5, () => !leaders.Cluster.IsAlive(broker)),
             static reply => reply.Response is { ErrorCode: not ErrorCode.None });
         return reply.Response is { ErrorCode: ErrorCode.None } listed
             ? [.. listed.Groups.Select(each =>

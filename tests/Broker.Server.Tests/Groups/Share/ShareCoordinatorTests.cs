@@ -162,6 +162,7 @@ public sealed class ShareCoordinatorTests : IDisposable
         GroupCheckpoint.Read(bytes.WrittenSpan, restored);
 
         Assert.Equivalent(grown, restored.ShareOf("g"), strict: true);
+        Assert.Same(restored.ShareOf("g"), Assert.Single(restored.ShareGroups));
     }
 
     private Task<ShareResult> Send(string member, int epoch, string group = "g") => _bench.Coordinator.HeartbeatAsync(

@@ -229,6 +229,28 @@ public sealed class GroupHandlersTests : IDisposable
     }
 
     [Fact]
+    public async Task A_list_of_share_groups_does_not_read_the_other_groups()
+    {
+        const int Groups = 1000;
+        _log.Lead(1);
+        await AllocatedAsync();
+        long alone = await AllocatedAsync();
+        for (int i = 0; i < Groups; i++)
+            await AskAsync(CommitOf($"idle-{i}", 0, 1, ""), 8);
+
+        Assert.InRange(await AllocatedAsync(), 1, alone + (8 * Groups));
+
+        async Task<long> AllocatedAsync()
+        {
+            long before = GC.GetAllocatedBytesForCurrentThread();
+            Task<ListGroupsResponse> listed = _bench.AskAsync(new ListGroupsRequest { TypesFilter = { "Share" } }, 5);
+            long allocated = GC.GetAllocatedBytesForCurrentThread() - before;
+            Assert.Empty((await listed).Groups);
+            return allocated;
+        }
+    }
+
+    [Fact]
     public async Task A_group_outlives_its_last_deleted_offset_until_the_next_expiry_check()
     {
         _log.Lead(1);
