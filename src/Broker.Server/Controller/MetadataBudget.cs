@@ -21,12 +21,16 @@ internal sealed class MetadataBudget(StateBudgets budgets)
 
     private const int EntryBytes = ImageSizes.Entry;
 
+    private AccessRules? _measuredAccess;
+
     /// <summary>Updates the usage of this broker. One caller at a time.</summary>
     public void Measure(ClusterImage image, BrokerId self)
     {
         budgets.Replicas.Add(null, ReplicaBytesOn(image, self) - budgets.Replicas.Used);
         budgets.Metadata.Add(null, BytesOf(image) - budgets.Metadata.Used);
-        budgets.Access.Add(null, AccessOf(image.Access).Sum(entry => entry.Bytes) - budgets.Access.Used);
+        if (!ReferenceEquals(image.Access, _measuredAccess))
+            budgets.Access.Add(null, AccessOf(image.Access).Sum(entry => entry.Bytes) - budgets.Access.Used);
+        _measuredAccess = image.Access;
     }
 
     /// <summary>Returns the plan, or a refusal if it exceeds a budget. Internal topics are always admitted.</summary>

@@ -44,6 +44,7 @@ internal sealed partial class BudgetMonitor : IDisposable
     private readonly SortedDictionary<BrokerId, (BudgetReport[] Budgets, long At)> _reports = [];
     private readonly Dictionary<(StateBudget Budget, bool IsRefusal), long> _loggedAt = [];
     private readonly StateBudgets _budgets;
+    private readonly MetadataBudget _metadata;
     private readonly IClusterView _cluster;
     private readonly PeerMesh _mesh;
     private readonly TimeProvider _time;
@@ -59,6 +60,7 @@ internal sealed partial class BudgetMonitor : IDisposable
     public BudgetMonitor(StateBudgets budgets, IClusterView cluster, PeerMesh mesh, TimeProvider time, ILogger logger)
     {
         (_budgets, _cluster, _mesh, _time, _logger) = (budgets, cluster, mesh, time, logger);
+        _metadata = new(budgets);
         _sentSteps = new long[budgets.All.Count];
         _timer = time.CreateTimer(_ => Refresh(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
         foreach ((int index, StateBudget budget) in budgets.All.Index())
@@ -88,7 +90,7 @@ internal sealed partial class BudgetMonitor : IDisposable
             health.Add("budget_nearly_used", Severity.Warning, () => Check(budget));
     }
 
-    /// <summary>Measuring takes time in proportion to the image, so a burst of changes is measured once.</summary>
+    /// <summary>Measuring changed ACLs reads all of them, so a burst of changes is measured once.</summary>
     public void MetadataChanged() => Arm();
 
     public void Dispose()
@@ -148,7 +150,7 @@ internal sealed partial class BudgetMonitor : IDisposable
         {
             (_isArmed, _refreshedAt, image) = (false, _time.GetTimestamp(), _cluster.Image);
             if (!ReferenceEquals(image, _measured))
-                new MetadataBudget(_budgets).Measure(_measured = image, _cluster.Self);
+                _metadata.Measure(_measured = image, _cluster.Self);
             ApplyReports();
             _sentSteps = [.. _budgets.All.Select(budget => budget.Step)];
         }

@@ -1,5 +1,6 @@
 using Broker.Metadata;
 using Broker.Model;
+using Broker.Model.Acls;
 using Broker.Server.Budgets;
 using Broker.Server.Controller;
 using Broker.Server.Controller.Messages;
@@ -42,6 +43,26 @@ public sealed class CreationCostTests
             Assert.Equal(2 * _queues, topics.Current.Shapes.Count);
             return GC.GetAllocatedBytesForCurrentThread() - before;
         }
+    }
+
+    [Fact]
+    public void A_creation_does_not_measure_the_ACLs_again()
+    {
+        var budget = new MetadataBudget(_budgets);
+        AclBinding[] acls =
+            [.. Enumerable.Range(0, 2000).Select(i => AclBinding.RoleMember("readers", $"user-{i}"))];
+        _cluster.Apply(new AccessChanged([.. acls], [], []));
+        budget.Measure(_cluster.Image, _cluster.Self);
+        CreateQueues(1);
+
+        long before = GC.GetAllocatedBytesForCurrentThread();
+        budget.Measure(_cluster.Image, _cluster.Self);
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, acls.Length);
+
+        Assert.NotEqual(0, _budgets.Access.Used);
+        _cluster.Apply(new AccessChanged([], [.. acls], []));
+        budget.Measure(_cluster.Image, _cluster.Self);
+        Assert.Equal(0, _budgets.Access.Used);
     }
 
     [Fact]
