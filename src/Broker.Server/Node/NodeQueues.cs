@@ -62,6 +62,7 @@ internal sealed class NodeQueues
             HeapShare.TransientQueues.NewBudget(options.Resources), _resources.Logger);
         files.DeleteLeftovers();
         Transient = new TransientQueues(parts.Identity.Process, files, _resources);
+        partitions.Configured += Replicas.Review;
         States = new ShareStates(cluster, mesh, Replicas, deadlines.Time);
         States.Serve();
         Readers = new TopicReaderSearch(cluster, mesh, groups);

@@ -19,6 +19,9 @@ internal sealed class HostedPartitions(
     /// <summary>Replaced after each change, so that a concurrent sort stores its result in the old box.</summary>
     private volatile StrongBox<IReadOnlyList<Partition>?> _sorted = new();
 
+    /// <summary>Raised after a partition's settings have changed.</summary>
+    public event Action<PartitionId>? Configured;
+
     IPartition? IPartitions.Find(in PartitionId id) => Find(id);
 
     IReadOnlyList<IPartition> IPartitions.All() => All();
@@ -56,6 +59,8 @@ internal sealed class HostedPartitions(
         // As an unsigned number, -1 (no limit) is the highest.
         TopicSettings before = partition.Settings;
         partition.Configure(settings);
+        if (settings != before)
+            Configured?.Invoke(id);
         if (unchecked((ulong)settings.RetentionMs < (ulong)before.RetentionMs
             || (ulong)settings.RetentionBytes < (ulong)before.RetentionBytes) || (settings.Deletes && !before.Deletes))
         {

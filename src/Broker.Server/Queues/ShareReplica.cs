@@ -46,6 +46,13 @@ internal sealed class ShareReplica(Partition partition, string topic, QueueResou
     /// <summary>On the leader of a queue, as of the last pass of the <see cref="QueueCleaner"/>.</summary>
     public SlowestReader? SlowestReader { get; set; }
 
+    /// <summary>Is notified when this replica starts to lead a share group.</summary>
+    public ShareReplicas? Owner { get; set; }
+
+    /// <summary>Whether it leads share groups, or belongs to a queue or a topic with a backlog limit.</summary>
+    public bool IsRelevant => Volatile.Read(ref _led) is not null
+        || partition.Settings is { IsQueue: true } or { MaxBacklogBytes: >= 0 } or { MaxBacklogRecords: >= 0 };
+
     public string Topic => topic;
 
     public ShareBudget Budget { get; } = new(resources.MaxEntries, resources.Budgets.ShareState, topic);
@@ -107,12 +114,13 @@ internal sealed class ShareReplica(Partition partition, string topic, QueueResou
                 return ErrorCode.PolicyViolation;
 
             (_led ??= [])[group] = found = Lead(group, term, null);
+            Owner?.Review(Id);
             CountGroups();
             return ErrorCode.None;
         }
     }
 
-    /// <summary>False if <see cref="Led"/> is empty. Takes no lock, because every gauge reads all replicas.</summary>
+    /// <summary>False if <see cref="Led"/> is empty. Takes no lock, because every gauge reads it.</summary>
     public bool MayLeadGroups => Volatile.Read(ref _led) is not null || (_term.HasValue && partition.Settings.IsQueue);
 
     /// <summary>Includes a queue's own group, even before its first fetch.</summary>
@@ -254,6 +262,7 @@ internal sealed class ShareReplica(Partition partition, string topic, QueueResou
                 each => each.Key, each => Lead(each.Key, term, WorkingCopy(each.Value)));
             lock (_gate)
                 (_led, _term) = (led, term);
+            Owner?.Review(Id);
             Refresh();
         }
 

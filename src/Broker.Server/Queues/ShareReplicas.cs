@@ -8,39 +8,66 @@ internal sealed class ShareReplicas
 {
     private readonly ConcurrentDictionary<PartitionId, ShareReplica> _replicas = new();
 
-    // Values would copy a large array under all locks, and such an allocation can wait for a background collection.
-    private IEnumerable<ShareReplica> All => _replicas.Select(each => each.Value);
+    // Taken after a replica's own lock.
+    private readonly Lock _gate = new();
+    private readonly ConcurrentDictionary<PartitionId, ShareReplica> _relevant = new();
+
+    /// <summary>
+    /// The replicas that are, or once were, <see cref="ShareReplica.IsRelevant"/>. Metrics and periodic tasks read
+    /// these, so ordinary topics cost them nothing.
+    /// </summary>
+    /// <remarks>Values would copy a large array under all locks, which can wait for a background collection.</remarks>
+    internal IEnumerable<ShareReplica> Relevant => _relevant.Select(each => each.Value);
 
     public ShareReplica? Find(PartitionId id) => _replicas.GetValueOrDefault(id);
 
     /// <summary>The share-partitions that this broker leads, in no particular order.</summary>
     public IEnumerable<SharePartition> Led() =>
-        _replicas.Where(replica => replica.Value.MayLeadGroups).SelectMany(replica => replica.Value.Led());
+        Relevant.Where(replica => replica.MayLeadGroups).SelectMany(replica => replica.Led());
 
     /// <summary>The led partitions that have share groups, sorted.</summary>
     public ShareReplica[] InUse() =>
-        [.. All.Where(each => each.MayLeadGroups && each.IsLeading && each.Led().Length > 0)
+        [.. Relevant.Where(each => each.MayLeadGroups && each.IsLeading && each.Led().Length > 0)
             .OrderBy(each => each.Partition.Id)];
 
     /// <summary>The led partitions that have a backlog limit, in no particular order.</summary>
     public IEnumerable<ShareReplica> Limited() =>
-        All.Where(each =>
+        Relevant.Where(each =>
             each.Partition.Settings is { MaxBacklogBytes: >= 0 } or { MaxBacklogRecords: >= 0 } && each.IsLeading);
 
     /// <summary>The led partitions of queues whose finished jobs another group keeps, sorted.</summary>
     public IEnumerable<ShareReplica> WithSlowestReader() =>
-        All.Where(each => each.SlowestReader is not null && each.IsLeading).OrderBy(each => each.Partition.Id);
+        Relevant.Where(each => each.SlowestReader is not null && each.IsLeading).OrderBy(each => each.Partition.Id);
 
     public ShareReplica Add(ShareReplica replica)
     {
-        Find(replica.Partition.Id)?.Close();
-        return _replicas[replica.Partition.Id] = replica;
+        Remove(replica.Id);
+        replica.Owner = this;
+        _replicas[replica.Id] = replica;
+        Review(replica.Id);
+        return replica;
+    }
+
+    /// <summary>Call after a change that can make the replica relevant.</summary>
+    public void Review(PartitionId id)
+    {
+        lock (_gate)
+        {
+            if (Find(id) is { IsRelevant: true } replica)
+                _relevant[id] = replica;
+        }
     }
 
     public void Remove(PartitionId id)
     {
-        if (_replicas.TryRemove(id, out ShareReplica? replica))
-            replica.Close();
+        ShareReplica? replica;
+        lock (_gate)
+        {
+            _replicas.TryRemove(id, out replica);
+            _relevant.TryRemove(id, out _);
+        }
+
+        replica?.Close();
     }
 
     /// <summary>Frees the share-partitions that a failed fetch has left without state.</summary>
