@@ -39,6 +39,12 @@ public sealed record ImageTotals
     /// <summary>The topic names, compared as metric names are.</summary>
     internal ImmutableHashSet<string> Names { get; private init; } = ImmutableHashSet.Create(TopicNames.AsMetrics);
 
+    /// <summary>The partitions that have two replicas, or had two before their current reassignment.</summary>
+    internal int TwoReplicaPartitions { get; private init; }
+
+    /// <summary>Null if no topic was created or given more partitions since the totals were last recounted.</summary>
+    internal TopicChange? LastTopicChange { get; private init; }
+
     private ImmutableDictionary<string, int> PartitionsByTeam { get; init; } = ImmutableDictionary<string, int>.Empty;
 
     /// <summary>
@@ -60,10 +66,11 @@ public sealed record ImageTotals
     {
         return record switch
         {
-            TopicCreated created => Add(after, after.Topics[created.Name], 1),
+            TopicCreated created => Add(after, after.Topics[created.Name], 1).Note(created.Name),
             TopicDeleted deleted => Add(before, before.FindTopic(deleted.Topic)!, -1),
             PartitionsAdded added when after.FindTopic(added.Topic) is { } grown =>
-                Add(grown.Partitions.Skip(added.First), 1).AddTo(after.TeamsOf(grown.Name), added.Partitions.Length),
+                Add(grown.Partitions.Skip(added.First), 1).AddTo(after.TeamsOf(grown.Name), added.Partitions.Length)
+                    .Note(grown.Name),
             TeamSet { Team: var team } when !before.Teams.ContainsKey(team.Prefix) => AddTo(
                 [team], after.Topics.Values.Where(each => team.Contains(each.Name)).Sum(each => each.Partitions.Count)),
             TeamRemoved removed => this with { PartitionsByTeam = PartitionsByTeam.Remove(removed.Prefix) },
@@ -83,6 +90,8 @@ public sealed record ImageTotals
                 .Add(ids.Select(after.FindPartition).OfType<PartitionImage>(), 1);
         }
     }
+
+    private ImageTotals Note(string topic) => this with { LastTopicChange = new(topic, LastTopicChange) };
 
     private ImageTotals AddBytes(long bytes) => this with { Bytes = Bytes + bytes };
 
@@ -137,6 +146,7 @@ public sealed record ImageTotals
             Placements = Placements.Add(all, sign),
             Partitions = Partitions + added,
             Reassignments = Reassignments + (sign * all.Count(partition => partition.Reassignment is not null)),
+            TwoReplicaPartitions = TwoReplicaPartitions + (sign * all.Count(each => each.Original.Length == 2)),
             Bytes = Bytes + ((long)added * ImageSizes.Entry),
         };
     }

@@ -21,9 +21,9 @@ internal sealed class ClusterView(
 
     public BrokerId Self => self;
 
-    public FormerLeaders FormerLeaders { get; } = new();
+    public FormerLeaders FormerLeaders { get; private init; } = new();
 
-    public UnreportedLeaders UnreportedLeaders { get; } = new();
+    public UnreportedLeaders UnreportedLeaders { get; private init; } = new();
 
     public ClusterImage Image => watch.Image;
 
@@ -135,6 +135,14 @@ internal sealed class ClusterView(
         watch.BarrierAsync(
             BeyondSplit.Count > 0 && patience > SplitBarrierTimeout ? SplitBarrierTimeout : patience, cancellation);
 
+    /// <summary>A view for one pass over many partitions, which checks each broker once. Not thread-safe.</summary>
+    internal ClusterView ForOnePass() =>
+        new(self, watch, new LivenessSnapshot(liveness), settling, ownReplica, hasStalledDisk)
+        {
+            FormerLeaders = FormerLeaders,
+            UnreportedLeaders = UnreportedLeaders,
+        };
+
     /// <summary>Whether so few of a partition's replicas can be reached that no leader can be elected.</summary>
     internal bool HasLostMajority(PartitionId id) =>
         Image.FindPartition(id) is { } partition && !MayElect(partition);
@@ -158,9 +166,13 @@ internal sealed class ClusterView(
             && !partition.InSync.Contains(self));
 
     // During a reassignment, the image does not show which replicas are voters.
-    private bool MayElect(PartitionImage partition) =>
-        partition.Reassignment is not null
-        || partition.Replicas.Count(CanBeReached) > partition.Replicas.Length / 2;
+    private bool MayElect(PartitionImage partition)
+    {
+        int reachable = 0;
+        foreach (BrokerId replica in partition.Replicas)
+            reachable += CanBeReached(replica) ? 1 : 0;
+        return partition.Reassignment is not null || reachable > partition.Replicas.Length / 2;
+    }
 
     private bool CanBeReached(BrokerId broker) => broker == self || liveness.Of(broker).State > PeerState.Silent;
 

@@ -1,4 +1,5 @@
 using Broker.Metadata;
+using Broker.Model;
 using Broker.Server.Controller;
 using Broker.Server.Partitions;
 
@@ -22,26 +23,59 @@ internal sealed class PartitionMetrics(ClusterView cluster, HostedPartitions par
             () => CountIsrBelow((led, _) => led.Settings.MinInSyncReplicas));
         meter.Gauge(
             "broker.partitions.leaderless", null, "Partitions of the whole cluster without a leader or a quorum.",
-            () => cluster.Image.Topics.Values.Sum(CountLeaderless));
+            CountLeaderless);
         meter.Gauge(
             "broker.topics.two.replicas", null, "Topics of the whole cluster with a partition of two replicas.",
-            () => cluster.Image.Topics.Values.Count(HasTwoReplicas));
+            () => cluster.Image.Totals.TwoReplicaPartitions == 0
+                ? 0
+                : cluster.Image.Topics.Values.Count(HasTwoReplicas));
         meter.Gauges(
             "broker.topic.size", "By", "Size of this broker's replicas.",
             () => meter.By("topic", BrokerMeter.Largest(Sizes(), maxSeries, BrokerMeter.Other)));
     }
 
-    private int CountIsrBelow(Func<Partition, PartitionImage, int> required) => partitions.All().Count(partition =>
-        partition.Status is { IsLeader: true } status
-        && cluster.Image.FindPartition(partition.Id) is { } image
-        && status.InSync.Count(cluster.IsAlive) < required(partition, image));
+    private int CountIsrBelow(Func<Partition, PartitionImage, int> required)
+    {
+        ClusterView view = cluster.ForOnePass();
+        int count = 0;
+        foreach ((TopicImage topic, Partition partition) in Hosted())
+        {
+            if (partition.Status is not { IsLeader: true } status || partition.Id.Index >= topic.Partitions.Count)
+                continue;
+            int alive = 0;
+            foreach (BrokerId replica in status.InSync)
+                alive += view.IsAlive(replica) ? 1 : 0;
+            count += alive < required(partition, topic.Partitions[partition.Id.Index]) ? 1 : 0;
+        }
 
-    private int CountLeaderless(TopicImage topic) =>
-        Enumerable.Range(0, topic.Partitions.Count).Count(index => cluster.IsOffline(topic, index));
+        return count;
+    }
 
-    private IEnumerable<(string, long)> Sizes() =>
-        from partition in partitions.All()
-        let topic = cluster.Image.FindTopic(partition.Id.Topic)
-        where topic is not null
-        select (topic.Name, partition.SizeInBytes);
+    private long CountLeaderless()
+    {
+        ClusterView view = cluster.ForOnePass();
+        int count = 0;
+        foreach (TopicImage topic in view.Image.Topics.Values)
+        {
+            for (int index = 0; index < topic.Partitions.Count; index++)
+                count += view.IsOffline(topic, index) ? 1 : 0;
+        }
+
+        return count;
+    }
+
+    private IEnumerable<(string, long)> Sizes() => Hosted().Select(each => (each.Topic.Name, each.Replica.SizeInBytes));
+
+    // A topic's replicas are adjacent, so it is looked up once.
+    private IEnumerable<(TopicImage Topic, Partition Replica)> Hosted()
+    {
+        TopicImage? topic = null;
+        foreach (Partition partition in partitions.All())
+        {
+            if (topic?.Id != partition.Id.Topic)
+                topic = cluster.Image.FindTopic(partition.Id.Topic);
+            if (topic is not null)
+                yield return (topic, partition);
+        }
+    }
 }

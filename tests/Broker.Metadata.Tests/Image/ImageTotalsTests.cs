@@ -39,6 +39,7 @@ public sealed class ImageTotalsTests
     private static IEnumerable<string> Describe(ImageTotals totals) => totals.Placements.Pairs
         .Select(each => $"{each.Key}: {each.Value}").Concat(totals.Names)
         .Append($"{totals.Bytes} bytes, {totals.Partitions} partitions, {totals.Reassignments} moves")
+        .Append($"{totals.TwoReplicaPartitions} partitions of two replicas")
         .Concat(totals.GroupsByDeadLetterTopic.Select(each => $"{each.Key} of {string.Join(' ', each.Value)}"))
         .Concat(totals.GroupsWithOtherDeadLetterTopic).Order(StringComparer.Ordinal);
 }

@@ -30,6 +30,18 @@ internal sealed class KnownTopics(
         if (_lastDifference is { } last && ReferenceEquals(last.Earlier, earlier))
             return last.Topics;
 
+        IReadOnlyList<string> changed = RecordedSince(earlier) ?? CompareWith(earlier);
+        _lastDifference = new(earlier, changed);
+        return changed;
+    }
+
+    private List<string>? RecordedSince(IReadOnlyDictionary<string, TopicShape> earlier) =>
+        (Shapes as TopicShapes)?.LastChange?.TopicsSince((earlier as TopicShapes)?.LastChange)
+            ?.Where(Shapes.ContainsKey).ToList();
+
+    // After a snapshot, or when the chain of changes has started again.
+    private List<string> CompareWith(IReadOnlyDictionary<string, TopicShape> earlier)
+    {
         List<string> changed = [];
         using IEnumerator<KeyValuePair<string, TopicShape>> old = earlier.GetEnumerator();
         bool hasOld = old.MoveNext();
@@ -41,7 +53,6 @@ internal sealed class KnownTopics(
                 changed.Add(name);
         }
 
-        _lastDifference = new(earlier, changed);
         return changed;
     }
 

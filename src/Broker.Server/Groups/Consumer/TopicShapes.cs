@@ -5,9 +5,11 @@ using Broker.Metadata;
 namespace Broker.Server.Groups.Consumer;
 
 /// <summary>Presents an image's topics as their shapes, without copying them. Immutable.</summary>
-internal sealed class TopicShapes(ImmutableSortedDictionary<string, TopicImage> topics)
+internal sealed class TopicShapes(ImmutableSortedDictionary<string, TopicImage> topics, TopicChange? lastChange = null)
     : IReadOnlyDictionary<string, TopicShape>
 {
+    public TopicChange? LastChange => lastChange;
+
     public int Count => topics.Count;
 
     public IEnumerable<string> Keys => topics.Keys;

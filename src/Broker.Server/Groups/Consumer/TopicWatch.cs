@@ -25,7 +25,7 @@ internal sealed class TopicWatch(IClusterView cluster)
                 ImageTotals totals = image.Totals;
                 IReadOnlyDictionary<string, TopicShape> shapes = _totals is not null && totals.HasSameTopicsAs(_totals)
                     ? _topics.Shapes
-                    : new TopicShapes(image.Topics);
+                    : new TopicShapes(image.Topics, totals.LastTopicChange);
                 (_seen, _totals) = (image, totals);
                 return _topics = new KnownTopics(shapes, partition => RacksOf(image, partition));
             }
