@@ -11,7 +11,7 @@ namespace Broker.Benchmarks.Neighbours;
 internal sealed record Neighbour(string Name, int BaseCount, Func<Testbed, int, Task> CreateAsync)
 {
     public const int Growth = 100;
-    private const int BaseQueues = 20;
+    private const int BaseQueues = 10;
 
     /// <summary>In the order of creation: bindings need the queues.</summary>
     public static IReadOnlyList<Neighbour> All { get; } =
@@ -20,7 +20,7 @@ internal sealed record Neighbour(string Name, int BaseCount, Func<Testbed, int, 
         new("partitions", 50, CreatePartitionsAsync),
         new("groups", 50, (bed, count) => InParallelAsync(count, i => CreateGroupAsync(bed.Session, i))),
         new("queues", BaseQueues, (bed, count) => InParallelAsync(count, i => DeclareQueueAsync(bed, i))),
-        new("bindings", 50, (bed, count) => InParallelAsync(count, i => BindAsync(bed, i))),
+        new("bindings", 20, (bed, count) => InParallelAsync(count, i => BindAsync(bed, i))),
         new("policies", 10, (bed, count) => bed.Admin.Exchanges.ChangePoliciesAsync(new([.. Policies(count)], []))),
         new("acls", 100, CreateAclsAsync),
         new("connections", 20, (bed, count) => InParallelAsync(count, _ => bed.OpenIdleSessionAsync())),

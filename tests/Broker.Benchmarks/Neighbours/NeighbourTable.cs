@@ -7,7 +7,7 @@ internal static class NeighbourTable
 {
     private const double MaxRatio = 2;
     private const int Samples = 3;
-    private static readonly TimeSpan SampleTime = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan SampleTime = TimeSpan.FromMilliseconds(150);
 
     /// <param name="executable">The broker.</param>
     /// <param name="only">Prefixes of the rows and columns to measure. If none selects a row, all rows are measured,
