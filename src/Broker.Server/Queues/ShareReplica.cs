@@ -49,10 +49,6 @@ internal sealed class ShareReplica(Partition partition, string topic, QueueResou
     /// <summary>Is notified when this replica starts to lead a share group.</summary>
     public ShareReplicas? Owner { get; set; }
 
-    /// <summary>Whether it leads share groups, or belongs to a queue or a topic with a backlog limit.</summary>
-    public bool IsRelevant => Volatile.Read(ref _led) is not null
-        || partition.Settings is { IsQueue: true } or { MaxBacklogBytes: >= 0 } or { MaxBacklogRecords: >= 0 };
-
     public string Topic => topic;
 
     public ShareBudget Budget { get; } = new(resources.MaxEntries, resources.Budgets.ShareState, topic);

@@ -13,8 +13,8 @@ internal sealed class ShareReplicas
     private readonly ConcurrentDictionary<PartitionId, ShareReplica> _relevant = new();
 
     /// <summary>
-    /// The replicas that are, or once were, <see cref="ShareReplica.IsRelevant"/>. Metrics and periodic tasks read
-    /// these, so ordinary topics cost them nothing.
+    /// The replicas that have led share groups, or belonged to a queue or a topic with a backlog limit. Metrics and
+    /// periodic tasks read these, so ordinary topics cost them nothing.
     /// </summary>
     /// <remarks>Values would copy a large array under all locks, which can wait for a background collection.</remarks>
     internal IEnumerable<ShareReplica> Relevant => _relevant.Select(each => each.Value);
@@ -31,9 +31,7 @@ internal sealed class ShareReplicas
             .OrderBy(each => each.Partition.Id)];
 
     /// <summary>The led partitions that have a backlog limit, in no particular order.</summary>
-    public IEnumerable<ShareReplica> Limited() =>
-        Relevant.Where(each =>
-            each.Partition.Settings is { MaxBacklogBytes: >= 0 } or { MaxBacklogRecords: >= 0 } && each.IsLeading);
+    public IEnumerable<ShareReplica> Limited() => Relevant.Where(each => HasLimit(each) && each.IsLeading);
 
     /// <summary>The led partitions of queues whose finished jobs another group keeps, sorted.</summary>
     public IEnumerable<ShareReplica> WithSlowestReader() =>
@@ -53,7 +51,7 @@ internal sealed class ShareReplicas
     {
         lock (_gate)
         {
-            if (Find(id) is { IsRelevant: true } replica)
+            if (Find(id) is { } replica && (replica.MayLeadGroups || replica.Settings.IsQueue || HasLimit(replica)))
                 _relevant[id] = replica;
         }
     }
@@ -82,4 +80,7 @@ internal sealed class ShareReplicas
         foreach (PartitionId id in _replicas.Keys.Order())
             Remove(id);
     }
+
+    private static bool HasLimit(ShareReplica replica) =>
+        replica.Settings is { MaxBacklogBytes: >= 0 } or { MaxBacklogRecords: >= 0 };
 }
