@@ -1,8 +1,9 @@
-"""Three broker processes of one build: in plaintext, with TLS, behind a delaying proxy, or on one core."""
+"""Three broker processes of one build: in plaintext, with TLS, with logins, behind a delaying proxy, or on one core."""
 
 import contextlib
 import json
 import os
+import secrets
 import tempfile
 import time
 from collections.abc import Iterator
@@ -17,7 +18,8 @@ from .rig import Rig, child
 ROUND_TRIP_MICROSECONDS = 2000
 LISTENERS = {"amqp": ["amqp.bind"], "listeners": ["amqp.bind", "schema.registry.bind"]}
 # Of the clusters whose clients use TLS.
-PEER_PROTOCOLS = {"tls": "SSL", "client-tls": "PLAINTEXT"}
+PEER_PROTOCOLS = {"tls": "SSL", "client-tls": "PLAINTEXT", "login": "SSL"}
+USER = "bench"
 Config = dict[str, Any]
 
 
@@ -57,6 +59,37 @@ def secure(rig: Rig, executable: str, folder: Path, configs: list[Config], peers
     return ["security.protocol=SSL", f"ssl.ca.location={folder}/ca.crt"]
 
 
+def login(tls_settings: list[str], user: str, password: str) -> list[str]:
+    """Returns a client's settings."""
+    return [*(setting for setting in tls_settings if not setting.startswith("security.protocol=")),
+            "security.protocol=SASL_SSL", "sasl.mechanism=SCRAM-SHA-256", f"sasl.username={user}",
+            f"sasl.password={password}"]
+
+
+def require_login(folder: Path, configs: list[Config], tls_settings: list[str]) -> Path:
+    """Turns on SCRAM and the authorizer. Returns the super user's profile."""
+    password, password_file, profile = secrets.token_hex(16), folder / "admin.password", folder / "admin.properties"
+    for file, text in (password_file, password), (profile, "\n".join(login(tls_settings, "admin", password))):
+        file.touch(0o600)
+        file.write_text(text)
+    for config in configs:
+        config |= {"listener.security.protocol.map": "client:SASL_SSL", "authorizer.class.name": "StandardAuthorizer",
+                   "sasl.bootstrap.user": "admin", "sasl.bootstrap.password.file": str(password_file),
+                   "super.users": "User:admin"}
+    return profile
+
+
+def add_user(brokers: Deployment, admin_profile: Path, password: str) -> None:
+    """Creates the clients' user, whose ACLs cover only the topics and groups with one prefix."""
+    brokers.prefix = f"{USER}-"
+    as_admin = ["-b", brokers.bootstrap, "--command-config", admin_profile]
+    brokers.rig.run(brokers.executable, "user", "set", USER, *as_admin, text=f"{password}\n")
+    allow = [brokers.executable, "acl", "add", *as_admin, "--principal", f"User:{USER}", "--prefixed"]
+    brokers.rig.run(*allow, "--group", brokers.prefix, "--operation", "Read")
+    brokers.rig.run(*allow, "--topic", brokers.prefix, "--operation", "Create", "--operation", "Write",
+                    "--operation", "Read")
+
+
 @contextlib.contextmanager
 def delayed(rig: Rig, configs: list[Config]) -> Iterator[None]:
     """Advertises the ports of a proxy to clients and to other brokers."""
@@ -94,6 +127,9 @@ def deploy(rig: Rig, executable: str, kind: str, workloads: list[str]) -> Iterat
         configs = [broker.config for broker in cluster.brokers.values()]
         peers = PEER_PROTOCOLS.get(kind)
         settings = secure(rig, executable, folder / "tls", configs, peers) if peers else []
+        admin_profile, password = None, secrets.token_hex(16)
+        if kind == "login":
+            admin_profile, settings = require_login(folder, configs, settings), login(settings, USER, password)
         if kind == "rtt":
             stack.enter_context(delayed(rig, configs))
         if kind == "one-core":
@@ -104,4 +140,7 @@ def deploy(rig: Rig, executable: str, kind: str, workloads: list[str]) -> Iterat
         for broker, config in zip(cluster.brokers.values(), configs, strict=True):
             Path(broker.config_file).write_text(json.dumps(config))
         stack.callback(cluster.kill)
-        yield Deployment(rig, executable, cluster, settings)
+        brokers = Deployment(rig, executable, cluster, settings)
+        if admin_profile:
+            add_user(brokers, admin_profile, password)
+        yield brokers

@@ -4,7 +4,7 @@ from dataclasses import dataclass
 
 UNITS = {
     "mb_s": "MB/s", "msgs_s": "records/s", "commits_s": "commits/s", "other_mb_s": "MB/s beside it", "cpu_us": "µs CPU",
-    "p50_ms": "ms p50", "p99_ms": "ms p99", "mib": "MiB", "seconds": "s",
+    "p50_ms": "ms p50", "p99_ms": "ms p99", "end_to_end_p99_ms": "ms p99 end to end", "mib": "MiB", "seconds": "s",
     "file_mb": "MB executable", "growth": "× CPU", "kills": "killed", "gap_ms": "ms median",
     "worst_gap_ms": "ms worst", "sdk_gap_ms": "ms median (SDK)", "sdk_worst_gap_ms": "ms worst (SDK)",
     "sdk_spread": "× worst to median (SDK)", "replicas": "replicas", "idle_percent": "% CPU idle",
@@ -80,6 +80,7 @@ ROWS = [
     *rows("tls-paced-1000", p50_ms=None, p99_ms=None),
     *rows("tls-mixed", p50_ms=None, p99_ms=None, other_mb_s=None),
     *rows("tls-read-12", "read-12", msgs_s=None, cpu_us=None),
+    *rows("production", cpu_us=None, p99_ms=None, end_to_end_p99_ms=None, msgs_s=None, steal_percent=None),
     *rows("rtt-bulk-12", mb_s=None),
     *rows("rtt-paced-1", p50_ms=None, p99_ms=None),
     *rows("rtt-transactions", msgs_s=None),

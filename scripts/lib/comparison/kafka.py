@@ -19,6 +19,10 @@ class Kafka:
     client_configs: list[str]
     topic_configs: list[str]
 
+    @property
+    def has_login(self) -> bool:
+        return "security.protocol=sasl_ssl" in map(str.lower, self.client_configs)
+
 
 class KafkaClients(Clients):
     def __init__(self, rig: Rig, kafka: Kafka) -> None:

@@ -14,7 +14,7 @@ from .figures import UNITS, rows_of
 from .report import number
 from .results import Results
 from .rig import Figures, Rig
-from .workloads import CLUSTERS, FIRST_ROUND_ONLY, NEED_PIDS, PORTABLE, WITHOUT_WARM_UP
+from .workloads import CLUSTERS, FIRST_ROUND_ONLY, NEED_LOGIN, NEED_PIDS, PORTABLE, WITHOUT_WARM_UP
 
 
 @dataclass
@@ -73,7 +73,11 @@ class Rounds:
                 os.sync()  # streams leave their writes in the page cache
 
     def _run_kafka(self, cluster: kafka.Kafka, workloads: list[str]) -> None:
-        pending = [(name, "kafka") for name in PORTABLE
+        offered = PORTABLE | (NEED_LOGIN if cluster.has_login else {})
+        for name in workloads:
+            if name in NEED_LOGIN and not cluster.has_login:
+                say(f"skipping {name} on kafka: it needs --kafka-client-config security.protocol=SASL_SSL")
+        pending = [(name, "kafka") for name in offered
                    if name in workloads and (cluster.pids or name not in NEED_PIDS)]
         if not pending:
             return
@@ -82,7 +86,7 @@ class Rounds:
                 name, system = pending.pop(0)
                 with self._workload(name, system):
                     clients.warm_up()
-                    self._record(name, system, PORTABLE[name](clients))
+                    self._record(name, system, offered[name](clients))
 
     def _record(self, workload: str, system: str, figures: Figures) -> None:
         self.results.add(workload, system, figures)

@@ -6,7 +6,6 @@ import json
 import os
 import random
 import statistics
-import subprocess
 import time
 from collections import Counter
 from collections.abc import Callable
@@ -16,8 +15,10 @@ from brokers import ClusterError, wait_for
 
 from . import amqp, amqp091
 from .clients import UNBATCHED, Clients
+from .consumers import group_members, join_groups
 from .deployment import Deployment
 from .failover import failover
+from .production import production
 from .rig import RECORD_BYTES, Figures, child
 from .usage import CpuMeter, idle, largest_resident_mib
 
@@ -67,19 +68,6 @@ def mixed(brokers: Clients) -> Figures:
         time.sleep(0.5)
         result = brokers.load("paced", small, f"-r 500 -d {rig.paced_seconds} -X linger.ms=0")
         return result | {"other_mb_s": json.loads(rig.output(other))["mb_s"]}
-
-
-def join_groups(stack: contextlib.ExitStack, commands: list[list[str]]) -> list[subprocess.Popen[str]]:
-    """Starts consumers, and waits until they have reached the end of their topic."""
-    consumers = [stack.enter_context(child(*command)) for command in commands]
-    if not all(consumer.stderr and "ready\n" in consumer.stderr for consumer in consumers):
-        raise ClusterError("a consumer did not join its group")
-    return consumers
-
-
-def group_members(brokers: Clients, topic: str, groups: int, records: int) -> list[list[str]]:
-    options = f"--subscribe -n {records} --deadline {brokers.rig.timeout} -X enable.auto.commit=true"
-    return [brokers.client("consume", topic, f"{options} -X group.id={topic}-{group}") for group in range(groups)]
 
 
 def bulk_live(brokers: Clients) -> Figures:
@@ -292,6 +280,8 @@ PORTABLE: dict[str, Callable[[Clients], Figures]] = {
     "partitions-10x": more_partitions,
     "paced-1000": lambda brokers: brokers.paced(1000, 2000),
 }
+# These need only the Kafka protocol too, but their clients must log in over TLS.
+NEED_LOGIN: dict[str, Callable[[Clients], Figures]] = {"production": production}
 NEED_PIDS = {"memory", "groups-10-live", "connections-10x", "retained-10x", "partitions-10x"}
 
 
@@ -304,6 +294,7 @@ CLUSTERS: dict[str, dict[str, Workload]] = {
     "plain": {"start": start, "cold": lambda brokers: brokers.produce(brokers.topic(1), 400_000), **PORTABLE},
     "client-tls": variants("client-tls", "bulk-12"),
     "tls": variants("tls", "bulk-12", "paced-1", "paced-100", "read-12", "mixed", "paced-1000"),
+    "login": {**NEED_LOGIN},
     "rtt": {**variants("rtt", "bulk-12", "paced-1"), "rtt-transactions": lambda brokers: transactions(brokers, 10_000)},
     "one-core": variants("one-core", "bulk-12", "unbatched", "read-12"),
     "other": {

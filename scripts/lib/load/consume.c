@@ -81,6 +81,11 @@ static void count_bytes(const rd_kafka_message_t *message) {
     if (found.read == 1) first_record_at = now();
     bytes += message->len;
     note_time(message->partition);
+    if (!options.trace_file) return;
+    long id = id_of(message);
+    if (id < 0 || !content_is_right(id, message))
+        fail("partition %" PRId32 ": wrong content at offset %" PRId64, message->partition, message->offset);
+    trace_record(id, message);
 }
 
 int consume(void) {

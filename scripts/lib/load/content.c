@@ -14,7 +14,52 @@ static char *text;
 static const char *content;
 static long content_length;
 
+// With --keys: element i is the sum of the weights of the keys 0 to i.
+static double *key_weights;
+
+static uint64_t next_random(void) {
+    static uint64_t state = 88172645463325252ull;
+    state ^= state << 13, state ^= state >> 7, state ^= state << 17;
+    return state;
+}
+
+// The field names repeat within 100 bytes, so that even a batch of one small record shrinks. librdkafka sends a batch
+// uncompressed if it does not.
+static void fill_with_json(long length) {
+    static const char *const states[] = {"new", "paid", "shipped"};
+    for (long at = 0; at < length;) {
+        uint64_t drawn = next_random();
+        at += snprintf(text + at, length + 1 - at, "{\"product\":\"item-%d\",\"quantity\":%d,\"status\":\"%s\"},",
+                       (int)(drawn % 10000), (int)(1 + (drawn >> 20) % 9), states[(drawn >> 40) % 3]);
+    }
+}
+
+static void prepare_keys(void) {
+    if (!(key_weights = calloc(options.keys, sizeof *key_weights))) fail("not enough memory for --keys");
+    for (long key = 0; key < options.keys; key++) key_weights[key] = (key ? key_weights[key - 1] : 0) + 1.0 / (key + 1);
+}
+
+// A function of the id (SplitMix64), so that every run sends the same keys.
+static long key_of(long id) {
+    uint64_t mixed = (id + 1) * 0x9e3779b97f4a7c15ull;
+    mixed = (mixed ^ mixed >> 30) * 0xbf58476d1ce4e5b9ull;
+    mixed = (mixed ^ mixed >> 27) * 0x94d049bb133111ebull;
+    double point = ldexp((mixed ^ mixed >> 31) >> 11, -53) * key_weights[options.keys - 1];
+    long low = 0, high = options.keys - 1;
+    while (low < high) {
+        long middle = (low + high) / 2;
+        if (key_weights[middle] <= point) low = middle + 1; else high = middle;
+    }
+    return low;
+}
+
+size_t write_key(long id, char into[KEY_BYTES]) {
+    if (content) return snprintf(into, KEY_BYTES, "%016lx", id);
+    return options.keys ? snprintf(into, KEY_BYTES, "customer-%ld", key_of(id)) : 0;
+}
+
 void prepare_content(void) {
+    if (options.keys) prepare_keys();
     if (options.content_file) {
         int file = open(options.content_file, O_RDONLY);
         struct stat about;
@@ -26,12 +71,10 @@ void prepare_content(void) {
             options.records = (content_length + options.size - 1) / options.size;
         return;
     }
-    text = malloc(TEXT + options.size);
-    uint64_t state = 88172645463325252ull;
-    for (long i = 0; i < TEXT + options.size; i++) {
-        state ^= state << 13, state ^= state >> 7, state ^= state << 17;
-        text[i] = 'a' + state % 26;
-    }
+    long length = TEXT + options.size;
+    text = malloc(length + 1);
+    if (options.compressible) fill_with_json(length);
+    else for (long i = 0; i < length; i++) text[i] = 'a' + next_random() % 26;
 }
 
 long content_size(long id) {

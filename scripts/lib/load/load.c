@@ -2,6 +2,7 @@
 #include "load.h"
 
 #include <getopt.h>
+#include <inttypes.h>
 #include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
@@ -29,6 +30,8 @@ static const char USAGE[] =
     "  -a ACKS             0, 1 or all (all)\n"
     "  -P PARTITION        this partition only; else the client's partitioner\n"
     "  --spread            round-robin over the partitions\n"
+    "  --keys N            each record has one of N keys, with a Zipf distribution (exponent 1)\n"
+    "  --compressible      records are pieces of JSON text instead of random letters\n"
     "  --subscribe         consume: as a member of -X group.id; prints \"ready\" to stderr once it has caught up\n"
     "  -i                  idempotent producer\n"
     "  --transaction N     produce: N records in each transaction, one after the other\n"
@@ -36,6 +39,7 @@ static const char USAGE[] =
     "  -p PID,PID          brokers whose CPU time is measured\n"
     "  -f FILE             produce, paced: writes \"id partition offset\" of each acknowledged record\n"
     "  --times FILE        produce, paced, consume: writes \"seconds partition\" of each record, monotonic clock\n"
+    "  --trace FILE        as --times, but \"seconds id partition offset\"; consume also checks each record's content\n"
     "  --content FILE      records are pieces of this file (the id travels as key) instead of made-up text\n"
     "  -k COMMAND          paced, produce: runs it after some seconds (--after, 4)\n"
     "  --deadline SECONDS  the overall timeout (300)\n"
@@ -89,6 +93,13 @@ void note_time(int partition) {
     if (!options.times_file) return;
     if (!file && !(file = fopen(options.times_file, "w"))) fail("cannot write %s", options.times_file);
     fprintf(file, "%.6f %d\n", now(), partition);
+}
+
+void trace_record(long id, const rd_kafka_message_t *message) {
+    static FILE *file;
+    if (!options.trace_file) return;
+    if (!file && !(file = fopen(options.trace_file, "w"))) fail("cannot write %s", options.trace_file);
+    fprintf(file, "%.6f %ld %" PRId32 " %" PRId64 "\n", now(), id, message->partition, message->offset);
 }
 
 void fail(const char *format, ...) {
@@ -182,7 +193,7 @@ static void read_pids(char *text) {
 static void read_arguments(int argc, char **argv) {
     enum {
         CONTENT = 256, AFTER, DEADLINE, HISTOGRAM, STRICT, PARTITIONS, REPLICAS, CONFIG, TIMES, SPREAD, TRANSACTION,
-        SUBSCRIBE,
+        SUBSCRIBE, KEYS, COMPRESSIBLE, TRACE,
     };
     static const struct option longs[] = {
         {"content", required_argument, NULL, CONTENT}, {"after", required_argument, NULL, AFTER},
@@ -191,7 +202,8 @@ static void read_arguments(int argc, char **argv) {
         {"replicas", required_argument, NULL, REPLICAS}, {"config", required_argument, NULL, CONFIG},
         {"times", required_argument, NULL, TIMES}, {"spread", no_argument, NULL, SPREAD},
         {"transaction", required_argument, NULL, TRANSACTION}, {"subscribe", no_argument, NULL, SUBSCRIBE},
-        {NULL, 0, NULL, 0},
+        {"keys", required_argument, NULL, KEYS}, {"compressible", no_argument, NULL, COMPRESSIBLE},
+        {"trace", required_argument, NULL, TRACE}, {NULL, 0, NULL, 0},
     };
     int option;
     while ((option = getopt_long(argc, argv, "b:t:n:s:a:r:d:k:p:f:X:P:i", longs, NULL)) != -1) switch (option) {
@@ -218,6 +230,9 @@ static void read_arguments(int argc, char **argv) {
         case STRICT: options.strict = true; break;
         case TIMES: options.times_file = optarg; break;
         case SUBSCRIBE: options.subscribe = true; break;
+        case TRACE: options.trace_file = optarg; break;
+        case KEYS: options.keys = number(optarg, "--keys"); break;
+        case COMPRESSIBLE: options.compressible = true; break;
         case SPREAD: options.spread = true; break;
         case TRANSACTION: options.transaction = number(optarg, "--transaction"); break;
         case PARTITIONS: options.partitions = (int)number(optarg, "--partitions"); break;
@@ -246,6 +261,8 @@ int main(int argc, char **argv) {
     if (!options.topic) options.topic = "bench";
     if (!options.brokers) fail("-b HOST:PORT is missing");
     if (options.size < 24) fail("-s must be at least 24, to hold the record id");
+    if (options.content_file && (options.keys || options.compressible))
+        fail("--content cannot be combined with --keys or --compressible");
     if (options.mode == PACED) options.records = options.rate * options.seconds;
     prepare_content();
     return verbs[options.mode]();

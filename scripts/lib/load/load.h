@@ -10,11 +10,11 @@
 enum mode { CREATE, PRODUCE, PACED, CONSUME, VERIFY, DELETE, MODES };
 
 struct options {
-    const char *brokers, *topic, *acks, *command, *acked_file, *content_file, *times_file;
+    const char *brokers, *topic, *acks, *command, *acked_file, *content_file, *times_file, *trace_file;
     enum mode mode;
-    long records, size, rate, seconds, command_after, deadline, transaction;
+    long records, size, rate, seconds, command_after, deadline, transaction, keys;
     int partition, partitions, replicas;
-    bool idempotent, strict, histogram, spread, subscribe;
+    bool idempotent, strict, histogram, spread, subscribe, compressible;
     const char *settings[64];
     int setting_count;
     const char *configs[16];
@@ -33,6 +33,8 @@ void take_broker_cpu(double *into);
 
 // One line "seconds partition" (of the monotonic clock) for each record that was acknowledged or read, if --times asks.
 void note_time(int partition);
+// One line "seconds id partition offset" for each such record, with --trace.
+void trace_record(long id, const rd_kafka_message_t *message);
 
 _Noreturn void fail(const char *format, ...);
 
@@ -45,6 +47,8 @@ long content_size(long id);
 void write_content(long id, char *into);
 long id_of(const rd_kafka_message_t *message);   // -1: not ours
 bool content_is_right(long id, const rd_kafka_message_t *message);
+enum { KEY_BYTES = 32 };
+size_t write_key(long id, char into[KEY_BYTES]);   // returns its length; 0: the record has no key
 
 struct latencies {
     double *values;

@@ -47,6 +47,7 @@ void on_delivery(rd_kafka_t *client, const rd_kafka_message_t *message, void *op
     if (options.mode == PACED) latencies_add(&latencies, t - (started + id / (double)options.rate));
     note_gap(t);
     note_time(message->partition);
+    trace_record(id, message);
     if (acked_file) fprintf(acked_file, "%lx %" PRId32 " %" PRId64 "\n", id, message->partition, message->offset);
 }
 
@@ -74,10 +75,9 @@ static void sleep_until(double at) {
 }
 
 static void submit(rd_kafka_t *client, rd_kafka_topic_t *topic, int partitions, long id, char *body) {
-    char key[17];
-    size_t key_length = 0;
+    char key[KEY_BYTES];
+    size_t key_length = write_key(id, key);
     write_content(id, body);
-    if (options.content_file) key_length = snprintf(key, sizeof key, "%016lx", id);
     int partition = options.spread ? (int)(id % partitions) : options.partition;
     while (rd_kafka_produce(topic, partition, RD_KAFKA_MSG_F_COPY, body, content_size(id),
                             key_length ? key : NULL, key_length, (void *)(intptr_t)id)) {
