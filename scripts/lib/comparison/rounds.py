@@ -85,7 +85,8 @@ class Rounds:
             while pending:
                 name, system = pending.pop(0)
                 with self._workload(name, system):
-                    clients.warm_up()
+                    if name not in WITHOUT_WARM_UP:
+                        clients.warm_up()
                     self._record(name, system, offered[name](clients))
 
     def _record(self, workload: str, system: str, figures: Figures) -> None:

@@ -312,5 +312,5 @@ CLUSTERS: dict[str, dict[str, Workload]] = {
     "restart": {"restart": restart},
 }
 WORKLOADS = [name for workloads in CLUSTERS.values() for name in workloads]
-WITHOUT_WARM_UP = {"start", "cold", "idle", "idle-clients", "amqp", "failover", "restart"}
+WITHOUT_WARM_UP = {"start", "cold", "idle", "idle-clients", "production", "amqp", "failover", "restart"}
 FIRST_ROUND_ONLY = {"failover", "restart"}
