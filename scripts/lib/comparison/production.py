@@ -16,7 +16,7 @@ from .usage import CpuMeter
 
 PARTITIONS, GROUPS = 1000, 10
 # Each record causes a fetch in every group, and librdkafka lists all of a broker's partitions in each fetch.
-RECORDS_PER_SECOND = 100
+RECORDS_PER_SECOND = 50
 CONTENT = "-s 256 --compressible"
 PRODUCER = "-i --keys 10000 -X compression.type=lz4"
 # librdkafka's defaults, which scripts/load changes for bulk reads.
@@ -50,12 +50,12 @@ def verify(acknowledged: list[Event], received: list[Event], group: int) -> None
 def production(brokers: Clients) -> Figures:
     """The figures cover an interval of steady load: after the warm-up, and before the producer's last second."""
     rig, rate, topic = brokers.rig, RECORDS_PER_SECOND, brokers.topic(PARTITIONS, "production")
-    warm_up = 2 + rig.seconds(8)
-    seconds = warm_up + rig.paced_seconds + 1
+    warm_up, measured = 2 + rig.seconds(8), 2 * rig.paced_seconds
+    seconds = warm_up + measured + 1
     sent, traces = rig.folder / "production-sent", [rig.folder / f"production-{group}" for group in range(GROUPS)]
     options = f"{CONTENT} {CONSUMER} --deadline {rig.timeout + seconds} --trace".split()
     # The first write to a partition is not typical, and many would get theirs only after the warm-up.
-    brokers.load("produce", topic, f"-n {PARTITIONS} --spread {CONTENT}", "--trace", sent)
+    brokers.load("produce", topic, f"-i -n {PARTITIONS} --spread {CONTENT}", "--trace", sent)
     earlier = read_trace(sent)
     members = group_members(brokers, topic, GROUPS, len(earlier) + rate * seconds)
     with contextlib.ExitStack() as stack:
@@ -65,7 +65,7 @@ def production(brokers: Clients) -> Figures:
             child(*brokers.client("paced", topic, f"-r {rate} -d {seconds} {CONTENT} {PRODUCER}"), "--trace", sent))
         time.sleep(warm_up)
         begin, meter = time.monotonic(), CpuMeter(brokers.pids)
-        time.sleep(rig.paced_seconds)
+        time.sleep(measured)
         end = time.monotonic()
         usage = meter.figures(1)
         started = json.loads(rig.output(producer))["started"]
@@ -85,7 +85,7 @@ def production(brokers: Clients) -> Figures:
     # Fewer than were sent, if the brokers do not sustain the rate.
     records = sum(begin <= event.time < end for event in acknowledged)
     if not records:
-        raise ClusterError(f"no record was acknowledged for {rig.paced_seconds} s")
+        raise ClusterError(f"no record was acknowledged for {measured} s")
     if usage:
         usage["cpu_us"] /= records
     return usage | {"msgs_s": records / (end - begin), "p99_ms": p99_ms(acknowledged),
