@@ -80,13 +80,13 @@ public sealed record ExchangeTopology
             VirtualHostConfigured set => Of(set.Tags?.Length ?? 0, 0, [set.Description, .. set.Tags ?? []]),
             ExchangeDeclaration e => Of(2, e.Arguments.Encoded.Length, e.VirtualHost, e.Name, e.Principal),
             QueueDeclaration q => Of(
-                q.IsTransient ? 3 : 2, q.Arguments.Encoded.Length + q.Policy.Encoded.Length, q.VirtualHost, q.Name,
-                q.Topic, q.Principal, q.Creator),
+                2, q.Arguments.Encoded.Length + q.Policy.Encoded.Length, q.VirtualHost, q.Name, q.Topic, q.Principal,
+                q.Creator),
             BindingDeclaration b => Of(
-                3 + b.RoutingKey.AsSpan().Count('.') + b.Arguments.Fields.Take(HeaderIndex.MaxConditions).Count(),
-                b.Arguments.Encoded.Length, b.VirtualHost, b.Source, b.Destination, b.RoutingKey, b.Principal),
+                3 + b.RoutingKey.AsSpan().Count('.'), b.Arguments.Encoded.Length, b.VirtualHost, b.Source,
+                b.Destination, b.RoutingKey, b.Principal),
             PolicyDeclaration p => Of(
-                4, p.Definition.Encoded.Length + (2 * p.Pattern.Length), p.VirtualHost, p.Name, p.Pattern, p.Principal,
+                3, p.Definition.Encoded.Length + (2 * p.Pattern.Length), p.VirtualHost, p.Name, p.Pattern, p.Principal,
                 p.Creator),
             _ => 0,
         };

@@ -12,7 +12,7 @@ internal sealed class HeaderIndex(
     ImmutableDictionary<ulong, HeaderIndex> children, ImmutableSortedSet<BindingDeclaration> bindings)
 {
     /// <summary>Limits the nodes of one binding. Further conditions are only checked.</summary>
-    public const int MaxConditions = 8;
+    private const int MaxConditions = 8;
 
     public static readonly HeaderIndex Empty = new([], BindingDeclaration.None);
 
@@ -28,9 +28,8 @@ internal sealed class HeaderIndex(
             : hashes.Aggregate(this, (index, hash) => index.With([hash], binding, isBound));
     }
 
-    /// <summary>The bindings that match a message, in their order.</summary>
-    /// <param name="headers">The first value of each name.</param>
-    public IEnumerable<BindingDeclaration> Match(Dictionary<string, FieldValue> headers)
+    /// <summary>The hashes of all conditions that a message's headers can meet.</summary>
+    public static HashSet<ulong> HashesOf(Dictionary<string, FieldValue> headers)
     {
         HashSet<ulong> hashes = new(2 * headers.Count);
         foreach ((string name, FieldValue value) in headers)
@@ -39,6 +38,14 @@ internal sealed class HeaderIndex(
             hashes.Add(HashOf(name, FieldValue.Void));
         }
 
+        return hashes;
+    }
+
+    /// <summary>The bindings that match a message, in their order.</summary>
+    /// <param name="headers">The first value of each name.</param>
+    /// <param name="hashes">From <see cref="HashesOf"/>.</param>
+    public IEnumerable<BindingDeclaration> Match(Dictionary<string, FieldValue> headers, HashSet<ulong> hashes)
+    {
         List<BindingDeclaration> found = [];
         Collect(hashes, found);
         found.Sort(BindingDeclaration.None.KeyComparer);

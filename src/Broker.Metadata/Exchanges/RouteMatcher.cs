@@ -19,6 +19,7 @@ public sealed class RouteMatcher
     private readonly HashSet<string> _visited = [];
     private readonly Queue<string> _pending = [];
     private Dictionary<string, FieldValue>? _headers;
+    private HashSet<ulong>? _headerHashes;
 
     /// <summary>After a match: an exchange that should have delayed the message, but whose queue is deleted.</summary>
     internal ExchangeDeclaration? LacksDelayQueue { get; private set; }
@@ -117,8 +118,13 @@ public sealed class RouteMatcher
         bool hasMatch = false;
         if (type == ExchangeDeclaration.Headers)
         {
-            _headers ??= headers.Fields.DistinctBy(each => each.Name).ToDictionary();
-            foreach (BindingDeclaration binding in exchange.Headers.Match(_headers))
+            if (_headers is null)
+            {
+                _headers = headers.Fields.DistinctBy(each => each.Name).ToDictionary();
+                _headerHashes = HeaderIndex.HashesOf(_headers);
+            }
+
+            foreach (BindingDeclaration binding in exchange.Headers.Match(_headers, _headerHashes!))
                 hasMatch = Follow(image, binding);
             return hasMatch;
         }

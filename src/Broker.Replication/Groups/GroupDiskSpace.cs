@@ -21,7 +21,7 @@ internal sealed class GroupDiskSpace(
     private readonly List<BrokerId> _fullPeers = [];
     private readonly List<BrokerId> _roomyPeers = [];
     private bool _refusedWrite;
-    private bool _refusedSnapshot;
+    private long _snapshotRefusedUntil;
     private bool _mustNotLead;
     private bool _needsFullFollower;
 
@@ -76,19 +76,17 @@ internal sealed class GroupDiskSpace(
     }
 
     /// <summary>Records the result of a write round. Returns whether <see cref="IsFull"/> changed.</summary>
-    public bool Report(bool isFull, bool hasWritten)
+    public bool Report(bool isFull)
     {
         _refusedWrite = isFull;
-
-        // A replica that appends again no longer needs the snapshot.
-        _refusedSnapshot &= !hasWritten;
         return Judge();
     }
 
     /// <summary>Records whether the leader's snapshot fitted. Returns whether <see cref="IsFull"/> changed.</summary>
-    public bool ReportSnapshot(bool isFull)
+    /// <param name="fullTicks">How long the disk counts as full without another report; 0 if it fitted.</param>
+    public bool ReportSnapshot(int fullTicks)
     {
-        _refusedSnapshot = isFull;
+        _snapshotRefusedUntil = core.Now + fullTicks;
         return Judge();
     }
 
@@ -107,7 +105,7 @@ internal sealed class GroupDiskSpace(
     private bool Judge()
     {
         bool was = IsFull;
-        IsFull = _refusedWrite || _refusedSnapshot || reserve.IsShort;
+        IsFull = _refusedWrite || core.Now < _snapshotRefusedUntil || reserve.IsShort;
         CheckFollowers();
         bool mustNotLead = IsFull
             && (core.Role == RaftRole.Leader ? SomebodyElseCould() : !leaderless.IsLong);

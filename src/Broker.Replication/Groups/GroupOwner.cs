@@ -266,7 +266,8 @@ internal sealed partial class GroupOwner
             return;
 
         // Only the end of staging shows whether the disk has space.
-        if ((received.IsWhole || received.IsDiskFull) && _room.ReportSnapshot(received.IsDiskFull))
+        int fullTicks = received.IsDiskFull ? _beginningAnew.RefusalTicks : 0;
+        if ((received.IsWhole || received.IsDiskFull) && _room.ReportSnapshot(fullTicks))
             RoomChanged();
         _beginningAnew.Came(received);
     }
@@ -375,7 +376,7 @@ internal sealed partial class GroupOwner
             _core.Persisted(report.Index, report.Term);
         }
 
-        if (_room.Report(report.IsFull, hasWritten: report.Bytes > 0))
+        if (_room.Report(report.IsFull))
             RoomChanged(report.Failure);
         _checkpoints.Written(report.Bytes);
         _sender.Written(report.Bytes);

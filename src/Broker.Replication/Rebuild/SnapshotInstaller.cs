@@ -15,6 +15,14 @@ internal sealed class SnapshotInstaller(GroupOwner owner, RaftCore core, GroupCo
 {
     private bool _isUnderWay;
 
+    /// <summary>The tick before which a snapshot that did not fit is not requested again.</summary>
+    private long _retryAt;
+
+    /// <summary>How long a refused snapshot counts. It spans several retries, which stop without a leader.</summary>
+    public int RefusalTicks => 5 * RetryTicks;
+
+    private int RetryTicks => 2 * context.Options.Raft.ElectionTicks;
+
     /// <summary>
     /// The replica must be reopened. Its log then starts after the snapshot, or is unchanged if the write failed.
     /// </summary>
@@ -22,7 +30,7 @@ internal sealed class SnapshotInstaller(GroupOwner owner, RaftCore core, GroupCo
 
     public void Ask()
     {
-        if (_isUnderWay)
+        if (_isUnderWay || core.Now < _retryAt)
             return;
 
         _isUnderWay = true;
@@ -31,6 +39,8 @@ internal sealed class SnapshotInstaller(GroupOwner owner, RaftCore core, GroupCo
 
     public void Came(in FetchedSnapshot received)
     {
+        if (received.IsDiskFull)
+            _retryAt = core.Now + RetryTicks;
         if (received.Base is not { } begin || (!IsNeeded(begin) && !IsMissing(begin.Checkpoint)))
         {
             _isUnderWay = false;

@@ -61,6 +61,15 @@ internal static class KafkaSettings
     {
         bool hasLogDirs = source.Any(text => text.Key == "log.dirs");
         List<SettingText> renamed = [.. source.Where(text => !(hasLogDirs && text.Key == "log.dir")).Select(Rename)];
+
+        // Templates leave it empty, also for listeners that do not exist.
+        string ciphers = SecuritySettings.Ciphers.Key;
+        if (!renamed.Exists(text => text.Key == ciphers && text.Value.Length > 0))
+        {
+            renamed.RemoveAll(
+                text => text is { MayBeUnknown: true, Value: "" } && KafkaValues.WithoutListener(text.Key) == ciphers);
+        }
+
         errors.AddRange(
             from kafka in renamed
             where kafka.WrittenKey is not null

@@ -84,7 +84,7 @@ internal static partial class UnknownSettings
         + @"|oauthbearer\.(secured\.)?OAuthBearerValidatorCallbackHandler)$")]
     private static partial Regex KafkaDefaultClass();
 
-    [GeneratedRegex(@"(\.class(\.name)?|\.secret\.key)$")]
+    [GeneratedRegex(@"(\.class(\.name)?|ssl\.cipher\.suites|\.secret\.key)$")]
     private static partial Regex UnsetByDefault();
 
     [GeneratedRegex(@"^[\w-]+(\.[\w-]+)+$")]

@@ -31,7 +31,17 @@ internal sealed class SnapshotFile(LogResources resources, LogFiles files, Stage
         _prepared = null;
         using IFile file = _fileSystem.Open(FreshPath, FileMode.OpenOrCreate);
         file.SetLength(0);
-        file.Write(begin.ToBytes(), 0);
+        try
+        {
+            file.Write(begin.ToBytes(), 0);
+        }
+        catch (StorageFullException)
+        {
+            // A part of it would hold the disk's last free bytes.
+            file.SetLength(0);
+            throw;
+        }
+
         file.FlushWithMetadata();
         _prepared = begin;
     }

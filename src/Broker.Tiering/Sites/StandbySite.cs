@@ -50,7 +50,7 @@ internal sealed record StandbySite(string Name, IReadOnlyList<HostReport> Hosts)
 
     /// <summary>Whether the only obstacle to a switch may be a first link test, which takes a few seconds.</summary>
     public bool IsTestingLinks => Hosts.All(each => each.Problem is null || !each.IsCurrent)
-        && Hosts.Any(each => each.IsCurrent && FindUntestedLink(each) is not null);
+        && Hosts.Any(each => FindUntestedLink(each) is not null);
 
     /// <summary>The brokers that get replicas in a promotion, as far as they have described themselves.</summary>
     public IEnumerable<RestoreHost> Profiles => Hosts.Where(each => Brokers.Contains(each.Broker))
@@ -82,7 +82,7 @@ internal sealed record StandbySite(string Name, IReadOnlyList<HostReport> Hosts)
     private HostReport? HostOf(BrokerId broker) => Hosts.FirstOrDefault(each => each.Broker == broker);
 
     private string? FindUntestedLink(HostReport host) =>
-        Hosts.FirstOrDefault(other => other.IsCurrent && Misses(host, other)) is { } other
+        host.IsCurrent && Hosts.FirstOrDefault(other => other.IsCurrent && Misses(host, other)) is { } other
             ? $"it has not tested its link to broker {other.Broker} yet"
             : null;
 

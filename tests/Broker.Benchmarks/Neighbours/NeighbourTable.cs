@@ -58,6 +58,7 @@ internal static class NeighbourTable
     private static async Task<double> SettleAsync(BrokerProcess broker)
     {
         double previous = double.MaxValue;
+        await Task.Delay(TimeSpan.FromSeconds(3));
         while (true)
         {
             (long start, TimeSpan before) = (Stopwatch.GetTimestamp(), broker.CpuTime);
@@ -100,6 +101,12 @@ internal static class NeighbourTable
             PrintRow(operation.Name, $"{baseline.Costs[row]:F0} µs", columns.Select(column =>
             {
                 double ratio = column.Costs[row] / baseline.Costs[row];
+                if (column.Costs[row] <= 0 || baseline.Costs[row] <= 0)
+                {
+                    isFlat = false;
+                    return "**not measurable**";
+                }
+
                 if (operation.GrowsWith.Contains(column.Grown!.Name))
                     return $"({ratio:F1})";
                 isFlat &= ratio <= MaxRatio;

@@ -37,6 +37,8 @@ public sealed class SecuredKafkaPropertiesTests
         ssl.protocol=TLS
         ssl.enabled.protocols=TLSv1.2,TLSv1.1,TLSv1
         ssl.cipher.suites=
+        listener.name.gone.ssl.cipher.suites=
+        kafka.rest.client.ssl.cipher.suites=
         listener.name.other.ssl.client.auth=REQUIRED
 
         """;

@@ -31,6 +31,11 @@ internal static class CipherSuites
         return places.Contains(-1) ? null : [.. places.Distinct().Select(place => Known[place])];
     }
 
+    /// <summary>Whether a handshake can succeed with such a key. Only the suites of TLS 1.2 name its type.</summary>
+    public static bool FitKey(IReadOnlyList<TlsCipherSuite> suites, SslProtocols enabled, bool isRsa) =>
+        suites.Count == 0 || enabled.HasFlag(SslProtocols.Tls13)
+        || suites.Except(OfTls13).Any(suite => $"{suite}".Contains("_RSA_", StringComparison.Ordinal) == isRsa);
+
     /// <summary>The enabled TLS versions that have one of the suites. An empty list restricts nothing.</summary>
     public static SslProtocols Restrict(SslProtocols enabled, IReadOnlyList<TlsCipherSuite> suites) => suites.Count == 0
         ? enabled

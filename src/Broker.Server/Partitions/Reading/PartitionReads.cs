@@ -428,6 +428,6 @@ internal sealed class PartitionReads(Partition partition, PartitionResources res
         return status is { IsLeader: true, IsLeaderReady: false } ? PartitionFault.LeaderNotReady : PartitionFault.None;
     }
 
-    /// <summary>A leader's read that found no records. It holds until the partition changes.</summary>
+    /// <summary>A leader's first read that found no records since the partition changed.</summary>
     private sealed record ReadAtEnd(long Changes, FetchPosition Position, FetchOutcome Outcome);
 }

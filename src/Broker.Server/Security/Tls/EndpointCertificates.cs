@@ -22,6 +22,7 @@ internal sealed class EndpointCertificates
     private readonly X509Certificate2[] _chain;
     private readonly string? _keystoreDefect;
     private readonly string? _truststoreDefect;
+    private readonly bool _fitsCipherSuites;
 
     /// <exception cref="IOException">A file is unreadable or invalid.</exception>
     public EndpointCertificates(EndpointTlsOptions options, DateTimeOffset now)
@@ -37,6 +38,8 @@ internal sealed class EndpointCertificates
         chain.ChainPolicy.CustomTrustStore.AddRange(issuers);
         chain.Build(Leaf);
         _chain = [Leaf, .. chain.ChainElements.Skip(1).Select(link => link.Certificate)];
+        using RSA? rsa = Leaf.GetRSAPublicKey();
+        _fitsCipherSuites = CipherSuites.FitKey(options.CipherSuites, options.Protocols, isRsa: rsa is not null);
         FirstToExpire = _chain.MinBy(certificate => certificate.NotAfter)!;
         Expiry = FirstToExpire.NotAfter.ToUniversalTime();
     }
@@ -69,6 +72,8 @@ internal sealed class EndpointCertificates
             yield return ("dates", Certificates.DescribeDates(expired));
         if (IsWeak())
             yield return ("strength", $"{name} has an RSA key below 2048 bits, or a SHA-1 or MD5 signature");
+        if (!_fitsCipherSuites)
+            yield return ("ciphers", $"{SecuritySettings.Ciphers.Key} has no suite for the key type of {name}");
         if (!Allows(ServerAuth))
             yield return (ServerAuth, $"{name} lacks the extended key usage serverAuth");
         if (host is not null && Uri.CheckHostName(host) != UriHostNameType.Unknown && !Leaf.MatchesHostname(host))

@@ -2,12 +2,14 @@ using System.Diagnostics.Metrics;
 using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
+using System.Security.Authentication;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Broker.Client;
 using Broker.Client.Security;
 using Broker.Model;
 using Broker.Protocol.Security;
+using Broker.Server.Configuration.Authentication;
 using Broker.Server.Http;
 using Broker.Server.Security.Tls;
 using Broker.Testing;
@@ -125,6 +127,24 @@ public sealed class TlsListenerTests(SecureBroker broker) : IClassFixture<Secure
             Token);
 
         Assert.Equal(expected, tls.NegotiatedCipherSuite);
+    }
+
+    [Theory]
+    [InlineData(TlsCipherSuite.TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256, true)]
+    [InlineData(TlsCipherSuite.TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256, false)]
+    public void Cipher_suites_for_another_key_type_are_a_problem(TlsCipherSuite suite, bool isProblem)
+    {
+        EndpointTlsOptions options = new()
+        {
+            Keystore = Authority.IssueBroker(8, ["localhost"], Day),
+            Rules = PrincipalRules.Parse("DEFAULT")!,
+            Protocols = SslProtocols.Tls12,
+            CipherSuites = [suite],
+        };
+        DateTimeOffset now = TimeProvider.System.GetUtcNow();
+
+        var problems = new EndpointCertificates(options, now).Problems(null, null, now);
+        Assert.Equal(isProblem, problems.Any(each => each.Kind == "ciphers"));
     }
 
     [Fact]
