@@ -37,8 +37,6 @@ public sealed class SecuredKafkaPropertiesTests
         ssl.protocol=TLS
         ssl.enabled.protocols=TLSv1.2,TLSv1.1,TLSv1
         ssl.cipher.suites=
-        listener.name.gone.ssl.cipher.suites=
-        kafka.rest.client.ssl.cipher.suites=
         listener.name.other.ssl.client.auth=REQUIRED
 
         """;
@@ -114,6 +112,12 @@ public sealed class SecuredKafkaPropertiesTests
             "broker.rack: cannot resolve 'NONE'",
             Assert.Throws<ConfigurationException>(() => Load(Plain + Lines + "${e:NONE}")).Message);
     }
+
+    [Theory]
+    [InlineData("listener.name.gone.ssl.cipher.suites=")]
+    [InlineData("kafka.rest.client.ssl.cipher.suites=")]
+    public void An_empty_list_of_cipher_suites_has_no_effect(string line) =>
+        Assert.Equal(Load(Plain + Tls).Given.Keys.Order(), Load(Plain + Tls + line).Given.Keys.Order());
 
     [Fact]
     public void Cipher_suites_must_fit_an_enabled_version()
