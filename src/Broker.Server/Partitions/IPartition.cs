@@ -47,8 +47,11 @@ public interface IPartition
     /// </summary>
     ValueTask<FetchOutcome> ReadAsync(FetchPosition position, int maxBytes, bool atLeastOne, LogSlices into);
 
-    /// <summary>Counts the changes that wake waiters, also while there are none. Read it before the state.</summary>
-    long Changes { get; }
+    /// <summary>
+    /// Counts the changes that wake waiters, also while there are none. Read it before the state. Null if they are not
+    /// counted, so that a waiting fetch always reads again.
+    /// </summary>
+    long? Changes => null;
 
     /// <summary>
     /// Wakes the waiter once, when the high watermark or log start advances or leadership changes. Register before

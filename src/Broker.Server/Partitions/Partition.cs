@@ -333,6 +333,8 @@ internal sealed class Partition : IReplicaStateMachine, IPartition
 
     public long Changes => _waiters.Changes;
 
+    long? IPartition.Changes => Changes;
+
     public void Watch(PartitionWaiter waiter) => _waiters.Add(waiter);
 
     public void Unwatch(PartitionWaiter waiter) => _waiters.Remove(waiter);

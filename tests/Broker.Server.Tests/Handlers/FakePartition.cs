@@ -79,7 +79,7 @@ internal sealed class FakePartition(PartitionId id) : IPartition
         }
     }
 
-    public long Changes => Volatile.Read(ref _changes);
+    public long? Changes => Volatile.Read(ref _changes);
 
     public int Waiters
     {

@@ -53,7 +53,7 @@ internal sealed class FetchPart(MemoryBudget budget)
     public bool WasRead { get; set; }
 
     /// <summary>Whether another read would find nothing again.</summary>
-    public bool IsUnchanged => WasRead && LeaderChanges == Partition?.Changes && IsCaughtUp;
+    public bool IsUnchanged => WasRead && LeaderChanges is { } seen && seen == Partition?.Changes && IsCaughtUp;
 
     /// <summary>Whether the last read found nothing to return, to report or to retry.</summary>
     public bool IsCaughtUp => Error == ErrorCode.None && Slices.Bytes == 0 && !IsFull && MaxBytes > 0

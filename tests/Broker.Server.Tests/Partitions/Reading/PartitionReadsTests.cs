@@ -60,7 +60,9 @@ public sealed class PartitionReadsTests : IDisposable
         Assert.Equal(PartitionFault.OffsetOutOfRange, (await _bench.FetchAsync(4)).Outcome.Fault);
         Assert.True((await _bench.FetchAsync(0)).Bytes > 0);
 
+        long? changes = ((IPartition)_bench.Partition).Changes;
         _bench.Group.MoveLogStart(_bench.Group.LastIndex, new Offset(2));
+        Assert.True(((IPartition)_bench.Partition).Changes > changes);
         Assert.Equal(new Offset(2), (await _bench.FetchAsync(3)).Outcome.LogStart);
         await _bench.StoreAsync(records: 1);
         Assert.True((await _bench.FetchAsync(3)).Bytes > 0);
