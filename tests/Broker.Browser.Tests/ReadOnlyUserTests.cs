@@ -10,6 +10,8 @@ public sealed class ReadOnlyUserTests(ConsoleFixture fixture) : ConsoleTest(fixt
 {
     private const string Password = "viewer-pässword";
 
+    private static readonly TimeSpan SlowDryRun = TimeSpan.FromMilliseconds(500);
+
     [Fact]
     public async Task A_read_only_user_signs_in_reads_and_changes_nothing()
     {
@@ -18,6 +20,11 @@ public sealed class ReadOnlyUserTests(ConsoleFixture fixture) : ConsoleTest(fixt
         await PrepareAsync(cluster, admin);
         await using var server = await ServeAsync(cluster);
 
+        await Page.RouteAsync("**/dry-run", async route =>
+        {
+            await Task.Delay(SlowDryRun, Token);
+            await route.ContinueAsync();
+        });
         await OpenAsync("/topics");
         await SignInAsync("viewer", "wrong");
         await Expect(Page.GetByRole(AriaRole.Alert)).ToBeVisibleAsync();
@@ -61,6 +68,9 @@ public sealed class ReadOnlyUserTests(ConsoleFixture fixture) : ConsoleTest(fixt
         await Expect(Button(button)).ToBeDisabledAsync();
         await Button(button).EvaluateAsync("button => { button.disabled = false; button.click(); }");
         await Field(field).FillAsync(value);
+
+        // A deletion's button is disabled until its dry run returns, and a key press does not wait for that.
+        await Expect(Dialog.Locator("button.primary")).ToBeEnabledAsync();
         IResponse response = await Page.RunAndWaitForResponseAsync(
             () => Dialog.Locator("button.primary").PressAsync("Enter"),
             each => each.Request.Method != "GET" && !each.Url.EndsWith("/dry-run", StringComparison.Ordinal));
