@@ -70,6 +70,7 @@ public sealed partial class RaftCore
 
     internal void BecomeCandidate(bool forced)
     {
+        this.CheckCampaign();
         if (forced)
             LastCampaign = CampaignReason.HandedOver;
         _leaderlessTerms++;

@@ -121,6 +121,8 @@ public sealed partial class RaftCore
 
     internal bool HearsLeader => _role.HearsLeader;
 
+    internal BrokerId VotedFor => _outbox.Hard.VotedFor;
+
     internal bool HardStateIsDurable => _outbox.IsDurable;
 
     /// <summary>Whether the local disk rejects appends. The replica does not campaign meanwhile.</summary>
@@ -156,6 +158,7 @@ public sealed partial class RaftCore
     /// </returns>
     public LogChange Receive(in RaftMessage message)
     {
+        this.CheckReceived(message);
         if (IsAsleep && !_role.StaysAsleepOn(message))
             Wake(message.From);
 
@@ -287,6 +290,7 @@ public sealed partial class RaftCore
     /// <summary>Reports that this term and vote are durable. If they are current, held messages are released.</summary>
     public void HardStatePersisted(HardState hard)
     {
+        this.Require(hard.Term <= CurrentTerm, "Only a term that the replica has entered becomes durable");
         if (_outbox.Persisted(hard))
             _role.HardStatePersisted();
     }
@@ -364,6 +368,7 @@ public sealed partial class RaftCore
     {
         into.Clear();
         _role.BeforeReady();
+        this.CheckState();
         _outbox.MoveTo(into);
         if (IsAsleep)
             _outbox.TrimExcess();
@@ -384,9 +389,18 @@ public sealed partial class RaftCore
 
     // The remaining members are called by the roles.
 
-    internal void Send(in RaftMessage message) => _outbox.Send(message with { From = Self });
+    internal void Send(in RaftMessage message)
+    {
+        this.CheckSent(message);
+        _outbox.Send(message with { From = Self });
+    }
 
-    internal void CompleteRead(ReadState state) => _reads.Add(state);
+    internal void CompleteRead(ReadState state)
+    {
+        if (state.Index is { } index)
+            this.CheckRead(index);
+        _reads.Add(state);
+    }
 
     internal void LeaderIsReady() => _leaderReady = true;
 
@@ -417,6 +431,7 @@ public sealed partial class RaftCore
 
     internal void BecomeFollower(Term term, BrokerId leader)
     {
+        this.CheckBecomingFollower(term, leader);
         if (term > CurrentTerm)
         {
             _leaderlessTerms++;
@@ -431,6 +446,8 @@ public sealed partial class RaftCore
     /// </param>
     internal void BecomeLeader(bool byAll)
     {
+        this.CheckBecomingLeader();
+
         // The winner's log has every committed entry that survives on any voter, so it has nothing to catch up on.
         if (Abstains)
             Readmit();

@@ -1,4 +1,7 @@
 namespace Broker.Raft;
 
-/// <summary>A Raft invariant was violated. The node must stop, because continuing could lose data.</summary>
+/// <summary>
+/// A Raft invariant was violated. The core must get no further input, because continuing could lose data. A broker
+/// quarantines the replica.
+/// </summary>
 public sealed class RaftInvariantException(string message) : Exception(message);

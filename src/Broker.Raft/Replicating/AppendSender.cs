@@ -10,6 +10,7 @@ internal sealed class AppendSender(RaftCore core)
 {
     public void Send(FollowerProgress follower)
     {
+        core.CheckProgress(follower.Match, follower.Next);
         while (follower.CanSend && (follower.Next <= core.Log.LastIndex || follower.State != ProgressState.Replicate))
         {
             if (follower.Next < core.Log.FirstIndex || core.Log.TermOf(follower.Next - 1) is not { } prevTerm)

@@ -303,6 +303,7 @@ internal sealed partial class Leader : RoleState
             return;
 
         bool wasReady = IsReady;
+        Core.CheckLeaderCommit(agreed);
         Core.CommitTo(agreed);
         if (!wasReady)
         {
