@@ -29,7 +29,7 @@ public enum MessageKind : byte
     /// <summary>Makes the target of a leadership transfer start an election at once (§3.10).</summary>
     TimeoutNow = 9,
 
-    /// <summary>Wakes a sleeping peer: the sender has woken, or has stepped down as leader.</summary>
+    /// <summary>A follower requests heartbeats, or a leader reports that it has stepped down.</summary>
     Wake = 10,
 
     /// <summary>

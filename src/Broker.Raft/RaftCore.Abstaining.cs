@@ -74,7 +74,7 @@ public sealed partial class RaftCore
 
         _isQuarantined = true;
         Abstain();
-        Wake(BrokerId.None);
+        Wake();
         _role.Quarantined();
     }
 

@@ -41,7 +41,7 @@ public sealed partial class RaftCore
     /// </summary>
     public void ReplaceLeader()
     {
-        Wake(BrokerId.None);
+        Wake();
         if (_role is Follower && MayCampaign && !Abstains)
             BecomeCandidate(forced: true);
     }

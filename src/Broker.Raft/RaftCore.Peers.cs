@@ -39,6 +39,12 @@ public sealed partial class RaftCore
     public Func<BrokerId, bool> IsOffline { get; set; } = static _ => false;
 
     /// <summary>
+    /// Picks the follower that succeeds a leader that must step down at once, among those with the longest log. Without
+    /// a pick, the first of them does.
+    /// </summary>
+    public Func<IEnumerable<BrokerId>, BrokerId?>? ChooseSuccessor { get; set; }
+
+    /// <summary>
     /// Reports that a peer's process has ended: its connection was reset, and a new one was refused. If the peer was
     /// the leader, this replica campaigns without waiting for the election timeout.
     /// </summary>
@@ -63,22 +69,20 @@ public sealed partial class RaftCore
     }
 
     /// <summary>
-    /// Reports that a peer's incoming session changed, or that its broker's heartbeats stopped. Sleep depends on both,
-    /// so this replica wakes and cancels any sleep offer, unless it does not rely on that peer.
+    /// Reports that a peer's incoming session changed, or that its broker's heartbeats stopped. Hibernation depends on
+    /// both, so the group's own heartbeats with that peer resume.
     /// </summary>
     /// <param name="silence">
-    /// The ticks since a broker was last heard. A replica that this call wakes counts them as silence of that broker's
-    /// replica, so sleeping does not delay failover.
+    /// The ticks since a broker was last heard. They count as silence of the replica for which its heartbeats stood in,
+    /// so hibernation does not delay failover.
     /// </param>
     public void PeerLost(BrokerId peer, Func<BrokerId, int> silence)
     {
         if (!ReliesOn(peer))
             return;
 
-        bool slept = IsAsleep;
+        _role.ApplySilence(silence);
         WakeFor(peer);
-        if (slept)
-            _role.ApplySilence(silence);
 
         // The last messages of a dead leader can arrive after PeerGone, and make this replica follow it again.
         if (peer == Leader && IsGone(peer))
@@ -103,13 +107,16 @@ public sealed partial class RaftCore
 
     internal bool IsGone(BrokerId peer) => _gone.Contains(peer);
 
-    /// <summary>A sleeping follower relies only on its leader, and a sleeping leader on its online followers.</summary>
-    private bool ReliesOn(BrokerId peer) => Configuration.IsVoter(peer)
-        && (!IsAsleep || (_role is Leader leader ? !leader.SleepsWithout(peer) : peer == Leader));
+    /// <summary>A follower relies only on its leader, and a sleeping leader only on its online followers.</summary>
+    private bool ReliesOn(BrokerId peer) =>
+        _role is Leader ? Configuration.IsVoter(peer) && !SleepsWithout(peer) : peer == Leader;
 
     private void WakeFor(BrokerId peer)
     {
-        if (ReliesOn(peer))
-            Wake(BrokerId.None, isActivity: false);
+        if (!ReliesOn(peer))
+            return;
+
+        IsAsleep = false;
+        _role.Doubt(peer);
     }
 }

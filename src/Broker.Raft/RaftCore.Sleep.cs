@@ -2,52 +2,56 @@ using Broker.Model;
 
 namespace Broker.Raft;
 
-// Hibernation (docs/decisions/0008). An idle group sleeps: it needs no ticks and sends no messages. This changes no
-// term, vote or log, so it can affect only liveness.
+// Hibernation (docs/decisions/0008). Between a leader and a caught-up follower, the heartbeats of their brokers replace
+// those of the group. This changes no term, vote or log, so it can affect only liveness.
 //
-//   1. A leader that has been idle for SleepTicks puts a sleep offer in its heartbeats, provided that its online voters
-//      are a majority and have flushed its whole log.
-//   2. An idle follower accepts the offer and sleeps.
-//   3. The leader sleeps once all online followers have accepted.
-//   4. Any input other than this exchange wakes a replica. A leader then wakes its followers with heartbeats, and a
-//      follower sends Wake to its leader.
-//   5. A leader that has made an offer in its term sends Wake to all followers when it steps down.
-//   6. Waking cancels the offer, because its sender may have stepped down or restarted. A follower sleeps again only
-//      after a new offer.
+//   1. An idle leader sends each caught-up follower its commit index once more, in a sleep notice. That follower is
+//      then quiet: it gets no heartbeats, and counts as heard.
+//   2. An idle follower with that log relies on the leader: its election timer stops. Any other responds with Wake.
+//   3. A replica sleeps, without ticks, while it relies on its leader, or while all its online followers are quiet and
+//      complete a majority.
+//   4. An append or an ordinary heartbeat ends the reliance. A follower that ends it by itself sends Wake.
+//   5. After Wake, or any other sign of trouble, the follower gets heartbeats. Until it acknowledges an append, it also
+//      gets a numbered offer instead of a notice, and is quiet only once it has accepted that.
+//   6. A caught-up follower that gets neither a notice nor a heartbeat sends Wake after half an election timeout.
+//   7. A leader that has sent a notice or an offer in its term sends Wake to all followers when it steps down.
 //
-// A sleeping replica has no timeouts, so it relies on its owner for failure detection. The owner keeps a session with
-// each voter, which either delivers all messages in order or ends, and watches the heartbeats of each voter's broker.
-// It calls PeerLost when either fails, and PeerReturned when an offline voter is back.
+// The owner detects failures in place of the stopped timers. It keeps a session with each voter, which either delivers
+// all messages in order or ends, and watches the heartbeats of each voter's broker. It calls PeerLost when either
+// fails, and PeerReturned when an offline voter is back.
 public sealed partial class RaftCore
 {
     /// <summary>Whether the replica hibernates: it needs no ticks and sends nothing until an input wakes it.</summary>
     public bool IsAsleep { get; private set; }
 
-    /// <summary>
-    /// Whether a leader without a proposal in its term offers sleep after an eighth of
-    /// <see cref="RaftOptions.SleepTicks"/>. The owner sets it while the ticks of many groups delay other work.
-    /// </summary>
+    /// <summary>Whether a leader needs only one idle tick, instead of <see cref="RaftOptions.SleepTicks"/>.</summary>
     public bool SleepsEarly { get; set; }
+
+    /// <summary>
+    /// Whether a leader sends sleep notices, which need no response. Otherwise it sends only offers. Set it only if all
+    /// replicas run release 1.4.0 or later.
+    /// </summary>
+    public bool SendsSleepNotices { get; set; }
 
     private bool IsQuiescent => Options.SleepTicks > 0 && !Abstains && !AppendsRefused && HardStateIsDurable
         && CommitIndex == Log.LastIndex && PersistedIndex == Log.LastIndex
         && Configuration is { IsJoint: false, Learners.IsEmpty: true } && Configuration.IsVoter(Self);
 
-    /// <summary>Advances the sleep protocol and returns <see cref="IsAsleep"/>. Call it once after each tick.</summary>
-    /// <param name="isIdle">
-    /// Whether the owner has no work of its own that needs ticks and, on a follower, receives the heartbeats of the
-    /// leader's broker.
-    /// </param>
-    public bool TrySleep(bool isIdle)
-    {
-        IsAsleep = IsAsleep || _role.TrySleep(isIdle && IsQuiescent);
-        if (IsAsleep)
-            _outbox.TrimExcess();
-        return IsAsleep;
-    }
+    /// <summary>Advances hibernation and returns <see cref="IsAsleep"/>. Call it once after each tick.</summary>
+    /// <param name="isIdle">Whether the owner has no work that needs ticks or the group's heartbeats.</param>
+    public bool TrySleep(bool isIdle) => TrySleep(isIdle, needsTicks: false);
 
-    /// <summary>Wakes the replica because the owner needs ticks again.</summary>
-    public void Rouse() => Wake(BrokerId.None);
+    /// <summary>Advances hibernation and returns <see cref="IsAsleep"/>. Call it once after each tick.</summary>
+    /// <param name="isIdle">Whether the owner has no work that needs the group's heartbeats.</param>
+    /// <param name="needsTicks">Keeps this replica awake, without any effect on its peers.</param>
+    public bool TrySleep(bool isIdle, bool needsTicks) =>
+        IsAsleep = IsAsleep || (_role.TrySleep(isIdle && IsQuiescent) && !needsTicks);
+
+    /// <summary>Wakes the replica because the owner needs ticks again. Its peers keep hibernating.</summary>
+    public void Rouse() => IsAsleep = false;
+
+    /// <summary>Frees the buffers that a hibernating replica does not need.</summary>
+    public void TrimExcess() => _outbox.TrimExcess();
 
     /// <summary>
     /// Prepares the replica for shutdown; a leader steps down. The owner must still send the resulting messages, which
@@ -55,26 +59,21 @@ public sealed partial class RaftCore
     /// </summary>
     public void End()
     {
-        Wake(BrokerId.None);
+        IsAsleep = false;
         if (_role is Leader)
             BecomeFollower(CurrentTerm, BrokerId.None);
+        else if (_role is Follower follower)
+            follower.RequestHeartbeats();
     }
 
-    /// <summary>Wake promises nothing, so it does not wait for the term and vote to be durable.</summary>
-    internal void SendWake(BrokerId to, Term term, bool resigns) => _outbox.SendAtOnce(
-        new RaftMessage { Kind = MessageKind.Wake, From = Self, To = to, Term = term, Rejected = resigns });
+    /// <summary>A resignation is about an earlier state, so it does not wait for a new term to be durable.</summary>
+    internal void SendResignation(BrokerId to, Term term) => _outbox.SendAtOnce(
+        new RaftMessage { Kind = MessageKind.Wake, From = Self, To = to, Term = term, Rejected = true });
 
-    /// <param name="by">The sender of the message that wakes the replica, or <see cref="BrokerId.None"/>.</param>
-    /// <param name="isActivity">Whether a leader must be idle for another SleepTicks before its next offer.</param>
-    private void Wake(BrokerId by, bool isActivity = true)
+    /// <summary>Wakes the replica for work that needs the group's heartbeats.</summary>
+    private void Wake()
     {
-        if (isActivity && _role is Leader leader)
-            leader.RestartIdlePeriod();
-        _role.CancelSleepOffer();
-        if (!IsAsleep)
-            return;
-
         IsAsleep = false;
-        _role.Woken(by);
+        _role.Interrupt();
     }
 }

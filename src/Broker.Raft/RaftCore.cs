@@ -159,8 +159,8 @@ public sealed partial class RaftCore
     public LogChange Receive(in RaftMessage message)
     {
         this.CheckReceived(message);
-        if (IsAsleep && !_role.StaysAsleepOn(message))
-            Wake(message.From);
+        IsAsleep = false;
+        _role.Receiving(message);
 
         // A pre-vote carries a proposed term that its sender has not entered, so the term rules below do not apply
         // (§9.6).
@@ -221,7 +221,7 @@ public sealed partial class RaftCore
                 $"Invalid append up to index {last}: the role is {Role}, the term is {CurrentTerm}, and the last log "
                 + $"index is {Log.LastIndex}.");
 
-        Wake(BrokerId.None);
+        Wake();
         leader.Appended();
     }
 
@@ -239,7 +239,7 @@ public sealed partial class RaftCore
         if (_role is not Leader leader)
             return ChangeAnswer.NotLeader;
 
-        Wake(BrokerId.None);
+        Wake();
         return leader.ChangeConfiguration(target);
     }
 
@@ -302,14 +302,14 @@ public sealed partial class RaftCore
     public void AppendFailed()
     {
         AppendsRefused = true;
-        Wake(BrokerId.None);
+        Wake();
         _role.AppendFailed();
     }
 
     /// <summary>Gives up the leadership or candidacy without waiting for a follower to catch up.</summary>
     public void StepDown()
     {
-        Wake(BrokerId.None);
+        Wake();
         _role.AppendFailed();
     }
 
@@ -323,7 +323,7 @@ public sealed partial class RaftCore
     /// </returns>
     public bool TransferLeadership(BrokerId to)
     {
-        Wake(BrokerId.None);
+        Wake();
         return _role is Leader leader && leader.BeginTransfer(to);
     }
 
@@ -339,7 +339,7 @@ public sealed partial class RaftCore
             return;
         }
 
-        Wake(BrokerId.None);
+        Wake();
         leader.ReadIndex(context);
     }
 
@@ -349,7 +349,7 @@ public sealed partial class RaftCore
     /// </summary>
     public void Campaign()
     {
-        Wake(BrokerId.None);
+        Wake();
         if (_role is Follower)
             BecomePreCandidate(CampaignReason.Asked);
     }
@@ -370,8 +370,6 @@ public sealed partial class RaftCore
         _role.BeforeReady();
         this.CheckState();
         _outbox.MoveTo(into);
-        if (IsAsleep)
-            _outbox.TrimExcess();
         into.Configuration = (_role as Leader)?.OfferConfiguration();
         into.NoOp = _noOp ?? (into.Configuration is null ? (_role as Leader)?.OfferBarrier() : null);
         into.Commit = CommitIndex != _reportedCommit ? CommitIndex : null;

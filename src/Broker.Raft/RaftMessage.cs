@@ -97,8 +97,8 @@ public readonly record struct RaftMessage
     public bool Forced { get; init; }
 
     /// <summary>
-    /// Heartbeat: a sleep offer, which an idle follower may accept. HeartbeatReply: the sender is asleep, having
-    /// accepted an offer of <see cref="ReadRound"/> or an earlier round.
+    /// Heartbeat: a sleep offer, which an idle follower may accept, or with a <see cref="ReadRound"/> of 0 a sleep
+    /// notice, which gets no response. HeartbeatReply: the sender accepts the offer of <see cref="ReadRound"/>.
     /// </summary>
     public bool Sleep { get; init; }
 

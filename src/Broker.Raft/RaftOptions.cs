@@ -30,7 +30,7 @@ public sealed record RaftOptions
     /// </summary>
     public int ResendTicks { get; init; } = 10;
 
-    /// <summary>How long a leader must be idle before it offers its group sleep. 0 disables hibernation.</summary>
+    /// <summary>How long a leader must be idle before its group may hibernate. 0 disables hibernation.</summary>
     public int SleepTicks { get; init; } = 40;
 
     /// <summary>The maximum size of the entries in one append. A larger entry is sent alone.</summary>

@@ -88,7 +88,7 @@ public sealed class BrokerNode
             environment.SummarizesLogs ? new LogBursts(environment.Time) : null);
         _clock = new ClusterClock(environment.Time, environment.SkippedTime)
         {
-            Ticks = new(environment.Scheduler.WithNetworkTimers(environment.Time)),
+            Ticks = new TickClock(environment.Scheduler.WithNetworkTimers(environment.Time)),
         };
         _environment = environment with { PeerNetwork = Security.PeerNetwork, Loggers = _loggers, Time = _clock };
         Disk = new DiskMonitor(

@@ -242,4 +242,7 @@ public static class FeatureLevel
 
     /// <summary>The image lists the configs that override a declared queue's arguments and policies.</summary>
     internal const int QueueOverrides = 13;
+
+    /// <summary>A leader hibernates without a response from its caught-up followers.</summary>
+    internal const int SleepNotices = 13;
 }

@@ -93,10 +93,21 @@ internal sealed class FollowerProgress
     /// <summary>The latest heartbeat round that the follower acknowledged while not abstaining (§6.4).</summary>
     public ulong ReadRound { get; set; }
 
-    /// <summary>The round of the sleep offer that the follower last accepted, or 0 if it is awake.</summary>
-    public ulong SleepRound { get; set; }
+    /// <summary>
+    /// Whether the follower gets no heartbeats, because it is caught up and its broker's heartbeats stand in for it.
+    /// </summary>
+    public bool IsQuiet { get; private set; }
 
-    /// <summary>Whether the current sleep offer excludes the follower. Meaningless without an active offer.</summary>
+    /// <summary>Whether <see cref="HeardAt"/> comes from its broker's heartbeats, and not from a response.</summary>
+    public bool IsPresumedHeard { get; private set; }
+
+    /// <summary>Whether the follower has shown a sign of trouble since it last acknowledged an append.</summary>
+    public bool MustAccept { get; private set; }
+
+    /// <summary>The round of the sleep offer that the follower has yet to accept, or 0 if there is none.</summary>
+    public ulong OfferRound { get; set; }
+
+    /// <summary>Whether the leader may hibernate without the follower. Updated only while the leader is idle.</summary>
     public bool IsOffline { get; set; }
 
     public bool CanSend => State switch
@@ -125,7 +136,9 @@ internal sealed class FollowerProgress
     /// </summary>
     public void Heard(in RaftMessage reply, LogIndex end, long now)
     {
-        HeardAt = now;
+        (HeardAt, IsPresumedHeard) = (now, false);
+        if (reply is { Kind: MessageKind.AppendReply, Rejected: false, Abstains: false })
+            MustAccept = false;
         bool isNewAbstention = reply.Abstains && (!Abstains || reply.Abstention != Abstention);
         if (isNewAbstention)
         {
@@ -139,13 +152,33 @@ internal sealed class FollowerProgress
         LacksTailOnly = reply.LacksTailOnly;
     }
 
-    /// <summary>
-    /// Counts the heartbeats of the follower's broker during sleep as responses, unless it was offline.
-    /// </summary>
-    public void WasHeard(long at)
+    public void BecomeQuiet(long now)
     {
-        if (!IsOffline)
-            HeardAt = AdvancedAt = at;
+        (IsQuiet, OfferRound) = (true, 0);
+        PresumeHeard(now);
+    }
+
+    public void ResumeHeartbeats() => (IsQuiet, OfferRound) = (false, 0);
+
+    /// <summary>Resumes the heartbeats until the follower has confirmed that it may hibernate.</summary>
+    public void Doubt()
+    {
+        ResumeHeartbeats();
+        MustAccept = true;
+    }
+
+    public void PresumeHeard(long now)
+    {
+        IsPresumedHeard = true;
+        HeardAt = AdvancedAt = CaughtUpAt = _endSeenAt = _receivedMovedAt = now;
+    }
+
+    /// <summary>Corrects a presumption: the follower's broker was last heard at this tick.</summary>
+    public void Backdate(long heardAt)
+    {
+        HeardAt = Math.Min(HeardAt, heardAt);
+        AdvancedAt = Math.Min(AdvancedAt, heardAt);
+        CaughtUpAt = Math.Min(CaughtUpAt, heardAt);
     }
 
     public void BackdateIfOffline(long heardAt)

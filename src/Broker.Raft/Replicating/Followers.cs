@@ -22,6 +22,8 @@ internal sealed class Followers
 
     public bool AreAllReplicating => Array.TrueForAll(_all, static each => each.State == ProgressState.Replicate);
 
+    public bool AreAllQuiet => Array.TrueForAll(_all, static each => each.IsQuiet);
+
     /// <summary>The followers that are not in the current configuration. Usually empty.</summary>
     public FollowerProgress[] Leaving { get; private set; } = [];
 
@@ -37,20 +39,18 @@ internal sealed class Followers
     }
 
     /// <summary>
-    /// Returns the replicating voter (of C_new, if joint) with the highest match index, or null if there is none.
+    /// Returns a replicating voter (of C_new, if joint) with the highest match index, or null if there is none.
     /// </summary>
-    public FollowerProgress? BestSuccessor()
+    public BrokerId? BestSuccessor()
     {
-        FollowerProgress? best = null;
-        foreach (FollowerProgress follower in _all)
-        {
-            bool isEligible = follower.State == ProgressState.Replicate
-                && _core.Configuration.Voters.Contains(follower.Peer);
-            if (isEligible && (best is null || follower.Match > best.Match))
-                best = follower;
-        }
+        FollowerProgress[] eligible = Array.FindAll(
+            _all, each => each.State == ProgressState.Replicate && _core.Configuration.Voters.Contains(each.Peer));
+        if (eligible.Length == 0)
+            return null;
 
-        return best;
+        LogIndex highest = eligible.Max(each => each.Match);
+        BrokerId[] best = [.. eligible.Where(each => each.Match == highest).Select(each => each.Peer)];
+        return _core.ChooseSuccessor?.Invoke(best) is { } chosen && best.Contains(chosen) ? chosen : best[0];
     }
 
     /// <summary>Whether an abstaining follower's barrier entry is still to be appended.</summary>

@@ -39,8 +39,11 @@ internal sealed class Follower : RoleState
     /// <summary>Whether accepted entries await a flush. They are acknowledged when it completes.</summary>
     private bool _ackPending;
 
-    /// <summary>The round of the leader's active sleep offer, or 0 if there is none.</summary>
-    private ulong _offered;
+    /// <summary>The round of a sleep offer, or 0 for a sleep notice, until the next tick has considered it.</summary>
+    private ulong? _offer;
+
+    /// <summary>Whether the heartbeats of the leader's broker replace the election timer.</summary>
+    private bool _relies;
 
     public Follower(RaftCore core, BrokerId leader)
         : base(core)
@@ -61,23 +64,33 @@ internal sealed class Follower : RoleState
             ? new CatchUpProgress(persisted, _leaderCommit)
             : null;
 
+    /// <summary>Whether the leader sends no heartbeats, as far as this replica knows.</summary>
+    private bool IsQuiet => _relies || _offer == 0;
+
+    /// <summary>Whether the leader may regard this replica as caught up, and have sent it a sleep notice.</summary>
+    private bool ExpectsNotice =>
+        Core.SendsSleepNotices && _verified == Core.Log.LastIndex && Core.PersistedIndex == _verified;
+
     public override void Tick()
     {
+        if (_relies)
+            return;
+
         _silentTicks++;
+        if (_silentTicks == Math.Max(Core.Options.ElectionTicks / 2, Core.Options.HeartbeatTicks + 1) && ExpectsNotice)
+            RequestHeartbeats();
         if (HasTimedOut(_timeout))
             Campaign();
     }
 
     public override LogChange Receive(in RaftMessage message)
     {
-        _offered = 0;
         switch (message.Kind)
         {
             case MessageKind.Append:
                 HeardFrom(message.From);
                 return HandleAppend(message);
             case MessageKind.Heartbeat:
-                HeardFrom(message.From);
                 HandleHeartbeat(message);
                 return LogChange.None;
             case MessageKind.Wake when message.Rejected && message.From == _leader:
@@ -143,30 +156,49 @@ internal sealed class Follower : RoleState
     public override bool TrySleep(bool isIdle)
     {
         LogIndex end = Core.Log.LastIndex;
-        if (!isIdle || _offered == 0 || !HearsLeader || _verified != end || _leaderCommit != end)
-            return false;
+        if (!isIdle)
+        {
+            Interrupt();
+        }
+        else if (_offer is { } round && !_relies)
+        {
+            // The owner reports each silence once, so nothing may start to rely on a broker that is silent already.
+            _relies = HearsLeader && !Core.IsOffline(_leader) && _verified == end && _leaderCommit == end;
+            if (!_relies)
+                Interrupt();
+            else if (round != 0)
+                Respond(round);
+        }
 
-        Core.Send(ProgressReply(MessageKind.HeartbeatReply) with { ReadRound = _offered, Sleep = true });
-        return true;
+        if (_relies)
+            (_offer, _silentTicks) = (null, 0);
+        return _relies;
     }
 
-    /// <summary>The leader repeats its offer until it has every acceptance, and this one may have been lost.</summary>
-    public override bool StaysAsleepOn(in RaftMessage message) =>
-        message is { Kind: MessageKind.Heartbeat, Sleep: true } && message.From == _leader
-        && message.Term == Core.CurrentTerm && message.Commit == Core.CommitIndex;
-
-    public override void CancelSleepOffer() => _offered = 0;
-
-    public override void Woken(BrokerId by)
+    /// <summary>A leader that requests votes has stepped down, or has lost its state.</summary>
+    public override void PreVoteRequested(in RaftMessage request)
     {
-        if (_leader != BrokerId.None && by != _leader)
-            Core.SendWake(_leader, Core.CurrentTerm, resigns: false);
+        if (request.From == _leader)
+            Interrupt();
+    }
+
+    public override void Interrupt()
+    {
+        if (IsQuiet)
+            RequestHeartbeats();
+        (_relies, _offer) = (false, null);
     }
 
     public override void ApplySilence(Func<BrokerId, int> silence)
     {
-        if (_leader != BrokerId.None)
+        if (IsQuiet)
             _silentTicks = Math.Max(_silentTicks, silence(_leader));
+    }
+
+    public void RequestHeartbeats()
+    {
+        if (_leader != BrokerId.None)
+            Core.Send(new RaftMessage { Kind = MessageKind.Wake, To = _leader, Term = Core.CurrentTerm });
     }
 
     private bool HasTimedOut(int timeout) => _silentTicks >= timeout
@@ -187,7 +219,7 @@ internal sealed class Follower : RoleState
 
         if (Core.Abstains)
             Core.RecordVoteFor(leader);
-        _silentTicks = 0;
+        (_silentTicks, _relies, _offer) = (0, false, null);
         _timeout = Math.Max(_timeout, Core.Options.ElectionTicks);
     }
 
@@ -204,7 +236,7 @@ internal sealed class Follower : RoleState
         if (_leader == BrokerId.None)
             return;
 
-        _leader = BrokerId.None;
+        (_leader, _relies, _offer) = (BrokerId.None, false, null);
         Core.LeaderChanged();
     }
 
@@ -324,6 +356,9 @@ internal sealed class Follower : RoleState
         });
     }
 
+    private void Respond(ulong round) =>
+        Core.Send(ProgressReply(MessageKind.HeartbeatReply) with { ReadRound = round, Sleep = _relies });
+
     private void Acknowledge() => Core.Send(ProgressReply(MessageKind.AppendReply));
 
     /// <summary>Builds a response whose match index covers only entries that are both verified and flushed.</summary>
@@ -341,15 +376,19 @@ internal sealed class Follower : RoleState
 
     private void HandleHeartbeat(in RaftMessage heartbeat)
     {
+        // The leader repeats an offer until it has the acceptance, which may be in flight.
+        bool isRepeated = _relies && heartbeat.Sleep;
+        HeardFrom(heartbeat.From);
         if (Core.Abstains && heartbeat.Abstention == Core.Abstention)
             _barrierIndex = heartbeat.LastIndex;
         Commit(heartbeat.Commit);
-        _offered = heartbeat.Sleep ? heartbeat.ReadRound : 0;
-        Core.Send(ProgressReply(MessageKind.HeartbeatReply) with
-        {
-            ReadRound = heartbeat.ReadRound,
-            Sleep = Core.IsAsleep,
-        });
+
+        // An append on another connection may have overtaken the heartbeat.
+        if (heartbeat.Sleep && heartbeat.Commit >= _verified)
+            _offer = heartbeat.ReadRound;
+        _relies = isRepeated && heartbeat.Commit == Core.CommitIndex;
+        if (heartbeat is not { Sleep: true, ReadRound: 0 })
+            Respond(heartbeat.ReadRound);
     }
 
     /// <summary>

@@ -17,7 +17,7 @@ internal sealed partial class Leader : RoleState
     private readonly MembershipChange _change;
     private readonly ReadRounds _reads;
     private readonly AppendSender _appends;
-    private readonly SleepOffer _sleep;
+    private readonly QuietFollowers _quiet;
 
     // Per-voter inputs to the configuration's quorum calculations. They cover the leader itself too.
     private readonly Func<BrokerId, long> _flushed;
@@ -32,7 +32,7 @@ internal sealed partial class Leader : RoleState
 
     private Transfer _transfer = Transfer.None;
 
-    /// <summary>Ticks since the last round of heartbeats; negative while the next round is postponed.</summary>
+    /// <summary>Ticks since the last round of heartbeats.</summary>
     private int _heartbeatTicks;
 
     /// <summary>Whether the next <see cref="Ready"/> should try to send appends.</summary>
@@ -48,7 +48,7 @@ internal sealed partial class Leader : RoleState
         _appends = new AppendSender(core);
         _followers = new Followers(core, _termStart);
         _change = new MembershipChange(core, _followers);
-        _sleep = new SleepOffer(core, _followers, _reads);
+        _quiet = new QuietFollowers(core, _followers, _reads);
         _flushed = id => (id == core.Self ? core.PersistedIndex : Find(id)?.Match ?? LogIndex.Zero).Value;
         _heardAt = id => id == core.Self ? core.Now : Find(id)?.HeardAt ?? FollowerProgress.Never;
         _readRound = id => (long)(id == core.Self ? _reads.Current : Find(id)?.ReadRound ?? 0);
@@ -78,6 +78,7 @@ internal sealed partial class Leader : RoleState
 
     public override void Tick()
     {
+        _quiet.PresumeHeard();
         if (!HasHeardQuorum() || CannotCommitInTerm())
         {
             Core.BecomeFollower(Core.CurrentTerm, BrokerId.None);
@@ -89,8 +90,6 @@ internal sealed partial class Leader : RoleState
 
         if (_followers.Leaving.Length > 0 && Core.ConfigurationIndex <= Core.CommitIndex)
             DropRemovedFollowers();
-        if (_heartbeatTicks < 0 && _sleep.IsActive)
-            _heartbeatTicks = Core.Options.HeartbeatTicks;
         if (++_heartbeatTicks < Core.Options.HeartbeatTicks)
             return;
 
@@ -98,6 +97,9 @@ internal sealed partial class Leader : RoleState
         _mustSend = true;
         foreach (FollowerProgress follower in _followers.All)
         {
+            if (follower.IsQuiet)
+                continue;
+
             // A silent follower gets no probes and fewer heartbeats: its broker may be opening thousands of logs.
             if (Core.Now - follower.HeardAt <= 2 * Core.Options.ElectionTicks)
                 follower.ProbeAgain(Core.HasAppendsInTransit);
@@ -142,10 +144,6 @@ internal sealed partial class Leader : RoleState
             follower.Heard(message, Core.Log.LastIndex, Core.Now);
             HandleHeartbeatReply(follower, message);
         }
-        else if (message.Kind == MessageKind.Wake)
-        {
-            follower.SleepRound = 0;
-        }
 
         return LogChange.None;
     }
@@ -165,19 +163,6 @@ internal sealed partial class Leader : RoleState
     {
         Find(peer)?.Reset();
         _mustSend |= !Core.IsAsleep;
-    }
-
-    /// <summary>
-    /// Probes the follower that this leader slept without. Heartbeats would wake the others, so they wait for up to
-    /// half an election timeout: by then they usually carry the next sleep offer.
-    /// </summary>
-    public void FollowerReturned(BrokerId peer)
-    {
-        _sleep.Withdraw();
-        _sleep.MarkAllHeard();
-        _heartbeatTicks = Math.Min(0, Core.Options.HeartbeatTicks - (Core.Options.ElectionTicks / 2));
-        Find(peer)?.ProbeAgain(Core.HasAppendsInTransit);
-        _mustSend = true;
     }
 
     public bool BeginTransfer(BrokerId to)
@@ -212,34 +197,10 @@ internal sealed partial class Leader : RoleState
             _appends.Send(follower);
     }
 
-    public override bool TrySleep(bool isIdle) =>
-        _sleep.Advance(isIdle && IsReady && !_transfer.InProgress && !_reads.HasPending);
-
-    public override bool StaysAsleepOn(in RaftMessage message) => _sleep.IsAcceptedBy(message);
-
-    public bool SleepsWithout(BrokerId peer) => Find(peer) is { IsOffline: true };
-
-    public override void CancelSleepOffer() => _sleep.Withdraw();
-
-    public void RestartIdlePeriod()
-    {
-        _sleep.RestartIdlePeriod();
-        _heartbeatTicks = Math.Max(0, _heartbeatTicks);
-    }
-
-    /// <summary>The heartbeats wake the followers.</summary>
-    public override void Woken(BrokerId by)
-    {
-        _sleep.MarkAllHeard();
-        SendHeartbeats();
-    }
-
-    public override void ApplySilence(Func<BrokerId, int> silence) => _sleep.ApplySilence(silence);
-
     public override void Leave()
     {
         _reads.Fail();
-        _sleep.Resign();
+        _quiet.Resign();
     }
 
     private FollowerProgress? Find(BrokerId peer) => _followers.Find(peer);
@@ -292,7 +253,8 @@ internal sealed partial class Leader : RoleState
         // An abstaining follower may have lost its vote for a later leader, so it cannot confirm this leadership.
         if (!follower.Abstains)
             follower.ReadRound = Math.Max(follower.ReadRound, reply.ReadRound);
-        follower.SleepRound = reply.Sleep ? reply.ReadRound : 0;
+        if (reply.Sleep && follower.OfferRound != 0 && reply.ReadRound == follower.OfferRound)
+            follower.BecomeQuiet(Core.Now);
         ConfirmReads();
     }
 
@@ -368,7 +330,7 @@ internal sealed partial class Leader : RoleState
     private void StepDown()
     {
         if (_followers.BestSuccessor() is { } best)
-            SendTimeoutNow(best.Peer);
+            SendTimeoutNow(best);
         Core.BecomeFollower(Core.CurrentTerm, BrokerId.None);
     }
 
@@ -417,6 +379,8 @@ internal sealed partial class Leader : RoleState
 
     private void SendHeartbeat(FollowerProgress follower)
     {
+        if (follower.IsQuiet)
+            follower.ResumeHeartbeats();
         bool mayReadmit = MayReadmitAtBarrier(follower);
         Core.Send(new RaftMessage
         {
@@ -426,8 +390,8 @@ internal sealed partial class Leader : RoleState
             Commit = follower.Abstains ? Core.CommitIndex : LogIndex.Min(follower.Match, Core.CommitIndex),
             Abstention = mayReadmit ? follower.Abstention : 0,
             LastIndex = mayReadmit ? follower.BarrierIndex : LogIndex.Zero,
-            ReadRound = _reads.Current,
-            Sleep = _sleep.IsActive && !follower.IsOffline,
+            ReadRound = follower.OfferRound != 0 ? follower.OfferRound : _reads.Current,
+            Sleep = follower.OfferRound != 0,
         });
     }
 

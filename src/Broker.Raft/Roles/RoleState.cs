@@ -74,27 +74,24 @@ internal abstract class RoleState(RaftCore core)
     {
     }
 
-    /// <summary>Advances the sleep protocol, and returns true if the replica falls asleep.</summary>
-    /// <param name="isIdle">Whether the replica has no work. If false, a leader suspends its offer.</param>
+    /// <summary>Advances hibernation, and returns true if the role needs no ticks.</summary>
+    /// <param name="isIdle">If false, the group's own heartbeats resume.</param>
     public virtual bool TrySleep(bool isIdle) => false;
 
-    /// <summary>
-    /// Whether the message only repeats the sleep offer or its acceptance, and so does not wake the replica.
-    /// </summary>
-    public virtual bool StaysAsleepOn(in RaftMessage message) => false;
-
-    /// <summary>Called for every input that would wake the replica, even if it is awake.</summary>
-    public virtual void CancelSleepOffer()
+    /// <summary>Called first for every message, whatever its term.</summary>
+    public virtual void Receiving(in RaftMessage message)
     {
     }
 
-    /// <summary>Called when the replica wakes.</summary>
-    /// <param name="by">The sender of the message that woke it, or <see cref="BrokerId.None"/>.</param>
-    public virtual void Woken(BrokerId by)
+    /// <summary>Ends all reliance on brokers' heartbeats, because the replica has work.</summary>
+    public virtual void Interrupt()
     {
     }
 
-    /// <summary>Called after waking, with the ticks for which each peer's broker has been silent.</summary>
+    /// <summary>Ends the reliance on one broker's heartbeats, because messages may have been lost.</summary>
+    public virtual void Doubt(BrokerId peer) => Interrupt();
+
+    /// <summary>Counts the silence of brokers as that of the replicas for which they stood in.</summary>
     public virtual void ApplySilence(Func<BrokerId, int> silence)
     {
     }

@@ -22,10 +22,22 @@ internal sealed class Checkpoints(GroupOwner owner, ReplicaHostOptions options)
     private bool _isDamaged;
     private long _refusedAt = long.MinValue / 2;
 
-    /// <summary>Whether the next checkpoint can be postponed indefinitely, so that the group may hibernate.</summary>
-    public bool CanWait => !_isWriting && _bytes <= SmallReplay && !owner.Log.Log.AwaitsCheckpoint;
+    /// <summary>The loop's tick at which a large replay is due. The core's clock stops during hibernation.</summary>
+    private long _deadline;
 
-    public void Written(long bytes) => _bytes += bytes;
+    /// <summary>Whether the next checkpoint cannot be postponed indefinitely.</summary>
+    public bool HasDeadline => _bytes > SmallReplay;
+
+    public bool NeedsTicks => _isWriting || owner.Log.Log.AwaitsCheckpoint || IsOverdue;
+
+    private bool IsOverdue => HasDeadline && owner.Loop.Now >= _deadline;
+
+    public void Written(long bytes)
+    {
+        if (!HasDeadline)
+            _deadline = owner.Loop.Now + options.InTicks(options.CheckpointInterval);
+        _bytes += bytes;
+    }
 
     public void Tick(RaftCore core)
     {
@@ -35,7 +47,7 @@ internal sealed class Checkpoints(GroupOwner owner, ReplicaHostOptions options)
         if (_bytes == 0)
             return;
 
-        bool due = age >= options.InTicks(options.CheckpointInterval)
+        bool due = IsOverdue || age >= options.InTicks(options.CheckpointInterval)
             || (_bytes >= options.CheckpointBytes && age >= options.InTicks(options.ShortestCheckpointInterval));
         if (due)
             Take(core);

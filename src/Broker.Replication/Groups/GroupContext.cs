@@ -29,6 +29,11 @@ internal sealed class GroupContext
     /// <summary>See <see cref="ReplicaHost.SpreadElections"/>. Set once, on any thread.</summary>
     public bool SpreadsElections { get; set; }
 
+    /// <summary>See <see cref="ReplicaHost.EnableSleepNotices"/>. Set once, on any thread.</summary>
+    public bool SendsSleepNotices { get; set; }
+
+    public required SuccessorRanking Ranking { get; init; }
+
     /// <summary>See <see cref="ReplicaHost.AvoidLeaders"/>. Replaced as a whole, on any thread.</summary>
     public BrokerId[] AvoidedLeaders { get; set; } = [];
 

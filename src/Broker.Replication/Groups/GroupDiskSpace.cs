@@ -64,17 +64,6 @@ internal sealed class GroupDiskSpace(
         CheckFollowers();
     }
 
-    /// <summary>
-    /// Picks the target of a leadership transfer. A requested target is returned only if it can lead at once, because
-    /// appends pause until the transfer ends; otherwise the result is none. Without a request, picks the best follower.
-    /// </summary>
-    public BrokerId Successor(BrokerId? wanted, InSyncReplicas inSync, LogIndex end)
-    {
-        if (wanted is not { } named)
-            return BestSuccessor(inSync);
-        return inSync.IsLevel(named, end) && HasRoom(named) ? named : BrokerId.None;
-    }
-
     /// <summary>Records the result of a write round. Returns whether <see cref="IsFull"/> changed.</summary>
     public bool Report(bool isFull)
     {
@@ -92,15 +81,6 @@ internal sealed class GroupDiskSpace(
 
     /// <summary>Returns whether <see cref="IsFull"/> changed.</summary>
     public bool Tick() => Judge();
-
-    /// <summary>
-    /// The in-sync follower with the highest match index, preferring those with free disk space; none if there is none.
-    /// </summary>
-    private BrokerId BestSuccessor(InSyncReplicas inSync)
-    {
-        BrokerId roomy = Furthest(inSync, HasRoom);
-        return roomy != BrokerId.None ? roomy : Furthest(inSync, static _ => true);
-    }
 
     private bool Judge()
     {
@@ -131,23 +111,6 @@ internal sealed class GroupDiskSpace(
     }
 
     private bool HasRoom(BrokerId peer) => !_fullPeers.Contains(peer);
-
-    private BrokerId Furthest(InSyncReplicas inSync, Func<BrokerId, bool> may)
-    {
-        BrokerId best = BrokerId.None;
-        LogIndex furthest = LogIndex.Zero;
-        foreach (BrokerId peer in inSync.Brokers)
-        {
-            bool stays = peer != core.Self && core.Configuration.Voters.Contains(peer);
-            if (!stays || !may(peer) || core.Progress(peer) is not { } progress)
-                continue;
-
-            if (best == BrokerId.None || progress.Match > furthest)
-                (best, furthest) = (peer, progress.Match);
-        }
-
-        return best;
-    }
 
     private bool SomebodyElseCould()
     {

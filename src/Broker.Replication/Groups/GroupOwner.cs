@@ -23,6 +23,7 @@ internal sealed partial class GroupOwner
     private readonly InSyncReplicas _inSync;
     private readonly LeaderlessTime _leaderless;
     private readonly GroupDiskSpace _room;
+    private readonly Successors _successors;
     private readonly LeaderAvoidance _avoidance;
     private readonly PendingReads _reads = new();
     private readonly PendingTransfers _transfers = new();
@@ -53,7 +54,10 @@ internal sealed partial class GroupOwner
             _core, context.Options.InTicks(context.Options.LagLimit), 3 * context.Options.Raft.HeartbeatTicks);
         _leaderless = new LeaderlessTime(_core, LeaderlessElections * context.Options.Raft.ElectionTicks);
         _room = new GroupDiskSpace(_core, context.Reserve, _leaderless, loop.Beats);
-        _avoidance = new LeaderAvoidance(_core, context, _room, _leaderless, loop.Beats, loop.Random);
+        _successors = new Successors(replica.Id, _core, context, _room, _inSync, parts.Log);
+        _avoidance = new LeaderAvoidance(_core, context, _successors, _leaderless, loop.Beats, loop.Random);
+        _core.ChooseSuccessor = _successors.BestOf;
+        _core.SleepsEarly = true;
         _core.DeclinesLeadership = _avoidance.DeclinesLeadership;
         _core.IsOffline = peer => !loop.Beats.IsHeard(peer);
         _core.PrefersHigherId = () => context.SpreadsElections && ElectionTies.GoToHigherId(replica.Id);
@@ -133,6 +137,7 @@ internal sealed partial class GroupOwner
                 Receive(item);
                 break;
             case ReplicaEventKind.Proposal:
+                MarkUsed();
                 _proposals.Add((Proposal)item.Item!);
                 break;
             case ReplicaEventKind.Written:
@@ -145,10 +150,19 @@ internal sealed partial class GroupOwner
                 _inSync.Back(item.Peer);
                 _core.PeerSession(item.Peer);
                 break;
+            case ReplicaEventKind.PeerLost:
+                PeerLost(item.Peer);
+                break;
+            case ReplicaEventKind.PeerReturned:
+                _core.PeerReturned(item.Peer);
+                break;
             case ReplicaEventKind.PeerGone:
                 _inSync.Gone(item.Peer);
                 _core.PeerGone(item.Peer);
                 RefreshInSync();
+                break;
+            case ReplicaEventKind.Rouse:
+                _core.Rouse();
                 break;
             case ReplicaEventKind.Command when item.Item is GroupRequest request:
                 request.Run(this);
@@ -220,6 +234,7 @@ internal sealed partial class GroupOwner
         _transfers.Advance(_core);
         if (Log.TakePending())
             Lane.Enqueue(this);
+        WakeIfBusy();
     }
 
     public ChangeAnswer Change(Configuration target, Term term) =>
@@ -276,6 +291,7 @@ internal sealed partial class GroupOwner
 
     public void JoinRead(TaskCompletionSource<bool> read)
     {
+        MarkUsed();
         if (_stopped)
             read.TrySetResult(false);
         else
@@ -285,7 +301,7 @@ internal sealed partial class GroupOwner
     public void Transfer(BrokerId? wanted, TaskCompletionSource<bool> done)
     {
         _spares.Release();
-        BrokerId to = _avoidance.CheckTarget(_room.Successor(wanted, _inSync, Log.Log.LastIndex), wanted is not null);
+        BrokerId to = _successors.ForTransfer(wanted);
         if (_core.Role == RaftRole.Leader && to != BrokerId.None && _core.TransferTarget == BrokerId.None)
         {
             foreach (Proposal last in Machine.PrepareTransfer().Where(each => Replica.Quota.TryTake(each.Bytes)))
@@ -350,6 +366,8 @@ internal sealed partial class GroupOwner
     {
         try
         {
+            if (item.Item is EntryBatch)
+                MarkUsed();
             _room.Heard(item.Message.From, item.SenderIsFull);
             _inSync.Heard(item.Message.From);
             LogChange change = _core.Receive(item.Message);
@@ -406,6 +424,8 @@ internal sealed partial class GroupOwner
 
         foreach (RaftMessage message in _ready.Messages)
         {
+            if (message.To == _core.Leader)
+                _isReportedFull = _room.RefusesRecords;
             if (message.Kind == MessageKind.Append && message.LastIndex > message.PrevIndex)
                 _sender.Send(message, _room.RefusesRecords);
             else

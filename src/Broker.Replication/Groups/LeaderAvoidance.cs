@@ -8,7 +8,7 @@ namespace Broker.Replication;
 /// a leader without them. Nothing here needs the local disk. OWNER only.
 /// </summary>
 internal sealed class LeaderAvoidance(
-    RaftCore core, GroupContext context, GroupDiskSpace room, LeaderlessTime leaderless, PeerHeartbeats beats,
+    RaftCore core, GroupContext context, Successors successors, LeaderlessTime leaderless, PeerHeartbeats beats,
     Random random)
 {
     private const int MaxBackoffShift = 6;
@@ -19,6 +19,7 @@ internal sealed class LeaderAvoidance(
 
     private int _attempts;
     private long _nextAttempt;
+    private BrokerId _lastTarget = BrokerId.None;
 
     /// <summary>A slow leader that is elected again may be the only candidate, so it is replaced only once.</summary>
     private bool _hasReplaced;
@@ -31,10 +32,6 @@ internal sealed class LeaderAvoidance(
 
     /// <summary>A group that stays without a leader may have no other candidate.</summary>
     public bool DeclinesLeadership() => IsAvoided(core.Self) && !leaderless.IsLong;
-
-    /// <summary>Replaces a transfer target that is avoided, or refuses it if the caller requested it by name.</summary>
-    public BrokerId CheckTarget(BrokerId target, bool isRequested) =>
-        !IsAvoided(target) ? target : isRequested ? BrokerId.None : Successors().FirstOrDefault(target);
 
     public void Tick()
     {
@@ -70,15 +67,16 @@ internal sealed class LeaderAvoidance(
 
     private void TryLeave()
     {
-        if (core.Configuration.ReachedByMajority(voter => CanVote(voter) ? 1 : 0) == 0
-            || Successors() is not [var best, ..] successors)
+        BrokerId[] candidates = successors.Responsive();
+        if (candidates.Length == 0 || core.Configuration.ReachedByMajority(id => successors.CanVote(id) ? 1 : 0) == 0)
         {
             _attempts = 0;
             return;
         }
 
         // A transfer needs a follower with the whole log, which a leader with hung reads or a slow link cannot send.
-        if ((_attempts > 0 && core.Now - core.Progress(best)!.Value.AdvancedAt >= 2 * ElectionTicks)
+        ReplicaProgress best = candidates.Select(peer => core.Progress(peer)!.Value).MaxBy(each => each.Match);
+        if ((_attempts > 0 && core.Now - best.AdvancedAt >= 2 * ElectionTicks)
             || (_attempts >= SlowAttempts && context.SlowLeaders.Contains(core.Self)))
         {
             core.StepDown();
@@ -86,22 +84,10 @@ internal sealed class LeaderAvoidance(
         }
 
         // Writes pause during a transfer, so attempts become rarer if no follower accepts.
-        core.TransferLeadership(successors[_attempts % successors.Length]);
+        _lastTarget = successors.BestOf(candidates.Where(peer => _attempts == 0 || peer != _lastTarget)) ?? _lastTarget;
+        core.TransferLeadership(_lastTarget);
         _nextAttempt = core.Now + (ElectionTicks << Math.Min(_attempts++, MaxBackoffShift));
     }
-
-    /// <summary>Transfer targets, longest log first. Ties are broken randomly, to spread the leaderships.</summary>
-    private BrokerId[] Successors()
-    {
-        BrokerId[] voters = [.. core.Configuration.Voters.Voters
-            .Where(voter => CanVote(voter) && (room.IsFull || !room.IsKnownFull(voter)))];
-        random.Shuffle(voters);
-        return [.. voters.OrderByDescending(voter => core.Progress(voter)!.Value.Match)];
-    }
-
-    private bool CanVote(BrokerId voter) => !IsAvoided(voter)
-        && core.Progress(voter) is { Abstains: false } progress && core.Now - progress.HeardAt <= ElectionTicks
-        && context.Mesh.SessionWith(voter) is not null;
 
     private bool IsAvoided(BrokerId broker) => context.AvoidedLeaders.Contains(broker);
 }

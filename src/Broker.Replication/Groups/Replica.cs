@@ -45,6 +45,9 @@ public sealed class Replica
     /// <summary>Whether the group is hibernating. It may wake at any moment.</summary>
     public bool IsAsleep => _owner is { IsAsleep: true };
 
+    /// <summary>Whether the group is awake, or had a write or a linearizable read in the last two seconds.</summary>
+    public bool IsActive => _owner is not { IsActive: false };
+
     /// <summary>This replica, or a follower while it leads, is out of disk space.</summary>
     public bool HasFullMember => _owner is { Room.HasFullMember: true };
 
@@ -80,9 +83,9 @@ public sealed class Replica
     }
 
     /// <summary>
-    /// Transfers leadership to the follower with the longest log, or to the given broker if it is in sync, nearly
-    /// caught up, not abstaining and has free disk space. Returns true if this replica is no longer the leader, and
-    /// false if no follower could take over, or none did within an election timeout.
+    /// Transfers leadership to the best in-sync follower, or to the given broker if it is in sync, nearly caught up,
+    /// not abstaining and has free disk space. Returns true if this replica is no longer the leader, and false if no
+    /// follower could take over, or none did within an election timeout.
     /// </summary>
     public Task<bool> TransferLeadershipAsync(BrokerId? to, CancellationToken token)
     {
@@ -184,7 +187,7 @@ public sealed class Replica
         {
             Tell(owner =>
             {
-                owner.Rouse();
+                owner.Core.Rouse();
                 owner.Log.RequestMaintenance();
             });
         }

@@ -42,6 +42,10 @@ internal readonly struct ReplicaEvent
     /// <summary>A peer's inbound session has ended, or a new one has begun.</summary>
     public static ReplicaEvent PeerLost(BrokerId peer) => new() { Kind = ReplicaEventKind.PeerLost, Peer = peer };
 
+    /// <summary>The heartbeats of an offline broker have resumed.</summary>
+    public static ReplicaEvent PeerReturned(BrokerId peer) =>
+        new() { Kind = ReplicaEventKind.PeerReturned, Peer = peer };
+
     /// <summary>Wakes every group of the loop.</summary>
     public static ReplicaEvent Rouse() => new() { Kind = ReplicaEventKind.Rouse };
 

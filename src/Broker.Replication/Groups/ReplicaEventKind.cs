@@ -11,6 +11,7 @@ internal enum ReplicaEventKind : byte
     Command,
     Beat,
     PeerLost,
+    PeerReturned,
     Rouse,
     StartupCompleted,
 }

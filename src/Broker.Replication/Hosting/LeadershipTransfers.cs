@@ -37,10 +37,7 @@ internal sealed class LeadershipTransfers(TimeSpan retryDelay, TimeProvider time
     }
 
     /// <summary>Completes when this broker leads none of the groups, or when the token is cancelled.</summary>
-    /// <param name="choose">Picks a successor from the ISR. Left to itself, every group would pick the same.</param>
-    public async Task DrainAsync(
-        Func<IEnumerable<Replica>> replicas, Func<PartitionId, IEnumerable<BrokerId>, BrokerId?>? choose,
-        CancellationToken token)
+    public async Task DrainAsync(Func<IEnumerable<Replica>> replicas, CancellationToken token)
     {
         long begun = time.GetTimestamp();
         int all = Led().Count;
@@ -48,7 +45,7 @@ internal sealed class LeadershipTransfers(TimeSpan retryDelay, TimeProvider time
         {
             while (Led() is { Count: > 0 } led)
             {
-                await RunAsync(led, TransferAsync, AtOnce, token);
+                await RunAsync(led, replica => replica.TransferLeadershipAsync(null, token), AtOnce, token);
                 if (Led().Count > 0)
                     await Task.Delay(retryDelay, time, token);
             }
@@ -62,11 +59,5 @@ internal sealed class LeadershipTransfers(TimeSpan retryDelay, TimeProvider time
 
         List<Replica> Led() => [.. replicas().Where(
             replica => replica.Status.IsLeader && replica.Owner.Core.Configuration.Voters.Voters.Length > 1)];
-
-        // If the chosen successor cannot lead at once, the follower with the longest log does.
-        async Task<bool> TransferAsync(Replica replica) =>
-            (choose?.Invoke(replica.Id, replica.Status.InSync) is { } next
-                && await replica.TransferLeadershipAsync(next, token))
-            || await replica.TransferLeadershipAsync(null, token);
     }
 }

@@ -82,7 +82,7 @@ public sealed class ReplicaHost : IPeerObserver, IAsyncDisposable
             metrics.ObserveJournal(journal.Writers);
         }
 
-        _router = new MessageRouter(self, memory, _stalls, item => Tell(item));
+        _router = new MessageRouter(mesh, memory, _stalls, item => Tell(item));
         _context = new GroupContext
         {
             Self = self,
@@ -97,6 +97,7 @@ public sealed class ReplicaHost : IPeerObserver, IAsyncDisposable
             Reserve = environment.Storage.Reserve,
             Metrics = metrics,
             GraceTicks = _stalls.GraceTicks,
+            Ranking = new SuccessorRanking(NewRanking, environment.Time),
             Log = _log,
             Failures = new FailurePolicy(environment.ReplicaFailed, Fail),
             StatusChanged = replica => StatusChanged?.Invoke(replica),
@@ -171,6 +172,12 @@ public sealed class ReplicaHost : IPeerObserver, IAsyncDisposable
     /// leaderships are spread. Call it only once every broker does the same.
     /// </summary>
     public void SpreadElections() => _context.SpreadsElections = true;
+
+    /// <summary>
+    /// Lets caught-up groups hibernate without a response from their followers. Call it only once every broker runs
+    /// release 1.4.0 or later.
+    /// </summary>
+    public void EnableSleepNotices() => _context.SendsSleepNotices = true;
 
     /// <summary>Starts the shared journal. Older releases cannot open the data directory afterwards.</summary>
     public void EnableSharedJournal() => _journals.FirstOrDefault()?.Enable();
@@ -336,8 +343,9 @@ public sealed class ReplicaHost : IPeerObserver, IAsyncDisposable
         _transfers.RunAsync(transfers, each => each.Replica.TransferLeadershipAsync(each.To, token), atOnce, token);
 
     /// <summary>
-    /// Called at the start of a drain. The function that it returns picks each group's next leader from the in-sync
-    /// replicas. Without a pick, or if that replica cannot lead at once, the one with the longest log does.
+    /// Called before leaderships move, and every second while they do. The function that it returns picks each group's
+    /// next leader from the followers that can lead at once. Without a pick, the one with the longest log does. Neither
+    /// may block.
     /// </summary>
     public Func<Func<IEnumerable<BrokerId>, BrokerId?>>? ChooseSuccessors { get; set; }
 
@@ -345,10 +353,10 @@ public sealed class ReplicaHost : IPeerObserver, IAsyncDisposable
     public Func<Func<PartitionId, IEnumerable<BrokerId>, BrokerId?>>? ChoosePartitionSuccessors { get; set; }
 
     /// <summary>
-    /// Like <see cref="DrainAsync"/>, but skips hibernating groups. No client waits for those, and their elections
-    /// would take CPU and disk time from the active groups.
+    /// Like <see cref="DrainAsync"/>, but only for groups that are <see cref="Replica.IsActive"/>. No client waits
+    /// for the others, and their elections would take CPU and disk time.
     /// </summary>
-    public Task DrainAwakeAsync(CancellationToken token) => DrainAsync(replica => !replica.IsAsleep, token);
+    public Task DrainAwakeAsync(CancellationToken token) => DrainAsync(replica => replica.IsActive, token);
 
     /// <summary>
     /// Transfers every leadership that another replica can take. Completes when none is left, or when the token is
@@ -412,14 +420,19 @@ public sealed class ReplicaHost : IPeerObserver, IAsyncDisposable
             new LockedRandom(_environment.Random.Next()),
             _options.SpareLinger,
             _environment.Ticks,
-            _options.EarlyHibernationThreshold);
+            _options.MaxRecoveringGroups,
+            _options.InTicks(_options.ActivePeriod));
         return new OwnerLoop(name, _environment.Scheduler, parts, Fail) { IsStarting = _options.HasStartupPhase };
     }
 
-    private Task DrainAsync(Func<Replica, bool> isSelected, CancellationToken token) => _transfers.DrainAsync(
-        () => Replicas.Where(isSelected),
-        ChooseSuccessors?.Invoke() is { } choose ? (_, inSync) => choose(inSync) : ChoosePartitionSuccessors?.Invoke(),
-        token);
+    private Task DrainAsync(Func<Replica, bool> isSelected, CancellationToken token)
+    {
+        _context.Ranking.Reset();
+        return _transfers.DrainAsync(() => Replicas.Where(isSelected), token);
+    }
+
+    private Func<PartitionId, IEnumerable<BrokerId>, BrokerId?>? NewRanking() =>
+        ChooseSuccessors?.Invoke() is { } choose ? (_, among) => choose(among) : ChoosePartitionSuccessors?.Invoke();
 
     private FlushPlanner NewPlanner() => new(_environment.Storage.FileSystem, _environment.DataRoot);
 

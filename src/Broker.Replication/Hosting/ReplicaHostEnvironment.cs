@@ -14,8 +14,8 @@ public sealed record ReplicaHostEnvironment
 
     public required TimeProvider Time { get; init; }
 
-    /// <summary>Creates the ticker and the lingers, with fewer wake-ups. Default: <see cref="Time"/>.</summary>
-    public TimeProvider Ticks { get => field ?? Time; init; }
+    /// <summary>Creates the ticker and the lingers, by default from the shared tick of <see cref="Time"/>.</summary>
+    public TimeProvider Ticks { get => field ?? SharedTick.Of(Time); init; }
 
     /// <summary>Used only in the host's constructor.</summary>
     public required Random Random { get; init; }

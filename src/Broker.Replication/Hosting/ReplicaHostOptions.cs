@@ -33,11 +33,11 @@ public sealed record ReplicaHostOptions
     /// <summary>The number of owner loops; 0 means one per processor.</summary>
     public int OwnerLoops { get; init; }
 
-    /// <summary>
-    /// With more groups awake on a loop than this, new leaders without writes hibernate early. The loss of a peer wakes
-    /// twice as many hibernating groups at a time.
-    /// </summary>
-    internal int EarlyHibernationThreshold { get; init; } = 256;
+    /// <summary>The loss or return of a peer wakes this many inactive groups of a loop at a time.</summary>
+    internal int MaxRecoveringGroups { get; init; } = 512;
+
+    /// <summary>A hibernating group counts as active for this long after its last use.</summary>
+    internal TimeSpan ActivePeriod { get; init; } = TimeSpan.FromSeconds(2);
 
     /// <summary>Loops that write and flush, with threads for small appends, bulk writes and the journal.</summary>
     public int DiskLoops { get; init; } = 2;

@@ -14,6 +14,7 @@ internal sealed class PeerActivity(TimeProvider time, IPeerConnection? connectio
     private long _lastFrame = time.GetTimestamp();
     private long _usualGapTicks = TimeSpan.TicksPerSecond;
     private int _unansweredPings;
+    private int _isEchoed;
 
     public TimeSpan Silence => time.GetElapsedTime(Volatile.Read(ref _lastFrame));
 
@@ -26,6 +27,17 @@ internal sealed class PeerActivity(TimeProvider time, IPeerConnection? connectio
     /// </summary>
     public bool HasTimedOut(TimeSpan pingInterval, TimeSpan limit) =>
         pingInterval * Interlocked.Increment(ref _unansweredPings) >= limit && Silence > limit;
+
+    /// <summary>Any thread. The peer has echoed a heartbeat that this connection carried, which is a pong.</summary>
+    public void Echoed()
+    {
+        Volatile.Write(ref _unansweredPings, 0);
+        Volatile.Write(ref _lastFrame, time.GetTimestamp());
+        Volatile.Write(ref _isEchoed, 1);
+    }
+
+    /// <summary>Whether <see cref="Echoed"/> was called since the last call.</summary>
+    public bool TakeEcho() => Interlocked.Exchange(ref _isEchoed, 0) != 0;
 
     public void Received()
     {

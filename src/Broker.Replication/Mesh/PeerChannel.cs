@@ -13,6 +13,8 @@ internal sealed class PeerChannel(
     private readonly SendQueue _queue = new(context.Frames, context.Options, sendBudget);
     private readonly DeliveryTracker _delivery = new();
     private int _calls;
+    private volatile bool _wasPinged;
+    private int _skippedPings;
     private volatile PeerIdentity _remote = remote;
     private volatile bool _isClosing;
 
@@ -51,8 +53,22 @@ internal sealed class PeerChannel(
         return queued;
     }
 
+    /// <summary>Call once per ping interval. Pings, unless the connection is known to work.</summary>
+    /// <param name="isMain">Routes depend on the main connection, so it needs a sign of life in every interval.</param>
+    public void KeepAlive(bool isMain)
+    {
+        bool isWorking = isMain ? Activity.TakeEcho() : Silence < 1.5 * context.Options.PingInterval;
+
+        // Only a ping measures the round trip, and shows the peer that an otherwise idle connection is in use.
+        if (!isWorking || (!_wasPinged && ++_skippedPings > 1))
+            Ping();
+        if (_wasPinged)
+            (_wasPinged, _skippedPings) = (false, 0);
+    }
+
     public void Ping()
     {
+        _wasPinged = true;
         Pings.Sending();
         if (!TrySend(context.Frames.Begin(PeerFrameKind.Ping).Seal()))
             Pings.Dropped();

@@ -97,7 +97,7 @@ internal sealed class PeerLink : IPeerChannelReceiver
         _stop.Dispose();
     }
 
-    /// <summary>Sends a ping, or closes the connection if it has been silent for too long.</summary>
+    /// <summary>Sends a ping if one is due, or closes the connection if it has been silent for too long.</summary>
     public void Ping()
     {
         if (_channel is not { } channel)
@@ -105,7 +105,7 @@ internal sealed class PeerLink : IPeerChannelReceiver
 
         if (!channel.Activity.HasTimedOut(_context.Options.PingInterval, _context.Options.SilenceLimit))
         {
-            channel.Ping();
+            channel.KeepAlive(isMain: _lane == PeerLane.Main);
             return;
         }
 

@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using Broker.Model;
+using Broker.Storage;
 using Microsoft.Extensions.Logging;
 
 namespace Broker.Replication;
@@ -10,7 +11,10 @@ namespace Broker.Replication;
 /// </summary>
 public sealed class PeerMesh : IPeerSender, IPeerObserver, IAsyncDisposable
 {
+    private const int MaxBeatStatusBytes = 64;
+
     private readonly PeerMeshContext _context;
+    private readonly BeatRounds _beats = new();
     private readonly PeerDirectory _directory;
     private readonly PeerAcceptor _acceptor;
     private readonly CallRelay _callRelay;
@@ -57,6 +61,13 @@ public sealed class PeerMesh : IPeerSender, IPeerObserver, IAsyncDisposable
     /// <summary>The bytes of all frames so far.</summary>
     public (long Sent, long Received) Traffic => _context.Metrics.Traffic;
 
+    /// <summary>What the broker heartbeats carry besides their own fields.</summary>
+    public IBeatStatus? BeatStatus
+    {
+        get => Volatile.Read(ref field);
+        set => Volatile.Write(ref field, value);
+    }
+
     internal PeerMeshContext Context => _context;
 
     internal IEnumerable<PeerLinkState> DirectLinks => _links.Select(StateOf);
@@ -69,7 +80,8 @@ public sealed class PeerMesh : IPeerSender, IPeerObserver, IAsyncDisposable
         _listener = _context.Network.Listen(bind);
         _context.Log.Listening(_listener.Address);
         _accepting = _acceptor.RunAsync(_listener);
-        _pings = _context.Time.CreateTicker(Ping, _context.Options.PingInterval);
+        _pings = RunQueueContext.Start(
+            () => SharedTick.Of(_context.Time).CreateTicker(Ping, _context.Options.PingInterval));
         return _listener.Address;
     }
 
@@ -325,8 +337,27 @@ public sealed class PeerMesh : IPeerSender, IPeerObserver, IAsyncDisposable
     /// <summary>Sends a broker heartbeat to every connected peer.</summary>
     internal void SendBeats(TimeSpan backoff)
     {
+        Span<byte> status = stackalloc byte[MaxBeatStatusBytes];
+        status = status[..(BeatStatus?.Write(status) ?? 0)];
+        uint round = _beats.Next();
         foreach (PeerLinks links in _links)
-            links.Main.Channel?.TrySend(BeatCodec.Write(_context.Frames.Begin(PeerFrameKind.Beat), backoff));
+        {
+            links.Main.Channel?.TrySend(BeatCodec.Write(
+                _context.Frames.Begin(PeerFrameKind.Beat), backoff, round, _beats.EchoFor(links.Peer.Broker), status));
+        }
+    }
+
+    /// <summary>Takes a peer's heartbeat. Returns false if that peer no longer receives this broker's.</summary>
+    internal bool BeatReceived(PeerIdentity from, ReadOnlySpan<byte> header)
+    {
+        BeatStatus?.Received(from.Broker, BeatCodec.ReadStatus(header));
+        if (BeatCodec.ReadRounds(header) is not (uint round, uint echo))
+            return true;
+
+        bool? isNew = _beats.Received(from.Broker, round, echo);
+        if (isNew == true && Find(from.Broker)?.Main.Channel is { } outbound && outbound.Remote.Process == from.Process)
+            outbound.Activity.Echoed();
+        return isNew != false;
     }
 
     /// <summary>

@@ -25,13 +25,12 @@ internal sealed class OwnerLoop : IDisposable
     private readonly ILoop _loop;
     private readonly PeerOutbox _outbox;
     private readonly PeerEvents _peerEvents;
-    private readonly int _manyAwake;
     private readonly Action<Exception> _fatal;
     private readonly SortedDictionary<PartitionId, GroupOwner> _groups = [];
     private readonly List<GroupOwner> _ticked = [];
     private readonly List<GroupOwner> _touched = [];
     private readonly Queue<(GroupOwner Group, long Until)> _held = new();
-    private readonly List<ReturningPeer> _returning = [];
+    private readonly Queue<(GroupOwner Group, long Until)> _resting = new();
     private List<ReplicaEvent> _incoming = new(MinMailboxCapacity);
     private List<ReplicaEvent> _taken = new(MinMailboxCapacity);
     private int _ticks;
@@ -43,8 +42,8 @@ internal sealed class OwnerLoop : IDisposable
     {
         (_outbox, Beats, Elections, Random) = (parts.Outbox, parts.Beats, parts.Elections, parts.Random);
         Linger = new SpareLinger(parts.SpareLinger, parts.Time, Wake);
-        _manyAwake = parts.ManyAwake;
-        _peerEvents = new PeerEvents(DeliverPeerEvent, 2 * Math.Max(_manyAwake, 2), Beats.TimeoutTicks);
+        RestTicks = parts.RestTicks;
+        _peerEvents = new PeerEvents(DeliverToAny, parts.MaxRecovering, Beats.TimeoutTicks);
         _fatal = fatal;
         _loop = scheduler.CreateLoop(name, LoopKind.Pool, Round);
     }
@@ -62,6 +61,12 @@ internal sealed class OwnerLoop : IDisposable
 
     /// <summary>OWNER. While set, new replicas are held: see <see cref="GroupOwner.IsHeld"/>.</summary>
     public bool IsStarting { get; set; }
+
+    /// <summary>The ticks that the loop has processed. Any thread.</summary>
+    public long Now => Volatile.Read(ref _now);
+
+    /// <summary>The ticks from a group's hibernation to <see cref="GroupOwner.Rest"/>.</summary>
+    public int RestTicks { get; }
 
     /// <summary>The number of consecutive ticks that the loop has not processed. TICKER.</summary>
     public int MissedTicks { get; private set; }
@@ -187,7 +192,7 @@ internal sealed class OwnerLoop : IDisposable
                 foreach (GroupOwner group in _groups.Values)
                 {
                     _peerEvents.CatchUp(group);
-                    WakeWith(group, static (roused, _) => roused.Rouse(), item.Peer);
+                    DeliverToAny(group, item);
                 }
 
                 break;
@@ -204,34 +209,18 @@ internal sealed class OwnerLoop : IDisposable
     {
         bool hasReturned = !Beats.IsHeard(peer);
         Beats.Heard(peer);
-        if (!hasReturned)
-            return;
-
-        _returning.RemoveAll(earlier => earlier.Broker == peer);
-        _returning.Add(new ReturningPeer(peer, _groups.Values, _peerEvents, Beats.TimeoutTicks));
-        _returning[^1].WakeNext(Touch);
+        if (hasReturned)
+            _peerEvents.Add(ReplicaEvent.PeerReturned(peer), _groups.Values, hearsAnyPeer: true);
     }
 
     private void PeerLost(BrokerId peer) =>
         _peerEvents.Add(ReplicaEvent.PeerLost(peer), _groups.Values, Beats.HearsAnyPeer);
 
-    private void DeliverPeerEvent(GroupOwner group, ReplicaEvent item)
+    // Most hibernating groups are not concerned, and need not be settled.
+    private void DeliverToAny(GroupOwner group, ReplicaEvent item)
     {
-        if (item.Kind == ReplicaEventKind.PeerLost)
-        {
-            WakeWith(group, static (woken, peer) => woken.PeerLost(peer, woken.Loop.Beats.SilenceOf), item.Peer);
-            return;
-        }
-
         group.Deliver(item);
-        Touch(group);
-    }
-
-    private void WakeWith(GroupOwner group, Action<GroupOwner, BrokerId> wake, BrokerId peer)
-    {
-        bool slept = group.IsAsleep;
-        group.Guard(wake, peer);
-        if ((slept && !group.IsAsleep) || group.Core.HasReady)
+        if (!group.IsAsleep || group.Core.HasReady)
             Touch(group);
     }
 
@@ -241,7 +230,8 @@ internal sealed class OwnerLoop : IDisposable
             PeerLost(peer);
 
         _peerEvents.WakeNext();
-        _now++;
+        Volatile.Write(ref _now, _now + 1);
+        RestDueGroups();
         for (int i = 0; i < ReleasedPerTick && _held.TryPeek(out var next) && (!IsStarting || _now >= next.Until); i++)
         {
             GroupOwner held = _held.Dequeue().Group;
@@ -254,7 +244,6 @@ internal sealed class OwnerLoop : IDisposable
         {
             try
             {
-                group.Core.SleepsEarly = _ticked.Count > _manyAwake;
                 if (!group.HasFailed && group.Tick())
                     Touch(group);
             }
@@ -267,16 +256,45 @@ internal sealed class OwnerLoop : IDisposable
             if (group.IsTicked)
                 _ticked[kept++] = group;
             else
-                group.Log.TrimExcess();
+                ScheduleRest(group);
         }
 
         _ticked.RemoveRange(kept, _ticked.Count - kept);
         if (_now % MailboxTrimTicks == 0)
             TrimMailbox();
+    }
 
-        _returning.RemoveAll(static peer => peer.IsComplete);
-        foreach (ReturningPeer peer in _returning)
-            peer.WakeNext(Touch);
+    private void ScheduleRest(GroupOwner group)
+    {
+        if (group.IsResting)
+            return;
+
+        group.IsResting = true;
+        _resting.Enqueue((group, _now + RestTicks));
+    }
+
+    private void RestDueGroups()
+    {
+        while (_resting.TryPeek(out var next) && next.Until <= _now)
+        {
+            GroupOwner group = _resting.Dequeue().Group;
+            group.IsResting = false;
+            group.Guard(static (resting, loop) => loop.Rest(resting), this);
+        }
+
+        if (_resting.Count == 0 && _now % MailboxTrimTicks == 0)
+            _resting.TrimExcess();
+    }
+
+    private void Rest(GroupOwner group)
+    {
+        if (group.Rest())
+            ScheduleRest(group);
+        if (!group.NeedsTicks)
+            return;
+
+        _peerEvents.CatchUp(group);
+        TickIfNeeded(group);
     }
 
     private void TickIfNeeded(GroupOwner group)

@@ -1,16 +1,19 @@
 namespace Broker.Replication;
 
 /// <summary>
-/// Delivers the events of peers' sessions to the groups of one owner loop. Hibernating groups get them a limited number
+/// Delivers the loss and the return of peers to the groups of one owner loop. Inactive groups get them a limited number
 /// at a time, the followers of that peer first. If thousands woke at once, their ticks and heartbeats would delay every
-/// election. OWNER only.
+/// election, and take the CPU time that a returning broker needs to catch up. OWNER only.
 /// </summary>
 /// <param name="deliver">Delivers one event to one group, and has the group settled.</param>
-/// <param name="maxWoken">How many groups may be awake because of the events.</param>
-/// <param name="timeoutTicks">A group that stays awake counts for this long.</param>
+/// <param name="maxWoken">How many groups may be recovering because of the events.</param>
+/// <param name="timeoutTicks">A group that does not recover counts for this long.</param>
 internal sealed class PeerEvents(Action<GroupOwner, ReplicaEvent> deliver, int maxWoken, int timeoutTicks)
 {
-    /// <summary>The events that some group has not received yet, in order. All are about the same peer.</summary>
+    /// <summary>A flapping link adds events faster than the groups take them.</summary>
+    private const int MaxEvents = 64;
+
+    /// <summary>The events that some group has not received yet, in order.</summary>
     private readonly List<ReplicaEvent> _events = [];
 
     /// <summary>Those groups, each with the index of its first undelivered event.</summary>
@@ -22,19 +25,21 @@ internal sealed class PeerEvents(Action<GroupOwner, ReplicaEvent> deliver, int m
     private readonly List<(GroupOwner Group, long WokenAt)> _woken = [];
 
     /// <param name="hearsAnyPeer">Whether the heartbeats of some broker still arrive.</param>
-    public void Add(in ReplicaEvent item, IReadOnlyCollection<GroupOwner> groups, bool hearsAnyPeer)
+    public void Add(ReplicaEvent item, IReadOnlyCollection<GroupOwner> groups, bool hearsAnyPeer)
     {
         // The leaders of a broker that may be isolated must not be slow to step down.
-        bool isUrgent = groups.Count <= maxWoken || !hearsAnyPeer
-            || (_events is [var first, ..] && first.Peer != item.Peer);
+        bool isUrgent = groups.Count <= maxWoken || !hearsAnyPeer || _events.Count >= MaxEvents
+            || (IsLoss(item) && _events.Exists(earlier => IsLoss(earlier) && earlier.Peer != item.Peer));
         _events.Add(item);
         foreach (GroupOwner group in groups)
         {
             bool isNew = _deferred.TryAdd(group, _events.Count - 1);
-            if (isUrgent || !group.IsAsleep)
+            if (isUrgent || group.IsActive)
                 CatchUp(group);
+            else if (group.Core.Leader == item.Peer)
+                _followers.Enqueue(group);
             else if (isNew)
-                (group.Core.Leader == item.Peer ? _followers : _others).Enqueue(group);
+                _others.Enqueue(group);
         }
 
         WakeNext();
@@ -55,7 +60,7 @@ internal sealed class PeerEvents(Action<GroupOwner, ReplicaEvent> deliver, int m
         if (_events.Count == 0)
             return;
 
-        _woken.RemoveAll(each => !each.Group.NeedsTicks || each.Group.Core.Now - each.WokenAt >= timeoutTicks);
+        _woken.RemoveAll(each => !each.Group.IsRecovering || each.Group.Core.Now - each.WokenAt >= timeoutTicks);
         while (_woken.Count < maxWoken
             && (_followers.TryDequeue(out GroupOwner? group) || _others.TryDequeue(out group)))
         {
@@ -68,6 +73,9 @@ internal sealed class PeerEvents(Action<GroupOwner, ReplicaEvent> deliver, int m
         if (_deferred.Count == 0)
             Reset();
     }
+
+    private static bool IsLoss(in ReplicaEvent item) =>
+        item.Kind is ReplicaEventKind.PeerLost or ReplicaEventKind.PeerGone;
 
     private void Reset()
     {

@@ -38,8 +38,8 @@ internal sealed class PeerHeartbeats(int electionTicks, Func<BrokerId, int>? gra
     /// <summary>In ticks, at most an election timeout and its grace.</summary>
     public int SilenceOf(BrokerId broker) => Find(broker)?.Silence ?? electionTicks;
 
-    /// <summary>Ticks since the broker's last heartbeat, or since this loop started, without a limit.</summary>
-    public long AbsenceOf(BrokerId broker) => _now - (Find(broker)?.HeardAt ?? 0);
+    /// <summary>Ticks since the broker's last heartbeat, or since this loop started.</summary>
+    public int AbsenceOf(BrokerId broker) => (int)Math.Min(_now - (Find(broker)?.HeardAt ?? 0), int.MaxValue / 2);
 
     /// <summary>Returns the brokers whose silence reached the election timeout in this tick.</summary>
     public IReadOnlyList<BrokerId> Tick()

@@ -73,7 +73,7 @@ internal sealed partial class GroupOwner
     }
 
     private TimeSpan? Since(long tick, in ReplicaProgress follower) =>
-        tick < 0 ? null : TicksSince(tick, follower) * _context.Options.Tick;
+        tick < int.MinValue ? null : TicksSince(tick, follower) * _context.Options.Tick;
 
     private Offset? EndOf(LogIndex match)
     {

@@ -9,13 +9,14 @@ namespace Broker.Replication;
 /// Routes received frames to the groups' mailboxes: decodes the messages, verifies their entries, and wakes each owner
 /// loop once per frame. Runs on the receive loops.
 /// </summary>
-internal sealed class MessageRouter(BrokerId self, PeerMemory memory, StallMonitor stalls, Action<ReplicaEvent> tellAll)
+internal sealed class MessageRouter(PeerMesh mesh, PeerMemory memory, StallMonitor stalls, Action<ReplicaEvent> tellAll)
     : IPeerMessageReceiver
 {
     [ThreadStatic]
     private static List<OwnerLoop>? _loopsOfThread;
 
     private readonly ConcurrentDictionary<PartitionId, GroupOwner> _owners = new();
+    private readonly BrokerId _self = mesh.Self.Broker;
     private readonly Lock _gate = new();
     private readonly EarlyMessages _early = new();
 
@@ -44,7 +45,8 @@ internal sealed class MessageRouter(BrokerId self, PeerMemory memory, StallMonit
                 break;
             case PeerFrameKind.Beat:
                 stalls.PeerReported(from.Broker, BeatCodec.Read(frame.Header.Span));
-                tellAll(ReplicaEvent.Beat(from.Broker));
+                if (mesh.BeatReceived(from, frame.Header.Span))
+                    tellAll(ReplicaEvent.Beat(from.Broker));
                 frame.Release();
                 break;
             default:
@@ -61,7 +63,7 @@ internal sealed class MessageRouter(BrokerId self, PeerMemory memory, StallMonit
         List<OwnerLoop> loops = _loopsOfThread ??= [];
         while (!reader.End)
         {
-            GroupMessage message = GroupMessageCodec.Read(ref reader, from.Broker, self);
+            GroupMessage message = GroupMessageCodec.Read(ref reader, from.Broker, _self);
             if (Find(message) is not { } owner)
                 continue;
 
@@ -79,7 +81,7 @@ internal sealed class MessageRouter(BrokerId self, PeerMemory memory, StallMonit
     private void Entries(PeerIdentity from, in ReceivedFrame frame)
     {
         var reader = new MessagePackReader(frame.Header);
-        GroupMessage message = GroupMessageCodec.Read(ref reader, from.Broker, self);
+        GroupMessage message = GroupMessageCodec.Read(ref reader, from.Broker, _self);
         if (Find(message) is not { } owner)
         {
             frame.Release();

@@ -8,6 +8,7 @@ using Broker.Server.Controller.Balancing;
 using Broker.Server.Controller.Membership;
 using Broker.Server.Controller.Messages;
 using Broker.Server.Timing;
+using Broker.Storage;
 using Microsoft.Extensions.Logging;
 
 namespace Broker.Server.Controller;
@@ -118,7 +119,7 @@ internal sealed class ControllerService
     public async Task RunAsync(CancellationToken cancellation)
     {
         using CancellationTokenRegistration stop = cancellation.Register(_due.Set);
-        using ITimer timer = RunQueueContext.Start(() => TickClock.Of(_time).CreateTimer(
+        using ITimer timer = RunQueueContext.Start(() => SharedTick.Of(_time).CreateTimer(
             _ => WakeLeader(), null, _timings.Tick, _timings.Tick));
         while (true)
         {
@@ -128,11 +129,14 @@ internal sealed class ControllerService
                 await TickAsync(cancellation);
         }
 
-        // Only the leader needs a pool thread.
+        // Only a leader with something to commit needs a pool thread.
         void WakeLeader()
         {
-            if (_decisions.Leads)
+            if (_decisions.Leads
+                && (_log.Leadership.Term != Volatile.Read(ref _term) || _reports.HasAny || Judge(_log.Image).Count > 0))
+            {
                 _due.Set();
+            }
         }
     }
 
@@ -193,9 +197,9 @@ internal sealed class ControllerService
         long term = _log.Leadership.Term;
         if (term != _term)
         {
-            _term = term;
             lock (_gate)
                 _liveness.Restart(_log.Image, Now);
+            Volatile.Write(ref _term, term);
         }
 
         IReadOnlyList<LeadershipReport> reports = _reports.TakeAll();

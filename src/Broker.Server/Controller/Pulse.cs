@@ -39,13 +39,16 @@ internal sealed class Pulse
         Func<bool> condition, TimeSpan patience, TimeProvider time, CancellationToken cancellation)
     {
         long began = time.GetTimestamp();
-        while (true)
+        for (bool isFirst = true; ; isFirst = false)
         {
             Task next = Next;
             if (condition())
                 return true;
-            TimeSpan left = patience;
-            if (patience != Timeout.InfiniteTimeSpan && (left -= time.GetElapsedTime(began)) <= TimeSpan.Zero)
+
+            // The shared tick serves only a timeout that is a whole number of ticks.
+            bool isLimited = patience != Timeout.InfiniteTimeSpan;
+            TimeSpan left = isLimited && !isFirst ? patience - time.GetElapsedTime(began) : patience;
+            if (isLimited && left <= TimeSpan.Zero)
                 return false;
             if (!await next.WithinAsync(left, time, cancellation))
                 return condition();

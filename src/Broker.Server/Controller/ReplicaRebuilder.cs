@@ -3,7 +3,7 @@ using Broker.Metadata;
 using Broker.Model;
 using Broker.Server.Configuration;
 using Broker.Server.Controller.Messages;
-using Broker.Server.Timing;
+using Broker.Storage;
 using Microsoft.Extensions.Logging;
 
 namespace Broker.Server.Controller;
@@ -48,7 +48,7 @@ internal sealed class ReplicaRebuilder(
 
     public async Task RunAsync(CancellationToken cancellation)
     {
-        using var timer = new PeriodicTimer(Pause, TickClock.Of(time));
+        using var timer = new PeriodicTimer(Pause, SharedTick.Of(time));
         while (await timer.WaitForNextTickAsync(cancellation))
         {
             if (options().IsOn && decisions.Leads)

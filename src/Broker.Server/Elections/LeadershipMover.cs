@@ -5,7 +5,7 @@ using Broker.Replication;
 using Broker.Server.Configuration.Live;
 using Broker.Server.Controller;
 using Broker.Server.Partitions;
-using Broker.Server.Timing;
+using Broker.Storage;
 using Microsoft.Extensions.Logging;
 
 namespace Broker.Server.Elections;
@@ -56,7 +56,7 @@ internal sealed partial class LeadershipMover(
         watch.LeaderTold += OnLeaderReported;
         for (int roundsWithBetterPeer = 0; ;)
         {
-            await Task.Delay(Interval, TickClock.Of(time), cancellation);
+            await Task.Delay(Interval, SharedTick.Of(time), cancellation);
             LeaderRanking ranking = rank();
             roundsWithBetterPeer = ranking.IsAnyPeerBetterConnected ? roundsWithBetterPeer + 1 : 0;
             if (watch.Image.IsInMaintenance(self))

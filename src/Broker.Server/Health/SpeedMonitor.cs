@@ -3,6 +3,7 @@ using System.Globalization;
 using Broker.Metadata;
 using Broker.Model;
 using Broker.Replication;
+using Broker.Storage;
 using Microsoft.Extensions.Logging;
 
 namespace Broker.Server.Health;
@@ -24,9 +25,6 @@ internal sealed partial class SpeedMonitor(PeerMesh mesh, Func<ClusterImage> ima
     private volatile string? _problem;
     private volatile bool _isDemoted;
     private volatile int _demotions;
-
-    /// <summary>The clock of its samples, if that is not the exact one.</summary>
-    public TimeProvider? Ticks { get; init; }
 
     /// <summary>Whether this broker may demote itself. It reports that it is slow either way.</summary>
     public required Func<bool> IsEnabled { get; init; }
@@ -60,7 +58,7 @@ internal sealed partial class SpeedMonitor(PeerMesh mesh, Func<ClusterImage> ima
             (long began, TimeSpan cpuTime) = (time.GetTimestamp(), CpuTimePerCore());
             while (time.GetElapsedTime(began) < SpeedAssessment.Window)
             {
-                await Task.Delay(DiskAssessment.SampleInterval, Ticks ?? time, stopping);
+                await Task.Delay(DiskAssessment.SampleInterval, SharedTick.Of(time), stopping);
                 peers.Sample();
             }
 

@@ -1,6 +1,5 @@
 using Broker.Server.Budgets;
 using Broker.Server.Health;
-using Broker.Server.Timing;
 using Broker.Storage;
 using Microsoft.Extensions.Logging;
 
@@ -25,7 +24,7 @@ internal sealed partial class HeapMonitor(HeapPressure pressure, StoredState sta
 
     public async Task RunAsync(CancellationToken stop)
     {
-        using var timer = new PeriodicTimer(Interval, TickClock.Of(time));
+        using var timer = new PeriodicTimer(Interval, SharedTick.Of(time));
         (long? loggedAt, bool isReported) = (null, false);
         while (await timer.WaitForNextTickAsync(stop))
         {

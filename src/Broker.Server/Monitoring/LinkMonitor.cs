@@ -7,7 +7,7 @@ using Broker.Server.Configuration;
 using Broker.Server.Controller;
 using Broker.Server.Controller.Liveness;
 using Broker.Server.Health;
-using Broker.Server.Timing;
+using Broker.Storage;
 using Microsoft.Extensions.Logging;
 
 namespace Broker.Server.Monitoring;
@@ -58,7 +58,7 @@ internal sealed partial class LinkMonitor(
     {
         for (string? logged = null; ;)
         {
-            await Task.Delay(Interval, TickClock.Of(time), cancellation);
+            await Task.Delay(Interval, SharedTick.Of(time), cancellation);
             _samplesBroken = Links.Where(IsBroken).ToImmutableSortedDictionary(
                 link => link.Peer, link => Math.Min(_samplesBroken.GetValueOrDefault(link.Peer) + 1, SamplesToReport));
             string? problem = DescribeIsolation() ?? DescribeBroken();

@@ -1,7 +1,7 @@
 using Broker.Model;
 using Broker.Server.Configuration;
 using Broker.Server.Network.Tunnels;
-using Broker.Server.Timing;
+using Broker.Storage;
 using Microsoft.Extensions.Logging;
 
 namespace Broker.Server.Network;
@@ -41,7 +41,7 @@ public sealed class KafkaListener : IDisposable
     {
         if (_listener is not ClientTunnels)
             NetworkLog.Listening(_logger, _name, BoundAddress);
-        using (TickClock.Of(_resources.Time).CreateTimer(_ => Shed(), null, ShedInterval, ShedInterval))
+        using (SharedTick.Of(_resources.Time).CreateTimer(_ => Shed(), null, ShedInterval, ShedInterval))
         using (token.Register(_listener.Dispose))
         {
             while (await AcceptAsync() is { } transport)

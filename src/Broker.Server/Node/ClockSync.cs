@@ -63,7 +63,7 @@ internal sealed class ClockSync : IPeerObserver
         {
             Task connected = _connected.Next;
             await CompareAsync(PeersOf(log), cancellation);
-            await connected.WithinAsync(Interval, _clock, cancellation);
+            await connected.WithinAsync(Interval, _clock.Ticks, cancellation);
         }
     }
 

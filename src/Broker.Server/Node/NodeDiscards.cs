@@ -3,7 +3,7 @@ using Broker.Replication;
 using Broker.Server.Controller;
 using Broker.Server.Discarding;
 using Broker.Server.Monitoring;
-using Broker.Server.Timing;
+using Broker.Storage;
 using Microsoft.Extensions.Logging;
 
 namespace Broker.Server.Node;
@@ -43,7 +43,7 @@ internal sealed class NodeDiscards
             await _image.RenewAsync(cancellation);
             _monitor.Review();
             Gate.Log.FlushDue();
-            await Task.Delay(ConfirmedImage.Interval, TickClock.Of(_time), cancellation);
+            await Task.Delay(ConfirmedImage.Interval, SharedTick.Of(_time), cancellation);
         }
     }
 }

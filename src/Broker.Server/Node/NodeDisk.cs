@@ -3,7 +3,6 @@ using Broker.Replication;
 using Broker.Server.Configuration.Live;
 using Broker.Server.Health;
 using Broker.Server.Monitoring;
-using Broker.Server.Timing;
 
 namespace Broker.Server.Node;
 
@@ -41,8 +40,6 @@ internal static class NodeDisk
         var speed = new SpeedMonitor(
             parts.Peers.Mesh, () => parts.Log.Image, environment.Time, environment.Loggers.CreateLogger("Broker.Node"))
         {
-            Ticks = TickClock.Of(environment.Time),
-
             // Both defaults belong to the clusters that were created at the same feature level.
             IsEnabled = () => options.At(parts.Log.Image).DemotesSlowBroker ?? parts.Log.Image.AdaptsCatchUp,
             ClientBytes = () => replicas.Partitions.All().Sum(partition => partition.ClientBytes),

@@ -179,13 +179,13 @@ internal sealed class NodeReplicas : IAsyncDisposable
     }
 
     /// <summary>
-    /// Transfers the leadership of the groups that are not hibernating, and waits until this broker knows each one's
-    /// new leader or the time limit expires.
+    /// Transfers the leadership of the active groups, and waits until this broker knows each one's new leader or the
+    /// time limit expires.
     /// </summary>
     public async Task DrainAwakeAsync(TimeSpan limit)
     {
         using var expiry = new CancellationTokenSource(limit, _time);
-        Replica[] awake = [.. _host.Replicas.Where(replica => !replica.IsAsleep)];
+        Replica[] awake = [.. _host.Replicas.Where(replica => replica.IsActive)];
         await _host.DrainAwakeAsync(expiry.Token);
         while (awake.Any(IsToBeLedElsewhere) && !expiry.IsCancellationRequested)
             await Task.Delay(HandOverPoll, _time);
@@ -228,7 +228,6 @@ internal sealed class NodeReplicas : IAsyncDisposable
             Mesh = parts.Peers.Mesh,
             Scheduler = environment.Scheduler,
             Time = environment.Time,
-            Ticks = TickClock.Of(environment.Time),
             Random = new Random(environment.Random.Next()),
             Loggers = environment.Loggers,
             NewMeter = environment.NewMeter,
@@ -313,6 +312,8 @@ internal sealed class NodeReplicas : IAsyncDisposable
                 _host.EnableSharedJournal();
             if (control.Watch.Image.Level >= FeatureLevel.Balancer)
                 _host.SpreadElections();
+            if (control.Watch.Image.Level >= FeatureLevel.SleepNotices)
+                _host.EnableSleepNotices();
         }
     }
 

@@ -3,7 +3,6 @@ using Broker.Protocol.Records;
 using Broker.Server.Configuration;
 using Broker.Server.Health;
 using Broker.Server.Partitions.Reading;
-using Broker.Server.Timing;
 using Broker.Storage;
 using Microsoft.Extensions.Logging;
 
@@ -58,7 +57,7 @@ internal sealed class NodeStorage : IDisposable
                 _rootReserve = DiskReserve.Open(environment.Files, Root, options.DiskReserveBytes);
             Usage = new DiskUsage(
                 environment.Files, directory.Volumes, directory.LogVolumes, _rootReserve ?? DiskReserve.None,
-                environment.Scheduler, TickClock.Of(environment.Time));
+                environment.Scheduler, SharedTick.Of(environment.Time));
 
             // A replay holds the whole journal in memory.
             long maxBytes = Math.Min(options.JournalBytes, HeapShare.Journal.BytesOf(options.Resources));

@@ -3,6 +3,7 @@ using Broker.Model;
 using Broker.Replication;
 using Broker.Server.Configuration;
 using Broker.Server.Security.Peers;
+using Broker.Storage;
 
 namespace Broker.Server.Node;
 
@@ -40,7 +41,7 @@ internal sealed class PeerDiscovery : IPeerObserver, IDisposable
     public void Start(HostAndPort advertised)
     {
         _announcement = advertised.ToString();
-        _timer = _time.CreateTicker(Tick, Interval);
+        _timer = SharedTick.Of(_time).CreateTicker(Tick, Interval);
     }
 
     public void Dispose() => _timer?.Dispose();

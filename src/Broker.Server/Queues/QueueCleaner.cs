@@ -3,6 +3,7 @@ using Broker.Model;
 using Broker.Replication;
 using Broker.Server.Discarding;
 using Broker.Server.Timing;
+using Broker.Storage;
 
 namespace Broker.Server.Queues;
 
@@ -24,7 +25,7 @@ internal sealed class QueueCleaner(
     public async Task RunAsync(CancellationToken token)
     {
         TimeSpan interval = checkInterval < MaxInterval ? checkInterval : MaxInterval;
-        using var timer = new PeriodicTimer(interval, TickClock.Of(resources.Deadlines.Time));
+        using var timer = new PeriodicTimer(interval, SharedTick.Of(resources.Deadlines.Time));
         while (await timer.WaitForNextTickAsync(token))
         {
             foreach (ShareReplica done in _running.Where(each => each.Value.IsCompleted).Select(each => each.Key))

@@ -5,7 +5,6 @@ using Broker.Server.Discarding;
 using Broker.Server.Health;
 using Broker.Server.Partitions;
 using Broker.Server.Partitions.Reading;
-using Broker.Server.Timing;
 using Broker.Storage;
 using Microsoft.Extensions.Logging;
 
@@ -50,7 +49,7 @@ internal sealed class RetentionKeeper(
     public async Task RunAsync(CancellationToken cancellation)
     {
         int steps = (int)Math.Clamp(options.RetentionCheckInterval.TotalSeconds, 1, MaxStepsPerCheck);
-        using var timer = new PeriodicTimer(options.RetentionCheckInterval / steps, TickClock.Of(time));
+        using var timer = new PeriodicTimer(options.RetentionCheckInterval / steps, SharedTick.Of(time));
         for (long step = 1; await timer.WaitForNextTickAsync(cancellation); step++)
             await StepAsync(isCheck: step % steps == 0, cancellation);
     }

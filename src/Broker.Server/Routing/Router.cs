@@ -107,7 +107,7 @@ internal sealed class Router(PeerLanes lanes, TunnelPool tunnels) : IRouter
         {
             while (true)
             {
-                await Task.Delay(SweepInterval, TickClock.Of(time), stop);
+                await Task.Delay(SweepInterval, SharedTick.Of(time), stop);
                 Producers.Expire(Leaders.Cluster.Image);
                 tunnels.CloseIdle();
                 await TemporaryQueues.SweepAsync(stop).OrCancelledAsync(stop);

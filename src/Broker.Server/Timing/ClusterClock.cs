@@ -1,3 +1,5 @@
+using Broker.Storage;
+
 namespace Broker.Server.Timing;
 
 /// <summary>
@@ -6,7 +8,7 @@ namespace Broker.Server.Timing;
 /// takes its start, which can only delay a deletion. Timers are the system's. Thread-safe.
 /// </summary>
 /// <param name="skipped">See <see cref="BrokerEnvironment.SkippedTime"/>.</param>
-internal sealed class ClusterClock(TimeProvider system, Func<TimeSpan>? skipped = null) : TimeProvider
+internal sealed class ClusterClock(TimeProvider system, Func<TimeSpan>? skipped = null) : TimeProvider, ISharedTick
 {
     /// <summary>Expiry advances at most this far after an update, in case the monotonic clock jumps as well.</summary>
     public static readonly TimeSpan MaxUnchecked = TimeSpan.FromSeconds(10);
@@ -18,8 +20,7 @@ internal sealed class ClusterClock(TimeProvider system, Func<TimeSpan>? skipped 
     private readonly DateTimeOffset _origin = system.GetUtcNow();
     private volatile State _state = new(default, TimeSpan.Zero);
 
-    /// <summary>For periodic work, which needs no exact timer.</summary>
-    public TickClock Ticks { get; init; } = new(system);
+    public TimeProvider Ticks { get; init; } = new TickClock(system);
 
     public TimeSpan Uptime => system.GetElapsedTime(_started);
 

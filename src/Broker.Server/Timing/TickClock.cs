@@ -30,9 +30,6 @@ internal sealed class TickClock(TimeProvider time) : TimeProvider
 
     public override TimeZoneInfo LocalTimeZone => time.LocalTimeZone;
 
-    /// <summary>A broker's shared tick. Any other clock, such as that of a unit test, is returned as it is.</summary>
-    public static TimeProvider Of(TimeProvider time) => (time as ClusterClock)?.Ticks ?? time;
-
     public override DateTimeOffset GetUtcNow() => time.GetUtcNow();
 
     public override long GetTimestamp() => time.GetTimestamp();

@@ -31,6 +31,9 @@ public sealed class Group
     /// <summary>Everything that was delivered, for a test to look at.</summary>
     public List<RaftMessage> Delivered { get; } = [];
 
+    /// <summary>Sees every message, and whether it is lost.</summary>
+    public Action<RaftMessage, bool>? Observer { get; set; }
+
     /// <summary>Messages for which this holds are lost from now on.</summary>
     public void Cut(Func<RaftMessage, bool> which) => _cuts.Add(which);
 
@@ -78,7 +81,9 @@ public sealed class Group
         foreach (Packet packet in packets)
         {
             Node to = this[packet.Message.To.Value];
-            if (!to.IsUp || _cuts.Any(cut => cut(packet.Message)))
+            bool isLost = !to.IsUp || _cuts.Any(cut => cut(packet.Message));
+            Observer?.Invoke(packet.Message, isLost);
+            if (isLost)
                 continue;
 
             Delivered.Add(packet.Message);

@@ -72,6 +72,9 @@ public sealed class Node
     /// <summary>Its owner has nothing else to do, and sessions with all.</summary>
     public bool MaySleep { get; set; }
 
+    /// <summary>Its owner has work that needs the group's heartbeats.</summary>
+    public bool IsBusy { get; set; }
+
     /// <summary>What a test wants to know or do between an input and what follows from it.</summary>
     public Action<RaftCore>? BeforeReady { get; set; }
 
@@ -91,7 +94,7 @@ public sealed class Node
             return;
 
         ApplyReady();
-        Input(() => Core.TrySleep(isIdle: true));
+        Input(() => Core.TrySleep(isIdle: !IsBusy));
     }
 
     public void Campaign() => Input(Core.Campaign);

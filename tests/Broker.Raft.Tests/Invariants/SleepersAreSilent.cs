@@ -4,7 +4,7 @@ using Broker.Raft.Tests.Worlds;
 
 namespace Broker.Raft.Tests.Invariants;
 
-/// <summary>A sleeper says nothing but that it sleeps.</summary>
+/// <summary>A sleeper sends nothing after the notice or acceptance with which it falls asleep.</summary>
 public sealed class SleepersAreSilent : Invariant
 {
     private readonly HashSet<BrokerId> _asleep = [];
@@ -20,7 +20,6 @@ public sealed class SleepersAreSilent : Invariant
     public override void OnSend(World world, Node node, in RaftMessage message)
     {
         bool slept = _asleep.Contains(node.Id) && node.Core.IsAsleep;
-        Require(!slept || message is { Kind: MessageKind.HeartbeatReply, Sleep: true },
-            $"{node.Id} sleeps and sends {message.Kind} to {message.To}");
+        Require(!slept || message.Sleep, $"{node.Id} sleeps and sends {message.Kind} to {message.To}");
     }
 }

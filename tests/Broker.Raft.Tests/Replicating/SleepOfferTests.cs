@@ -113,14 +113,14 @@ public sealed class SleepOfferTests
     }
 
     [Fact]
-    public void Nobody_is_offered_sleep_while_a_follower_lags()
+    public void A_lagging_follower_and_its_leader_stay_awake()
     {
         Group group = Awake();
         group.Cut(m => m.Kind == MessageKind.Append && m.To.Value == 3);
         group.Propose(1, 3);
         group.Tick(10 * Idle);
-        Assert.All(group.Nodes, node => Assert.False(node.Core.IsAsleep));
-        Assert.DoesNotContain(group.Delivered, message => message.Sleep);
+        Assert.Equal([false, true, false], group.Nodes.Select(node => node.Core.IsAsleep));
+        Assert.DoesNotContain(group.Delivered, message => message.Sleep && message.To.Value == 3);
     }
 
     [Fact]
@@ -145,12 +145,12 @@ public sealed class SleepOfferTests
     }
 
     [Fact]
-    public void Who_abstains_keeps_its_group_awake()
+    public void An_abstaining_follower_and_its_leader_stay_awake()
     {
         Group group = Awake();
         group[3].Input(group[3].Core.Quarantine);
         group.Tick(10 * Idle);
-        Assert.All(group.Nodes, node => Assert.False(node.Core.IsAsleep));
+        Assert.Equal([false, true, false], group.Nodes.Select(node => node.Core.IsAsleep));
     }
 
     [Fact]
@@ -172,7 +172,7 @@ public sealed class SleepOfferTests
         Assert.False(group[2].Core.IsAsleep);
         group.Settle();
         Assert.False(group[1].Core.IsAsleep);
-        Assert.False(group[3].Core.IsAsleep);
+        Assert.True(group[3].Core.IsAsleep);
         group.Tick(Election);
         Assert.True(group[1].IsLeader);
         group.TickUntil(() => AllSleep(group));
@@ -219,17 +219,15 @@ public sealed class SleepOfferTests
     }
 
     [Theory]
-    [InlineData(false, false, 40, 50)]
-    [InlineData(true, true, 40, 50)]
-    [InlineData(true, false, 1, 12)]
-    public void A_new_leader_sleeps_early_only_without_writes(bool isEarly, bool writes, int fewest, int most)
+    [InlineData(false, 40, 50)]
+    [InlineData(true, 1, 8)]
+    public void A_leader_waits_for_its_idle_period_unless_it_sleeps_early(bool isEarly, int fewest, int most)
     {
         var group = new Group(3);
         foreach (Node node in group.Nodes)
             node.MaySleep = true;
         group.Elect(1).Core.SleepsEarly = isEarly;
-        if (writes)
-            group.Propose(1);
+        group.Propose(1);
 
         group.TickUntil(() => AllSleep(group));
         Assert.InRange(group.Delivered.Count(message => message.Kind == MessageKind.Heartbeat), fewest, most);

@@ -22,12 +22,6 @@ public sealed class Sessions(World world, Links links, WorldSetup setup, Random 
     public bool IsOffline(BrokerId peer, Node node) =>
         _silence.GetValueOrDefault((peer, node.Id)) >= setup.Options.ElectionTicks;
 
-    /// <summary>A follower needs its leader's heartbeats. A leader waits until an offline follower is silent.</summary>
-    public bool MaySleep(Node node) => node.IsLeader
-        ? node.Core.Configuration.AllVoters.All(peer => !IsOffline(peer, node)
-            || node.Core.Now - node.Core.Progress(peer)?.HeardAt > setup.Options.ElectionTicks)
-        : !IsOffline(node.Core.Leader, node);
-
     public void Tick(Node node)
     {
         if (!setup.Sleeps)

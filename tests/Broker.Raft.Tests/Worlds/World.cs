@@ -197,7 +197,9 @@ public sealed class World
 
     private void Tick(Node node)
     {
-        node.MaySleep = _setup.Sleeps && _sessions.MaySleep(node);
+        node.MaySleep = _setup.Sleeps;
+        node.IsBusy = _setup.Sleeps && _events < _setup.Events && _random.Next(10) == 0;
+        node.Core.SendsSleepNotices = _setup.SendsNotices;
         node.Core.IsOffline = peer => _sessions.IsOffline(peer, node);
         Do(node, "tick", node.Tick);
         _sessions.Tick(node);

@@ -29,7 +29,7 @@ public sealed class HibernationTests
     [Trait("Tier", "Default")]
     public async Task A_restarted_broker_rejoins_more_sleeping_groups_than_one_batch_wakes()
     {
-        const int Groups = (2 * ReturningPeer.BatchSize) + 2;
+        const int Groups = (2 * 512) + 2;
         await using TestCluster cluster =
             await TestCluster.StartAsync(Sleepy with { Host = Sleepy.Host with { OwnerLoops = 1 } }, Groups);
         await AllSleepAsync(cluster, Groups);
@@ -51,7 +51,7 @@ public sealed class HibernationTests
     {
         const int Groups = 60;
         await using TestCluster cluster = await TestCluster.StartAsync(
-            Sleepy with { Host = Sleepy.Host with { OwnerLoops = 1, EarlyHibernationThreshold = 1 } }, Groups);
+            Sleepy with { Host = Sleepy.Host with { OwnerLoops = 1, MaxRecoveringGroups = 4 } }, Groups);
         await AllSleepAsync(cluster, Groups);
         TestBroker killed = cluster.Brokers.MaxBy(broker => broker.Host.Replicas.Count(each => each.Status.IsLeader))!;
         Replica[] others = [.. cluster.Brokers.Except([killed]).SelectMany(broker => broker.Host.Replicas)];
@@ -141,5 +141,5 @@ public sealed class HibernationTests
 
     private static Task AllSleepAsync(TestCluster cluster, int groups) => Eventually.BecomesTrue(
         () => cluster.Brokers.All(broker => Enumerable.Range(0, groups).All(
-            group => broker.Host.Find(TestCluster.Group(group))?.Owner.IsAsleep == true)));
+            group => broker.Host.Find(TestCluster.Group(group))?.IsActive == false)));
 }

@@ -58,7 +58,7 @@ public sealed class LoopInterleavingTests
     public void A_mailbox_delivers_every_event() => Check(new MissingLock("OwnerLoop.Post"), async run =>
     {
         var beats = new PeerHeartbeats(electionTicks: 10);
-        var parts = new OwnerLoopParts(new(null!), beats, new(run.Time), run.Random, TimeSpan.Zero, run.Time, 256);
+        var parts = new OwnerLoopParts(new(null!), beats, new(run.Time), run.Random, TimeSpan.Zero, run.Time, 512, 40);
         using var loop = new OwnerLoop("groups", new PoolScheduler(), parts, Fail);
 
         await run.Together(() => Beat(1), () => Beat(2), () => Beat(3), loop.Tick, loop.Tick);

@@ -69,9 +69,6 @@ public abstract class World
         return held && Findings.First is null;
     }
 
-    /// <summary>Set by a test that counts them.</summary>
-    internal EarlyHibernations? EarlyHibernations { get; set; }
-
     /// <summary>Small, so that the journal rotates and overflows often.</summary>
     internal long JournalBytes => Options.JournalBytes ?? (Seed % 7 * (64L << 10));
 
@@ -85,9 +82,9 @@ public abstract class World
     protected ReplicaHostOptions DrawHostOptions() => ReplicaHostOptions.Default with
     {
         OwnerLoops = (Options.HasLargeHosts ? 3 : 1) + Queue.Random.Next(2),
-        EarlyHibernationThreshold = Options.HibernatesEarly ?? (Options.HasNemesis && Seed % 13 is >= 3 and <= 7)
-            ? Seed % 2
-            : ReplicaHostOptions.Default.EarlyHibernationThreshold,
+        MaxRecoveringGroups = Options.HasNemesis && Seed % 13 is >= 3 and <= 7
+            ? 4
+            : ReplicaHostOptions.Default.MaxRecoveringGroups,
         DiskLoops = 1 + Queue.Random.Next(2),
         BulkWriteBytes = Seed % 3 == 0 ? 200 + (Seed * 37L % 4000) : ReplicaHostOptions.Default.BulkWriteBytes,
         SpareLinger = Seed % 4 == 1 ? TimeSpan.FromMilliseconds(100) : ReplicaHostOptions.Default.SpareLinger,

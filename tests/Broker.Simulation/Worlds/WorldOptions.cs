@@ -137,11 +137,6 @@ public sealed record WorldOptions
     /// </summary>
     public bool? HasQuarantine { get; init; }
 
-    /// <summary>
-    /// One or two awake groups on a loop suffice for early hibernation; null: in five of 13 seeds that have faults.
-    /// </summary>
-    public bool? HibernatesEarly { get; init; }
-
     public bool LosesABroker { get; init; }
 
     /// <summary>Disks hang, and every topic has three replicas.</summary>

@@ -6,7 +6,7 @@ using Broker.Model.Balancing;
 using Broker.Replication;
 using Broker.Server.Configuration;
 using Broker.Server.Controller.Messages;
-using Broker.Server.Timing;
+using Broker.Storage;
 using Microsoft.Extensions.Logging;
 
 namespace Broker.Server.Controller.Balancing;
@@ -50,7 +50,7 @@ internal sealed class Balancer(
 
     public async Task RunAsync(CancellationToken cancellation)
     {
-        using var timer = new PeriodicTimer(Tick, TickClock.Of(time));
+        using var timer = new PeriodicTimer(Tick, SharedTick.Of(time));
         while (await timer.WaitForNextTickAsync(cancellation))
         {
             await _turn.EnterAsync(cancellation);

@@ -2,7 +2,7 @@ using Broker.Metadata;
 using Broker.Model;
 using Broker.Server.Configuration;
 using Broker.Server.Controller.Messages;
-using Broker.Server.Timing;
+using Broker.Storage;
 using Microsoft.Extensions.Logging;
 
 namespace Broker.Server.Controller.Balancing;
@@ -34,7 +34,7 @@ internal sealed class Drainer(
 
     public async Task RunAsync(CancellationToken cancellation)
     {
-        using var timer = new PeriodicTimer(Tick, TickClock.Of(time));
+        using var timer = new PeriodicTimer(Tick, SharedTick.Of(time));
         while (await timer.WaitForNextTickAsync(cancellation))
         {
             _drains = [.. log.Image.Brokers.Keys.Where(broker => decisions.Leads && log.Image.IsDrainStarted(broker))

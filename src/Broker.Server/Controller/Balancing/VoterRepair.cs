@@ -1,7 +1,7 @@
 using Broker.Metadata;
 using Broker.Model;
 using Broker.Server.Configuration;
-using Broker.Server.Timing;
+using Broker.Storage;
 using Microsoft.Extensions.Logging;
 
 namespace Broker.Server.Controller.Balancing;
@@ -40,7 +40,7 @@ internal sealed class VoterRepair(
     {
         while (true)
         {
-            await Task.Delay(_obstacle is null ? Tick : RetryDelay, TickClock.Of(time), cancellation);
+            await Task.Delay(_obstacle is null ? Tick : RetryDelay, SharedTick.Of(time), cancellation);
             _obstacle = decisions.Leads && Next() is { } replacement
                 ? await ReplaceAsync(replacement, cancellation)
                 : null;

@@ -1,7 +1,7 @@
 using Broker.Metadata;
 using Broker.Model;
 using Broker.Replication;
-using Broker.Server.Timing;
+using Broker.Storage;
 
 namespace Broker.Server.Controller.Liveness;
 
@@ -94,7 +94,7 @@ internal sealed class LivenessMonitor(
     {
         while (true)
         {
-            await Task.Delay(Interval, TickClock.Of(time), cancellation);
+            await Task.Delay(Interval, SharedTick.Of(time), cancellation);
             Sample();
         }
     }

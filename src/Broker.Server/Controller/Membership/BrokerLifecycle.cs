@@ -1,6 +1,7 @@
 using Broker.Metadata;
 using Broker.Model;
 using Broker.Server.Controller.Messages;
+using Broker.Storage;
 using Microsoft.Extensions.Logging;
 
 namespace Broker.Server.Controller.Membership;
@@ -128,6 +129,6 @@ internal sealed class BrokerLifecycle(
             await Task.Delay(left, time, cancellation);
         await (reporter.HasUnsaid
             ? reporter.Due.UntilAsync(() => reporter.IsUrgent, timings.Tick, time, cancellation)
-            : reporter.Due.UntilAsync(() => reporter.HasUnsaid, timings.Heartbeat, time, cancellation));
+            : reporter.Due.UntilAsync(() => reporter.HasUnsaid, timings.Heartbeat, SharedTick.Of(time), cancellation));
     }
 }

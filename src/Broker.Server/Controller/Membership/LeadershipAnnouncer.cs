@@ -3,7 +3,7 @@ using Broker.Metadata;
 using Broker.Model;
 using Broker.Replication;
 using Broker.Server.Partitions;
-using Broker.Server.Timing;
+using Broker.Storage;
 
 namespace Broker.Server.Controller.Membership;
 
@@ -41,7 +41,7 @@ internal sealed partial class LeadershipAnnouncer(
         Serve(_begun);
         for (long round = 0; ; round++)
         {
-            await Task.Delay(Interval, TickClock.Of(time), cancellation);
+            await Task.Delay(Interval, SharedTick.Of(time), cancellation);
             (Leadership[] ended, Leadership[] begun) = Find(isFirst: round == 0);
             await Waiting.AllAsync(
                 [UpdateAsync(_ended, ended, round, cancellation), UpdateAsync(_begun, begun, round, cancellation)]);

@@ -13,6 +13,15 @@ internal sealed class ReportQueue
     private readonly Lock _gate = new();
     private List<LeadershipReport> _waiting = [];
 
+    public bool HasAny
+    {
+        get
+        {
+            lock (_gate)
+                return _waiting.Count > 0;
+        }
+    }
+
     public void Add(IReadOnlyCollection<LeadershipReport> reports)
     {
         lock (_gate)

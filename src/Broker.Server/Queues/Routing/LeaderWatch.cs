@@ -1,6 +1,7 @@
 using Broker.Metadata;
 using Broker.Server.Routing.Calls;
 using Broker.Server.Timing;
+using Broker.Storage;
 
 namespace Broker.Server.Queues.Routing;
 
@@ -46,7 +47,7 @@ internal sealed class LeaderWatch
 
             if (leaders.Cluster.Image.Level >= FeatureLevel.QueueSemantics)
                 Array.ForEach(members, static member => member.ClaimLocks());
-            await Task.Delay(LeaderCheckInterval, TickClock.Of(leaders.Deadlines.Time), CancellationToken.None);
+            await Task.Delay(LeaderCheckInterval, SharedTick.Of(leaders.Deadlines.Time), CancellationToken.None);
         }
     }
 }

@@ -3,7 +3,6 @@ using Broker.Model;
 using Broker.Replication;
 using Broker.Server.Health;
 using Broker.Server.Partitions.Reading;
-using Broker.Server.Timing;
 using Broker.Storage;
 using Microsoft.Extensions.Logging;
 
@@ -178,7 +177,7 @@ internal sealed partial class RollbackGuard
     {
         while (true)
         {
-            await Task.Delay(Interval, TickClock.Of(_time), stopping);
+            await Task.Delay(Interval, SharedTick.Of(_time), stopping);
             await RecordAsync().OrCancelledAsync(stopping);
         }
     }

@@ -66,7 +66,7 @@ internal sealed class LaneConnection(TimeProvider time)
     public async Task RunAsync(IPeerConnection connection, ILaneEnd end)
     {
         using ITimer timer =
-            RunQueueContext.Start(() => TickClock.Of(time).CreateTicker(() => Tick(end), TickInterval));
+            RunQueueContext.Start(() => SharedTick.Of(time).CreateTicker(() => Tick(end), TickInterval));
         Task sending = RunQueueContext.Start(() => SendAsync(connection));
         Task receiving = RunQueueContext.Start(() => ReceiveAsync(connection, end));
         await Closed;

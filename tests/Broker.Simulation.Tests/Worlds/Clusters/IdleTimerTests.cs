@@ -5,7 +5,7 @@ using Xunit;
 
 namespace Broker.Simulation.Tests.Worlds.Clusters;
 
-/// <summary>Every timer that fires wakes threads. A new poller must wait for an event, or use TickClock.</summary>
+/// <summary>Every timer that fires wakes threads. A new poller must wait for an event, or use SharedTick.</summary>
 [Trait("Tier", "Default")]
 public sealed class IdleTimerTests
 {
@@ -16,10 +16,6 @@ public sealed class IdleTimerTests
     private static readonly Dictionary<string, double> Allowed = new()
     {
         ["TickClock"] = 20,
-        ["BrokerLifecycle"] = 2,
-        ["PeerMesh"] = 1,
-        ["PeerDiscovery"] = 1,
-        ["ClockSync"] = 0.5,
 
         // The simulator's retention check interval is no multiple of the tick, unlike the default.
         ["QueueCleaner"] = 3.5,

@@ -20,7 +20,6 @@ internal sealed class GroupWatch(ClusterWorld world)
         foreach (GroupMessage message in Wire.Read(from, to, frame))
         {
             world.Faults.Sees(message.Message);
-            world.EarlyHibernations?.Sent(message.Group, message.Message);
             world.Tears?.Sent(message.Group, message.Message, world.Seat(from).Lives);
             _invariants.Sent(GroupOf(message.Group, from), message.Message, world.Seat(from).Lives);
             _forgotten.Sent(GroupOf(message.Group, from), message.Message, world.Seat(from).Lives);

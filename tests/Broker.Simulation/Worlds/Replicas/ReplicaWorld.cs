@@ -229,7 +229,6 @@ public sealed class ReplicaWorld : World
         {
             MessagesOfGroups++;
             Faults.Sees(message.Message);
-            EarlyHibernations?.Sent(message.Group, message.Message);
             GroupRecord? group = Groups.Find(known => known.Id == message.Group);
             if (group is not null)
                 Invariants.Sent(group, message.Message, Seat(from).Lives);

@@ -1,0 +1,73 @@
+using Broker.Model;
+
+namespace Broker.Raft;
+
+// The leader's inputs for hibernation. See RaftCore.Sleep.cs for the rules.
+internal sealed partial class Leader
+{
+    public override bool TrySleep(bool isIdle)
+    {
+        if (!isIdle || !IsReady || _transfer.InProgress || _reads.HasPending)
+        {
+            _quiet.ResumeAll();
+            return false;
+        }
+
+        if (!_quiet.Advance())
+            return false;
+
+        // A write that commits within one heartbeat interval then needs no heartbeat.
+        if (_followers.AreAllQuiet)
+            _heartbeatTicks = 0;
+        return true;
+    }
+
+    /// <summary>Anything but an ordinary response shows that the follower does not rely on this leader.</summary>
+    public override void Receiving(in RaftMessage message)
+    {
+        if (message is { Kind: MessageKind.AppendReply or MessageKind.HeartbeatReply, Rejected: false, Abstains: false }
+            || Find(message.From) is not { } follower)
+        {
+            return;
+        }
+
+        bool lacksHeartbeats = follower.IsQuiet || follower.IsOffline;
+        follower.Doubt();
+        if (lacksHeartbeats && message.Kind is MessageKind.Wake or MessageKind.PreVote or MessageKind.Vote)
+            SendHeartbeat(follower);
+    }
+
+    public override void Interrupt() => _quiet.Interrupt();
+
+    public override void Doubt(BrokerId peer) => Find(peer)?.Doubt();
+
+    public override void ApplySilence(Func<BrokerId, int> silence)
+    {
+        foreach (FollowerProgress follower in _followers.All)
+        {
+            if (!follower.IsPresumedHeard)
+                continue;
+
+            int ticks = silence(follower.Peer);
+            if (ticks < Core.Options.ElectionTicks)
+                continue;
+
+            follower.Doubt();
+            follower.Backdate(Core.Now - ticks);
+        }
+    }
+
+    public bool SleepsWithout(BrokerId peer) => Find(peer) is { IsOffline: true };
+
+    /// <summary>Contacts the follower that this leader slept without. The others keep hibernating.</summary>
+    public void FollowerReturned(BrokerId peer)
+    {
+        if (Find(peer) is not { } follower)
+            return;
+
+        follower.ProbeAgain(Core.HasAppendsInTransit);
+        _mustSend = true;
+        if (follower.State == ProgressState.Replicate)
+            SendHeartbeat(follower);
+    }
+}

@@ -1,0 +1,124 @@
+using Broker.Model;
+using Broker.Simulation.Worlds.Replicas;
+using Xunit;
+
+namespace Broker.Simulation.Tests.Worlds.Replicas;
+
+/// <summary>The parts of hibernation that the Raft core leaves to its owner. Times are simulated.</summary>
+public sealed class HibernationFaultTests
+{
+    [Fact]
+    public void A_write_to_a_hibernating_group_costs_three_messages_for_each_follower()
+    {
+        using Scenario scenario = Asleep();
+        long before = scenario.World.MessagesOfGroups;
+
+        for (int i = 0; i < 20; i++)
+        {
+            scenario.Store(1);
+            scenario.For(500);
+        }
+
+        // A slow flush adds a round of heartbeats.
+        Assert.InRange(scenario.World.MessagesOfGroups - before, 20 * 6, 20 * 8);
+    }
+
+    [Theory]
+    [InlineData(true, false)]
+    [InlineData(false, true)]
+    [InlineData(true, true)]
+    public void A_leader_steps_down_one_election_timeout_after_its_links_fail(bool cutsOutbound, bool cutsInbound)
+    {
+        using Scenario scenario = Asleep();
+        ReplicaSeat leader = scenario.Leader!;
+        foreach (ReplicaSeat follower in scenario.Followers)
+        {
+            if (cutsOutbound)
+                scenario.World.Network.Cut(leader.Id, follower.Id);
+            if (cutsInbound)
+                scenario.World.Network.Cut(follower.Id, leader.Id);
+        }
+
+        scenario.For(400);
+        scenario.Propose(1, leader);
+        scenario.For(450);
+
+        Assert.False(leader.Find(scenario.Group)!.Status.IsLeader);
+        scenario.EndsWell();
+    }
+
+    [Fact]
+    public void A_follower_reports_its_free_disk_space_before_it_hibernates()
+    {
+        using Scenario scenario = Asleep();
+        foreach (ReplicaSeat seat in scenario.Seats)
+            seat.Disk.Capacity = seat.Disk.UsedBytes + 200;
+        scenario.For(5000);
+        scenario.Leader!.Kill();
+        scenario.Until(() => scenario.LeaderStatus is { IsLeaderReady: true }, TimeSpan.FromSeconds(30));
+        Assert.True(scenario.Leader!.Find(scenario.Group)!.HasFullMember);
+
+        foreach (ReplicaSeat seat in scenario.Seats)
+            seat.Disk.Capacity = long.MaxValue;
+
+        scenario.Until(() => scenario.Leader?.Find(scenario.Group) is { HasFullMember: false });
+    }
+
+    [Fact]
+    public void A_hibernating_group_wakes_for_the_checkpoint_of_a_large_replay()
+    {
+        using Scenario scenario = Asleep();
+        ReplicaSeat leader = scenario.Leader!;
+        long before = leader.Host!.WrittenBytes;
+        while (leader.Host.WrittenBytes - before < 80 << 10)
+            scenario.Store(100);
+        LogIndex end = leader.Find(scenario.Group)!.CommitIndex;
+        scenario.Until(() => leader.IsAsleep(scenario.Group));
+        Assert.False(leader.Find(scenario.Group)!.Log.IsCheckpointed(end));
+
+        scenario.Until(() => leader.Find(scenario.Group)!.Log.IsCheckpointed(end), TimeSpan.FromSeconds(30));
+    }
+
+    [Theory]
+    [InlineData("drain")]
+    [InlineData("demotion")]
+    [InlineData("full disk")]
+    public void Every_reason_to_leave_uses_the_brokers_ranking(string reason)
+    {
+        for (int choice = 0; choice < 2; choice++)
+        {
+            using Scenario scenario = Asleep();
+            ReplicaSeat leader = scenario.Leader!;
+            ReplicaSeat preferred = scenario.Followers.ElementAt(choice);
+            leader.Host!.ChoosePartitionSuccessors = () => (_, _) => preferred.Id;
+
+            if (reason == "drain")
+                scenario.World.Queue.After(1, leader.Life, "drain", () => _ = leader.Host.DrainAsync(default));
+            else if (reason == "demotion")
+                leader.Host.AvoidLeaders(new HashSet<BrokerId> { leader.Id });
+            else
+                leader.Disk.Capacity = leader.Disk.UsedBytes + 200;
+
+            scenario.Until(() => scenario.Leader is { } next && next != leader);
+            Assert.Equal(preferred.Id, scenario.Leader!.Id);
+        }
+    }
+
+    // In some seeds, groups never hibernate.
+    private static Scenario Asleep()
+    {
+        for (int seed = 1; ; seed++)
+        {
+            var scenario = new Scenario(seed);
+            if (scenario.World.HostOptions.Raft.SleepTicks > 0)
+            {
+                scenario.Store(20);
+                scenario.For(3000);
+                Assert.All(scenario.Seats, seat => Assert.True(seat.IsAsleep(scenario.Group)));
+                return scenario;
+            }
+
+            scenario.Dispose();
+        }
+    }
+}
