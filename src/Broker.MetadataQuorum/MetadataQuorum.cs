@@ -68,6 +68,9 @@ public sealed class MetadataQuorum
 
     public IReadOnlyCollection<BrokerId> Voters => _seat.Roll.Voters;
 
+    /// <summary>Whether this is the leader, and the brokers' heartbeats replace its rounds.</summary>
+    internal bool SkipsRounds => _seat.Voter is { Idle.SkipsRounds: true };
+
     /// <summary>Completes with the cause of a fatal error, such as a failed flush. The broker must then stop.</summary>
     public Task<Exception> Failed => _environment.Failed;
 
@@ -177,6 +180,11 @@ public sealed class MetadataQuorum
             stream.Dispose();
         }
     }
+
+    int IMetadataPeerService.WriteHeartbeat(Span<byte> into) => _seat.Voter?.Idle.Report()?.Write(into) ?? 0;
+
+    void IMetadataPeerService.HeartbeatReceived(BrokerId peer, ReadOnlySpan<byte> status) =>
+        _seat.Voter?.Idle.Received(peer, VoterBeat.Read(status));
 
     async ValueTask<ReadOnlyMemory<byte>> IMetadataPeerService.AnswerAsync(
         BrokerId peer, ReadOnlyMemory<byte> request, CancellationToken cancellation)

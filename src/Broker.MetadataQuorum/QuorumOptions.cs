@@ -21,6 +21,11 @@ public sealed record QuorumOptions(
     /// <inheritdoc cref="ShortestElectionTimeout"/>
     public TimeSpan LongestElectionTimeout { get; init; } = TimeSpan.FromMilliseconds(600);
 
+    /// <summary>
+    /// In shortest election timeouts: how long a follower of an idle quorum waits for DotNext's slow heartbeat.
+    /// </summary>
+    internal int SuspendedTimeouts { get; init; } = 18;
+
     /// <summary>How long a voter waits for another one that is unreachable, before it reconnects.</summary>
     public TimeSpan RequestTimeout { get; init; } = TimeSpan.FromSeconds(1);
 

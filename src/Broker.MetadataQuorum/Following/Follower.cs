@@ -93,7 +93,7 @@ internal sealed class Follower : IAsyncDisposable
             if (_seat.HearsLeader)
             {
                 // A voter that was resumed can lose a former leader without a change in the feed.
-                await changed.WaitAtMostAsync(10 * _options.RetryDelay, _environment.Time, stopping);
+                await changed.WaitAtMostAsync(10 * _options.RetryDelay, _environment.Ticks, stopping);
                 lastHeard = _environment.Time.GetTimestamp();
             }
             else if (_environment.Time.GetElapsedTime(lastHeard) < ElectionTime)

@@ -7,7 +7,9 @@ namespace Broker.MetadataQuorum;
 /// detects a broken link. DotNext gets one of them when it connects, so no request waits for a name lookup or a
 /// handshake. Thread-safe.
 /// </summary>
-internal sealed class VoterLink(BrokerId voter, QuorumOptions options, QuorumEnvironment environment, VoterGate gate)
+/// <param name="idleEnd">Returns <see cref="IdleQuorum.Ended"/>. Pings are rare until then.</param>
+internal sealed class VoterLink(
+    BrokerId voter, QuorumOptions options, QuorumEnvironment environment, VoterGate gate, Func<Task?> idleEnd)
 {
     private const int Connections = 2;
     private const int Samples = 8;
@@ -23,6 +25,7 @@ internal sealed class VoterLink(BrokerId voter, QuorumOptions options, QuorumEnv
     private volatile string? _failure;
     private volatile bool _cannotOpen;
     private long _lastResponse;
+    private long _resumedAt;
     private long _supportedAt;
 
     public BrokerId Voter => voter;
@@ -58,6 +61,8 @@ internal sealed class VoterLink(BrokerId voter, QuorumOptions options, QuorumEnv
 
     private TimeSpan PingInterval => 3 * options.RetryDelay;
 
+    private TimeSpan IdlePingInterval => 50 * options.RetryDelay;
+
     private TimeSpan PingTimeout =>
         options.RequestTimeout > options.LongestElectionTimeout
             ? options.RequestTimeout
@@ -90,8 +95,9 @@ internal sealed class VoterLink(BrokerId voter, QuorumOptions options, QuorumEnv
         }
     }
 
-    public bool IsPingLateBy(TimeSpan time) =>
-        environment.Time.GetElapsedTime(Volatile.Read(ref _lastResponse)) >= PingInterval + time;
+    public bool IsPingLateBy(TimeSpan time) => idleEnd() is null
+        && environment.Time.GetElapsedTime(Volatile.Read(ref _lastResponse)) >= PingInterval + time
+        && environment.Time.GetElapsedTime(Volatile.Read(ref _resumedAt)) >= time;
 
     /// <summary>Records that DotNext has started a request to this voter.</summary>
     public void Requested() => Volatile.Write(ref _supportedAt, 0);
@@ -138,7 +144,7 @@ internal sealed class VoterLink(BrokerId voter, QuorumOptions options, QuorumEnv
                 TimeSpan roundTrip = await PingAsync(stream, stopping);
                 Offer(spare, roundTrip, isNew: !isCounted);
                 isCounted = true;
-                await Task.WhenAny(spare.Taken.Task, Task.Delay(PingInterval, environment.Ticks, stopping));
+                await UntilNextPingAsync(spare, stopping);
             }
             while (TryReclaim(spare));
         }
@@ -149,6 +155,19 @@ internal sealed class VoterLink(BrokerId voter, QuorumOptions options, QuorumEnv
             await stream.DisposeAsync();
             throw;
         }
+    }
+
+    private async Task UntilNextPingAsync(Spare spare, CancellationToken stopping)
+    {
+        if (idleEnd() is not { } idle)
+        {
+            await Task.WhenAny(spare.Taken.Task, Task.Delay(PingInterval, environment.Ticks, stopping));
+            return;
+        }
+
+        Task interval = Task.Delay(IdlePingInterval, environment.Ticks, stopping);
+        await Task.WhenAny(spare.Taken.Task, idle, interval);
+        Volatile.Write(ref _resumedAt, environment.Time.GetTimestamp());
     }
 
     private async Task<TimeSpan> PingAsync(Stream stream, CancellationToken stopping)

@@ -8,8 +8,10 @@ namespace Broker.MetadataQuorum;
 /// in an election, and in a replication round that commits nothing, so this class also decides when a request to an
 /// unresponsive voter is abandoned. Thread-safe.
 /// </summary>
+/// <param name="idleEnd">Returns <see cref="IdleQuorum.Ended"/>.</param>
 internal sealed class VoterLinks(
-    QuorumOptions options, QuorumEnvironment environment, VoterGate gate, VoterStore voters) : IAsyncDisposable
+    QuorumOptions options, QuorumEnvironment environment, VoterGate gate, VoterStore voters, Func<Task?> idleEnd)
+    : IAsyncDisposable
 {
     /// <summary>The shortest election timeout is at least this many round trips.</summary>
     private const int RoundTripsPerTimeout = 3;
@@ -23,6 +25,9 @@ internal sealed class VoterLinks(
     /// <summary>The voters to which this one has a working link.</summary>
     public ImmutableSortedSet<BrokerId> Reached =>
         [.. Links.Where(link => link is { IsUp: true, CannotOpen: false }).Select(link => link.Voter)];
+
+    public bool AreAllReached =>
+        _links.All(each => each.Value.Link is { IsUp: true, CannotOpen: false, Failure: null });
 
     /// <summary>The round trip to the most distant of them.</summary>
     public TimeSpan RoundTrip => Links.Select(link => link.RoundTrip).DefaultIfEmpty().Max();
@@ -49,7 +54,7 @@ internal sealed class VoterLinks(
     /// and fails the round once that queue is full. Twice the interval is still within a near voter's timeout.
     /// </summary>
     public double HeartbeatFactor =>
-        Math.Clamp(1.2 * RoundTrip / (EngineOptions.HeartbeatShare * options.ShortestElectionTimeout), 1, 2);
+        Math.Clamp(1.2 * RoundTrip / EngineOptions.HeartbeatInterval(options), 1, 2);
 
     /// <summary>How often a pending request is checked.</summary>
     public TimeSpan CheckInterval => options.ShortestElectionTimeout / 6;
@@ -142,7 +147,7 @@ internal sealed class VoterLinks(
     {
         if (!_links.TryGetValue(voter, out Running? running))
         {
-            var link = new VoterLink(voter, options, environment, gate);
+            var link = new VoterLink(voter, options, environment, gate, idleEnd);
             var stopping = new CancellationTokenSource();
             running = new Running(link, stopping, link.RunAsync(stopping.Token));
             _links = _links.Add(voter, running);

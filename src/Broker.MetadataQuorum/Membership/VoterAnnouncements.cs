@@ -24,7 +24,7 @@ internal sealed class VoterAnnouncements(
         {
             while (true)
             {
-                await Task.Delay(options.RequestTimeout, environment.Time, stopping);
+                await Task.Delay(options.RequestTimeout, environment.Ticks, stopping);
                 await survey.AskAsync(FindSilentObservers(), options.RequestTimeout, stopping);
             }
         }

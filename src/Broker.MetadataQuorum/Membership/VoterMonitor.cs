@@ -4,8 +4,8 @@ using Broker.Model;
 namespace Broker.MetadataQuorum;
 
 /// <summary>
-/// Surveys the voters every second, and acts on what DotNext cannot see: a newer voter set, a higher term, a full disk,
-/// and links that work in one direction only. It also explains a missing leader.
+/// Surveys the voters every second unless the quorum is idle, and acts on what DotNext cannot see: a newer voter set, a
+/// higher term, a full disk, and links that work in one direction only. It also explains a missing leader.
 /// </summary>
 internal sealed class VoterMonitor(
     QuorumOptions options,
@@ -21,7 +21,8 @@ internal sealed class VoterMonitor(
     /// <summary>An observer that knows the leader needs only the voter set, which changes rarely.</summary>
     private const int TicksPerObserverSurvey = 3;
 
-    private volatile IReadOnlyDictionary<BrokerId, MemberReport>? _reports;
+    private volatile SortedDictionary<BrokerId, MemberReport>? _reports;
+    private Task? _surveyedUntil;
     private long _ticks;
     private int _ineligibleSurveys;
     private int _leaderlessSurveys;
@@ -59,9 +60,11 @@ internal sealed class VoterMonitor(
             return;
         }
 
-        SortedDictionary<BrokerId, MemberReport> reports =
-            await survey.AskAsync(seat.Roll.Voters.Remove(options.Self), options.RequestTimeout, stopping);
-        _reports = reports;
+        // The heartbeats of an idle quorum show that no report has changed.
+        Task? idle = seat.Voter?.Idle.Ended;
+        if (idle is null || idle != _surveyedUntil || _reports is not { } reports)
+            reports = await survey.AskAsync(seat.Roll.Voters.Remove(options.Self), options.RequestTimeout, stopping);
+        (_reports, _surveyedUntil) = (reports, reports.Count + 1 == seat.Roll.Voters.Count ? idle : null);
         foreach (MemberReport report in reports.Values)
             seat.Learn(report.Roll);
         if (seat.IsActive && seat.Voter is { } voter)
@@ -108,7 +111,7 @@ internal sealed class VoterMonitor(
 
     private string? FindObstacle()
     {
-        IReadOnlyDictionary<BrokerId, MemberReport>? reports = _reports;
+        SortedDictionary<BrokerId, MemberReport>? reports = _reports;
         Voter? voter = seat.IsActive ? seat.Voter : null;
         if (voter is { IsDiskFull: true })
             return "no disk space for the metadata log";
@@ -130,7 +133,7 @@ internal sealed class VoterMonitor(
         return $"{string.Join("; ", causes)}: waiting for a majority of the metadata voters";
     }
 
-    private string CauseOf(BrokerId voter, IReadOnlyDictionary<BrokerId, MemberReport> reports)
+    private string CauseOf(BrokerId voter, SortedDictionary<BrokerId, MemberReport> reports)
     {
         MemberReport? report = reports.GetValueOrDefault(voter);
         bool isSelf = voter == options.Self;

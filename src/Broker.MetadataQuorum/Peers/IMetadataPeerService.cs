@@ -14,4 +14,15 @@ public interface IMetadataPeerService
     /// </summary>
     ValueTask<ReadOnlyMemory<byte>> AnswerAsync(
         BrokerId peer, ReadOnlyMemory<byte> request, CancellationToken cancellation);
+
+    /// <summary>
+    /// Writes the status for this broker's next heartbeat to its peers, and returns its length of at most 64 bytes. A
+    /// channel need not carry heartbeats. With them, an idle quorum sends far fewer messages of its own.
+    /// </summary>
+    int WriteHeartbeat(Span<byte> into) => 0;
+
+    /// <summary>Takes the status in a peer's heartbeat, which may be empty.</summary>
+    void HeartbeatReceived(BrokerId peer, ReadOnlySpan<byte> status)
+    {
+    }
 }

@@ -6,12 +6,15 @@ namespace Broker.MetadataQuorum;
 
 /// <summary>
 /// Controls when DotNext starts an election: at once when the leader is known to be gone, later when the voters are far
-/// apart or their disks are slow, and not at all while this voter should not lead. DotNext has no API for the first
-/// two, so this writes three of its private fields, and LeadershipTransferTests fails if an update renames them. They
-/// affect only timing, and would matter to safety only with leader leases, which are off.
+/// apart or their disks are slow, and not at all while this voter should not lead, or while <see cref="IdleQuorum"/>
+/// watches the leader. DotNext has no API for most of that, so this writes three of its private fields, and
+/// LeadershipTransferTests fails if an update renames them. They affect only timing, and would matter to safety only
+/// with leader leases, which are off.
 /// </summary>
 /// <param name="range">The range that this voter's election timeout should be in now.</param>
-internal sealed class ElectionTimer(RaftCluster cluster, Func<(TimeSpan Shortest, TimeSpan Longest)> range, int seed)
+/// <param name="suspendedTimeout">DotNext's timeout while it is <see cref="IsSuspended"/>.</param>
+internal sealed class ElectionTimer(
+    RaftCluster cluster, Func<(TimeSpan Shortest, TimeSpan Longest)> range, TimeSpan suspendedTimeout, int seed)
 {
     /// <summary>
     /// The time from a candidate's vote to its first heartbeat, in writes of a vote: the voters write the term and
@@ -23,29 +26,78 @@ internal sealed class ElectionTimer(RaftCluster cluster, Func<(TimeSpan Shortest
 
     private readonly Lock _gate = new();
     private readonly Random _random = new(seed);
-    private readonly double _heartbeatThreshold = Fields<RaftClusterMember>.HeartbeatThreshold(cluster);
     private int? _normalTimeout;
-    private int _isRestarting;
+    private bool _isRestarting;
+    private bool _mustExpire;
+    private volatile bool _isSuspended;
+    private volatile bool _isRelying;
+    private Timestamp _refreshedAt;
     private bool _isOutdated;
     private volatile bool _isPaused;
+
+    private enum Restart
+    {
+        Normal,
+        Expired,
+        Suspended,
+    }
 
     /// <summary>While paused, this node votes and replicates, but does not campaign.</summary>
     public bool IsPaused => _isPaused;
 
     public TimeSpan SinceLeaderHeard => Timestamp.VolatileRead(in Fields<RaftClusterMember>.LastHeard(cluster)).Elapsed;
 
+    public TimeSpan Timeout => cluster.ElectionTimeout;
+
+    /// <summary>Whether DotNext's timer is too long to detect a failure, so that the caller must do that.</summary>
+    public bool IsSuspended => _isSuspended;
+
+    /// <summary>Whether it is suspended, and <see cref="Refresh"/> has an effect.</summary>
+    public bool IsRelying => _isRelying;
+
+    /// <summary>Whether DotNext has heard a leader since the last <see cref="Refresh"/>.</summary>
+    public bool HasHeardEngine => Timestamp.VolatileRead(in Fields<RaftClusterMember>.LastHeard(cluster))
+        > Timestamp.VolatileRead(in _refreshedAt);
+
+    /// <summary>While suspended: the time since the last sign of the leader.</summary>
+    public TimeSpan Silence => HasHeardEngine ? SinceLeaderHeard : Timestamp.VolatileRead(in _refreshedAt).Elapsed;
+
+    /// <summary>Counts a sign of the leader as one of DotNext's heartbeats, so that votes are still withheld.</summary>
+    public void Refresh()
+    {
+        lock (_gate)
+        {
+            if (!_isRelying)
+                return;
+
+            var now = new Timestamp();
+            Timestamp.VolatileWrite(ref _refreshedAt, now);
+            Timestamp.VolatileWrite(ref Fields<RaftClusterMember>.LastHeard(cluster), now);
+        }
+    }
+
     /// <summary>Lets this node vote although it heard from the leader within its election timeout.</summary>
-    public void ForgetLeader() => Timestamp.VolatileWrite(ref Fields<RaftClusterMember>.LastHeard(cluster), default);
+    public void ForgetLeader()
+    {
+        lock (_gate)
+        {
+            _isRelying = false;
+            Timestamp.VolatileWrite(ref Fields<RaftClusterMember>.LastHeard(cluster), default);
+        }
+    }
 
     /// <summary>Makes a follower start a pre-vote. If that fails, it continues with its normal timeout.</summary>
     public Task ExpireAsync()
     {
         ForgetLeader();
-        return RestartAsync(isExpired: true, CancellationToken.None);
+        return RestartAsync(Restart.Expired, CancellationToken.None);
     }
 
-    /// <summary>Makes this node a follower whose timeout starts now.</summary>
-    public Task RestartAsync(CancellationToken cancellation) => RestartAsync(isExpired: false, cancellation);
+    /// <summary>Makes this node a follower whose normal timeout starts now.</summary>
+    public Task RestartAsync(CancellationToken cancellation) => RestartAsync(Restart.Normal, cancellation);
+
+    /// <summary>Makes this node a follower that is <see cref="IsSuspended"/> until the next restart.</summary>
+    public Task SuspendAsync() => RestartAsync(Restart.Suspended, CancellationToken.None);
 
     /// <summary>Brings the timeout into its range. One caller at a time, as for <see cref="PauseAsync"/>.</summary>
     public async Task AdjustAsync(CancellationToken cancellation)
@@ -64,9 +116,16 @@ internal sealed class ElectionTimer(RaftCluster cluster, Func<(TimeSpan Shortest
     public async Task PauseAsync(bool pauses, CancellationToken cancellation)
     {
         if (pauses)
+        {
             await cluster.EnableStandbyModeAsync(cancellation);
+            lock (_gate)
+                _isSuspended = _isRelying = false;
+        }
         else if (_isPaused)
+        {
             await cluster.RevertToNormalModeAsync(cancellation);
+        }
+
         _isPaused = pauses;
     }
 
@@ -121,9 +180,8 @@ internal sealed class ElectionTimer(RaftCluster cluster, Func<(TimeSpan Shortest
         }
     }
 
-    /// <summary>Sets the heartbeat interval of this node's next leadership, relative to the configured one.</summary>
-    public void StretchHeartbeats(double factor) =>
-        Volatile.Write(ref Fields<RaftClusterMember>.HeartbeatThreshold(cluster), factor * _heartbeatThreshold);
+    /// <summary>Multiplies DotNext's heartbeat interval, beyond what it lets one configure. Call it once.</summary>
+    public void StretchHeartbeats(double factor) => Fields<RaftClusterMember>.HeartbeatThreshold(cluster) *= factor;
 
     // DotNext draws a timeout from its configured range again after each failed election.
     private bool Clamp()
@@ -137,38 +195,61 @@ internal sealed class ElectionTimer(RaftCluster cluster, Func<(TimeSpan Shortest
         return true;
     }
 
-    private async Task RestartAsync(bool isExpired, CancellationToken cancellation)
+    private async Task RestartAsync(Restart restart, CancellationToken cancellation)
     {
-        if (Interlocked.Exchange(ref _isRestarting, 1) != 0)
-            return;
+        lock (_gate)
+        {
+            // An election must not be lost to another restart, nor be repeated by one.
+            _mustExpire |= restart == Restart.Expired;
+            if (_isRestarting)
+                return;
+            (_isRestarting, _isSuspended, _isRelying) = (true, false, false);
+        }
 
-        try
+        do
         {
-            // A new follower state reads the timeout once. A node in standby is paused, resigning or stopping.
-            if (await cluster.EnableStandbyModeAsync(cancellation))
-                await ResumeAsync(isExpired, cancellation);
+            try
+            {
+                // A new follower state reads the timeout once. A node in standby is paused, resigning or stopping.
+                if (await cluster.EnableStandbyModeAsync(cancellation))
+                    restart = await ResumeAsync(restart);
+            }
+            catch (Exception e) when (e is OperationCanceledException or ObjectDisposedException)
+            {
+                // The node has stopped.
+            }
         }
-        catch (Exception e) when (e is OperationCanceledException or ObjectDisposedException)
+        while (MustRepeat(ref restart));
+    }
+
+    private bool MustRepeat(ref Restart restart)
+    {
+        lock (_gate)
         {
-            // The node has stopped.
-        }
-        finally
-        {
-            Volatile.Write(ref _isRestarting, 0);
+            _isRestarting = _mustExpire && restart != Restart.Expired;
+            (_mustExpire, restart) = (false, Restart.Expired);
+            return _isRestarting;
         }
     }
 
-    private async Task ResumeAsync(bool isExpired, CancellationToken cancellation)
+    private async Task<Restart> ResumeAsync(Restart restart)
     {
-        if (isExpired)
+        lock (_gate)
         {
-            lock (_gate)
-                _normalTimeout = Interlocked.Exchange(ref Fields<RaftClusterMember>.Milliseconds(cluster), 1);
+            restart = _mustExpire ? Restart.Expired : restart;
+            _isSuspended = _isRelying = restart == Restart.Suspended;
+            Refresh();
+            if (restart != Restart.Normal)
+            {
+                int timeout = _isSuspended ? (int)suspendedTimeout.TotalMilliseconds : 1;
+                _normalTimeout = Interlocked.Exchange(ref Fields<RaftClusterMember>.Milliseconds(cluster), timeout);
+            }
         }
 
         try
         {
-            await cluster.RevertToNormalModeAsync(cancellation);
+            await cluster.RevertToNormalModeAsync(CancellationToken.None);
+            return restart;
         }
         finally
         {

@@ -9,6 +9,13 @@ internal static class EngineOptions
     /// <summary>The heartbeat interval, as a share of the shortest election timeout.</summary>
     public const double HeartbeatShare = 0.3;
 
+    /// <summary>DotNext's own heartbeat, which an idle quorum keeps, is this many times slower.</summary>
+    public const int IdleFactor = 20;
+
+    public static TimeSpan HeartbeatInterval(QuorumOptions options) => HeartbeatShare * options.ShortestElectionTimeout;
+
+    public static TimeSpan IdleInterval(QuorumOptions options) => IdleFactor * HeartbeatInterval(options);
+
     public static WriteAheadLog.Options Log(QuorumOptions options) => new()
     {
         Location = options.Directory,

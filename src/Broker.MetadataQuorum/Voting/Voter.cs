@@ -23,7 +23,7 @@ internal sealed class Voter : IAsyncDisposable
     private readonly QuorumLog _log;
     private readonly RaftNode _cluster;
     private readonly ImageRenewal _renewal;
-    private readonly CommitNotifier _news;
+    private readonly LeaderRounds _rounds;
     private readonly SemaphoreSlim _proposing = new(1, 1);
     private readonly Lock _publishing = new();
     private readonly CancellationTokenSource _stopping = new();
@@ -31,9 +31,8 @@ internal sealed class Voter : IAsyncDisposable
     private long _restartedIn = -1;
     private Task _leading = Task.CompletedTask;
     private Task _watching = Task.CompletedTask;
-    private Task _telling = Task.CompletedTask;
+    private Task _replicating = Task.CompletedTask;
     private Task _renewing = Task.CompletedTask;
-    private Task _hastening = Task.CompletedTask;
 
     public Voter(
         QuorumOptions options,
@@ -53,7 +52,8 @@ internal sealed class Voter : IAsyncDisposable
                 votersSaved(before, now);
             },
         };
-        Links = new VoterLinks(options, environment, Gate, _voters);
+        Idle = new IdleQuorum(this, options, environment, () => _rounds!.Request());
+        Links = new VoterLinks(options, environment, Gate, _voters, () => Idle.Ended);
         _voters.Load();
         new LogVerifier(environment.Files, options.Directory).Run();
         _machine = new ImageStateMachine(
@@ -73,12 +73,14 @@ internal sealed class Voter : IAsyncDisposable
         };
         _cluster.LeaderChanged += OnLeaderChanged;
         _cluster.ReplicationCompleted += OnHeartbeat;
-        _news = new CommitNotifier(_cluster);
+        _rounds = new LeaderRounds(_cluster, HeartbeatInterval, environment);
         Timer = new ElectionTimer(
             _cluster,
             () => ElectionTimeouts.Of(
                 options.Self, Roll.Voters, Links.ShortestElectionTimeout, Links.LongestElectionTimeout),
+            options.SuspendedTimeouts * options.ShortestElectionTimeout,
             environment.Random.Next());
+        Timer.StretchHeartbeats(EngineOptions.IdleFactor);
         _log.Campaigning = OnCampaigning;
         _log.Voting = Timer.Vote;
         Links.RequestingVote = Timer.RestoreTimeout;
@@ -89,6 +91,18 @@ internal sealed class Voter : IAsyncDisposable
     public VoterLinks Links { get; }
 
     public ElectionTimer Timer { get; }
+
+    public IdleQuorum Idle { get; }
+
+    public bool Leads => _cluster.Leads;
+
+    /// <summary>Null unless this voter is healthy, knows the leader, and has nothing to replicate or commit.</summary>
+    public VoterPosition? Position =>
+        HasVote && Gate.HearsLeader && !IsDiskFull && !Timer.IsPaused && Links.AreAllReached
+        && ((IAuditTrail)_log).LastCommittedEntryIndex is var committed && committed == LogEnd
+        && (Leads ? HasRecentRound : LeaderElsewhere() != BrokerId.None)
+            ? new VoterPosition(Term, committed, Roll.Version)
+            : null;
 
     public long Term => _log.Term;
 
@@ -108,6 +122,10 @@ internal sealed class Voter : IAsyncDisposable
     /// </summary>
     public bool RollIsInForce =>
         Roll.Voters.SetEquals(_cluster.Members.Select(member => VoterAddress.Read(member.EndPoint)));
+
+    // A leader whose engine is stuck must not keep its followers from replacing it.
+    private bool HasRecentRound =>
+        Timer.SinceLeaderHeard < EngineOptions.IdleInterval(_options) + _options.ShortestElectionTimeout;
 
     public static string VotersPath(QuorumOptions options) => Path.Combine(options.Directory, "voters");
 
@@ -140,7 +158,8 @@ internal sealed class Voter : IAsyncDisposable
         Links.Update();
         _watching = WatchAsync();
         _leading = LeadAsync();
-        _telling = _news.RunAsync(_stopping.Token);
+        _replicating = _rounds.RunAsync(_stopping.Token);
+        Idle.Start();
         _renewing = _renewal.RunAsync(_stopping.Token);
     }
 
@@ -255,12 +274,13 @@ internal sealed class Voter : IAsyncDisposable
         await _stopping.CancelAsync();
         _cluster.LeaderChanged -= OnLeaderChanged;
         _cluster.ReplicationCompleted -= OnHeartbeat;
+        Task supervising = Idle.StopAsync();
         await Links.DisposeAsync();
         await _cluster.StopAsync(CancellationToken.None);
         await _leading;
-        await _telling;
+        await _replicating;
         await _renewing;
-        await _hastening;
+        await supervising;
         Gate.Lead(new MetadataLeadership(BrokerId.None, _log.Term));
         await _cluster.DisposeAsync();
         await _listener.DisposeAsync();
@@ -292,6 +312,12 @@ internal sealed class Voter : IAsyncDisposable
         }
     }
 
+    public BrokerId LeaderElsewhere() =>
+        _cluster.Leader is { IsRemote: true } leader ? VoterAddress.Read(leader.EndPoint) : BrokerId.None;
+
+    private TimeSpan? HeartbeatInterval() =>
+        Leads && !Idle.SkipsRounds ? Links.HeartbeatFactor * EngineOptions.HeartbeatInterval(_options) : null;
+
     private async ValueTask<ProposeOutcome> CommitAsync(
         long term, IReadOnlyList<MetadataRecord> records, CancellationToken cancellation)
     {
@@ -314,7 +340,7 @@ internal sealed class Voter : IAsyncDisposable
             // The append can block its thread on the disk, which must not be the caller's.
             await PoolThread.EnterAsync();
             await _cluster.ReplicateAsync(entry, cancellation);
-            _news.Committed();
+            _rounds.Request();
         }
         catch (MetadataRecordException e)
         {
@@ -353,7 +379,7 @@ internal sealed class Voter : IAsyncDisposable
         bool isEntered = await EnterAsync(linked.Token);
         try
         {
-            await ReplicateAsync(linked.Token);
+            await _rounds.ReplicateAsync(linked.Token);
             await _cluster.EnableStandbyModeAsync(cancellation);
         }
         finally
@@ -427,7 +453,6 @@ internal sealed class Voter : IAsyncDisposable
     private void OnCampaigning(Action writeVote)
     {
         Timer.RestoreTimeout();
-        Timer.StretchHeartbeats(Links.HeartbeatFactor);
         _ = Interlocked.Exchange(ref _nextCampaign, new CancellationTokenSource()).CancelAsync();
         Timer.Vote(writeVote);
         Timer.ExtendCandidacy(Links.VoteTimeout);
@@ -492,7 +517,7 @@ internal sealed class Voter : IAsyncDisposable
         {
             // A new DotNext leader first sends what follows its first entry, which the followers reject. It would retry
             // only a heartbeat later, and the leadership is not published before that entry is committed.
-            _hastening = ReplicateAsync(_stopping.Token);
+            _rounds.Request();
         }
         else if (HasVote)
         {
@@ -513,25 +538,6 @@ internal sealed class Voter : IAsyncDisposable
         lock (_publishing)
             Gate.Lead(new MetadataLeadership(LeaderElsewhere(), _log.Term));
     }
-
-    private async Task ReplicateAsync(CancellationToken cancellation)
-    {
-        try
-        {
-            await _cluster.ForceReplicationAsync(cancellation);
-        }
-        catch (Exception e) when (e is NotLeaderException or OperationCanceledException or ObjectDisposedException)
-        {
-            // This voter no longer leads.
-        }
-        catch (Exception e)
-        {
-            _environment.Fail(e);
-        }
-    }
-
-    private BrokerId LeaderElsewhere() =>
-        _cluster.Leader is { IsRemote: true } leader ? VoterAddress.Read(leader.EndPoint) : BrokerId.None;
 
     private static async Task EndOf(CancellationToken leading, CancellationToken stopping)
     {

@@ -5,7 +5,7 @@ using Broker.Replication;
 
 namespace Broker.Server.Node;
 
-/// <summary>Carries the metadata quorum's streams and calls over the peer mesh.</summary>
+/// <summary>Carries the metadata quorum's streams, calls and status over the peer mesh.</summary>
 internal sealed class MeshMetadataChannel(PeerMesh mesh, PeerRoutes book) : IMetadataPeerChannel
 {
     /// <summary>The quorum encodes its own messages.</summary>
@@ -44,5 +44,13 @@ internal sealed class MeshMetadataChannel(PeerMesh mesh, PeerRoutes book) : IMet
         _log = service as IMetadataLog;
         mesh.Serve(Call, service.AnswerAsync);
         mesh.AcceptStreams((peer, stream) => service.Accept(peer.Broker, stream));
+        mesh.BeatStatus = new QuorumStatus(service);
+    }
+
+    private sealed class QuorumStatus(IMetadataPeerService service) : IBeatStatus
+    {
+        public int Write(Span<byte> into) => service.WriteHeartbeat(into);
+
+        public void Received(BrokerId peer, ReadOnlySpan<byte> status) => service.HeartbeatReceived(peer, status);
     }
 }

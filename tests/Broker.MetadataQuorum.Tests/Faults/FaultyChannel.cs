@@ -11,6 +11,8 @@ internal sealed class FaultyChannel(int self, FaultyNetwork network, Action step
     /// <summary>The peer mesh gives up on a silent address after about this long.</summary>
     private static readonly TimeSpan DialTimeout = TimeSpan.FromSeconds(1);
 
+    private static readonly TimeSpan HeartbeatInterval = TimeSpan.FromMilliseconds(100);
+
     private volatile IMetadataPeerService? _service;
     private int _calls;
 
@@ -23,7 +25,11 @@ internal sealed class FaultyChannel(int self, FaultyNetwork network, Action step
     /// <summary>The calls that this process has responded to.</summary>
     public int Calls => Volatile.Read(ref _calls);
 
-    public void Serve(IMetadataPeerService service) => _service = service;
+    public void Serve(IMetadataPeerService service)
+    {
+        _service = service;
+        _ = Task.Run(() => SendHeartbeatsAsync(service));
+    }
 
     public void Step() => step();
 
@@ -68,6 +74,28 @@ internal sealed class FaultyChannel(int self, FaultyNetwork network, Action step
             cancellation.ThrowIfCancellationRequested();
             return null;
         }
+    }
+
+    private async Task SendHeartbeatsAsync(IMetadataPeerService service)
+    {
+        using var timer = new PeriodicTimer(HeartbeatInterval);
+        while (await timer.WaitForNextTickAsync() && !ended.IsCancellationRequested)
+        {
+            if (network.WithholdsHeartbeats == self)
+                continue;
+
+            byte[] status = new byte[64];
+            status = status[..service.WriteHeartbeat(status)];
+            foreach (FaultyChannel peer in network.Channels.Where(each => each != this && each.IsServing))
+                _ = DeliverAsync(peer, status);
+        }
+    }
+
+    private async Task DeliverAsync(FaultyChannel peer, byte[] status)
+    {
+        await Task.Delay(network.RoundTripOf(self, peer.Self) / 2);
+        if (!network.IsCut(self, peer.Self))
+            peer._service!.HeartbeatReceived(new BrokerId(self), status);
     }
 
     private async Task TravelAsync(int peer, CancellationToken token)

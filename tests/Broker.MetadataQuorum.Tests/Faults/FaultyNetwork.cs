@@ -27,6 +27,11 @@ internal sealed class FaultyNetwork
     /// <summary>Given the responding broker, DotNext's request and the response, whether that is lost.</summary>
     public Func<int, byte[], ReadOnlyMemory<byte>, bool>? LosesResponse { get; set; }
 
+    /// <summary>A broker that sends no heartbeats, as when one of its loops stalls.</summary>
+    public int? WithholdsHeartbeats { get; set; }
+
+    public IEnumerable<FaultyChannel> Channels => _channels.Values;
+
     public void Attach(int broker, FaultyChannel channel) => _channels[broker] = channel;
 
     public FaultyChannel? Find(int broker) =>

@@ -20,6 +20,9 @@ internal sealed class QuorumSearch : IAsyncDisposable
     private readonly int _voters;
     private readonly int[] _ids;
 
+    /// <summary>Whether faults can meet a quorum that relies on the brokers' heartbeats.</summary>
+    private readonly bool _isMostlyIdle;
+
     /// <summary>The voter sets that some broker may be using. A healthy majority is one in each of them.</summary>
     private List<ImmutableSortedSet<int>> _voterSets;
     private Task _changing = Task.CompletedTask;
@@ -27,6 +30,7 @@ internal sealed class QuorumSearch : IAsyncDisposable
     public QuorumSearch(int seed)
     {
         _random = new Random(seed);
+        _isMostlyIdle = seed % 4 == 0;
         _voters = Pick(3, 3, 5);
         _ids = [.. Enumerable.Range(1, _voters + 1)];
         _voterSets = [[.. _ids[.._voters]]];
@@ -60,7 +64,7 @@ internal sealed class QuorumSearch : IAsyncDisposable
         using var done = new CancellationTokenSource();
         Task writing = Task.Run(async () =>
         {
-            for (; !done.IsCancellationRequested; await Task.Delay(30))
+            for (; !done.IsCancellationRequested; await Task.Delay(_isMostlyIdle ? 4000 : 30))
                 await _quorum.TryCommitAsync();
         });
         try
@@ -70,7 +74,7 @@ internal sealed class QuorumSearch : IAsyncDisposable
                 // Faults of the leader matter most.
                 (int any, bool aimsAtLeader) = (Pick(_ids), Pick(true, false));
                 await InjectAsync(_quorum[aimsAtLeader ? _quorum.Leader?.Id ?? any : any]);
-                await Task.Delay(Pick(5, 50, 200, 500, 900));
+                await Task.Delay(Pick(5, 50, 200, 500, 900) * (_isMostlyIdle ? 3 : 1));
                 _quorum.Check();
                 ReportHungDisks();
                 foreach (int id in _ids)

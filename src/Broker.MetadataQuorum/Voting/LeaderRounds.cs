@@ -1,0 +1,57 @@
+using DotNext.Net.Cluster.Consensus.Raft;
+
+namespace Broker.MetadataQuorum;
+
+/// <summary>
+/// Starts the leader's replication rounds, because DotNext's own heartbeat has the slow rate of an idle quorum. A round
+/// follows each heartbeat interval, and each commit: followers learn the commit index only from the leader's next
+/// message. At most one round is in flight; requests during a round are served by the next.
+/// </summary>
+/// <param name="interval">The heartbeat interval, or null while no heartbeats are needed.</param>
+internal sealed class LeaderRounds(RaftCluster cluster, Func<TimeSpan?> interval, QuorumEnvironment environment)
+{
+    private readonly SemaphoreSlim _requests = new(0);
+
+    /// <summary>Starts a round at once. Also call it when heartbeats become necessary.</summary>
+    public void Request() => _requests.Release();
+
+    public async Task RunAsync(CancellationToken stopping)
+    {
+        try
+        {
+            for (long began = environment.Time.GetTimestamp(); ;)
+            {
+                TimeSpan? left = interval() - environment.Time.GetElapsedTime(began);
+                await _requests.WaitAsync(left < TimeSpan.Zero ? default : left ?? Timeout.InfiniteTimeSpan, stopping);
+                while (_requests.Wait(TimeSpan.Zero, CancellationToken.None))
+                {
+                    // One round serves all pending requests.
+                }
+
+                began = environment.Time.GetTimestamp();
+                await ReplicateAsync(stopping);
+            }
+        }
+        catch (OperationCanceledException) when (stopping.IsCancellationRequested)
+        {
+            // Stopped.
+        }
+        catch (Exception failure)
+        {
+            environment.Fail(failure);
+        }
+    }
+
+    /// <summary>Runs one round, unless this voter no longer leads.</summary>
+    public async Task ReplicateAsync(CancellationToken cancellation)
+    {
+        try
+        {
+            await cluster.ForceReplicationAsync(cancellation);
+        }
+        catch (Exception e) when (e is NotLeaderException or ObjectDisposedException or OperationCanceledException)
+        {
+            // The next leader sends the commit index. If this voter is stopping, the loop notices that.
+        }
+    }
+}
