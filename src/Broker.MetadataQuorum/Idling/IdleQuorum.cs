@@ -66,7 +66,8 @@ internal sealed class IdleQuorum(Voter voter, QuorumOptions options, QuorumEnvir
 
             VoterPosition? position = voter.Position;
             Update(position);
-            VoterBeat? beat = position is { } own ? new(own, voter.Leads ? _detector.IsIdle : Timer.IsRelying) : null;
+            bool isQuiet = _detector.IsIdle && (voter.Leads || Timer.IsRelying);
+            VoterBeat? beat = position is { } own ? new(own, isQuiet) : null;
             _detector.Record(options.Self, beat);
             return beat;
         }
@@ -77,6 +78,8 @@ internal sealed class IdleQuorum(Voter voter, QuorumOptions options, QuorumEnvir
         lock (_gate)
         {
             _detector.Record(peer, beat);
+            if (_skipsRounds && beat is not { IsQuiet: true } && _checks is not null)
+                Update(voter.Position);
             if (beat is { IsQuiet: true, Position.Term: var term } && (peer, term) == _reliedOn
                 && !voter.Gate.IsSuspended)
             {
@@ -119,8 +122,9 @@ internal sealed class IdleQuorum(Voter voter, QuorumOptions options, QuorumEnvir
             && beat.Position.Term == current.Term;
         if (!Timer.IsSuspended)
         {
+            // A leader that was forgotten has resigned or died, and a restart would cancel the election.
             _reliedOn = current;
-            return isLeaderQuiet && _detector.IsIdle ? Step.Rely : Step.None;
+            return isLeaderQuiet && _detector.IsIdle && Timer.SinceLeaderHeard < Timer.Timeout ? Step.Rely : Step.None;
         }
 
         // A restart of DotNext's timer would lose the silence so far, so it waits for one of DotNext's heartbeats.

@@ -99,6 +99,13 @@ internal sealed class ElectionTimer(
     /// <summary>Makes this node a follower that is <see cref="IsSuspended"/> until the next restart.</summary>
     public Task SuspendAsync() => RestartAsync(Restart.Suspended, CancellationToken.None);
 
+    /// <summary>Call when the node stops being a follower, which discards its timer.</summary>
+    public void EndSuspension()
+    {
+        lock (_gate)
+            _isSuspended = _isRelying = false;
+    }
+
     /// <summary>Brings the timeout into its range. One caller at a time, as for <see cref="PauseAsync"/>.</summary>
     public async Task AdjustAsync(CancellationToken cancellation)
     {
@@ -118,8 +125,7 @@ internal sealed class ElectionTimer(
         if (pauses)
         {
             await cluster.EnableStandbyModeAsync(cancellation);
-            lock (_gate)
-                _isSuspended = _isRelying = false;
+            EndSuspension();
         }
         else if (_isPaused)
         {

@@ -8,9 +8,17 @@ namespace Broker.MetadataQuorum;
 /// message. At most one round is in flight; requests during a round are served by the next.
 /// </summary>
 /// <param name="interval">The heartbeat interval, or null while no heartbeats are needed.</param>
-internal sealed class LeaderRounds(RaftCluster cluster, Func<TimeSpan?> interval, QuorumEnvironment environment)
+/// <param name="timeout">A round that takes longer is overdue.</param>
+internal sealed class LeaderRounds(
+    RaftCluster cluster, Func<TimeSpan?> interval, TimeSpan timeout, QuorumEnvironment environment)
 {
     private readonly SemaphoreSlim _requests = new(0);
+
+    /// <summary>The timestamp of the first request since the last completed round, or 0.</summary>
+    private long _awaitedSince;
+
+    public bool IsOverdue =>
+        Volatile.Read(ref _awaitedSince) is not 0 and var since && environment.Time.GetElapsedTime(since) > timeout;
 
     /// <summary>Starts a round at once. Also call it when heartbeats become necessary.</summary>
     public void Request() => _requests.Release();
@@ -29,7 +37,11 @@ internal sealed class LeaderRounds(RaftCluster cluster, Func<TimeSpan?> interval
                 }
 
                 began = environment.Time.GetTimestamp();
-                await ReplicateAsync(stopping);
+
+                // DotNext can miss a waiter that arrives as a round ends, and only a further round releases it.
+                using var expiry = new CancellationTokenSource(timeout, environment.Ticks);
+                using var either = CancellationTokenSource.CreateLinkedTokenSource(expiry.Token, stopping);
+                await ReplicateAsync(either.Token);
             }
         }
         catch (OperationCanceledException) when (stopping.IsCancellationRequested)
@@ -42,12 +54,21 @@ internal sealed class LeaderRounds(RaftCluster cluster, Func<TimeSpan?> interval
         }
     }
 
+    /// <summary>Runs one round.</summary>
+    /// <exception cref="NotLeaderException">This voter no longer leads.</exception>
+    public async Task ForceAsync(CancellationToken cancellation)
+    {
+        Interlocked.CompareExchange(ref _awaitedSince, environment.Time.GetTimestamp(), 0);
+        await cluster.ForceReplicationAsync(cancellation);
+        Volatile.Write(ref _awaitedSince, 0);
+    }
+
     /// <summary>Runs one round, unless this voter no longer leads.</summary>
     public async Task ReplicateAsync(CancellationToken cancellation)
     {
         try
         {
-            await cluster.ForceReplicationAsync(cancellation);
+            await ForceAsync(cancellation);
         }
         catch (Exception e) when (e is NotLeaderException or ObjectDisposedException or OperationCanceledException)
         {

@@ -73,7 +73,7 @@ internal sealed class Voter : IAsyncDisposable
         };
         _cluster.LeaderChanged += OnLeaderChanged;
         _cluster.ReplicationCompleted += OnHeartbeat;
-        _rounds = new LeaderRounds(_cluster, HeartbeatInterval, environment);
+        _rounds = new LeaderRounds(_cluster, HeartbeatInterval, options.ShortestElectionTimeout / 2, environment);
         Timer = new ElectionTimer(
             _cluster,
             () => ElectionTimeouts.Of(
@@ -124,8 +124,8 @@ internal sealed class Voter : IAsyncDisposable
         Roll.Voters.SetEquals(_cluster.Members.Select(member => VoterAddress.Read(member.EndPoint)));
 
     // A leader whose engine is stuck must not keep its followers from replacing it.
-    private bool HasRecentRound =>
-        Timer.SinceLeaderHeard < EngineOptions.IdleInterval(_options) + _options.ShortestElectionTimeout;
+    private bool HasRecentRound => !_rounds.IsOverdue
+        && Timer.SinceLeaderHeard < EngineOptions.IdleInterval(_options) + _options.ShortestElectionTimeout;
 
     public static string VotersPath(QuorumOptions options) => Path.Combine(options.Directory, "voters");
 
@@ -232,7 +232,7 @@ internal sealed class Voter : IAsyncDisposable
         try
         {
             long last = ((IAuditTrail)_log).LastEntryIndex;
-            await _cluster.ForceReplicationAsync(cancellation);
+            await _rounds.ForceAsync(cancellation);
             await _log.WaitForApplyAsync(last, cancellation);
             return _feed.Image.Index;
         }
@@ -452,6 +452,7 @@ internal sealed class Voter : IAsyncDisposable
 
     private void OnCampaigning(Action writeVote)
     {
+        Timer.EndSuspension();
         Timer.RestoreTimeout();
         _ = Interlocked.Exchange(ref _nextCampaign, new CancellationTokenSource()).CancelAsync();
         Timer.Vote(writeVote);

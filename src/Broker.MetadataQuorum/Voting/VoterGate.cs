@@ -13,21 +13,15 @@ internal sealed class VoterGate(ImageFeed feed)
     private readonly Lock _gate = new();
     private volatile CancellationTokenSource _suspended = new();
     private (MetadataLeadership Leadership, CancellationToken Ended) _latest = (MetadataLeadership.None, default);
+    private volatile bool _knowsLeader;
 
     /// <summary>Cancelled by the current or the next suspension.</summary>
     public CancellationToken Suspended => _suspended.Token;
 
     public bool IsSuspended => _suspended.IsCancellationRequested;
 
-    /// <summary>This voter leads, or receives the leader's heartbeats.</summary>
-    public bool HearsLeader
-    {
-        get
-        {
-            lock (_gate)
-                return !IsSuspended && _latest.Leadership.Leader != BrokerId.None;
-        }
-    }
+    /// <summary>This voter leads, or hears the leader. Does not take the lock, which waits for the feed.</summary>
+    public bool HearsLeader => !IsSuspended && _knowsLeader;
 
     public void ThrowIfSuspended()
     {
@@ -53,7 +47,7 @@ internal sealed class VoterGate(ImageFeed feed)
 
             // Still hearing no leader must not replace one that another broker has reported meanwhile.
             bool isNews = leadership.Leader != BrokerId.None || HearsLeader;
-            _latest = (leadership, ended);
+            (_latest, _knowsLeader) = ((leadership, ended), leadership.Leader != BrokerId.None);
             if (isNews && !IsSuspended)
                 feed.Lead(leadership, ended);
         }

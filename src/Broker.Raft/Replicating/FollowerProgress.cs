@@ -259,6 +259,7 @@ internal sealed class FollowerProgress
     /// </summary>
     public void Reset()
     {
+        Doubt();
         LogIndex next = After(Match);
         Match = LogIndex.Zero;
         _received = LogIndex.Zero;

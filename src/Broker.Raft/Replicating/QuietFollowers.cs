@@ -48,7 +48,9 @@ internal sealed class QuietFollowers(RaftCore core, Followers followers, ReadRou
         {
             bool isSilent = core.Now - follower.HeardAt > core.Options.ElectionTicks || core.IsGone(follower.Peer);
             follower.IsOffline = !follower.IsQuiet && isSilent && core.IsOffline(follower.Peer);
-            if (follower is { IsQuiet: false, OfferRound: 0 } && IsCaughtUp(follower))
+            if (follower.IsOffline)
+                follower.Doubt();
+            else if (follower is { IsQuiet: false, OfferRound: 0 } && IsCaughtUp(follower))
                 Notify(follower);
             isAnyActive |= !follower.IsQuiet && !follower.IsOffline;
             isAnyOffline |= follower.IsOffline;

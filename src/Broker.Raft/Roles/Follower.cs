@@ -175,11 +175,18 @@ internal sealed class Follower : RoleState
         return _relies;
     }
 
-    /// <summary>A leader that requests votes has stepped down, or has lost its state.</summary>
-    public override void PreVoteRequested(in RaftMessage request)
+    /// <summary>
+    /// A leader that requests votes has stepped down, or has lost its state. One that another replica is replacing must
+    /// learn of the new term, which only the response to a heartbeat shows it.
+    /// </summary>
+    public override void Receiving(in RaftMessage message)
     {
-        if (request.From == _leader)
+        if (message.Kind == MessageKind.PreVote
+            ? message.From == _leader
+            : message.From != _leader && message.Term > Core.CurrentTerm)
+        {
             Interrupt();
+        }
     }
 
     public override void Interrupt()

@@ -52,8 +52,10 @@ internal sealed partial class Leader
             if (ticks < Core.Options.ElectionTicks)
                 continue;
 
+            // The replica may respond although its broker withholds heartbeats, because another loop has stalled.
             follower.Doubt();
             follower.Backdate(Core.Now - ticks);
+            SendHeartbeat(follower);
         }
     }
 

@@ -8,7 +8,7 @@ namespace Broker.Replication;
 /// connection for large appends, so that other groups do not wait behind them. To keep their order, the route changes
 /// only once the earlier appends are acknowledged. OWNER only.
 /// </summary>
-internal sealed class AppendRoute(BrokerId peer, RaftCore core, PeerOutbox outbox, ReplicaHostOptions options)
+internal sealed class AppendRoute(BrokerId peer, RaftCore core, OwnerLoop loop, ReplicaHostOptions options)
 {
     /// <summary>A change costs a round trip, so a group returns only after this long without a large append.</summary>
     private static readonly TimeSpan ReturnDelay = TimeSpan.FromSeconds(1);
@@ -31,8 +31,8 @@ internal sealed class AppendRoute(BrokerId peer, RaftCore core, PeerOutbox outbo
     public bool Admit(bool isLarge)
     {
         if (isLarge)
-            _largeUntil = core.Now + options.InTicks(ReturnDelay);
-        PeerChannel? wanted = outbox.OpenAppends(peer, areLarge: core.Now < _largeUntil);
+            _largeUntil = loop.Now + options.InTicks(ReturnDelay);
+        PeerChannel? wanted = loop.Outbox.OpenAppends(peer, areLarge: loop.Now < _largeUntil);
         if (wanted != Channel)
         {
             if (MustWait())
@@ -48,7 +48,7 @@ internal sealed class AppendRoute(BrokerId peer, RaftCore core, PeerOutbox outbo
     public bool Send(PeerFrame frame)
     {
         if (Channel is not { } channel)
-            return outbox.Mesh.Send(peer, frame, PeerLane.Main);
+            return loop.Outbox.Mesh.Send(peer, frame, PeerLane.Main);
         if (!channel.TrySend(frame, isData: true))
             return false;
         _lastFrame = channel.EntryFrames;

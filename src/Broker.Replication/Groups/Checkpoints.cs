@@ -37,6 +37,8 @@ internal sealed class Checkpoints(GroupOwner owner, ReplicaHostOptions options)
         if (!HasDeadline)
             _deadline = owner.Loop.Now + options.InTicks(options.CheckpointInterval);
         _bytes += bytes;
+        if (_bytes >= options.CheckpointBytes)
+            _deadline = Math.Min(_deadline, owner.Loop.Now + options.InTicks(options.ShortestCheckpointInterval));
     }
 
     public void Tick(RaftCore core)

@@ -38,7 +38,7 @@ internal sealed class EntrySender(GroupContext context, GroupOwner owner)
         bool isLarge = bytes > context.Options.LargeAppendBytes;
         AppendRoute? route = RouteTo(peer);
         if (route is null && (isLarge || context.Mesh.SpreadsSmallAppends(peer)))
-            _routes = [.. _routes, route = new AppendRoute(peer, owner.Core, owner.Loop.Outbox, context.Options)];
+            _routes = [.. _routes, route = new AppendRoute(peer, owner.Core, owner.Loop, context.Options)];
         return route?.Admit(isLarge) ?? true;
     }
 

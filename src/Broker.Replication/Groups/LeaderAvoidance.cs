@@ -19,7 +19,6 @@ internal sealed class LeaderAvoidance(
 
     private int _attempts;
     private long _nextAttempt;
-    private BrokerId _lastTarget = BrokerId.None;
 
     /// <summary>A slow leader that is elected again may be the only candidate, so it is replaced only once.</summary>
     private bool _hasReplaced;
@@ -84,8 +83,7 @@ internal sealed class LeaderAvoidance(
         }
 
         // Writes pause during a transfer, so attempts become rarer if no follower accepts.
-        _lastTarget = successors.BestOf(candidates.Where(peer => _attempts == 0 || peer != _lastTarget)) ?? _lastTarget;
-        core.TransferLeadership(_lastTarget);
+        core.TransferLeadership(successors.NextOf(candidates));
         _nextAttempt = core.Now + (ElectionTicks << Math.Min(_attempts++, MaxBackoffShift));
     }
 

@@ -11,14 +11,26 @@ namespace Broker.Replication;
 internal sealed class Successors(
     PartitionId id, RaftCore core, GroupContext context, GroupDiskSpace room, InSyncReplicas inSync, GroupLog log)
 {
+    private (Term Term, BrokerId Target) _lastAttempt;
+
     /// <summary>
     /// The target of a leadership transfer, or none. A requested target must be able to lead at once, because appends
     /// pause until the transfer ends.
     /// </summary>
     public BrokerId ForTransfer(BrokerId? requested) => requested is { } named
         ? (ObstaclesOf(named) == default ? named : BrokerId.None)
-        : BestOf(inSync.Brokers.Where(peer => peer != core.Self && core.Configuration.Voters.Contains(peer)))
-            ?? BrokerId.None;
+        : NextOf([.. inSync.Brokers.Where(peer => peer != core.Self && core.Configuration.Voters.Contains(peer))]);
+
+    /// <summary>The best of the followers, other than one that has just failed to take over; or none.</summary>
+    public BrokerId NextOf(BrokerId[] followers)
+    {
+        BrokerId failed = followers.Length > 1 && _lastAttempt.Term == core.CurrentTerm
+            ? _lastAttempt.Target
+            : BrokerId.None;
+        BrokerId target = BestOf(followers.Where(peer => peer != failed)) ?? BrokerId.None;
+        _lastAttempt = (core.CurrentTerm, target);
+        return target;
+    }
 
     /// <summary>The voters that respond and are not avoided. A full one only if this replica is full too.</summary>
     public BrokerId[] Responsive() =>

@@ -7,7 +7,10 @@ public sealed record ReplicaHostOptions
 {
     public static readonly ReplicaHostOptions Default = new();
 
-    /// <summary>Raft's timeouts in ticks, and the limits on entries in flight to one follower.</summary>
+    /// <summary>
+    /// Raft's timeouts in ticks, and the limits on entries in flight to one follower. A group hibernates as soon as it
+    /// has caught up, unless <see cref="RaftOptions.SleepTicks"/> is 0.
+    /// </summary>
     public RaftOptions Raft { get; init; } = RaftOptions.Default;
 
     public TimeSpan Tick { get; init; } = TimeSpan.FromMilliseconds(50);

@@ -7,16 +7,23 @@ namespace Broker.Replication;
 /// that the link works in both directions, as the response to a Raft heartbeat does. Rounds are counted, not timed, so
 /// a stall of this broker does not make a peer seem deaf. Thread-safe.
 /// </summary>
-internal sealed class BeatRounds
+internal sealed class BeatRounds(TimeProvider time)
 {
+    /// <summary>After a stall, this broker may send a round before it reads the heartbeats that have waited.</summary>
+    private static readonly TimeSpan ReadDelay = TimeSpan.FromMilliseconds(20);
+
     private readonly Lock _gate = new();
     private readonly Dictionary<BrokerId, (uint Round, uint Echo)> _last = [];
     private uint _round;
+    private long _sentAt;
 
     public uint Next()
     {
         lock (_gate)
+        {
+            _sentAt = time.GetTimestamp();
             return ++_round;
+        }
     }
 
     /// <summary>The round of the peer's last heartbeat.</summary>
@@ -33,7 +40,8 @@ internal sealed class BeatRounds
         {
             bool isNew = echo != _last.GetValueOrDefault(peer).Echo;
             _last[peer] = (round, echo);
-            return _round == 0 || (!isNew && echo == _round) ? null : isNew;
+            bool isLatest = echo == _round || (echo + 1 == _round && time.GetElapsedTime(_sentAt) < ReadDelay);
+            return _round == 0 || (!isNew && isLatest) ? null : isNew;
         }
     }
 }

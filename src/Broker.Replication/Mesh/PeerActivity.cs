@@ -14,7 +14,6 @@ internal sealed class PeerActivity(TimeProvider time, IPeerConnection? connectio
     private long _lastFrame = time.GetTimestamp();
     private long _usualGapTicks = TimeSpan.TicksPerSecond;
     private int _unansweredPings;
-    private int _isEchoed;
 
     public TimeSpan Silence => time.GetElapsedTime(Volatile.Read(ref _lastFrame));
 
@@ -28,16 +27,12 @@ internal sealed class PeerActivity(TimeProvider time, IPeerConnection? connectio
     public bool HasTimedOut(TimeSpan pingInterval, TimeSpan limit) =>
         pingInterval * Interlocked.Increment(ref _unansweredPings) >= limit && Silence > limit;
 
-    /// <summary>Any thread. The peer has echoed a heartbeat that this connection carried, which is a pong.</summary>
-    public void Echoed()
+    /// <summary>Any thread. Ends the silence without a frame, because the connection is known to work.</summary>
+    public void Confirm()
     {
         Volatile.Write(ref _unansweredPings, 0);
         Volatile.Write(ref _lastFrame, time.GetTimestamp());
-        Volatile.Write(ref _isEchoed, 1);
     }
-
-    /// <summary>Whether <see cref="Echoed"/> was called since the last call.</summary>
-    public bool TakeEcho() => Interlocked.Exchange(ref _isEchoed, 0) != 0;
 
     public void Received()
     {

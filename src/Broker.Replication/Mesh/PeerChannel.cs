@@ -57,13 +57,23 @@ internal sealed class PeerChannel(
     /// <param name="isMain">Routes depend on the main connection, so it needs a sign of life in every interval.</param>
     public void KeepAlive(bool isMain)
     {
-        bool isWorking = isMain ? Activity.TakeEcho() : Silence < 1.5 * context.Options.PingInterval;
+        bool isWorking = Silence < (isMain ? 0.25 : 1.5) * context.Options.PingInterval;
 
         // Only a ping measures the round trip, and shows the peer that an otherwise idle connection is in use.
         if (!isWorking || (!_wasPinged && ++_skippedPings > 1))
             Ping();
         if (_wasPinged)
             (_wasPinged, _skippedPings) = (false, 0);
+    }
+
+    /// <summary>
+    /// The peer has echoed a heartbeat on its own connection. That replaces a pong, unless one is overdue, because it
+    /// proves only one direction of this connection.
+    /// </summary>
+    public void Echoed()
+    {
+        if (Pings.Delay < context.Options.PingInterval)
+            Activity.Confirm();
     }
 
     public void Ping()

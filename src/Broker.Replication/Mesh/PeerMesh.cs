@@ -14,7 +14,7 @@ public sealed class PeerMesh : IPeerSender, IPeerObserver, IAsyncDisposable
     private const int MaxBeatStatusBytes = 64;
 
     private readonly PeerMeshContext _context;
-    private readonly BeatRounds _beats = new();
+    private readonly BeatRounds _beats;
     private readonly PeerDirectory _directory;
     private readonly PeerAcceptor _acceptor;
     private readonly CallRelay _callRelay;
@@ -35,6 +35,7 @@ public sealed class PeerMesh : IPeerSender, IPeerObserver, IAsyncDisposable
     public PeerMesh(PeerIdentity self, PeerMeshOptions options, PeerMeshEnvironment environment)
     {
         _context = new PeerMeshContext(self, options, environment);
+        _beats = new BeatRounds(environment.Time);
         _directory = new PeerDirectory(HeardOf, SessionWith, _stopping.Token)
         {
             RunningAs = broker => broker == Self.Broker ? Self : CanCallDirectly(broker) ? SessionWith(broker) : null,
@@ -356,7 +357,7 @@ public sealed class PeerMesh : IPeerSender, IPeerObserver, IAsyncDisposable
 
         bool? isNew = _beats.Received(from.Broker, round, echo);
         if (isNew == true && Find(from.Broker)?.Main.Channel is { } outbound && outbound.Remote.Process == from.Process)
-            outbound.Activity.Echoed();
+            outbound.Echoed();
         return isNew != false;
     }
 

@@ -30,6 +30,10 @@ internal sealed class PeerEvents(Action<GroupOwner, ReplicaEvent> deliver, int m
         // The leaders of a broker that may be isolated must not be slow to step down.
         bool isUrgent = groups.Count <= maxWoken || !hearsAnyPeer || _events.Count >= MaxEvents
             || (IsLoss(item) && _events.Exists(earlier => IsLoss(earlier) && earlier.Peer != item.Peer));
+
+        // Elections do not wait for the groups that are probing a returning peer.
+        if (IsLoss(item) && _events is [.., { Kind: ReplicaEventKind.PeerReturned }])
+            _woken.Clear();
         _events.Add(item);
         foreach (GroupOwner group in groups)
         {

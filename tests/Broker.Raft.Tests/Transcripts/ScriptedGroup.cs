@@ -72,6 +72,9 @@ internal sealed class ScriptedGroup
             ["busy", var ids] => () => Each(ids, node => SetBusy(node, true)),
             ["idle", var ids] => () => Each(ids, node => SetBusy(node, false)),
             ["quarantine", var ids] => () => Each(ids, node => node.Core.Quarantine()),
+            ["replace", "leader", "by", var ids] => () => Each(ids, node => node.Core.ReplaceLeader()),
+            ["broker", var id, "overdue", "at", var ids] =>
+                () => Each(ids, node => _silence[(node, new(Number(id)))] = RaftOptions.Default.ElectionTicks),
             ["close", var ids] => () => Close(ids),
             _ => throw new FormatException($"Unknown command: {string.Join(' ', command)}"),
         };

@@ -43,6 +43,9 @@ internal sealed class BrokerLifecycle(
     /// <summary>Completes when this process's first registration is accepted.</summary>
     public Task Registered => _registered.Task;
 
+    // The shared tick can double an interval, which a short session timeout does not allow.
+    private TimeProvider HeartbeatClock => timings.Session >= 6 * timings.Heartbeat ? SharedTick.Of(time) : time;
+
     public async Task RunAsync(CancellationToken cancellation)
     {
         bool known = false;
@@ -129,6 +132,6 @@ internal sealed class BrokerLifecycle(
             await Task.Delay(left, time, cancellation);
         await (reporter.HasUnsaid
             ? reporter.Due.UntilAsync(() => reporter.IsUrgent, timings.Tick, time, cancellation)
-            : reporter.Due.UntilAsync(() => reporter.HasUnsaid, timings.Heartbeat, SharedTick.Of(time), cancellation));
+            : reporter.Due.UntilAsync(() => reporter.HasUnsaid, timings.Heartbeat, HeartbeatClock, cancellation));
     }
 }

@@ -104,6 +104,20 @@ public sealed class HibernationFaultTests
         }
     }
 
+    [Fact]
+    public void A_drain_tries_another_follower_if_the_preferred_one_does_not_campaign()
+    {
+        using Scenario scenario = Asleep();
+        ReplicaSeat leader = scenario.Leader!;
+        ReplicaSeat preferred = scenario.Followers.First();
+        leader.Host!.ChoosePartitionSuccessors = () => (_, _) => preferred.Id;
+        preferred.Host!.AvoidLeaders(new HashSet<BrokerId> { preferred.Id });
+
+        scenario.World.Queue.After(1, leader.Life, "drain", () => _ = leader.Host.DrainAsync(default));
+
+        scenario.Until(() => scenario.Leader is { } next && next != leader && next != preferred);
+    }
+
     // In some seeds, groups never hibernate.
     private static Scenario Asleep()
     {
