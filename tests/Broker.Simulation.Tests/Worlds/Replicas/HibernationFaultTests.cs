@@ -1,4 +1,5 @@
 using Broker.Model;
+using Broker.Replication;
 using Broker.Simulation.Worlds.Replicas;
 using Xunit;
 
@@ -69,14 +70,19 @@ public sealed class HibernationFaultTests
     {
         using Scenario scenario = Asleep();
         ReplicaSeat leader = scenario.Leader!;
-        long before = leader.Host!.WrittenBytes;
-        while (leader.Host.WrittenBytes - before < 80 << 10)
+        Replica replica = leader.Find(scenario.Group)!;
+        (long bytes, LogIndex first) = (leader.Host!.WrittenBytes, replica.CommitIndex + 1);
+        while (leader.Host.WrittenBytes - bytes < 80 << 10)
+        {
             scenario.Store(100);
-        LogIndex end = leader.Find(scenario.Group)!.CommitIndex;
-        scenario.Until(() => leader.IsAsleep(scenario.Group));
-        Assert.False(leader.Find(scenario.Group)!.Log.IsCheckpointed(end));
+            scenario.Until(() => replica.IsAsleep);
 
-        scenario.Until(() => leader.Find(scenario.Group)!.Log.IsCheckpointed(end), TimeSpan.FromSeconds(30));
+            // The time that the group is awake also makes a checkpoint due.
+            if (replica.Log.IsCheckpointed(first))
+                (bytes, first) = (leader.Host.WrittenBytes, replica.CommitIndex + 1);
+        }
+
+        scenario.Until(() => replica.Log.IsCheckpointed(replica.CommitIndex), TimeSpan.FromSeconds(30));
     }
 
     [Theory]
