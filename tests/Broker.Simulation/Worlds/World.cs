@@ -83,7 +83,7 @@ public abstract class World
     {
         OwnerLoops = (Options.HasLargeHosts ? 3 : 1) + Queue.Random.Next(2),
         MaxRecoveringGroups = Options.HasNemesis && Seed % 13 is >= 3 and <= 7
-            ? 4
+            ? 1 + (Seed % 2)
             : ReplicaHostOptions.Default.MaxRecoveringGroups,
         DiskLoops = 1 + Queue.Random.Next(2),
         BulkWriteBytes = Seed % 3 == 0 ? 200 + (Seed * 37L % 4000) : ReplicaHostOptions.Default.BulkWriteBytes,
