@@ -122,6 +122,8 @@ def deploy(rig: Rig, executable: str, kind: str, workloads: list[str]) -> Iterat
     with contextlib.ExitStack() as stack:
         folder = Path(stack.enter_context(tempfile.TemporaryDirectory(dir=rig.folder)))
         overrides = {"group.initial.rebalance.delay.ms": 0} | ({"http.api.enable": True} if "http" in workloads else {})
+        if kind == "detection":
+            overrides["leader.rebalance.delay.ms"] = 1000
         cluster = Cluster.configure(folder, 3, fresh_ports=True, overrides=overrides)
         cluster.launcher = [*rig.launcher, executable]
         configs = [broker.config for broker in cluster.brokers.values()]

@@ -9,7 +9,10 @@ UNITS = {
     "worst_gap_ms": "ms worst", "sdk_gap_ms": "ms median (SDK)", "sdk_worst_gap_ms": "ms worst (SDK)",
     "sdk_spread": "× worst to median (SDK)", "replicas": "replicas", "idle_percent": "% CPU idle",
     "degraded_percent": "% CPU with a broker down", "steal_percent": "% steal",
-    "cpu_ms": "ms CPU/s", "wake_ups": "wake-ups/s",
+    "cpu_ms": "ms CPU/s", "wake_ups": "wake-ups/s", "asleep_cpu_ms": "ms CPU/s asleep",
+    "kill_ms": "ms after a kill", "kill_metadata_ms": "ms after a kill (metadata)",
+    "silent_ms": "ms after silence", "silent_metadata_ms": "ms after silence (metadata)",
+    "cut_off_ms": "ms cut off", "cut_off_metadata_ms": "ms cut off (metadata)",
 }
 SYSTEMS = {"current": "Broker", "baseline": "baseline", "stream": "RabbitMQ stream", "quorum": "RabbitMQ quorum queue",
            "kafka": "Kafka"}
@@ -97,6 +100,9 @@ ROWS = [
     *rows("start", seconds=None, mib=None, file_mb=None),
     *rows("failover", kills=None, gap_ms=None, worst_gap_ms=None, sdk_gap_ms=None, sdk_worst_gap_ms=None),
     *rows("failover", None, sdk_spread=3),
+    *rows("between-writes", cpu_ms=None, asleep_cpu_ms=None),
+    *rows("detection", kill_ms=1, kill_metadata_ms=1, silent_ms=1, silent_metadata_ms=1, cut_off_ms=1,
+          cut_off_metadata_ms=1),
     *rows("restart", seconds=1, replicas=None, mib=None, idle_percent=None, degraded_percent=None),
 ]
 

@@ -18,6 +18,7 @@ from .clients import UNBATCHED, Clients
 from .consumers import group_members, join_groups
 from .deployment import Deployment
 from .failover import failover
+from .hibernation import between_writes, detection
 from .production import production
 from .rig import RECORD_BYTES, Figures, child
 from .usage import CpuMeter, idle, largest_resident_mib
@@ -309,8 +310,11 @@ CLUSTERS: dict[str, dict[str, Workload]] = {
     "listeners": {"idle-clients": idle_clients},
     "amqp": {"amqp": amqp_queue},
     "failover": {"failover": failover},
+    "between-writes": {"between-writes": between_writes},
+    "detection": {"detection": detection},
     "restart": {"restart": restart},
 }
 WORKLOADS = [name for workloads in CLUSTERS.values() for name in workloads]
-WITHOUT_WARM_UP = {"start", "cold", "idle", "idle-clients", "production", "amqp", "failover", "restart"}
-FIRST_ROUND_ONLY = {"failover", "restart"}
+WITHOUT_WARM_UP = {"start", "cold", "idle", "idle-clients", "production", "amqp", "failover", "between-writes",
+                   "detection", "restart"}
+FIRST_ROUND_ONLY = {"failover", "detection", "restart"}

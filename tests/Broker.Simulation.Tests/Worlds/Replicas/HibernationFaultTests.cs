@@ -8,6 +8,8 @@ namespace Broker.Simulation.Tests.Worlds.Replicas;
 /// <summary>The parts of hibernation that the Raft core leaves to its owner. Times are simulated.</summary>
 public sealed class HibernationFaultTests
 {
+    public static TheoryData<int> Delays => [.. Enumerable.Range(0, 12).Select(step => 25 * step)];
+
     [Fact]
     public void A_write_to_a_hibernating_group_costs_three_messages_for_each_follower()
     {
@@ -40,6 +42,8 @@ public sealed class HibernationFaultTests
                 scenario.World.Network.Cut(follower.Id, leader.Id);
         }
 
+        // A successor's messages would depose the leader too.
+        scenario.World.Network.Cut(scenario.Followers.First().Id, scenario.Followers.Last().Id);
         scenario.For(400);
         scenario.Propose(1, leader);
         scenario.For(450);
@@ -48,16 +52,19 @@ public sealed class HibernationFaultTests
         scenario.EndsWell();
     }
 
-    [Fact]
-    public void A_follower_reports_its_free_disk_space_before_it_hibernates()
+    // The followers' last responses must precede their recovery, and the leader's notice follow it.
+    [Theory]
+    [MemberData(nameof(Delays))]
+    public void A_follower_reports_its_free_disk_space_before_it_hibernates(int delayMs)
     {
-        using Scenario scenario = Asleep();
+        using Scenario scenario = Asleep(firstSeed: 1 + delayMs);
         foreach (ReplicaSeat seat in scenario.Seats)
             seat.Disk.Capacity = seat.Disk.UsedBytes + 200;
         scenario.For(5000);
         scenario.Leader!.Kill();
         scenario.Until(() => scenario.LeaderStatus is { IsLeaderReady: true }, TimeSpan.FromSeconds(30));
         Assert.True(scenario.Leader!.Find(scenario.Group)!.HasFullMember);
+        scenario.For(delayMs);
 
         foreach (ReplicaSeat seat in scenario.Seats)
             seat.Disk.Capacity = long.MaxValue;
@@ -125,11 +132,15 @@ public sealed class HibernationFaultTests
     }
 
     // In some seeds, groups never hibernate.
-    private static Scenario Asleep()
+    private static Scenario Asleep(int firstSeed = 1)
     {
-        for (int seed = 1; ; seed++)
+        for (int seed = firstSeed; ; seed++)
         {
-            var scenario = new Scenario(seed);
+            var scenario = new Scenario(seed, configure: world => world.HostOptions = world.HostOptions with
+            {
+                CheckpointBytes = ReplicaHostOptions.Default.CheckpointBytes,
+                CheckpointInterval = TimeSpan.FromSeconds(20),
+            });
             if (scenario.World.HostOptions.Raft.SleepTicks > 0)
             {
                 scenario.Store(20);
