@@ -9,8 +9,8 @@ public sealed record QuorumEnvironment(
 {
     private readonly TaskCompletionSource<Exception> _failed = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    /// <summary>For periodic work. Default: the shared tick of <see cref="Time"/>.</summary>
-    public TimeProvider Ticks { get => field ?? SharedTick.Of(Time); init; }
+    /// <summary>For periodic work, which needs no exact timer. Default: <see cref="Time"/>.</summary>
+    public TimeProvider Ticks { get => field ?? Time; init; }
 
     /// <summary>Resumes an await on the thread that sees the event of a stream or a tick.</summary>
     public SynchronizationContext? NetworkContext { get; init; }
@@ -19,7 +19,7 @@ public sealed record QuorumEnvironment(
 
     internal Task<Exception> Failed => _failed.Task;
 
-    /// <summary>Starts an async method or a timer that never blocks, and so needs no hand-off to the thread pool.</summary>
+    /// <summary>Starts an async method or a timer that never blocks, and so needs no pool thread.</summary>
     internal T StartOnNetwork<T>(Func<T> start)
     {
         SynchronizationContext? outer = SynchronizationContext.Current;

@@ -27,6 +27,8 @@ public sealed class PeerMesh : IPeerSender, IPeerObserver, IAsyncDisposable
     private volatile PeerLinks[] _links = [];
     private volatile IPeerObserver[] _observers = [];
     private IPeerListener? _listener;
+    private volatile Func<Span<byte>, int>? _writeStatus;
+    private volatile Action<BrokerId, ReadOnlySpan<byte>>? _statusReceived;
     private ITimer? _pings;
     private Task _accepting = Task.CompletedTask;
     private int _senders;
@@ -61,13 +63,6 @@ public sealed class PeerMesh : IPeerSender, IPeerObserver, IAsyncDisposable
 
     /// <summary>The bytes of all frames so far.</summary>
     public (long Sent, long Received) Traffic => _context.Metrics.Traffic;
-
-    /// <summary>What the broker heartbeats carry besides their own fields.</summary>
-    public IBeatStatus? BeatStatus
-    {
-        get => Volatile.Read(ref field);
-        set => Volatile.Write(ref field, value);
-    }
 
     internal PeerMeshContext Context => _context;
 
@@ -108,6 +103,12 @@ public sealed class PeerMesh : IPeerSender, IPeerObserver, IAsyncDisposable
     /// <summary>Accepts connections of the metadata lane from now on. The receiver disposes the stream.</summary>
     public void AcceptStreams(Action<PeerIdentity, Stream> taker) =>
         _directory.Streams = (peer, stream) => taker(peer, Track(peer.Broker, stream));
+
+    /// <summary>Adds a status to the broker heartbeats. Both callbacks must be thread-safe, and not block.</summary>
+    /// <param name="write">Called for each round of heartbeats. Returns how many of the 64 bytes it wrote.</param>
+    /// <param name="received">Gets a peer's status, which is empty if it has none or runs an older release.</param>
+    public void CarryStatus(Func<Span<byte>, int> write, Action<BrokerId, ReadOnlySpan<byte>> received) =>
+        (_writeStatus, _statusReceived) = (write, received);
 
     /// <summary>Reports this broker's and the peer's cluster id at every handshake. Call before starting.</summary>
     public void ObserveClusters(Action<ClusterId, ClusterId> observer) => _context.ClusterObserver = observer;
@@ -339,7 +340,7 @@ public sealed class PeerMesh : IPeerSender, IPeerObserver, IAsyncDisposable
     internal void SendBeats(TimeSpan backoff)
     {
         Span<byte> status = stackalloc byte[MaxBeatStatusBytes];
-        status = status[..(BeatStatus?.Write(status) ?? 0)];
+        status = status[..(_writeStatus?.Invoke(status) ?? 0)];
         uint round = _beats.Next();
         foreach (PeerLinks links in _links)
         {
@@ -351,7 +352,7 @@ public sealed class PeerMesh : IPeerSender, IPeerObserver, IAsyncDisposable
     /// <summary>Takes a peer's heartbeat. Returns false if that peer no longer receives this broker's.</summary>
     internal bool BeatReceived(PeerIdentity from, ReadOnlySpan<byte> header)
     {
-        BeatStatus?.Received(from.Broker, BeatCodec.ReadStatus(header));
+        _statusReceived?.Invoke(from.Broker, BeatCodec.ReadStatus(header));
         if (BeatCodec.ReadRounds(header) is not (uint round, uint echo))
             return true;
 

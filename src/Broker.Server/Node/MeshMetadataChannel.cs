@@ -44,13 +44,6 @@ internal sealed class MeshMetadataChannel(PeerMesh mesh, PeerRoutes book) : IMet
         _log = service as IMetadataLog;
         mesh.Serve(Call, service.AnswerAsync);
         mesh.AcceptStreams((peer, stream) => service.Accept(peer.Broker, stream));
-        mesh.BeatStatus = new QuorumStatus(service);
-    }
-
-    private sealed class QuorumStatus(IMetadataPeerService service) : IBeatStatus
-    {
-        public int Write(Span<byte> into) => service.WriteHeartbeat(into);
-
-        public void Received(BrokerId peer, ReadOnlySpan<byte> status) => service.HeartbeatReceived(peer, status);
+        mesh.CarryStatus(service.WriteHeartbeat, service.HeartbeatReceived);
     }
 }

@@ -1,0 +1,8 @@
+namespace Broker.Storage;
+
+/// <summary>A clock whose periodic timers can share one wake-up (docs/decisions/0127).</summary>
+internal interface ISharedTick
+{
+    /// <summary>For periodic work, which needs no exact timer.</summary>
+    TimeProvider Ticks { get; }
+}
