@@ -116,7 +116,7 @@ public sealed class UpgradeTests
         }
     }
 
-    private static async Task<string> ExecutableOfAsync(string release)
+    internal static async Task<string> ExecutableOfAsync(string release)
     {
         string script = Path.Combine(Tree.Scripts, "previous-release");
         string tree = (await ChildProcess.RunAsync(script, [release], "", BuildLimit)).Trim();
