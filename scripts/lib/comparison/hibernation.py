@@ -6,6 +6,7 @@ import statistics
 import time
 import urllib.request
 from collections.abc import Callable
+from pathlib import Path
 
 from brokers import Process, wait_for
 
@@ -14,11 +15,14 @@ from .deployment import Deployment
 from .rig import Figures, child
 from .usage import CpuMeter
 
-PARTITIONS, FAULTS = 12, 7
+PARTITIONS, FAULTS = 12, 5
 # Long enough for the metadata quorum to become idle.
 CALM_SECONDS = 2
 # A shorter pause would count as a stall, and lengthen the next election timeouts.
 OUTAGE_SECONDS = 3.2
+# For a partition, and for the metadata quorum. Metrics would be too coarse, because a scrape is cached.
+ELECTED = ": elected leader in term", "Elected metadata leader in term"
+DEPOSED = ": lost leadership in term", "Lost the metadata leadership"
 HTTP = urllib.request.build_opener(urllib.request.ProxyHandler({}))
 
 
@@ -30,7 +34,7 @@ def between_writes(brokers: Deployment) -> Figures:
         return 1e3 * meter.seconds / seconds
 
     def after_writes() -> float:
-        brokers.load("produce", topic, "-n 1000 -s 10 --spread")
+        brokers.load("produce", topic, "-n 1000 -s 24 --spread")
         time.sleep(0.2)
         return cpu_ms(1)
 
@@ -51,18 +55,22 @@ def leaderships(broker: Process) -> tuple[int, int]:
     return gauge("broker_replication_leaders"), gauge("broker_metadata_leader")
 
 
-def milliseconds_until(brokers: list[Process], wanted: tuple[int, int], started: float) -> list[float]:
-    """Until these brokers together have the wanted leaderships of each kind."""
+def time_fault(inject: Callable[[], None], watched: list[Process], messages: tuple[str, str],
+               counts: tuple[int, int]) -> list[float]:
+    """The milliseconds until these brokers together have logged each message that often."""
+    starts = {Path(broker.log_file): Path(broker.log_file).stat().st_size for broker in watched}
     times: dict[int, float] = {}
 
-    def are_reached() -> bool:
-        counts = [leaderships(broker) for broker in brokers]
-        for kind in 0, 1:
-            if sum(each[kind] for each in counts) == wanted[kind]:
+    def are_logged() -> bool:
+        logged = b"".join(file.read_bytes()[start:] for file, start in starts.items()).decode(errors="replace")
+        for kind, message in enumerate(messages):
+            if logged.count(message) >= counts[kind]:
                 times.setdefault(kind, 1e3 * (time.monotonic() - started))
-        return len(times) == 2
+        return len(times) == len(messages)
 
-    wait_for("the leaderships to move", 30, are_reached, 0.01)
+    started = time.monotonic()
+    inject()
+    wait_for("the leaderships to move", 30, are_logged, 0.005)
     return [times[0], times[1]]
 
 
@@ -80,19 +88,19 @@ def detection(brokers: Deployment) -> Figures:
         return times
 
     def kill(victim: Process, others: list[Process]) -> list[float]:
-        started = time.monotonic()
-        victim.kill()
-        times = milliseconds_until(others, (PARTITIONS, 1), started)
+        times = time_fault(victim.kill, others, ELECTED, leaderships(victim))
         victim.start()
         return times
 
-    def freeze(frozen: list[Process], watched: list[Process], wanted: tuple[int, int]) -> list[float]:
-        started = time.monotonic()
-        for broker in frozen:
-            broker.pause()
+    def freeze(frozen: list[Process], watched: list[Process], messages: tuple[str, str],
+               counts: tuple[int, int]) -> list[float]:
+        def pause() -> None:
+            for broker in frozen:
+                broker.pause()
+
         try:
-            times = milliseconds_until(watched, wanted, started)
-            time.sleep(max(0, started + OUTAGE_SECONDS - time.monotonic()))
+            times = time_fault(pause, watched, messages, counts)
+            time.sleep(max(0, OUTAGE_SECONDS - max(times) / 1e3))
             return times
         finally:
             for broker in frozen:
@@ -100,8 +108,8 @@ def detection(brokers: Deployment) -> Figures:
 
     faults: dict[str, Callable[[Process, list[Process]], list[float]]] = {
         "kill": kill,
-        "silent": lambda victim, others: freeze([victim], others, (PARTITIONS, 1)),
-        "cut_off": lambda victim, others: freeze(others, [victim], (0, 0))}
+        "silent": lambda victim, others: freeze([victim], others, ELECTED, leaderships(victim)),
+        "cut_off": lambda victim, others: freeze(others, [victim], DEPOSED, leaderships(victim))}
     topic, figures = brokers.topic(PARTITIONS, "detection"), {}
     with child(*brokers.client("paced", topic, f"-r {PARTITIONS} -d 3600 --spread {SPREAD}")):
         for name, fault in faults.items():
