@@ -27,15 +27,22 @@ internal sealed class LeaderRounds(
     {
         try
         {
+            Task requested = _requests.WaitAsync(stopping);
             for (long began = environment.Time.GetTimestamp(); ;)
             {
-                TimeSpan? left = interval() - environment.Time.GetElapsedTime(began);
-                await _requests.WaitAsync(left < TimeSpan.Zero ? default : left ?? Timeout.InfiniteTimeSpan, stopping);
+                if (interval() - environment.Time.GetElapsedTime(began) is not { } left)
+                    await requested;
+                else if (left > TimeSpan.Zero)
+                    await requested.EndsWithinAsync(left, environment.Time);
+                stopping.ThrowIfCancellationRequested();
+                bool wasRequested = requested.IsCompleted;
                 while (_requests.Wait(TimeSpan.Zero, CancellationToken.None))
                 {
                     // One round serves all pending requests.
                 }
 
+                if (wasRequested)
+                    requested = _requests.WaitAsync(stopping);
                 began = environment.Time.GetTimestamp();
 
                 // DotNext can miss a waiter that arrives as a round ends, and only a further round releases it.
