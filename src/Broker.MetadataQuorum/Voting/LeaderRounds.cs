@@ -14,8 +14,9 @@ internal sealed class LeaderRounds(
 {
     private readonly SemaphoreSlim _requests = new(0);
 
-    /// <summary>The timestamp of the first request since the last completed round, or 0.</summary>
+    /// <summary>The timestamp since which callers have waited without a round completing, or 0.</summary>
     private long _awaitedSince;
+    private int _waiters;
 
     public bool IsOverdue =>
         Volatile.Read(ref _awaitedSince) is not 0 and var since && environment.Time.GetElapsedTime(since) > timeout;
@@ -66,8 +67,17 @@ internal sealed class LeaderRounds(
     public async Task ForceAsync(CancellationToken cancellation)
     {
         Interlocked.CompareExchange(ref _awaitedSince, environment.Time.GetTimestamp(), 0);
-        await cluster.ForceReplicationAsync(cancellation);
-        Volatile.Write(ref _awaitedSince, 0);
+        Interlocked.Increment(ref _waiters);
+        try
+        {
+            await cluster.ForceReplicationAsync(cancellation);
+        }
+        finally
+        {
+            Interlocked.Decrement(ref _waiters);
+        }
+
+        Volatile.Write(ref _awaitedSince, Volatile.Read(ref _waiters) > 0 ? environment.Time.GetTimestamp() : 0);
     }
 
     /// <summary>Runs one round, unless this voter no longer leads.</summary>

@@ -5,8 +5,9 @@ namespace Broker.Replication;
 
 /// <summary>
 /// Chooses a leader's successor, whatever the reason for the change. The best follower is not avoided, has free disk
-/// space, and can lead at once, in that order. The broker's <see cref="SuccessorRanking"/> decides among those that can
-/// lead at once, and the longest log among others. OWNER only.
+/// space, was not the target of the last failed transfer, and can lead at once, in that order. The broker's
+/// <see cref="SuccessorRanking"/> decides among those that can lead at once, and the longest log among others. OWNER
+/// only.
 /// </summary>
 internal sealed class Successors(
     PartitionId id, RaftCore core, GroupContext context, GroupDiskSpace room, InSyncReplicas inSync, GroupLog log)
@@ -18,17 +19,15 @@ internal sealed class Successors(
     /// pause until the transfer ends.
     /// </summary>
     public BrokerId ForTransfer(BrokerId? requested) => requested is { } named
-        ? (ObstaclesOf(named) == default ? named : BrokerId.None)
-        : NextOf([.. inSync.Brokers.Where(peer => peer != core.Self && core.Configuration.Voters.Contains(peer))]);
+        ? (ObstaclesOf(named) is (false, false, _, false) ? named : BrokerId.None)
+        : NextOf(inSync.Brokers.Where(peer => peer != core.Self && core.Configuration.Voters.Contains(peer)));
 
-    /// <summary>The best of the followers, other than one that has just failed to take over; or none.</summary>
-    public BrokerId NextOf(BrokerId[] followers)
+    /// <summary>The target of the next transfer, or none.</summary>
+    public BrokerId NextOf(IEnumerable<BrokerId> followers)
     {
-        BrokerId failed = followers.Length > 1 && _lastAttempt.Term == core.CurrentTerm
-            ? _lastAttempt.Target
-            : BrokerId.None;
-        BrokerId target = BestOf(followers.Where(peer => peer != failed)) ?? BrokerId.None;
-        _lastAttempt = (core.CurrentTerm, target);
+        BrokerId target = BestOf(followers) ?? BrokerId.None;
+        if (core.TransferTarget == BrokerId.None)
+            _lastAttempt = (core.CurrentTerm, target);
         return target;
     }
 
@@ -50,6 +49,7 @@ internal sealed class Successors(
             ?? best.MaxBy(peer => core.Progress(peer)?.Match);
     }
 
-    private (bool IsAvoided, bool IsFull, bool IsLagging) ObstaclesOf(BrokerId peer) =>
-        (context.AvoidedLeaders.Contains(peer), room.IsKnownFull(peer), !inSync.IsLevel(peer, log.Log.LastIndex));
+    private (bool IsAvoided, bool IsFull, bool HasFailed, bool IsLagging) ObstaclesOf(BrokerId peer) => (
+        context.AvoidedLeaders.Contains(peer), room.IsKnownFull(peer), _lastAttempt == (core.CurrentTerm, peer),
+        !inSync.IsLevel(peer, log.Log.LastIndex));
 }

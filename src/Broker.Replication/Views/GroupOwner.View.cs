@@ -28,7 +28,7 @@ internal sealed partial class GroupOwner
             LogStart = Log.Log.LogStartOffset,
             NextOffset = Log.Log.NextOffset,
             HighWatermark = Log.HighWatermark,
-            IsAsleep = IsAsleep,
+            IsAsleep = !IsActive,
             LogStartHolder = Replica.LogStartHolder,
             Followers = Followers(),
             Elections = Loop.Elections.Of(Id, ElectionsShown),

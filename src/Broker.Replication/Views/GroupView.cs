@@ -24,6 +24,7 @@ public sealed record GroupView
 
     public required Offset HighWatermark { get; init; }
 
+    /// <summary>Whether the group hibernates, and was not used in the last two seconds.</summary>
     public required bool IsAsleep { get; init; }
 
     /// <summary>The lagging replica that blocks retention; none if retention is not blocked.</summary>

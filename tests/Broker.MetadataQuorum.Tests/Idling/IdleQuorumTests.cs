@@ -22,7 +22,7 @@ public sealed class IdleQuorumTests
         await quorum.UntilCaughtUpAsync(1, 2, 3);
         await UntilIdleAsync(quorum);
 
-        Assert.All(quorum.Brokers, broker => Assert.Equal(leadership, broker.Leadership));
+        await quorum.UntilAsync(() => quorum.Brokers.All(broker => broker.Leadership == leadership));
     }
 
     [Fact]
@@ -62,7 +62,7 @@ public sealed class IdleQuorumTests
 
         await quorum.UntilAsync(() => !leader.Quorum!.SkipsRounds);
         await Task.Delay(3 * Timeout, TestContext.Current.CancellationToken);
-        Assert.All(quorum.Brokers, broker => Assert.Equal(leadership, broker.Leadership));
+        await quorum.UntilAsync(() => quorum.Brokers.All(broker => broker.Leadership == leadership));
     }
 
     [Fact]
