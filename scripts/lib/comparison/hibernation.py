@@ -110,7 +110,8 @@ def detection(brokers: Deployment) -> Figures:
         "kill": kill,
         "silent": lambda victim, others: freeze([victim], others, ELECTED, leaderships(victim)),
         "cut_off": lambda victim, others: freeze(others, [victim], DEPOSED, leaderships(victim))}
-    topic, figures = brokers.topic(PARTITIONS, "detection"), {}
+    topic = brokers.topic(PARTITIONS, "detection")
+    figures: Figures = {}
     with child(*brokers.client("paced", topic, f"-r {PARTITIONS} -d 3600 --spread {SPREAD}")):
         for name, fault in faults.items():
             partitions, metadata = zip(*(strike(fault) for _ in range(FAULTS)), strict=True)
