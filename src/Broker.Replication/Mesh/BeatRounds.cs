@@ -4,8 +4,8 @@ namespace Broker.Replication;
 
 /// <summary>
 /// Numbers this broker's heartbeats, and tracks their echoes in those of its peers. A heartbeat with a new echo shows
-/// that the link works in both directions, as the response to a Raft heartbeat does. Rounds are counted, not timed, so
-/// a stall of this broker does not make a peer seem deaf. Thread-safe.
+/// that the link works in both directions, as the response to a Raft heartbeat does. An echo's age is measured in
+/// rounds, so a stall of this broker does not mark a link as broken. Thread-safe.
 /// </summary>
 internal sealed class BeatRounds(TimeProvider time)
 {

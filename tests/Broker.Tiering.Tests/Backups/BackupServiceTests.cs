@@ -86,7 +86,7 @@ public sealed class BackupServiceTests
         await producer.SendAsync("idle", "k", "v", Token);
         PartitionId id = Assert.Single((await site.NextPointAsync()).Partitions.Keys);
 
-        // A group falls asleep only after two seconds without work, so several points pass meanwhile.
+        // A group shows as hibernating only after two seconds without work, so several points pass meanwhile.
         await BackupSite.UntilAsync("points of a hibernating partition", async () =>
         {
             PartitionBackup before = (await site.NextPointAsync()).Partitions[id];
