@@ -65,7 +65,8 @@ internal static class AdminTable
     public static void AddDiagnostics(NodeServices services, CrashReports crashes, MetricSnapshots metrics)
     {
         BrokerDiagnostics diagnostics = new(
-            services.Cluster, services.LiveOptions.Own, services.Health, crashes, metrics, services.Authorizer);
+            services.Cluster, services.LiveOptions.Own, services.Health, crashes, metrics, services.Authorizer,
+            services.Time.GetUtcNow());
         services.Admin.Add(HealthOperations.DescribeDiagnostics, diagnostics.DescribeAsync);
     }
 

@@ -14,7 +14,7 @@ namespace Broker.Server.Admin.Checks;
 /// <summary>Collects this broker's part of a debug bundle. Needs no quorum, peer or data disk. Thread-safe.</summary>
 internal sealed class BrokerDiagnostics(
     IClusterView cluster, BrokerOptions options, HealthConditions health, CrashReports crashes, MetricSnapshots metrics,
-    Authorizer authorizer)
+    Authorizer authorizer, DateTimeOffset startedAt)
 {
     public async Task<DiagnosticsResponse> DescribeAsync(CallContext call, DiagnosticsRequest request)
     {
@@ -38,6 +38,7 @@ internal sealed class BrokerDiagnostics(
                 + $"# dynamic, all brokers\n{secrets.Format(cluster.Image.ConfigsOf(BrokerId.None))}"
                 + $"# dynamic, this broker\n{secrets.Format(cluster.Image.ConfigsOf(cluster.Self))}",
             Metrics = await metrics.TakeAsync(IsVisible, call.Cancellation),
+            StartedAt = startedAt,
             CrashReports = crashes.All.ToDictionary(each => each.Key, each => secrets.Redact(each.Value)),
         };
 
