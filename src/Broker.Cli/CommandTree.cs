@@ -5,6 +5,7 @@ using Broker.Cli.Commands.Bundles;
 using Broker.Cli.Commands.Chaos;
 using Broker.Cli.Commands.Cluster;
 using Broker.Cli.Commands.Connections;
+using Broker.Cli.Commands.Deploy;
 using Broker.Cli.Commands.Dev;
 using Broker.Cli.Commands.Exchanges;
 using Broker.Cli.Commands.Groups;
@@ -32,6 +33,7 @@ internal static class CommandTree
     {
         new ServeCommand(),
         new DevCommand(),
+        DeployCommand.Group(),
         new RecoverCommand(),
         new RestoreCommand(),
         new Command("backup", "List, verify, pin and delete the backup points in a bucket")

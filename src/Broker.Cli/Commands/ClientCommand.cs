@@ -1,6 +1,8 @@
 using System.CommandLine;
 using Broker.Cli.Input;
 using Broker.Client;
+using Broker.Client.Security;
+using Broker.Protocol;
 
 namespace Broker.Cli.Commands;
 
@@ -93,8 +95,15 @@ internal abstract class ClientCommand : Command
         {
             throw new UnreachableException(
                 $"{e.Message.TrimEnd('.')}. Check that the brokers are running, and name them with -b HOST:PORT; "
-                + "`broker dev` starts a local cluster.",
+                + "`broker dev` starts a local cluster."
+                + (_openProfile is null ? " For a secured cluster, add --profile NAME." : ""),
                 e);
+        }
+        catch (RequestException e) when (e.Code == ErrorCode.SaslAuthenticationFailed && _openProfile is { } profile
+            && options.Sasl is { Mechanism: not SaslMechanism.OAuthBearer })
+        {
+            throw new IOException(
+                $"{e.Message.TrimEnd('.')}. If the password was changed, update {profile.PasswordSource}.", e);
         }
         finally
         {

@@ -41,7 +41,8 @@ internal sealed class Watching(string description)
         }
     }
 
-    private static bool IsOutage(Exception e) => e is UnreachableException or RequestException
+    /// <summary>Whether the error may end without a change to the command.</summary>
+    public static bool IsOutage(Exception e) => e is UnreachableException or RequestException
     {
         Code: ErrorCode.RequestTimedOut or ErrorCode.NotController or ErrorCode.NetworkException
             or ErrorCode.CoordinatorNotAvailable or ErrorCode.CoordinatorLoadInProgress or ErrorCode.NotCoordinator,

@@ -24,22 +24,35 @@ internal sealed partial class ConnectionProfile(string path, Dictionary<string, 
 
     public string Location => path;
 
+    public string? CaFile => FilePath("ssl.truststore.location", "ssl.ca.location");
+
     public string? CertificateFile => FilePath("ssl.keystore.location", "ssl.certificate.location");
 
     /// <summary>The environment variable that has the password if the file does not.</summary>
     public string PasswordVariable { get; set; } = "BROKER_PASSWORD";
 
+    /// <summary>Where the password of <see cref="Connect"/> comes from, for messages.</summary>
+    public string PasswordSource => Get("sasl.password") is not null ? $"sasl.password in {path}"
+        : Jaas("password") is not null ? $"sasl.jaas.config in {path}"
+        : PasswordVariable;
+
     public string? BootstrapServers => Get("bootstrap.servers");
 
     public string? RegistryUrls => Get("schema.registry.url");
 
-    /// <summary>Opens a file, or a profile by name. A text with a dot is a name only if no such file exists.</summary>
-    public static ConnectionProfile Open(string nameOrPath, string? home = null)
+    /// <summary>The file of the profile with this name.</summary>
+    public static string PathOf(string name, string? home = null)
     {
         home ??= Environment.GetEnvironmentVariable("XDG_CONFIG_HOME") is { Length: > 0 } configured
             ? configured
-            : Path.Combine(Environment.GetFolderPath(Environment.SpecialFolder.UserProfile), ".config");
-        string named = Path.Combine(home, "broker", nameOrPath + ".properties");
+            : Path.Combine(UserHome(), ".config");
+        return Path.Combine(home, "broker", name + ".properties");
+    }
+
+    /// <summary>Opens a file, or a profile by name. A text with a dot is a name only if no such file exists.</summary>
+    public static ConnectionProfile Open(string nameOrPath, string? home = null)
+    {
+        string named = PathOf(nameOrPath, home);
         if (Path.GetFileName(nameOrPath) != nameOrPath)
             return new(nameOrPath);
         if (Path.GetFileNameWithoutExtension(nameOrPath) == nameOrPath)
@@ -109,6 +122,9 @@ internal sealed partial class ConnectionProfile(string path, Dictionary<string, 
         return keys.Select(key => _values.GetValueOrDefault(key)).FirstOrDefault(value => value is { Length: > 0 });
     }
 
+    private static string UserHome() =>
+        Environment.GetFolderPath(Environment.SpecialFolder.UserProfile, Environment.SpecialFolderOption.DoNotVerify);
+
     private TimeSpan? Timeout(string key)
     {
         if (Get(key) is not { } text)
@@ -125,7 +141,7 @@ internal sealed partial class ConnectionProfile(string path, Dictionary<string, 
         _known.UnionWith([HostNameCheck, .. InlineCa, .. InlineChain, .. InlineKey]);
         return new TlsOptions
         {
-            CaFile = FilePath("ssl.truststore.location", "ssl.ca.location"),
+            CaFile = CaFile,
             CaPassword = Get("ssl.truststore.password"),
             CertificateFile = CertificateFile,
             KeyFile = FilePath("ssl.keystore.key.location", "ssl.key.location"),

@@ -3,6 +3,7 @@ using System.Text;
 using System.Text.Json.Nodes;
 using Broker.Cli.Output;
 using Broker.Client;
+using Broker.Client.Security;
 using Broker.Protocol.Security;
 
 namespace Broker.Cli.Commands.Access;
@@ -40,14 +41,20 @@ internal sealed class ChangeUserCommand : ClientCommand
 
         // Before the deletion, because a user may delete itself.
         var dependencies = _sets ? [] : await DependencyWarnings.FindAsync(client, $"User:{user}", token);
-        await (_sets
-            ? client.Users.SetPasswordAsync(user, await ReadPasswordAsync(token), parsed.GetValue(_iterations), token)
+        string? password = _sets ? await ReadPasswordAsync(token) : null;
+        await (password is not null
+            ? client.Users.SetPasswordAsync(user, password, parsed.GetValue(_iterations), token)
             : client.Users.DeleteAsync(user, token));
         if (parsed.GetValue(_format) == OutputFormat.Json)
             Json.Print(new JsonObject { ["user"] = user, ["deleted"] = !_sets });
         else
             Console.WriteLine(_sets ? $"Set the password of '{user}'." : $"Deleted user '{user}'.");
         DependencyWarnings.Print(dependencies);
+        if (_sets && Profile is { } profile && Connection.Sasl is { Mechanism: not SaslMechanism.OAuthBearer } login
+            && login.Username == user && login.Password != password)
+        {
+            Console.Error.WriteLine($"warning: you log in as this user, so update {profile.PasswordSource}");
+        }
     }
 
     private static string ReadLine()

@@ -27,11 +27,7 @@ internal sealed class CreateCertificatesCommand : Command
         Description = "Create a CA if the directory has none, even with --renew or beside existing certificates",
     };
 
-    private readonly Option<int> _days = new("--days")
-    {
-        Description = "How long the certificates are valid",
-        DefaultValueFactory = _ => 365,
-    };
+    private readonly Option<int> _days = Days();
 
     public CreateCertificatesCommand()
         : base("create", "Create a CA, and certificates for brokers and clients")
@@ -40,6 +36,17 @@ internal sealed class CreateCertificatesCommand : Command
         Options.AddAll(_brokers, _clients, _days, _renew, _createAuthority);
         SetAction(Run);
     }
+
+    public static Option<int> Days() => new("--days")
+    {
+        Description = "How long the certificates are valid",
+        DefaultValueFactory = _ => 365,
+    };
+
+    public static TimeSpan ValidityOf(ParseResult parsed, Option<int> days) =>
+        parsed.GetValue(days) is >= 1 and <= MaxDays and var count
+            ? TimeSpan.FromDays(count)
+            : throw new UsageException($"--days must be from 1 to {MaxDays}");
 
     private static (int Id, string[] Hosts) ParseBroker(string text, int index)
     {
@@ -61,8 +68,7 @@ internal sealed class CreateCertificatesCommand : Command
         string[] files = [.. brokers.Select(b => $"broker-{b.Id}.pem"), .. clients.Select(c => $"client-{c}.pem")];
         if (files.Length == 0 || files.Distinct().Count() < files.Length)
             throw new UsageException("give at least one --broker HOST or --client NAME, and no id or name twice");
-        if (parsed.GetValue(_days) is not (>= 1 and <= MaxDays and var days))
-            throw new UsageException($"--days must be from 1 to {MaxDays}");
+        TimeSpan validity = ValidityOf(parsed, _days);
         if (!parsed.GetValue(_renew) && Array.Find(files, f => File.Exists(Path.Combine(directory, f))) is { } taken)
             throw new UsageException($"{taken} exists; add --renew to replace it, or use --broker ID=HOST");
 
@@ -77,7 +83,6 @@ internal sealed class CreateCertificatesCommand : Command
         try
         {
             var authority = new CertificateAuthority(directory, TimeProvider.System);
-            TimeSpan validity = TimeSpan.FromDays(days);
             if (!hasAuthority)
                 Console.WriteLine("Created a new CA.");
             Console.WriteLine($"{authority.CertificateFile}: ssl.truststore.location of all brokers and clients");

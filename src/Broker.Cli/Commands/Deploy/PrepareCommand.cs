@@ -1,0 +1,162 @@
+using System.CommandLine;
+using System.Security.Cryptography;
+using System.Text.Json.Nodes;
+using Broker.Chaos.Scenarios;
+using Broker.Cli.Commands.Access;
+using Broker.Cli.Deployment.Preparing;
+using Broker.Cli.Output;
+using Broker.Server.Configuration;
+
+namespace Broker.Cli.Commands.Deploy;
+
+/// <summary><c>broker deploy prepare</c>: writes files, and contacts no host.</summary>
+internal sealed class PrepareCommand : Command
+{
+    private readonly Argument<string> _directory = new("directory")
+    {
+        Description = "The cluster's directory, for its CA and bundles. Use the same one for every later change",
+    };
+
+    private readonly Argument<string[]> _hosts = new("hosts")
+    {
+        Description = "Host names or addresses. NAME,NAME… gives one host several names. New hosts are added",
+    };
+
+    private readonly Option<string[]> _racks = new("--rack") { Description = "HOST=RACK; may be repeated" };
+    private readonly Option<bool> _amqp = new("--amqp") { Description = "Serve AMQP over TLS on port 5671" };
+
+    private readonly Option<bool> _registry = new("--schema-registry")
+    {
+        Description = "Serve the schema registry over TLS on port 8081",
+    };
+
+    private readonly Option<string?> _store = new("--remote-storage")
+    {
+        Description = "The object store for backups and tiered storage, such as s3://bucket/prefix",
+    };
+
+    private readonly Option<string[]> _set = new("--set")
+    {
+        Description = "KEY=VALUE, a broker setting for every host; may be repeated",
+    };
+
+    private readonly Option<string?> _replace = new("--replace")
+    {
+        Description = "A dead host, whose broker id goes to the host that you name",
+    };
+
+    private readonly Option<bool> _renew = new("--renew") { Description = "Issue new certificates for all hosts" };
+    private readonly Option<int> _days = CreateCertificatesCommand.Days();
+
+    private readonly Option<string?> _profile = new("--profile")
+    {
+        Description = "The name of the admin's connection profile; by default, that of the directory",
+    };
+
+    public PrepareCommand()
+        : base("prepare", "Write a cluster's CA, admin profile and one bundle per host; add, replace or renew hosts")
+    {
+        Arguments.Add(_directory);
+        Arguments.Add(_hosts);
+        Options.AddAll(_racks, _amqp, _registry, _store, _set, _replace, _renew, _days, _profile);
+        SetAction(Run);
+    }
+
+    private static void Print(ClusterDirectory cluster) => TextTable.Print(
+        ["BROKER", "HOST", "RACK", "ROLE", "CERTIFICATE EXPIRES", "BUNDLE", ""],
+        cluster.Hosts.Select(host => new[]
+        {
+            $"{host.Id}", host.Name, host.Rack ?? "-",
+            host.Voters.Any(voter => voter.Id.Value == host.Id) ? "voter" : "observer",
+            $"{host.Certificate!.NotAfter.ToUniversalTime():yyyy-MM-dd}", cluster.BundleOf(host),
+            !host.Exists ? "created" : host.HasChanged ? "updated" : "unchanged",
+        }));
+
+    private static void PrintNextSteps(ClusterDirectory cluster, ClusterChange change, bool isNew)
+    {
+        PreparedHost[] changed =
+        [
+            .. cluster.Hosts.Where(host => host.HasChanged)
+                .OrderBy(host => host.Exists && !change.Hosts.Any(named => named.Name == host.Name)),
+        ];
+        if (changed.Length == 0)
+            return;
+
+        BrokerOptions first = cluster.Options[0];
+        int?[] ports = [.. first.Listeners.Select(each => each.Bind.Port), first.HttpBind?.Port];
+        ports = [.. ports, .. ((string[])["amqp.bind", "schema.registry.bind"]).Select(PortOf)];
+        Console.WriteLine();
+        if (change.Replaced is { } old)
+            Console.WriteLine($"Make sure that the old {old} cannot start its broker again.");
+        Console.WriteLine($"Open port {first.PeerBind.Port} between the hosts, and "
+            + $"{string.Join(", ", ports.OfType<int>())} to clients. Copy each new or updated bundle to its host, and "
+            + "install it there, as in:");
+        Console.WriteLine($"  scp -r {FaultCommand.Quote(cluster.BundleOf(changed[0]))} {changed[0].Name}:");
+        Console.WriteLine($"  ssh {changed[0].Name} sudo broker deploy install {changed[0].Name}");
+        if (isNew)
+            Console.WriteLine("An installation waits for the other hosts, so add --no-wait on all but the last.");
+        else if (change.Settings.Count > 0 || change.Racks.Count > 0)
+            Console.WriteLine("A running broker needs a restart for new settings: see 'broker deploy restart --help'.");
+
+        int? PortOf(string key) =>
+            Model.HostAndPort.TryParse(cluster.Hosts[0].Settings[key] ?? "", out var bind) ? bind.Port : null;
+    }
+
+    private ClusterChange ChangeOf(ParseResult parsed)
+    {
+        Dictionary<string, JsonNode> settings = [];
+        if (parsed.GetValue(_amqp))
+        {
+            settings["amqp.bind"] = "*:5671";
+            settings["amqp.security.protocol"] = "SASL_SSL";
+
+            // Most AMQP clients support only PLAIN.
+            settings["listener.name.amqp.sasl.enabled.mechanisms"] = "PLAIN,SCRAM-SHA-256,SCRAM-SHA-512";
+        }
+
+        if (parsed.GetValue(_registry))
+            settings["schema.registry.bind"] = "*:8081";
+        if (parsed.GetValue(_store) is { } store)
+            settings["remote.storage.url"] = store is not "" ? store : throw new UsageException("the URL is empty");
+        foreach ((string key, string? value) in CommonOptions.Pairs(parsed.GetValue(_set) ?? [], _set.Name))
+            settings[key.Trim().ToLowerInvariant()] = value!;
+
+        return new ClusterChange([.. (parsed.GetValue(_hosts) ?? []).Select(HostNames.Parse)])
+        {
+            Replaced = parsed.GetValue(_replace) is { } old ? HostNames.Normalize(old) : null,
+            Racks = CommonOptions.Pairs(parsed.GetValue(_racks) ?? [], _racks.Name).ToDictionary(
+                rack => HostNames.Normalize(rack.Key),
+                rack => rack.Value is { Length: > 0 } name ? name : throw new UsageException("a rack's name is empty")),
+            Settings = settings,
+            Renews = parsed.GetValue(_renew),
+            Validity = CreateCertificatesCommand.ValidityOf(parsed, _days),
+        };
+    }
+
+    private void Run(ParseResult parsed)
+    {
+        string path = Path.TrimEndingDirectorySeparator(parsed.GetRequiredValue(_directory));
+        string name = parsed.GetValue(_profile) ?? Path.GetFileName(Path.GetFullPath(path));
+        ClusterChange change = ChangeOf(parsed);
+        try
+        {
+            ClusterDirectory cluster = new(path);
+            AdminProfile profile = new(name, cluster);
+            bool isNew = cluster.Hosts.Count == 0;
+            cluster.Apply(change);
+            profile.Write();
+
+            Print(cluster);
+            Console.WriteLine($"The admin's profile is {profile.Location}. Use it with --profile {name}.");
+            if (isNew)
+                Console.WriteLine($"Keep {path} private and backed up: it has the CA's key and the admin's password.");
+            if (cluster.Hosts[0].Voters.Length < 3)
+                Console.Error.WriteLine("warning: with fewer than three voters, the cluster tolerates no failed host");
+            PrintNextSteps(cluster, change, isNew);
+        }
+        catch (CryptographicException e)
+        {
+            throw new IOException($"cannot use the CA in {path}: {e.Message}", e);
+        }
+    }
+}

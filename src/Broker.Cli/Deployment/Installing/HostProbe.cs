@@ -1,0 +1,111 @@
+using System.Net;
+using System.Net.Security;
+using System.Net.Sockets;
+using System.Security.Authentication;
+using System.Security.Cryptography.X509Certificates;
+using Broker.Model;
+using Broker.Protocol.Security;
+
+namespace Broker.Cli.Deployment.Installing;
+
+/// <summary>Connects to brokers as this host's broker does, and explains what is in the way.</summary>
+internal sealed class HostProbe(string keystore, string truststore) : IDisposable
+{
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan MaxSkew = TimeSpan.FromSeconds(10);
+
+    private readonly SslStreamCertificateContext _identity = Certificates.LoadIdentity(keystore, null, null);
+
+    // It sends no secret, and must also read the clock of a host whose certificate is not valid here.
+    private readonly HttpClient _http = new(new SocketsHttpHandler
+    {
+        UseProxy = false,
+        AllowAutoRedirect = false,
+        SslOptions = { RemoteCertificateValidationCallback = (_, presented, _, _) => presented is not null },
+    })
+    { Timeout = Timeout, MaxResponseContentBufferSize = 64 << 10 };
+
+    /// <summary>Why this broker cannot connect to a peer port; null if it can.</summary>
+    /// <param name="isOwn">The port must present this host's certificate, instead of one for the address.</param>
+    public async Task<string?> CheckPeerAsync(HostAndPort address, bool isOwn, CancellationToken token)
+    {
+        IPAddress[] addresses = await HostCheck.ResolveAsync(address.Host, token);
+        if (addresses.Length == 0)
+            return $"the name {address.Host} does not resolve. Add it to DNS or /etc/hosts";
+
+        string? rejection = null;
+        SslClientAuthenticationOptions tls = new()
+        {
+            TargetHost = address.Host,
+            ClientCertificateContext = _identity,
+            CertificateChainPolicy = Certificates.LoadTrust(truststore, null),
+            RemoteCertificateValidationCallback = (_, presented, chain, errors) => (rejection = isOwn
+                ? _identity.TargetCertificate.Equals(presented) ? null : "it has not loaded the installed certificate"
+                : Explain(errors, presented, chain, address.Host)) is null,
+        };
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(token);
+        limit.CancelAfter(Timeout);
+        using var socket = new Socket(SocketType.Stream, ProtocolType.Tcp);
+        try
+        {
+            await socket.ConnectAsync(addresses, address.Port, limit.Token);
+            await using var stream = new SslStream(new NetworkStream(socket));
+            await stream.AuthenticateAsClientAsync(tls, limit.Token);
+            return null;
+        }
+        catch (SocketException e) when (e.SocketErrorCode == SocketError.ConnectionRefused)
+        {
+            return $"port {address.Port} is closed. Install that host's bundle, or check its broker and firewall";
+        }
+        catch (Exception e) when (e is SocketException or IOException or AuthenticationException
+            || (e is OperationCanceledException && !token.IsCancellationRequested))
+        {
+            return rejection ?? (e is IOException or AuthenticationException || socket.Connected
+                ? $"port {address.Port} accepts connections, but the TLS handshake fails. See that broker's log"
+                : $"port {address.Port} at {string.Join(", ", addresses)} does not respond. Check that the host is up, "
+                    + "and open the port in its firewall");
+        }
+    }
+
+    /// <summary>Why a broker is not ready; null if it is.</summary>
+    public async Task<string?> CheckReadyAsync(HostAndPort http, CancellationToken token)
+    {
+        using HttpResponseMessage? response = await GetAsync(http, "ready", token);
+        return response is null ? $"it does not respond at {http} yet"
+            : response.IsSuccessStatusCode ? null
+            : (await response.Content.ReadAsStringAsync(token)).Trim().Split('\n')[^1];
+    }
+
+    /// <summary>Null if the broker's clock agrees with this host's, or is unknown.</summary>
+    public async Task<string?> CheckClockAsync(HostAndPort http, CancellationToken token)
+    {
+        using HttpResponseMessage? response = await GetAsync(http, "live", token);
+        DateTimeOffset now = DateTimeOffset.UtcNow;
+        return response?.Headers.Date is { } theirs && (theirs - now).Duration() > MaxSkew
+            ? $"its clock shows {theirs:u}, and this host's {now:u}. Run NTP on both: certificates depend on the time"
+            : null;
+    }
+
+    public void Dispose() => _http.Dispose();
+
+    private static string? Explain(SslPolicyErrors errors, X509Certificate? presented, X509Chain? chain, string host) =>
+        Certificates.Explain(errors, presented, chain, host) is not { } reason ? null
+        : errors == SslPolicyErrors.RemoteCertificateNameMismatch
+            ? $"its {reason}. That host has another host's bundle, or the name leads to the wrong host"
+        : presented is X509Certificate2 certificate && !Certificates.IsCurrent(certificate, DateTime.UtcNow)
+            ? $"its {reason}. Check the clocks, or renew it with 'broker deploy prepare --renew'"
+        : $"its {reason}. That host has a bundle of another cluster";
+
+    private async Task<HttpResponseMessage?> GetAsync(HostAndPort http, string check, CancellationToken token)
+    {
+        try
+        {
+            return await _http.GetAsync(new Uri($"https://{http}/health/{check}"), token);
+        }
+        catch (Exception e) when (
+            e is HttpRequestException || (e is OperationCanceledException && !token.IsCancellationRequested))
+        {
+            return null;
+        }
+    }
+}

@@ -1,0 +1,132 @@
+namespace Broker.Cli.Deployment.Installing;
+
+/// <summary>Carries out an <see cref="InstallPlan"/>, and prints each step. Every step can be repeated.</summary>
+internal sealed class Installer(InstallPlan plan, bool isDryRun)
+{
+    private const string User = "broker";
+
+    /// <summary>The unit's sandbox hides these.</summary>
+    private static readonly string[] Hidden = ["/home/", "/root/", "/tmp/", "/var/tmp/", "/run/user/"];
+
+    private bool _hasSteps;
+
+    /// <summary>Whether a running broker lacks something that was installed. It reloads only its TLS files.</summary>
+    public bool NeedsRestart { get; private set; }
+
+    public async Task RunAsync()
+    {
+        if (plan.Directories.FirstOrDefault(IsHidden) is { } hidden)
+            throw new UsageException($"the unit's sandbox hides {hidden}. Choose a directory in /srv or /mnt.");
+
+        FileChange? executable = plan.IsPackaged ? null : PlanExecutable();
+        foreach (string note in plan.Notes)
+            Console.WriteLine(note);
+        if (plan.IsPackaged && Environment.ProcessPath != InstallPlan.PackagedExecutable)
+            Console.WriteLine($"use the package's {InstallPlan.PackagedExecutable}, and not this executable");
+
+        await CreateUserAsync();
+        await CreateDirectoryAsync(Bundle.Target, "root", "750");
+        await CreateDirectoryAsync(InstallPlan.DefaultData, User, "700");
+        foreach (string directory in plan.Directories)
+            await CreateDirectoryAsync(directory, User, "700");
+        foreach (FileChange change in plan.Changes)
+            await WriteAsync(change);
+        if (executable is not null)
+            await WriteAsync(executable);
+        else if (!plan.IsPackaged)
+            await LinkExecutableAsync();
+
+        if (!_hasSteps)
+            Console.WriteLine("The files are up to date.");
+        if (isDryRun)
+            return;
+
+        AtomicFile.CreatePrivateDirectory(InstallPlan.RecordDirectory);
+        foreach ((string name, byte[] content) in plan.Records)
+            AtomicFile.Write(Path.Combine(InstallPlan.RecordDirectory, name), content);
+        await SystemProgram.RunAsync("sync", "--file-system", Bundle.Target, "/usr/local");
+    }
+
+    public Task StepAsync(string description, Func<Task> run)
+    {
+        _hasSteps = true;
+        Console.WriteLine(isDryRun ? $"would {description}" : description);
+        return isDryRun ? Task.CompletedTask : run();
+    }
+
+    private static bool IsHidden(string path) =>
+        Hidden.Any(prefix => $"{path}/".StartsWith(prefix, StringComparison.Ordinal));
+
+    // A build with the .NET runtime is a directory of files.
+    private static bool IsSingleFile => !File.Exists(Path.Combine(AppContext.BaseDirectory, "broker.dll"));
+
+    private static FileChange? PlanExecutable()
+    {
+        string running = Environment.ProcessPath!;
+        if (!IsSingleFile && (IsHidden(running) || Path.GetFileName(running) != "broker"))
+        {
+            throw new UsageException($"this build of broker needs the files in {AppContext.BaseDirectory}, where "
+                + "the unit cannot run it. Move that directory to /opt, or use the native executable.");
+        }
+
+        byte[]? content = IsSingleFile ? File.ReadAllBytes(running) : null;
+        return content is null || AtomicFile.AreEqual(content, AtomicFile.Read(InstallPlan.OwnExecutable))
+            ? null
+            : new(InstallPlan.OwnExecutable, content, "755", "root");
+    }
+
+    private async Task LinkExecutableAsync()
+    {
+        string running = Environment.ProcessPath!;
+        if (IsSingleFile || running == InstallPlan.OwnExecutable
+            || new FileInfo(InstallPlan.OwnExecutable).LinkTarget == running)
+        {
+            return;
+        }
+
+        NeedsRestart = true;
+        await StepAsync(
+            $"link {InstallPlan.OwnExecutable} to {running}",
+            () => SystemProgram.RunAsync("ln", "-sfT", running, InstallPlan.OwnExecutable));
+    }
+
+    private async Task CreateUserAsync()
+    {
+        if (!await SystemProgram.SucceedsAsync("getent", "group", User))
+            await StepAsync($"create the group {User}", () => SystemProgram.RunAsync("groupadd", "--system", User));
+        if (!await SystemProgram.SucceedsAsync("getent", "passwd", User))
+        {
+            await StepAsync($"create the user {User}", () => SystemProgram.RunAsync(
+                "useradd", "--system", "--gid", User, "--home-dir", InstallPlan.DefaultData, "--no-create-home",
+                "--shell", "/usr/sbin/nologin", User));
+        }
+    }
+
+    // A new disk's mount point belongs to root. A directory with files keeps its owner.
+    private async Task CreateDirectoryAsync(string path, string owner, string mode)
+    {
+        if (Directory.Exists(path) && (Directory.GetFileSystemEntries(path).Any(IsContent)
+            || await SystemProgram.RunAsync("stat", "-Lc", "%U:%G", path) == $"{owner}:{User}\n"))
+        {
+            return;
+        }
+
+        await StepAsync(
+            $"create {path}", () => SystemProgram.RunAsync("install", "-d", "-o", owner, "-g", User, "-m", mode, path));
+
+        static bool IsContent(string entry) => Path.GetFileName(entry) != "lost+found";
+    }
+
+    private Task WriteAsync(FileChange change)
+    {
+        NeedsRestart |= Path.GetFileName(change.Path) is not (Bundle.Keystore or Bundle.Authority);
+        return StepAsync($"{(File.Exists(change.Path) ? "replace" : "write")} {change.Path}", async () =>
+        {
+            Directory.CreateDirectory(Path.GetDirectoryName(change.Path)!);
+            string staged = AtomicFile.Stage(change.Path, change.Content);
+            await SystemProgram.RunAsync("chgrp", change.Group, staged);
+            await SystemProgram.RunAsync("chmod", change.Mode, staged);
+            File.Move(staged, change.Path, overwrite: true);
+        });
+    }
+}

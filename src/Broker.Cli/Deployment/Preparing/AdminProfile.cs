@@ -1,0 +1,58 @@
+using System.Text;
+using System.Text.RegularExpressions;
+using Broker.Cli.Input;
+
+namespace Broker.Cli.Deployment.Preparing;
+
+/// <summary>The connection profile of a prepared cluster's first user, where <c>--profile NAME</c> finds it.</summary>
+internal sealed partial class AdminProfile
+{
+    private readonly ClusterDirectory _cluster;
+
+    /// <exception cref="UsageException">Another cluster's profile has this name.</exception>
+    public AdminProfile(string name, ClusterDirectory cluster, string? home = null)
+    {
+        if (!ProfileName().IsMatch(name))
+            throw new UsageException($"'{name}' cannot name a profile. Add --profile NAME, with letters and digits.");
+
+        (_cluster, Location) = (cluster, Path.GetFullPath(ConnectionProfile.PathOf(name, home)));
+        if (File.Exists(Location) && !(File.Exists(cluster.AuthorityFile)
+            && new ConnectionProfile(Location).CaFile is { } trusted && File.Exists(trusted)
+            && Bundle.ShareAuthority(trusted, cluster.AuthorityFile)))
+        {
+            throw new UsageException($"{Location} is the profile of another cluster. Add --profile with a new name, or "
+                + "delete that file if its cluster is gone.");
+        }
+    }
+
+    public string Location { get; }
+
+    /// <summary>An existing profile only gets the current hosts, because its password may have been changed.</summary>
+    public void Write()
+    {
+        // The cluster's directory holds the CA's key, and so may be kept on another machine.
+        string authority = Path.ChangeExtension(Location, "ca.crt");
+        AtomicFile.CreatePrivateDirectory(Path.GetDirectoryName(Location)!);
+        AtomicFile.Write(authority, File.ReadAllBytes(_cluster.AuthorityFile));
+
+        string servers = $"bootstrap.servers={string.Join(',', _cluster.BootstrapServers)}";
+        string text = File.Exists(Location) ? ServersLine().Replace(ConfigText.Read(Location), _ => servers) : $"""
+            {servers}
+            security.protocol=SASL_SSL
+            ssl.ca.location={Escape(authority)}
+            sasl.mechanism=SCRAM-SHA-512
+            sasl.username={Escape(_cluster.Hosts[0].Settings["sasl.bootstrap.user"] ?? "admin")}
+            sasl.password={Escape(File.ReadAllText(_cluster.PasswordFile).TrimEnd('\r', '\n'))}
+
+            """;
+        AtomicFile.Write(Location, Encoding.UTF8.GetBytes(text));
+    }
+
+    private static string Escape(string value) => value.Replace(@"\", @"\\", StringComparison.Ordinal);
+
+    [GeneratedRegex(@"\A\w[\w.-]*\z")]
+    private static partial Regex ProfileName();
+
+    [GeneratedRegex(@"^[ \t]*bootstrap\.servers[ \t]*[=:](\\\r?\n|[^\r\n])*", RegexOptions.Multiline)]
+    private static partial Regex ServersLine();
+}

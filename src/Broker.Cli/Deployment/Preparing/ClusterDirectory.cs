@@ -1,0 +1,134 @@
+using System.Security.Cryptography;
+using System.Text;
+using Broker.Model;
+using Broker.Server.Configuration;
+using Broker.Server.Security.Tls;
+
+namespace Broker.Cli.Deployment.Preparing;
+
+/// <summary>
+/// The operator's directory for one cluster: its CA, the first admin password, and a bundle for each host. The bundles
+/// are its only state, so edits in them are kept, and repeating an interrupted change completes it.
+/// </summary>
+internal sealed class ClusterDirectory
+{
+    private readonly string _path;
+
+    public ClusterDirectory(string path)
+    {
+        _path = path;
+        Hosts =
+        [
+            .. (Directory.Exists(path) ? Directory.GetDirectories(path) : [])
+                .Where(bundle => File.Exists(Path.Combine(bundle, Bundle.Config)))
+                .Select(PreparedHost.Read).OrderBy(host => host.Id),
+        ];
+        if (Hosts.GroupBy(host => host.Id).FirstOrDefault(same => same.Count() > 1) is { } twins)
+        {
+            throw new UsageException($"{string.Join(" and ", twins.Select(host => host.Source))} both have broker id "
+                + $"{twins.Key}. Move the copy out of {path}.");
+        }
+
+        if (Hosts.Count == 0 && Directory.Exists(path) && Directory.GetFileSystemEntries(path)
+            .FirstOrDefault(entry => !IsOwn(entry)) is { } foreign)
+        {
+            throw new UsageException($"{path} has no bundles, and holds {Path.GetFileName(foreign)}. Name a new "
+                + "directory. To use an existing CA, copy only ca.crt and ca.key there.");
+        }
+
+        if (Hosts.Count > 0 && !File.Exists(AuthorityFile))
+            throw new UsageException($"{AuthorityFile} is missing. Restore it: the brokers would not trust a new CA.");
+        if (Hosts.Select(host => Path.Combine(host.Source!, Bundle.Authority)).Where(File.Exists)
+            .FirstOrDefault(trusted => !Bundle.ShareAuthority(trusted, AuthorityFile)) is { } other)
+        {
+            throw new UsageException($"{other} is another CA than {AuthorityFile}. Restore this cluster's files.");
+        }
+    }
+
+    /// <summary>Ordered by id.</summary>
+    public List<PreparedHost> Hosts { get; }
+
+    public string AuthorityFile => Path.Combine(_path, Bundle.Authority);
+
+    public string PasswordFile => Path.Combine(_path, Bundle.Password);
+
+    /// <summary>The hosts' configurations after <see cref="Apply"/>, in the order of <see cref="Hosts"/>.</summary>
+    public IReadOnlyList<BrokerOptions> Options { get; private set; } = [];
+
+    public IEnumerable<HostAndPort> BootstrapServers => Options.Select(each => each.Listeners[0].Advertised);
+
+    public string BundleOf(PreparedHost host) => Path.Combine(_path, host.Name);
+
+    /// <summary>Validates the whole change before it writes anything.</summary>
+    public void Apply(ClusterChange change)
+    {
+        bool isNew = Hosts.Count == 0;
+        ClusterLayout.Apply(Hosts, change);
+        Hosts.Sort((left, right) => left.Id.CompareTo(right.Id));
+        Options =
+        [
+            .. Hosts.Select(host => Bundle.Load(
+                Path.Combine(BundleOf(host), Bundle.Config), host.Settings.ToBytes(), FilesOf(host))),
+        ];
+        if (Hosts.Find(host => host.Source != BundleOf(host) && IsTaken(host)) is { } moved)
+            throw new UsageException($"{BundleOf(moved)} is in the way of broker {moved.Id}'s bundle. Move it away.");
+
+        PreparedHost[] uncertified = [.. Hosts.Where(host => change.Renews || host.Certificate is null)];
+        string key = Path.Combine(_path, Bundle.AuthorityKey);
+        if (!isNew && uncertified.Length > 0 && !File.Exists(key))
+            throw new UsageException($"{key} is missing, and is needed to issue certificates. Copy it back.");
+
+        AtomicFile.CreatePrivateDirectory(_path);
+        CertificateAuthority? authority = uncertified.Length > 0 ? new(_path, TimeProvider.System) : null;
+        if (!File.Exists(PasswordFile))
+        {
+            AtomicFile.Write(PasswordFile, FilesOf(Hosts[0]).TryGetValue(Bundle.Password, out string? copy)
+                ? File.ReadAllBytes(copy)
+                : Encoding.ASCII.GetBytes(RandomNumberGenerator.GetHexString(48, lowercase: true) + "\n"));
+        }
+
+        // New hosts first, because they copy from a bundle that may be renamed.
+        foreach (PreparedHost host in Hosts.OrderBy(host => host.Exists))
+            Write(host, uncertified.Contains(host) ? authority : null, change.Validity);
+    }
+
+    private bool IsTaken(PreparedHost host) => Path.Exists(BundleOf(host)) && (host.Exists || !IsOwn(BundleOf(host)));
+
+    private static SortedDictionary<string, string> FilesOf(PreparedHost host) =>
+        host.Source is null ? [] : Bundle.Files(host.Source);
+
+    // Hidden files and empty directories may be left by an interrupted run.
+    private static bool IsOwn(string entry) =>
+        Path.GetFileName(entry) is Bundle.Authority or Bundle.AuthorityKey or Bundle.Password or ['.', ..]
+        || (Directory.Exists(entry) && Bundle.Files(entry).Count == 0 && Directory.GetDirectories(entry).Length == 0);
+
+    private void Write(PreparedHost host, CertificateAuthority? issuer, TimeSpan validity)
+    {
+        string bundle = host.Exists ? host.Source! : BundleOf(host);
+        string config = Path.Combine(bundle, Bundle.Config);
+        AtomicFile.CreatePrivateDirectory(bundle);
+
+        // A file without a new value keeps its comments and layout.
+        if (!host.Exists || SettingsJson.Parse(config, File.ReadAllBytes(config)).Differences(host.Settings).Any())
+            host.HasChanged |= AtomicFile.Write(config, host.Settings.ToBytes());
+
+        SortedDictionary<string, string> files = host.Exists ? [] : FilesOf(host);
+        files.Remove(Bundle.Config);
+        files.Remove(Bundle.Keystore);
+        files[Bundle.Authority] = AuthorityFile;
+        if (!File.Exists(Path.Combine(bundle, Bundle.Password)))
+            files.TryAdd(Bundle.Password, PasswordFile);
+        foreach ((string name, string source) in files)
+            host.HasChanged |= AtomicFile.Write(Path.Combine(bundle, name), File.ReadAllBytes(source));
+
+        if (issuer is not null)
+        {
+            string keystore = Path.Combine(bundle, Bundle.Keystore);
+            File.Move(issuer.IssueBroker(host.Id, host.Names, validity), keystore, overwrite: true);
+            (host.Certificate, host.HasChanged) = (Bundle.CertificateOf(keystore), true);
+        }
+
+        if (bundle != BundleOf(host))
+            Directory.Move(bundle, BundleOf(host));
+    }
+}

@@ -1,0 +1,54 @@
+using System.ComponentModel;
+using System.Diagnostics;
+using Broker.Chaos.Scenarios;
+using Broker.Client;
+
+namespace Broker.Cli.Deployment.Restarting;
+
+/// <summary>The operator's command for one host. It runs without a shell, on the operator's terminal.</summary>
+internal sealed class HostCommand
+{
+    private const string Host = "{host}";
+    private const string Id = "{id}";
+
+    private readonly string[] _words;
+
+    public HostCommand(string[] words) => _words = words.Length > 0 && (Has(words, Host) || Has(words, Id))
+        ? words
+        : throw new UsageException(
+            $"give a command with {Host} or {Id} after --, as in: -- ssh {Host} sudo systemctl restart broker");
+
+    /// <exception cref="UsageException">The host name could be taken for an option or for shell code.</exception>
+    public string[] For(BrokerDescription broker)
+    {
+        // The name comes from the cluster, and programs such as ssh pass their arguments to a shell.
+        string host = broker.Address.Host;
+        return Has(_words, Host) && !FaultCommand.IsPlainHost(host)
+            ? throw new UsageException($"broker {broker.Id} advertises '{host}', which is not a plain host name. "
+                + $"Correct its listener, or use {Id} in the command.")
+            : [.. _words.Select(word => word.Replace(Id, $"{broker.Id}", StringComparison.Ordinal)
+                .Replace(Host, host, StringComparison.Ordinal))];
+    }
+
+    public string Describe(BrokerDescription broker) => string.Join(' ', For(broker).Select(FaultCommand.Quote));
+
+    /// <summary>Returns the exit code. It has no timeout, because it may install a package, or prompt.</summary>
+    public async Task<int> RunAsync(BrokerDescription broker, CancellationToken token)
+    {
+        string[] words = For(broker);
+        try
+        {
+            using Process process = Process.Start(words[0], words[1..]);
+            await process.WaitForExitAsync(token);
+            return process.ExitCode;
+        }
+        catch (Win32Exception e)
+        {
+            throw new UsageException($"cannot run '{words[0]}': {new Win32Exception(e.NativeErrorCode).Message}. Give "
+                + "the program and its arguments as separate words.");
+        }
+    }
+
+    private static bool Has(string[] words, string placeholder) =>
+        words.Any(word => word.Contains(placeholder, StringComparison.Ordinal));
+}

@@ -1,0 +1,159 @@
+using Broker.Client;
+using Broker.Client.Health;
+using Broker.Model;
+using Broker.Protocol;
+using Broker.Protocol.Admin.Health;
+
+namespace Broker.Cli.Deployment.Restarting;
+
+/// <summary>
+/// Restarts brokers one at a time. The cluster decides whether a broker can stop and whether it is ready, and a restart
+/// counts only if another process responds afterwards, whatever the command's exit code was.
+/// </summary>
+internal sealed class RollingRestart(BrokerClient client, HostCommand command, TimeSpan timeout)
+{
+    /// <summary>A command may return before the controlled shutdown has ended.</summary>
+    private static readonly TimeSpan StopTimeout = Invocation.StopLimit + TimeSpan.FromSeconds(30);
+
+    /// <summary>The brokers that are not known to have restarted, in their order.</summary>
+    public List<BrokerDescription> Remaining { get; } = [];
+
+    /// <summary>Selects the brokers. It fails while one is down, which an upgrade would otherwise leave out.</summary>
+    /// <param name="selected">Null for all.</param>
+    public async Task PlanAsync(BrokerId[]? selected, CancellationToken token)
+    {
+        ClusterDescription cluster = await client.Admin.DescribeClusterAsync(token);
+        ClusterHealthReport health = await ClusterHealthCheck.RunAsync(client, token);
+        BrokerId[] down = [.. health.Down.Union(health.VotersDown)];
+        if (down.Where(id => selected?.Contains(id) != false).ToArray() is [var missing, ..])
+        {
+            throw new IOException($"broker {missing} is down, so nothing was restarted. Start it on its host, or name "
+                + "the others with --brokers.");
+        }
+
+        if (selected?.Except(cluster.Brokers.Select(broker => broker.Id)).ToArray() is [var unknown, ..])
+            throw new UsageException($"--brokers: broker {unknown} is not running in this cluster");
+
+        Remaining.AddRange(
+            cluster.Brokers.Where(each => selected?.Contains(each.Id) != false).OrderBy(each => each.Id));
+        Remaining.ForEach(broker => command.For(broker));
+    }
+
+    /// <summary>Prints the commands. Returns whether each broker could be stopped now.</summary>
+    public async Task<bool> PreviewAsync(CancellationToken token)
+    {
+        bool canStop = true;
+        foreach (BrokerDescription broker in Remaining)
+        {
+            Console.WriteLine($"broker {broker.Id}: would run {command.Describe(broker)}");
+            foreach (string blocker in (await FindBlockersAsync(broker, token)).Take(5))
+            {
+                Console.WriteLine($"  it cannot be stopped now: {blocker}");
+                canStop = false;
+            }
+        }
+
+        return canStop;
+    }
+
+    /// <exception cref="IOException">A step has failed; no later broker was touched.</exception>
+    public async Task RunAsync(CancellationToken token)
+    {
+        BrokerDescription[] all = [.. Remaining];
+        foreach ((int index, BrokerDescription broker) in all.Index())
+        {
+            Console.WriteLine($"[{index + 1}/{all.Length}] broker {broker.Id} on {broker.Address.Host}");
+            if (!await UntilAsync(() => FindBlockersAsync(broker, token), timeout, token))
+                throw new IOException($"broker {broker.Id} cannot be stopped without an outage, and still runs.");
+
+            DiagnosticsResponse? before = await DescribeAsync(broker, token);
+            Console.WriteLine($"  running {command.Describe(broker)}");
+            if (await command.RunAsync(broker, token) is not 0 and var code)
+                throw new IOException($"the command for broker {broker.Id} exited with {code}. Check that broker.");
+
+            DiagnosticsResponse? after = await AwaitNewProcessAsync(broker, before, token);
+            Remaining.Remove(broker);
+            if (!await UntilAsync(() => FindUnreadyAsync(broker.Id, token), timeout, token))
+                throw new IOException($"broker {broker.Id} restarted, but is not ready. See 'broker cluster health'.");
+            Console.WriteLine($"  ready{(after is null ? "" : $", {after.Version.Split('\n')[0]}")}");
+        }
+    }
+
+    private static Task<bool> UntilAsync(
+        Func<Task<IEnumerable<string>>> findObstacles, TimeSpan limit, CancellationToken token) => Waiting.UntilAsync(
+        async () =>
+        {
+            try
+            {
+                return await findObstacles();
+            }
+            catch (Exception e) when (Commands.Watching.IsOutage(e))
+            {
+                return [e.Message];
+            }
+        },
+        limit,
+        token);
+
+    private async Task<IEnumerable<string>> FindBlockersAsync(BrokerDescription broker, CancellationToken token) =>
+        (await ClusterHealthCheck.FindStopBlockersAsync(client, [broker.Id], token)).Select(each => each.Reason);
+
+    /// <summary>Null from a release that has no diagnostics.</summary>
+    private async Task<DiagnosticsResponse?> DescribeAsync(BrokerDescription broker, CancellationToken token)
+    {
+        try
+        {
+            return await ClusterHealthCheck.DescribeDiagnosticsAsync(client, broker, token);
+        }
+        catch (RequestException e) when (e.Code == ErrorCode.UnsupportedVersion)
+        {
+            return null;
+        }
+    }
+
+    private async Task<DiagnosticsResponse?> AwaitNewProcessAsync(
+        BrokerDescription broker, DiagnosticsResponse? before, CancellationToken token)
+    {
+        DiagnosticsResponse? after = null;
+        bool isSame = false;
+        if (await UntilAsync(CheckAsync, timeout < StopTimeout ? timeout : StopTimeout, token)
+            || (!isSame && timeout > StopTimeout && await UntilAsync(CheckAsync, timeout - StopTimeout, token)))
+        {
+            return after;
+        }
+
+        throw new IOException(!isSame
+            ? $"broker {broker.Id} has not come back. See its log on {broker.Address.Host}."
+            : before?.StartedAt is null
+                ? $"broker {broker.Id} still runs a release before 1.4.0, whose restart cannot be confirmed. Check "
+                    + "that the command installs the new release."
+                : $"the command succeeded, but broker {broker.Id} has not restarted. Check the command and its host.");
+
+        async Task<IEnumerable<string>> CheckAsync()
+        {
+            isSame = false;
+            after = await DescribeAsync(broker, token);
+            isSame = after?.StartedAt == before?.StartedAt;
+            return isSame ? [$"the old process of broker {broker.Id} is still running"] : [];
+        }
+    }
+
+    // The failures of other brokers are left to can-stop, because a restart may be their remedy.
+    private async Task<IEnumerable<string>> FindUnreadyAsync(BrokerId id, CancellationToken token)
+    {
+        ClusterDescription cluster = await client.Admin.DescribeClusterAsync(token);
+        if (cluster.Brokers.All(broker => broker.Id != id))
+            return [$"broker {id} has not registered with the cluster"];
+
+        ClusterHealthReport health = await ClusterHealthCheck.RunAsync(client, token);
+        IEnumerable<HealthProblem> partitions =
+            from partition in health.Partitions
+            where partition.Partition.Replicas.Contains(id)
+            where partition.Partition.Leader == BrokerId.None || partition.NotInSync.Contains(id)
+                || partition.Faulty.Any(replica => replica.Broker == id)
+            select partition.ToProblem();
+        return health.ClusterProblems()
+            .Where(problem => problem.Severity != HealthSeverity.Note && (problem.Broker ?? id) == id)
+            .Concat(partitions).Select(problem => problem.Cause);
+    }
+}

@@ -1,0 +1,20 @@
+namespace Broker.Cli.Deployment;
+
+/// <summary>The deployment samples, which the build embeds.</summary>
+internal static class Samples
+{
+    public static byte[] SecuredConfig => Read("three-hosts.json");
+
+    /// <summary>The configuration that the Debian package installs.</summary>
+    public static byte[] PackagedConfig => Read("debian-broker.json");
+
+    public static byte[] Unit => Read("broker.service");
+
+    private static byte[] Read(string name)
+    {
+        using Stream resource = typeof(Samples).Assembly.GetManifestResourceStream(name)!;
+        byte[] bytes = new byte[resource.Length];
+        resource.ReadExactly(bytes);
+        return bytes;
+    }
+}

@@ -1,0 +1,134 @@
+using System.Text;
+using Broker.Cli.Deployment;
+using Broker.Cli.Deployment.Installing;
+using Xunit;
+using static Broker.Cli.Tests.Deployment.PreparedCluster;
+
+namespace Broker.Cli.Tests.Deployment.Installing;
+
+public sealed class InstallPlanTests : IDisposable
+{
+    private readonly PreparedCluster _prod = new();
+
+    public InstallPlanTests() => _prod.Apply(Hosts("a", "b", "c"));
+
+    private string Root => $"{_prod.Folder}/root";
+
+    private string Config => $"{Root}/etc/broker/broker.json";
+
+    public void Dispose() => _prod.Dispose();
+
+    [Fact]
+    public void The_CA_is_installed_first_and_a_repeat_changes_nothing()
+    {
+        Assert.Equal(["ca.crt", "admin.password", "broker.json", "broker.pem", "broker.service"], Install());
+        Assert.Empty(Install());
+    }
+
+    [Fact]
+    public void The_package_keeps_its_unit_and_its_unedited_sample_is_replaced()
+    {
+        Write($"{Root}/usr/bin/broker", []);
+        Write($"{Root}/usr/lib/systemd/system/broker.service", []);
+        Write(Config, Samples.PackagedConfig);
+        Assert.Equal(["ca.crt", "admin.password", "broker.json", "broker.pem"], Install("b"));
+
+        // As after a purge and a new installation of the package.
+        Write(Config, Samples.PackagedConfig);
+        Assert.Equal(["broker.json"], Install("b"));
+    }
+
+    [Fact]
+    public void An_edit_on_the_host_is_never_undone()
+    {
+        Install();
+        Edit(Config, "{", """{ "log": { "retention": { "ms": -1 } },""");
+        File.AppendAllText($"{Root}/etc/systemd/system/broker.service", "# edited\n");
+        _prod.Apply(Hosts() with { Renews = true });
+        Assert.Equal(["broker.pem"], Install());
+
+        _prod.Apply(Hosts() with { Settings = new() { ["num.partitions"] = "6" } });
+        Assert.Contains("undo this host's changes to log.retention.ms.", Refusal());
+
+        _prod.Apply(Hosts() with { Settings = new() { ["log.retention.ms"] = "-1" } });
+        Assert.Equal(["broker.json"], Install());
+        Assert.Equal("6", SettingsJson.Parse(Config, File.ReadAllBytes(Config))["num.partitions"]);
+    }
+
+    [Fact]
+    public void A_secret_that_changed_on_both_sides_is_refused()
+    {
+        Install();
+        File.WriteAllText($"{Root}/etc/broker/admin.password", "the host's");
+        Assert.Empty(Install());
+
+        File.WriteAllText($"{_prod.Path}/a/admin.password", "the bundle's");
+        Assert.Contains("admin.password was changed on this host", Refusal());
+    }
+
+    [Fact]
+    public void Another_broker_or_cluster_is_refused_even_with_the_same_CA()
+    {
+        Install();
+        Assert.Contains("this host is broker 1, and the bundle is for broker 2", Refusal("b"));
+
+        using PreparedCluster other = new();
+        other.Apply(Hosts("a", "b", "c"));
+        Assert.Contains("is another CA", Refusal($"{other.Path}/a"));
+
+        using PreparedCluster sibling = new();
+        foreach (string file in (string[])["ca.crt", "ca.key"])
+            Write($"{sibling.Path}/{file}", File.ReadAllBytes($"{_prod.Path}/{file}"));
+        sibling.Apply(Hosts("x", "y", "z"));
+        Assert.Contains("whose voters are 1@a:9192", Refusal($"{sibling.Path}/x"));
+
+        sibling.Apply(Hosts("a") with { Replaced = "x" });
+        Assert.Contains("whose voters are 1@a:9192", Refusal($"{sibling.Path}/a"));
+    }
+
+    [Fact]
+    public void Data_is_neither_adopted_nor_left_behind()
+    {
+        Write($"{Root}/var/lib/broker/data/meta.json", []);
+        Assert.Contains("--use-existing-data", Refusal());
+        Install(usesExistingData: true);
+
+        _prod.Apply(Hosts() with { Settings = new() { ["data.dir"] = "/srv/my data" } });
+        Assert.Contains("move its data first", Refusal());
+
+        Write($"{Root}/srv/my data/meta.json", []);
+        Assert.Equal(["broker.json", "deploy-paths.conf"], Install());
+        Assert.Contains(
+            "ReadWritePaths=\"/srv/my data\"",
+            File.ReadAllText($"{Root}/etc/systemd/system/broker.service.d/deploy-paths.conf"));
+    }
+
+    [Fact]
+    public void An_incomplete_or_nested_bundle_is_refused()
+    {
+        Assert.Contains("not a directory", Refusal("missing"));
+        Assert.Contains("ca.key", Refusal(_prod.Path));
+        File.Delete($"{_prod.Path}/b/broker.pem");
+        Assert.Contains("has no broker.pem", Refusal("b"));
+        Write($"{_prod.Path}/a/a/broker.json", Encoding.UTF8.GetBytes("{}"));
+        Assert.Contains("holds another bundle", Refusal());
+    }
+
+    private static void Write(string path, byte[] content)
+    {
+        Directory.CreateDirectory(Path.GetDirectoryName(path)!);
+        File.WriteAllBytes(path, content);
+    }
+
+    private string Refusal(string bundle = "a") => Assert.Throws<UsageException>(() => Install(bundle)).Message;
+
+    /// <summary>Returns the names of the files that changed.</summary>
+    private string[] Install(string bundle = "a", bool usesExistingData = false)
+    {
+        InstallPlan plan = new(Path.Combine(_prod.Path, bundle), usesExistingData, Root);
+        plan.Changes.ForEach(change => Write(change.Path, change.Content));
+        foreach ((string name, byte[] content) in plan.Records)
+            Write($"{Root}{InstallPlan.RecordDirectory}/{name}", content);
+        return [.. plan.Changes.Select(change => Path.GetFileName(change.Path))];
+    }
+}

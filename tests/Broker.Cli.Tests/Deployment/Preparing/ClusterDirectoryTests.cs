@@ -1,0 +1,191 @@
+using Broker.Cli.Deployment;
+using Broker.Cli.Deployment.Preparing;
+using Broker.Cli.Input;
+using Broker.Server.Configuration;
+using Xunit;
+using static Broker.Cli.Tests.Deployment.PreparedCluster;
+
+namespace Broker.Cli.Tests.Deployment.Preparing;
+
+public sealed class ClusterDirectoryTests : IDisposable
+{
+    private readonly PreparedCluster _prod = new();
+
+    private string Profile => ConnectionProfile.PathOf("prod", _prod.Folder);
+
+    public void Dispose() => _prod.Dispose();
+
+    [Fact]
+    public void A_bundle_is_private_and_secured_and_lacks_the_key_of_the_CA()
+    {
+        ClusterDirectory cluster = _prod.Apply(Hosts("A.example.com,10.0.0.1,a", "b", "2001:db8::1"));
+
+        string bundle = $"{_prod.Path}/a.example.com";
+        Assert.Equal(["admin.password", "broker.json", "broker.pem", "ca.crt"], Bundle.Files(bundle).Keys);
+        Assert.Equal(["a.example.com", "a", "10.0.0.1"], Bundle.NamesOf(Bundle.CertificateOf($"{bundle}/broker.pem")));
+        Assert.Equal("1@a.example.com:9192,2@b:9192,3@[2001:db8::1]:9192", _prod.SettingsOf("b")["metadata.voters"]);
+        Assert.Equal("10.0.0.1,a", _prod.SettingsOf("a.example.com")["http.api.allowed.hosts"]);
+        Assert.Null(_prod.SettingsOf("b")["http.api.allowed.hosts"]);
+        Assert.All(cluster.Options, each => Assert.True(each.ServesHttpApi && each.Authorization.IsEnabled));
+        Assert.Equal("a.example.com:9092,b:9092,[2001:db8::1]:9092", new ConnectionProfile(Profile).BootstrapServers);
+        if (OperatingSystem.IsWindows())
+            return;
+        foreach (string file in Bundle.Files(bundle).Values.Append(Profile).Append($"{_prod.Path}/admin.password"))
+            Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite, File.GetUnixFileMode(file));
+    }
+
+    [Fact]
+    public void A_repeat_changes_nothing_and_needs_no_CA_key()
+    {
+        _prod.Apply(Hosts("a,alias", "b", "c"));
+        Edit($"{_prod.Path}/b/broker.json", "{", "{ // a comment\r\n");
+        File.Delete($"{_prod.Path}/ca.key");
+        string[] before = _prod.Snapshot();
+
+        Assert.DoesNotContain(_prod.Apply(Hosts("c", "a", "b")).Hosts, host => host.HasChanged);
+        Assert.Contains("ca.key is missing", Assert.Throws<UsageException>(() => _prod.Apply(Hosts("d"))).Message);
+        Assert.Equal(before, _prod.Snapshot());
+    }
+
+    [Fact]
+    public void Five_voters_are_spread_over_the_racks()
+    {
+        string[] hosts = ["a1", "a2", "a3", "a4", "b1", "b2", "c1"];
+
+        _prod.Apply(Hosts(hosts) with { Racks = hosts.ToDictionary(host => host, host => host[..1]) });
+
+        Assert.Equal("1@a1:9192,2@a2:9192,5@b1:9192,6@b2:9192,7@c1:9192", _prod.SettingsOf("a4")["metadata.voters"]);
+    }
+
+    [Fact]
+    public void An_added_host_gets_the_edits_and_files_but_not_the_key_or_addresses_of_the_first()
+    {
+        _prod.Apply(Hosts("a,alias", "b", "c"));
+        const string Edits = """{ "log": { "retention.ms": -1 }, "listeners.client.advertised": "a:1",""";
+        Edit($"{_prod.Path}/a/broker.json", "{", Edits);
+        File.WriteAllText($"{_prod.Path}/a/store.secret", "secret");
+
+        _prod.Apply(Hosts("d"));
+
+        SettingsJson added = _prod.SettingsOf("d");
+        Assert.Equal(("4", "-1", "d:9192"), (added["broker.id"], added["log.retention.ms"], added["peer.advertised"]));
+        Assert.Null(added["listeners.client.advertised"] ?? added["http.api.allowed.hosts"]);
+        Assert.Equal("1@a:9192,2@b:9192,3@c:9192", added["metadata.voters"]);
+        Assert.Equal("secret", File.ReadAllText($"{_prod.Path}/d/store.secret"));
+        Assert.Equal(["d"], Bundle.NamesOf(Bundle.CertificateOf($"{_prod.Path}/d/broker.pem")));
+    }
+
+    [Fact]
+    public void A_replacement_keeps_the_id_the_rack_and_a_changed_password_and_can_be_repeated()
+    {
+        _prod.Apply(Hosts("a,alias", "b", "c") with { Racks = new() { ["a"] = "x", ["b"] = "y", ["c"] = "z" } });
+        Edit(Profile, File.ReadAllText($"{_prod.Path}/admin.password"), "changed\n");
+
+        _prod.Apply(Hosts("n") with { Replaced = "a" });
+        string[] once = _prod.Snapshot();
+        _prod.Apply(Hosts("n") with { Replaced = "a" });
+
+        Assert.Equal(once, _prod.Snapshot());
+        Assert.False(Directory.Exists($"{_prod.Path}/a"));
+        Assert.Equal(("1", "x"), (_prod.SettingsOf("n")["broker.id"], _prod.SettingsOf("n")["broker.rack"]));
+        Assert.Equal("1@n:9192,2@b:9192,3@c:9192", _prod.SettingsOf("c")["metadata.voters"]);
+        Assert.Equal(["n"], Bundle.NamesOf(Bundle.CertificateOf($"{_prod.Path}/n/broker.pem")));
+        ConnectionProfile profile = new(Profile);
+        Assert.Equal(("n:9092,b:9092,c:9092", "changed"), (profile.BootstrapServers, profile.Get("sasl.password")));
+    }
+
+    [Fact]
+    public void A_renewal_changes_only_the_keys_and_keeps_their_names()
+    {
+        _prod.Apply(Hosts("a,alias", "b", "c"));
+        string[] before = _prod.Snapshot();
+
+        ClusterDirectory cluster = _prod.Apply(Hosts() with { Renews = true });
+
+        Assert.Equal(3, _prod.Snapshot().Except(before).Count(file => file.Contains("/broker.pem: ")));
+        Assert.Equal(3, _prod.Snapshot().Except(before).Count());
+        Assert.Equal(["a", "alias"], Bundle.NamesOf(cluster.Hosts[0].Certificate!));
+    }
+
+    [Fact]
+    public void An_interrupted_run_is_completed_with_the_same_ids_and_password()
+    {
+        _prod.Apply(Hosts("a", "b", "c"));
+        string password = File.ReadAllText($"{_prod.Path}/admin.password");
+        Directory.Delete($"{_prod.Path}/b", recursive: true);
+        File.Delete($"{_prod.Path}/c/broker.pem");
+        File.Delete(Profile);
+
+        _prod.Apply(Hosts("a", "b", "c"));
+
+        Assert.Equal("2", _prod.SettingsOf("b")["broker.id"]);
+        Assert.True(File.Exists($"{_prod.Path}/c/broker.pem"));
+        Assert.Equal(password, File.ReadAllText($"{_prod.Path}/b/admin.password"));
+        Assert.Equal(password.Trim(), new ConnectionProfile(Profile).Get("sasl.password"));
+    }
+
+    [Theory]
+    [InlineData("a b", "three or more")]
+    [InlineData("a b A", "listed twice")]
+    [InlineData("a b,a c", "two hosts")]
+    [InlineData("a b localhost", "cannot reach localhost")]
+    [InlineData("a b c:9092", "without a user or port")]
+    [InlineData("a b root@c", "without a user or port")]
+    [InlineData("a b ../c", "not a host name")]
+    [InlineData("a b -c", "not a host name")]
+    [InlineData("a b 3", "not a host name")]
+    [InlineData("a b c,", "not a host name")]
+    public void Invalid_hosts_create_nothing(string hosts, string error)
+    {
+        Assert.Contains(error, Assert.Throws<UsageException>(() => _prod.Apply(Hosts(hosts.Split(' ')))).Message);
+        Assert.Empty(_prod.Snapshot());
+    }
+
+    [Fact]
+    public void An_invalid_change_leaves_every_file_as_it_was()
+    {
+        _prod.Apply(Hosts("a", "b", "c"));
+        string[] before = _prod.Snapshot();
+
+        Refused(Hosts("d") with { Racks = new() { ["d"] = "x" } }, "--rack a=RACK");
+        Refused(Hosts() with { Racks = new() { ["e"] = "x" } }, "no host e");
+        Refused(Hosts("b") with { Replaced = "a" }, "already has a broker");
+        Refused(Hosts("d") with { Replaced = "e" }, "the hosts are a, b, c");
+        Refused(Hosts("d", "e") with { Replaced = "a" }, "only the new host");
+        Refused(Hosts() with { Settings = new() { ["broker.id"] = "7" } }, "cannot change broker.id");
+        Refused(Hosts("d") with { Settings = new() { ["log.retension.ms"] = "1" } }, "log.retension.ms");
+        Refused(Hosts("d") with { Settings = new() { ["http.ssl.enable"] = "false" } }, "http.ssl.enable=true");
+        Refused(Hosts("d") with { Settings = new() { ["remote.storage.url"] = "bucket" } }, "s3://");
+
+        void Refused(ClusterChange change, string error)
+        {
+            Exception failure = Assert.ThrowsAny<Exception>(() => _prod.Apply(change));
+            Assert.True(failure is UsageException or ConfigurationException, $"{failure}");
+            Assert.Contains(error, failure.Message);
+            Assert.Equal(before, _prod.Snapshot());
+        }
+    }
+
+    [Fact]
+    public void The_only_voter_is_not_replaced()
+    {
+        _prod.Apply(Hosts("a"));
+
+        var refused = Assert.Throws<UsageException>(() => _prod.Apply(Hosts("b") with { Replaced = "a" }));
+
+        Assert.Contains("empty cluster", refused.Message);
+    }
+
+    [Fact]
+    public void Another_clusters_profile_and_a_lost_CA_are_not_replaced()
+    {
+        _prod.Apply(Hosts("a", "b", "c"));
+        Directory.Move(_prod.Path, $"{_prod.Folder}/first");
+        Assert.Contains("profile of another", Assert.Throws<UsageException>(() => _prod.Apply(Hosts("x"))).Message);
+
+        Directory.Move($"{_prod.Folder}/first", _prod.Path);
+        File.Delete($"{_prod.Path}/ca.crt");
+        File.Delete($"{_prod.Path}/ca.key");
+        Assert.Contains("ca.crt is missing", Assert.Throws<UsageException>(() => _prod.Apply(Hosts("d"))).Message);
+    }
+}
