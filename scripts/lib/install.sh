@@ -186,6 +186,26 @@ need_arm64_emulation() {
     [ -d "$STATE/arm64" ] || unpack_packages "$STATE/arm64" download libc6 libgcc-s1 libstdc++6 libssl3
 }
 
+# QEMU, and in .build/vm the kernel and the disk of a minimal Debian with systemd and an SSH server.
+need_virtual_machine() {
+    local vm=$STATE/vm name="a Debian system from debootstrap"
+    local packages=systemd,systemd-sysv,dbus,udev,linux-image-cloud-amd64,openssh-server,sudo,iproute2,libssl3
+    [ "$(uname -m) $(id -u)" = "x86_64 0" ] || unavailable "root on an x64 machine, to build a virtual machine"
+    need_packages qemu-system-x86 debootstrap debian-archive-keyring e2fsprogs openssh-client binutils
+    [ ! -d "$vm" ] || return 0
+    may_install "$name"
+    echo "installing $name" >&2
+    rm -rf "$vm.new"
+    # Its mounts and processes end with the namespaces, even if it is interrupted.
+    unshare --mount --pid --fork debootstrap --variant=minbase --include=$packages bookworm "$vm.new/root" >&2 \
+        || unavailable "$name (debootstrap failed)"
+    rm "$vm.new"/root/var/cache/apt/archives/*.deb
+    cp -L "$vm.new"/root/{vmlinuz,initrd.img} "$vm.new"
+    mkfs.ext4 -q -d "$vm.new/root" "$vm.new/disk" 4G >&2
+    rm -rf "$vm.new/root"
+    mv "$vm.new" "$vm"
+}
+
 # optional FUNCTION [ARGUMENT]...: outside CI, what cannot be installed is left out, and its tests are skipped.
 optional() {
     ("$@") && return

@@ -79,9 +79,10 @@ internal sealed class HostNetwork : IDisposable
         Directory.Delete(Folder, recursive: true);
     }
 
-    // Overwrites in place: the file is bind-mounted, and readers must never find it empty.
-    private string Assign(string name)
+    /// <summary>Makes a name resolve to a new address, and returns that.</summary>
+    public string Assign(string name)
     {
+        // Overwrites in place: the file is bind-mounted, and readers must never find it empty.
         _addresses[name] = (_isIPv6 ? "2001:db8::" : "192.0.2.") + ++_lastAddress;
         string lines = string.Concat(_addresses.Select(each => $"{each.Value} {each.Key}\n"));
         using FileStream file = File.OpenWrite(Path.Combine(Folder, "hosts"));
