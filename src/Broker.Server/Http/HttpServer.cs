@@ -34,6 +34,9 @@ public sealed class HttpServer : IAsyncDisposable
     public static async Task<HttpServer> StartAsync(
         HostAndPort bind, Func<bool> isReady, BrokerNode? node, ILoggerFactory loggers,
         CancellationToken cancellation) => await new HttpServerBuilder(bind, node?.Context.Security, loggers)
+            .ExplainNotFound(
+                "The web console and the HTTP API are off on this broker. To turn them on, set http.api.enable=true "
+                + "and restart it. This port serves /health/live, /health/ready and /metrics.")
             .StartAsync(isReady, node is null ? null : () => node, cancellation);
 
     /// <summary>Serves only the health checks, without TLS, at <c>http.probe.bind</c>. Null if that is unset.</summary>
@@ -42,6 +45,9 @@ public sealed class HttpServer : IAsyncDisposable
         BrokerNode node, ILoggerFactory loggers, CancellationToken cancellation) =>
         node.Options.Security.ProbeBind is { } bind
             ? await new HttpServerBuilder(bind, security: null, loggers, hasMetrics: false)
+                .ExplainNotFound(
+                    "This port (http.probe.bind) serves only /health/live, /health/ready and /health/quorum. With "
+                    + "http.api.enable=true, the web console and the HTTP API are at http.bind.")
                 .StartAsync(() => node.IsCaughtUp, () => node, cancellation)
             : null;
 

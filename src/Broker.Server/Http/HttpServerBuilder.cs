@@ -61,6 +61,14 @@ internal sealed class HttpServerBuilder
 
     public WebApplication Application => field ??= _builder.Build();
 
+    /// <summary>Gives the 404 response to an unknown path a body.</summary>
+    public HttpServerBuilder ExplainNotFound(string text)
+    {
+        IResult notFound = Results.Text($"{text}\n", statusCode: StatusCodes.Status404NotFound);
+        Application.Use(next => http => http.GetEndpoint() is null ? notFound.ExecuteAsync(http) : next(http));
+        return this;
+    }
+
     /// <summary>Adds the monitoring endpoints, and starts to serve.</summary>
     /// <param name="node">The broker to use for a request, which may change while the server runs.</param>
     public async Task<HttpServer> StartAsync(Func<bool> isReady, Func<BrokerNode>? node, CancellationToken cancellation)

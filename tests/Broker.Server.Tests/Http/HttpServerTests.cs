@@ -26,6 +26,18 @@ public sealed class HttpServerTests : IAsyncLifetime
         _client.Dispose();
     }
 
+    [Theory]
+    [InlineData("/")]
+    [InlineData("/assets/main.js")]
+    [InlineData("/api/v1/health")]
+    public async Task Without_the_console_a_response_names_its_setting(string path)
+    {
+        (HttpStatusCode status, string text) = await GetAsync(path);
+
+        Assert.Equal(HttpStatusCode.NotFound, status);
+        Assert.Matches("console .* off .* set http.api.enable=true", text);
+    }
+
     [Fact]
     public async Task At_the_connection_limit_the_oldest_is_closed_and_probes_succeed()
     {

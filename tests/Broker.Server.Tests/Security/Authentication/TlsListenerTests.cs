@@ -178,6 +178,7 @@ public sealed class TlsListenerTests(SecureBroker broker) : IClassFixture<Secure
         Assert.Equal("ready\n", await http.GetStringAsync($"http://{server!.BoundAddress}/health/ready", Token));
         using HttpResponseMessage metrics = await http.GetAsync($"http://{server.BoundAddress}/metrics", Token);
         Assert.Equal(HttpStatusCode.NotFound, metrics.StatusCode);
+        Assert.Contains("at http.bind", await metrics.Content.ReadAsStringAsync(Token));
     }
 
     private static List<int> DaysLeft(string listener)
