@@ -129,7 +129,7 @@ internal sealed class PeerAcceptor(PeerMeshContext context, PeerDirectory direct
         }
         catch (PeerConnectionException failure)
         {
-            if (failure.Error == PeerConnectionError.Protocol)
+            if (failure.Error == PeerConnectionError.Protocol && IsNews(connection.Remote, failure.Message))
                 context.Log.BadConnection(connection.Remote, failure.Message);
         }
         finally
@@ -297,6 +297,13 @@ internal sealed class PeerAcceptor(PeerMeshContext context, PeerDirectory direct
         return true;
     }
 
+    // The caller has not named its process, and each of its attempts comes from another port.
+    private bool IsNews(string remote, string reason)
+    {
+        string host = HostAndPort.TryParse(remote, out HostAndPort from) ? from.Host : remote;
+        return context.Refusals.IsNews(default, $"{host} {reason.Replace(remote, "", StringComparison.Ordinal)}");
+    }
+
     private void Identify(PeerChannel channel, in ReceivedFrame frame)
     {
         PeerIdentity peer = Handshake.ReadIdentity(frame, channel.Address);
@@ -305,7 +312,8 @@ internal sealed class PeerAcceptor(PeerMeshContext context, PeerDirectory direct
 
         if (Handshake.ClusterMismatch(context.Self, peer) is { } mismatch)
         {
-            context.Log.Refused(peer, channel.Address, mismatch);
+            if (context.Refusals.IsNews(peer.Process, mismatch))
+                context.Log.Refused(peer, channel.Address, mismatch);
             throw new PeerConnectionException(PeerConnectionError.Protocol, mismatch);
         }
 

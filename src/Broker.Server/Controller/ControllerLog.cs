@@ -11,8 +11,8 @@ internal static partial class ControllerLog
     [LoggerMessage(2002, LogLevel.Information, "Registered as broker {Broker} at metadata index {Index}.")]
     public static partial void Registered(ILogger logger, BrokerId broker, long index);
 
-    [LoggerMessage(2003, LogLevel.Error, "The cluster rejected this broker's registration: {Message}")]
-    public static partial void RegistrationRefused(ILogger logger, string message);
+    [LoggerMessage(EventId = 2003, Message = "The cluster rejected this broker's registration: {Message}")]
+    public static partial void RegistrationRefused(ILogger logger, LogLevel level, string message);
 
     [LoggerMessage(2004, LogLevel.Information,
         "No response from the metadata leader (broker {Leader}) to a {Reason} request; retrying.")]

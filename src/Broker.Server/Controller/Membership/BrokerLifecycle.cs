@@ -26,6 +26,7 @@ internal sealed class BrokerLifecycle(
     private volatile bool _leaving;
     private (long Since, int Beats) _burst;
     private long _registeredAt;
+    private string? _refusal;
 
     /// <summary>Must not touch the disk.</summary>
     public Func<int> DiskPercent { get; init; } = () => 0;
@@ -79,13 +80,16 @@ internal sealed class BrokerLifecycle(
             case ControllerStatus.Done:
                 ControllerLog.Registered(logger, wish().Details.Broker, reply.Index);
                 Acknowledged();
-                _registeredAt = reply.Index;
+                (_registeredAt, _refusal) = (reply.Index, null);
                 _registered.TrySetResult();
                 return true;
             case ControllerStatus.Refused when reply.Refusal is { } refusal && IsForGood(refusal.Reason):
                 throw new RefusedByClusterException(refusal.Message);
             case ControllerStatus.Refused:
-                ControllerLog.RegistrationRefused(logger, reply.Refusal?.Message ?? "no reason given");
+                // The broker keeps trying, because it takes over when the other process stops.
+                string reason = reply.Refusal?.Message ?? "no reason given";
+                ControllerLog.RegistrationRefused(logger, reason == _refusal ? LogLevel.Debug : LogLevel.Error, reason);
+                _refusal = reason;
                 await Task.Delay(timings.Heartbeat, time, cancellation);
                 return false;
             default:
