@@ -139,6 +139,7 @@ internal static class CommandTree
             new ChangeProtectionCommand(adds: true),
             new ChangeProtectionCommand(adds: false),
         },
+        new RunbookCommand(),
         new Command("debug", "Collect diagnostics") { new DebugBundleCommand() },
         new Command("log", "Inspect the data directories of stopped brokers")
         {

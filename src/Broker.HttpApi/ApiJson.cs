@@ -6,6 +6,7 @@ using Broker.HttpApi.Pipeline;
 using Broker.HttpApi.Queues;
 using Broker.HttpApi.RaftState;
 using Broker.HttpApi.Records;
+using Broker.HttpApi.Runbooks;
 using Broker.HttpApi.SignIn;
 using Broker.HttpApi.Subjects;
 using Broker.Protocol.Admin;
@@ -37,6 +38,7 @@ namespace Broker.HttpApi;
 [JsonSerializable(typeof(SessionInfo))]
 [JsonSerializable(typeof(ClusterInfo))]
 [JsonSerializable(typeof(HealthInfo))]
+[JsonSerializable(typeof(Runbook))]
 [JsonSerializable(typeof(CanStopInfo))]
 [JsonSerializable(typeof(DrainInfo))]
 [JsonSerializable(typeof(TopicRestoreRequest))]

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using Broker.Model;
 using Broker.SchemaRegistry.Replication;
 using Broker.SchemaRegistry.Rest;
 using Broker.SchemaRegistry.Rules;
@@ -79,14 +80,18 @@ internal sealed class BrokerRegistry : IBrokerExtension, ISchemaRegistry, ISchem
         _service = new RegistryService(view, writer, _worker, parser, access, _time);
         Subjects = new SubjectRestorer(view, writer, _worker, access, _time);
         Observe(host.Meter, view, validator, maxBytes);
-        host.Health.Add("schema_registry_full", Severity.Warning, () => view.State.Bytes < maxBytes() / 10 * 9
-            ? null
-            : $"the schema registry uses {view.State.Bytes} of {maxBytes()} bytes. Permanently delete unused "
-                + $"subjects, or raise {SchemaRegistrySettings.MaxBytes.Key} and the brokers' memory");
-        host.Health.Add("schema_registry_unavailable", Severity.Warning, () => view.Problem is { } problem
+        host.Health.Add(
+            "schema_registry_full", Severity.Warning,
+            () => view.State.Bytes < maxBytes() / 10 * 9
+                ? null
+                : $"the schema registry uses {view.State.Bytes} of {maxBytes()} bytes. Permanently delete unused "
+                    + $"subjects, or raise {SchemaRegistrySettings.MaxBytes.Key} and the brokers' memory",
+            (_, _) => view.State.Versions.CountBy(each => each.Subject).OrderByDescending(each => each.Value)
+                .Select(each => new Affected(Affected.Subject, each.Key, Note: CountText.Of(each.Value, "version"))));
+        host.Health.AddOwn("schema_registry_unavailable", Severity.Warning, () => view.Problem is { } problem
             ? $"the schema registry cannot read its log, so new schemas cannot be registered or validated: {problem}"
             : null);
-        host.Health.Add("schema_import_idle", Severity.Warning, () => view.HasIdleImport
+        host.Health.AddOwn("schema_import_idle", Severity.Warning, () => view.HasIdleImport
             ? "the schema registry refuses registrations, because it is in IMPORT mode, but nothing is being imported. "
                 + "Finish the import, and run `broker schema configure --mode readwrite`"
             : null);

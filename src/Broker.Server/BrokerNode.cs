@@ -327,7 +327,7 @@ public sealed class BrokerNode
         var clock = new ClockSync(_clock, peers.Mesh, _options, metrics.ObserveClock(health, _logger));
         metrics.ObservePeerPort(peers, health, _logger);
         peers.Mesh.ObserveClusters(fence.Observe);
-        health.Add("duplicate_broker", Severity.Warning, () => peers.Mesh.Duplicates);
+        health.AddOwn("duplicate_broker", Severity.Warning, () => peers.Mesh.Duplicates);
         using var stateFiles = new DiskReads(_environment.Scheduler, 1, "history");
         RollbackGuard rollbacks = _rollbacks = new(directory.Root, peers.Mesh, stateFiles, health, _environment, Fail)
         {

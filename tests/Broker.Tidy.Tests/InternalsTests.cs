@@ -26,7 +26,7 @@ public sealed class InternalsTests
         ("Broker.Storage", "Broker.Replication", "reaches the broker's shared tick"),
         ("Broker.Storage", "Broker.Server", "fills a read from the store of a transient queue, and provides the tick"),
         ("Broker.Storage", "Broker.Tiering", "reads a retired site's logs without changing them"),
-        ("Broker.HttpApi", "broker", "adds the routes for setup files, within the API's limits on bodies and memory"),
+        ("Broker.HttpApi", "broker", "adds the routes for setup files within the API's limits, and prints runbooks"),
         ("Broker.Amqp", "broker", "stores the messages of a migration as the listener does"),
         ("Broker.Chaos", "broker", "the chaos commands are its only interface"),
         ("Broker.Tiering", "broker", "the commands are the only interface for inspecting and restoring backups"),

@@ -29,20 +29,18 @@ public sealed class NamedPagesTests
         select $"{file}: {mention}",
         "no such page, heading or term");
 
-    // The remedy of a health finding refers to its condition in the runbooks.
+    // The file is not on a broker's host. RunbookCommandTests checks the entries themselves.
     [Fact]
-    public void Every_health_condition_is_in_the_runbooks()
-    {
-        string runbooks = Repository.Read("docs/operate/runbooks.md");
-        string[] conditions =
-        [
-            .. from file in Repository.Sources.Where(file => file.IsInSource && file.Identifiers.Contains("Severity"))
-               from name in Regex.Matches(Repository.Read(file.Path), @"(\bAdd\(|Kind =|Condition =)\s*""(\w+_\w+)""")
-               select name.Groups[2].Value,
-        ];
+    public void Messages_name_the_runbook_command() => Report.None(
+        Repository.Sources.Where(file => file.IsInSource).Select(file => file.Path)
+            .Where(path => Regex.IsMatch(Repository.Read(path), @""".*docs/operate/runbooks\.md")),
+        "refer to `broker runbook NAME`");
 
-        Assert.Contains("disk_hung", conditions);
-        Report.None(conditions.Where(name => !runbooks.Contains($"`{name}`")), "a condition without a runbook");
+    [Fact]
+    public void The_image_is_built_with_the_embedded_pages()
+    {
+        Assert.Contains("../../docs/", Repository.Read("src/Broker.HttpApi/Broker.HttpApi.csproj"));
+        Assert.Contains("!docs", Repository.Read("cluster-configs/docker/Dockerfile.dockerignore").Split('\n'));
     }
 
     private static string Redirected(string line) => Regex.Replace(line, $"^{Address}", address =>

@@ -82,7 +82,7 @@ internal sealed class BrokerFindings(ListenerProbe probe)
         select new HealthProblem(
             severity,
             $"broker {report.BrokerId}: {condition.Message.TrimEnd('.')}",
-            $"See {condition.Kind} in docs/operate/runbooks.md")
+            $"See `broker runbook {condition.Kind}`")
         {
             Broker = report.BrokerId,
             Condition = condition.Kind,

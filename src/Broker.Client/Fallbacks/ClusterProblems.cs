@@ -57,7 +57,7 @@ internal sealed class ClusterProblems(ClusterHealthReport report)
             yield return Of(
                 id, Error, $"metadata mismatch: broker {id} has different metadata than the other brokers", ". ",
                 "If any broker was restored from a snapshot, this one may hold the only intact copy: keep its data. "
-                + "Otherwise see the metadata mismatch in docs/operate/runbooks.md");
+                + "Otherwise see `broker runbook metadata-mismatch`");
         }
 
         foreach (BrokerId id in report.VotersDown)

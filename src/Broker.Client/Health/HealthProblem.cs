@@ -14,8 +14,23 @@ public sealed record HealthProblem(HealthSeverity Severity, string Cause, string
     /// <summary>The condition's stable name in the runbooks, such as <c>disk_usage_high</c>, if it has one.</summary>
     public string? Condition { get; init; }
 
+    /// <summary>
+    /// The first affected resources that the caller may describe, besides <see cref="Broker"/> and
+    /// <see cref="Partition"/>. Brokers before 1.4.0 report none.
+    /// </summary>
+    public IReadOnlyList<AffectedResource> Resources { get; init; } = [];
+
     /// <summary>Joins the cause and remedy in one line; null where the cause says enough.</summary>
     internal string? Separator { get; init; }
+
+    /// <summary>Compares the resources by value, like the other members.</summary>
+    public bool Equals(HealthProblem? other) => other is not null
+        && (Severity, Cause, Remedy, Separator) == (other.Severity, other.Cause, other.Remedy, other.Separator)
+        && (Broker, Partition, Condition) == (other.Broker, other.Partition, other.Condition)
+        && Resources.SequenceEqual(other.Resources);
+
+    /// <inheritdoc/>
+    public override int GetHashCode() => HashCode.Combine(Severity, Cause, Remedy, Broker, Partition, Condition);
 
     /// <summary>The line that <c>broker cluster health</c> prints.</summary>
     public override string ToString() =>

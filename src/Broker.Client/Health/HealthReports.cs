@@ -47,6 +47,7 @@ internal static class HealthReports
         {
             Broker = finding.Broker,
             Condition = finding.Condition,
+            Resources = finding.Resources ?? [],
             Separator = finding.Separator,
         };
 

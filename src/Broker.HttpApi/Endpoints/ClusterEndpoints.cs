@@ -2,6 +2,7 @@ using System.Globalization;
 using Broker.HttpApi.Errors;
 using Broker.HttpApi.Pipeline;
 using Broker.HttpApi.RaftState;
+using Broker.HttpApi.Runbooks;
 using Broker.HttpApi.Subjects;
 using Broker.Model;
 using Broker.Model.Acls;
@@ -27,6 +28,8 @@ internal static class ClusterEndpoints
         routes.MapGet("/session", DescribeSession).WithName("getSession").WithSummary("Describe the caller");
         routes.MapGet("/cluster", DescribeCluster).WithName("getCluster").WithSummary("List the live brokers");
         routes.MapGet("/health", CheckHealthAsync).WithName("getHealth").WithSummary("List problems and remedies");
+        routes.MapGet("/runbooks/{name}", FindRunbook).WithName("getRunbook")
+            .WithSummary("Show what to do about a health condition");
         routes.MapGet("/can-stop", CanStopAsync).WithName("canStopBrokers")
             .WithSummary("Check whether brokers can be stopped together without an outage");
     }
@@ -77,6 +80,9 @@ internal static class ClusterEndpoints
             [.. report.Links.Select(LinkInfo.Of)]);
     }
 
+    internal static Runbook FindRunbook(string name) => Runbook.Find(name) ?? throw KafkaErrors.Of(
+        ErrorCode.ResourceNotFound, $"There is no runbook '{name}'. Run 'broker runbook' to list them.");
+
     internal static async Task<CanStopInfo> CanStopAsync(ApiCall call, string brokers)
     {
         BrokerId[] ids = [.. brokers.Split(',').Select(Parse).Distinct().Order()];
@@ -92,7 +98,7 @@ internal static class ClusterEndpoints
 
     private static HealthProblemInfo Describe(Finding finding, TopicPartition? partition = null) => new(
         finding.Severity.ToString().ToLowerInvariant(), finding.Cause, finding.Remedy, finding.Broker?.Value,
-        partition?.Topic, partition?.Partition, finding.Condition);
+        partition?.Topic, partition?.Partition, finding.Condition, finding.Resources ?? []);
 }
 
 internal sealed record CanStopInfo(
@@ -113,4 +119,5 @@ internal sealed record HealthInfo(
     IReadOnlyList<HealthProblemInfo> Warnings, IReadOnlyList<LinkInfo> Links);
 
 internal sealed record HealthProblemInfo(
-    string Severity, string Cause, string Remedy, int? Broker, string? Topic, int? Partition, string? Condition);
+    string Severity, string Cause, string Remedy, int? Broker, string? Topic, int? Partition, string? Condition,
+    IReadOnlyList<AffectedResource> Resources);

@@ -32,6 +32,12 @@ internal sealed class CompactionBacklog(TimeProvider time)
         }
     }
 
+    public PartitionId[] DueFor(TimeSpan age)
+    {
+        lock (_gate)
+            return [.. _due.Where(log => time.GetElapsedTime(log.Value.Since) >= age).Select(log => log.Key)];
+    }
+
     /// <summary>Replaces the set of due logs.</summary>
     public void Update(IReadOnlyList<(PartitionId Id, CompactionNeed Need)> due)
     {

@@ -133,6 +133,9 @@ public sealed class ReplicaHost : IPeerObserver, IAsyncDisposable
     /// <summary>The longest that a log has been due for compaction.</summary>
     public TimeSpan CompactionBacklogAge => Compaction.Backlog?.Age ?? TimeSpan.Zero;
 
+    /// <summary>The partitions that have been due for compaction for at least this long.</summary>
+    public PartitionId[] DueForCompaction(TimeSpan age) => Compaction.Backlog?.DueFor(age) ?? [];
+
     public ReplicationQuota Quota => _catchUp.Quota;
 
     /// <inheritdoc cref="ReplicaHostOptions.IsCatchUpLimitHard"/>

@@ -62,8 +62,8 @@ internal sealed partial class DiskMonitor(
 
     public void Register(HealthConditions health)
     {
-        health.Add("disk_hung", Severity.Failure, () => State == DiskState.Hung ? _problem : null);
-        health.Add("disk_slow", Severity.Warning, () => State == DiskState.Slow ? _problem : null);
+        health.AddOwn("disk_hung", Severity.Failure, () => State == DiskState.Hung ? _problem : null);
+        health.AddOwn("disk_slow", Severity.Warning, () => State == DiskState.Slow ? _problem : null);
     }
 
     /// <summary>Monitors the disk while the broker runs.</summary>

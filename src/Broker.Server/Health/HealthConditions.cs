@@ -1,60 +1,62 @@
 using System.Collections.Immutable;
+using Broker.Metadata;
 
 namespace Broker.Server.Health;
 
-internal enum Severity
-{
-    /// <summary>Needs attention, but leaves the cluster healthy and changes no exit code.</summary>
-    Warning,
-
-    /// <summary>Makes the cluster unhealthy.</summary>
-    Failure,
-}
-
-/// <param name="Kind">A stable snake_case name, used as a JSON value, a metric label and in the runbooks.</param>
-/// <param name="Severity">Whether the cluster still counts as healthy.</param>
-/// <param name="Message">The cause and the remedy. Names no topic or group that the caller may not see.</param>
-internal sealed record HealthCondition(string Kind, Severity Severity, string Message);
-
-/// <summary>A sentence that names the subject of a condition, for the callers who may know it.</summary>
-/// <param name="Topic">The caller must be able to see it. Null if Describe on the cluster is enough.</param>
-internal sealed record HealthDetail(string Kind, string? Topic, string Text);
-
-/// <summary>The checks that one broker's components contribute to cluster health and metrics.</summary>
+/// <summary>
+/// The checks that one broker's components contribute to cluster health and metrics. A check returns a message while
+/// its condition holds, and otherwise null. Its functions run on any thread, and must not block or touch the disk.
+/// Several checks may share a kind.
+/// </summary>
 internal sealed class HealthConditions
 {
-    private const int MaxDetails = 100;
+    /// <summary>These bound a report to a peer. It has more resources than are shown, as ACLs may hide some.</summary>
+    private const int MaxResources = 100, MaxTextLength = 500;
 
     private ImmutableList<Check> _checks = [];
-    private ImmutableList<Func<IEnumerable<HealthDetail>>> _details = [];
+
+    /// <summary>Lists the resources of a condition that holds, the most important first.</summary>
+    public delegate IEnumerable<Affected> ResourceFinder(ClusterImage image, string message);
 
     public IEnumerable<(string Kind, Severity Severity)> Kinds =>
         _checks.Select(check => (check.Kind, check.Severity)).Distinct();
 
+    public IEnumerable<string> KindsWithoutResources =>
+        _checks.Where(check => check.Find is null).Select(check => check.Kind).Distinct();
+
     /// <summary>
-    /// Adds a check that returns a message while its condition holds, and otherwise null. It runs on any thread and
-    /// must not block or touch the disk. Several checks may share a kind.
+    /// Adds a condition of particular resources. Its message names no topic or group, unless
+    /// <see cref="Affected.MentionedTopics"/> finds it.
     /// </summary>
-    public void Add(string kind, Severity severity, Func<string?> check) => Add(kind, severity, _ => check());
+    public void Add(string kind, Severity severity, Func<string?> check, ResourceFinder find) =>
+        Add(new Check(kind, severity, check, find));
 
-    /// <summary>Adds a check whose message may name the topics for which its argument returns true.</summary>
-    public void Add(string kind, Severity severity, Func<Func<string, bool>, string?> check) =>
-        ImmutableInterlocked.Update(ref _checks, checks => checks.Add(new Check(kind, severity, check)));
+    /// <summary>Adds a condition of this broker as a whole, or of the services that it uses.</summary>
+    public void AddOwn(string kind, Severity severity, Func<string?> check) =>
+        Add(new Check(kind, severity, check, null));
 
-    /// <summary>Adds names that only this broker knows. The function has the rules of a check.</summary>
-    public void AddDetails(Func<IEnumerable<HealthDetail>> details) =>
-        ImmutableInterlocked.Update(ref _details, all => all.Add(details));
-
-    public HealthDetail[] Details() => [.. _details.SelectMany(each => each().Take(MaxDetails))];
-
-    /// <param name="canSeeTopic">Selects the topics that messages may name; by default, none.</param>
-    public IReadOnlyList<HealthCondition> Current(Func<string, bool>? canSeeTopic = null) =>
+    /// <param name="image">Null omits the resources, which metrics do not need.</param>
+    public IReadOnlyList<HealthCondition> Current(ClusterImage? image = null) =>
     [
         .. from check in _checks
-           let message = check.Read(canSeeTopic ?? (_ => false))
+           let message = check.Read()
            where message is not null
-           select new HealthCondition(check.Kind, check.Severity, message),
+           select WithResources(
+               new(check.Kind, check.Severity, message), image is null ? null : check.Find?.Invoke(image, message)),
     ];
 
-    private sealed record Check(string Kind, Severity Severity, Func<Func<string, bool>, string?> Read);
+    private static HealthCondition WithResources(HealthCondition condition, IEnumerable<Affected>? found)
+    {
+        Affected[] all = [.. (found ?? []).DistinctBy(each => (each.ToResource(), each.Note))];
+        Affected[] first =
+        [
+            .. all.Where(each => each.Name.Length <= MaxTextLength).Take(MaxResources).Select(each =>
+                each.Note?.Length > MaxTextLength ? each with { Note = $"{each.Note[..MaxTextLength]}..." } : each),
+        ];
+        return all is [] ? condition : condition with { Resources = first, Omitted = all.Length - first.Length };
+    }
+
+    private void Add(Check check) => ImmutableInterlocked.Update(ref _checks, checks => checks.Add(check));
+
+    private sealed record Check(string Kind, Severity Severity, Func<string?> Read, ResourceFinder? Find);
 }

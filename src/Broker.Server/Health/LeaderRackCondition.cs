@@ -7,35 +7,30 @@ internal static class LeaderRackCondition
 {
     public const string Kind = "leader_racks_unmet";
 
-    /// <summary>Describes the first problem; null if there is none.</summary>
-    public static string? Describe(ClusterImage image, Func<string, bool> canSeeTopic)
-    {
-        if (LeaderRacks.Of(image, null).Unknown.FirstOrDefault() is { } missing)
-            return Unknown("the cluster", missing);
+    /// <summary>Null if there is no problem.</summary>
+    public static string? Describe(ClusterImage image) =>
+        LeaderRacks.Of(image, null).Unknown.FirstOrDefault() is { } missing
+            ? $"{LeaderRacks.Config} of the cluster names rack '{missing}' that has no broker. "
+                + LeaderRacks.DescribeRacks(image)
+        : FindTopics(image).Any()
+            ? $"{LeaderRacks.Config} cannot take effect for some topics. The balancer moves their replicas unless they "
+                + "are pinned or the rack lacks disk space; without it, run broker cluster rebalance. "
+                + LeaderRacks.DescribeRacks(image)
+        : null;
 
+    public static IEnumerable<Affected> FindTopics(ClusterImage image)
+    {
         foreach (TopicImage topic in image.Topics.Values)
         {
             var racks = LeaderRacks.Of(image, topic.Configs);
             if (racks.Names.Count == 0)
                 continue;
-            if (racks.Unknown.FirstOrDefault() is { } unknown)
-                return Unknown(NameOf(topic), canSeeTopic(topic.Name) ? unknown : null);
 
             bool isOutside = topic.Partitions.Any(partition => partition.Target.All(each => racks.RankOf(each) > 0));
-            if (isOutside && image.Brokers.Keys.Any(broker => racks.RankOf(broker) == 0 && image.IsAlive(broker)))
-            {
-                return $"partitions of {NameOf(topic)} have no replica in its first leader rack. "
-                    + "The balancer moves them unless they are pinned or the rack lacks disk space; without it, run "
-                    + "broker cluster rebalance.";
-            }
+            if (racks.Unknown.FirstOrDefault() is { } unknown)
+                yield return Affected.Of(topic, note: $"names rack '{unknown}', which has no broker");
+            else if (isOutside && image.Brokers.Keys.Any(broker => racks.RankOf(broker) == 0 && image.IsAlive(broker)))
+                yield return Affected.Of(topic, note: "partitions have no replica in its first leader rack");
         }
-
-        return null;
-
-        string NameOf(TopicImage topic) =>
-            canSeeTopic(topic.Name) ? $"topic {topic.Name}" : "a topic that you may not describe";
-        string Unknown(string owner, string? rack) =>
-            $"{LeaderRacks.Config} of {owner} names {(rack is null ? "a rack" : $"rack '{rack}'")} that has no broker. "
-            + LeaderRacks.DescribeRacks(image);
     }
 }

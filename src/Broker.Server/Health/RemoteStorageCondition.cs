@@ -11,5 +11,6 @@ internal static class RemoteStorageCondition
         () => hasStore || !image().Topics.Values.Any(topic => topic.Settings.IsTiered)
             ? null
             : "The cluster has tiered topics, but this broker has no remote storage, so it can neither upload their "
-                + "records nor read evicted ones. Set remote.storage.url as on the other brokers and restart it.");
+                + "records nor read evicted ones. Set remote.storage.url as on the other brokers and restart it.",
+        (now, _) => now.Topics.Values.Where(topic => topic.Settings.IsTiered).Select(topic => Affected.Of(topic)));
 }

@@ -13,20 +13,24 @@ internal static class StorageConditions
 
     public static void Register(HealthConditions health, ReplicaHost host, DiskReserve reserve)
     {
-        health.Add("disk_full", Severity.Failure, () =>
+        health.AddOwn("disk_full", Severity.Failure, () =>
             reserve.IsShort ? $"The disk is full, so new records are refused. {FreeSpace}"
             : host.Replicas.Any(replica => replica.Status.IsStorageFull)
                 ? "The disk is full or refuses writes. Free disk space, and check the broker's log."
                 : null);
-        health.Add("disk_reserve_exhausted", Severity.Failure, () => reserve.IsExhausted
+        health.AddOwn("disk_reserve_exhausted", Severity.Failure, () => reserve.IsExhausted
             ? $"The disk reserve is used up, so consumers cannot join, commit or acknowledge. {FreeSpace}"
             : null);
-        health.Add("compaction_backlog", Severity.Warning, () => DescribeBacklog(host.CompactionBacklogAge));
-        health.Add("state_lost", Severity.Failure, () =>
-            host.Replicas.Count(IsWaiting) is > 0 and int count
+        health.Add(
+            "compaction_backlog", Severity.Warning, () => DescribeBacklog(host.CompactionBacklogAge),
+            (image, _) => Affected.Partitions(image, host.DueForCompaction(MaxCompactionDelay)));
+        health.Add(
+            "state_lost", Severity.Failure,
+            () => host.Replicas.Count(IsWaiting) is > 0 and int count
                 ? $"{count} partition(s) without a leader lost their checkpoint on this broker. Start their other "
                     + "replicas. If no copy exists, run `broker topic accept-state-loss`."
-                : null);
+                : null,
+            (image, _) => Affected.Partitions(image, host.Replicas.Where(IsWaiting).Select(replica => replica.Id)));
     }
 
     private static string? DescribeBacklog(TimeSpan age) => age < MaxCompactionDelay

@@ -35,19 +35,31 @@ internal static class BalancerMonitor
             "broker.maintenance", null, "1 if this broker is in maintenance mode.",
             () => cluster.Image.IsInMaintenance(cluster.Self) ? 1 : 0);
 
-        health.Add("balancer_stuck", Severity.Warning, () =>
-            balancer.Current is { State: BalancerActivity.Stuck } stuck
+        health.Add(
+            "balancer_stuck", Severity.Warning,
+            () => balancer.Current is { State: BalancerActivity.Stuck } stuck
                 ? $"the balancer is stuck. {stuck.Message}"
-                : null);
-
-        health.Add(LeaderRackCondition.Kind, Severity.Warning, canSeeTopic =>
-            balancer.Current is null ? null : LeaderRackCondition.Describe(cluster.Image, canSeeTopic));
-
-        health.Add("reassignment_blocked", Severity.Warning, blocked.Describe);
+                : null,
+            (image, message) =>
+                Affected.MentionedBrokers(image, message).ToList() is [_, ..] brokers ? brokers : Moving(image));
+        health.Add(
+            LeaderRackCondition.Kind, Severity.Warning,
+            () => balancer.Current is null ? null : LeaderRackCondition.Describe(cluster.Image),
+            (image, _) => LeaderRackCondition.FindTopics(image));
+        health.Add("reassignment_blocked", Severity.Warning, blocked.Describe, (image, message) =>
+            [.. Affected.MentionedBrokers(image, message), .. Affected.Partitions(image, blocked.Partitions)]);
 
         // The metadata leader reports it, because a broker in maintenance may be down.
-        health.Add("maintenance", Severity.Warning, () => balancer.Current is null ? null : Maintenance(cluster.Image));
+        health.Add(
+            "maintenance", Severity.Warning, () => balancer.Current is null ? null : Maintenance(cluster.Image),
+            Affected.MentionedBrokers);
     }
+
+    private static IEnumerable<Affected> Moving(ClusterImage image) =>
+        from topic in image.Topics.Values
+        from partition in topic.Partitions.Index()
+        where partition.Item.Reassignment is not null
+        select Affected.Of(topic, partition.Index, "being moved");
 
     private static string? Maintenance(ClusterImage image) =>
         image.Brokers.Keys.Where(image.IsInMaintenance).ToList() is [var first, ..] brokers

@@ -87,7 +87,7 @@ internal sealed partial class BudgetMonitor : IDisposable
             "broker.state.refusals", null, "Operations refused because a state budget was full.",
             () => meter.By("budget", _budgets.All.Select(budget => (budget.Name, budget.Refusals))));
         foreach (StateBudget budget in _budgets.All)
-            health.Add("budget_nearly_used", Severity.Warning, () => Check(budget));
+            health.Add("budget_nearly_used", Severity.Warning, () => Check(budget), (_, _) => OwnersOf(budget));
     }
 
     /// <summary>Measuring changed ACLs reads all of them, so a burst of changes is measured once.</summary>
@@ -100,7 +100,20 @@ internal sealed partial class BudgetMonitor : IDisposable
         _timer.Dispose();
     }
 
-    /// <summary>An owner is a topic, group or transactional id, so only the log may name it.</summary>
+    /// <summary>The other budgets have owners of several types, to which no one ACL applies.</summary>
+    private static IEnumerable<Affected> OwnersOf(StateBudget budget)
+    {
+        string? type = budget.Name switch
+        {
+            "groups" or "members" or "share_partitions" => Affected.Group,
+            "transactional_ids" => Affected.TransactionalId,
+            "producers" or "aborted_transactions" or "share_state" => Affected.Topic,
+            _ => null,
+        };
+        return type is null ? [] : budget.Largest(HealthCondition.MaxNamed)
+            .Select(owner => new Affected(type, owner.Key, Note: $"{owner.Value} bytes"));
+    }
+
     private string? Check(StateBudget budget)
     {
         if (!budget.IsNearlyFull)

@@ -12,9 +12,9 @@ internal static class CatchUpLimits
 
     public static void Register(HealthConditions health, ReplicaHost host)
     {
-        health.Add("catch_up_throttled", Severity.Warning, () => Describe(
+        health.AddOwn("catch_up_throttled", Severity.Warning, () => Describe(
             Settings.CatchUpBytes.Key, host.CatchUpLimitedFor, $"set {Settings.CatchUpAddsWrites.Key}=true"));
-        health.Add("catch_up_throttled", Severity.Warning, () => Describe(
+        health.AddOwn("catch_up_throttled", Severity.Warning, () => Describe(
             $"{ReplicationThrottles.LeaderRate} or {ReplicationThrottles.FollowerRate}", host.Quota.LimitedFor,
             "remove it"));
     }

@@ -87,8 +87,9 @@ internal sealed partial class CrashReports(IFileSystem files, BrokerOptions opti
     /// <summary>These are warnings, because scripts kill a broker and then wait for a healthy cluster.</summary>
     public void Register(HealthConditions health)
     {
-        health.Add("recent_crash", Severity.Warning, () => Describe("The broker crashed or was killed", Fatal, Killed));
-        health.Add("recent_replica_failure", Severity.Warning, () => Describe("A replica failed", Replica));
+        health.AddOwn(
+            "recent_crash", Severity.Warning, () => Describe("The broker crashed or was killed", Fatal, Killed));
+        health.AddOwn("recent_replica_failure", Severity.Warning, () => Describe("A replica failed", Replica));
     }
 
     private static DateTimeOffset? TimeOf(string name) => DateTimeOffset.TryParseExact(

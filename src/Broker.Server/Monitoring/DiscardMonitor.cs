@@ -18,7 +18,7 @@ internal sealed partial class DiscardMonitor(DiscardGate gate, TimeProvider time
 
     public void Register(HealthConditions health, BrokerMeter meter)
     {
-        health.Add(Condition, Severity.Warning, () => gate.IsOpen ? null : _warning);
+        health.AddOwn(Condition, Severity.Warning, () => gate.IsOpen ? null : _warning);
         meter.Counters(
             "broker.deleted", null, "Records, jobs and other state that this broker has deleted.",
             () => meter.By("reason", DiscardReason.All.Select(each => (each.Name, gate.Log.TotalOf(each)))));

@@ -34,9 +34,9 @@ internal sealed partial class LinkMonitor(
 
     public void Register(HealthConditions health, BrokerMeter meter)
     {
-        health.Add("broker_isolated", Severity.Failure, DescribeIsolation);
-        health.Add("link_down", Severity.Failure, DescribeBroken);
-        health.Add("link_slow", Severity.Warning, DescribeSlow);
+        health.AddOwn("broker_isolated", Severity.Failure, DescribeIsolation);
+        health.Add("link_down", Severity.Failure, DescribeBroken, Affected.MentionedBrokers);
+        health.Add("link_slow", Severity.Warning, DescribeSlow, Affected.MentionedBrokers);
         meter.Gauges(
             "broker.peer.link.up", null, "1 if the connection with a peer that was dialled in this direction works.",
             () => Links.SelectMany(link => (Measurement<long>[])

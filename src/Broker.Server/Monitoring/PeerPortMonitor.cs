@@ -15,7 +15,7 @@ internal static partial class PeerPortMonitor
     public static void Register(PeerAdmission? admission, HealthConditions health, BrokerMeter meter, ILogger logger)
     {
         bool isOpen = admission is { RequiresProof: false };
-        health.Add("peer_port_open", Severity.Warning, () => isOpen ? Open : null);
+        health.AddOwn("peer_port_open", Severity.Warning, () => isOpen ? Open : null);
         meter.Gauge(
             "broker.peer.port.open", null, "1 if a secured broker still admits known peers without credentials.",
             () => isOpen ? 1 : 0);

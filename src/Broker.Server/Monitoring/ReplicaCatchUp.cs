@@ -36,6 +36,9 @@ internal sealed class ReplicaCatchUp(
     /// <summary>The replicas that held up readiness at the last check. Any thread.</summary>
     public int Pending => _pending.Count;
 
+    /// <inheritdoc cref="Pending"/>
+    public IEnumerable<PartitionId> PendingReplicas => _pending;
+
     /// <summary>No further check is needed. An offline partition stays tracked although it is not pending.</summary>
     public bool IsComplete => _tracked is [];
 

@@ -19,7 +19,7 @@ internal sealed class SettingDifferences(IClusterView cluster, LiveOptions optio
         && each.Details.NewestLevel >= FeatureLevel.StaticSettings && cluster.IsAlive(each.Id));
 
     public void Register(HealthConditions health) =>
-        health.Add(Condition, Severity.Warning, () => IsReporter ? Describe() : null);
+        health.Add(Condition, Severity.Warning, () => IsReporter ? Describe() : null, Affected.MentionedBrokers);
 
     public string? Describe()
     {

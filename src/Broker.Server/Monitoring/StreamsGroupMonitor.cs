@@ -13,7 +13,8 @@ internal sealed class StreamsGroupMonitor(GroupCoordinators groups)
         meter.Gauges(
             "broker.streams.groups", null, "Streams groups with members that this broker coordinates, by state.",
             () => meter.By("state", CountByState()));
-        health.Add("streams_group_not_ready", Severity.Warning, Check);
+        health.Add("streams_group_not_ready", Severity.Warning, Check, (_, _) =>
+            groups.Blocked.Lasting().Where(IsCoordinatedHere).Select(group => new Affected(Affected.Group, group)));
     }
 
     public string? Check()
@@ -21,7 +22,7 @@ internal sealed class StreamsGroupMonitor(GroupCoordinators groups)
         int blocked = groups.Blocked.Lasting().Count(IsCoordinatedHere);
         return blocked == 0 ? null
             : "Streams groups that cannot run because of a missing topic, a wrong partition count or an unfinished "
-                + $"shutdown: {blocked}. The broker's log names them, and `broker group describe` gives the reason.";
+                + $"shutdown: {blocked}. `broker group describe` gives the reason.";
     }
 
     private bool IsCoordinatedHere(string group) => groups.Find(group, out GroupCoordinator? found) == ErrorCode.None

@@ -15,39 +15,36 @@ internal sealed class UnreplicatedTopics(
 {
     public const string Condition = "unreplicated_topics";
 
-    private const int MaxNames = 10;
-
     public void Register(HealthConditions health) => health.Add(
-        Condition, Severity.Warning, canSeeTopic => cluster.Controller == cluster.Self ? Describe(canSeeTopic) : null);
+        Condition, Severity.Warning, () => cluster.Controller == cluster.Self ? Describe() : null,
+        (image, _) => Find(image, options.At(image), DefaultsToOne(image)).Select(topic => Affected.Of(topic)));
 
-    public string? Describe(Func<string, bool> canSeeTopic)
+    private bool DefaultsToOne(ClusterImage image) => defaults(image).ReplicationFactor == 1;
+
+    private string? Describe()
     {
         ClusterImage image = cluster.Image;
         if (image.Brokers.Count < 2)
             return null;
 
-        bool defaultsToOne = defaults(image).ReplicationFactor == 1;
-        string[] topics = [.. Find(image, options.At(image), defaultsToOne)];
-        if (topics.Length == 0)
+        bool defaultsToOne = DefaultsToOne(image);
+        int topics = Find(image, options.At(image), defaultsToOne).Count();
+        if (topics == 0)
             return null;
 
-        List<string> names = [.. topics.Where(canSeeTopic).Take(MaxNames)];
-        if (names.Count > 0 && names.Count < topics.Length)
-            names.Add($"and {topics.Length - names.Count} more");
-        return $"{topics.Length} topic(s) have one replica by default, so one failed disk loses their records"
-            + (names.Count > 0 ? $": {string.Join(", ", names)}. " : ". ")
+        return $"{topics} topic(s) have one replica by default, so one failed disk loses their records. "
             + (image.Brokers.Count < 3 ? "Add a third broker and run" : "Run")
             + " broker topic set-replication-factor TOPIC 3"
             + (defaultsToOne ? $", then set {Settings.ReplicationFactor.Key}=3" : "")
             + $". To keep one replica, list the topic in {Settings.AllowedUnreplicated.Key}.";
     }
 
-    private static IEnumerable<string> Find(ClusterImage image, BrokerOptions options, bool defaultsToOne)
+    private static IEnumerable<TopicImage> Find(ClusterImage image, BrokerOptions options, bool defaultsToOne)
     {
         var allowed = new TopicPatterns(options.Topics.AllowedUnreplicated);
         return from topic in image.Topics.Values
                where IsByDefault(topic) && InternalTopics.FewestReplicas(topic) == 1 && !allowed.Matches(topic.Name)
-               select topic.Name;
+               select topic;
 
         // A topic whose origin was not recorded counts as long as the default would give it one replica.
         bool IsByDefault(TopicImage topic) => topic.Name switch

@@ -43,7 +43,7 @@ internal static class AdminTable
         AddRestores(services, control, router, parts.Extensions, deleter, reports, work);
         StallAdmin stalls = new(services.Cluster, consumers, services.Authorizer, services.Audit);
         services.Admin.Add(QueueOperations.Release, stalls.ReleaseAsync);
-        AddChecks(services, control, router, stalls);
+        AddChecks(services, control, router);
         AddDrains(services, control);
         AddTeams(services, control);
         AddReplication(services, control);
@@ -282,13 +282,11 @@ internal static class AdminTable
         services.Admin.Add(TeamOperations.Remove, teams.RemoveAsync);
     }
 
-    private static void AddChecks(NodeServices services, NodeControl control, Router router, StallAdmin stalls)
+    private static void AddChecks(NodeServices services, NodeControl control, Router router)
     {
         var inspection = new ClusterInspection(
             services.Cluster, router.Inspector, services.ClusterService, services.Authorizer, services.Time);
-        HealthCheck health = new(
-            services.Cluster, inspection, control.Probe, control.Unreplicated, new(services.Cluster, control.Teams),
-            control.AccessWarnings, services.Authorizer, stalls);
+        HealthCheck health = new(services.Cluster, inspection, control.Probe, services.Authorizer);
         var stop = new StopCheck(services.Cluster, inspection, services.LiveOptions, services.Authorizer);
         services.Admin.Add(HealthOperations.Check, health.RunAsync);
         services.Admin.Add(HealthOperations.CanStop, stop.RunAsync);

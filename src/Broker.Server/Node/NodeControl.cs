@@ -71,7 +71,8 @@ internal sealed class NodeControl
         Probe = sight.Within(SurveyTimeout);
         _balancer = new Balancer(decisions, log, Probe, disks, _voterRepair, balancing, time, logger);
         _drainer = new Drainer(decisions, log, Probe, balancing, time, logger);
-        parts.Health.Add("drain_stuck", Severity.Warning, _drainer.DescribeStuck);
+        parts.Health.Add("drain_stuck", Severity.Warning, _drainer.DescribeStuck, (image, message) =>
+            [.. Affected.MentionedBrokers(image, message), .. Affected.Partitions(image, _drainer.Remaining(image))]);
         Func<ClusterImage, TopicDefaults> defaults = image => LiveOptions.At(image).TopicDefaultsIn(
             image, (log as IMetadataVoters)?.Voters ?? [.. options.MetadataVoters.Select(voter => voter.Id)]);
         _service = new ControllerService(decisions, log, defaults, sight, timings, time, logger, new(Budgets))
@@ -128,13 +129,13 @@ internal sealed class NodeControl
             Settings = LiveOptions.OwnValues.NonDefault,
         };
         Teams = new TeamUsage(View, identity.Process, id => hosted()?.Find(id), peers.Mesh, time);
-        Unreplicated = new UnreplicatedTopics(View, LiveOptions, defaults);
-        Unreplicated.Register(parts.Health);
+        new UnreplicatedTopics(View, LiveOptions, defaults).Register(parts.Health);
+        var returned = new ReturnedBroker(identity.Broker, identity.Incarnation, identity.Process, time, logger);
+        returned.Register(parts.Health, Watch, parts.Copy.Stored);
         var differences = new SettingDifferences(
             View, LiveOptions, () => (log as IMetadataVoters)?.Voters.Count ?? options.MetadataVoters.Count);
         differences.Register(parts.Health);
-        AccessWarnings = new AccessMonitor(View);
-        AccessWarnings.Register(parts.Health);
+        new AccessMonitor(View).Register(parts.Health);
         BalancerMonitor.Register(_balancer, BlockedMoves, View, parts.Metrics.Meter, parts.Health);
         peers.Mesh.Serve(ControllerRoute.Call, async (_, request, token) => await _service.HandleAsync(request, token));
         sight.Serve();
@@ -152,10 +153,6 @@ internal sealed class NodeControl
     public TeamUsage Teams { get; }
 
     public BlockedMoves BlockedMoves { get; } = new();
-
-    public UnreplicatedTopics Unreplicated { get; }
-
-    public AccessMonitor AccessWarnings { get; }
 
     public IBrokerProbe Probe { get; }
 

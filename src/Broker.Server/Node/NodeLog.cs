@@ -42,6 +42,6 @@ internal static partial class NodeLog
 
     [LoggerMessage(2321, LogLevel.Error,
         "{Partition}: quarantined after an internal error; its files are kept. "
-        + "See replica_failed in docs/operate/runbooks.md")]
+        + "See `broker runbook replica_failed`")]
     public static partial void ReplicaFailed(ILogger logger, PartitionId partition, Exception failure);
 }

@@ -29,7 +29,8 @@ internal sealed class NodeReadiness
         {
             IsWithoutQuorum = () => control.Liveness.Own is { IsCutOff: true, Isolation: Isolation.None },
         };
-        health.Add("catching_up", Severity.Failure, DescribeCatchUp);
+        health.Add("catching_up", Severity.Failure, DescribeCatchUp, (image, _) =>
+            Affected.Partitions(image, _catchUp.PendingReplicas.Except(failed.Current().Select(each => each.Id))));
     }
 
     /// <summary>A failed replica has its own condition, and counts again once it is reopened.</summary>

@@ -86,8 +86,7 @@ internal sealed class NodeReplicas : IAsyncDisposable
             if (replica.Status.MustReopen)
                 Reconciler.Reopen(replica.Id);
         };
-        new QuarantineMonitor(Reconciler.Quarantine, () => control.Watch.Image)
-            .Register(parts.Health, parts.Metrics.Meter);
+        new QuarantineMonitor(Reconciler.Quarantine).Register(parts.Health, parts.Metrics.Meter);
         Moves = new ReassignmentKeeper(
             parts.Identity.Broker,
             _host,

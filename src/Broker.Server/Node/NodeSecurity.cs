@@ -103,7 +103,7 @@ internal sealed partial class NodeSecurity
     /// <summary>Adds the health check and the metrics of one run of the broker.</summary>
     public void Observe(HealthConditions health, BrokerMeter meter)
     {
-        health.Add(
+        health.AddOwn(
             "certificate_problem", Severity.Warning,
             () => _endpoints.Select(endpoint => endpoint.Store.Warning).OfType<string>().FirstOrDefault());
         AccessMetrics.Register(meter, Audit, _ports);

@@ -38,7 +38,7 @@ internal sealed class RetentionKeeper(
     public Func<PartitionId, Offset?> KeepFrom { get; init; } = _ => null;
 
     /// <param name="effectiveExtension">Returns <c>log.retention.extension.ms</c>.</param>
-    public static void Register(HealthConditions health, Func<TimeSpan> effectiveExtension) => health.Add(
+    public static void Register(HealthConditions health, Func<TimeSpan> effectiveExtension) => health.AddOwn(
         "retention_extended",
         Severity.Warning,
         () => effectiveExtension() is { Ticks: > 0 } extension

@@ -4,6 +4,7 @@ using Broker.Metadata.Exchanges;
 using Broker.Model.Acls;
 using Broker.Protocol;
 using Broker.Server.Configuration;
+using Broker.Server.Health;
 
 namespace Broker.Server.Security;
 
@@ -107,6 +108,18 @@ internal sealed class Authorizer(
     public bool CanSeeTopic(in CallContext call, string topic) =>
         Allows(call, AclOperation.Describe, Resource.Topic(topic))
         && (!TemporaryNames.IsOfOther(topic, call.Principal) || IsOperator(call));
+
+    /// <summary>Whether health may name a resource to a caller that has Describe on the cluster.</summary>
+    public bool CanSee(in CallContext call, Affected resource) => resource.Type switch
+    {
+        Affected.Topic or Affected.Queue => CanSeeTopic(call, resource.Name),
+        Affected.Group => Allows(call, AclOperation.Describe, Resource.Group(resource.Name)),
+        Affected.TransactionalId => Allows(call, AclOperation.Describe, Resource.TransactionalId(resource.Name)),
+        Affected.Subject => Allows(call, AclOperation.Describe, Resource.Subject(resource.Name)),
+
+        // That permission lists these anyway. A newer broker may report a type whose ACLs are unknown here.
+        _ => resource.Type is Affected.Broker or Affected.Team or Affected.Principal,
+    };
 
     /// <summary>Whether the same ACLs apply to both topics, so that every user has the same access to them.</summary>
     public bool HaveSameAcls(string topic, string other) => Index.MatchSamePatterns(topic, other)

@@ -41,7 +41,8 @@ internal sealed class HealthService(
         }
 
         hosts.RemoveWhere(cluster.IsAlive);
-        IReadOnlyList<HealthCondition> current = conditions.Current(topic => authorizer.CanSeeTopic(call, topic));
+        HealthCondition[] current = [.. conditions.Current(cluster.Image).Select(each => new HealthCondition(
+            each.Kind, each.Severity, each.For(resource => authorizer.CanSee(call, resource)).Text))];
         return (default, new(current, [.. links()], hosts, leaderless, degraded, twoReplicas));
     }
 

@@ -26,7 +26,7 @@ internal static class MissingLogs
             throw new DataDirectoryException(
                 $"{topics} is missing, and {evidence}. Mount its volume, or restore the whole data directory. If it "
                 + "was empty or its logs are lost, create it as an empty directory: the broker then copies the logs "
-                + "from the other replicas. See docs/operate/runbooks.md#missing-log-directories.");
+                + "from the other replicas. See `broker runbook missing-log-directories`.");
         }
     }
 

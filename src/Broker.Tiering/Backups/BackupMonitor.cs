@@ -33,10 +33,13 @@ internal sealed partial class BackupMonitor(
 
     public void Register(HealthConditions health, BrokerMeter meter)
     {
-        health.Add("backup_overdue", Severity.Warning, () => !IsOverdue ? (isLeader() ? _carried : null)
-            : $"No backup point for {(long)Age.TotalSeconds} s. "
-                + (_failure ?? "The upload is slow. Check the store, or raise backup.interval.ms."));
-        health.Add("backup_cleanup_failing", Severity.Warning, () => isLeader() && _sweepFailure is { } failure
+        health.Add(
+            "backup_overdue", Severity.Warning,
+            () => !IsOverdue ? (isLeader() ? _carried : null)
+                : $"No backup point for {(long)Age.TotalSeconds} s. "
+                    + (_failure ?? "The upload is slow. Check the store, or raise backup.interval.ms."),
+            Affected.MentionedTopics);
+        health.AddOwn("backup_cleanup_failing", Severity.Warning, () => isLeader() && _sweepFailure is { } failure
             ? $"Old backup points cannot be deleted, so the bucket grows. {failure}"
             : null);
         meter.Gauges(

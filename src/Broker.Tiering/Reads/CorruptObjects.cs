@@ -51,6 +51,12 @@ internal sealed partial class CorruptObjects(Func<PartitionId, bool> isHosted, T
         }
     }
 
+    public PartitionId[] Partitions()
+    {
+        lock (_gate)
+            return [.. _found.Keys.Select(key => key.Log.Id)];
+    }
+
     /// <summary>The health message, or null.</summary>
     public string? Describe()
     {

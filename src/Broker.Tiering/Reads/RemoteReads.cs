@@ -19,7 +19,8 @@ internal static class RemoteReads
             host.Context.Options.RemoteCacheBytes, downloader, corrupt, time, host.Context.Scheduler);
         partitions.ReadRemotelyWith(reader);
         host.Run(reader.RunAsync);
-        host.Health.Add("remote_object_corrupt", Severity.Warning, corrupt.Describe);
+        host.Health.Add("remote_object_corrupt", Severity.Warning, corrupt.Describe, (image, _) =>
+            Affected.Partitions(image, corrupt.Partitions()));
 
         BrokerMeter meter = host.Meter;
         meter.Counters(

@@ -69,8 +69,9 @@ internal sealed partial class ActiveSite
     {
         _follower.Identify(_host.Watch.Image, _host.Mesh);
         _calls.Serve();
-        _host.Health.Add("site_log_unavailable", Severity.Warning, () => _follower.Problem);
-        _host.Health.Add(Standby.Condition, Severity.Warning, () => Leads ? _standbyProblem : null);
+        _host.Health.AddOwn("site_log_unavailable", Severity.Warning, () => _follower.Problem);
+        _host.Health.Add(
+            Standby.Condition, Severity.Warning, () => Leads ? _standbyProblem : null, Affected.MentionedTopics);
         _host.Run(DecideAsync);
         _host.Run(ReportAsync);
     }

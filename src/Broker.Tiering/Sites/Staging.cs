@@ -63,8 +63,10 @@ internal sealed class Staging(
                 IsStaging = true,
             };
             _staged.TryRemove(replica.Id, out _);
+
+            // By id, because a standby's anonymous readiness probe shows this error.
             if (await download.TryRunAsync(cancellation) is null)
-                incomplete = $"{replica.Topic.Name}-{replica.Id.Index}";
+                incomplete = $"partition {replica.Id}";
             else
                 _staged[replica.Id] = Version.Of(backup);
         });

@@ -84,7 +84,7 @@ internal sealed partial class Standby(
     private void Register()
     {
         host.Report(Problem);
-        host.Health.Add(Condition, Severity.Warning, () => Problem);
+        host.Health.AddOwn(Condition, Severity.Warning, () => Problem);
         host.Meter.Gauge(
             "broker.standby.ready", null, "1 if this standby could take over at once.", () => Problem is null ? 1 : 0);
         host.Meter.Gauges(

@@ -21,15 +21,15 @@ internal static class StoreMonitor
             "broker.remote.storage.owner", null, "1 if this broker may write to the store.",
             () => ownership.IsOwner ? 1 : 0);
 
-        health.Add("remote_storage_unavailable", Severity.Warning, () => statistics.Failure is { } error
+        health.AddOwn("remote_storage_unavailable", Severity.Warning, () => statistics.Failure is { } error
             ? $"remote storage is failing, so uploads, backups and reads of tiered records may stop: {error}. "
                 + "Test access with `broker config check --remote-storage`"
             : null);
-        health.Add("remote_storage_slow", Severity.Warning, () => statistics.Slow is { } operation
+        health.AddOwn("remote_storage_slow", Severity.Warning, () => statistics.Slow is { } operation
             ? $"remote storage is slow: a {operation.Name()} request took more than a sixth of its timeout. "
                 + "Check the store and the network to it"
             : null);
-        health.Add("remote_storage_not_owned", Severity.Warning, () => ownership.Problem is { } problem
+        health.AddOwn("remote_storage_not_owned", Severity.Warning, () => ownership.Problem is { } problem
             ? $"nothing is uploaded or backed up: {problem}"
             : null);
 

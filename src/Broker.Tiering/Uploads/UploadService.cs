@@ -172,13 +172,13 @@ internal sealed class UploadService
             Evictor evictor = EvictorOf(replica, partition);
             if (evictor.Tick(pressure.Value, now, cancellation) is { } check)
                 _ending.Add(check);
-            status = status.Add(evictor);
+            status = status.Add(replica.Id, evictor);
             if (partition.Status is not { IsLeaderReady: true } leading)
                 continue;
 
             TieredLeader leader = led[replica.Id] = TakeLeader(replica, partition, leading.Term);
             leader.Tick(evictor.Missing);
-            status = status.Add(leader);
+            status = status.Add(replica.Id, leader);
         }
 
         _shared.Quiet.Grant(led.Values);

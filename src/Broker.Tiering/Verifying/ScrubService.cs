@@ -21,9 +21,11 @@ internal sealed class ScrubService(
     public void Start()
     {
         _dispatch.Serve();
-        host.Health.Add("backup_incomplete", Severity.Warning, DescribeLatest);
-        host.Health.Add("backup_history_incomplete", Severity.Warning, () => DescribeHistory() ?? DescribeVanished());
-        host.Health.Add("backup_unverified", Severity.Warning, () => _scrubber?.Failure is { } failure
+        host.Health.Add("backup_incomplete", Severity.Warning, DescribeLatest, (image, _) => Affected.Partitions(
+            image, _scrubber?.State.LostIn(LossScope.LatestPoint).Select(each => each.Object.Partition) ?? []));
+        host.Health.AddOwn(
+            "backup_history_incomplete", Severity.Warning, () => DescribeHistory() ?? DescribeVanished());
+        host.Health.AddOwn("backup_unverified", Severity.Warning, () => _scrubber?.Failure is { } failure
             ? $"The backup cannot be verified: {failure}. Check the permissions and the storage class."
             : null);
         host.Meter.Gauges(
@@ -62,16 +64,13 @@ internal sealed class ScrubService(
         }
     }
 
-    private string? DescribeLatest(Func<string, bool> canSeeTopic)
+    private string? DescribeLatest()
     {
         if (_scrubber?.State.LostIn(LossScope.LatestPoint) is not [{ Object: var first }, ..] lost)
             return null;
 
-        string partition = host.Cluster.Image.FindTopic(first.Partition.Topic) is { } topic && canSeeTopic(topic.Name)
-            ? $" of {topic.Name}-{first.Partition.Index}"
-            : "";
         return $"The latest backup point needs {lost.Length} missing or corrupt objects, such as "
-            + $"{archive.NameOf(first.Key)}{partition}. The brokers upload what their disks still have. Put the rest "
+            + $"{archive.NameOf(first.Key)}. The brokers upload what their disks still have. Put the rest "
             + "back, or delete their records; 'broker backup verify' lists them.";
     }
 

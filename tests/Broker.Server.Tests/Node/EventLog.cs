@@ -6,7 +6,18 @@ namespace Broker.Server.Tests.Node;
 internal sealed class EventLog : ILoggerFactory, ILogger
 {
     private readonly Lock _gate = new();
-    private readonly List<(int Id, string Text)> _events = [];
+    private readonly List<(int Id, LogLevel Level, string Text)> _events = [];
+
+    public LogLevel MinLevel { get; init; } = LogLevel.Information;
+
+    public string[] Warnings
+    {
+        get
+        {
+            lock (_gate)
+                return [.. _events.Where(one => one.Level >= LogLevel.Warning).Select(one => one.Text)];
+        }
+    }
 
     public bool Contains(int id) => Count(id) > 0;
 
@@ -25,7 +36,7 @@ internal sealed class EventLog : ILoggerFactory, ILogger
     public IDisposable? BeginScope<TState>(TState state)
         where TState : notnull => null;
 
-    public bool IsEnabled(LogLevel logLevel) => logLevel >= LogLevel.Information;
+    public bool IsEnabled(LogLevel logLevel) => logLevel >= MinLevel;
 
     public void Log<TState>(
         LogLevel logLevel,
@@ -37,7 +48,7 @@ internal sealed class EventLog : ILoggerFactory, ILogger
         if (!IsEnabled(logLevel))
             return;
         lock (_gate)
-            _events.Add((eventId.Id, formatter(state, exception)));
+            _events.Add((eventId.Id, logLevel, formatter(state, exception)));
     }
 
     public void Dispose()

@@ -40,7 +40,7 @@ public sealed class ReplicaFailureTests : IAsyncDisposable
             Assert.Equal(before, ReadSegment(failed));
             HealthProblem problem = Assert.Single(
                 (await ClusterHealthCheck.RunAsync(_client, Token)).Failures, IsQuarantine);
-            Assert.Matches($"broker {failed.Id}: .*: orders-0", problem.Cause);
+            Assert.Matches($"broker {failed.Id}: .*: partition orders-0$", problem.Cause);
             BrokerId other = _cluster.Brokers.First(each => each != failed).Options.Id;
             var blockers = await ClusterHealthCheck.FindStopBlockersAsync(_client, [other], Token);
             Assert.Contains(blockers, each => each.Partition?.Topic == Orders);

@@ -68,15 +68,17 @@ public sealed class ReplicationDefaultTests
         Assert.Equal(1, await CreateAsync(cluster, client, "chosen", 1));
         Assert.Equal(1, await CreateAsync(cluster, client, "new"));
         Assert.Equal("1", await DescribeFactorAsync(client));
-        await UntilWarnedAsync(client, ": new, old. Run broker topic set-replication-factor TOPIC 3, then set");
+        await UntilWarnedAsync(client, "Run broker topic set-replication-factor TOPIC 3, then set");
+        await UntilWarnedAsync(client, "Affected: topic 'new', topic 'old'.");
         await UntilAsync(
-            () => cluster.Brokers.SelectMany(each => each.Node.Services!.Health.Current(name => name == "old"))
-                .Any(condition => condition.Message.Contains(": old, and 1 more.")),
+            () => cluster.Brokers.SelectMany(each => each.Node.Services!.Health.Current(each.Node.Cluster!.Image))
+                .Select(condition => condition.For(topic => topic.Name == "old").Text)
+                .Any(text => text.EndsWith("Affected: topic 'old', 1 that you may not describe")),
             "a topic that the caller may not see is only counted");
 
         await SetAsync(client, Factor, "3");
         Assert.Equal(3, await CreateAsync(cluster, client, "replicated"));
-        await UntilWarnedAsync(client, ": new. Run");
+        await UntilWarnedAsync(client, "Affected: topic 'new'.");
         await SetAsync(client, "unreplicated.topics.allowed", "other, ne*");
         await UntilWarnedAsync(client, null);
     }

@@ -91,6 +91,14 @@ internal sealed class ClusterHealth(ClusterHealthReport report, string[] ignored
         ["broker"] = problem.Broker?.Value,
         ["cause"] = problem.Cause,
         ["remedy"] = problem.Remedy,
+        ["resources"] = problem.Resources.Select(ForMachines).ToJson(),
+    };
+
+    private static JsonObject ForMachines(AffectedResource resource) => new()
+    {
+        ["type"] = resource.Type,
+        ["name"] = resource.Name,
+        ["partition"] = resource.Partition,
     };
 
     private static JsonObject ForMachines(PartitionHealth health) => new()
@@ -139,6 +147,8 @@ internal sealed class ClusterHealth(ClusterHealthReport report, string[] ignored
             PartitionSummary.Print(report.Partitions);
         else if (report.Partitions.Count > 0)
             TextTable.Print(Columns, report.Partitions.Select(Row));
+        if (report.Partitions.Any(each => each.Partition.Leader == BrokerId.None))
+            Console.WriteLine("For partitions without a leader, see `broker runbook offline-partitions`");
         foreach (HealthProblem warning in report.Warnings)
             Console.WriteLine(warning);
     }

@@ -27,5 +27,7 @@ internal sealed class UnregisterCommand : ClientCommand
             Json.Print(new JsonObject { ["broker"] = id, ["unregistered"] = true });
         else
             Console.WriteLine($"unregistered broker {id}");
+        await Console.Error.WriteLineAsync(
+            $"note: disable the service of broker {id}. If it starts again, it rejoins the cluster and gets replicas.");
     }
 }

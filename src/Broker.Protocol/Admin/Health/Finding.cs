@@ -11,4 +11,8 @@ public sealed record Finding(
     string Remedy,
     string? Separator = null,
     BrokerId? Broker = null,
-    string? Condition = null);
+    string? Condition = null)
+{
+    /// <summary>The first affected resources that the caller may describe. May be null if there are none.</summary>
+    public IReadOnlyList<AffectedResource>? Resources { get; init; }
+}

@@ -31,8 +31,10 @@ internal sealed class BrokerDiagnostics(
         return new DiagnosticsResponse
         {
             Version = $"{ProductVersion.Description}feature level: {cluster.Image.Level}\n",
-            Conditions = string.Concat(health.Current(topic => authorizer.CanSeeTopic(call, topic))
-                .Select(each => $"{each.Severity} {each.Kind}: {secrets.Redact(each.Message)}\n")),
+            Conditions = string.Concat(
+                from each in health.Current(cluster.Image)
+                let text = each.For(resource => authorizer.CanSee(call, resource)).Text
+                select $"{each.Severity} {each.Kind}: {secrets.Redact(text)}\n"),
             Configs = $"# static\n{secrets.Format(options.Given)}"
                 + $"# defaults adjusted to this host\n{secrets.Format(options.Derived?.AsEnumerable() ?? [])}"
                 + $"# dynamic, all brokers\n{secrets.Format(cluster.Image.ConfigsOf(BrokerId.None))}"

@@ -15,7 +15,7 @@ namespace Broker.Server.Admin.Checks;
 /// <param name="call">Its timeout applies to each query.</param>
 /// <param name="unreachable">The brokers that the client could not reach. They count as silent.</param>
 internal sealed class BrokerSurvey(
-    BrokerInspector inspector, CallContext call, IReadOnlyDictionary<int, string>? unreachable = null)
+    BrokerInspector inspector, CallContext call, Authorizer authorizer, IReadOnlyDictionary<int, string>? unreachable)
 {
     /// <summary>The most partitions in one query. It bounds a peer message, and the reports in memory.</summary>
     public const int BatchSize = 1000;
@@ -33,18 +33,21 @@ internal sealed class BrokerSurvey(
 
     public bool IsResponding(BrokerId broker) => Reports.ContainsKey(broker) && !Silent.ContainsKey(broker);
 
-    /// <param name="withNames">Returns a message that names the caller's topics, for the kinds that have one.</param>
-    public IEnumerable<Finding> Conditions(Severity severity, Func<string, string?>? withNames = null) =>
+    public IEnumerable<Finding> Conditions(Severity severity) =>
         from report in Reports
         from condition in report.Value.Conditions
         where condition.Severity == severity
+        let shown = condition.For(resource => authorizer.CanSee(call, resource))
         select new Finding(
             severity == Severity.Failure ? FindingSeverity.Error : FindingSeverity.Warning,
-            $"broker {report.Key}: {(withNames?.Invoke(condition.Kind) ?? condition.Message).TrimEnd('.')}",
-            $"See {condition.Kind} in docs/operate/runbooks.md",
+            $"broker {report.Key}: {shown.Text.TrimEnd('.')}",
+            $"See `broker runbook {condition.Kind}`",
             ". ",
             report.Key,
-            condition.Kind);
+            condition.Kind)
+        {
+            Resources = shown.Resources,
+        };
 
     /// <summary>Adds the reports of those brokers that have not been queried yet.</summary>
     public async Task CollectAsync(IEnumerable<BrokerId> brokers)

@@ -15,7 +15,7 @@ internal static class ClusterFindings
         $"broker {self} cannot reach {quorum.Missing.Count} of {quorum.Voters.Count} metadata voters "
         + $"({string.Join(", ", quorum.Missing)}). They may be working without it, and this report is only its view",
         "Repeat the check on one of them, and check the network. If their hosts are down or gone, see "
-        + $"{MinorityCondition} in docs/operate/runbooks.md",
+        + $"`broker runbook {MinorityCondition}`",
         ". ", self, MinorityCondition);
 
     /// <summary>Whether the failure makes working brokers look down. It is listed first.</summary>
@@ -33,7 +33,7 @@ internal static class ClusterFindings
         IEnumerable<Finding> found = down.Select(Down).Concat(OfQuorum(quorum));
         return failures.Any(each => each.Condition == DivergedCondition)
             ? found.Select(each =>
-                each with { Remedy = $"Keep all data: see {DivergedCondition} in docs/operate/runbooks.md" })
+                each with { Remedy = $"Keep all data: see `broker runbook {DivergedCondition}`" })
             : found;
     }
 
@@ -89,7 +89,7 @@ internal static class ClusterFindings
             yield return new(
                 Error, $"metadata mismatch: broker {id} has different metadata than the other brokers",
                 "If any broker was restored from a snapshot, this one may hold the only intact copy: keep its data. "
-                + "Otherwise see the metadata mismatch in docs/operate/runbooks.md",
+                + "Otherwise see `broker runbook metadata-mismatch`",
                 ". ", id);
         }
 

@@ -71,7 +71,7 @@ internal sealed class ClusterInspection(
     private BrokerSurvey Authorize(CallContext call, TimeSpan timeout, IReadOnlyDictionary<int, string>? unreachable)
     {
         AdminException.ThrowIfFailed(authorizer.Denial(call, AclOperation.Describe, Resource.Cluster));
-        return new BrokerSurvey(inspector, call with { Timeout = timeout }, unreachable);
+        return new BrokerSurvey(inspector, call with { Timeout = timeout }, authorizer, unreachable);
     }
 
     private IEnumerable<BrokerId> Alive(CallContext call) =>

@@ -4,7 +4,6 @@ using Broker.Protocol.Admin.Health;
 using Broker.Server.Controller;
 using Broker.Server.Health;
 using Broker.Server.Monitoring;
-using Broker.Server.Monitoring.Teams;
 using Broker.Server.Queues.Admin;
 using Broker.Server.Routing.Inspection;
 using Broker.Server.Security;
@@ -16,17 +15,8 @@ namespace Broker.Server.Admin.Checks;
 /// are counted instead of named. Thread-safe.
 /// </summary>
 internal sealed class HealthCheck(
-    IClusterView cluster,
-    ClusterInspection inspection,
-    IBrokerProbe probe,
-    UnreplicatedTopics unreplicated,
-    TeamMonitor teams,
-    AccessMonitor access,
-    Authorizer authorizer,
-    StallAdmin stalls)
+    IClusterView cluster, ClusterInspection inspection, IBrokerProbe probe, Authorizer authorizer)
 {
-    private const int MaxDetails = 10;
-
     public async Task<HealthResponse> RunAsync(CallContext call, HealthRequest request)
     {
         ClusterState state = await inspection.ReadAsync(call, request.Unreachable);
@@ -40,7 +30,7 @@ internal sealed class HealthCheck(
             : await probe.AskDisksAsync(alive.Where(survey.IsResponding), call.Cancellation);
         var (partitions, hidden) = await CheckPartitionsAsync(call, state, [.. alive.Except(draining)], disks);
 
-        Finding[] failures = [.. survey.Conditions(Severity.Failure).Select(NameFailedReplicas), .. hidden];
+        Finding[] failures = [.. survey.Conditions(Severity.Failure), .. hidden];
         if (voters.MayWorkElsewhere)
             failures = [ClusterFindings.MinorityView(cluster.Self, voters), .. failures];
         KeyValuePair<BrokerId, string>[] silent = [.. survey.Silent.Where(each => alive.Contains(each.Key))];
@@ -62,7 +52,7 @@ internal sealed class HealthCheck(
 
         Finding[] warnings =
         [
-            .. survey.Conditions(Severity.Warning, WithNames).Select(AddDetails),
+            .. survey.Conditions(Severity.Warning),
             .. CheckTwoReplicas(call, image),
             .. new DeadLetterDependencies(call, image, authorizer).Warnings(),
         ];
@@ -73,7 +63,7 @@ internal sealed class HealthCheck(
             Problems = problems,
             Partitions = partitions,
             Failures = failures,
-            Warnings = await stalls.NameAsync(call, warnings),
+            Warnings = warnings,
             Links = [.. survey.Links],
             Down = down,
             Silent = silent.ToDictionary(each => each.Key.Value, each => each.Value),
@@ -81,28 +71,6 @@ internal sealed class HealthCheck(
             Quorum = quorum,
             Level = image.Level,
             SupportedLevels = levels,
-        };
-
-        bool CanSee(string topic) => authorizer.CanSeeTopic(call, topic);
-
-        Finding NameFailedReplicas(Finding finding) => finding.Condition == QuarantineMonitor.Condition
-            ? finding with { Cause = QuarantineMonitor.WithNames(finding.Cause, image, CanSee) }
-            : finding;
-
-        Finding AddDetails(Finding finding) => finding with
-        {
-            Cause = finding.Cause + string.Concat((survey.Reports[finding.Broker!.Value].Details ?? [])
-                .Where(each => each.Kind == finding.Condition && (each.Topic is null || CanSee(each.Topic)))
-                .Take(MaxDetails).SelectMany(each => $". {each.Text}").Select(c => char.IsControl(c) ? '?' : c)),
-        };
-
-        string? WithNames(string kind) => kind switch
-        {
-            UnreplicatedTopics.Condition => unreplicated.Describe(CanSee),
-            LeaderRackCondition.Kind => LeaderRackCondition.Describe(image, CanSee),
-
-            // Health needs Describe on the cluster, which also lists all teams and ACLs.
-            _ => teams.Describe(kind, _ => true) ?? access.Describe(kind, withNames: true),
         };
     }
 
@@ -145,10 +113,13 @@ internal sealed class HealthCheck(
 
     private Finding[] CheckTwoReplicas(CallContext call, ClusterImage image)
     {
-        string[] topics = [.. image.Topics.Values.Where(PartitionMetrics.HasTwoReplicas).Select(topic => topic.Name)];
-        List<string> names = [.. topics.Where(topic => authorizer.CanSeeTopic(call, topic))];
-        if (topics.Length > names.Count)
-            names.Add($"{topics.Length - names.Count} that you may not describe");
-        return names.Count == 0 ? [] : [ClusterFindings.TwoReplicas(names)];
+        ILookup<bool, TopicImage> topics = image.Topics.Values.Where(PartitionMetrics.HasTwoReplicas)
+            .ToLookup(topic => authorizer.CanSeeTopic(call, topic.Name));
+        List<string> names = [.. topics[true].Select(topic => topic.Name)];
+        if (topics.Contains(false))
+            names.Add($"{topics[false].Count()} that you may not describe");
+        AffectedResource[] first =
+            [.. topics[true].Take(HealthCondition.MaxNamed).Select(topic => Affected.Of(topic).ToResource())];
+        return names.Count == 0 ? [] : [ClusterFindings.TwoReplicas(names) with { Resources = first }];
     }
 }

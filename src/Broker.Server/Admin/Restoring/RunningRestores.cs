@@ -34,13 +34,14 @@ internal sealed class RunningRestores(
     // On the metadata leader: what holds up each restore.
     private volatile Dictionary<TopicId, Obstacle> _stuck = [];
 
-    public void Register(HealthConditions health) => health.Add("topic_restore_stuck", Severity.Warning, canSee =>
-        _stuck.Values.Where(each => time.GetElapsedTime(each.Since) >= WarnAfter)
-            .Select(each => canSee(each.Topic)
-                ? $"{each.Topic}: {each.Problem}"
-                : "a topic; 'broker topic restores' shows why.")
-            .Select(cause => $"Cannot finish the restore of {cause} Fix the cause, or delete the topic to cancel.")
-            .FirstOrDefault());
+    public void Register(HealthConditions health) => health.Add(
+        "topic_restore_stuck", Severity.Warning,
+        () => Stuck.Count() is > 0 and int count
+            ? $"{count} topic restore(s) cannot finish. Fix the cause, or delete the topic to cancel."
+            : null,
+        (_, _) => Stuck.Select(each => new Affected(Affected.Topic, each.Topic, Note: each.Problem)));
+
+    private IEnumerable<Obstacle> Stuck => _stuck.Values.Where(each => time.GetElapsedTime(each.Since) >= WarnAfter);
 
     public async Task<ListRestoresResponse> ListAsync(CallContext call, ListRestoresRequest request)
     {

@@ -32,6 +32,10 @@ internal sealed class Drainer(
     /// <summary>Why a drain is stuck, without topic names; null if none is, or another broker leads.</summary>
     public string? DescribeStuck() => _drains.Select(drain => drain.Stuck).OfType<string>().FirstOrDefault();
 
+    /// <summary>The partitions that the stuck drains still have to move.</summary>
+    public IEnumerable<PartitionId> Remaining(ClusterImage image) => _drains.Where(drain => drain.Stuck is not null)
+        .SelectMany(drain => DrainMoves.ReplicasOn(image, drain.Broker));
+
     public async Task RunAsync(CancellationToken cancellation)
     {
         using var timer = new PeriodicTimer(Tick, SharedTick.Of(time));

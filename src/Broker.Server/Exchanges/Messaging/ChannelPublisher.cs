@@ -160,12 +160,12 @@ internal sealed class ChannelPublisher(MessageConnection connection, IChannelSin
     }
 
     /// <summary>A message is lost, and no confirm can report that.</summary>
-    public void Fail(ReplyException error)
+    public void Fail(ReplyException error, string? queue = null)
     {
         (bool isFirst, _hasFailed) = (!_hasFailed, true);
         _hasFailedUnseen |= _isClosing && isFirst;
         if (_hasLeft)
-            Monitor.ReportLoss("a queue refused them after their publisher had left; use confirms", error.Message);
+            Monitor.ReportLoss("a queue refused them after their publisher left; use confirms", queue, error.Message);
         else if (isFirst && !_isClosing)
             sink.OnFailed(error);
     }

@@ -228,7 +228,7 @@ internal sealed class DeadLetterRouter(
             else if (written is [] && targets.All(IsCycle) && KeepsUnrouted(queue))
                 letter.Error = $"Exchange '{exchange}' routes '{letter.Key}' only in a cycle. Bind another queue.";
             else if (Topology.FindExchange(queue.VirtualHost, exchange) is null && !queue.HoldsDelays)
-                monitor.ReportLoss("a queue's dead-letter exchange does not exist; declare it");
+                monitor.ReportLoss("a queue's dead-letter exchange does not exist; declare it", queue.Topic);
 
             // A dead letter waits for a full team unless another target keeps it.
             MessageOrigin origin = new(DeadLetterOwner.Decode(queue.DeadLetterCreator), queue.VirtualHost, exchange);

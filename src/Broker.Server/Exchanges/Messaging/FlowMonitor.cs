@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Broker.Server.Health;
 using Broker.Server.Monitoring;
 using Broker.Server.Queues.Transient;
@@ -26,15 +27,13 @@ internal enum FlowEvent
 /// <summary>The metrics and health of exchanges and transient queues. Thread-safe.</summary>
 internal sealed partial class FlowMonitor(ExchangeTraffic traffic, TimeProvider time, ILogger logger)
 {
-    private const string Backlog = "transient_queue_backlog";
-
     private static readonly TimeSpan WarningTime = TimeSpan.FromMinutes(10);
 
     private readonly long[] _counts = new long[(int)FlowEvent.Discarded + 1];
     private volatile Loss? _loss;
-    private int _blocked;
+    private ImmutableHashSet<Outbox> _blocked = [];
 
-    public bool HasBlocked => Volatile.Read(ref _blocked) > 0;
+    public bool HasBlocked => !Volatile.Read(ref _blocked).IsEmpty;
 
     public void Count(FlowEvent kind) => Interlocked.Increment(ref _counts[(int)kind]);
 
@@ -45,15 +44,17 @@ internal sealed partial class FlowMonitor(ExchangeTraffic traffic, TimeProvider 
         traffic.Count(host, exchange, copies);
     }
 
-    public void AddBlocked(int change) => Interlocked.Add(ref _blocked, change);
+    public void SetBlocked(Outbox outbox, bool isBlocked) =>
+        ImmutableInterlocked.Update(ref _blocked, all => isBlocked ? all.Add(outbox) : all.Remove(outbox));
 
-    /// <param name="cause">With its remedy. It names no queue, because health is not filtered by ACLs.</param>
+    /// <param name="cause">With its remedy. It names no queue.</param>
+    /// <param name="queue">Null if it is unknown or deleted.</param>
     /// <param name="detail">For the log, which gets a cause at most once a second.</param>
-    public void ReportLoss(string cause, string detail = "")
+    public void ReportLoss(string cause, string? queue = null, string detail = "")
     {
         if (_loss is { } last && last.Cause == cause && time.GetElapsedTime(last.At).TotalSeconds < 1)
             return;
-        _loss = new(cause, time.GetTimestamp());
+        _loss = new(cause, queue, time.GetTimestamp());
         LogLoss(cause, detail);
     }
 
@@ -63,35 +64,55 @@ internal sealed partial class FlowMonitor(ExchangeTraffic traffic, TimeProvider 
 
     public void Register(HealthConditions health, BrokerMeter meter, TransientQueues transient, MemoryBudget unwritten)
     {
-        health.Add("publishers_blocked", Severity.Warning, () => Volatile.Read(ref _blocked) is > 0 and int count
-            ? $"{count} publisher(s) without confirms wait for a full or unavailable queue; drain or restore it"
-            : null);
-        health.Add("transient_queues_full", Severity.Warning, () => transient.IsFull
-            ? "transient queues lack memory and disk space, and refuse messages; consume or purge them"
-            : null);
-        health.Add(Backlog, Severity.Warning, () => Backlogs().Count() is > 0 and int count
-            ? $"{count} transient queue(s) have a backlog that was moved to disk; resume or close their consumers"
-            : null);
-        health.AddDetails(() => Backlogs().OrderByDescending(each => each.DiskBytes).Select(each =>
-            new HealthDetail(Backlog, each.Topic, $"'{each.Topic}' has {(each.DiskBytes >> 20) + 1} MiB there")));
-        health.Add("transient_dead_letters_blocked", Severity.Warning, () =>
-            Array.Exists(transient.All(), each => each.Share.DeadLetters.IsBlocked)
+        health.Add(
+            "publishers_blocked", Severity.Warning,
+            () => Volatile.Read(ref _blocked).Count is > 0 and int count
+                ? $"{count} publisher(s) without confirms wait for a full or unavailable queue; drain or restore it"
+                : null,
+            (_, _) => _blocked.Select(each => Queue(each.Target.Name)).OrderBy(each => each.Name));
+        health.Add(
+            "transient_queues_full", Severity.Warning,
+            () => transient.IsFull
+                ? "transient queues lack memory and disk space, and refuse messages; consume or purge them"
+                : null,
+            (_, _) => from queue in transient.All()
+                      let messages = queue.Share.Describe().Backlog
+                      where messages > 0
+                      orderby messages descending
+                      select Queue(queue.Store.Topic, $"{messages} messages"));
+        health.Add(
+            "transient_queue_backlog", Severity.Warning,
+            () => Backlogs().Count() is > 0 and int count
+                ? $"{count} transient queue(s) have a backlog that was moved to disk; resume or close their consumers"
+                : null,
+            (_, _) => Backlogs().OrderByDescending(each => each.DiskBytes)
+                .Select(each => Queue(each.Topic, $"{(each.DiskBytes >> 20) + 1} MiB on disk")));
+        health.Add(
+            "transient_dead_letters_blocked", Severity.Warning,
+            () => WithBlockedLetters().Any()
                 ? "a transient queue's dead letters wait for a full, unavailable or forbidden queue; drain it"
-                : null);
+                : null,
+            (_, _) => WithBlockedLetters());
         transient.Files.Lost += () => ReportLoss("a file of a transient queue was missing or corrupt; check the disk");
-        health.Add("exchange_discards", Severity.Warning, () =>
-            _loss is { } loss && time.GetElapsedTime(loss.At) < WarningTime
+        health.Add(
+            "exchange_discards", Severity.Warning,
+            () => _loss is { } loss && time.GetElapsedTime(loss.At) < WarningTime
                 ? $"messages were discarded in the last 10 minutes: {loss.Cause}"
-                : null);
-
+                : null,
+            (_, _) => _loss?.Queue is { } name ? [Queue(name)] : []);
         meter.Counters("broker.exchange.messages", null, "Messages in exchanges, by outcome.", () => meter.By(
             "outcome",
             Enum.GetValues<FlowEvent>().Select(kind => ($"{kind}".ToLowerInvariant(), _counts[(int)kind]))));
-        meter.Gauge("broker.exchange.blocked", null, "Publishers that wait for a queue.", () => _blocked);
+        meter.Gauge("broker.exchange.blocked", null, "Publishers that wait for a queue.", () => _blocked.Count);
         meter.Gauge("broker.exchange.unwritten", "By", "Published messages not yet written.", () => unwritten.Used);
         meter.Gauge("broker.transient.queues", null, "Transient queues owned.", () => transient.All().Length);
         meter.Gauge("broker.transient.memory", "By", "Messages in transient queues.", () => transient.Memory.Used);
         meter.Gauge("broker.transient.disk", "By", "Files of transient queues.", () => transient.Files.Bytes);
+
+        static Affected Queue(string name, string? note = null) => new(Affected.Queue, name, Note: note);
+
+        IEnumerable<Affected> WithBlockedLetters() =>
+            transient.All().Where(each => each.Share.DeadLetters.IsBlocked).Select(each => Queue(each.Store.Topic));
 
         IEnumerable<LocalStore> Backlogs() =>
             from queue in transient.All()
@@ -102,5 +123,5 @@ internal sealed partial class FlowMonitor(ExchangeTraffic traffic, TimeProvider 
     [LoggerMessage(LogLevel.Warning, "Messages were discarded: {Cause}. {Detail}")]
     private partial void LogLoss(string cause, string detail);
 
-    private sealed record Loss(string Cause, long At);
+    private sealed record Loss(string Cause, string? Queue, long At);
 }

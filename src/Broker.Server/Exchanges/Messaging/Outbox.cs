@@ -154,7 +154,7 @@ internal sealed class Outbox(ChannelPublisher owner, MessageConnection connectio
             return true;
         (message.IsRefused, owner.LastRefusal) = (true, error);
         if (error.Code == ErrorCode.MessageTooLarge || !(isExpected || isConfirmed))
-            owner.Fail(ReplyException.Of(error.Code, $"cannot write to '{target.Name}': {error.Message}"));
+            owner.Fail(ReplyException.Of(error.Code, $"cannot write to '{target.Name}': {error.Message}"), target.Name);
         return false;
     }
 
@@ -207,6 +207,9 @@ internal sealed class Outbox(ChannelPublisher owner, MessageConnection connectio
     {
         ExchangeLetters letters = new(target.Id.Value, refused, ExchangeLetters.Overflow);
         if (!await Serial.Outside(() => connection.Flow.DeadLetters.TrySendAsync(letters)))
-            connection.Flow.Monitor.ReportLoss("a full queue's dead-letter queue refused its overflow; drain both");
+        {
+            connection.Flow.Monitor.ReportLoss(
+                "a full queue's dead-letter queue refused its overflow; drain both", target.Name);
+        }
     }
 }

@@ -39,7 +39,7 @@ internal sealed class PublishWindow(ClientContext client, MemoryBudget budget, F
     {
         if (!(reason is null ? _blocked.Remove(outbox) : _blocked.TryAdd(outbox, reason)))
             return;
-        monitor.AddBlocked(reason is null ? -1 : 1);
+        monitor.SetBlocked(outbox, reason is not null);
         changed();
     }
 

@@ -29,16 +29,13 @@ internal sealed class QueueRemover(
     /// <summary>Waits until a transient queue's dead letters are written or blocked.</summary>
     public Func<TopicId, Task> AwaitLetters { private get; set; } = static _ => Task.CompletedTask;
 
-    public void Register(HealthConditions health) => health.Add("queue_auto_delete_stuck", Severity.Warning, () =>
-    {
-        lock (_gate)
-        {
-            int count = _removals.Values.Count(each => each.Since is { } at && time.GetElapsedTime(at) > WarningDelay);
-            return count > 0
-                ? $"{count} exclusive or auto-delete queue(s) cannot be deleted; restart stopped brokers"
-                : null;
-        }
-    });
+    public void Register(HealthConditions health) => health.Add(
+        "queue_auto_delete_stuck", Severity.Warning,
+        () => FindStuck().Length is > 0 and int count
+            ? $"{count} exclusive or auto-delete queue(s) cannot be deleted; restart stopped brokers"
+            : null,
+        (image, _) => FindStuck().Select(id => image.Topology.FindQueue(id)).OfType<QueueDeclaration>()
+            .Select(queue => new Affected(Affected.Queue, queue.Topic)));
 
     public long OpenConnection()
     {
@@ -90,6 +87,15 @@ internal sealed class QueueRemover(
 
     void IMetadataSubscriber.LeadershipChanged(MetadataLeadership leadership)
     {
+    }
+
+    private TopicId[] FindStuck()
+    {
+        lock (_gate)
+        {
+            return [.. _removals.Where(each => each.Value.Since is { } at && time.GetElapsedTime(at) > WarningDelay)
+                .Select(each => each.Key)];
+        }
     }
 
     private void Track(ClusterImage image, IEnumerable<QueueDeclaration> queues)

@@ -27,11 +27,14 @@ internal sealed class AbandonedDeletions(
     // Only the code, because a message may name a group that the reader of the health must not see.
     private volatile ErrorCode _lastError;
 
-    public void Register(HealthConditions health) => health.Add("queue_deletion_stuck", Severity.Warning, () =>
-        _seen.Values.Count(since => time.GetElapsedTime(since) > 3 * Limit) is > 0 and int count
+    public void Register(HealthConditions health) => health.Add(
+        "queue_deletion_stuck", Severity.Warning,
+        () => _seen.Keys.Count(IsStuck) is > 0 and int count
             ? $"{count} queue deletion(s) wait for the metadata quorum or a group coordinator; restart stopped brokers"
                 + (_lastError is not ErrorCode.None and var code ? $" (last error: {ErrorText.NameOf(code)})" : "")
-            : null);
+            : null,
+        (image, _) => image.QueueDeletions.Where(each => IsStuck(each.Value.Index))
+            .Select(each => new Affected(Affected.Queue, each.Key)));
 
     public async Task RunAsync(CancellationToken stop)
     {
@@ -53,6 +56,9 @@ internal sealed class AbandonedDeletions(
             await Task.Delay(Interval, time, stop);
         }
     }
+
+    private bool IsStuck(long index) =>
+        _seen.TryGetValue(index, out long since) && time.GetElapsedTime(since) > 3 * Limit;
 
     private bool IsAbandoned(ClusterImage image, QueueDeletion deletion) => !cluster.IsAlive(deletion.Broker)
         || image.Brokers.GetValueOrDefault(deletion.Broker)?.Process != deletion.Process

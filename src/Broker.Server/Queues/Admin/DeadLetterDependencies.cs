@@ -3,6 +3,7 @@ using Broker.Model.Acls;
 using Broker.Protocol.Admin.Access;
 using Broker.Protocol.Admin.Health;
 using Broker.Server.Controller;
+using Broker.Server.Health;
 using Broker.Server.Queues.DeadLetters;
 using Broker.Server.Security;
 
@@ -42,8 +43,19 @@ internal sealed class DeadLetterDependencies(CallContext call, ClusterImage imag
 
     /// <summary>Warns before the first job is stuck. It uses only the image, so that it works in an outage.</summary>
     public IEnumerable<Finding> Warnings() => Groups().Select(group => Describe(group, null))
-        .Where(each => each.IsDenied).Take(MaxWarnings).Select(each => new Finding(
-            FindingSeverity.Warning, each.Description, each.Remedy, ". ", Condition: "dead_letters_denied"));
+        .Where(each => each.IsDenied).Take(MaxWarnings).Select(WarningOf);
+
+    private Finding WarningOf(AccessDependency denied)
+    {
+        var source = new Affected(IsQueue(denied.Group) ? Affected.Queue : Affected.Group, denied.Group);
+        var finding = new Finding(
+            FindingSeverity.Warning, denied.Description, denied.Remedy, ". ", Condition: "dead_letters_denied");
+        return authorizer.CanSee(call, source) ? finding with { Resources = [source.ToResource()] } : finding with
+        {
+            Cause = "the dead letters of a group that you may not describe cannot be written",
+            Remedy = "See `broker runbook dead_letters_denied`",
+        };
+    }
 
     private string Format((AclOperation Operation, string Topic)[] permissions) => string.Join(
         " and ",

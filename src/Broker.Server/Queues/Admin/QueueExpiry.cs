@@ -38,18 +38,15 @@ internal sealed partial class QueueExpiry(
     private (BrokerId, ProcessIncarnation)[] _brokers = [];
     private MetadataLeadership _leadership = MetadataLeadership.None;
     private long? _warnedAt;
-    private long? _postponedAt;
+
+    /// <summary>When each queue's expiry was last postponed. It has only the first <see cref="MaxQueried"/>.</summary>
+    private readonly SortedDictionary<string, long> _postponed = new(StringComparer.Ordinal);
 
     /// <summary>A postponed expiry is tried again within <see cref="GraceMs"/>, which renews the warning.</summary>
-    public void Register(HealthConditions health) => health.Add("queue_expiry_waiting", Severity.Warning, () =>
-    {
-        lock (_gate)
-        {
-            return _postponedAt is { } at && time.GetElapsedTime(at).TotalMilliseconds < 2 * GraceMs
-                ? "unused queues cannot expire; the broker's log names one, and the cause"
-                : null;
-        }
-    });
+    public void Register(HealthConditions health) => health.Add(
+        "queue_expiry_waiting", Severity.Warning,
+        () => Postponed() is [] ? null : "unused queues cannot expire; the broker's log has the cause",
+        (_, _) => Postponed().Select(name => new Affected(Affected.Queue, name)));
 
     /// <summary>Counts a repeated creation as a use. If that is too late, it creates the queue again.</summary>
     public async Task<CreateQueueResponse> RenewAsync(
@@ -111,6 +108,20 @@ internal sealed partial class QueueExpiry(
             "A broker that may have consumers does not respond; restart or unregister it.");
         foreach ((string name, long idleMs) in names.Zip(idle))
             uses.Touch(name, idleMs);
+    }
+
+    private string[] Postponed()
+    {
+        lock (_gate)
+        {
+            foreach ((string name, long at) in _postponed.ToArray())
+            {
+                if (time.GetElapsedTime(at).TotalMilliseconds >= 2 * GraceMs)
+                    _postponed.Remove(name);
+            }
+
+            return [.. _postponed.Keys];
+        }
     }
 
     private bool IsDue(ExpiringQueue queue) => uses.IdleMsOf(queue.Name) >= queue.ExpiryMs;
@@ -185,7 +196,8 @@ internal sealed partial class QueueExpiry(
             bool isRecent = _warnedAt is { } at && time.GetElapsedTime(at) < WarningInterval;
             if (cause.Code == ErrorCode.NonEmptyGroup)
                 return;
-            _postponedAt = time.GetTimestamp();
+            if (_postponed.Count < MaxQueried || _postponed.ContainsKey(queue.Name) || Postponed().Length < MaxQueried)
+                _postponed[queue.Name] = time.GetTimestamp();
             if (isRecent)
                 return;
             _warnedAt = time.GetTimestamp();

@@ -29,10 +29,15 @@ internal sealed class StalledConsumers(
     private readonly HashSet<Stall> _stalls = [];
 
     public void Register(HealthConditions health) => health.Add(
-        Condition, Severity.Warning, () => Query(Unhealthy) is { Consumers: > 0 } found
+        Condition, Severity.Warning,
+        () => Query(Unhealthy) is { Consumers: > 0 } found
             ? $"{found.Consumers} consumer(s) have not settled their oldest job for 10 minutes, and hold {found.Jobs} "
                 + "job(s); restart them, or run `broker queue release`"
-            : null);
+            : null,
+        (_, _) => Query(Unhealthy).Longest.Select(each => new Affected(
+            Affected.Group, each.Group,
+            Note: $"client '{each.ClientId}' at {each.Host} holds {each.Jobs}, stalled for {each.HeldMs / 60_000} "
+                + "minutes")));
 
     public Stall Begin(string group, in CallContext caller)
     {

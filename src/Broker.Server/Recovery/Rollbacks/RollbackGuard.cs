@@ -78,8 +78,8 @@ internal sealed partial class RollbackGuard
         mesh.Serve(Call, Respond);
 
         bool wasRolledBack = _saved.WasRolledBack;
-        health.Add("history_diverged", Severity.Failure, () => _detector.Conflict);
-        health.Add("data_rolled_back", Severity.Warning, () =>
+        health.Add("history_diverged", Severity.Failure, () => _detector.Conflict, Affected.MentionedBrokers);
+        health.AddOwn("data_rolled_back", Severity.Warning, () =>
             wasRolledBack && _sources is { } own && _time.GetElapsedTime(own.Began) < NoticePeriod ? Notice : null);
 
         void RolledBack(BrokerId witness)

@@ -1,4 +1,3 @@
-using System.Text.Json.Serialization;
 using Broker.Protocol.Admin.Health;
 using Broker.Server.Health;
 
@@ -15,9 +14,4 @@ internal sealed record BrokerHealth(
     IReadOnlyList<HealthCondition> Conditions,
     IReadOnlyList<LinkStatus> Links,
     int HiddenDegraded = 0,
-    int HiddenLeaderless = 0)
-{
-    /// <summary>Not yet filtered for a caller. Null from brokers before 1.3.0.</summary>
-    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
-    public IReadOnlyList<HealthDetail>? Details { get; init; }
-}
+    int HiddenLeaderless = 0);

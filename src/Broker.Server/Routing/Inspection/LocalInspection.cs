@@ -12,7 +12,7 @@ internal sealed class LocalInspection(
     IClusterView cluster, IPartitions partitions, HealthConditions conditions, Func<IEnumerable<PeerLinkState>> links)
 {
     public BrokerHealth DescribeHealth() =>
-        new(conditions.Current(), [.. links().SelectMany(DirectionsOf)]) { Details = conditions.Details() };
+        new(conditions.Current(cluster.Image), [.. links().SelectMany(DirectionsOf)]);
 
     public async Task<ReplicaReport[]> DescribeReplicasAsync(ReplicaQuery query, CancellationToken token)
     {

@@ -114,7 +114,7 @@ public sealed class ClusterCommandTests(CliFixture cli)
     public async Task An_ignored_condition_is_printed_and_does_not_change_the_exit_code()
     {
         await using TestCluster cluster = await TestCluster.StartAsync(1, Token);
-        cluster[1].Node.Services!.Health.Add("link_down", Severity.Failure, () => "A link is down. Repair it.");
+        cluster[1].Node.Services!.Health.AddOwn("link_down", Severity.Failure, () => "A link is down. Repair it.");
 
         Assert.Contains("link is down", (await RunAsync("--ignore", "link_down", "--watch")).Success());
         Assert.Equal(1, (await RunAsync("--ignore", "broker_isolated")).Code);

@@ -43,7 +43,7 @@ public sealed class HealthCheckTests
         Assert.Equal(
             StablePart(Assert.Single(await router.Inspector.DescribeReplicasAsync(Call, broker, query))),
             StablePart(Assert.Single(await older.DescribeReplicasAsync(Call, broker, query))));
-        cluster[1].Node.Services!.Health.Add("test", Server.Health.Severity.Failure, () => "failed");
+        cluster[1].Node.Services!.Health.AddOwn("test", Server.Health.Severity.Failure, () => "failed");
         Assert.Contains(
             (await older.DescribeHealthAsync(Call, broker)).Conditions,
             each => each is ("test", Server.Health.Severity.Failure, "failed"));

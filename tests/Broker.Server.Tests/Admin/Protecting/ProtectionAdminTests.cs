@@ -173,7 +173,7 @@ public sealed class ProtectionAdminTests
         await client.Teams.SetAsync(new("red.") { MaxBytes = used }, Token);
 
         await UntilAsync(async () => (await ClusterHealthCheck.RunAsync(client, Token)).Warnings
-            .Any(each => each.Cause.Contains("'blue.audit' keeps those of 'red.jobs'", StringComparison.Ordinal)));
+            .Any(each => each.Cause.Contains("partition red.jobs-0, group 'blue.audit'", StringComparison.Ordinal)));
         Assert.Equal(
             new QueueReader("blue.audit", 2),
             Assert.Single((await client.Queues.DescribeUsageAsync("red.jobs", Token))!.Readers!));

@@ -51,7 +51,7 @@ public sealed class ZoneTests
         await client.Configs.AlterAsync(ConfigResourceType.Topic, "t", Racks("b,x,c"), token: Token);
         await UntilAsync(async () => (await ClusterHealthCheck.RunAsync(client, Token)).Warnings.Any(warning =>
             warning.Condition == "leader_racks_unmet"
-            && warning.Cause.Contains("topic t names rack 'x'", StringComparison.Ordinal)));
+            && warning.Cause.Contains("topic 't' (names rack 'x'", StringComparison.Ordinal)));
 
         await UntilAsync(client, partition => partition.InSync.Count == 3);
         await client.Partitions.ElectPreferredLeadersAsync(token: Token);

@@ -46,8 +46,9 @@ public sealed class TransientBacklogTests : IDisposable
 
         Assert.DoesNotContain(false, _client.Confirmed.Values);
         Assert.InRange(Queues.Memory.Used, 0, Queues.Memory.Capacity);
-        HealthDetail named = Assert.Single(_owner.Host.Health.Details());
-        Assert.Equal(("transient_queue_backlog", "paused"), (named.Kind, named.Topic));
+        HealthCondition backlog = Assert.Single(
+            _owner.Host.Health.Current(_owner.Host.Cluster.Image), each => each.Kind == "transient_queue_backlog");
+        Assert.Equal("paused", Assert.Single(backlog.Resources!).Name);
 
         // The first message stays unacknowledged, and keeps only its own file.
         _owner.Do(channel => channel.SetPrefetch(0, isShared: false));

@@ -196,7 +196,7 @@ public sealed class MessagingTests
         Assert.Empty(Warnings());
 
         world.Wait(30);
-        Assert.Matches("1 consumer.*'test' at 10.0.0.1 holds 2 of 'jobs'", Assert.Single(Warnings()).Cause);
+        Assert.Matches("1 consumer.*'jobs' .client 'test' at 10.0.0.1 holds 2,", Assert.Single(Warnings()).Cause);
         Assert.Equal(new(0, 0), brokers.Finish(brokers.Start(other, QueueOperations.Release, new("x", 60_000))));
         Assert.Equal(new(1, 2), brokers.Finish(brokers.Start(other, QueueOperations.Release, new("jobs", 60_000))));
         brokers.Until(() => hung.Stopping.IsCancellationRequested);

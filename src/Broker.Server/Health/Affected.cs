@@ -1,0 +1,62 @@
+using System.Globalization;
+using System.Text.RegularExpressions;
+using Broker.Metadata;
+using Broker.Model;
+
+namespace Broker.Server.Health;
+
+/// <summary>A resource that a condition concerns, before the caller's ACLs are applied.</summary>
+/// <param name="Note">Shown only with the name, so it may say more about the resource.</param>
+/// <param name="IsMentioned">The condition's message has the name already.</param>
+internal sealed partial record Affected(
+    string Type, string Name, int? Partition = null, string? Note = null, bool IsMentioned = false)
+{
+    public const string Topic = "topic";
+    public const string Queue = "queue";
+    public const string Group = "group";
+    public const string TransactionalId = "transactional-id";
+    public const string Subject = "subject";
+    public const string Team = "team";
+    public const string Principal = "principal";
+    public const string Broker = "broker";
+
+    /// <summary>Matches <c>orders-3</c> and <c>'orders'</c>.</summary>
+    [GeneratedRegex(@"'(?<name>[\w.-]+)'|(?<![\w.-])(?<name>[\w.-]+)-(?<index>[0-9]{1,9})(?![\w-])")]
+    public static partial Regex TopicMention { get; }
+
+    [GeneratedRegex(@"\b[Bb]roker(s|\(s\))? ((?<id>[0-9]+)(, | and )?)+")]
+    private static partial Regex BrokerMention { get; }
+
+    public static Affected Of(TopicImage topic, int? partition = null, string? note = null) =>
+        new(topic.Settings.IsQueue ? Queue : Topic, topic.Name, partition, note);
+
+    /// <summary>Omits the partitions of deleted topics.</summary>
+    public static IEnumerable<Affected> Partitions(ClusterImage image, IEnumerable<PartitionId> ids) =>
+        from id in ids.Order()
+        let topic = image.FindTopic(id.Topic)
+        where topic is not null
+        select Of(topic, id.Index);
+
+    /// <summary>For a message that quotes an error, which may name any topic.</summary>
+    public static IEnumerable<Affected> MentionedTopics(ClusterImage image, string message) =>
+        from mention in TopicMention.Matches(message)
+        let topic = image.FindTopic(mention.Groups["name"].Value)
+        let index = mention.Groups["index"]
+        where topic is not null
+        select Of(topic, index.Success ? int.Parse(index.Value, CultureInfo.InvariantCulture) : null)
+            with { IsMentioned = true };
+
+    public static IEnumerable<Affected> MentionedBrokers(ClusterImage image, string message) =>
+        from id in BrokerMention.Matches(message).SelectMany(mention => mention.Groups["id"].Captures)
+        where image.Brokers.Keys.Any(broker => $"{broker}" == id.Value)
+        select new Affected(Broker, id.Value, IsMentioned: true);
+
+    public AffectedResource ToResource() => new(Type, Name, Partition);
+
+    /// <summary>Clients choose names and client ids, so control characters are replaced.</summary>
+    public override string ToString()
+    {
+        string name = Partition is { } index ? $"partition {Name}-{index}" : $"{Type} '{Name}'";
+        return string.Concat((Note is null ? name : $"{name} ({Note})").Select(c => char.IsControl(c) ? '?' : c));
+    }
+}
