@@ -48,6 +48,11 @@ internal static class JobCatalog
             Parts = 2,
             GateOn = "src/ scripts/ cluster-configs/ docs/reference/metrics.md",
         },
+        Default("manual-blocks", "Manual.") with { GateOn = "README.md docs/" },
+        Manual("backup", "Manual.BackupPageTests. Manual.SitePageTests."),
+        Manual("cluster", "Manual.ClusterPageTests. Manual.AccessPageTests. Manual.MigrationPageTests."),
+        Manual("chaos", "Manual.ChaosPageTests."),
+        Manual("guides", "Manual."),
         new("upgrade-faults", "Upgrades.MixedFaultTests.") { Needs = [Steps.Release("1.3.0")] },
         new("upgrade-1.2", "UpgradeTests.Release_1_2") { Needs = [Steps.Release("1.2.0")] },
         new("upgrade-1.1", "UpgradeTests.Release_1_1") { Needs = [Steps.Release("1.1.0")] },
@@ -200,6 +205,10 @@ internal static class JobCatalog
     ];
 
     private static Entry Default(string name, string prefixes) => new(name, prefixes) { Tier = Tier.Default };
+
+    /// <summary>Procedures that run the shell blocks of the pages.</summary>
+    private static Entry Manual(string name, string prefixes) =>
+        new($"manual-{name}", prefixes) { Reads = ["README.md", "docs/"] };
 
     /// <summary>The last release's own tests of these suites.</summary>
     private static Job Released(string name, string suites) => new($"released-{name}")
