@@ -5,6 +5,9 @@ ROOT=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd)
 CONFIGURATION=Release
 STATE="$ROOT/.build"
 BROKER="$ROOT/src/Broker.Cli/bin/$CONFIGURATION/net10.0/broker"
+# What the executable embeds from outside src.
+EMBEDDED=(docs/operate docs/develop/streams.md docs/reference/cli.md cluster-configs/{three-hosts.json,systemd}
+    scripts/lib/package/debian/broker.json)
 export DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1 DOTNET_SKIP_FIRST_TIME_EXPERIENCE=1
 
 die() {
@@ -60,6 +63,7 @@ build_once() {
     shift 2
     local stamp="$STATE/$name.built"
     local inputs=("$@" Directory.Build.props Directory.Build.targets Directory.Packages.props global.json Broker.sln)
+    [ "$1" != src ] || inputs+=("${EMBEDDED[@]}")
     # A build without analyzers must not stand in for one with them.
     [ "${BROKER_ANALYZERS:-}" != true ] \
         || stamp="$STATE/$name.analyzed" inputs+=(.editorconfig BannedSymbols{,.Simulated}.txt)

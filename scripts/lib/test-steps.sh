@@ -26,7 +26,7 @@ build_most() {
 # key_of native|packages: a hash of everything that the step's output depends on. It is always new if that is unknown.
 key_of() {
     local inputs=(src Directory.*.props Directory.Build.targets global.json LICENSE scripts/package scripts/lib/package
-        scripts/lib/{build,platforms,test-steps}.sh)
+        scripts/lib/{build,platforms,test-steps}.sh "${EMBEDDED[@]}")
     [ "$1" = native ] || inputs+=(cluster-configs)
     {
         dotnet --version
