@@ -32,7 +32,7 @@ public sealed class AdminOperationTests(ITestOutputHelper output)
         ClusterScenarios.ChecksAsync, CheckpointScenarios.CheckpointIdsAsync,
         ClusterScenarios.BalancerAsync, ClusterScenarios.ReassignmentsAsync,
         ClusterScenarios.MaintenanceAsync, ClusterScenarios.DrainsAsync, ClusterScenarios.DiagnosticsAsync,
-        ClusterScenarios.VotersAsync, ClusterScenarios.UnregisterAsync,
+        ClusterScenarios.VotersAsync, ClusterScenarios.RollingRestartAsync, ClusterScenarios.UnregisterAsync,
     ];
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;

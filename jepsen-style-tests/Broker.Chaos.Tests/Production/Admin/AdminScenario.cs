@@ -59,8 +59,9 @@ internal sealed record AdminScenario(string Name, ProductionCluster Profile, Bro
         // Beside five busy brokers, a new process can need more than the default 5 s for its first TLS connection.
         const string Timeout = "socket.connection.setup.timeout.ms=60000\n";
         await File.WriteAllTextAsync(file, Timeout + ProgramEnvironment.Profile(user), Token);
-        string printed =
-            await Tool.RunAsync("timeout", ["180", Tree.Broker, .. line.Split(' '), "--profile", file], Input);
+        List<string> words = [.. line.Split(' ')];
+        words.InsertRange(words.Contains("--") ? words.IndexOf("--") : words.Count, ["--profile", file]);
+        string printed = await Tool.RunAsync("timeout", ["180", Tree.Broker, .. words], Input);
         Coverage.Add($"broker {line}", user);
         return printed;
     }

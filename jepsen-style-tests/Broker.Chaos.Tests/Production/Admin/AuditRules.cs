@@ -11,7 +11,7 @@ internal static class AuditRules
         @"(API|operation) (Describe|List|Plan|Check|Peek|Review|Trace|Route)\w+", "operation CanStop",
         @"POST \S*dry-run", "POST setup/plan",
         @"API (\w+Describe|OffsetFetch|FindCoordinator|ApiVersions|Sasl\w+)",
-        "broker (debug bundle|queue peek|trace|export|migrate plan|migrate verify|policy explain)",
+        "broker (debug bundle|deploy restart|queue peek|trace|export|migrate plan|migrate verify|policy explain)",
 
         // These are the traffic of producers and consumers.
         "API ConsumerGroupHeartbeat", "operation SendReply", @"POST \S+/(records|receive|acknowledge)",

@@ -172,6 +172,18 @@ internal static class ClusterScenarios
         Assert.Equal("", (await missing.ReadToEndAsync(Token)).Trim());
     }
 
+    public static async Task RollingRestartAsync(AdminScenario run)
+    {
+        await run.Coverage.AddServedApisAsync(run.Profile.Cluster, Token);
+        string request = Path.Combine(run.Profile.Folder, "restart-");
+        Task<string> command = run.CliAsync(
+            $"deploy restart --brokers 4 -- touch {request}{{id}}", Cluster(Describe, DescribeConfigs));
+        await ExpectAsync(true, () => Task.FromResult(command.IsCompleted || File.Exists($"{request}4")));
+        await run.Profile.Cluster[4].StopAsync();
+        await run.Profile.Cluster[4].StartAsync();
+        Assert.Contains("Restarted 1 broker.", await command);
+    }
+
     /// <summary>Follows <see cref="DrainsAsync"/>, which empties the last broker.</summary>
     public static async Task UnregisterAsync(AdminScenario run)
     {
