@@ -51,12 +51,17 @@ internal sealed class CliSource
             "broker", [.. trees, CSharpSyntaxTree.ParseText(generated)], references);
     }
 
+    /// <summary>That JSON is no command's output, and the contract of the settings covers its keys.</summary>
+    public static bool WritesConfigFiles(SyntaxTree tree) => Path.GetFileName(tree.FilePath) == "SettingsJson.cs";
+
     /// <summary>Every <c>["name"] = value</c> on a JSON node.</summary>
     public IEnumerable<SyntaxNode> JsonAssignments() =>
         from tree in _compilation.SyntaxTrees
+        where !WritesConfigFiles(tree)
         from assignment in tree.GetRoot().DescendantNodes().OfType<AssignmentExpressionSyntax>()
         where assignment.Left is ImplicitElementAccessSyntax or ElementAccessExpressionSyntax
         where ModelOf(assignment).GetTypeInfo(assignment).Type?.Name == "JsonNode"
+        where ModelOf(assignment).GetSymbolInfo(assignment.Left).Symbol?.ContainingType.Name != "Dictionary"
         select assignment;
 
     /// <summary>The bodies of a class and its base classes, and of all that they call.</summary>

@@ -29,6 +29,7 @@ internal sealed class JsonFields(CliSource source)
 
     public IEnumerable<JsonField> Of(Type command) =>
         from body in source.Reachable(command)
+        where !CliSource.WritesConfigFiles(body.Syntax.SyntaxTree)
         from operation in body.Descendants()
         from field in operation switch
         {

@@ -84,6 +84,10 @@ internal static class JobCatalog
         new("restore", "RestoreTests. Hosts.BackupTests."),
         new("sites", "Sites."),
         new("hosts", "Hosts."),
+        Deploy("guide", "Hosts.Deploying.DeploymentTests."),
+        Deploy("faults", "Hosts.Deploying."),
+        // The virtual machine is emulated, and needs both cores.
+        Deploy("systemd", "Hosts.Deploying.SystemdTests.") with { Parts = 2, Lane = Lane.Alone },
         new("helm", "Hosts.HelmChartTests.") { Parts = 2, Lane = Lane.Alone },
         new("image", "Installation.ImageTests.") { GateOn = "scripts/lib/package/ cluster-configs/docker/" },
         new("packages-image", "Installation.ImageTests.") { IsRepeat = true, Needs = [Steps.Packages] },
@@ -134,7 +138,10 @@ internal static class JobCatalog
         ["Cli"] =
         [
             // These compare all of the product with its contracts and with the manual.
-            Default("contracts", "Contracts. Reference. VersionTests. Setup.Files. Commands.Serving.RunbookTests.") with
+            Default(
+                "contracts",
+                "Contracts. Reference. VersionTests. Setup.Files. Commands.Serving.RunbookTests. Deployment. "
+                + "Commands.Cluster.RunbookCommandTests.") with
             {
                 GateOn = "src/ docs/ cluster-configs/ README.md CHANGELOG.md",
             },
@@ -209,6 +216,11 @@ internal static class JobCatalog
     /// <summary>Procedures that run the shell blocks of the pages.</summary>
     private static Entry Manual(string name, string prefixes) =>
         new($"manual-{name}", prefixes) { Reads = ["README.md", "docs/"] };
+
+    private static Entry Deploy(string name, string prefixes) => new($"deploy-{name}", prefixes)
+    {
+        Reads = ["README.md", "docs/operate/deployment.md", "docs/operate/security.md", "cluster-configs/"],
+    };
 
     /// <summary>The last release's own tests of these suites.</summary>
     private static Job Released(string name, string suites) => new($"released-{name}")

@@ -39,9 +39,8 @@ public sealed class RunbookCommandTests(CliFixture cli)
         Assert.Equal(WithoutResources.Split(' '), health.KindsWithoutResources.Order(StringComparer.Ordinal));
         Assert.Empty(conditions.Except(listed));
         Assert.Empty(listed.Where(name => name.Contains('_')).Except(conditions));
-        Assert.Empty(Find(@"`broker runbook ([\w-]+)`", source).Except(listed));
         using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
-        foreach (string name in listed)
+        foreach (string name in listed.Union(Find(@"`broker runbook ([\w-]+)`", source)))
         {
             string json = await http.GetStringAsync(new Uri(cluster[1].HttpUrl, $"/api/v1/runbooks/{name}"), Token);
             string text = $"{JsonNode.Parse(json)!["text"]}";

@@ -14,6 +14,8 @@ public sealed class DeploymentTests
     private static readonly string[] Hosts = ["broker-1", "broker-2", "broker-3"];
 
     [Fact]
+    [Runs("README.md", "Deploy on several hosts")]
+    [Runs(Guide, "Replace a dead host", "Restart or upgrade")]
     public async Task The_README_cluster_is_secured_and_loses_nothing_in_a_replacement_and_a_rolling_restart()
     {
         await using Site site = await Site.CreateAsync([.. Hosts, "broker-3b"]);
@@ -47,6 +49,7 @@ public sealed class DeploymentTests
     }
 
     [Fact]
+    [Runs(Guide, "Linux hosts", "Linux hosts#2", "Renew certificates", "Change settings", "Add a host")]
     public async Task The_guide_adds_users_features_certificates_and_a_host_to_a_running_cluster()
     {
         await using Site site = await Site.CreateAsync([.. Hosts, "broker-4"]);
@@ -97,6 +100,8 @@ public sealed class DeploymentTests
     }
 
     [Fact]
+    [Runs(Guide, "By hand", "By hand#2")]
+    [Runs("docs/operate/security.md", "Secure a new cluster", "The admin's profile", "Renewal")]
     public async Task The_guide_deploys_by_hand()
     {
         await using Site site = await Site.CreateAsync(Hosts);
@@ -115,6 +120,10 @@ public sealed class DeploymentTests
         }
 
         const string Page = "docs/operate/security.md";
+        await site.RunAsync($"mkdir other; cd other; {CodeBlock.Under(Page, "Secure a new cluster")[0]}");
+        await site.RunAsync(
+            "cd other/secrets; openssl verify -CAfile ca.crt -verify_hostname kafka1.example.com -verify_ip 10.0.0.1 "
+            + "broker-1.pem");
         await File.WriteAllTextAsync(
             Path.Combine(Directory.CreateDirectory($"{site.Home}/.config/broker").FullName, "prod.properties"),
             CodeBlock.Under(Page, "The admin's profile", "properties")[0]

@@ -11,6 +11,7 @@ public sealed class SystemdTests
     private const string Kcat = "kcat -q -F ~/.config/broker/prod.properties";
 
     [Fact]
+    [Runs(DeploymentTests.Guide, "Restart or upgrade#2")]
     public async Task The_package_joins_a_cluster_and_survives_a_crash_an_upgrade_and_reboots()
     {
         await using Site site = await CreateAsync("broker-1", "broker-2");
