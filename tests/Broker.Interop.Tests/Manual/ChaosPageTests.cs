@@ -14,7 +14,11 @@ public sealed class ChaosPageTests : Procedure
     {
         RequirePython("confluent_kafka");
         Save("service", "#!/bin/sh\nexec python3 \"$CHECKOUT/docs/samples/Invoicing/invoicing.py\"\n");
-        await RunAsync("chmod +x service; background dev broker dev --bind 127.0.0.2; ready 127.0.0.2:9292");
+        await RunAsync("""
+            chmod +x service
+            background dev broker dev --bind 127.0.0.2; ready 127.0.0.2:9292
+            mkdir -p ~/.config/broker; echo bootstrap.servers=127.0.0.2:9092 >~/.config/broker/prod.properties
+            """);
 
         Expect(
             await ExampleAsync(

@@ -10,6 +10,8 @@ public sealed class SystemdTests
     private const string Machine = "broker-3";
     private const string Kcat = "kcat -q -F ~/.config/broker/prod.properties";
 
+    private static string Notices => Path.Combine(Path.GetDirectoryName(Tree.Executable)!, "THIRD-PARTY-NOTICES.txt");
+
     [Fact]
     [Runs(DeploymentTests.Guide, "Restart or upgrade#2")]
     public async Task The_package_joins_a_cluster_and_survives_a_crash_an_upgrade_and_reboots()
@@ -20,8 +22,7 @@ public sealed class SystemdTests
         await site.InstallExecutableAsync("broker-2");
         await site.RunAsync(
             $"""
-            printf 'Component: none\n' >notices
-            '{Tree.Scripts}/lib/package/deb.sh' dist/broker notices 1.4.0 dist
+            '{Tree.Scripts}/lib/package/deb.sh' dist/broker '{Notices}' $(broker --version | cut -d+ -f1) dist
             scp dist/broker_*.deb {Machine}: && ssh {Machine} sudo dpkg -i 'broker_*.deb'
             """);
 
@@ -91,7 +92,7 @@ public sealed class SystemdTests
 
     private static Task<Site> CreateAsync(params string[] hosts)
     {
-        Requires.That(!File.Exists(Tree.Executable + ".dll"), "the native executable in BROKER_EXECUTABLE");
+        Requires.That(File.Exists(Notices), "the native executable of scripts/package in BROKER_EXECUTABLE");
         return Site.CreateAsync(hosts);
     }
 
