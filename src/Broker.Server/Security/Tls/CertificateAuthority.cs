@@ -83,6 +83,11 @@ public sealed class CertificateAuthority
             ? Issue($"client-{name}", new($"CN={name}"), null, validity)
             : throw new ArgumentException($"'{name}' is not a client name. Use 1 to 64 letters, digits and . - _ @");
 
+    /// <summary>Checks that the CA can issue a certificate with this validity, and writes nothing.</summary>
+    /// <exception cref="ArgumentException">The CA expires too soon, or its certificate is not a CA's.</exception>
+    /// <exception cref="CryptographicException">Its files are invalid, or do not belong together.</exception>
+    public void Verify(TimeSpan validity) => Sign(new("CN=test"), null, validity);
+
     private static CertificateRequest Request(X500DistinguishedName subject, ECDsa key, bool isAuthority)
     {
         var request = new CertificateRequest(subject, key, HashAlgorithmName.SHA256);
@@ -106,8 +111,18 @@ public sealed class CertificateAuthority
 
     private string Issue(string file, X500DistinguishedName subject, X509Extension? hosts, TimeSpan validity)
     {
+        string path = Path.Combine(_directory, file + ".pem");
+        WriteSecret(path, Sign(subject, hosts, validity));
+        return path;
+    }
+
+    /// <summary>Returns a new key and its certificate, as PEM.</summary>
+    private string Sign(X500DistinguishedName subject, X509Extension? hosts, TimeSpan validity)
+    {
         using var authority =
             X509Certificate2.CreateFromPem(SmallFile.ReadText(CertificateFile), SmallFile.ReadText(KeyFile));
+        if (!authority.Extensions.OfType<X509BasicConstraintsExtension>().Any(each => each.CertificateAuthority))
+            throw new ArgumentException($"{CertificateFile} must begin with the certificate of a CA.");
         if (_time.GetUtcNow() + validity > authority.NotAfter.ToUniversalTime())
         {
             throw new ArgumentException($"The CA expires at {authority.NotAfter.ToUniversalTime():u}, before the "
@@ -124,12 +139,20 @@ public sealed class CertificateAuthority
         }
 
         request.CertificateExtensions.Add(new X509EnhancedKeyUsageExtension(usages, critical: false));
+        bool hasKeyId = authority.Extensions.OfType<X509SubjectKeyIdentifierExtension>().Any();
         request.CertificateExtensions.Add(
-            X509AuthorityKeyIdentifierExtension.CreateFromCertificate(authority, true, false));
-        using X509Certificate2 issued =
-            request.Create(authority, NotBefore, _time.GetUtcNow() + validity, RandomNumberGenerator.GetBytes(16));
-        string path = Path.Combine(_directory, file + ".pem");
-        WriteSecret(path, $"{key.ExportPkcs8PrivateKeyPem()}\n{issued.ExportCertificatePem()}");
-        return path;
+            X509AuthorityKeyIdentifierExtension.CreateFromCertificate(authority, hasKeyId, !hasKeyId));
+
+        // An operator's own CA may have an RSA key, and may be newer than the backdated start.
+        using RSA? rsa = authority.GetRSAPrivateKey();
+        using ECDsa? elliptic = authority.GetECDsaPrivateKey();
+        X509SignatureGenerator signer = rsa is not null
+            ? X509SignatureGenerator.CreateForRSA(rsa, RSASignaturePadding.Pkcs1)
+            : X509SignatureGenerator.CreateForECDsa(
+                elliptic ?? throw new ArgumentException($"{KeyFile} must be an RSA or ECDSA key."));
+        DateTimeOffset start = NotBefore < authority.NotBefore ? authority.NotBefore : NotBefore;
+        using X509Certificate2 issued = request.Create(
+            authority.SubjectName, signer, start, _time.GetUtcNow() + validity, RandomNumberGenerator.GetBytes(16));
+        return $"{key.ExportPkcs8PrivateKeyPem()}\n{issued.ExportCertificatePem()}";
     }
 }
