@@ -166,7 +166,7 @@ public sealed class BrokerNode
         : _isReady ? Readiness!.Obstacle
         : _hasBeenReady ? "shutting down"
         : MetadataLeader == BrokerId.None ? MetadataObstacle
-        : Readiness?.Obstacle ?? "registering with the cluster and recovering logs";
+        : Readiness?.Obstacle ?? _control?.Lifecycle.Refusal ?? "registering with the cluster and recovering logs";
 
     private string MetadataObstacle => _rollbacks?.Obstacle
         ?? _metadataChannel?.Obstacle ?? "starting, or waiting for a majority of the metadata voters";

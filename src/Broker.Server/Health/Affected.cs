@@ -20,6 +20,9 @@ internal sealed partial record Affected(
     public const string Principal = "principal";
     public const string Broker = "broker";
 
+    /// <summary>A word in a message that may be a deleted topic. ACLs hide it, and it is never listed.</summary>
+    public const string Unknown = "?";
+
     /// <summary>Matches <c>orders-3</c> and <c>'orders'</c>.</summary>
     [GeneratedRegex(@"'(?<name>[\w.-]+)'|(?<![\w.-])(?<name>[\w.-]+)-(?<index>[0-9]{1,9})(?![\w-])")]
     public static partial Regex TopicMention { get; }
@@ -40,10 +43,10 @@ internal sealed partial record Affected(
     /// <summary>For a message that quotes an error, which may name any topic.</summary>
     public static IEnumerable<Affected> MentionedTopics(ClusterImage image, string message) =>
         from mention in TopicMention.Matches(message)
-        let topic = image.FindTopic(mention.Groups["name"].Value)
+        let name = mention.Groups["name"].Value
         let index = mention.Groups["index"]
-        where topic is not null
-        select Of(topic, index.Success ? int.Parse(index.Value, CultureInfo.InvariantCulture) : null)
+        let partition = index.Success ? int.Parse(index.Value, CultureInfo.InvariantCulture) : (int?)null
+        select (image.FindTopic(name) is { } topic ? Of(topic, partition) : new(Unknown, name))
             with { IsMentioned = true };
 
     public static IEnumerable<Affected> MentionedBrokers(ClusterImage image, string message) =>

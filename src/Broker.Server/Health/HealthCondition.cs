@@ -20,7 +20,7 @@ internal sealed record HealthCondition(string Kind, Severity Severity, string Me
 {
     public const int MaxNamed = 10;
 
-    private const string Hidden = "a topic that you may not describe";
+    private const string Hidden = "a name that you may not describe";
 
     /// <summary>The first resources. Null if there are none, and from brokers before 1.4.0.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
@@ -38,7 +38,7 @@ internal sealed record HealthCondition(string Kind, Severity Severity, string Me
         string text = Affected.TopicMention.Replace(
             Message, mention => secrets.Contains(mention.Groups["name"].Value) ? Hidden : mention.Value);
 
-        Affected[] named = [.. byVisibility[true].Take(MaxNamed)];
+        Affected[] named = [.. byVisibility[true].Where(each => each.Type != Affected.Unknown).Take(MaxNamed)];
         List<string> names = [.. named.Where(each => !each.IsMentioned).Select(each => $"{each}")];
         if (byVisibility[false].Count(each => !each.IsMentioned) is > 0 and int hidden)
             names.Add($"{hidden} that you may not describe");

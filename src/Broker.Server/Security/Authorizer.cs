@@ -112,7 +112,7 @@ internal sealed class Authorizer(
     /// <summary>Whether health may name a resource to a caller that has Describe on the cluster.</summary>
     public bool CanSee(in CallContext call, Affected resource) => resource.Type switch
     {
-        Affected.Topic or Affected.Queue => CanSeeTopic(call, resource.Name),
+        Affected.Topic or Affected.Queue or Affected.Unknown => CanSeeTopic(call, resource.Name),
         Affected.Group => Allows(call, AclOperation.Describe, Resource.Group(resource.Name)),
         Affected.TransactionalId => Allows(call, AclOperation.Describe, Resource.TransactionalId(resource.Name)),
         Affected.Subject => Allows(call, AclOperation.Describe, Resource.Subject(resource.Name)),

@@ -54,7 +54,8 @@ public sealed class AffectedResourceTests
         {
             await Eventually.HoldsAsync(() => broker.Node.Cluster!.Image.Access.Acls.Contains(describe));
             broker.Node.Services!.Health.Add(
-                "test", Severity.Failure, () => "No leader for open-0, secret-0 and 'secret'.", (image, message) =>
+                "test", Severity.Failure, () => "No leader for open-0, secret-0, 'secret' and deleted-secret-1.",
+                (image, message) =>
                 [
                     .. Affected.MentionedTopics(image, message), new(Affected.Group, "open"), new("new-type", "secret"),
                     .. types.Select(type => new Affected(type, "secret", Note: "a secret note")),
@@ -76,6 +77,8 @@ public sealed class AffectedResourceTests
         Assert.Equal([2, 2], [all.Length, filtered.Length]);
         Assert.All(all, each => Assert.Superset(
             types.Select(type => new AffectedResource(type, "secret")).ToHashSet(), each.Resources.ToHashSet()));
+        Assert.All(all, each => Assert.Contains("deleted-secret-1", each.Cause));
+        Assert.DoesNotContain(all.SelectMany(each => each.Resources), each => each.Name == "deleted-secret");
         Assert.All(filtered, each => Assert.Equal([new("topic", "open", 0), new("group", "open")], each.Resources));
         Assert.DoesNotContain(texts, text => text.Contains("secret"));
         Assert.Equal(5, texts.Count(text => text.Contains("Affected: group 'open', 6 that you may not describe")));

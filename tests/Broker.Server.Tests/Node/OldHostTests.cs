@@ -46,6 +46,7 @@ public sealed class OldHostTests
         Assert.Single(_log.Warnings, line => line.Contains("rejected this broker's registration"));
         Assert.DoesNotContain(_log.Warnings.CountBy(line => line), each => each.Value > 6);
         Assert.False(_log.Contains(Returned));
+        Assert.Contains("is in use", old.Node.NotReadyReason);
     }
 
     [Fact]

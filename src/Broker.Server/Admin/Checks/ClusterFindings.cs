@@ -50,7 +50,8 @@ internal static class ClusterFindings
 
     public static Finding TwoReplicas(IEnumerable<string> topics) => new(
         Warning, $"topics with two replicas reject writes while either broker is stopped: {string.Join(", ", topics)}",
-        "Add a third replica with broker cluster reassign", ". ", Condition: "two_replicas");
+        "Add a third replica with broker cluster reassign. See `broker runbook two_replicas`", ". ",
+        Condition: "two_replicas");
 
     public static IEnumerable<Finding> OfHiddenPartitions(int leaderless, int degraded)
     {

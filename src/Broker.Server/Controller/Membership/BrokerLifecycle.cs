@@ -26,7 +26,10 @@ internal sealed class BrokerLifecycle(
     private volatile bool _leaving;
     private (long Since, int Beats) _burst;
     private long _registeredAt;
-    private string? _refusal;
+    private volatile string? _refusal;
+
+    /// <summary>Why the cluster keeps rejecting the registration; otherwise null. Any thread.</summary>
+    public string? Refusal => _refusal;
 
     /// <summary>Must not touch the disk.</summary>
     public Func<int> DiskPercent { get; init; } = () => 0;

@@ -48,12 +48,15 @@ internal sealed class DeadLetterDependencies(CallContext call, ClusterImage imag
     private Finding WarningOf(AccessDependency denied)
     {
         var source = new Affected(IsQueue(denied.Group) ? Affected.Queue : Affected.Group, denied.Group);
-        var finding = new Finding(
-            FindingSeverity.Warning, denied.Description, denied.Remedy, ". ", Condition: "dead_letters_denied");
-        return authorizer.CanSee(call, source) ? finding with { Resources = [source.ToResource()] } : finding with
+        const string Runbook = "See `broker runbook dead_letters_denied`";
+        var hidden = new Finding(
+            FindingSeverity.Warning, "the dead letters of a group that you may not describe cannot be written", Runbook,
+            ". ", Condition: "dead_letters_denied");
+        return !authorizer.CanSee(call, source) ? hidden : hidden with
         {
-            Cause = "the dead letters of a group that you may not describe cannot be written",
-            Remedy = "See `broker runbook dead_letters_denied`",
+            Cause = denied.Description,
+            Remedy = $"{denied.Remedy.TrimEnd('.')}. {Runbook}",
+            Resources = [source.ToResource()],
         };
     }
 
