@@ -20,7 +20,7 @@ internal static class RemoteValues
         (@"cluster balancer .*\.reason",
             [.. Names("Broker.Model", "MoveReason").Select(name => name.ToLowerInvariant())]),
         (@"cluster health .*\.condition",
-            Literals("src", @"(?:\b(?:Add|AddOwn|Warn|Hidden)\(|Condition = )\s*""([a-z_]+)""", inFilesWith: "Severity")),
+            Literals("src", @"(?:\b(?:Add|AddOwn|Warn|Hidden)\(|Condition = )\s*""([a-z_]+)""", "Severity")),
         (@"cluster health .*\.resources\[]\.type",
             Literals("src/Broker.Server/Health", @"const string \w+ = ""([a-z-]+)""", inFilesWith: "record Affected")),
         (@"cluster health .*\.state",

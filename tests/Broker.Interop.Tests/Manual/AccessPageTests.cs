@@ -74,7 +74,8 @@ public sealed class AccessPageTests : Procedure
 
         await RunAsync("""
             echo '"string"' >name.avsc; broker schema register names-value name.avsc
-            { cat admin; echo basic.auth.user.info=admin:secret-admin; } >old.properties
+            echo basic.auth.user.info=admin:secret-admin >old.properties
+            echo schema.registry.ssl.ca.location=secrets/ca.crt >>old.properties
             BROKER_PROFILE=
             """);
         await ServeAsync("localhost", "schema.registry.bind=127.0.0.1:8081");

@@ -53,7 +53,10 @@ internal static class JobCatalog
         Manual("cluster", "Manual.ClusterPageTests. Manual.AccessPageTests. Manual.MigrationPageTests."),
         Manual("chaos", "Manual.ChaosPageTests."),
         Manual("guides", "Manual."),
-        new("upgrade-faults", "Upgrades.MixedFaultTests.") { Needs = [Steps.Release("1.3.0")] },
+        new("upgrade-faults", "Upgrades.MixedFaultTests. Upgrades.RestartCommandTests.")
+        {
+            Needs = [Steps.Release("1.3.0")],
+        },
         new("upgrade-1.2", "UpgradeTests.Release_1_2") { Needs = [Steps.Release("1.2.0")] },
         new("upgrade-1.1", "UpgradeTests.Release_1_1") { Needs = [Steps.Release("1.1.0")] },
         new("upgrade-1.0", "UpgradeTests.Release_1_0") { Needs = [Steps.Release("1.0.0")] },

@@ -89,7 +89,7 @@ internal sealed class InstallCommand : Command
         Console.WriteLine("  broker user set alice                      # a login; 'broker acl add' grants it access");
         Console.WriteLine("  broker protection add orders. --prefixed   # no command can discard these topics' data");
         Console.WriteLine(options.Given.GetValueOrDefault("remote.storage.url") is { Length: > 0 } store
-            ? $"Backups go to {store}. Check them on this host with: sudo broker backup list --config {Config}"
+            ? $"Check on this host that backups arrive in {store}: sudo broker backup verify --config {Config}"
             : "The cluster has no backup. Run 'broker deploy prepare' with --remote-storage URL, install the bundles "
                 + "again, and run 'broker deploy restart'.");
         if (options.ServesHttpApi)
@@ -130,10 +130,12 @@ internal sealed class InstallCommand : Command
                 "start the broker", () => SystemProgram.RunAsync("systemctl", "restart", "--no-block", "broker"));
         }
 
+        // The running process may have other ports than the new settings, so it is not watched.
         if (unit is { IsRunning: true } && installer.NeedsRestart)
         {
             Console.WriteLine("The running broker uses these changes after a restart. Use 'broker deploy restart', or "
                 + "'systemctl restart broker' if it has not joined the cluster yet.");
+            return 0;
         }
 
         return isDryRun || !starts ? 0 : await WatchAsync(plan, bundle, !parsed.GetValue(_noWait), timeout, token);

@@ -121,12 +121,18 @@ internal sealed class PrepareCommand : Command
         foreach ((string key, string? value) in CommonOptions.Pairs(parsed.GetValue(_set) ?? [], _set.Name))
             settings[key.Trim().ToLowerInvariant()] = value!;
 
+        Dictionary<string, string> racks = [];
+        foreach (string text in parsed.GetValue(_racks) ?? [])
+        {
+            (string host, string? rack) = CommonOptions.Pairs([text], _racks.Name).Single();
+            if (rack is null or "" || !racks.TryAdd(HostNames.Normalize(host), rack))
+                throw new UsageException($"{_racks.Name} {text}: give each host exactly one rack");
+        }
+
         return new ClusterChange([.. (parsed.GetValue(_hosts) ?? []).Select(HostNames.Parse)])
         {
             Replaced = parsed.GetValue(_replace) is { } old ? HostNames.Normalize(old) : null,
-            Racks = CommonOptions.Pairs(parsed.GetValue(_racks) ?? [], _racks.Name).ToDictionary(
-                rack => HostNames.Normalize(rack.Key),
-                rack => rack.Value is { Length: > 0 } name ? name : throw new UsageException("a rack's name is empty")),
+            Racks = racks,
             Settings = settings,
             Renews = parsed.GetValue(_renew),
             Validity = CreateCertificatesCommand.ValidityOf(parsed, _days),
@@ -152,6 +158,12 @@ internal sealed class PrepareCommand : Command
                 Console.WriteLine($"Keep {path} private and backed up: it has the CA's key and the admin's password.");
             if (cluster.Hosts[0].Voters.Length < 3)
                 Console.Error.WriteLine("warning: with fewer than three voters, the cluster tolerates no failed host");
+            if (cluster.Hosts.Count > 1 && change.Settings.GetValueOrDefault("remote.storage.url") is { } store
+                && $"{store}".StartsWith("file:", StringComparison.OrdinalIgnoreCase))
+            {
+                Console.Error.WriteLine($"warning: backups need the same network share at {store} on all hosts");
+            }
+
             PrintNextSteps(cluster, change, isNew);
         }
         catch (CryptographicException e)

@@ -36,7 +36,7 @@ internal sealed class InstallPlan
         (_root, _bundle) = (root, Open(bundle));
         string config = _bundle[Bundle.Config];
         BrokerOptions offered = Bundle.Load(config, File.ReadAllBytes(config), _bundle);
-        VerifyIdentity(offered);
+        VerifyIdentity(offered, BundleStamp.Read(bundle));
 
         // The CA first: it marks the host as this cluster's.
         foreach ((string name, string path) in _bundle.OrderBy(file => file.Key != Bundle.Authority))
@@ -102,7 +102,7 @@ internal sealed class InstallPlan
             ? SettingsJson.Parse(Installed(Bundle.Config), content)
             : null;
 
-    private void VerifyIdentity(BrokerOptions offered)
+    private void VerifyIdentity(BrokerOptions offered, BundleStamp? stamp)
     {
         const string Remedy = "To give this host to another cluster or broker id, stop its broker, and move "
             + Bundle.Target + " and its data directory away.";
@@ -115,7 +115,20 @@ internal sealed class InstallPlan
         if (settings["broker.id"] is { } id && id != $"{offered.Id}")
             throw new UsageException($"this host is broker {id}, and the bundle is for broker {offered.Id}. {Remedy}");
 
-        // Two clusters may have the same CA and claim this host, but they have no other voter in common.
+        if (stamp is not null && BundleStamp.Read(_root + Bundle.Target) is { } installed)
+        {
+            if (stamp.Deployment != installed.Deployment)
+                throw new UsageException($"this host belongs to another cluster with the same CA. {Remedy}");
+            if (stamp.Revision < installed.Revision)
+            {
+                throw new UsageException("the bundle is older than the installed one, and would undo its settings. "
+                    + $"Copy the current bundle, or delete {Installed(BundleStamp.FileName)} to go back.");
+            }
+
+            return;
+        }
+
+        // The host was set up by hand. Two clusters may have the same CA, but they have no other voter in common.
         string[] voters = (settings["metadata.voters"] ?? "").Split(',', StringSplitOptions.TrimEntries);
         if (!offered.MetadataVoters.Where(voter => voter.Id != offered.Id || offered.MetadataVoters.Count == 1)
             .Select(voter => $"{voter}").Intersect(voters).Any())
@@ -168,6 +181,8 @@ internal sealed class InstallPlan
         else if (current is not null && !AtomicFile.AreEqual(current, recorded))
             throw new UsageException($"{path} was changed on this host, and the bundle's differs. {KeepOne(path)}");
 
+        if (name == Bundle.Config && InstalledSettings()?.Differences(SettingsJson.Parse(path, offered)) is { } keys)
+            Notes.Add($"settings that change: {string.Join(", ", keys.DefaultIfEmpty("none"))}");
         Changes.Add(new(path, offered, "640", "broker"));
         return true;
 

@@ -18,7 +18,8 @@ internal sealed class Installer(InstallPlan plan, bool isDryRun)
         if (plan.Directories.FirstOrDefault(IsHidden) is { } hidden)
             throw new UsageException($"the unit's sandbox hides {hidden}. Choose a directory in /srv or /mnt.");
 
-        FileChange? executable = plan.IsPackaged ? null : PlanExecutable();
+        bool keepsExecutable = plan.IsPackaged || await IsNewerInstalledAsync();
+        FileChange? executable = keepsExecutable ? null : PlanExecutable();
         foreach (string note in plan.Notes)
             Console.WriteLine(note);
         if (plan.IsPackaged && Environment.ProcessPath != InstallPlan.PackagedExecutable)
@@ -33,7 +34,7 @@ internal sealed class Installer(InstallPlan plan, bool isDryRun)
             await WriteAsync(change);
         if (executable is not null)
             await WriteAsync(executable);
-        else if (!plan.IsPackaged)
+        else if (!keepsExecutable)
             await LinkExecutableAsync();
 
         if (!_hasSteps)
@@ -59,6 +60,20 @@ internal sealed class Installer(InstallPlan plan, bool isDryRun)
 
     // A build with the .NET runtime is a directory of files.
     private static bool IsSingleFile => !File.Exists(Path.Combine(AppContext.BaseDirectory, "broker.dll"));
+
+    // The copy that installed the host may still be there after an upgrade, and may be unable to open the data.
+    private static async Task<bool> IsNewerInstalledAsync()
+    {
+        string printed = (await SystemProgram.TryAsync(InstallPlan.OwnExecutable, "--version")).Output;
+        if (!Version.TryParse(printed.Split('+', '-', '\n')[0], out Version? installed)
+            || installed <= typeof(Installer).Assembly.GetName().Version)
+        {
+            return false;
+        }
+
+        Console.WriteLine($"keep {InstallPlan.OwnExecutable}, which is the newer release {installed}");
+        return true;
+    }
 
     private static FileChange? PlanExecutable()
     {
@@ -105,9 +120,14 @@ internal sealed class Installer(InstallPlan plan, bool isDryRun)
     // A new disk's mount point belongs to root. A directory with files keeps its owner.
     private async Task CreateDirectoryAsync(string path, string owner, string mode)
     {
-        if (Directory.Exists(path) && (Directory.GetFileSystemEntries(path).Any(IsContent)
-            || await SystemProgram.RunAsync("stat", "-Lc", "%U:%G", path) == $"{owner}:{User}\n"))
+        string? found =
+            Directory.Exists(path) ? (await SystemProgram.RunAsync("stat", "-Lc", "%U:%G", path)).Trim() : null;
+        if (found == $"{owner}:{User}")
+            return;
+        if (found is not null && Directory.GetFileSystemEntries(path).Any(IsContent))
         {
+            if (owner == User && !found.StartsWith($"{User}:", StringComparison.Ordinal))
+                Console.Error.WriteLine($"warning: {path} belongs to {found}. Run: chown -R {User}:{User} '{path}'");
             return;
         }
 
@@ -119,7 +139,8 @@ internal sealed class Installer(InstallPlan plan, bool isDryRun)
 
     private Task WriteAsync(FileChange change)
     {
-        NeedsRestart |= Path.GetFileName(change.Path) is not (Bundle.Keystore or Bundle.Authority);
+        NeedsRestart |=
+            Path.GetFileName(change.Path) is not (Bundle.Keystore or Bundle.Authority or BundleStamp.FileName);
         return StepAsync($"{(File.Exists(change.Path) ? "replace" : "write")} {change.Path}", async () =>
         {
             Directory.CreateDirectory(Path.GetDirectoryName(change.Path)!);

@@ -1,6 +1,7 @@
 using System.Text;
 using System.Text.RegularExpressions;
 using Broker.Cli.Input;
+using Broker.Model;
 
 namespace Broker.Cli.Deployment.Preparing;
 
@@ -16,9 +17,7 @@ internal sealed partial class AdminProfile
             throw new UsageException($"'{name}' cannot name a profile. Add --profile NAME, with letters and digits.");
 
         (_cluster, Location) = (cluster, Path.GetFullPath(ConnectionProfile.PathOf(name, home)));
-        if (File.Exists(Location) && !(File.Exists(cluster.AuthorityFile)
-            && new ConnectionProfile(Location).CaFile is { } trusted && File.Exists(trusted)
-            && Bundle.ShareAuthority(trusted, cluster.AuthorityFile)))
+        if (File.Exists(Location) && !IsOwn())
         {
             throw new UsageException($"{Location} is the profile of another cluster. Add --profile with a new name, or "
                 + "delete that file if its cluster is gone.");
@@ -35,8 +34,10 @@ internal sealed partial class AdminProfile
         AtomicFile.CreatePrivateDirectory(Path.GetDirectoryName(Location)!);
         AtomicFile.Write(authority, File.ReadAllBytes(_cluster.AuthorityFile));
 
-        string servers = $"bootstrap.servers={string.Join(',', _cluster.BootstrapServers)}";
+        IEnumerable<HostAndPort> addresses = _cluster.BootstrapServers.Union(File.Exists(Location) ? OldPorts() : []);
+        string servers = $"bootstrap.servers={string.Join(',', addresses)}";
         string text = File.Exists(Location) ? ServersLine().Replace(ConfigText.Read(Location), _ => servers) : $"""
+            # deployment {_cluster.Deployment}
             {servers}
             security.protocol=SASL_SSL
             ssl.ca.location={Escape(authority)}
@@ -48,10 +49,31 @@ internal sealed partial class AdminProfile
         AtomicFile.Write(Location, Encoding.UTF8.GetBytes(text));
     }
 
+    /// <summary>A profile that the operator wrote names no deployment, and cannot belong to a new cluster.</summary>
+    private bool IsOwn() =>
+        (DeploymentLine().Match(ConfigText.Read(Location)) is { Success: true } line
+            ? line.Groups["id"].Value == _cluster.Deployment
+            : _cluster.Hosts.Count > 0)
+        && new ConnectionProfile(Location).CaFile is { } trusted && File.Exists(trusted)
+        && Bundle.ShareAuthority(trusted, _cluster.AuthorityFile);
+
+    /// <summary>A broker uses a new port only after its restart, which needs the profile.</summary>
+    private IEnumerable<HostAndPort> OldPorts()
+    {
+        foreach (string server in (new ConnectionProfile(Location).BootstrapServers ?? "").Split(','))
+        {
+            if (HostAndPort.TryParse(server, out var old) && _cluster.BootstrapServers.Any(now => now.Host == old.Host))
+                yield return old;
+        }
+    }
+
     private static string Escape(string value) => value.Replace(@"\", @"\\", StringComparison.Ordinal);
 
     [GeneratedRegex(@"\A\w[\w.-]*\z")]
     private static partial Regex ProfileName();
+
+    [GeneratedRegex(@"^# deployment (?<id>\w+)", RegexOptions.Multiline)]
+    private static partial Regex DeploymentLine();
 
     [GeneratedRegex(@"^[ \t]*bootstrap\.servers[ \t]*[=:](\\\r?\n|[^\r\n])*", RegexOptions.Multiline)]
     private static partial Regex ServersLine();

@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using System.Text;
 using Broker.Model;
+using Broker.Protocol.Security;
 using Broker.Server.Configuration;
 using Broker.Server.Security.Tls;
 
@@ -43,7 +44,20 @@ internal sealed class ClusterDirectory
         {
             throw new UsageException($"{other} is another CA than {AuthorityFile}. Restore this cluster's files.");
         }
+
+        string[] stamped =
+            [.. Hosts.Select(host => BundleStamp.Read(host.Source!)?.Deployment).OfType<string>().Distinct()];
+        Deployment = stamped switch
+        {
+            [] => RandomNumberGenerator.GetHexString(32, lowercase: true),
+            [var only] => only,
+            _ => throw new UsageException(
+                $"{path} has bundles of several clusters, as their {BundleStamp.FileName} shows. Move the others out."),
+        };
     }
+
+    /// <summary>See <see cref="BundleStamp.Deployment"/>.</summary>
+    public string Deployment { get; }
 
     /// <summary>Ordered by id.</summary>
     public List<PreparedHost> Hosts { get; }
@@ -80,6 +94,15 @@ internal sealed class ClusterDirectory
 
         AtomicFile.CreatePrivateDirectory(_path);
         CertificateAuthority? authority = uncertified.Length > 0 ? new(_path, TimeProvider.System) : null;
+        authority?.Verify(change.Validity);
+
+        // Kafka's clients in C accept an intermediate CA only together with its root.
+        if (isNew && !Certificates.LoadTrust(AuthorityFile, null).CustomTrustStore
+            .Any(each => each.Subject == each.Issuer))
+        {
+            throw new UsageException($"{AuthorityFile} has only an intermediate CA. Append its root's certificate.");
+        }
+
         if (!File.Exists(PasswordFile))
         {
             AtomicFile.Write(PasswordFile, FilesOf(Hosts[0]).TryGetValue(Bundle.Password, out string? copy)
@@ -111,10 +134,13 @@ internal sealed class ClusterDirectory
         // A file without a new value keeps its comments and layout.
         if (!host.Exists || SettingsJson.Parse(config, File.ReadAllBytes(config)).Differences(host.Settings).Any())
             host.HasChanged |= AtomicFile.Write(config, host.Settings.ToBytes());
+        int revision = (BundleStamp.Read(bundle)?.Revision ?? 0) + (host.HasChanged ? 1 : 0);
+        host.HasChanged |= new BundleStamp(Deployment, revision).Write(bundle);
 
         SortedDictionary<string, string> files = host.Exists ? [] : FilesOf(host);
         files.Remove(Bundle.Config);
         files.Remove(Bundle.Keystore);
+        files.Remove(BundleStamp.FileName);
         files[Bundle.Authority] = AuthorityFile;
         if (!File.Exists(Path.Combine(bundle, Bundle.Password)))
             files.TryAdd(Bundle.Password, PasswordFile);

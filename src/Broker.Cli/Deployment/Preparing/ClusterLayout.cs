@@ -21,6 +21,15 @@ internal static class ClusterLayout
         if (change.Replaced is { } replaced)
             Replace(hosts, replaced, change.Hosts[0]);
 
+        // Repeating the first command with a corrected name would leave the wrong one as a voter.
+        ILookup<bool, PreparedHost> named = hosts.ToLookup(host => change.Hosts.Any(each => each.Name == host.Name));
+        if (named.Contains(true) && named[false].FirstOrDefault() is { } omitted
+            && change.Hosts.FirstOrDefault(each => !hosts.Exists(host => host.Name == each.Name)) is { } added)
+        {
+            throw new UsageException($"the cluster also has {omitted.Name}. To give its broker id to {added.Name}, "
+                + $"name only that host, with --replace {omitted.Name}. To add hosts, name only the new ones.");
+        }
+
         PreparedHost template = isNew ? Template(change) : hosts[0];
         MetadataVoter[] voters = isNew ? [] : template.Voters;
         foreach (HostNames names in change.Hosts)

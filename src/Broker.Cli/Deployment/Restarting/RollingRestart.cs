@@ -45,7 +45,8 @@ internal sealed class RollingRestart(BrokerClient client, HostCommand command, T
         bool canStop = true;
         foreach (BrokerDescription broker in Remaining)
         {
-            Console.WriteLine($"broker {broker.Id}: would run {command.Describe(broker)}");
+            string version = VersionOf(await DescribeAsync(broker, token));
+            Console.WriteLine($"broker {broker.Id}, version {version}: would run {command.Describe(broker)}");
             foreach (string blocker in (await FindBlockersAsync(broker, token)).Take(5))
             {
                 Console.WriteLine($"  it cannot be stopped now: {blocker}");
@@ -75,9 +76,13 @@ internal sealed class RollingRestart(BrokerClient client, HostCommand command, T
             Remaining.Remove(broker);
             if (!await UntilAsync(() => FindUnreadyAsync(broker.Id, token), timeout, token))
                 throw new IOException($"broker {broker.Id} restarted, but is not ready. See 'broker cluster health'.");
-            Console.WriteLine($"  ready{(after is null ? "" : $", {after.Version.Split('\n')[0]}")}");
+            (string old, string now) = (VersionOf(before), VersionOf(after));
+            Console.WriteLine(
+                old == now ? $"  ready, still with version {now}" : $"  ready, with version {now} instead of {old}");
         }
     }
+
+    private static string VersionOf(DiagnosticsResponse? broker) => broker?.Version.Split('\n')[0] ?? "unknown";
 
     private static Task<bool> UntilAsync(
         Func<Task<IEnumerable<string>>> findObstacles, TimeSpan limit, CancellationToken token) => Waiting.UntilAsync(

@@ -21,7 +21,8 @@ public sealed class InstallPlanTests : IDisposable
     [Fact]
     public void The_CA_is_installed_first_and_a_repeat_changes_nothing()
     {
-        Assert.Equal(["ca.crt", "admin.password", "broker.json", "broker.pem", "broker.service"], Install());
+        Assert.Equal(
+            ["ca.crt", "admin.password", "broker.json", "broker.pem", "bundle.json", "broker.service"], Install());
         Assert.Empty(Install());
     }
 
@@ -31,7 +32,7 @@ public sealed class InstallPlanTests : IDisposable
         Write($"{Root}/usr/bin/broker", []);
         Write($"{Root}/usr/lib/systemd/system/broker.service", []);
         Write(Config, Samples.PackagedConfig);
-        Assert.Equal(["ca.crt", "admin.password", "broker.json", "broker.pem"], Install("b"));
+        Assert.Equal(["ca.crt", "admin.password", "broker.json", "broker.pem", "bundle.json"], Install("b"));
 
         // As after a purge and a new installation of the package.
         Write(Config, Samples.PackagedConfig);
@@ -51,7 +52,7 @@ public sealed class InstallPlanTests : IDisposable
         Assert.Contains("undo this host's changes to log.retention.ms.", Refusal());
 
         _prod.Apply(Hosts() with { Settings = new() { ["log.retention.ms"] = "-1" } });
-        Assert.Equal(["broker.json"], Install());
+        Assert.Equal(["broker.json", "bundle.json"], Install());
         Assert.Equal("6", SettingsJson.Parse(Config, File.ReadAllBytes(Config))["num.partitions"]);
     }
 
@@ -80,10 +81,37 @@ public sealed class InstallPlanTests : IDisposable
         foreach (string file in (string[])["ca.crt", "ca.key"])
             Write($"{sibling.Path}/{file}", File.ReadAllBytes($"{_prod.Path}/{file}"));
         sibling.Apply(Hosts("x", "y", "z"));
+        Assert.Contains("another cluster with the same CA", Refusal($"{sibling.Path}/x"));
+
+        // As on a host that was set up by hand.
+        File.Delete($"{Root}/etc/broker/bundle.json");
         Assert.Contains("whose voters are 1@a:9192", Refusal($"{sibling.Path}/x"));
 
         sibling.Apply(Hosts("a") with { Replaced = "x" });
         Assert.Contains("whose voters are 1@a:9192", Refusal($"{sibling.Path}/a"));
+    }
+
+    [Fact]
+    public void A_host_accepts_its_bundle_after_all_other_voters_were_replaced()
+    {
+        Install();
+        _prod.Apply(Hosts("x") with { Replaced = "b" });
+        _prod.Apply(Hosts("y") with { Replaced = "c" });
+
+        Assert.Equal(["settings that change: metadata.voters"], new InstallPlan($"{_prod.Path}/a", false, Root).Notes);
+    }
+
+    [Fact]
+    public void An_older_bundle_does_not_undo_a_setting()
+    {
+        foreach (string file in Directory.GetFiles($"{_prod.Path}/a"))
+            Write($"{_prod.Folder}/old/{Path.GetFileName(file)}", File.ReadAllBytes(file));
+        _prod.Apply(Hosts() with { Settings = new() { ["log.retention.ms"] = "-1" } });
+        Install();
+        Assert.Contains("older than the installed one", Refusal($"{_prod.Folder}/old"));
+
+        File.Delete($"{Root}/etc/broker/bundle.json");
+        Assert.Equal(["broker.json", "bundle.json"], Install($"{_prod.Folder}/old"));
     }
 
     [Fact]
@@ -97,7 +125,7 @@ public sealed class InstallPlanTests : IDisposable
         Assert.Contains("move its data first", Refusal());
 
         Write($"{Root}/srv/my data/meta.json", []);
-        Assert.Equal(["broker.json", "deploy-paths.conf"], Install());
+        Assert.Equal(["broker.json", "bundle.json", "deploy-paths.conf"], Install());
         Assert.Contains(
             "ReadWritePaths=\"/srv/my data\"",
             File.ReadAllText($"{Root}/etc/systemd/system/broker.service.d/deploy-paths.conf"));

@@ -1,6 +1,9 @@
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
 using Broker.Cli.Deployment;
 using Broker.Cli.Deployment.Preparing;
 using Broker.Cli.Input;
+using Broker.Protocol.Security;
 using Broker.Server.Configuration;
 using Xunit;
 using static Broker.Cli.Tests.Deployment.PreparedCluster;
@@ -21,7 +24,8 @@ public sealed class ClusterDirectoryTests : IDisposable
         ClusterDirectory cluster = _prod.Apply(Hosts("A.example.com,10.0.0.1,a", "b", "2001:db8::1"));
 
         string bundle = $"{_prod.Path}/a.example.com";
-        Assert.Equal(["admin.password", "broker.json", "broker.pem", "ca.crt"], Bundle.Files(bundle).Keys);
+        Assert.Equal(
+            ["admin.password", "broker.json", "broker.pem", "bundle.json", "ca.crt"], Bundle.Files(bundle).Keys);
         Assert.Equal(["a.example.com", "a", "10.0.0.1"], Bundle.NamesOf(Bundle.CertificateOf($"{bundle}/broker.pem")));
         Assert.Equal("1@a.example.com:9192,2@b:9192,3@[2001:db8::1]:9192", _prod.SettingsOf("b")["metadata.voters"]);
         Assert.Equal("10.0.0.1,a", _prod.SettingsOf("a.example.com")["http.api.allowed.hosts"]);
@@ -149,6 +153,8 @@ public sealed class ClusterDirectoryTests : IDisposable
 
         Refused(Hosts("d") with { Racks = new() { ["d"] = "x" } }, "--rack a=RACK");
         Refused(Hosts() with { Racks = new() { ["e"] = "x" } }, "no host e");
+        Refused(Hosts("a", "b", "d"), "--replace c");
+        Refused(Hosts("d") with { Validity = TimeSpan.FromDays(9000) }, "The CA expires");
         Refused(Hosts("b") with { Replaced = "a" }, "already has a broker");
         Refused(Hosts("d") with { Replaced = "e" }, "the hosts are a, b, c");
         Refused(Hosts("d", "e") with { Replaced = "a" }, "only the new host");
@@ -160,10 +166,47 @@ public sealed class ClusterDirectoryTests : IDisposable
         void Refused(ClusterChange change, string error)
         {
             Exception failure = Assert.ThrowsAny<Exception>(() => _prod.Apply(change));
-            Assert.True(failure is UsageException or ConfigurationException, $"{failure}");
+            Assert.True(failure is UsageException or ConfigurationException or ArgumentException, $"{failure}");
             Assert.Contains(error, failure.Message);
             Assert.Equal(before, _prod.Snapshot());
         }
+    }
+
+    [Fact]
+    public void The_profile_reaches_the_brokers_before_and_after_a_change_of_port()
+    {
+        _prod.Apply(Hosts("a"));
+
+        _prod.Apply(Hosts() with { Settings = new() { ["listeners.client.bind"] = "*:9093" } });
+
+        Assert.Equal("a:9093,a:9092", new ConnectionProfile(Profile).BootstrapServers);
+    }
+
+    [Fact]
+    public void An_own_CA_may_be_new_have_an_RSA_key_and_be_an_intermediate_with_its_root()
+    {
+        using RSA rootKey = RSA.Create(2048), key = RSA.Create(2048);
+        (DateTimeOffset from, DateTimeOffset to) = (DateTimeOffset.UtcNow, DateTimeOffset.UtcNow.AddYears(2));
+        using X509Certificate2 root = Request("CN=root", rootKey).CreateSelfSigned(from, to);
+        using X509Certificate2 issuer = Request("CN=issuer", key).Create(root, from, to, [1]);
+        Directory.CreateDirectory(_prod.Path);
+        File.WriteAllText($"{_prod.Path}/ca.key", key.ExportPkcs8PrivateKeyPem());
+        File.WriteAllText($"{_prod.Path}/ca.crt", $"{issuer.ExportCertificatePem()}\n");
+        Assert.Contains("Append its root", Assert.Throws<UsageException>(() => _prod.Apply(Hosts("a"))).Message);
+        Assert.Equal(2, _prod.Snapshot().Length);
+
+        File.AppendAllText($"{_prod.Path}/ca.crt", root.ExportCertificatePem());
+        ClusterDirectory cluster = _prod.Apply(Hosts("a"));
+
+        using X509Chain chain = new() { ChainPolicy = Certificates.LoadTrust($"{_prod.Path}/a/ca.crt", null) };
+        Assert.True(chain.Build(cluster.Hosts[0].Certificate!));
+        Assert.Equal(3, chain.ChainElements.Count);
+
+        static CertificateRequest Request(string subject, RSA key) =>
+            new(subject, key, HashAlgorithmName.SHA256, RSASignaturePadding.Pkcs1)
+            {
+                CertificateExtensions = { X509BasicConstraintsExtension.CreateForCertificateAuthority() },
+            };
     }
 
     [Fact]
@@ -183,6 +226,12 @@ public sealed class ClusterDirectoryTests : IDisposable
         Directory.Move(_prod.Path, $"{_prod.Folder}/first");
         Assert.Contains("profile of another", Assert.Throws<UsageException>(() => _prod.Apply(Hosts("x"))).Message);
 
+        Directory.CreateDirectory(_prod.Path);
+        foreach (string file in (string[])["ca.crt", "ca.key"])
+            File.Copy($"{_prod.Folder}/first/{file}", $"{_prod.Path}/{file}");
+        Assert.Contains("profile of another", Assert.Throws<UsageException>(() => _prod.Apply(Hosts("x"))).Message);
+
+        Directory.Delete(_prod.Path, recursive: true);
         Directory.Move($"{_prod.Folder}/first", _prod.Path);
         File.Delete($"{_prod.Path}/ca.crt");
         File.Delete($"{_prod.Path}/ca.key");

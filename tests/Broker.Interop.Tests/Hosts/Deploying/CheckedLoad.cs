@@ -39,7 +39,8 @@ internal sealed class CheckedLoad(Site site, Process process) : IDisposable
         string file = Assert.Single(Directory.GetFiles(site.Home, "verdict.json", SearchOption.AllDirectories));
         JsonNode verdict = JsonNode.Parse(await File.ReadAllTextAsync(file))!;
         TestContext.Current.TestOutputHelper?.WriteLine(verdict.ToJsonString());
-        Assert.True((bool)verdict["passed"]!, output);
+        Assert.Equal("passed", (string?)verdict["verdict"]);
+        Assert.Contains("exercised: failover", output, StringComparison.Ordinal);
     }
 
     public void Dispose()

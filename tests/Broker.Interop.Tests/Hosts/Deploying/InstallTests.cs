@@ -30,6 +30,8 @@ public sealed class InstallTests
         Assert.Equal(fresh, await site.RunAsync(State));
         Assert.Equal("0", await site.ProcessOfAsync("broker-1"));
 
+        await site.ExpectAsync(0, $"{Install} ~/other/broker-1 --no-start", "write /etc/broker/broker.json");
+        Assert.Equal("0", await site.ProcessOfAsync("broker-1"));
         await site.ExpectAsync(0, $"{Install} ~/other/broker-1", "Broker 1 is ready.");
         await site.RunAsync("broker topic create t --profile other; echo kept | broker produce t --profile other");
         string process = await site.ProcessOfAsync("broker-1");
@@ -44,7 +46,13 @@ public sealed class InstallTests
         Assert.Equal("kept\n", await site.RunAsync("broker consume t --profile other --from earliest --until-end"));
 
         await site.RunAsync("ssh broker-1 'systemctl stop broker; chown -R root /var/lib/broker'");
-        await site.ExpectAsync(1, $"{Install} ~/other/broker-1 --no-wait", "has exited", "/var/lib/broker/data");
+        await site.ExpectAsync(1, $"{Install} ~/other/broker-1 --no-wait", "has exited", "chown -R broker:broker");
+
+        const string Newer = "#!/bin/sh\necho 99.0.0+abc\n";
+        const string Executable = "/usr/local/bin/broker";
+        await site.RunAsync($"ssh broker-1 'rm {Executable}; cat >{Executable}; chmod +x {Executable}'", Newer);
+        await site.ExpectAsync(0, $"{Install} ~/other/broker-1 --no-start", "the newer release 99.0.0");
+        Assert.Equal(Newer, await site.RunAsync($"ssh broker-1 cat {Executable}"));
     }
 
     [Fact]

@@ -13,7 +13,7 @@ public sealed class SystemdTests
     private static string Notices => Path.Combine(Path.GetDirectoryName(Tree.Executable)!, "THIRD-PARTY-NOTICES.txt");
 
     [Fact]
-    [Runs(DeploymentTests.Guide, "Restart or upgrade#2")]
+    [Runs(DeploymentTests.Guide, "Restart or upgrade#2", "Restart or upgrade#3")]
     public async Task The_package_joins_a_cluster_and_survives_a_crash_an_upgrade_and_reboots()
     {
         await using Site site = await CreateAsync("broker-1", "broker-2");
@@ -39,9 +39,10 @@ public sealed class SystemdTests
             """);
         Assert.NotEqual(crashed, await site.ProcessOfAsync(Machine));
 
-        // Only this host has the package.
-        await site.RunAsync(CodeBlock.Under(DeploymentTests.Guide, "Restart or upgrade")[1]
-            .Replace(" -- ", " --brokers 3 -- ", StringComparison.Ordinal));
+        // Only the machine has the package.
+        string[] upgrades = CodeBlock.Under(DeploymentTests.Guide, "Restart or upgrade");
+        Assert.Contains("Restarted 1 broker.", await site.RunAsync(upgrades[1].Replace(" -- ", " --brokers 3 -- ")));
+        Assert.Contains("Restarted 2 brokers.", await site.RunAsync(upgrades[2].Replace(" -- ", " --brokers 1,2 -- ")));
 
         const string Boot = $"ssh {Machine} cat /proc/sys/kernel/random/boot_id";
         string boot = await site.RunAsync(Boot);
