@@ -265,8 +265,9 @@ public sealed class SecurityTests(SecureApiCluster cluster) : IClassFixture<Secu
         [
             .. from path in paths
                from operation in path.Value!.AsObject()
+               let template = path.Key.Replace("runbooks/{name}", "runbooks/disk_full")
                let url = Regex.Replace(
-                   Regex.Replace(path.Key, "{(id|partition)}", "2").Replace("{version}", "latest"), "{.+?}", "walk")
+                   Regex.Replace(template, "{(id|partition)}", "2").Replace("{version}", "latest"), "{.+?}", "walk")
                let body = operation.Value!["requestBody"] is null ? null : Bodies[$"{operation.Value["operationId"]}"]
                select ($"{operation.Key.ToUpperInvariant()} {url}", body),
         ];

@@ -62,7 +62,7 @@ public sealed class ClientStateTests
     }
 
     [Fact]
-    public async Task Only_the_log_names_the_largest_owner_of_a_nearly_used_budget()
+    public async Task Health_and_the_log_name_the_largest_owner_of_a_nearly_used_budget()
     {
         const int LargestOwner = 2391;
         using var log = new EventLog();
@@ -75,7 +75,7 @@ public sealed class ClientStateTests
         await using BrokerClient client = await cluster.ConnectAsync(Token);
         ClusterHealthReport report = await ClusterHealthCheck.RunAsync(client, Token);
 
-        Assert.All(report.Warnings, warning => Assert.DoesNotContain($"'{StateFlood.Topic}'", $"{warning}"));
+        Assert.Equal([new("topic", StateFlood.Topic)], Assert.Single(report.Warnings).Resources);
         Assert.True(log.Contains(LargestOwner));
     }
 
