@@ -19,4 +19,18 @@ internal sealed class RaftNode(RaftCluster.NodeConfiguration configuration) : Ra
         ClusterMemberId sender = ClusterMemberId.FromEndPoint(VoterAddress.Of(voter));
         await VoteAsync(sender, term, lastLogIndex: -1, lastLogTerm: -1, stateVersion: 0, cancellation);
     }
+
+    /// <summary>
+    /// DotNext fails these tasks when it stops, whether or not anything awaits them. The host of an embedded broker
+    /// would get an UnobservedTaskException for each.
+    /// </summary>
+    protected override void Dispose(bool disposing)
+    {
+        base.Dispose(disposing);
+        if (!disposing)
+            return;
+        Task[] all = [Readiness, WaitForLeaderAsync(Timeout.InfiniteTimeSpan), WaitForLeadershipAsync()];
+        foreach (Task failed in all)
+            _ = failed.Exception;
+    }
 }
