@@ -33,6 +33,12 @@ internal static class Rules
         "A posted record is not flushed",
         "PostAsync only buffers the record, and {0}, so it can be lost. Await FlushAsync, or use SendAsync.");
 
+    public static readonly DiagnosticDescriptor OldDefaults = Rule(
+        "BRK0005",
+        "A client has the defaults of an old release",
+        "Without Defaults, this client keeps old defaults that can skip or stall records. "
+        + "Set ClientOptions.Defaults = \"1.4\".");
+
     // A warning would fail existing builds that treat warnings as errors.
     private static DiagnosticDescriptor Rule(string id, string title, string message) =>
         new(id, title, message, "Broker", DiagnosticSeverity.Info, isEnabledByDefault: true);

@@ -133,7 +133,7 @@ internal sealed class Outbox(
             return null;
         ISerde<T> serde = BrokerBuilder.SerdeOf<T>(serdes);
         if (serde.IsNull(item))
-            return item is ReadOnlyMemory<byte> { IsEmpty: true } ? ResolveEmptyMemory(topic) : null;
+            return item is ReadOnlyMemory<byte> { IsEmpty: true } ? ResolveEmptyMemory(topic, isKey) : null;
         if (serde is IAsyncSerde<T>)
             throw new InvalidOperationException($"the serde for {typeof(T).Name} is asynchronous; call AddAsync");
         ArrayBufferWriter<byte> bytes = new();
@@ -151,8 +151,16 @@ internal sealed class Outbox(
         return bytes.WrittenSpan.ToArray();
     }
 
-    private byte[]? ResolveEmptyMemory(string topic)
+    private byte[]? ResolveEmptyMemory(string topic, bool isKey)
     {
+        if (producer.EmptyMemoryIsNull is null && !isKey
+            && serdes.GetService(typeof(ClientOptions)) is ClientOptions { Defaults: not (null or "1.3" or "1.3.0") })
+        {
+            throw new ArgumentException(
+                $"the value for topic '{topic}' is a null array or ReadOnlyMemory<byte>.Empty, which C# does not tell "
+                + "apart; use ProducerRecord.Empty for zero bytes, or AsTombstone to delete the key");
+        }
+
         if (producer.EmptyMemoryIsNull is null && !Interlocked.Exchange(ref _hasWarnedOfEmptyMemory, true))
             OutboxLog.AmbiguousEmptyMemory(logger, topic);
         return producer.EmptyMemoryIsNull == false ? [] : null;

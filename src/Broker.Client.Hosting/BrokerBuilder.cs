@@ -44,7 +44,8 @@ public sealed class BrokerBuilder
             ISendMiddleware[] all = [.. _sendMiddleware.Select(provider.GetRequiredService).Cast<ISendMiddleware>()];
             IBrokerProducer<TKey, TValue> producer = provider.Get<IBrokerClient>(Name).CreateProducer(
                 Apply(configure, _source.Producer()), Serde<TKey>(provider), Serde<TValue>(provider));
-            return all.Length == 0 ? producer : new MiddlewareProducer<TKey, TValue>(producer, all);
+            SendOrder? order = provider.Get<ClientOptions>(Name).HasSafeDefaults ? new() : null;
+            return all.Length == 0 ? producer : new MiddlewareProducer<TKey, TValue>(producer, all, order);
         });
 
     /// <summary>Wraps the sends of this cluster's <c>AddProducer</c> producers. The first added runs first.</summary>
@@ -209,7 +210,8 @@ public sealed class BrokerBuilder
         _source.HandlerGroups.Add(group);
         Services.AddSingleton<IHostedService>(provider =>
         {
-            HandlerOptions options = Apply(configure, _source.Handler(group)).Validated(group, status.Topics);
+            HandlerOptions options = Apply(configure, _source.Handler(group))
+                .For(provider.Get<ClientOptions>(Name)).Validated(group, status.Topics);
             _claims.Add(handler, options.Consumer.GroupId!, status.Topics);
             return new HandlerService(
                 provider.Get<BrokerClient>(Name),
@@ -237,7 +239,8 @@ public sealed class BrokerBuilder
         _source.QueueGroups.Add(group);
         Services.AddSingleton<IHostedService>(provider =>
         {
-            QueueHandlerOptions options = Apply(configure, _source.Queue(group)).Validated(group);
+            QueueHandlerOptions options =
+                Apply(configure, _source.Queue(group)).For(provider.Get<ClientOptions>(Name)).Validated(group);
             _claims.Add($"{typeof(THandler)}", options.Consumer.GroupId!, status.Topics, options.Consumer.Selector);
             return new QueueHandlerService<TKey, TValue, THandler>(
                 provider.Get<BrokerClient>(Name).Queues,
@@ -250,6 +253,7 @@ public sealed class BrokerBuilder
                 status)
             {
                 Replier = replier?.Invoke(provider),
+                WhenDeclared = provider.Get<BrokerClient>(Name).MetadataCache.WhenDeclared,
             };
         });
         return this;
@@ -276,6 +280,7 @@ public sealed class BrokerBuilder
             provider.Get<BrokerClient>(Name), _declarations,
             Options("Declarations", _configureDeclarations).Validated()));
         Services.AddSingleton<IHostedService>(provider => provider.Get<DeclarationService>(Name));
+        _source.WhenDeclared = (provider, name) => provider.Get<DeclarationService>(Name).WhenDoneAsync(name);
         Services.Add<IProblemSource>(Name, provider => provider.Get<DeclarationService>(Name));
         return this;
     }

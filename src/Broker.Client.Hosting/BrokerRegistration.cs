@@ -101,7 +101,12 @@ public static class BrokerRegistration
         services.TryAddSingleton(_ => new ProducerShutdown());
         services.AddHostedService(provider => provider.GetRequiredService<ProducerShutdown>());
         services.Add(name, provider =>
-            new ClientOwner(provider.Get<ClientOptions>(name), provider.GetRequiredService<ProducerShutdown>()));
+        {
+            ClientOwner owner = new(provider.Get<ClientOptions>(name), provider.GetRequiredService<ProducerShutdown>());
+            if (source.WhenDeclared is { } declared)
+                owner.Client.MetadataCache.WhenDeclared = topic => declared(provider, topic);
+            return owner;
+        });
         services.Add(name, provider => provider.Get<ClientOwner>(name).Client);
         if (!services.Has<IBrokerClient>(name))
             services.Add<IBrokerClient>(name, provider => provider.Get<BrokerClient>(name));

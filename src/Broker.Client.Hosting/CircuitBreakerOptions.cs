@@ -6,6 +6,8 @@ namespace Broker.Client.Hosting;
 /// </summary>
 public sealed record CircuitBreakerOptions
 {
+    private Choice<int> _maxProbesPerRecord = new(10);
+
     /// <summary>
     /// The consecutive failed calls that open the circuit. Unless it is 1, they must involve at least two records. A
     /// record also opens it before it is dead-lettered, if no call has succeeded since it first failed. At least 1;
@@ -23,9 +25,18 @@ public sealed record CircuitBreakerOptions
 
     /// <summary>
     /// A record that has failed this many probes is retried and dead-lettered as usual, so that it cannot keep the
-    /// circuit open. Each probe takes the record that has failed the fewest. At least 1; default 10.
+    /// circuit open. Each probe takes the record that has failed the fewest. At least 1; default 10. With
+    /// <see cref="ClientOptions.Defaults"/> 1.4, a handler that has <c>ShouldRetry</c> has no limit by default.
     /// </summary>
-    public int MaxProbesPerRecord { get; init; } = 10;
+    public int MaxProbesPerRecord
+    {
+        get => _maxProbesPerRecord.Get(this);
+        init => _maxProbesPerRecord.Set(this, value);
+    }
+
+    /// <param name="knowsBadRecords">ShouldRetry identifies them, so any other failure is an outage.</param>
+    internal CircuitBreakerOptions WithSafeDefaults(bool knowsBadRecords) =>
+        knowsBadRecords ? this with { MaxProbesPerRecord = _maxProbesPerRecord.Or(int.MaxValue) } : this;
 
     internal void Validate(Action<bool, string> require)
     {

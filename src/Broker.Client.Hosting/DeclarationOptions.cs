@@ -3,7 +3,10 @@ namespace Broker.Client.Hosting;
 /// <summary>What a host does with its declared topics and queues when it starts. Immutable.</summary>
 public sealed record DeclarationOptions
 {
-    /// <summary>Creates nothing, and fails the start if a topic or queue is missing. Default false.</summary>
+    /// <summary>
+    /// Creates nothing, and fails the start if a topic or queue is missing. With <see cref="ClientOptions.Defaults"/>
+    /// 1.4, the start also fails if one differs from its declaration. Default false.
+    /// </summary>
     public bool VerifyOnly { get; init; }
 
     /// <summary>

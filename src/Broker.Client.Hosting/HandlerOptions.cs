@@ -5,6 +5,11 @@ namespace Broker.Client.Hosting;
 /// <summary>How one instance of a handler runs. Immutable; validated when the host starts.</summary>
 public sealed partial record HandlerOptions
 {
+    internal static readonly TimeSpan SafeCallTimeout = TimeSpan.FromMinutes(5);
+
+    private Choice<CircuitBreakerOptions?> _circuitBreaker;
+    private Choice<TimeSpan?> _callTimeout;
+
     /// <summary>
     /// The maximum concurrent handler calls. The same number limits the records that are failing: it is divided among
     /// their partitions, and a partition that has used its share starts no new record. At least 1; default 16.
@@ -40,8 +45,15 @@ public sealed partial record HandlerOptions
     /// <summary>Return false to fail the record without retrying. Default: retry all.</summary>
     public Func<Exception, bool>? ShouldRetry { get; init; }
 
-    /// <summary>Pauses the handler while all of its calls fail, instead of failing records. Default: none.</summary>
-    public CircuitBreakerOptions? CircuitBreaker { get; init; }
+    /// <summary>
+    /// Pauses the handler while all of its calls fail, instead of failing records. Default: none, or one with its own
+    /// defaults with <see cref="ClientOptions.Defaults"/> 1.4.
+    /// </summary>
+    public CircuitBreakerOptions? CircuitBreaker
+    {
+        get => _circuitBreaker.Get(this);
+        init => _circuitBreaker.Set(this, value);
+    }
 
     /// <summary>
     /// The topic that receives failed records; not one that the handler reads. Without it, a failed record blocks its
@@ -82,12 +94,18 @@ public sealed partial record HandlerOptions
     /// <summary>
     /// A call that takes longer is cancelled, and fails with a <see cref="TimeoutException"/>. One that ignores its
     /// token is left running after another second, and can overlap with later calls. Positive and below one day;
-    /// default: no limit.
+    /// default: no limit, or 5 min with <see cref="ClientOptions.Defaults"/> 1.4.
     /// </summary>
-    public TimeSpan? CallTimeout { get; init; }
+    public TimeSpan? CallTimeout { get => _callTimeout.Get(this); init => _callTimeout.Set(this, value); }
 
     /// <summary>The consumer's options. AutoCommit is always on, and AutoStoreOffsets always off.</summary>
     public ConsumerOptions Consumer { get; init; } = new();
+
+    internal HandlerOptions For(ClientOptions client) => !client.HasSafeDefaults ? this : this with
+    {
+        CallTimeout = _callTimeout.Or(SafeCallTimeout),
+        CircuitBreaker = _circuitBreaker.Or(new())?.WithSafeDefaults(ShouldRetry is not null),
+    };
 
     internal HandlerOptions Validated(string group, string[] topics)
     {
@@ -124,6 +142,9 @@ public sealed partial record HandlerOptions
                 GroupId = Consumer.GroupId ?? group,
                 AutoCommit = true,
                 AutoStoreOffsets = false,
+
+                // The loop only passes records on, so nothing interrupts their processing.
+                RedeliverInterrupted = Consumer.RedeliverInterrupted,
             },
         };
 

@@ -1,13 +1,14 @@
 namespace Broker.Client.Hosting;
 
 /// <summary>Passes each record through the send middleware, of which the first is the outermost.</summary>
+/// <param name="order">Null lets a send overtake one whose middleware awaits something.</param>
 internal sealed class MiddlewareProducer<TKey, TValue>(
-    IBrokerProducer<TKey, TValue> inner, ISendMiddleware[] middleware) : IBrokerProducer<TKey, TValue>
+    IBrokerProducer<TKey, TValue> inner, ISendMiddleware[] middleware, SendOrder? order) : IBrokerProducer<TKey, TValue>
 {
     public async Task<RecordPosition> SendAsync(ProducerRecord<TKey, TValue> record, CancellationToken token = default)
     {
         Task<RecordPosition>? sent = null;
-        await RunAsync(record, each => sent = inner.SendAsync(each, token), token).ConfigureAwait(false);
+        await InTurnAsync(record, each => sent = inner.SendAsync(each, token), token).ConfigureAwait(false);
         return await sent!.ConfigureAwait(false);
     }
 
@@ -15,7 +16,7 @@ internal sealed class MiddlewareProducer<TKey, TValue>(
         SendAsync(new(topic, key, value), token);
 
     public ValueTask PostAsync(ProducerRecord<TKey, TValue> record, CancellationToken token = default) =>
-        new(RunAsync(record, each => inner.PostAsync(each, token).AsTask(), token));
+        new(InTurnAsync(record, each => inner.PostAsync(each, token).AsTask(), token));
 
     public ValueTask PostAsync(string topic, TKey? key, TValue? value, CancellationToken token = default) =>
         PostAsync(new(topic, key, value), token);
@@ -27,7 +28,7 @@ internal sealed class MiddlewareProducer<TKey, TValue>(
 
     public IBrokerProducer<TOtherKey, TOtherValue> As<TOtherKey, TOtherValue>(
         ISerde<TOtherKey>? keys = null, ISerde<TOtherValue>? values = null) =>
-        new MiddlewareProducer<TOtherKey, TOtherValue>(inner.As(keys, values), middleware);
+        new MiddlewareProducer<TOtherKey, TOtherValue>(inner.As(keys, values), middleware, order);
 
     public Task InitTransactionsAsync(CancellationToken token = default) => inner.InitTransactionsAsync(token);
 
@@ -41,16 +42,27 @@ internal sealed class MiddlewareProducer<TKey, TValue>(
 
     private async Task SendAllAsync(ProducerRecord<TKey, TValue>[] records, CancellationToken token)
     {
+        using SendOrder.Turn? turn = order?.Take();
         List<ProducerRecord<TKey, TValue>> batch = new(records.Length);
         foreach (ProducerRecord<TKey, TValue> record in records)
             await RunAsync(record, AddAsync, token).ConfigureAwait(false);
-        await inner.SendBatchAsync(batch.ToArray(), token).ConfigureAwait(false);
+        await (turn?.SendAsync(SendAsync, token) ?? SendAsync()).ConfigureAwait(false);
+
+        Task SendAsync() => inner.SendBatchAsync(batch.ToArray(), token);
 
         Task AddAsync(ProducerRecord<TKey, TValue> record)
         {
             batch.Add(record);
             return Task.CompletedTask;
         }
+    }
+
+    private async Task InTurnAsync(
+        ProducerRecord<TKey, TValue> record, Func<ProducerRecord<TKey, TValue>, Task> send, CancellationToken token)
+    {
+        using SendOrder.Turn? turn = order?.Take();
+        await RunAsync(record, turn is null ? send : each => turn.SendAsync(() => send(each), token), token)
+            .ConfigureAwait(false);
     }
 
     // The caller gets the result of the last attempt, so middleware cannot make a failed send look successful.

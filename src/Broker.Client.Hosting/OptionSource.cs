@@ -27,6 +27,9 @@ internal sealed record OptionSource(
     /// <summary>Binds a subsection to the options of another package.</summary>
     public Func<string, object, object> Extension { get; init; } = (_, defaults) => defaults;
 
+    /// <summary>Waits for the declaration of a name. Null if nothing is declared.</summary>
+    public Func<IServiceProvider, string, Task>? WhenDeclared { get; set; }
+
     /// <summary>The groups of the registered handlers.</summary>
     public List<string> HandlerGroups { get; private init; } = [];
 
@@ -120,19 +123,23 @@ internal sealed record OptionSource(
             HandlerOptions defaults = new() { Consumer = shared with { GroupId = group } };
             IConfiguration own = section.GetSection($"Handlers:{group}");
             HandlerOptions options = Bind(WithoutBreakerSwitch(own), defaults, PathOf(own));
-            return options with { CircuitBreaker = BreakerOf(own, options.CircuitBreaker) };
+            return HasKey(own, Breaker)
+                ? options with { CircuitBreaker = BreakerOf(own, options.CircuitBreaker) }
+                : options;
         }
 
         QueueHandlerOptions BindQueue(string group)
         {
             IConfiguration own = section.GetSection($"Queues:{group}");
             QueueHandlerOptions options = Bind<QueueHandlerOptions>(WithoutBreakerSwitch(own), new(), PathOf(own));
-            return options with { CircuitBreaker = BreakerOf(own, options.CircuitBreaker) };
+            return HasKey(own, Breaker)
+                ? options with { CircuitBreaker = BreakerOf(own, options.CircuitBreaker) }
+                : options;
         }
     }
 
     private static CircuitBreakerOptions? BreakerOf(IConfiguration handler, CircuitBreakerOptions? bound) =>
-        (bool.TryParse(handler[Breaker], out bool isOn) ? isOn : HasKey(handler, Breaker)) ? bound ?? new() : null;
+        !bool.TryParse(handler[Breaker], out bool isOn) || isOn ? bound ?? new() : null;
 
     // The binder cannot convert true or false to an object.
     private static IConfiguration WithoutBreakerSwitch(IConfiguration handler) => bool.TryParse(handler[Breaker], out _)

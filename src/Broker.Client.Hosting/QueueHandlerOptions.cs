@@ -6,6 +6,10 @@ namespace Broker.Client.Hosting;
 /// </summary>
 public sealed record QueueHandlerOptions
 {
+    private Choice<CircuitBreakerOptions?> _circuitBreaker;
+    private Choice<TimeSpan?> _callTimeout;
+    private Choice<TimeSpan> _maxProcessingTime = new(TimeSpan.FromHours(1));
+
     /// <summary>The maximum concurrent handler calls. From 1 to 10,000; default 16.</summary>
     public int MaxConcurrency { get; init; } = 16;
 
@@ -15,13 +19,24 @@ public sealed record QueueHandlerOptions
     /// </summary>
     public Func<Exception, bool>? ShouldRetry { get; init; }
 
-    /// <summary>Pauses the handler while all of its calls fail, instead of failing records. Default: none.</summary>
-    public CircuitBreakerOptions? CircuitBreaker { get; init; }
+    /// <summary>
+    /// Pauses the handler while all of its calls fail, instead of failing records. Default: none, or one with its own
+    /// defaults with <see cref="ClientOptions.Defaults"/> 1.4.
+    /// </summary>
+    public CircuitBreakerOptions? CircuitBreaker
+    {
+        get => _circuitBreaker.Get(this);
+        init => _circuitBreaker.Set(this, value);
+    }
 
     /// <summary>
     /// How long a record's lock is renewed while its handler runs. At least 1 ms and below 24 days; default 1 h.
     /// </summary>
-    public TimeSpan MaxProcessingTime { get; init; } = TimeSpan.FromHours(1);
+    public TimeSpan MaxProcessingTime
+    {
+        get => _maxProcessingTime.Get(this);
+        init => _maxProcessingTime.Set(this, value);
+    }
 
     /// <summary>
     /// A record in progress for this long is logged, and degrades the health check. Positive and below 24 days; default
@@ -38,9 +53,10 @@ public sealed record QueueHandlerOptions
     /// <summary>
     /// A call that takes longer is cancelled, and fails with a <see cref="TimeoutException"/>. One that ignores its
     /// token is left running after another second, and can overlap with later calls. Positive and below one day;
-    /// default: no limit.
+    /// default: no limit. With <see cref="ClientOptions.Defaults"/> 1.4, the default is 5 min unless you set
+    /// <see cref="MaxProcessingTime"/>, and for a request it is the rest of the request's timeout.
     /// </summary>
-    public TimeSpan? CallTimeout { get; init; }
+    public TimeSpan? CallTimeout { get => _callTimeout.Get(this); init => _callTimeout.Set(this, value); }
 
     /// <summary>
     /// How long a shutdown waits for handlers before cancelling them. Zero or more, and below one day; default 15 s.
@@ -59,6 +75,20 @@ public sealed record QueueHandlerOptions
 
     /// <summary>The consumer's options. AutoRenewFor is always <see cref="MaxProcessingTime"/>.</summary>
     public QueueConsumerOptions Consumer { get; init; } = new();
+
+    /// <summary>Whether a request's own timeout replaces <see cref="CallTimeout"/>.</summary>
+    internal bool FollowsRequestTimeout { get; private init; }
+
+    internal QueueHandlerOptions For(ClientOptions client)
+    {
+        TimeSpan limit = _maxProcessingTime.Or(HandlerOptions.SafeCallTimeout);
+        return !client.HasSafeDefaults ? this : this with
+        {
+            CallTimeout = _callTimeout.Or(limit is { Ticks: > 0, Days: 0 } ? limit : null),
+            FollowsRequestTimeout = !_callTimeout.IsExplicit,
+            CircuitBreaker = _circuitBreaker.Or(new())?.WithSafeDefaults(ShouldRetry is not null),
+        };
+    }
 
     internal QueueHandlerOptions Validated(string group)
     {

@@ -3,7 +3,8 @@ using System.Net;
 namespace Broker.Client.SchemaRegistry;
 
 /// <summary>The registry returned an error, or no usable response.</summary>
-public sealed class SchemaRegistryException(string message, Exception? inner = null) : Exception(message, inner)
+public sealed class SchemaRegistryException(string message, Exception? inner = null)
+    : Exception(message, inner), IClassifiedException
 {
     /// <summary>The status of the error response. Null if there was none, as after a timeout or a TLS error.</summary>
     public HttpStatusCode? StatusCode { get; init; }
@@ -16,4 +17,7 @@ public sealed class SchemaRegistryException(string message, Exception? inner = n
 
     /// <summary>Whether the same call may succeed later. The client has already retried it until its timeout.</summary>
     public bool IsTransient { get; init; }
+
+    BrokerError IClassifiedException.Error =>
+        new(IsTransient, IsOutcomeUnknown: StatusCode is null or >= HttpStatusCode.InternalServerError);
 }

@@ -191,8 +191,7 @@ public sealed class BrokerClient : IBrokerClient
     public IBrokerConsumer<TKey, TValue> CreateConsumer<TKey, TValue>(
         ConsumerOptions? options = null, ISerde<TKey>? keys = null, ISerde<TValue>? values = null)
     {
-        ConsumerOptions settings = (options ?? ConsumerOptions.Default).Validated(_options.CreateLogger())
-            .WithDefaults(Isolation.ReadCommitted, OffsetResetPolicy.Earliest);
+        ConsumerOptions settings = Resolve(options).WithDefaults(Isolation.ReadCommitted, OffsetResetPolicy.Earliest);
         return new TypedConsumer<TKey, TValue>(
             _options, settings, _pool, _metadata, keys ?? Serdes.For<TKey>(), values ?? Serdes.For<TValue>());
     }
@@ -204,7 +203,8 @@ public sealed class BrokerClient : IBrokerClient
     public IQueueConsumer<TKey, TValue> CreateQueueConsumer<TKey, TValue>(
         QueueConsumerOptions options, ISerde<TKey>? keys = null, ISerde<TValue>? values = null) =>
         new QueueConsumer<TKey, TValue>(
-            _options, options.Validated(), _metadata, keys ?? Serdes.For<TKey>(), values ?? Serdes.For<TValue>());
+            _options, options.For(_options).Validated(), _metadata, keys ?? Serdes.For<TKey>(),
+            values ?? Serdes.For<TValue>());
 
     /// <summary>Creates a member of a share group that returns keys and values as bytes.</summary>
     public IQueueConsumer<byte[], byte[]> CreateQueueConsumer(QueueConsumerOptions options) =>
@@ -222,15 +222,16 @@ public sealed class BrokerClient : IBrokerClient
         (requests, replies) = (requests ?? Serdes.For<TRequest>(), replies ?? Serdes.For<TReply>());
         Producer producer = CreateProducer(options);
         TypedProducer<string, TRequest> typed = new(Serdes.For<string>(), requests, producer, ownsProducer: false);
-        return new Requester<TRequest, TReply>(producer, typed, new(this, replies), _options.Clock);
+        return new Requester<TRequest, TReply>(
+            producer, typed, new(this, replies), _options.Clock, _metadata.Time);
     }
 
     /// <summary>Creates a producer of raw bytes.</summary>
     /// <exception cref="ArgumentException">An option is invalid.</exception>
     public Producer CreateProducer(ProducerOptions? options = null)
     {
-        Producer producer =
-            new(_options, (options ?? ProducerOptions.Default).Validated(_options.CreateLogger()), _pool, _metadata);
+        options = (options ?? ProducerOptions.Default).For(_options).Validated(_options.CreateLogger());
+        Producer producer = new(_options, options, _pool, _metadata);
         _onProducer?.Invoke(producer);
         return producer;
     }
@@ -241,8 +242,7 @@ public sealed class BrokerClient : IBrokerClient
     /// <exception cref="ArgumentException">
     /// An option is invalid, or <see cref="ConsumerOptions.GroupId"/> is set.
     /// </exception>
-    public Consumer CreateConsumer(ConsumerOptions? options = null) =>
-        new(_options, (options ?? ConsumerOptions.Default).Validated(_options.CreateLogger()), _pool, _metadata);
+    public Consumer CreateConsumer(ConsumerOptions? options = null) => new(_options, Resolve(options), _pool, _metadata);
 
     /// <summary>
     /// Closes the client's connections. It does not flush producers, so dispose those first. A client that a host's
@@ -256,4 +256,7 @@ public sealed class BrokerClient : IBrokerClient
     /// <summary>A client that ignores disposal. Its creator closes <see cref="Connections"/>.</summary>
     internal static BrokerClient CreateShared(ClientOptions options, Action<Producer> onProducer) =>
         new(options.Validated()) { _isShared = true, _onProducer = onProducer };
+
+    private ConsumerOptions Resolve(ConsumerOptions? options) =>
+        (options ?? ConsumerOptions.Default).For(_options).Validated(_options.CreateLogger());
 }

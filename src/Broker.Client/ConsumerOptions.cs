@@ -10,6 +10,8 @@ public sealed record ConsumerOptions
     /// <summary>The default options.</summary>
     public static readonly ConsumerOptions Default = new();
 
+    private Choice<bool> _redeliverInterrupted;
+
     /// <summary>
     /// How long a broker waits for <see cref="MinBytes"/> before it responds to a fetch (<c>fetch.max.wait.ms</c>).
     /// Zero or more; default 500 ms.
@@ -49,7 +51,7 @@ public sealed record ConsumerOptions
 
     /// <summary>
     /// Which transactional records are read (<c>isolation.level</c>). Default: read committed for typed consumers, read
-    /// uncommitted for <see cref="Consumer"/>.
+    /// uncommitted for <see cref="Consumer"/>; with <see cref="ClientOptions.Defaults"/> 1.4, read committed for both.
     /// </summary>
     public Isolation? Isolation { get; init; }
 
@@ -94,9 +96,14 @@ public sealed record ConsumerOptions
     /// <summary>
     /// After a loop ends by an exception or a <c>break</c>, the next loop starts with the interrupted record or batch,
     /// unless that was stored or committed. Default false: the next loop continues after it, and commits are held
-    /// (<see cref="IConsumerControl.HeldOffsets"/>) unless <see cref="AcceptInterrupted"/> is set.
+    /// (<see cref="IConsumerControl.HeldOffsets"/>) unless <see cref="AcceptInterrupted"/> is set. With
+    /// <see cref="ClientOptions.Defaults"/> 1.4, the default is true unless that option is set.
     /// </summary>
-    public bool RedeliverInterrupted { get; init; }
+    public bool RedeliverInterrupted
+    {
+        get => _redeliverInterrupted.Get(this);
+        init => _redeliverInterrupted.Set(this, value);
+    }
 
     /// <summary>
     /// After a loop ends by an exception or a <c>break</c>, the next loop continues after the interrupted record or
@@ -128,6 +135,12 @@ public sealed record ConsumerOptions
     /// default 10 s.
     /// </summary>
     public TimeSpan SubscriptionRefreshInterval { get; init; } = TimeSpan.FromSeconds(10);
+
+    internal ConsumerOptions For(ClientOptions client) => !client.HasSafeDefaults ? this : this with
+    {
+        Isolation = Isolation ?? Client.Isolation.ReadCommitted,
+        RedeliverInterrupted = _redeliverInterrupted.Or(!AcceptInterrupted),
+    };
 
     internal ConsumerOptions WithDefaults(Isolation isolation, OffsetResetPolicy reset) =>
         this with { Isolation = Isolation ?? isolation, OffsetReset = OffsetReset ?? reset };

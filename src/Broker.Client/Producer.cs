@@ -34,7 +34,8 @@ public sealed class Producer : ITransactionalProducer, IAsyncDisposable, IDispos
         Admission = new RecordAdmission(options, settings, metadata, budget, Queues);
         TransactionProtocol? protocol = settings.TransactionalId is null ? null : new(options, settings, metadata);
         _transactions = protocol is null ? null : new TransactionSession(options, protocol, Admission, Queues);
-        _sending = new BatchSender(options, settings, pool, metadata, Queues, protocol).RunAsync(_closing.Token);
+        _sending = new BatchSender(options, settings, pool, metadata, Queues, protocol, Admission.Relocate)
+            .RunAsync(_closing.Token);
     }
 
     /// <summary>A host lowers it once it has stopped.</summary>
@@ -132,6 +133,13 @@ public sealed class Producer : ITransactionalProducer, IAsyncDisposable, IDispos
             return bytes;
         if (_emptyMemoryIsNull == false)
             return ProducerRecord.Empty;
+        if (_emptyMemoryIsNull is null && _options.HasSafeDefaults && field == "value")
+        {
+            throw new ArgumentException(
+                $"the value for topic '{topic}' is a null array or ReadOnlyMemory<byte>.Empty, which C# does not tell "
+                + "apart; use ProducerRecord.Empty for zero bytes, or ProducerRecord.Tombstone to delete the key");
+        }
+
         if (_emptyMemoryIsNull is null && !Interlocked.Exchange(ref _hasWarnedOfEmptyMemory, true))
             _options.CreateLogger().AmbiguousEmptyMemory(topic, field);
         return null;

@@ -10,6 +10,8 @@ public sealed record ProducerOptions
     /// <summary>The default options.</summary>
     public static readonly ProducerOptions Default = new();
 
+    private Choice<long?> _maxBufferBytesPerPartition;
+
     /// <summary>The acknowledgement that each record requires. Default <see cref="Acks.All"/>.</summary>
     public Acks Acks { get; init; } = Acks.All;
 
@@ -44,9 +46,14 @@ public sealed record ProducerOptions
 
     /// <summary>
     /// The part of <see cref="BufferBytes"/> that one partition may use. Beyond it only that partition's sends wait, so
-    /// an offline partition does not hold up the others. At least <see cref="BatchBytes"/>; default: no limit.
+    /// an offline partition does not hold up the others. At least <see cref="BatchBytes"/>; default: no limit, or
+    /// a quarter of the buffer with <see cref="ClientOptions.Defaults"/> 1.4.
     /// </summary>
-    public long? MaxBufferBytesPerPartition { get; init; }
+    public long? MaxBufferBytesPerPartition
+    {
+        get => _maxBufferBytesPerPartition.Get(this);
+        init => _maxBufferBytesPerPartition.Set(this, value);
+    }
 
     /// <summary>
     /// How long a record is retried before it fails, counted from the send call (<c>delivery.timeout.ms</c>). A request
@@ -82,15 +89,29 @@ public sealed record ProducerOptions
 
     /// <summary>
     /// The meaning of a key or value of <c>ReadOnlyMemory&lt;byte&gt;.Empty</c>, to which C# converts a null array.
-    /// True: no key, or a tombstone. False: zero bytes. Default: as true, with one warning per producer.
+    /// True: no key, or a tombstone. False: zero bytes. Default: as true, with one warning per producer. With
+    /// <see cref="ClientOptions.Defaults"/> 1.4, such a value throws <see cref="ArgumentException"/> by default.
     /// </summary>
     public bool? EmptyMemoryIsNull { get; init; }
+
+    /// <summary>
+    /// Whether a record keeps its <c>outbox-id</c> header. An inbox skips a record whose id it has seen in that topic,
+    /// so a header that was copied from another record loses this one. Default true, or false with
+    /// <see cref="ClientOptions.Defaults"/> 1.4. The outbox and dead letters always keep theirs.
+    /// </summary>
+    public bool? KeepOutboxId { get; init; }
 
     /// <summary>
     /// The first send to a topic throws <see cref="UnreachableException"/> at once if no broker is reachable. Default
     /// false: it is retried, and then throws a <see cref="RequestException"/> with that as its inner exception.
     /// </summary>
     public bool FailFastIfUnreachable { get; init; }
+
+    internal ProducerOptions For(ClientOptions client) => !client.HasSafeDefaults ? this : this with
+    {
+        MaxBufferBytesPerPartition = _maxBufferBytesPerPartition.Or(Math.Max(BufferBytes / 4, BatchBytes)),
+        KeepOutboxId = KeepOutboxId ?? false,
+    };
 
     internal ProducerOptions Validated(ILogger log)
     {

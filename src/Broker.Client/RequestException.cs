@@ -9,6 +9,8 @@ namespace Broker.Client;
 /// </summary>
 public sealed class RequestException : Exception
 {
+    private readonly bool? _mayHaveBeenWritten;
+
     /// <summary>Creates an exception for a Kafka error code.</summary>
     /// <param name="what">The operation that failed, which begins the message.</param>
     /// <param name="detail">The cause. Null uses the code's standard text.</param>
@@ -25,7 +27,7 @@ public sealed class RequestException : Exception
     /// For a failed send or transaction commit: true if it may have taken effect, so that repeating it could create a
     /// duplicate; false if it certainly did not. Not set by other operations.
     /// </summary>
-    public bool MayHaveBeenWritten { get; init; }
+    public bool MayHaveBeenWritten { get => _mayHaveBeenWritten ?? false; init => _mayHaveBeenWritten = value; }
 
     /// <summary>The partition that a send or read failed on, if the error concerns one.</summary>
     public TopicPartition? Partition { get; init; }
@@ -38,6 +40,13 @@ public sealed class RequestException : Exception
     /// position in the call; otherwise it is its position in the batch that the broker rejected.
     /// </summary>
     public IReadOnlyList<RecordError> RecordErrors { get; init; } = [];
+
+    internal bool IsRetriable => Retriable.Is(Code)
+        || Code is ErrorCode.BrokerNotAvailable or ErrorCode.TransactionAbortable or ErrorCode.RebalanceInProgress;
+
+    // A read is counted too, which is harmless.
+    internal bool IsOutcomeUnknown => _mayHaveBeenWritten ?? Code is ErrorCode.RequestTimedOut
+        or ErrorCode.NetworkException or ErrorCode.NotEnoughReplicasAfterAppend or ErrorCode.UnknownServerError;
 
     /// <summary>This error as the result of a call with these invalid records, at least one.</summary>
     internal RequestException ForCall(RecordError[] invalid) =>

@@ -58,7 +58,8 @@ internal sealed class Snippet(Document document)
     private static readonly Project Empty = new AdhocWorkspace().AddProject("App", LanguageNames.CSharp)
         .WithCompilationOptions(new CSharpCompilationOptions(OutputKind.ConsoleApplication))
         .AddMetadataReferences($"{AppContext.GetData("TRUSTED_PLATFORM_ASSEMBLIES")}".Split(Path.PathSeparator)
-            .Where(path => Path.GetFileName(path).Split('.')[0] is "System" or "Broker")
+            .Where(path => Path.GetFileName(path).Split('.')[0] is "System" or "Broker"
+                || Path.GetFileName(path).StartsWith("Microsoft.Extensions.", StringComparison.Ordinal))
             .Select(path => MetadataReference.CreateFromFile(path)))
         .AddDocument("App.cs", Surroundings).Project;
 
@@ -71,12 +72,13 @@ internal sealed class Snippet(Document document)
 
     public async Task<string> TextAsync() => $"{await document.GetTextAsync(Token)}";
 
-    public async Task<Diagnostic[]> AnalyzeAsync(bool mustCompile = true)
+    public async Task<Diagnostic[]> AnalyzeAsync(bool mustCompile = true, DiagnosticAnalyzer? analyzer = null)
     {
         Compilation compilation = (await document.Project.GetCompilationAsync(Token))!;
         if (mustCompile)
             Assert.DoesNotContain(compilation.GetDiagnostics(Token), each => each.Severity == DiagnosticSeverity.Error);
-        return [.. await compilation.WithAnalyzers([new RecordLossAnalyzer()], document.Project.AnalyzerOptions)
+        analyzer ??= new RecordLossAnalyzer();
+        return [.. await compilation.WithAnalyzers([analyzer], document.Project.AnalyzerOptions)
             .GetAnalyzerDiagnosticsAsync(Token)];
     }
 

@@ -30,6 +30,7 @@ internal sealed class BatchPublisher(BrokerClient client, ProducerOptions shared
             TransactionalId = transactionalId,
             Acks = Acks.All,
             Idempotent = true,
+            KeepOutboxId = true,
             DeliveryTimeout = DeliveryTimeout,
             BufferBytes = int.MaxValue, // MaxBatchBytes limits memory, so a record only ever waits for metadata.
         });

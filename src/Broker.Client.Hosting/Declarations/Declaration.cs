@@ -1,3 +1,4 @@
+using System.Globalization;
 using Broker.Client.Queues;
 using Broker.Protocol;
 
@@ -10,13 +11,31 @@ internal abstract record Declaration(string Name)
 
     public abstract int? Partitions { get; }
 
+    public abstract short? Replicas { get; }
+
     /// <summary>The declared configs. Those that the topic does not have belong to a queue's group.</summary>
     public abstract IReadOnlyDictionary<string, string?> Configs { get; }
 
     public string Subject => $"{Kind} '{Name}'";
 
+    /// <summary>The names that only this declaration may create.</summary>
+    public virtual string[] Names => [Name];
+
+    /// <summary>The shell command that creates it as declared.</summary>
+    public string Command => string.Join(' ', [
+        $"broker {Kind} create {Name}",
+        .. Partitions is { } partitions ? [$"--partitions {partitions}"] : Array.Empty<string>(),
+        .. Replicas is { } replicas ? [$"--replication-factor {replicas}"] : Array.Empty<string>(),
+        .. from config in Configs where config.Value is not null select $"--config {Quote(config)}",
+    ]);
+
     /// <summary>Returns false if it exists, as when another instance has just created it.</summary>
     public abstract Task<bool> CreateAsync(BrokerClient client, CancellationToken token);
+
+    private static string Quote(KeyValuePair<string, string?> config) =>
+        $"{config.Key}={config.Value}" is var text && text.All(c => char.IsAsciiLetterOrDigit(c) || "=.,_-".Contains(c))
+            ? text
+            : $"\"{text}\"";
 }
 
 internal sealed record TopicDeclaration(string Name, TopicSettings Settings) : Declaration(Name)
@@ -24,6 +43,8 @@ internal sealed record TopicDeclaration(string Name, TopicSettings Settings) : D
     public override string Kind => "topic";
 
     public override int? Partitions => Settings.Partitions;
+
+    public override short? Replicas => Settings.ReplicationFactor;
 
     public override IReadOnlyDictionary<string, string?> Configs => Settings.Configs;
 
@@ -47,7 +68,20 @@ internal sealed record QueueDeclaration(string Name, QueueSettings Settings) : D
 
     public override int? Partitions => Settings.Partitions;
 
-    public override IReadOnlyDictionary<string, string?> Configs => Settings.ToPolicies().ToConfigs(Settings.Configs);
+    public override short? Replicas => Settings.ReplicationFactor;
+
+    public override string[] Names => [Name, $"{Name}.dlq"];
+
+    public override IReadOnlyDictionary<string, string?> Configs
+    {
+        get
+        {
+            Dictionary<string, string?> all = new(Settings.AllConfigs());
+            if (Settings.MaxBytes != new QueueSettings().MaxBytes)
+                all.TryAdd("broker.backlog.max.bytes", Settings.MaxBytes.ToString(CultureInfo.InvariantCulture));
+            return all;
+        }
+    }
 
     public override Task<bool> CreateAsync(BrokerClient client, CancellationToken token) =>
         client.Queues.CreateAsync(Name, Settings, token);

@@ -19,15 +19,28 @@ internal sealed class DeclarationService(BrokerClient client, List<Declaration> 
     private readonly ILogger _log = GuardedLogger.Create(client.Options.LoggerFactory, HandlerTelemetry.LogCategory);
     private readonly TaskCompletionSource _outcome = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly CancellationTokenSource _stop = new();
+    private readonly Lock _gate = new();
+    private readonly Dictionary<Declaration, TaskCompletionSource> _done = declared.ToDictionary(
+        each => each, _ => new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously));
+
     private volatile string? _problem = "the cluster has not responded yet";
-    private Task _running = Task.CompletedTask;
+    private Task? _running;
 
     public IEnumerable<string> Problems() => _problem is { } problem ? [$"declarations: {problem}"] : [];
+
+    /// <summary>Completes when a declared name exists. A send before the host's start begins the work.</summary>
+    public Task WhenDoneAsync(string name)
+    {
+        if (declared.Find(each => each.Names.Contains(name)) is not { } declaration)
+            return Task.CompletedTask;
+        Start();
+        return _done[declaration].Task;
+    }
 
     /// <exception cref="InvalidOperationException">A topic or queue is missing, or cannot be created.</exception>
     public async Task StartingAsync(CancellationToken token)
     {
-        _running = Task.Run(() => RunAsync(_stop.Token), CancellationToken.None);
+        Start();
         try
         {
             await _outcome.Task.Observed().WaitAsync(options.StartupWait, client.Options.Clock, token)
@@ -47,7 +60,7 @@ internal sealed class DeclarationService(BrokerClient client, List<Declaration> 
     public async Task StopAsync(CancellationToken token)
     {
         await _stop.CancelAsync().ConfigureAwait(false);
-        await _running.WaitAsync(token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await (_running ?? Task.CompletedTask).WaitAsync(token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     public void Dispose() => _stop.Cancel();
@@ -77,6 +90,15 @@ internal sealed class DeclarationService(BrokerClient client, List<Declaration> 
         }
     }
 
+    private void Start()
+    {
+        lock (_gate)
+        {
+            _ = _outcome.Task.Observed();
+            _running ??= Task.Run(() => RunAsync(_stop.Token), CancellationToken.None);
+        }
+    }
+
     private async Task RunAsync(CancellationToken stop)
     {
         List<Declaration> pending = [.. declared];
@@ -101,8 +123,8 @@ internal sealed class DeclarationService(BrokerClient client, List<Declaration> 
             {
                 if (await ApplyAsync(each, stop).ConfigureAwait(false) is { } problem)
                     problems.Add(problem);
-                else
-                    pending.Remove(each);
+                else if (pending.Remove(each))
+                    _done[each].SetResult();
             }
             catch (Exception e) when (!stop.IsCancellationRequested)
             {
@@ -126,24 +148,19 @@ internal sealed class DeclarationService(BrokerClient client, List<Declaration> 
         Task<TopicDescription> lookup = client.Admin.DescribeTopicAsync(each.Name, stop);
         TopicDescription? topic = await OrNullAsync(lookup, ErrorCode.UnknownTopicOrPartition).ConfigureAwait(false);
 
-        // Null without the permission DescribeConfigs. Only the name and the partitions can then be checked.
-        IReadOnlyDictionary<string, string?>? configs = topic is null
-            ? null
-            : await OrNullAsync(ConfigsAsync(each.Name, stop), ErrorCode.TopicAuthorizationFailed)
-                .ConfigureAwait(false);
+        // Null without the permission DescribeConfigs.
+        Dictionary<string, string?>? configs =
+            topic is null ? null : await ConfigsAsync(ConfigResourceType.Topic, each.Name, stop).ConfigureAwait(false);
         bool isNoQueue = each is QueueDeclaration && configs is not null
             && configs.GetValueOrDefault("broker.queue") != "true";
         if (topic is not null && !isNoQueue)
-        {
-            WarnOfDifferences(each, topic, configs);
-            return null;
-        }
+            return await CompareAsync(each, topic, configs ?? [], stop).ConfigureAwait(false);
 
         if (options.VerifyOnly)
         {
             return isNoQueue
-                ? $"'{each.Name}' is not a queue; convert it with 'broker queue create {each.Name} --convert-topic'"
-                : $"{each.Subject} does not exist; create it with 'broker {each.Kind} create {each.Name}'";
+                ? $"'{each.Name}' is not a queue; convert it with '{each.Command} --convert-topic'"
+                : $"{each.Subject} does not exist; create it with '{each.Command}'";
         }
 
         if (await each.CreateAsync(client, stop).ConfigureAwait(false))
@@ -151,24 +168,35 @@ internal sealed class DeclarationService(BrokerClient client, List<Declaration> 
         return null;
     }
 
-    private async Task<Dictionary<string, string?>> ConfigsAsync(string topic, CancellationToken stop) =>
-        (await client.Configs.DescribeAsync(ConfigResourceType.Topic, topic, stop).ConfigureAwait(false))
-        .ToDictionary(config => config.Name, config => config.Value);
-
-    // An operator may have changed them on purpose, so they neither fail the start nor are undone.
-    private void WarnOfDifferences(
-        Declaration each, TopicDescription topic, IReadOnlyDictionary<string, string?>? configs)
+    private async Task<Dictionary<string, string?>?> ConfigsAsync(
+        ConfigResourceType type, string name, CancellationToken stop)
     {
-        List<string> differences = [];
-        if (topic.Partitions.Count < each.Partitions)
-            differences.Add($"it has {topic.Partitions.Count} of {each.Partitions} partitions");
-        foreach ((string key, string? value) in each.Configs)
+        ErrorCode denied =
+            type == ConfigResourceType.Topic ? ErrorCode.TopicAuthorizationFailed : ErrorCode.GroupAuthorizationFailed;
+        return (await OrNullAsync(client.Configs.DescribeAsync(type, name, stop), denied).ConfigureAwait(false))
+            ?.ToDictionary(config => config.Name, config => config.Value);
+    }
+
+    /// <summary>An operator may have changed a setting on purpose, so it is never undone.</summary>
+    /// <returns>The problem, if a difference must fail the start.</returns>
+    private async Task<string?> CompareAsync(
+        Declaration each, TopicDescription topic, Dictionary<string, string?> configs, CancellationToken stop)
+    {
+        if (each is QueueDeclaration && each.Configs.Any(config => !configs.ContainsKey(config.Key)))
         {
-            if (value is not null && configs?.GetValueOrDefault(key) is { } actual && actual != value)
-                differences.Add($"{key} is {actual}, not {value}");
+            var ofGroup = await ConfigsAsync(ConfigResourceType.Group, each.Name, stop).ConfigureAwait(false);
+            foreach ((string key, string? value) in ofGroup ?? [])
+                configs.TryAdd(key, value);
         }
 
-        if (differences.Count > 0)
-            _log.DeclarationDiffers(each.Subject, string.Join("; ", differences));
+        (List<string> found, List<string> unknown) = Differences.Of(each, topic, configs);
+        if (unknown.Count > 0 && options.VerifyOnly)
+            found.Add($"{string.Join(", ", unknown)} cannot be verified; check the names, and grant DescribeConfigs");
+        if (found.Count == 0)
+            return null;
+        if (options.VerifyOnly && client.Options.HasSafeDefaults)
+            return $"{each.Subject} differs from its declaration: {string.Join(", ", found)}";
+        _log.DeclarationDiffers(each.Subject, string.Join("; ", found));
+        return null;
     }
 }

@@ -34,6 +34,8 @@ internal sealed class CircuitBreaker(CircuitBreakerOptions options, string group
 
     public bool IsOpen => _cause is not null;
 
+    public bool IsProbing => Volatile.Read(ref _probe) != 0;
+
     public bool HasFailed(RecordId record)
     {
         lock (_lock)

@@ -20,6 +20,7 @@ internal sealed class Dispatcher(ConsumerControl consumer, HandlerOptions option
     private readonly HashSet<PartitionWindow> _failing = [];
     private readonly HashSet<PartitionWindow> _parked = [];
     private long _sequence;
+    private long _steps;
 
     public CircuitBreaker? Breaker { get; init; }
 
@@ -29,6 +30,19 @@ internal sealed class Dispatcher(ConsumerControl consumer, HandlerOptions option
     {
         lock (_lock)
             return Calls.DescribeStall();
+    }
+
+    /// <summary>Null while every record waits for a backoff or the circuit; otherwise a count that grows.</summary>
+    public long? FindWork()
+    {
+        lock (_lock)
+        {
+            bool mayStart = Breaker is not { IsOpen: true };
+            return Breaker is { IsProbing: true } || (mayStart && _ready.Reader.Count > 0)
+                || _windows.Values.Any(window => window.Calls > 0 || (mayStart && window.HasDueRetry))
+                    ? _steps
+                    : null;
+        }
     }
 
     public Task AssignAsync(IEnumerable<TopicPartition> partitions)
@@ -242,6 +256,7 @@ internal sealed class Dispatcher(ConsumerControl consumer, HandlerOptions option
     // Each parked partition gets only its first record back, and the next one when that starts.
     private void Change(PartitionWindow window, int calls)
     {
+        _steps++;
         Calls.Change(window, calls);
         foreach (PartitionWindow parked in _parked)
             _ready.Writer.TryWrite(parked.Parked.Dequeue());

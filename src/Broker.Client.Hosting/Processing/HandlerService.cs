@@ -1,5 +1,6 @@
 using Broker.Client.Consuming;
 using Broker.Client.Telemetry;
+using Broker.Client.TestTime;
 using Broker.Model;
 using Broker.Protocol;
 using Microsoft.Extensions.DependencyInjection;
@@ -16,7 +17,7 @@ internal sealed class HandlerService(
     HandlerOptions options,
     IHandlerBinding binding,
     IServiceScopeFactory scopes,
-    HandlerStatus status) : BackgroundService, IAsyncDisposable
+    HandlerStatus status) : BackgroundService, IAsyncDisposable, IWorker
 {
     private const ConfigureAwaitOptions Quietly = ConfigureAwaitOptions.SuppressThrowing;
 
@@ -28,6 +29,7 @@ internal sealed class HandlerService(
     private readonly TimeProvider _clock = clientOptions.Clock;
     private readonly ILogger _log = GuardedLogger.Create(clientOptions.LoggerFactory, HandlerTelemetry.LogCategory);
     private CancellationToken _hostStopping;
+    private volatile Dispatcher? _dispatcher;
 
     /// <summary>Fails for invalid options, and for a missing dependency, which would fail every record.</summary>
     public override async Task StartAsync(CancellationToken token)
@@ -42,8 +44,15 @@ internal sealed class HandlerService(
 
         await client.CreateConsumer<byte[], byte[]>(options.Consumer).DisposeAsync().ConfigureAwait(false);
         status.DeadLetterTopic = options.DeadLetterTopic;
+        clientOptions.Workers?.Add(this);
         await base.StartAsync(token).ConfigureAwait(false);
     }
+
+    /// <summary>The consumer reports the records that it has not read yet.</summary>
+    public Task<string?> FindWorkAsync(CancellationToken token) => Task.FromResult(
+        status.Consumer?.IsMember != true ? $"handler '{status.Group}' is joining its group"
+        : _dispatcher?.FindWork() is { } step ? $"handler '{status.Group}' is at step {step}"
+        : null);
 
     public override async Task StopAsync(CancellationToken token)
     {
@@ -55,6 +64,7 @@ internal sealed class HandlerService(
     /// <summary>Commits and leaves the group before the container disposes the client.</summary>
     public async ValueTask DisposeAsync()
     {
+        clientOptions.Workers?.Remove(this);
         await _abort.CancelAsync().ConfigureAwait(false);
         base.Dispose();
         await (ExecuteTask ?? Task.CompletedTask).ConfigureAwait(Quietly);
@@ -70,6 +80,7 @@ internal sealed class HandlerService(
         {
             Acks = Acks.All,
             Idempotent = true,
+            KeepOutboxId = true,
             TransactionalId = null,
             CloseTimeout = TimeSpan.Zero,
         });
@@ -86,6 +97,8 @@ internal sealed class HandlerService(
         }
         finally
         {
+            clientOptions.Workers?.Remove(this);
+
             // Any unacknowledged dead letter belongs to a record that was not committed.
             await deadLetters.DisposeAsync().ConfigureAwait(false);
         }
@@ -96,7 +109,7 @@ internal sealed class HandlerService(
         var consumer = client.CreateConsumer<byte[], byte[]>(options.Consumer);
         var control = (ConsumerControl)consumer;
         control.SkipCompleted();
-        Dispatcher dispatcher = new(control, options, _clock) { Breaker = processor.Breaker };
+        Dispatcher dispatcher = _dispatcher = new(control, options, _clock) { Breaker = processor.Breaker };
         consumer.Rebalance = new()
         {
             OnAssigned = (partitions, _) => dispatcher.AssignAsync(partitions),

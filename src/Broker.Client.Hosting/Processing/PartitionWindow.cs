@@ -54,6 +54,10 @@ internal sealed class PartitionWindow(TopicPartition partition, RecordOrdering o
 
     public bool HasWaiting => _unstarted > 0 || IsPaused;
 
+    /// <summary>Whether a failed record is about to be retried or dead-lettered.</summary>
+    public bool HasDueRetry =>
+        _records.Any(record => record is { IsSuspended: true, IsDone: false, Backoff: not { IsCompleted: false } });
+
     /// <summary>The processed records after the first unfinished one.</summary>
     public IEnumerable<Offset> Completed =>
         _records.Where(record => record.IsDone && !record.IsTruncated).Select(record => record.Raw.Offset);
@@ -188,6 +192,9 @@ internal sealed class PendingRecord(ConsumedRecord<byte[], byte[]> raw, Partitio
 
     /// <summary>Whether it has given up its place among the concurrent calls.</summary>
     public bool IsSuspended { get; set; }
+
+    /// <summary>The wait before its latest retry.</summary>
+    public Task? Backoff { get; set; }
 
     public bool IsDone { get; set; }
 

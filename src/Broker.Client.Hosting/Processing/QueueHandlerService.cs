@@ -2,6 +2,7 @@ using System.Diagnostics;
 using Broker.Client.Queues;
 using Broker.Client.Queues.Consuming;
 using Broker.Client.Telemetry;
+using Broker.Client.TestTime;
 using Broker.Protocol;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -17,13 +18,16 @@ internal sealed class QueueHandlerService<TKey, TValue, THandler>(
     QueueHandlerOptions options,
     HandlerPipeline<THandler> pipeline,
     IServiceScopeFactory scopes,
-    HandlerStatus status) : BackgroundService, IAsyncDisposable
+    HandlerStatus status) : BackgroundService, IAsyncDisposable, IWorker
     where THandler : notnull
 {
     private const ConfigureAwaitOptions Quietly = ConfigureAwaitOptions.SuppressThrowing;
 
     private static readonly TimeSpan ReadRetryPause = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan InPlaceRetryPause = TimeSpan.FromSeconds(1);
+
+    /// <summary>The requester reports its own timeout before the handler's arrives as a reply.</summary>
+    private static readonly TimeSpan ReplyGrace = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan OverdueCloseTimeout = TimeSpan.FromMilliseconds(500);
 
     private readonly CancellationTokenSource _abort = new();
@@ -37,9 +41,12 @@ internal sealed class QueueHandlerService<TKey, TValue, THandler>(
     private bool _hasDeadLetterTopic;
     private bool _isStopOverdue;
     private long _lastCall;
+    private int _runningCalls;
 
     /// <summary>Null if the handler is an <see cref="IQueueHandler{TKey, TValue}"/>. The service owns it.</summary>
     public IReplier<TKey, TValue>? Replier { get; init; }
+
+    public Func<string, Task> WhenDeclared { get; init; } = _ => Task.CompletedTask;
 
     private string Group => options.Consumer.GroupId!;
 
@@ -64,8 +71,14 @@ internal sealed class QueueHandlerService<TKey, TValue, THandler>(
         if (options.CircuitBreaker is { } breaker)
             _gate = new(new(breaker, Group, _retryClock, _log), options.MaxConcurrency, _clock);
         status.Outage = () => _gate?.Breaker.Describe() ?? _recent.Describe();
+        clientOptions.Workers?.Add(this);
         await base.StartAsync(token).ConfigureAwait(false);
     }
+
+    public Task<string?> FindWorkAsync(CancellationToken token) => Task.FromResult(
+        Volatile.Read(ref _runningCalls) > 0 || _gate?.Breaker.IsProbing == true
+            ? $"handler '{Group}' runs its call of {Volatile.Read(ref _lastCall)}"
+            : null);
 
     public override async Task StopAsync(CancellationToken token)
     {
@@ -77,6 +90,7 @@ internal sealed class QueueHandlerService<TKey, TValue, THandler>(
     /// <summary>Sends the acknowledgements and leaves the group before the container disposes the client.</summary>
     public async ValueTask DisposeAsync()
     {
+        clientOptions.Workers?.Remove(this);
         base.Dispose();
         await _abort.CancelAsync().ConfigureAwait(Quietly);
         TimeSpan limit = _isStopOverdue ? OverdueCloseTimeout : Timeout.InfiniteTimeSpan;
@@ -117,6 +131,9 @@ internal sealed class QueueHandlerService<TKey, TValue, THandler>(
 
     private async Task ConfigureGroupAsync(CancellationToken stopping)
     {
+        // Otherwise the defaults and their dead-letter topic would take the place of the declared ones.
+        await WhenDeclared(Group).WaitAsync(stopping).ConfigureAwait(Quietly);
+
         // Partitions work without the metadata quorum, so a member does not wait for it indefinitely.
         for (int attempts = 0; attempts < 2 && !stopping.IsCancellationRequested; attempts += consumer.IsMember ? 1 : 0)
         {
@@ -250,15 +267,18 @@ internal sealed class QueueHandlerService<TKey, TValue, THandler>(
     private async Task<(Exception Error, bool IsExcused)?> AttemptAsync(
         QueueRecord<TKey, TValue> record, CallPermit permit, CancellationToken token)
     {
-        if (Replier?.IsOverdue(record) == true)
+        TimeSpan? left = Replier?.TimeLeft(record);
+        if (left < TimeSpan.Zero)
         {
+            _recent.Add(IdOf(record), new TimeoutException("the request's timeout had passed before its turn"));
             _log.RequestOverdue(Group, record.Partition, record.Offset);
             record.Accept();
             return null;
         }
 
         long started = _clock.GetTimestamp();
-        Exception? error = record.Error ?? await CallAsync(record, token).ConfigureAwait(false);
+        TimeSpan? limit = options.FollowsRequestTimeout && left is { Days: 0 } ? left + ReplyGrace : null;
+        Exception? error = record.Error ?? await CallAsync(record, limit, token).ConfigureAwait(false);
         HandlerTelemetry.Duration.Record(
             _clock.GetElapsedTime(started).TotalSeconds, HandlerTelemetry.Tags(Group, record.Partition.Topic, error));
 
@@ -329,15 +349,16 @@ internal sealed class QueueHandlerService<TKey, TValue, THandler>(
         return null;
     }
 
-    private async Task<Exception?> CallAsync(QueueRecord<TKey, TValue> record, CancellationToken token)
+    private async Task<Exception?> CallAsync(QueueRecord<TKey, TValue> record, TimeSpan? limit, CancellationToken token)
     {
         // Outside the try block: a disposed container is not the record's fault.
         AsyncServiceScope scope = scopes.CreateAsyncScope();
         Task? reply = null;
+        Interlocked.Increment(ref _runningCalls);
         try
         {
             Volatile.Write(ref _lastCall, _clock.GetTimestamp());
-            await _calls.RunAsync(scope, HandleAsync, token).ConfigureAwait(false);
+            await _calls.RunAsync(scope, HandleAsync, token, limit).ConfigureAwait(false);
             if (reply is not null)
                 await Replier!.ReplyAsync(record, reply, token).ConfigureAwait(false);
             return null;
@@ -345,6 +366,10 @@ internal sealed class QueueHandlerService<TKey, TValue, THandler>(
         catch (Exception e)
         {
             return e;
+        }
+        finally
+        {
+            Interlocked.Decrement(ref _runningCalls);
         }
 
         Task HandleAsync(IServiceProvider services, CancellationToken cancel) =>

@@ -94,7 +94,7 @@ internal sealed class RecordProcessor(
                 }
 
                 TimeSpan pause = isOutage || failure.IsRetriable ? Backoff(failures) : Timeout.InfiniteTimeSpan;
-                await Task.Delay(pause, retryClock ?? clock, token).ConfigureAwait(false);
+                await (record.Backoff = Task.Delay(pause, retryClock ?? clock, token)).ConfigureAwait(false);
                 await ResumeAsync(token).ConfigureAwait(false);
             }
 

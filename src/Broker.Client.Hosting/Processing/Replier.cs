@@ -14,8 +14,8 @@ internal interface IReplier<TKey, TValue> : IAsyncDisposable
 {
     bool HasReplyAddress(QueueRecord<TKey, TValue> request);
 
-    /// <summary>Whether the requester has stopped waiting.</summary>
-    bool IsOverdue(QueueRecord<TKey, TValue> request);
+    /// <summary>At most how long the requester still waits; negative if it has stopped, and null if unknown.</summary>
+    TimeSpan? TimeLeft(QueueRecord<TKey, TValue> request);
 
     Task CallAsync(object handler, QueueRecord<TKey, TValue> request, CancellationToken token);
 
@@ -42,13 +42,16 @@ internal sealed class Replier<TRequest, TReply>(BrokerClient client, ISerde<TRep
     private readonly SeparateConnections _connections =
         new(client.Options, client.MetadataCache, client.Admin.Operations) { FirstTimeout = TimeSpan.FromSeconds(4) };
 
-    private readonly TimeProvider _clock = client.Options.HandlerClock ?? client.Options.Clock;
-
     public bool HasReplyAddress(QueueRecord<string, TRequest> request) => ReplyTo(request) is not null;
 
-    public bool IsOverdue(QueueRecord<string, TRequest> request) =>
-        long.TryParse(request.Headers.Find(QueueHeaders.ReplyTimeout), CultureInfo.InvariantCulture, out long timeout)
-        && (_clock.GetUtcNow() - request.Timestamp).TotalMilliseconds > timeout;
+    // The requester's timestamp is the cluster's time too, so the clocks of the two hosts may differ.
+    public TimeSpan? TimeLeft(QueueRecord<string, TRequest> request)
+    {
+        if (!int.TryParse(request.Headers.Find(QueueHeaders.ReplyTimeout), CultureInfo.InvariantCulture, out int ms))
+            return null;
+        TimeSpan advanced = client.Options.HandlerClock?.GetUtcNow() - client.Options.Clock.GetUtcNow() ?? default;
+        return TimeSpan.FromMilliseconds(ms) - (client.MetadataCache.Time.Earliest + advanced - request.Timestamp);
+    }
 
     public Task CallAsync(object handler, QueueRecord<string, TRequest> request, CancellationToken token) =>
         ((IReplyHandler<TRequest, TReply>)handler).HandleAsync(request.Record, token);

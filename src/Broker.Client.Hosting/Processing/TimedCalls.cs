@@ -17,10 +17,12 @@ internal sealed class TimedCalls(TimeSpan? timeout, TimeProvider clock)
 
     /// <summary>Waits also for the records that the call posts. Disposes the scope when the call ends.</summary>
     /// <exception cref="TimeoutException">The call took too long. It may still be running.</exception>
+    /// <param name="own">Replaces the handler's timeout.</param>
     public Task RunAsync(
-        AsyncServiceScope scope, Func<IServiceProvider, CancellationToken, Task> handle, CancellationToken token)
+        AsyncServiceScope scope, Func<IServiceProvider, CancellationToken, Task> handle, CancellationToken token,
+        TimeSpan? own = null)
     {
-        return timeout is { } limit ? RunAsync(CallAsync, limit, token) : CallAsync(token);
+        return (own ?? timeout) is { } limit ? RunAsync(CallAsync, limit, token) : CallAsync(token);
 
         async Task CallAsync(CancellationToken cancel)
         {

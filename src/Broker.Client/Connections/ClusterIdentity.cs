@@ -163,7 +163,7 @@ internal sealed class ClusterIdentity(ClientOptions options)
     /// <summary>Finds a new cluster with other data, such as a recreated one for development.</summary>
     private Sighting? FindReplacement(Sighting[] seen, TimeSpan outage)
     {
-        if (options.Lineage is not null || _ancestry.Site is not null)
+        if (options.Lineage is not null || options.HasSafeDefaults || _ancestry.Site is not null)
             return null;
         var clusters = seen.GroupBy(each => each.Cluster)
             .Where(same => same.All(each => each.Kinship == Kinship.Unrelated))

@@ -94,7 +94,8 @@ public static class ConsumerCallbacks
         // The pause is outside the loop body, so that it does not delay a rebalance.
         while (await ReadUntilFailureAsync().ConfigureAwait(false) is { } pause)
         {
-            await Task.Delay(pause, options?.Clock ?? TimeProvider.System, token).ConfigureAwait(false);
+            TimeProvider? clock = options is { HasSafeDefaults: true, HandlerClock: { } own } ? own : options?.Clock;
+            await Task.Delay(pause, clock ?? TimeProvider.System, token).ConfigureAwait(false);
             if (consumer is ConsumerControl { IsClosed: true })
                 return;
         }
@@ -106,7 +107,7 @@ public static class ConsumerCallbacks
                 try
                 {
                     await handle(item, token).ConfigureAwait(false);
-                    if (retry.RedeliverCancelled)
+                    if (retry.RedeliversCancelledFor(options))
                         token.ThrowIfCancellationRequested();
                 }
                 catch (Exception e)

@@ -3,13 +3,14 @@ using System.Text.RegularExpressions;
 using Broker.Client.Connections;
 using Broker.Client.Membership;
 using Broker.Client.Metadata;
+using Broker.Client.TestTime;
 using Broker.Model;
 using Broker.Protocol;
 
 namespace Broker.Client.Consuming;
 
 /// <summary>The part of a consumer that does not depend on key and value types. Owns its background work.</summary>
-internal abstract class ConsumerControl : IConsumerControl
+internal abstract class ConsumerControl : IConsumerControl, IWorker
 {
     private readonly ClientOptions _options;
     private readonly MetadataCache _metadata;
@@ -34,6 +35,7 @@ internal abstract class ConsumerControl : IConsumerControl
         _background = Task.WhenAll(
             new Fetcher(options, settings, _connections, metadata, State, positions).RunAsync(_closing.Token),
             _offsets?.RunAsync(_closing.Token) ?? Task.CompletedTask);
+        options.Workers?.Add(this);
     }
 
     public ConsumerOptions Settings { get; }
@@ -257,8 +259,33 @@ internal abstract class ConsumerControl : IConsumerControl
         return committed.TryGetValue(partition, out PartitionOffset found) ? found.Offset : null;
     }
 
+    /// <summary>A consumer has work only while a loop reads from it.</summary>
+    public async Task<string?> FindWorkAsync(CancellationToken token)
+    {
+        (TopicPartition Partition, Offset? Next)[] positions;
+        string name = $"a consumer of group '{Settings.GroupId}'";
+        lock (State.Lock)
+        {
+            if (State.IsProcessing)
+                return $"{name} processes its read {State.Polls}";
+            if (!State.IsWaiting)
+                return null;
+            if (State.IsSubscribed && (!IsMember || State.IsRebalancing || State.Cursors.Count == 0))
+                return $"{name} waits for its assignment";
+            positions = [.. State.Cursors.Values.Select(each =>
+                (each.Partition, each.HasPosition ? each.Delivered : (Offset?)null))];
+        }
+
+        Offset[] ends = await Task.WhenAll(positions.Select(each =>
+            ResolveAsync(each.Partition, StartPosition.Latest, token))).ConfigureAwait(false);
+        string[] lagging =
+            [.. from each in positions.Zip(ends) where !(each.First.Next >= each.Second) select $"{each}"];
+        return lagging is [] ? null : $"{name} lags in {string.Join(", ", lagging)}";
+    }
+
     public ValueTask DisposeAsync()
     {
+        _options.Workers?.Remove(this);
         State.Update(() => (State.IsClosed, _disposal) = (true, _disposal ?? Task.Run(CloseAsync)));
         return new ValueTask(_disposal!);
     }

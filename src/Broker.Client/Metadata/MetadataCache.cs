@@ -29,6 +29,7 @@ internal sealed class MetadataCache
     public MetadataCache(ClientOptions options)
     {
         _options = options;
+        Time = new ClusterTime(options.Clock);
         _cluster = new ClusterIdentity(options);
         _identityCheck = new IdentityCheck(options, _cluster, this);
         Connections = CreatePool();
@@ -39,6 +40,11 @@ internal sealed class MetadataCache
     public ConnectionPool Connections { get; }
 
     public ClusterSnapshot Current => Volatile.Read(ref _current);
+
+    public ClusterTime Time { get; }
+
+    /// <summary>Set by a host. Its task is complete unless the name is declared, and has yet to be created.</summary>
+    public Func<string, Task> WhenDeclared { get; set; } = _ => Task.CompletedTask;
 
     /// <summary>Separate connections to the same cluster, which the caller disposes.</summary>
     public ConnectionPool CreatePool() => new(_options, _identityCheck);
@@ -108,7 +114,8 @@ internal sealed class MetadataCache
     /// <exception cref="UnreachableException">No broker answered.</exception>
     public async Task<ClusterSnapshot> RefreshForWriterAsync(string topic, CancellationToken token)
     {
-        MetadataResponse response = await AskAnyAsync(Request([topic], mayCreate: true), token).ConfigureAwait(false);
+        MetadataRequest request = Request([topic], mayCreate: WhenDeclared(topic).IsCompleted);
+        MetadataResponse response = await AskAnyAsync(request, token).ConfigureAwait(false);
         if (response.Topics is [{ ErrorCode: not ErrorCode.None and var code }] && !Retriable.Is(code))
         {
             throw new RequestException(code, $"topic '{topic}' can't be written");
@@ -249,8 +256,14 @@ internal sealed class MetadataCache
     }
 
     // Shared by all that ask meanwhile, so it is not bound to the token of the one that came first.
-    private async Task<ClusterSnapshot> AskAsync(string[] topics, long sequence) => Adopt(
-        await AskAnyAsync(Request(topics, mayCreate: false), CancellationToken.None).ConfigureAwait(false), sequence);
+    private async Task<ClusterSnapshot> AskAsync(string[] topics, long sequence)
+    {
+        ClusterTime.Instant sent = Time.Now();
+        MetadataResponse response =
+            await AskAnyAsync(Request(topics, mayCreate: false), CancellationToken.None).ConfigureAwait(false);
+        Time.Update(response.ClusterTimeMs, sent);
+        return Adopt(response, sequence);
+    }
 
     public static MetadataRequest Request(IEnumerable<string> topics, bool mayCreate)
     {

@@ -40,7 +40,8 @@ internal sealed class BatchQueues(ClientOptions options, ProducerOptions setting
         ? _partitionBudgets.GetOrAdd(partition, static (_, bytes) => new(bytes), limit)
         : null;
 
-    public ProducerBatch Append(TopicPartition partition, in OutgoingRecord record, int size)
+    /// <param name="topic">The topic whose partitions the record was placed among; null keeps the last one.</param>
+    public ProducerBatch Append(TopicPartition partition, in OutgoingRecord record, int size, TopicId? topic = null)
     {
         ProducerBatch batch;
         bool wake;
@@ -51,6 +52,7 @@ internal sealed class BatchQueues(ClientOptions options, ProducerOptions setting
                 _queues.Add(partition, queue = new PartitionQueue(partition, settings));
             }
 
+            queue.PlacedFor = topic ?? queue.PlacedFor;
             (batch, bool filled) = queue.Append(record, size, options.Clock.GetTimestamp());
             wake = batch.RecordCount == 1 || filled;
         }
@@ -61,6 +63,29 @@ internal sealed class BatchQueues(ClientOptions options, ProducerOptions setting
         }
 
         return batch;
+    }
+
+    /// <summary>Removes the batches of partitions that a recreated topic lacks, unless one is in flight.</summary>
+    /// <param name="unsettled">Receives the topics that still have such batches.</param>
+    public List<(TopicPartition Partition, ProducerBatch Batch)> TakeOrphans(
+        ClusterSnapshot cluster, HashSet<string> unsettled)
+    {
+        List<(TopicPartition, ProducerBatch)> taken = [];
+        lock (_lock)
+        {
+            foreach (PartitionQueue queue in _queues.Values.Where(queue => queue.IsOrphanIn(cluster)))
+            {
+                if (queue.InFlight is not null)
+                    unsettled.Add(queue.Partition.Topic);
+                while (queue.InFlight is null && queue.TakeExpired(long.MaxValue) is { } batch)
+                {
+                    queue.AbandonIdentity(batch);
+                    taken.Add((queue.Partition, batch));
+                }
+            }
+        }
+
+        return taken;
     }
 
     /// <summary>Waits for the batches that exist now, however many are added meanwhile.</summary>
@@ -379,7 +404,7 @@ internal sealed class BatchQueues(ClientOptions options, ProducerOptions setting
         Wake();
     }
 
-    private void Release(TopicPartition partition, long bytes)
+    public void Release(TopicPartition partition, long bytes)
     {
         budget.Release(bytes);
         BudgetOf(partition)?.Release(bytes);

@@ -21,7 +21,8 @@ internal sealed class BatchSender(
     ConnectionPool pool,
     MetadataCache metadata,
     BatchQueues queues,
-    TransactionProtocol? transactions)
+    TransactionProtocol? transactions,
+    Action relocate)
 {
     private const string Rejected = "the broker rejected the batch";
     private const int MaxRequestBytes = 4 << 20;
@@ -54,6 +55,8 @@ internal sealed class BatchSender(
                 }
 
                 ready.Clear();
+                if (plan.Leaderless > 0)
+                    relocate();
                 queues.LogFailures();
                 bool isStale = options.Clock.GetUtcNow() - snapshot.TakenAt > options.MetadataMaxAge;
                 long retry = Math.Min(

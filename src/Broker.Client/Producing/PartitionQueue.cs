@@ -24,6 +24,9 @@ internal sealed class PartitionQueue(TopicPartition partition, ProducerOptions o
 
     public TopicPartition Partition => partition;
 
+    /// <summary>The topic for which its latest record was placed.</summary>
+    public TopicId PlacedFor { get; set; }
+
     /// <summary>The oldest sent batch. It is the only one once <see cref="TryRetryPipelined"/> returns false.</summary>
     public ProducerBatch? InFlight => _window.Oldest;
 
@@ -163,6 +166,11 @@ internal sealed class PartitionQueue(TopicPartition partition, ProducerOptions o
     /// begins again under an identity that <paramref name="spent"/> is not.
     /// </summary>
     public bool NeedsIdentityOtherThan(ProducerIdentity spent) => _needsNewIdentity && spent == _identity;
+
+    /// <summary>Whether the topic was recreated without this partition.</summary>
+    public bool IsOrphanIn(ClusterSnapshot cluster) => !IsEmpty
+        && cluster.Topics.TryGetValue(partition.Topic, out TopicSnapshot? topic)
+        && topic.Id != PlacedFor && topic.Leaders.Length > 0 && topic.Leaders.Length <= partition.Partition;
 
     public bool IsNumberedFor(ClusterSnapshot cluster) => _identity.IsValidIn(cluster.ClusterId);
 

@@ -15,6 +15,7 @@ internal sealed class ProducerBatch(CompressionType compression, long createdAt)
     private readonly RecordBatchBuilder _builder = new(compression);
     private readonly List<(int Index, TaskCompletionSource<RecordPosition> Ack, bool IsPosted)> _waiting = [];
     private readonly List<CallRun> _runs = [];
+    private readonly List<(int First, int? Partition, bool ByGroup)> _placements = [];
     private readonly TaskCompletionSource<Exception?> _done = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     /// <summary>Completes with null once the batch is acknowledged, or with the reason it failed.</summary>
@@ -55,6 +56,11 @@ internal sealed class ProducerBatch(CompressionType compression, long createdAt)
     {
         _builder.Append(record.Timestamp, record.Key, record.Value, record.Headers);
         ReservedBytes += reserved;
+
+        // One entry per run of records, and none in the usual case.
+        (_, int? partition, bool byGroup) = _placements is [.., var last] ? last : default;
+        if ((record.Partition, record.PartitionsByGroup) != (partition, byGroup))
+            _placements.Add((RecordCount - 1, record.Partition, record.PartitionsByGroup));
         if (record.IsPosted)
         {
             FirstPosted ??= RecordCount - 1;
@@ -76,16 +82,36 @@ internal sealed class ProducerBatch(CompressionType compression, long createdAt)
     public (ProducerBatch First, ProducerBatch Second) Split(Func<int, bool> isFirst)
     {
         ProducerBatch first = new(compression, createdAt), second = new(compression, createdAt);
+        foreach ((int index, OutgoingRecord record) in Decode().Index())
+            (isFirst(index) ? first : second).Append(record, reserved: 0);
+
+        WasSplit = true;
+        (second.RecordCount > 0 ? second : first).ReservedBytes = ReservedBytes;
+        if (second.RecordCount == 0)
+            second.Complete(default, default);
+        _ = FollowAsync([first.Done, second.Done]);
+        return (first, second);
+    }
+
+    /// <summary>The records as they were appended. The batch is closed afterwards.</summary>
+    public List<OutgoingRecord> Decode()
+    {
+        if (Bytes.IsEmpty)
+            Seal(ProducerIdentity.None, -1, isTransactional: false);
         var acks = _waiting.ToDictionary(each => each.Index);
         var calls = RecordsOfCalls().ToDictionary(each => each.Index);
+        List<OutgoingRecord> records = new(RecordCount);
         using RecordBatchReader reader = new();
         reader.Open(Bytes);
-        while (reader.TryRead(out RecordView view))
+        for (int runs = 0; reader.TryRead(out RecordView view);)
         {
+            runs += runs < _placements.Count && _placements[runs].First == view.OffsetDelta ? 1 : 0;
             bool hasAck = acks.TryGetValue(view.OffsetDelta, out var waiting);
             bool hasCall = calls.TryGetValue(view.OffsetDelta, out var origin);
-            OutgoingRecord record = new()
+            records.Add(new()
             {
+                Partition = runs > 0 ? _placements[runs - 1].Partition : null,
+                PartitionsByGroup = runs > 0 && _placements[runs - 1].ByGroup,
                 Key = ProducerRecord.NullIfDefault(view.HasKey ? view.Key.ToArray() : null),
                 Value = ProducerRecord.NullIfDefault(view.HasValue ? view.Value.ToArray() : null),
                 Headers = FetchedRecord.HeadersOf(view),
@@ -94,23 +120,18 @@ internal sealed class ProducerBatch(CompressionType compression, long createdAt)
                 Call = origin.Call,
                 IndexInCall = origin.IndexInCall,
                 IsPosted = hasAck ? waiting.IsPosted : HasPostedRecords && !hasCall,
-            };
-            (isFirst(view.OffsetDelta) ? first : second).Append(record, reserved: 0);
+            });
         }
 
-        WasSplit = true;
-        (second.RecordCount > 0 ? second : first).ReservedBytes = ReservedBytes;
-        if (second.RecordCount == 0)
-            second.Complete(default, default);
+        return records;
+    }
+
+    /// <summary>Ends a batch whose records have moved to other batches, when those are done.</summary>
+    public async Task FollowAsync(IEnumerable<Task<Exception?>> successors)
+    {
         _builder.Dispose();
-        _ = FollowAsync();
-        return (first, second);
-
-        async Task FollowAsync()
-        {
-            Exception?[] errors = await Task.WhenAll(first.Done, second.Done).ConfigureAwait(false);
-            _done.SetResult(errors[0] ?? errors[1]);
-        }
+        Exception?[] errors = await Task.WhenAll(successors).ConfigureAwait(false);
+        _done.SetResult(Array.Find(errors, error => error is not null));
     }
 
     public void Seal(ProducerIdentity identity, int baseSequence, bool isTransactional)

@@ -28,6 +28,8 @@ internal sealed class RecordAdmission(
     private int _transactionChanges;
     private bool _isClosed;
 
+    private Relocation Relocation => field ??= new(queues, _partitioner);
+
     public long TimestampOf(DateTimeOffset? time) => (time ?? options.Clock.GetUtcNow()).ToUnixTimeMilliseconds();
 
     /// <summary>Admits a record that has an <see cref="OutgoingRecord.Ack"/>, which receives every failure.</summary>
@@ -49,6 +51,13 @@ internal sealed class RecordAdmission(
         await admitted.Observed().WaitAsync(token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         token.ThrowIfCancellationRequested();
         await queues.FlushAsync(token).ConfigureAwait(false);
+    }
+
+    /// <summary>See <see cref="Producing.Relocation"/>.</summary>
+    public void Relocate()
+    {
+        lock (_lock)
+            Relocation.Run(metadata.Current);
     }
 
     /// <summary>A transactional producer admits records only while a transaction is open.</summary>
@@ -115,6 +124,8 @@ internal sealed class RecordAdmission(
         int transaction = Volatile.Read(ref _transactionChanges);
         try
         {
+            if (settings.KeepOutboxId == false && record.Headers is { Count: > 0 } headers && headers.Any(IsOutboxId))
+                record = record with { Headers = [.. headers.Where(header => !IsOutboxId(header))] };
             if (ClientTelemetry.Source.HasListeners())
                 record = ClientTelemetry.TraceSend(record, options.ClientId);
             lock (_lock)
@@ -158,10 +169,12 @@ internal sealed class RecordAdmission(
     private static int SizeOf(in OutgoingRecord record) =>
         RecordBatchBuilder.MaxSizeOf(record.Key?.Length ?? 0, record.Value?.Length ?? 0, record.Headers);
 
-    /// <summary>Null if the cached metadata is not enough to place the record.</summary>
+    private static bool IsOutboxId(KeyValuePair<string, byte[]?> header) => header.Key == "outbox-id";
+
+    /// <summary>Null if the cached metadata is not enough to place the record. Call it under the lock.</summary>
     private TopicSnapshot? KnownTopic(in OutgoingRecord record) =>
-        metadata.Current.Topics.TryGetValue(record.Topic, out TopicSnapshot? topic)
-        && Math.Max(0, record.Partition ?? 0) < topic.Leaders.Length
+        metadata.Current is var cluster && cluster.Topics.TryGetValue(record.Topic, out TopicSnapshot? topic)
+        && Math.Max(0, record.Partition ?? 0) < topic.Leaders.Length && Relocation.IsSettled(record.Topic, cluster)
             ? topic
             : null;
 
@@ -183,7 +196,7 @@ internal sealed class RecordAdmission(
             if (own is null || (!_waiting.ContainsKey(place) && own.TryReserve(reserved)))
             {
                 charged = own;
-                batch = queues.Append(place, record, reserved);
+                batch = queues.Append(place, record, reserved, topic.Id);
             }
 
             _partitioner.Appended(batch);
@@ -361,8 +374,11 @@ internal sealed class RecordAdmission(
 
     private async ValueTask<TopicSnapshot> FindTopicAsync(Waiting waiting)
     {
-        if (KnownTopic(waiting.Record) is { } cached)
-            return cached;
+        lock (_lock)
+        {
+            if (KnownTopic(waiting.Record) is { } cached)
+                return cached;
+        }
 
         string topic = waiting.Record.Topic;
         Backoff backoff = new(options);
@@ -375,8 +391,14 @@ internal sealed class RecordAdmission(
             {
                 ClusterSnapshot snapshot = await metadata.RefreshForWriterAsync(topic, waiting.Token)
                     .ConfigureAwait(false);
-                if (snapshot.Topics.TryGetValue(topic, out TopicSnapshot? known) && known.Leaders.Length > 0)
-                    return known;
+                lock (_lock)
+                {
+                    if (snapshot.Topics.TryGetValue(topic, out TopicSnapshot? known) && known.Leaders.Length > 0
+                        && Relocation.IsSettled(topic, metadata.Current))
+                    {
+                        return known;
+                    }
+                }
             }
             catch (UnreachableException e) when (!settings.FailFastIfUnreachable)
             {
@@ -385,7 +407,13 @@ internal sealed class RecordAdmission(
 
             TimeSpan waited = options.Clock.GetElapsedTime(waiting.Since);
             if (waited >= options.OperationTimeout || waited >= settings.DeliveryTimeout)
-                throw new RequestException(code, $"topic '{topic}' can't be written", cause, unreachable);
+            {
+                throw new RequestException(code, $"topic '{topic}' can't be written", cause, unreachable)
+                {
+                    MayHaveBeenWritten = false,
+                };
+            }
+
             if (attempt == 8)
                 _log.WaitingForTopic(topic, cause);
             await Task.Delay(backoff.Next(), options.Clock, waiting.Token).ConfigureAwait(false);

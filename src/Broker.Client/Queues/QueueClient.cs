@@ -38,7 +38,7 @@ public sealed class QueueClient : IQueueClient
     {
         ArgumentNullException.ThrowIfNull(name);
         settings ??= new();
-        return RunAsync(settings with { Configs = settings.ToPolicies().ToConfigs(settings.Configs) });
+        return RunAsync(settings with { Configs = settings.AllConfigs() });
 
         async Task<bool> RunAsync(QueueSettings given)
         {

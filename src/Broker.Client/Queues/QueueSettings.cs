@@ -1,3 +1,4 @@
+using System.Globalization;
 using Broker.Protocol.Admin;
 
 namespace Broker.Client.Queues;
@@ -40,6 +41,23 @@ public sealed record QueueSettings
     /// <summary>Later jobs pass an ungrouped one that backs off, even with a single AMQP receiver.</summary>
     public bool RetryOvertaking { get; init; }
 
+    /// <summary>Which jobs are processed in order. Null uses the cluster's default.</summary>
+    public QueueOrdering? Ordering { get; init; }
+
+    /// <summary>The deliveries after which a job becomes a dead letter. Null uses the cluster's default.</summary>
+    public int? DeliveryLimit { get; init; }
+
+    /// <summary>The delay before the first redelivery, which doubles with each one. Null uses the default.</summary>
+    public TimeSpan? RetryBackoff { get; init; }
+
+    /// <summary>The backoff stops doubling here. Null uses the default of 5 min.</summary>
+    public TimeSpan? RetryBackoffMax { get; init; }
+
+    /// <summary>
+    /// A job is dropped if an earlier one within this time has its message id. Up to 7 days; null for never.
+    /// </summary>
+    public TimeSpan? DeduplicationWindow { get; init; }
+
     /// <summary>Group configs (<c>share.*</c> and <c>errors.*</c>) and topic configs that replace defaults.</summary>
     public IReadOnlyDictionary<string, string?> Configs { get; init; } = new Dictionary<string, string?>();
 
@@ -48,6 +66,26 @@ public sealed record QueueSettings
     /// deleted when they are finished.
     /// </summary>
     public bool ConvertTopic { get; init; }
+
+    /// <summary><see cref="Configs"/>, with those that the typed members stand for. Null is a default.</summary>
+    /// <exception cref="ArgumentException">A config is set in both ways.</exception>
+    internal IReadOnlyDictionary<string, string?> AllConfigs()
+    {
+        OptionChecks.Defined(Ordering.GetValueOrDefault(), nameof(Ordering));
+        Dictionary<string, string?> all = new(ToPolicies().ToConfigs(Configs));
+        Add("share.ordering", Ordering?.ToString().ToLowerInvariant());
+        Add("share.delivery.count.limit", DeliveryLimit);
+        Add("share.retry.backoff.ms", Milliseconds(RetryBackoff));
+        Add("share.retry.backoff.max.ms", Milliseconds(RetryBackoffMax));
+        Add("share.deduplication.window.ms", Milliseconds(DeduplicationWindow));
+        return all;
+
+        void Add(string name, object? value)
+        {
+            if (value is not null && !all.TryAdd(name, Convert.ToString(value, CultureInfo.InvariantCulture)))
+                throw new ArgumentException($"'{name}' is set both as a config and by its option; use only one.");
+        }
+    }
 
     internal QueuePolicies ToPolicies() => new()
     {

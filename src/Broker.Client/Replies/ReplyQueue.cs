@@ -98,7 +98,8 @@ internal sealed class ReplyQueue<TReply>(BrokerClient client, ISerde<TReply> ser
         if (_consumer is null || queue.Changed)
         {
             await StopReadingAsync().ConfigureAwait(false);
-            _consumer = client.CreateQueueConsumer<byte[], TReply>(new() { GroupId = queue.Name }, values: serde);
+            QueueConsumerOptions options = new() { GroupId = queue.Name, IsolateLastDelivery = false };
+            _consumer = client.CreateQueueConsumer<byte[], TReply>(options, values: serde);
             _consumer.Subscribe(queue.Name);
             _reading = ReadAsync(_consumer);
         }

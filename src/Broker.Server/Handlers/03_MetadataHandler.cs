@@ -7,6 +7,7 @@ using Broker.Server.Handlers.Dispatch;
 using Broker.Server.Network;
 using Broker.Server.Security;
 using Broker.Server.Services;
+using Broker.Server.Timing;
 
 namespace Broker.Server.Handlers;
 
@@ -60,6 +61,7 @@ internal sealed class MetadataHandler(
         {
             (response.Lineage, response.Origin) = ($"{image.Lineage}", $"{image.Origin}");
             (response.Generation, response.Site) = (image.Generation, Site);
+            response.ClusterTimeMs = ((time as ClusterClock)?.Unskipped ?? time.GetUtcNow()).ToUnixTimeMilliseconds();
         }
 
         if (request.IncludeClusterAuthorizedOperations)

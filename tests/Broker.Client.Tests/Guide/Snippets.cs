@@ -11,7 +11,8 @@ internal static partial class Snippets
     public static async Task StartAsync()
     {
         // <snippet>
-        await using var client = await BrokerClient.ConnectAsync(ClientOptions.For("localhost:9092"));
+        var options = ClientOptions.For("localhost:9092") with { Defaults = "1.4" };
+        await using var client = await BrokerClient.ConnectAsync(options);
 
         await using var producer = client.CreateProducer<string, string>();
         await producer.SendAsync("greetings", "en", "Hello");
@@ -57,8 +58,7 @@ internal static partial class Snippets
     public static async Task LoopAsync(BrokerClient client, CancellationToken token)
     {
         // <snippet>
-        await using var consumer = client.CreateConsumer<string, string>(
-            new() { GroupId = "printers", RedeliverInterrupted = true });
+        await using var consumer = client.CreateConsumer<string, string>(new() { GroupId = "printers" });
         consumer.Subscribe("greetings");
         await foreach (var record in consumer.ReadAsync(token))
             Console.WriteLine(record.Value);

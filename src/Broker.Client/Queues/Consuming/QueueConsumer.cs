@@ -4,12 +4,13 @@ using Broker.Client.Consuming;
 using Broker.Client.Metadata;
 using Broker.Client.Serialization;
 using Broker.Client.Telemetry;
+using Broker.Client.TestTime;
 using Broker.Model;
 
 namespace Broker.Client.Queues.Consuming;
 
 /// <summary>Returns fetched records to the application, and owns the member and the fetcher.</summary>
-internal sealed class QueueConsumer<TKey, TValue> : IQueueConsumer<TKey, TValue>
+internal sealed class QueueConsumer<TKey, TValue> : IQueueConsumer<TKey, TValue>, IQueueReader
 {
     private static readonly TimeSpan CloseTimeout = TimeSpan.FromSeconds(10);
 
@@ -49,6 +50,25 @@ internal sealed class QueueConsumer<TKey, TValue> : IQueueConsumer<TKey, TValue>
     /// <summary>Why a record waits for an asynchronous serde, if one does.</summary>
     public string? SerdeOutage => _async?.Outage;
 
+    string IQueueReader.Group => _state.GroupId;
+
+    string IQueueReader.Member => _state.MemberId;
+
+    IReadOnlyList<string> IQueueReader.Topics => _state.Topics;
+
+    IReadOnlyList<(object Lock, TimeSpan Limit)> IQueueReader.RenewedLocks()
+    {
+        lock (_state.Lock)
+        {
+            return
+            [
+                .. from held in _fetcher.Partitions.SelectMany(each => each.Held)
+                   where held is { IsRead: true, IsAcknowledged: false, IsRenewalRefused: false }
+                   select ((object)held, held.IsPaused ? TimeSpan.MaxValue : _state.Settings.AutoRenewFor),
+            ];
+        }
+    }
+
     public void Subscribe(params IEnumerable<string> topics)
     {
         string[] names = [.. topics.Distinct()];
@@ -59,6 +79,7 @@ internal sealed class QueueConsumer<TKey, TValue> : IQueueConsumer<TKey, TValue>
         {
             ObjectDisposedException.ThrowIf(_state.IsClosed, this);
             (_state.Topics, _state.NeedsMetadata, _state.Error) = (names, true, null);
+            _state.Options.Workers?.Add(this);
             _fetching ??= Task.Run(() => _fetcher.RunAsync(_stop.Token));
             _heartbeats ??= Task.Run(() => _member.RunAsync(_stop.Token));
         }
@@ -125,6 +146,7 @@ internal sealed class QueueConsumer<TKey, TValue> : IQueueConsumer<TKey, TValue>
         lock (_state.Lock)
         {
             _state.IsClosed = true;
+            _state.Options.Workers?.Remove(this);
             _state.NotifyReaders();
             foreach (RecordLock held in _fetcher.Partitions.SelectMany(each => each.Held))
             {
