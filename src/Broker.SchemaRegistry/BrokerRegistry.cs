@@ -14,6 +14,7 @@ using Broker.Server.Partitions;
 using Broker.Server.Routing.Schemas;
 using Broker.Server.Security;
 using Broker.Storage;
+using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging;
 
 namespace Broker.SchemaRegistry;
@@ -33,7 +34,9 @@ internal sealed class BrokerRegistry : IBrokerExtension, ISchemaRegistry, ISchem
     private Worker? _worker;
 
     /// <param name="socket">Bound; null without the REST API.</param>
-    public BrokerRegistry(BrokerOptions options, HttpSecurity security, ILoggerFactory loggers, Socket? socket)
+    public BrokerRegistry(
+        BrokerOptions options, HttpSecurity security, ILoggerFactory loggers, Socket? socket,
+        Func<RequestDelegate, RequestDelegate> wrap)
     {
         (_options, _time, _logger) = (options, security.Time, loggers.CreateLogger("Broker.SchemaRegistry"));
         if (socket is null)
@@ -41,7 +44,7 @@ internal sealed class BrokerRegistry : IBrokerExtension, ISchemaRegistry, ISchem
 
         Url = SchemaRegistrySettings.UrlOf(options, ((IPEndPoint)socket.LocalEndPoint!).Port);
         _pipeline = new RestPipeline(options, security, Url, () => _service, _logger);
-        _listener = new RestListener(socket, options, security, _pipeline.RunAsync, loggers, _logger);
+        _listener = new RestListener(socket, options, security, wrap(_pipeline.RunAsync), loggers, _logger);
     }
 
     public Uri? Url { get; }

@@ -4,6 +4,7 @@ using Broker.Replication;
 using Broker.Server;
 using Broker.Server.Extensions;
 using Broker.Server.Network;
+using Microsoft.AspNetCore.Http;
 
 namespace Broker.SchemaRegistry;
 
@@ -20,11 +21,17 @@ public static class SchemaRegistryEnvironment
     /// <summary>The same, with the caller's own way to open the socket.</summary>
     /// <param name="listen">Receives the configured address. The broker owns the listening socket it returns.</param>
     public static BrokerEnvironment WithSchemaRegistry(
-        this BrokerEnvironment environment, Func<HostAndPort, Socket> listen) => environment.WithExtension(
+        this BrokerEnvironment environment, Func<HostAndPort, Socket> listen) =>
+        environment.WithSchemaRegistry(listen, handler => handler);
+
+    /// <param name="wrap">Lets a test delay requests.</param>
+    internal static BrokerEnvironment WithSchemaRegistry(
+        this BrokerEnvironment environment, Func<HostAndPort, Socket> listen,
+        Func<RequestDelegate, RequestDelegate> wrap) => environment.WithExtension(
             ExtensionId.SchemaRegistry,
             context => new BrokerRegistry(
                 context.Options, context.Security, context.Loggers,
-                context.Options.SchemaRegistry.Bind is { } bind ? listen(bind) : null));
+                context.Options.SchemaRegistry.Bind is { } bind ? listen(bind) : null, wrap));
 
     /// <summary>Opens a listening socket as the registry does by default.</summary>
     /// <exception cref="ListenerException">The address is in use or not local.</exception>

@@ -6,6 +6,7 @@ using Broker.Server.Configuration;
 using Broker.Server.Extensions;
 using Broker.Server.Network;
 using Broker.Server.Queues.Selectors;
+using Broker.Server.Timing;
 using Broker.Storage;
 using Microsoft.Extensions.Logging;
 
@@ -73,6 +74,9 @@ public sealed partial record BrokerEnvironment
 
     /// <summary>Whether the broker keeps crash reports in its data directory, and reports them in health.</summary>
     public bool KeepsCrashReports { get; init; }
+
+    /// <summary>Null applies <see cref="SkippedTime"/> to all timed locks.</summary>
+    internal SkippedLockTime? SkippedLockTime { get; init; }
 
     /// <summary>The CPU time that the process has used, divided by its cores. Zero if that is unknown.</summary>
     internal Func<TimeSpan> CpuTimePerCore { get; init; } = () => TimeSpan.Zero;

@@ -89,6 +89,7 @@ public sealed class BrokerNode
         _clock = new ClusterClock(environment.Time, environment.SkippedTime)
         {
             Ticks = new TickClock(environment.Scheduler.WithNetworkTimers(environment.Time)),
+            Locks = environment.SkippedLockTime,
         };
         _environment = environment with { PeerNetwork = Security.PeerNetwork, Loggers = _loggers, Time = _clock };
         Disk = new DiskMonitor(
@@ -130,6 +131,9 @@ public sealed class BrokerNode
 
     /// <summary>For tests. Extensions use <see cref="Host"/>.</summary>
     internal NodeServices? Services { get; private set; }
+
+    /// <summary>For tests. Set before the broker is ready.</summary>
+    internal SkippedTimeouts? Timeouts { get; private set; }
 
     /// <summary>For tests.</summary>
     internal NodeReplicas? Replicas => _replicas;
@@ -197,9 +201,11 @@ public sealed class BrokerNode
     /// without waiting for their timers. Call it after <see cref="BrokerEnvironment.SkippedTime"/> has grown.
     /// </summary>
     /// <returns>Null if everything has taken effect. Otherwise the obstacle, and the call can be repeated.</returns>
-    public Task<string?> RunDueWorkAsync(CancellationToken cancellation) => _isReady
-        ? new DueWork(_replicas!, Cluster!).RunAsync(cancellation)
-        : Task.FromResult<string?>("it is starting or stopping");
+    public Task<string?> RunDueWorkAsync(CancellationToken cancellation) =>
+        DueWork?.RunAsync(cancellation) ?? Task.FromResult<string?>("it is starting or stopping");
+
+    /// <summary>Null unless the broker is ready.</summary>
+    internal DueWork? DueWork => _isReady && _replicas is { } replicas ? new(replicas, Cluster!) : null;
 
     /// <summary>The number of partitions led by this broker that have a learner catching up.</summary>
     public int Filling => _replicas?.Filling ?? 0;
@@ -554,7 +560,7 @@ public sealed class BrokerNode
             NodeFlow.Prepare(services, parts, control, replicas.Queues, router, consumers, topology);
         AdminTable.AddMessages(services, router, resources.Queues, parts.Peers.Mesh, replicas.Queues, flow);
         AdminTable.Open(services, topology, flow, consumers);
-        Services = services;
+        (Services, Timeouts) = (services, new(services, replicas, consumers.Stalls));
         Host = new NodeHosts(parts, control, replicas, work)
             .ForClients(services, router, consumers, tunnels, Reports, topology, flow, resources);
         parts.Extensions.Start(Host);

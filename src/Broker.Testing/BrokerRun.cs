@@ -9,6 +9,7 @@ using Broker.Server.Configuration.Live;
 using Broker.Server.Network;
 using Broker.Testing.Faults;
 using Broker.Tiering;
+using Microsoft.AspNetCore.Http;
 
 namespace Broker.Testing;
 
@@ -42,6 +43,7 @@ internal sealed class BrokerRun
             BootId = real.BootId + (real.BootId != "" && File.Exists(_bootFile) ? File.ReadAllText(_bootFile) : ""),
             PeerNetwork = _links.Attach(_peer, new PausablePeerNetwork(real.PeerNetwork, faults, killed)),
             SkippedTime = () => cluster.TestClock.Skipped,
+            SkippedLockTime = cluster.Time.Locks,
             Listen = Listen,
             WrapDispatcher = inner => new FaultyDispatcher(
                 inner, faults, cluster.LostResponses, cluster.TestClock, () => Node!.Cluster!.Image),
@@ -49,11 +51,20 @@ internal sealed class BrokerRun
         };
         environment = environment.WithFaultyTiering(
             cluster.RemoteStorage.Faults, TimeProvider.System, _resources.Enqueue);
-        environment = environment.WithSchemaRegistry().WithAmqp();
+        environment = environment.WithSchemaRegistry(SchemaRegistryEnvironment.Listen, WithFaults).WithAmqp();
         Node = new BrokerNode(
             options, cluster.Options.ConfigureEnvironment?.Invoke(options.Id.Value, environment) ?? environment);
         var http = new BrokerHttp(Node, options, Listen, loggers);
         Exited = Task.Run(() => RunAsync(http));
+
+        RequestDelegate WithFaults(RequestDelegate handler) => async context =>
+        {
+            CancellationToken aborted = context.RequestAborted;
+            await faults.DelayAsync(FaultKinds.ClientLatency, aborted).ConfigureAwait(false);
+            await faults.WaitWhileAsync(FaultKinds.Pause | FaultKinds.ClientPartition, aborted).ConfigureAwait(false);
+            if (!aborted.IsCancellationRequested)
+                await handler(context).ConfigureAwait(false);
+        };
 
         IClientListener Listen(ListenerOptions listener)
         {

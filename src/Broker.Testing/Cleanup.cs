@@ -9,12 +9,16 @@ namespace Broker.Testing;
 /// <summary>Deletes what tests have created in one scope, or with null in the whole cluster.</summary>
 internal sealed class Cleanup(TestCluster cluster, BrokerClient client, TestScope? scope)
 {
+    /// <summary>Stock clients send a heartbeat at least every 5 s.</summary>
+    private const int MaxHeartbeatPauseMs = 6000;
+
     private readonly List<string> _errors = [];
 
     /// <summary>Deletes all that it can, and returns the errors of the rest, or null.</summary>
     public async Task<string?> RunAsync(CancellationToken token)
     {
         _errors.Clear();
+        await RemoveProtectionsAsync(token).ConfigureAwait(false);
         if (cluster.NewestImage is { Level: >= FeatureLevel.Exchanges })
             await DeleteDefinitionsAsync(token).ConfigureAwait(false);
 
@@ -22,7 +26,7 @@ internal sealed class Cleanup(TestCluster cluster, BrokerClient client, TestScop
         GroupSurvey groups = await client.Groups.ListAsync(token).ConfigureAwait(false);
         await ForAllAsync(groups.Groups.Where(group => Covers(group.Id)), group => group.ProtocolType == "share"
             ? client.Queues.DeleteAsync(group.Id, force: true, token)
-            : client.Groups.DeleteAsync(group.Id, token)).ConfigureAwait(false);
+            : DeleteGroupAsync(group.Id, token)).ConfigureAwait(false);
         IReadOnlyList<TopicDescription> topics = await client.Admin.ListTopicsAsync(token).ConfigureAwait(false);
         await ForAllAsync(
             topics.Where(topic => !topic.IsInternal && Covers(topic.Name)),
@@ -35,6 +39,31 @@ internal sealed class Cleanup(TestCluster cluster, BrokerClient client, TestScop
     }
 
     private bool Covers(string name) => scope is null || name.StartsWith(scope.Prefix, StringComparison.Ordinal);
+
+    private async Task RemoveProtectionsAsync(CancellationToken token)
+    {
+        if (cluster.NewestImage is not { Level: >= FeatureLevel.Protections })
+            return;
+        await ForAllAsync(
+            (await client.Protections.ListAsync(token).ConfigureAwait(false))
+                .Where(each => each.Topics > 0 && Covers(each.Protection.Name)),
+            each => client.Protections.RemoveAsync(each.Protection, token)).ConfigureAwait(false);
+    }
+
+    // A consumer that was disposed without leaving stays in its group until its session times out.
+    private async Task DeleteGroupAsync(string group, CancellationToken token)
+    {
+        GroupDescription described = await client.Groups.DescribeAsync(group, token).ConfigureAwait(false);
+        foreach (MemberDescription member in described.Members)
+        {
+            var open =
+                await client.ClientConnections.ListAsync(new(ClientId: member.ClientId), token).ConfigureAwait(false);
+            if (open.Next is null && open.Items.All(each => each.IdleMs > MaxHeartbeatPauseMs))
+                await client.Groups.RemoveMemberAsync(group, member, token).ConfigureAwait(false);
+        }
+
+        await client.Groups.DeleteAsync(group, token).ConfigureAwait(false);
+    }
 
     private async Task DeleteDefinitionsAsync(CancellationToken token)
     {

@@ -27,6 +27,8 @@ internal static class ClusterConfigs
             Dictionary<string, string> settings = Defaults(options.Brokers);
             if (options.UsesBuiltInReplication)
                 settings.Remove("default.replication.factor");
+            if (options.HasSafeDefaults)
+                settings["auto.create.topics.enable"] = "false";
             settings["broker.id"] = $"{id}";
             settings["data.dir"] = Path.Combine(root, $"broker-{id}");
             settings["listeners.client.bind"] = Address(id - 1);

@@ -18,7 +18,8 @@ public sealed partial class TestCluster
 
     /// <summary>
     /// Heals the cluster, and deletes all topics, queues, groups, exchanges, policies and virtual hosts, so that the
-    /// next test can use the same names. Users, ACLs, quotas, schemas, broker configs and the advanced time stay.
+    /// next test can use the same names. It first removes their protections, and group members whose client is gone.
+    /// Users, ACLs, quotas, schemas, broker configs and the advanced time stay.
     /// </summary>
     /// <exception cref="TimeoutException">Something is still in use, such as a group with members.</exception>
     public async Task ResetAsync(CancellationToken token = default)

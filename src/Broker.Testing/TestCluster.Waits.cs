@@ -7,17 +7,26 @@ namespace Broker.Testing;
 public sealed partial class TestCluster
 {
     /// <summary>
-    /// Moves the cluster's time and <see cref="Clock"/> ahead. Returns when the delays, backoffs, times to live, lock
-    /// timeouts and retention that became due have taken effect. Sessions, elections and requests are not affected.
-    /// A delay that starts as a result, such as the next backoff, counts from the new time.
+    /// Moves the cluster's time and <see cref="Clock"/> ahead. It first waits for the work that running consumers have,
+    /// and stops at each delayed job until they have processed it. Returns when the delays, backoffs, times to live,
+    /// lock timeouts and retention that became due have taken effect. Sessions, elections and requests are not
+    /// affected. With <see cref="TestClusterOptions.Defaults"/> 1.4, it also stops at retries, timers and timeouts,
+    /// including those that start on the way. Otherwise such a delay counts from the last stop.
     /// </summary>
     /// <exception cref="ArgumentOutOfRangeException">The time is negative, or the total exceeds 100 years.</exception>
     /// <exception cref="TimeoutException">The time has advanced, but something could not take effect.</exception>
     public Task AdvanceAsync(TimeSpan time, CancellationToken token = default)
     {
         ObjectDisposedException.ThrowIf(_disposed, this);
-        TestClock.Skip(time);
-        return UntilAsync("the advanced time to take effect", new DueWorkCheck(this).FindObstacleAsync, token);
+        TestClock.Check(time);
+        return RunAsync();
+
+        async Task RunAsync()
+        {
+            await Time.AdvanceAsync(time, token).ConfigureAwait(false);
+            await UntilAsync("the advanced time to take effect", new DueWorkCheck(this).FindObstacleAsync, token)
+                .ConfigureAwait(false);
+        }
     }
 
     /// <summary>Waits until a consumer group has committed all records of a topic.</summary>

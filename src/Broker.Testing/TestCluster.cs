@@ -20,12 +20,14 @@ public sealed partial class TestCluster : IAsyncDisposable
     private readonly PortReservation _ports = new();
     private readonly List<TestBroker> _brokers = [];
     private readonly DirectoryInfo _root;
+    private readonly GcLatencyGuard _latencyMode = new();
     private IDisposable? _metricsExport;
     private bool _disposed;
 
     private TestCluster(TestClusterOptions options, bool isSecure)
     {
         Options = options;
+        Time = new(this);
         _root = options.DataDirectory is { } path
             ? Directory.CreateDirectory(path)
             : Directory.CreateTempSubdirectory("broker-cluster-");
@@ -49,8 +51,14 @@ public sealed partial class TestCluster : IAsyncDisposable
     public TestSecurity? Security { get; }
 
     /// <summary>SDK options that connect to this cluster, as its super user if it is secure.</summary>
-    public ClientOptions ClientOptions =>
-        ClientOptions.For(BootstrapServers) with { Tls = Security?.Tls, Sasl = Security?.Admin };
+    public ClientOptions ClientOptions => ClientOptions.For(BootstrapServers) with
+    {
+        Tls = Security?.Tls,
+        Sasl = Security?.Admin,
+        Defaults = Options.Defaults,
+        HandlerClock = Options.HasSafeDefaults ? TestClock : null,
+        Workers = Time.Workers,
+    };
 
     /// <summary>
     /// The cluster's time, for <see cref="ClientOptions.HandlerClock"/> and the application's own timers. It runs like
@@ -64,6 +72,8 @@ public sealed partial class TestCluster : IAsyncDisposable
     internal string Root => _root.FullName;
 
     internal TestClock TestClock { get; } = new();
+
+    internal TimeSkipper Time { get; }
 
     internal PeerLinks Links { get; } = new();
 
@@ -252,6 +262,7 @@ public sealed partial class TestCluster : IAsyncDisposable
         bool keepsData = Options.DataDirectory is not null;
         await Task.WhenAll(_brokers.Select(broker => broker.CloseAsync(keepsData))).ConfigureAwait(false);
         _ports.Dispose();
+        _latencyMode.Dispose();
         _metricsExport?.Dispose();
         if (!keepsData)
             _root.Delete(recursive: true);

@@ -1,3 +1,4 @@
+using Broker.Client;
 using Broker.Server;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -11,6 +12,13 @@ public sealed record TestClusterOptions
 
     /// <summary>The number of brokers, 1 to 5. Their ids start at 1, and all are metadata voters. Default 3.</summary>
     public int Brokers { get; init; } = 3;
+
+    /// <summary>
+    /// Set <c>"1.4"</c> in new tests. The cluster then creates no topic on first use, and its
+    /// <see cref="TestCluster.ClientOptions"/> have these <c>Defaults</c> and the cluster's clock as
+    /// <c>HandlerClock</c>. <see cref="TestCluster.AdvanceAsync"/> also follows retries, timers and timeouts.
+    /// </summary>
+    public string? Defaults { get; init; }
 
     /// <summary>
     /// Broker settings by their configuration keys. They override the test defaults: up to three replicas, topics
@@ -66,8 +74,13 @@ public sealed record TestClusterOptions
 
     internal int MaxBrokers { get; init; } = 5;
 
+    internal bool HasSafeDefaults => Client.HasSafeDefaults;
+
+    private ClientOptions Client => new() { BootstrapServers = [new("localhost", 9092)], Defaults = Defaults };
+
     internal void Validate()
     {
+        Client.Validated();
         if (Brokers < 1 || Brokers > MaxBrokers)
             throw new ArgumentOutOfRangeException(nameof(Brokers), Brokers, $"Use 1 to {MaxBrokers} brokers.");
 

@@ -9,20 +9,47 @@ namespace Broker.Server.Node;
 /// <summary>Runs the timed work of queues and retention at once, after a test has skipped time.</summary>
 internal sealed class DueWork(NodeReplicas replicas, IClusterView cluster)
 {
+    private IEnumerable<SharePartition> Shares =>
+        replicas.Queues.Replicas.Led().Concat(replicas.Queues.Transient.All().Select(queue => queue.Share));
+
     /// <inheritdoc cref="BrokerNode.RunDueWorkAsync"/>
-    public async Task<string?> RunAsync(CancellationToken cancellation)
+    public async Task<string?> RunAsync(CancellationToken cancellation) =>
+        await RunQueuesAsync(cancellation)
+        ?? (await replicas.Retention.CheckNowAsync(cluster.IsAlive, cancellation) is { } waiting
+            ? $"retention waits for a replica of {cluster.Image.FindTopic(waiting.Topic)?.Name}-{waiting.Index}"
+            : null);
+
+    /// <param name="readers">The share groups and topics to which a consumer is known to have subscribed.</param>
+    public IEnumerable<QueueOutlook> Inspect(IReadOnlySet<(string Group, string Topic)> readers)
+    {
+        SharePartition[] shares = [.. Shares];
+        foreach (SharePartition share in shares)
+        {
+            bool holdsDelays = cluster.Image.Topology.FindQueue(share.Store.Id.Topic) is { HoldsDelays: true };
+            yield return QueueOutlook.Of(
+                share, replicas.Queues.Resources, readers.Contains((share.Group, share.Topic)), holdsDelays);
+        }
+
+        // A group's first fetch creates its state.
+        foreach ((string group, string name) in readers)
+        {
+            TopicImage? topic = cluster.Image.FindTopic(name);
+            int led = Enumerable.Range(0, topic?.Partitions.Count ?? 0)
+                .Count(index => cluster.LeaderOf(topic!, index).Leader == cluster.Self);
+            if (shares.Count(share => (share.Group, share.Topic) == (group, name) && share.Start is not null) < led)
+                yield return QueueOutlook.Idle with { Work = $"'{group}' has not fetched from '{name}' yet" };
+        }
+    }
+
+    /// <summary>Like <see cref="RunAsync(CancellationToken)"/>, without retention.</summary>
+    public async Task<string?> RunQueuesAsync(CancellationToken cancellation)
     {
         if (FindUnready() is { } unready)
             return $"it does not serve {unready} yet";
 
         await replicas.Discards.Gate.WaitAsync(null, cancellation);
-        NodeQueues queues = replicas.Queues;
-        await queues.Cleaner.ExpireNowAsync();
-        Task<string?>[] runs =
-        [
-            .. queues.Replicas.Led().Concat(queues.Transient.All().Select(queue => queue.Share))
-                .Select(share => RunAsync(share, cancellation)),
-        ];
+        await replicas.Queues.Cleaner.ExpireNowAsync();
+        Task<string?>[] runs = [.. Shares.Select(share => RunAsync(share, cancellation))];
         await Waiting.AllAsync(runs);
         foreach (Task<string?> run in runs)
         {
@@ -30,9 +57,7 @@ internal sealed class DueWork(NodeReplicas replicas, IClusterView cluster)
                 return obstacle;
         }
 
-        return await replicas.Retention.CheckNowAsync(cluster.IsAlive, cancellation) is { } waiting
-            ? $"retention waits for a replica of {cluster.Image.FindTopic(waiting.Topic)?.Name}-{waiting.Index}"
-            : null;
+        return null;
     }
 
     private static async Task<string?> RunAsync(SharePartition share, CancellationToken cancellation)

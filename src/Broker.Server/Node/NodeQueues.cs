@@ -73,6 +73,8 @@ internal sealed class NodeQueues
 
     public ShareReplicas Replicas { get; } = new();
 
+    public QueueResources Resources => _resources;
+
     public TransientQueues Transient { get; }
 
     public QueueCleaner Cleaner { get; }

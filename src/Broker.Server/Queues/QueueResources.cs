@@ -58,5 +58,9 @@ internal sealed record QueueResources
     public long Now => Deadlines.Time.ExpiryNow();
 
     /// <summary>See <see cref="BrokerEnvironment.SkippedTime"/>.</summary>
-    public TimeSpan Skipped => (Deadlines.Time as ClusterClock)?.Skipped ?? TimeSpan.Zero;
+    public TimeSpan Skipped =>
+        Deadlines.Time is ClusterClock clock ? clock.Locks?.Total ?? clock.Skipped : TimeSpan.Zero;
+
+    /// <summary>See <see cref="SkippedLockTime.Renewing"/>.</summary>
+    public IReadOnlySet<string>? Renewing => (Deadlines.Time as ClusterClock)?.Locks?.Renewing;
 }

@@ -599,6 +599,13 @@ internal sealed class SharePartition : Deadline
     public void SetConsumed(bool isConsumed) =>
         ConsumedSince = isConsumed ? Math.Min(ConsumedSince, _resources.Now) : long.MaxValue;
 
+    /// <summary>Counts a test's skipped time as time without a use.</summary>
+    public void AddIdleTime(long ms)
+    {
+        lock (_gate)
+            _lastUse -= ms;
+    }
+
     public void RefreshSoon(int withinMs = 0)
     {
         lock (_gate)
@@ -702,7 +709,7 @@ internal sealed class SharePartition : Deadline
         LimitMemory(machine);
         if (_resources.Skipped - _skipped is { Ticks: > 0 } skipped)
         {
-            machine.Locks.Shorten((long)skipped.TotalMilliseconds);
+            machine.Locks.Shorten((long)skipped.TotalMilliseconds, _resources.Renewing);
             _skipped += skipped;
         }
 

@@ -22,6 +22,8 @@ internal sealed class ClusterClock(TimeProvider system, Func<TimeSpan>? skipped 
 
     public TimeProvider Ticks { get; init; } = new TickClock(system);
 
+    public SkippedLockTime? Locks { get; init; }
+
     public TimeSpan Uptime => system.GetElapsedTime(_started);
 
     public DateTimeOffset SystemNow => system.GetUtcNow();

@@ -393,32 +393,4 @@ internal sealed partial class TransactionCoordinator : ICoordinator<TransactionR
         _settlements.Settled(id);
         Admit(id);
     }
-
-    private void Arm(OpenTransaction open, TimeSpan after)
-    {
-        _open[open.Id] = open;
-        _resources.Deadlines.Add(open, _resources.Deadlines.After(after));
-    }
-
-    private void TimeOut(OpenTransaction open)
-    {
-        lock (_gate)
-        {
-            if (_open.GetValueOrDefault(open.Id) != open)
-                return;
-            if (_underway.Contains(open.Id) || !_partition.IsAttached || Current(open.Id)?.Prior is not null)
-            {
-                Arm(open, LookAgain);
-                return;
-            }
-
-            _open.Remove(open.Id);
-            if (Current(open.Id) is { } state && TransactionRules.TimeOut(state, Now) is { } next)
-            {
-                string escapedId = AuditLog.Escape(open.Id);
-                CoordinationLog.TransactionTimedOut(_resources.Logger, escapedId, state.Timeout);
-                Write(new TransactionRecord(open.Id, next), _ => { });
-            }
-        }
-    }
 }

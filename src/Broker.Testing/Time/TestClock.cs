@@ -10,8 +10,23 @@ internal sealed class TestClock : TimeProvider
     private readonly long _started = System.GetTimestamp();
     private readonly HashSet<SkippingTimer> _armed = [];
     private long _skippedTicks;
+    private int _firing;
 
     public TimeSpan Skipped => new(Volatile.Read(ref _skippedTicks));
+
+    /// <summary>Zero or less until the callbacks of due timers have returned; the maximum without timers.</summary>
+    public TimeSpan UntilNextTimer
+    {
+        get
+        {
+            lock (_gate)
+            {
+                return _firing > 0
+                    ? TimeSpan.Zero
+                    : _armed.Select(timer => timer.Due - Elapsed).DefaultIfEmpty(TimeSpan.MaxValue).Min();
+            }
+        }
+    }
 
     public override long TimestampFrequency => TimeSpan.TicksPerSecond;
 
@@ -29,13 +44,19 @@ internal sealed class TestClock : TimeProvider
         return timer;
     }
 
+    /// <exception cref="ArgumentOutOfRangeException">The clock cannot skip this time.</exception>
+    public void Check(TimeSpan time)
+    {
+        if (time < TimeSpan.Zero || time > MaxSkipped - Skipped)
+            throw new ArgumentOutOfRangeException(nameof(time), time, "Advance by 0 to 100 years in total.");
+    }
+
     /// <summary>The timers that become due fire on the thread pool, and a periodic one only once.</summary>
     public void Skip(TimeSpan time)
     {
         lock (_gate)
         {
-            if (time < TimeSpan.Zero || time > MaxSkipped - Skipped)
-                throw new ArgumentOutOfRangeException(nameof(time), time, "Advance by 0 to 100 years in total.");
+            Check(time);
             Volatile.Write(ref _skippedTicks, _skippedTicks + time.Ticks);
             foreach (SkippingTimer timer in _armed)
                 timer.Arm();
@@ -56,6 +77,8 @@ internal sealed class TestClock : TimeProvider
             (_clock, _callback) = (clock, callback);
             _inner = System.CreateTimer(_ => Fire(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
         }
+
+        public TimeSpan Due => _due;
 
         public bool Change(TimeSpan dueTime, TimeSpan period)
         {
@@ -111,9 +134,18 @@ internal sealed class TestClock : TimeProvider
                 }
 
                 Change(_period > TimeSpan.Zero ? _period : Timeout.InfiniteTimeSpan, _period);
+                _clock._firing++;
             }
 
-            _callback();
+            try
+            {
+                _callback();
+            }
+            finally
+            {
+                lock (_clock._gate)
+                    _clock._firing--;
+            }
         }
     }
 }

@@ -17,6 +17,11 @@ internal sealed class DueWorkCheck(TestCluster cluster)
         {
             if (await broker.Node.RunDueWorkAsync(token).WaitAsync(token).ConfigureAwait(false) is { } obstacle)
                 return $"on broker {broker.Id}, {obstacle}";
+            if (cluster.Options.HasSafeDefaults && broker.Node.MetadataLeader == broker.Options.Id
+                && broker.Node.Timeouts?.FindUnusedQueue() is { } unused)
+            {
+                return $"the unused queue '{unused}' is expiring";
+            }
         }
 
         return leaders.SequenceEqual(FindLeaders(brokers)) ? null : "leaders are changing";

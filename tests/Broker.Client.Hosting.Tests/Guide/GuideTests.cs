@@ -15,6 +15,7 @@ public sealed class GuideTests
     [InlineData("queues.md", "QueueGuideTests.cs", typeof(QueueHandlerOptions))]
     [InlineData("sdk-hosting.md", "HostingGuideTests.cs", typeof(DeclarationOptions))]
     [InlineData("sdk-requests.md", "RequestGuideTests.cs", typeof(object))]
+    [InlineData("sdk-service.md", "ServiceGuideTests.cs", typeof(BrokerError))]
     [InlineData("container.md", "TestcontainersRecipe.cs", typeof(object))]
     [InlineData(
         "sdk-frameworks.md", "MassTransitTests.cs WolverineTests.cs EasyNetQTests.cs ConfluentKafkaTests.cs",

@@ -68,7 +68,6 @@ public sealed class HostingGuideTests
             MaxAttempts = 10,
             ShouldRetry = error => error is not ArgumentException,
             DeadLetterTopic = "renewals-dead",
-            CircuitBreaker = new(),
         });
         // </snippet>
         // <snippet>

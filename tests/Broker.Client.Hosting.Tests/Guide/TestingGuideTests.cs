@@ -11,7 +11,8 @@ public sealed class TestingGuideTests
     {
         CancellationToken token = TestContext.Current.CancellationToken;
         // <snippet>
-        await using TestCluster cluster = await TestCluster.StartAsync(brokers: 3, token);
+        var options = new TestClusterOptions { Brokers = 3, Defaults = "1.4" };
+        await using TestCluster cluster = await TestCluster.StartAsync(options, token);
         await cluster.CreateTopicAsync("orders", partitions: 1, token);
         await using BrokerClient client = await cluster.ConnectAsync(token);
         await using var producer = client.CreateProducer<string, string>();
@@ -57,7 +58,7 @@ public sealed class TestingGuideTests
     {
         CancellationToken token = TestContext.Current.CancellationToken;
         // <snippet>
-        var options = new TestClusterOptions { Amqp = true, HttpApi = true };
+        var options = new TestClusterOptions { Defaults = "1.4", Amqp = true, HttpApi = true };
         await using TestCluster cluster = await TestCluster.StartAsync(options, token);
         Uri amqp = cluster[1].AmqpUrl;
         using var http = new HttpClient { BaseAddress = cluster[1].HttpUrl };

@@ -24,7 +24,8 @@ internal static class Snippets
         // <snippet>
         using var registry = new SchemaRegistryClient("http://localhost:8081,http://localhost:8082");
         var serde = JsonSchemaSerdes.For<Payment>(registry);
-        await using var client = await BrokerClient.ConnectAsync(ClientOptions.For("localhost:9092"));
+        var options = ClientOptions.For("localhost:9092") with { Defaults = "1.4" };
+        await using var client = await BrokerClient.ConnectAsync(options);
 
         await using var producer = client.CreateProducer<string, Payment>(values: serde);
         await producer.SendAsync("payments", "p-1", new Payment("p-1", 9.50m)); // registers payments-value
@@ -38,7 +39,7 @@ internal static class Snippets
     public static void Host(IServiceCollection services, ISchemaRegistryClient registry)
     {
         // <snippet>
-        services.AddBroker("localhost:9092")
+        services.AddBroker(ClientOptions.For("localhost:9092") with { Defaults = "1.4" })
             .AddSerde(ProtobufSerdes.For<Order>(registry, new() { Selection = SchemaSelection.Lookup }))
             .AddProducer<string, Order>();
         // </snippet>

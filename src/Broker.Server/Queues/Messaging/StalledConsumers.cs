@@ -57,17 +57,39 @@ internal sealed class StalledConsumers(
     /// <param name="own">Replaces the timeout of the group.</param>
     public string? Check(Stall stall, int jobs, TimeSpan? own = null)
     {
+        TimeSpan timeout = own ?? timeoutOf(stall.Group);
         lock (_stalls)
         {
-            stall.Jobs = jobs;
+            (stall.Jobs, stall.Timeout) = (jobs, timeout);
             if (stall.IsReleased)
                 return "An operator released this consumer's unsettled messages. Open a new consumer.";
         }
 
-        return (own ?? timeoutOf(stall.Group)) is { Ticks: > 0 } timeout && time.GetElapsedTime(stall.Since) >= timeout
+        return timeout > TimeSpan.Zero && time.GetElapsedTime(stall.Since) >= timeout
             ? $"The consumer did not settle its oldest message within {(long)timeout.TotalMilliseconds} ms. Open a new "
                 + "consumer, and raise share.consumer.timeout.ms if jobs take that long."
             : null;
+    }
+
+    /// <summary>Until the next consumer times out; the maximum if none can.</summary>
+    public TimeSpan UntilTimeout()
+    {
+        lock (_stalls)
+        {
+            return _stalls.Where(stall => stall.Timeout > TimeSpan.Zero)
+                .Select(stall => stall.Timeout - time.GetElapsedTime(stall.Since))
+                .DefaultIfEmpty(TimeSpan.MaxValue).Min();
+        }
+    }
+
+    /// <summary>Adds a test's skipped time to every stall.</summary>
+    public void AddTime(TimeSpan skipped)
+    {
+        lock (_stalls)
+        {
+            foreach (Stall stall in _stalls)
+                stall.Since -= (long)(skipped.TotalSeconds * time.TimestampFrequency);
+        }
     }
 
     public StallReport Query(StallQuery query)
@@ -105,7 +127,10 @@ internal sealed class StalledConsumers(
 
         public string Host => host;
 
-        public long Since => since;
+        public long Since { get; set; } = since;
+
+        /// <summary>Zero for none.</summary>
+        public TimeSpan Timeout { get; set; }
 
         public int Jobs { get; set; }
 

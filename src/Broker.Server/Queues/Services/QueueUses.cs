@@ -26,6 +26,15 @@ internal sealed class QueueUses(TimeProvider time) : IMetadataSubscriber
     /// <summary>While there are such queues, it increases with their configs, the brokers and the leadership.</summary>
     public long Version => Volatile.Read(ref _version);
 
+    public string[] Names
+    {
+        get
+        {
+            lock (_gate)
+                return [.. _queues.Keys];
+        }
+    }
+
     private long Now => (long)time.GetElapsedTime(_started).TotalMilliseconds;
 
     /// <summary>Records a use, unless a later one is known. Returns false if the queue does not expire.</summary>
@@ -47,6 +56,18 @@ internal sealed class QueueUses(TimeProvider time) : IMetadataSubscriber
             foreach (string name in _queues.Keys.ToArray())
                 Touch(name);
         }
+    }
+
+    /// <summary>Counts a test's skipped time as time without a use, except for some queues.</summary>
+    public void AddIdleTime(long ms, IReadOnlySet<string> used)
+    {
+        lock (_gate)
+        {
+            foreach ((string name, var entry) in _queues.Where(each => !used.Contains(each.Key)).ToArray())
+                _queues[name] = (entry.Queue, entry.UsedAt - ms);
+        }
+
+        Notify();
     }
 
     /// <summary>0 for a queue that this broker does not know to expire.</summary>

@@ -72,13 +72,13 @@ internal sealed class LockTable
         _unclaimed.Remove(run.Value.Member);
     }
 
-    /// <summary>Makes the timed locks expire earlier.</summary>
-    public void Shorten(long ms)
+    /// <summary>Makes the timed locks expire earlier, except those of some members.</summary>
+    public void Shorten(long ms, IReadOnlySet<string>? except = null)
     {
         List<OffsetRun<RecordLock>> timed = [];
         foreach (OffsetRun<RecordLock> run in Runs)
         {
-            if (!run.Value.IsOfSession)
+            if (!run.Value.IsOfSession && except?.Contains(run.Value.Member) != true)
                 timed.Add(run);
         }
 
