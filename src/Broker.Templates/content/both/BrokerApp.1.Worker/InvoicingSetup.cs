@@ -18,15 +18,8 @@ public static class InvoicingSetup
         .AddProducer<string, InvoiceIssued>()
         .AddHandler<string, OrderPlaced, OrderHandler>(TopicNames.Orders, Group, configured => configured with
         {
-            // An invalid order is set aside at once, and does not block the others.
+            // An invalid order is set aside at once. Any other error is retried for as long as it lasts.
             ShouldRetry = error => error is not InvalidDataException,
             DeadLetterTopic = configured.DeadLetterTopic ?? TopicNames.DeadLetters,
-
-            // Any other error counts as an outage: the handler reports Degraded, and probes for as long as it lasts.
-            CircuitBreaker = configured.CircuitBreaker
-                ?? new() { FailureThreshold = 1, MaxProbesPerRecord = int.MaxValue },
-
-            // A call that hangs is cancelled and retried.
-            CallTimeout = configured.CallTimeout ?? TimeSpan.FromMinutes(1),
         });
 }

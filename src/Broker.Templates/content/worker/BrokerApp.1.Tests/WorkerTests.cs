@@ -16,8 +16,7 @@ public sealed class WorkerTests : IAsyncLifetime
     public async ValueTask InitializeAsync()
     {
         // As in production, a topic exists only if the worker has declared it.
-        _cluster = await TestCluster.StartAsync(
-            new TestClusterOptions { Settings = { ["auto.create.topics.enable"] = "false" } });
+        _cluster = await TestCluster.StartAsync(new TestClusterOptions { Defaults = "1.4" });
         _client = await _cluster.ConnectAsync();
         _worker = WorkerHost.Create(
             "--Broker:BootstrapServers", _cluster.BootstrapServers, "--urls", "http://127.0.0.1:0");
