@@ -21,8 +21,11 @@ internal sealed class MiddlewareProducer<TKey, TValue>(
     public ValueTask PostAsync(string topic, TKey? key, TValue? value, CancellationToken token = default) =>
         PostAsync(new(topic, key, value), token);
 
-    public Task SendBatchAsync(ReadOnlySpan<ProducerRecord<TKey, TValue>> records, CancellationToken token = default) =>
-        SendAllAsync(records.ToArray(), token);
+    public Task SendBatchAsync(ReadOnlySpan<ProducerRecord<TKey, TValue>> records, CancellationToken token = default)
+    {
+        ProducerRecord<TKey, TValue>[] all = [.. records];
+        return order?.RunAsync(placed => SendAllAsync(all, placed, token), token) ?? SendAllAsync(all, null, token);
+    }
 
     public Task FlushAsync(CancellationToken token = default) => inner.FlushAsync(token);
 
@@ -40,15 +43,19 @@ internal sealed class MiddlewareProducer<TKey, TValue>(
 
     public ValueTask DisposeAsync() => inner.DisposeAsync();
 
-    private async Task SendAllAsync(ProducerRecord<TKey, TValue>[] records, CancellationToken token)
+    // A producer's call has its place in the order when it returns its task.
+    private static Task Place(Task sent, Action? placed)
     {
-        using SendOrder.Turn? turn = order?.Take();
+        placed?.Invoke();
+        return sent;
+    }
+
+    private async Task SendAllAsync(ProducerRecord<TKey, TValue>[] records, Action? placed, CancellationToken token)
+    {
         List<ProducerRecord<TKey, TValue>> batch = new(records.Length);
         foreach (ProducerRecord<TKey, TValue> record in records)
             await RunAsync(record, AddAsync, token).ConfigureAwait(false);
-        await (turn?.SendAsync(SendAsync, token) ?? SendAsync()).ConfigureAwait(false);
-
-        Task SendAsync() => inner.SendBatchAsync(batch.ToArray(), token);
+        await Place(inner.SendBatchAsync(batch.ToArray(), token), placed).ConfigureAwait(false);
 
         Task AddAsync(ProducerRecord<TKey, TValue> record)
         {
@@ -57,13 +64,10 @@ internal sealed class MiddlewareProducer<TKey, TValue>(
         }
     }
 
-    private async Task InTurnAsync(
-        ProducerRecord<TKey, TValue> record, Func<ProducerRecord<TKey, TValue>, Task> send, CancellationToken token)
-    {
-        using SendOrder.Turn? turn = order?.Take();
-        await RunAsync(record, turn is null ? send : each => turn.SendAsync(() => send(each), token), token)
-            .ConfigureAwait(false);
-    }
+    private Task InTurnAsync(
+        ProducerRecord<TKey, TValue> record, Func<ProducerRecord<TKey, TValue>, Task> send, CancellationToken token) =>
+        order?.RunAsync(placed => RunAsync(record, each => Place(send(each), placed), token), token)
+        ?? RunAsync(record, send, token);
 
     // The caller gets the result of the last attempt, so middleware cannot make a failed send look successful.
     private async Task RunAsync(

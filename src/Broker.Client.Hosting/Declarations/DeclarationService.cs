@@ -195,7 +195,7 @@ internal sealed class DeclarationService(BrokerClient client, List<Declaration> 
         if (found.Count == 0)
             return null;
         if (options.VerifyOnly && client.Options.HasSafeDefaults)
-            return $"{each.Subject} differs from its declaration: {string.Join(", ", found)}";
+            return $"{each.Subject} is not confirmed to match its declaration: {string.Join(", ", found)}";
         _log.DeclarationDiffers(each.Subject, string.Join("; ", found));
         return null;
     }

@@ -47,7 +47,7 @@ internal sealed class Redrive(
 
     private async Task<RedriveResult> RunAsync(CancellationToken token)
     {
-        var producer = client.CreateProducer<byte[], byte[]>(new() { TransactionalId = _id });
+        var producer = client.CreateProducer<byte[], byte[]>(new() { TransactionalId = _id, KeepOutboxId = true });
         await using var closesProducer = producer.ConfigureAwait(false);
         var consumer = client.CreateConsumer<byte[], byte[]>(new() { GroupId = _id, AutoCommit = false });
         await using var closesConsumer = consumer.ConfigureAwait(false);

@@ -28,7 +28,7 @@ internal sealed class RecordAdmission(
     private int _transactionChanges;
     private bool _isClosed;
 
-    private Relocation Relocation => field ??= new(queues, _partitioner);
+    private Relocation Relocation => field ??= new(queues, _partitioner, _waiting.Keys);
 
     public long TimestampOf(DateTimeOffset? time) => (time ?? options.Clock.GetUtcNow()).ToUnixTimeMilliseconds();
 
@@ -241,7 +241,8 @@ internal sealed class RecordAdmission(
                 await ReserveAsync(budget, size, next.Token).ConfigureAwait(false);
                 lock (_lock)
                 {
-                    if (next.Admitted.Task.IsCompleted)
+                    // If the topic was recreated during the wait, the record stays first, and is placed again.
+                    if (next.Admitted.Task.IsCompleted || (metadata.Current.IdOf(topic.Topic) ?? known.Id) != known.Id)
                         budget.Release(size);
                     else if (TryAppend(record, known, size, out TopicPartition place) is { } batch)
                         next.Admitted.SetResult(batch);

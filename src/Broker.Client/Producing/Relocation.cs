@@ -8,7 +8,8 @@ namespace Broker.Client.Producing;
 /// Places records again whose topic was recreated without their partition. No log has them, because the old topic is
 /// gone. Guarded by the lock of <see cref="RecordAdmission"/>, so that no later record overtakes them.
 /// </summary>
-internal sealed class Relocation(BatchQueues queues, Partitioner partitioner)
+/// <param name="waiting">The partitions that have records which wait for buffer space, and so are in no batch.</param>
+internal sealed class Relocation(BatchQueues queues, Partitioner partitioner, ICollection<TopicPartition> waiting)
 {
     private readonly HashSet<string> _unsettled = [];
     private ClusterSnapshot? _checked;
@@ -25,6 +26,10 @@ internal sealed class Relocation(BatchQueues queues, Partitioner partitioner)
     {
         _unsettled.Clear();
         _checked = cluster;
+        _unsettled.UnionWith(
+            from place in waiting
+            where cluster.Topics.GetValueOrDefault(place.Topic)?.Leaders.Length <= place.Partition
+            select place.Topic);
         foreach ((TopicPartition old, ProducerBatch batch) in queues.TakeOrphans(cluster, _unsettled))
         {
             HashSet<Task<Exception?>> successors =

@@ -231,6 +231,8 @@ internal sealed class TypedProducer<TKey, TValue>(
             await admitted.ConfigureAwait(false);
         bool isPartial = batches.Any(batch => batch.WasSplit)
             || errors.Any(error => error is null or RequestException { MayHaveBeenWritten: true });
+        if (isPartial && first is not (null or RequestException) && BrokerError.Of(first) is { } ofRecord)
+            (ofRecord with { IsOutcomeUnknown = true }).Mark(first);
         ThrowIfAny(isPartial && first is RequestException request ? request.ForPartialWrite() : first);
     }
 }

@@ -22,6 +22,9 @@ internal sealed record QueueOutlook(
     /// <summary>Expiries are grouped, because no consumer waits for the exact time.</summary>
     private const int ExpiryStepMs = 1000;
 
+    /// <summary>Whether it has a consumer, and jobs that are not in flight. Those may be delayed.</summary>
+    public bool HasWaitingJobs { get; init; }
+
     /// <param name="hasReader">A consumer is known to have subscribed, even if it has not fetched yet.</param>
     /// <param name="holdsDelays">It belongs to a delayed exchange, whose messages wait for their expiry.</param>
     public static QueueOutlook Of(SharePartition share, QueueResources resources, bool hasReader, bool holdsDelays)
@@ -51,7 +54,10 @@ internal sealed record QueueOutlook(
                 ? new(work, progress, expiry, Never, state.Backlog > 1 ? Never : 0, Never)
                 : new(
                     work, progress, isRead && machine.UntilDue > 0 ? machine.UntilDue : Never, timeout,
-                    isRead ? Math.Max(0, machine.UntilLastDue) : 0, expiry);
+                    isRead ? Math.Max(0, machine.UntilLastDue) : 0, expiry)
+                {
+                    HasWaitingJobs = isRead && state.Backlog > state.InFlight,
+                };
         }
     }
 }

@@ -15,10 +15,16 @@ internal sealed class TimeSkipper
     private const int MaxTimerStops = 500;
     private const int CoarseSteps = 20;
 
+    /// <summary>A longer wait counts toward the advance, because the clock runs meanwhile.</summary>
+    private static readonly TimeSpan NegligibleWait = TimeSpan.FromSeconds(1);
+
     private readonly TestCluster _cluster;
     private readonly WorkWatch _watch;
     private readonly ConditionalWeakTable<object, StrongBox<TimeSpan>> _heldSince = [];
     private Task _last = Task.CompletedTask;
+
+    // Of the advance in progress.
+    private TimeSpan _left;
 
     public TimeSkipper(TestCluster cluster) => (_cluster, _watch) = (cluster, new(cluster, Workers));
 
@@ -35,10 +41,10 @@ internal sealed class TimeSkipper
             return;
         TaskCompletionSource done = new(TaskCreationOptions.RunContinuationsAsynchronously);
         await Interlocked.Exchange(ref _last, done.Task).ConfigureAwait(false);
-        TimeSpan end = Clock.Skipped + time;
+        _left = time;
         try
         {
-            await (_cluster.Options.HasSafeDefaults ? FollowAllAsync(end, token) : FollowDelaysAsync(end, token))
+            await (_cluster.Options.HasSafeDefaults ? FollowAllAsync(token) : FollowDelaysAsync(token))
                 .ConfigureAwait(false);
         }
         finally
@@ -56,51 +62,70 @@ internal sealed class TimeSkipper
     /// The released behavior is one jump, after which new delays and locks begin. So this stops only where a jump would
     /// reorder or expire the jobs that are already delayed, and only the locks that exist now are shortened.
     /// </summary>
-    private async Task FollowDelaysAsync(TimeSpan end, CancellationToken token)
+    private async Task FollowDelaysAsync(CancellationToken token)
     {
-        List<QueueOutlook>? queues = await _watch.WaitAsync(token).ConfigureAwait(false);
-        TimeSpan start = Clock.Skipped, total = end - start;
-        double lastMs = (queues ?? []).Select(each => Math.Max(
-            each.UntilLast, each.UntilExpiry <= total.TotalMilliseconds ? each.UntilExpiry : 0)).DefaultIfEmpty().Max();
-        DateTimeOffset last = Clock.GetUtcNow().AddMilliseconds(Math.Min(lastMs, total.TotalMilliseconds));
-        Locks.Add(total);
+        List<QueueOutlook>? queues = await WaitAsync(_left, onlyWaitingJobs: true, token).ConfigureAwait(false);
+        double totalMs = _left.TotalMilliseconds;
+        double lastMs = (queues ?? [])
+            .Select(each => Math.Max(each.UntilLast, each.UntilExpiry <= totalMs ? each.UntilExpiry : 0))
+            .DefaultIfEmpty().Max();
+        DateTimeOffset last = Clock.GetUtcNow().AddMilliseconds(Math.Min(lastMs, totalMs));
+        Locks.Add(_left);
         for (int stops = 0; queues is not null && stops < MaxStops; stops++)
         {
             TimeSpan step = Until(queues, queue => queue.UntilDue);
-            if (step >= end - Clock.Skipped || step + TimeSpan.FromSeconds(1) >= last - Clock.GetUtcNow())
+            if (step >= _left || step + NegligibleWait >= last - Clock.GetUtcNow())
                 break;
-            Clock.Skip(step);
-            queues = await _watch.WaitAsync(token).ConfigureAwait(false);
+            Skip(step);
+            queues = await WaitAsync(_left, onlyWaitingJobs: false, token).ConfigureAwait(false);
         }
 
-        Clock.Skip(end - Clock.Skipped);
+        Skip(_left);
     }
 
-    private async Task FollowAllAsync(TimeSpan end, CancellationToken token)
+    private async Task FollowAllAsync(CancellationToken token)
     {
-        List<QueueOutlook>? queues = await _watch.WaitAsync(token).ConfigureAwait(false);
-        TimeSpan coarse = (end - Clock.Skipped) / CoarseSteps;
-        for (int stops = 0, timerStops = 0; Clock.Skipped < end; stops++)
+        List<QueueOutlook>? queues = await SettleAsync().ConfigureAwait(false);
+        TimeSpan coarse = _left / CoarseSteps;
+        for (int stops = 0, timerStops = 0; _left > TimeSpan.Zero; stops++)
         {
             HashSet<string> used = await FindUsedQueuesAsync(token).ConfigureAwait(false);
-            TimeSpan ofBrokers = _cluster.Connected.Select(broker => broker.Node.Timeouts?.UntilNext ?? end)
+            TimeSpan ofBrokers = _cluster.Connected.Select(broker => broker.Node.Timeouts?.UntilNext ?? _left)
                 .Append(Until(queues ?? [], queue => Math.Min(queue.UntilDue, queue.UntilTimeout)))
                 .Append(FindRenewals()).Min();
             TimeSpan timer = Clock.UntilNextTimer;
             if (timer < ofBrokers && timerStops++ >= MaxTimerStops && timer < coarse)
                 timer = coarse;
-            TimeSpan shortest = queues is null ? end : stops < MaxStops ? TimeSpan.FromMilliseconds(1) : coarse;
-            var step = TimeSpan.FromTicks(Math.Min(
-                (end - Clock.Skipped).Ticks, Math.Max(shortest.Ticks, Math.Min(ofBrokers.Ticks, timer.Ticks))));
+            TimeSpan shortest = queues is null ? _left : stops < MaxStops ? TimeSpan.FromMilliseconds(1) : coarse;
+            var step = TimeSpan.FromTicks(
+                Math.Min(_left.Ticks, Math.Max(shortest.Ticks, Math.Min(ofBrokers.Ticks, timer.Ticks))));
 
             if (Clock.UntilNextTimer <= step)
                 _watch.WaitAgain();
             Locks.Add(step);
-            Clock.Skip(step);
+            Skip(step);
             foreach (TestBroker broker in _cluster.Brokers.Where(broker => broker.IsRunning))
                 broker.Node.Timeouts?.Skip(step, used);
-            queues = queues is null ? null : await _watch.WaitAsync(token).ConfigureAwait(false);
+            queues = queues is null ? null : await SettleAsync().ConfigureAwait(false);
         }
+
+        // It waits even if no time is left, so that the test sees the result of the last events.
+        Task<List<QueueOutlook>?> SettleAsync() => WaitAsync(TimeSpan.MaxValue, onlyWaitingJobs: false, token);
+    }
+
+    private void Skip(TimeSpan step)
+    {
+        Clock.Skip(step);
+        _left -= step;
+    }
+
+    private async Task<List<QueueOutlook>?> WaitAsync(TimeSpan limit, bool onlyWaitingJobs, CancellationToken token)
+    {
+        long start = Clock.GetTimestamp();
+        List<QueueOutlook>? queues = await _watch.WaitAsync(limit, onlyWaitingJobs, token).ConfigureAwait(false);
+        if (Clock.GetElapsedTime(start) is var waited && waited > NegligibleWait)
+            _left = waited < _left ? _left - waited : TimeSpan.Zero;
+        return queues;
     }
 
     /// <summary>Marks the consumers that would renew their locks, and returns how long all of them go on.</summary>

@@ -45,35 +45,38 @@ public sealed class SafeOptionsTests
     }
 
     [Fact]
-    public async Task Sends_keep_their_order_through_middleware_that_waits_fails_or_sends()
+    public async Task Sends_keep_their_order_through_middleware_that_waits_fails_sends_or_limits()
     {
         SendOrder order = new();
         List<string> sent = [];
         TaskCompletionSource slow = new();
+        using SemaphoreSlim limit = new(1);
 
         Task[] calls =
         [
-            SendAsync("first", () => slow.Task),
+            SendAsync("first", async () =>
+            {
+                await slow.Task;
+                await limit.WaitAsync();
+                limit.Release();
+            }),
             SendAsync("failed", () => throw new IOException("refused")),
-            SendAsync("second", () => SendAsync("nested", () => Task.CompletedTask)),
+            SendAsync("limited", () => limit.WaitAsync()),
+            SendAsync("last", () => SendAsync("nested", () => Task.CompletedTask)),
         ];
-        Assert.Equal(["nested"], sent);
+        Assert.Empty(sent);
         slow.SetResult();
 
         await Assert.ThrowsAsync<IOException>(() => Task.WhenAll(calls));
-        Assert.Equal(["nested", "first", "second"], sent);
+        Assert.Equal(["first", "limited", "nested", "last"], sent);
 
-        async Task SendAsync(string name, Func<Task> middleware)
-        {
-            using SendOrder.Turn turn = order.Take();
-            await middleware();
-            await turn.SendAsync(
-                () =>
-                {
-                    sent.Add(name);
-                    return Task.CompletedTask;
-                },
-                default);
-        }
+        Task SendAsync(string name, Func<Task> middleware) => order.RunAsync(
+            async placed =>
+            {
+                await middleware();
+                sent.Add(name);
+                placed();
+            },
+            default);
     }
 }

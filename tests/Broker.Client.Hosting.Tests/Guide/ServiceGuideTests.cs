@@ -43,7 +43,6 @@ public sealed class ServiceGuideTests
         try
         {
             await producer.SendAsync("orders", key: "7", new Order(7), token);
-            await producer.SendAsync("emails", key: "7", new Order(7), token);
         }
         catch (Exception e) when (BrokerError.Of(e) is { IsRetriable: true, IsOutcomeUnknown: false })
         {
@@ -57,6 +56,7 @@ public sealed class ServiceGuideTests
         Assert.Equal(900, cents);
         ConsumedRecord invoice = await cluster.WaitForRecordAsync("invoices", _ => true, token);
         Assert.Equal("""{"id":7}"""u8.ToArray(), invoice.Value);
+        await producer.SendAsync("emails", key: "7", new Order(7), token);
         await cluster.WaitForEmptyQueueAsync("emails", token);
         await host.StopAsync(token);
     }

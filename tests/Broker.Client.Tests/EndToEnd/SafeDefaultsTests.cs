@@ -120,6 +120,30 @@ public sealed class SafeDefaultsTests
         }
     }
 
+    [Fact]
+    public async Task Records_that_wait_for_buffer_space_keep_their_order_in_a_recreated_topic()
+    {
+        await using TestCluster cluster = await StartAsync();
+        await using BrokerClient admin = await cluster.ConnectAsync(Token), client = await cluster.ConnectAsync(Token);
+        await using var producer =
+            client.CreateProducer<string, string>(new() { BufferBytes = 65_536, BatchBytes = 4096 });
+        for (int round = 0; round < 4; round++)
+        {
+            string topic = $"t{round}";
+            await cluster.CreateTopicAsync(topic, 6, Token);
+            await producer.SendAsync(topic, "k", "old", Token);
+            await admin.Admin.DeleteTopicAsync(topic, Token);
+            await cluster.CreateTopicAsync(topic, 1, Token);
+
+            RecordPosition[] written = await Task.WhenAll(
+                Enumerable.Range(0, 2000).Select(n => producer.SendAsync(topic, $"{n % 12}", new('x', 100), Token)));
+
+            Assert.All(
+                written.Index().GroupBy(each => each.Index % 12, each => each.Item.Offset.Value),
+                ofKey => Assert.Equal(ofKey.Order(), ofKey));
+        }
+    }
+
     private static Task<TestCluster> StartAsync() =>
         TestCluster.StartAsync(new TestClusterOptions { Brokers = 1, Defaults = "1.4" }, Token);
 }
