@@ -82,7 +82,8 @@ internal sealed class RollingRestart(BrokerClient client, HostCommand command, T
         }
     }
 
-    private static string VersionOf(DiagnosticsResponse? broker) => broker?.Version.Split('\n')[0] ?? "unknown";
+    private static string VersionOf(DiagnosticsResponse? broker) =>
+        broker?.Version.Split('\n')[0].Split(": ")[^1] ?? "unknown";
 
     private static Task<bool> UntilAsync(
         Func<Task<IEnumerable<string>>> findObstacles, TimeSpan limit, CancellationToken token) => Waiting.UntilAsync(

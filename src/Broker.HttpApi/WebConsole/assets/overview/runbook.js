@@ -15,11 +15,12 @@ export function openRunbook(condition) {
     let entry;
     /** @type {unknown} */
     let error = null;
+    const closed = new AbortController();
 
     /** @param {string} name */
     async function load(name) {
         try {
-            entry = await get(path`/runbooks/${name}`);
+            entry = await get(path`/runbooks/${name}`, closed.signal);
             error = null;
         } catch (failed) {
             error = failed;
@@ -34,5 +35,5 @@ export function openRunbook(condition) {
         h("div.row", {},
             (entry?.related ?? []).map(({ name, title }) => button(title, () => load(name))),
             button("Close", close)),
-    ], "wide");
+    ], "wide").addEventListener("close", () => closed.abort());
 }
