@@ -242,7 +242,8 @@ public sealed class BrokerClient : IBrokerClient
     /// <exception cref="ArgumentException">
     /// An option is invalid, or <see cref="ConsumerOptions.GroupId"/> is set.
     /// </exception>
-    public Consumer CreateConsumer(ConsumerOptions? options = null) => new(_options, Resolve(options), _pool, _metadata);
+    public Consumer CreateConsumer(ConsumerOptions? options = null) =>
+        new(_options, Resolve(options), _pool, _metadata);
 
     /// <summary>
     /// Closes the client's connections. It does not flush producers, so dispose those first. A client that a host's

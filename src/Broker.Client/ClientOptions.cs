@@ -147,7 +147,7 @@ public sealed record ClientOptions
         }
 
         if (Defaults is not (null or "1.3" or "1.3.0") && !HasSafeDefaults)
-            throw new ArgumentException($"Defaults is '{Defaults}'; use \"1.4\", or upgrade the SDK for a later release");
+            throw new ArgumentException($"Defaults is '{Defaults}'; use \"1.4\", or a newer SDK for a later release");
         if (ClusterId is not null && string.IsNullOrWhiteSpace(ClusterId))
             throw new ArgumentException("ClusterId is empty; omit it, or use the id from 'broker cluster status'");
         if (Lineage is not null && string.IsNullOrWhiteSpace(Lineage))
