@@ -44,7 +44,10 @@ public sealed class DeclarationTests
 
         string error = await FailToStartAsync(cluster.ClientOptions, VerifyOnly);
 
-        Assert.Contains("topic 'orders' does not exist; create it with 'broker topic create orders'", error);
+        Assert.Contains(
+            "topic 'orders' does not exist; create it with "
+                + "'broker topic create orders --partitions 4 --config retention.ms=1000000'",
+            error);
         Assert.Contains("'jobs' is not a queue", error);
         await using BrokerClient client = await cluster.ConnectAsync(Token);
         Assert.DoesNotContain(await client.Admin.ListTopicsAsync(Token), topic => topic.Name == "orders");
