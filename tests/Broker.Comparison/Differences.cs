@@ -136,6 +136,23 @@ internal static class Differences
                 "InvalidConfig")
             { Diverges = true }),
         new(
+            "AlterConfigs, IncrementalAlterConfigs",
+            "A broker's `max.connections` and `message.max.bytes` cannot be 0, and the latter cannot exceed "
+            + "`socket.request.max.bytes`.",
+            "Brokers use no client listener, so no connection could be exempt. A larger batch could never arrive.",
+            new Pair(
+                "KafkaConfig.*(Name='max.connections' Value='0'|Name='message.max.bytes' Value='(0|2147483647)')",
+                "None",
+                "InvalidRequest")),
+        new(
+            "AlterClientQuotas",
+            "Each broker enforces `controller_mutation_rate` separately. A request that only validates is not counted.",
+            "Every broker accepts topic changes, and a validation changes nothing."),
+        new(
+            "CreateAcls",
+            "A host name is refused. The host must be an IP address, a range or `*`.",
+            "Kafka stores a name but compares only addresses, so such a denial would deny nothing."),
+        new(
             "DescribeClientQuotas",
             "An unknown entity type gets `INVALID_REQUEST` instead of `UNSUPPORTED_VERSION`.",
             "No other version would know it.",

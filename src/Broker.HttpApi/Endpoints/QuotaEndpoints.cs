@@ -17,7 +17,7 @@ internal static class QuotaEndpoints
     private static readonly string[] Limits =
     [
         ClientQuota.ProducerByteRate, ClientQuota.ConsumerByteRate, ClientQuota.RequestPercentage,
-        ClientQuota.ConnectionCreationRate,
+        ClientQuota.ControllerMutationRate, ClientQuota.ConnectionCreationRate,
     ];
 
     public static void Map(IEndpointRouteBuilder api)

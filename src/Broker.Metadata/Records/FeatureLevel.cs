@@ -231,6 +231,12 @@ public static class FeatureLevel
     /// <summary>A failover with an offset gap moves the offsets of caught-up groups past the gap.</summary>
     public const int OffsetsPastGaps = 13;
 
+    /// <summary>Cordons, dynamic connection and download limits, and the quota on partition changes.</summary>
+    internal const int KafkaLimits = 13;
+
+    /// <summary>A subscription's pattern can be longer. An older broker would match no topic with it.</summary>
+    internal const int LongPatterns = 13;
+
     /// <summary>A policy's pattern can have a lookaround anywhere.</summary>
     internal const int Lookarounds = 13;
 

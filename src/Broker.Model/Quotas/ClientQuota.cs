@@ -15,6 +15,9 @@ public sealed record ClientQuota(QuotaEntity Entity, string Key, double Value)
     /// <summary>Request handling time, in percent of one thread.</summary>
     public const string RequestPercentage = "request_percentage";
 
+    /// <summary>Partitions created or deleted per second.</summary>
+    public const string ControllerMutationRate = "controller_mutation_rate";
+
     /// <summary>New connections per second. The only quota for IP addresses.</summary>
     public const string ConnectionCreationRate = "connection_creation_rate";
 }

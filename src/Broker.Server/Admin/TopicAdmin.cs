@@ -50,8 +50,7 @@ internal sealed class TopicAdmin(IClusterView cluster, MetadataService metadata,
 
     public async Task<TopicId> CreateAsync(CallContext call, TopicWish topic)
     {
-        ChangeResult result =
-            (await topics.CreateAsync(call with { Timeout = Timeout }, [topic], validateOnly: false))[0];
+        ChangeResult result = (await topics.CreateAsync(ToMutate(call), [topic], validateOnly: false))[0];
         AdminException.ThrowIfFailed(result.Code, result.Message);
         return result.Decision!.Id;
     }
@@ -59,13 +58,13 @@ internal sealed class TopicAdmin(IClusterView cluster, MetadataService metadata,
     public async Task AddPartitionsAsync(CallContext call, string topic, int total)
     {
         ChangeResult result = (await topics.CreatePartitionsAsync(
-            call with { Timeout = Timeout }, [new(topic, total, [])], validateOnly: false))[0];
+            ToMutate(call), [new(topic, total, [])], validateOnly: false))[0];
         AdminException.ThrowIfFailed(result.Code, result.Message);
     }
 
     public async Task DeleteAsync(CallContext call, string topic)
     {
-        ChangeResult result = (await topics.DeleteAsync(call with { Timeout = Timeout }, [topic])).Single().Result;
+        ChangeResult result = (await topics.DeleteAsync(ToMutate(call), [topic])).Single().Result;
         AdminException.ThrowIfFailed($"Topic '{topic}'", result.Code, result.Message);
     }
 
@@ -102,6 +101,9 @@ internal sealed class TopicAdmin(IClusterView cluster, MetadataService metadata,
 
         return deleted;
     }
+
+    private static CallContext ToMutate(in CallContext call) =>
+        call with { Timeout = Timeout, RefusesOverQuota = true };
 }
 
 /// <param name="Leader">None while the partition is offline.</param>

@@ -22,9 +22,10 @@ internal sealed class CreateTopicsHandler(TopicService topics, ConfigService con
     protected override async ValueTask<bool> AnswerAsync(Answers exchange, RequestContext context)
     {
         CreateTopicsRequest request = exchange.Request;
-        CallContext call = context.CallWithin(request.TimeoutMs);
+        CallContext call = context.CallToMutate(request.TimeoutMs, firstRetrying: 6);
         TopicWish[] specs = [.. request.Topics.Select(WishOf)];
         ChangeResult[] results = await topics.CreateAsync(call, specs, request.ValidateOnly);
+        context.ThrottleMutations(call, results);
         for (int i = 0; i < specs.Length; i++)
         {
             CreateTopicsResponse.CreatableTopicResult result = exchange.Response.Topics.Add();

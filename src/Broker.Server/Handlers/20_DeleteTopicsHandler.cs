@@ -1,6 +1,7 @@
 using Broker.Protocol;
 using Broker.Protocol.Messages;
 using Broker.Server.Handlers.Dispatch;
+using Broker.Server.Security;
 using Broker.Server.Services;
 using Answers = Broker.Server.Handlers.Dispatch.Exchange<
     Broker.Protocol.Messages.DeleteTopicsRequest, Broker.Protocol.Messages.DeleteTopicsResponse>;
@@ -16,8 +17,10 @@ internal sealed class DeleteTopicsHandler(TopicService topics)
         DeleteTopicsRequest request = exchange.Request;
         TopicRef[] wanted =
             [.. request.TopicNames, .. request.Topics.Select(topic => new TopicRef(topic.Name, topic.TopicId))];
-        foreach ((TopicRef topic, ChangeResult outcome) in
-            await topics.DeleteAsync(context.CallWithin(request.TimeoutMs), wanted))
+        CallContext call = context.CallToMutate(request.TimeoutMs, firstRetrying: 5);
+        (TopicRef Topic, ChangeResult Result)[] results = [.. await topics.DeleteAsync(call, wanted)];
+        context.ThrottleMutations(call, results.Select(each => each.Result));
+        foreach ((TopicRef topic, ChangeResult outcome) in results)
         {
             DeleteTopicsResponse.DeletableTopicResult result = exchange.Response.Responses.Add();
             (result.Name, result.TopicId) = topic;

@@ -4,6 +4,7 @@ using Broker.Protocol;
 using Broker.Protocol.Messages;
 using Broker.Server.Controller;
 using Broker.Server.Handlers.Dispatch;
+using Broker.Server.Security;
 using Broker.Server.Services;
 using Answers = Broker.Server.Handlers.Dispatch.Exchange<
     Broker.Protocol.Messages.CreatePartitionsRequest, Broker.Protocol.Messages.CreatePartitionsResponse>;
@@ -17,10 +18,12 @@ internal sealed class CreatePartitionsHandler(TopicService topics)
     protected override async ValueTask<bool> AnswerAsync(Answers exchange, RequestContext context)
     {
         CreatePartitionsRequest request = exchange.Request;
+        CallContext call = context.CallToMutate(request.TimeoutMs, firstRetrying: 3);
         ChangeResult[] results = await topics.CreatePartitionsAsync(
-            context.CallWithin(request.TimeoutMs),
+            call,
             [.. request.Topics.Select(topic => new PartitionsWish(topic.Name, topic.Count, AssignmentsOf(topic)))],
             request.ValidateOnly);
+        context.ThrottleMutations(call, results);
         for (int i = 0; i < results.Length; i++)
         {
             CreatePartitionsResponse.CreatePartitionsTopicResult result = exchange.Response.Results.Add();

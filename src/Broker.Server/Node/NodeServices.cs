@@ -110,7 +110,7 @@ internal sealed class NodeServices
     public MetadataService MetadataService => field ??= new(Cluster, Finder, TopicService, LiveOptions, Authorizer);
 
     public TopicService TopicService =>
-        field ??= new(Cluster, Controller, LiveOptions, Ids, Authorizer, Audit) { Order = OrderGuard };
+        field ??= new(Cluster, Controller, LiveOptions, Ids, QuotaLimiter, Authorizer, Audit) { Order = OrderGuard };
 
     public ElectionService ElectionService => field ??= new(Cluster, Elections, Authorizer, Audit);
 

@@ -20,6 +20,9 @@ internal readonly record struct CallContext(
     /// <summary>What the call configures later runs with the broker's permissions. Not sent to other brokers.</summary>
     public bool ActsAsBroker { get; init; }
 
+    /// <summary>The caller can retry, so partition changes beyond its quota are refused. Not sent to brokers.</summary>
+    public bool RefusesOverQuota { get; init; }
+
     public BudgetClient Client => new(ClientId, Principal.Name, Address);
 
     /// <summary>For a broker's own background work, which needs no ACLs.</summary>

@@ -6,6 +6,7 @@ using Broker.Server.Configuration;
 using Broker.Server.Configuration.Live;
 using Broker.Server.Controller;
 using Broker.Server.Security;
+using Broker.Server.Services.Access;
 using Broker.Server.Services.Configs;
 
 namespace Broker.Server.Services;
@@ -16,6 +17,7 @@ internal sealed class TopicService(
     IController controller,
     LiveOptions options,
     RandomIds ids,
+    QuotaLimiter quotas,
     Authorizer authorizer,
     AuditLog audit)
 {
@@ -27,14 +29,17 @@ internal sealed class TopicService(
     public async Task<ChangeResult[]> CreateAsync(CallContext call, IReadOnlyList<TopicWish> topics, bool validateOnly)
     {
         HashSet<string> twice = DuplicateNames.In(topics.Select(topic => topic.Name));
+        var mutations = new PartitionMutations(quotas, call, validateOnly);
         ChangeResult[] results = await ChangeResult.OfBatchAsync(
             topics,
-            topic => CheckCreation(call, topic, twice.Contains(topic.Name)) ?? RefuseIfCutOff(),
+            topic => CheckCreation(call, topic, twice.Contains(topic.Name)) ?? RefuseIfCutOff()
+                ?? mutations.Admit(NewPartitionsOf(topic)),
             valid => controller.CreateTopicsAsync(
                 [.. valid.Select(topic => Charge(call, topic, cluster.Image) with { Id = ids.NewTopicId() })],
                 validateOnly,
                 call.Timeout,
                 AuditLog.Uncancelled));
+        mutations.Charge(results);
         for (int i = 0; i < results.Length && !validateOnly; i++)
             audit.Changed(call, "CreateTopic", Resource.Topic(topics[i].Name), results[i].Code);
         return results;
@@ -73,16 +78,19 @@ internal sealed class TopicService(
     {
         HashSet<string> twice = DuplicateNames.In(topics.Select(each => each.Topic));
         topics = [.. topics.Select(each => each with { Principal = ChargedPrincipal(call, cluster.Image) })];
+        var mutations = new PartitionMutations(quotas, call, validateOnly);
         ChangeResult[] results = await ChangeResult.OfBatchAsync(
             topics,
             each => twice.Contains(each.Topic)
                 ? (ErrorCode.InvalidRequest, $"Topic '{each.Topic}' is named twice in the request.")
-                : authorizer.Denial(call, AclOperation.Alter, Resource.Topic(each.Topic)) ?? RefuseIfCutOff(),
+                : authorizer.Denial(call, AclOperation.Alter, Resource.Topic(each.Topic)) ?? RefuseIfCutOff()
+                    ?? mutations.Admit(Math.Max(each.Total, 0) - CountPartitions(each.Topic) ?? 0),
             async valid => await controller.CreatePartitionsAsync(
                 Order is null ? valid : await Order.MarkAsync(valid),
                 validateOnly,
                 call.Timeout,
                 AuditLog.Uncancelled));
+        mutations.Charge(results);
         for (int i = 0; i < results.Length && !validateOnly; i++)
         {
             audit.Changed(
@@ -100,13 +108,15 @@ internal sealed class TopicService(
         bool isCurrent = await cluster.BarrierAsync(call.Timeout, call.Cancellation);
         Deletion[] deletions = [.. topics.Select(topic => Resolve(call, topic, isCurrent))];
         HashSet<TopicId> twice = DuplicateNames.In(deletions.Select(each => each.Topic.Id).Where(id => !id.IsEmpty));
+        var mutations = new PartitionMutations(quotas, call, validateOnly: false);
         ChangeResult[] results = await ChangeResult.OfBatchAsync(
             deletions,
             each => twice.Contains(each.Topic.Id)
                 ? (ErrorCode.InvalidRequest, "The topic is named twice.")
-                : each.Error,
+                : each.Error ?? mutations.Admit(CountPartitions(each.Topic.Name!) ?? 0),
             valid => controller.DeleteTopicsAsync(
                 [.. valid.Select(each => each.Topic.Id)], call.Timeout, AuditLog.Uncancelled));
+        mutations.Charge(results);
         for (int i = 0; i < results.Length; i++)
         {
             if (results[i].Decision is not null)
@@ -115,6 +125,13 @@ internal sealed class TopicService(
 
         return deletions.Select(each => each.Topic).Zip(results);
     }
+
+    private int? CountPartitions(string topic) => cluster.Image.FindTopic(topic)?.Partitions.Count;
+
+    private int NewPartitionsOf(TopicWish topic) => CountPartitions(topic.Name) is not null ? 0
+        : !topic.Assignments.IsDefaultOrEmpty ? topic.Assignments.Length
+        : topic.Partitions == -1 ? Options.Topics.Partitions
+        : topic.Partitions;
 
     // Unlike a timeout, this error makes clients look for the controller again.
     private (ErrorCode Code, string? Message)? RefuseIfCutOff() =>

@@ -48,6 +48,7 @@ public sealed class SetupExportTests
             quotas:
               - user: "*"
                 producer_byte_rate: 1MiB
+                controller_mutation_rate: 5
             users:
               - name: app
                 passwordEnv: PASSWORD_APP
@@ -61,7 +62,7 @@ public sealed class SetupExportTests
         string[] omitted =
         [
             "confluent.placement", "unclean.leader", "num.io.threads", "ssl.key.password", "log.retention.hours=720",
-            "_schemas", "controller_mutation_rate", "PASSWORD_APP", "Group:staff", "DelegationToken", "'teams'",
+            "_schemas", "vendor_byte_rate", "PASSWORD_APP", "Group:staff", "DelegationToken", "'teams'",
         ];
         Assert.All(omitted, text => Assert.Contains(text, string.Join('\n', export.Notes)));
         Assert.Empty((await client.PlanAsync(yaml, Pruning)).Changes);
@@ -136,6 +137,7 @@ public sealed class SetupExportTests
         entry.Entity.Add(new() { EntityType = "user", EntityName = null });
         entry.Values.Add(new() { Key = "producer_byte_rate", Value = 1 << 20 });
         entry.Values.Add(new() { Key = "controller_mutation_rate", Value = 5 });
+        entry.Values.Add(new() { Key = "vendor_byte_rate", Value = 5 });
         return response;
     }
 

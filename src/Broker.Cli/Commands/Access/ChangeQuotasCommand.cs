@@ -24,8 +24,9 @@ internal sealed class ChangeQuotasCommand : ClientCommand
         Arguments.Add(_quotas = new(sets ? "quota=limit" : "quota")
         {
             Arity = ArgumentArity.OneOrMore,
-            Description = $"{ClientQuota.ProducerByteRate}, {ClientQuota.ConsumerByteRate} or "
-                + $"{ClientQuota.RequestPercentage}; for an address, {ClientQuota.ConnectionCreationRate}",
+            Description = $"{ClientQuota.ProducerByteRate}, {ClientQuota.ConsumerByteRate}, "
+                + $"{ClientQuota.RequestPercentage} or {ClientQuota.ControllerMutationRate}; "
+                + $"for an address, {ClientQuota.ConnectionCreationRate}",
         });
         foreach (Option option in (Option[])[_user, _client, _ip, _format])
             Options.Add(option);

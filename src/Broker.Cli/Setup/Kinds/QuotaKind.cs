@@ -20,6 +20,7 @@ internal sealed class QuotaKind() : ResourceKind("quotas", "quota")
         new(ClientQuota.ProducerByteRate, FieldType.Size(1), "Produced bytes per second and broker."),
         new(ClientQuota.ConsumerByteRate, FieldType.Size(1), "Fetched bytes per second and broker."),
         new(ClientQuota.RequestPercentage, FieldType.PositiveNumber, "Request time, in percent of one thread."),
+        new(ClientQuota.ControllerMutationRate, FieldType.PositiveNumber, "Partitions created or deleted per second."),
         new(ClientQuota.ConnectionCreationRate, FieldType.Count(1), "New connections per second from an address."),
     ];
 

@@ -3,6 +3,7 @@ using Broker.Protocol;
 using Broker.Server.Network;
 using Broker.Server.Network.Frames;
 using Broker.Server.Security;
+using Broker.Server.Services;
 using Broker.Server.Services.Access;
 
 namespace Broker.Server.Handlers.Dispatch;
@@ -33,6 +34,18 @@ internal readonly record struct RequestContext(
     {
         TimeSpan wait = TimeSpan.FromMilliseconds(maxWaitMs);
         return Session.Sasl?.LimitWait(wait) ?? wait;
+    }
+
+    /// <summary>For a request that creates or deletes partitions.</summary>
+    /// <param name="firstRetrying">The first version whose clients retry THROTTLING_QUOTA_EXCEEDED.</param>
+    public CallContext CallToMutate(int timeoutMs, short firstRetrying) =>
+        CallWithin(timeoutMs) with { RefusesOverQuota = Version >= firstRetrying };
+
+    /// <summary>Mutes a client that was refused for its mutation quota, or that is too old to be refused.</summary>
+    public void ThrottleMutations(in CallContext call, IEnumerable<ChangeResult> results)
+    {
+        if (!call.RefusesOverQuota || results.Any(each => each.Code == ErrorCode.ThrottlingQuotaExceeded))
+            Charge(ClientQuota.ControllerMutationRate, 0);
     }
 
     /// <summary>Records usage, and mutes the connection if the client is now over its quota.</summary>

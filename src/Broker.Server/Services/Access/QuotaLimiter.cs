@@ -8,7 +8,7 @@ using Broker.Server.Security;
 namespace Broker.Server.Services.Access;
 
 /// <summary>
-/// Tracks usage against client quotas on this broker. Each quota is a token bucket that holds one second's worth and
+/// Tracks usage against client quotas on this broker. Each quota is a token bucket that holds a burst's worth and
 /// may go into debt; the throttle time is the time until the debt is paid. Adapters enforce it. Thread-safe:
 /// a request locks only its bucket, unless it creates one or is throttled.
 /// </summary>
@@ -24,6 +24,7 @@ internal sealed class QuotaLimiter(IClusterView cluster, TimeProvider time, long
 
     private const string Default = QuotaEntity.Default;
     private const double BurstSeconds = 1;
+    private const double MutationBurstSeconds = 11;
     private const double MaxThrottleSeconds = 60;
 
     private readonly Lock _gate = new();
@@ -34,6 +35,7 @@ internal sealed class QuotaLimiter(IClusterView cluster, TimeProvider time, long
         [ClientQuota.ProducerByteRate] = default,
         [ClientQuota.ConsumerByteRate] = default,
         [ClientQuota.RequestPercentage] = default,
+        [ClientQuota.ControllerMutationRate] = default,
         [ClientQuota.ConnectionCreationRate] = default,
     };
 
@@ -49,17 +51,26 @@ internal sealed class QuotaLimiter(IClusterView cluster, TimeProvider time, long
     /// <summary>The caller's limit, or null if it has none.</summary>
     public double? LimitOf(in CallContext call, string key) => Find(call, key)?.Value;
 
+    /// <summary>What the caller may use before it is in debt. Infinite without a quota.</summary>
+    public double CreditOf(in CallContext call, string key)
+    {
+        if (Find(call, key) is not { } quota)
+            return double.PositiveInfinity;
+
+        Bucket bucket = EnterBucket(quota, OwnerOf(call, quota));
+        double credit = bucket.Tokens;
+        bucket.Gate.Exit();
+        return credit;
+    }
+
     /// <summary>Records usage, and returns how long the caller must now pause.</summary>
-    /// <param name="amount">Bytes, or for request time hundredths of a second.</param>
+    /// <param name="amount">Bytes, partitions, or for request time hundredths of a second.</param>
     public TimeSpan Charge(in CallContext call, string key, double amount)
     {
         if (Find(call, key) is not { } quota)
             return TimeSpan.Zero;
 
-        var owner = new QuotaEntity(
-            quota.Entity.User is null ? null : call.Principal.Name,
-            quota.Entity.ClientId is null ? null : call.ClientId[..Math.Min(call.ClientId.Length, MaxNameLength)]);
-        Bucket bucket = EnterBucket(quota, owner);
+        Bucket bucket = EnterBucket(quota, OwnerOf(call, quota));
         bucket.Tokens -= amount;
 
         // A pause of the broker, such as a garbage collection, must not lock a client out for long.
@@ -92,6 +103,10 @@ internal sealed class QuotaLimiter(IClusterView cluster, TimeProvider time, long
         lock (_gate)
             return [.. _throttled.Select(each => (each.Key, each.Value.Count, each.Value.Time))];
     }
+
+    private static QuotaEntity OwnerOf(in CallContext call, ClientQuota quota) => new(
+        quota.Entity.User is null ? null : call.Principal.Name,
+        quota.Entity.ClientId is null ? null : call.ClientId[..Math.Min(call.ClientId.Length, MaxNameLength)]);
 
     private TimeSpan Throttle(string key, TimeSpan delay)
     {
@@ -182,7 +197,8 @@ internal sealed class QuotaLimiter(IClusterView cluster, TimeProvider time, long
             if (_buckets.TryGetValue((owner, quota.Key), out Bucket? bucket))
                 return bucket;
             _bucketCount++;
-            return _buckets[(owner, quota.Key)] = new Bucket();
+            return _buckets[(owner, quota.Key)] =
+                new Bucket(quota.Key == ClientQuota.ControllerMutationRate ? MutationBurstSeconds : BurstSeconds);
         }
     }
 
@@ -199,7 +215,7 @@ internal sealed class QuotaLimiter(IClusterView cluster, TimeProvider time, long
                 lock (bucket.Gate)
                 {
                     bucket.Refill(now);
-                    bucket.IsDropped = bucket.Tokens >= bucket.Rate * BurstSeconds && _buckets.TryRemove(key, out _);
+                    bucket.IsDropped = bucket.Tokens >= bucket.Capacity && _buckets.TryRemove(key, out _);
                     _bucketCount -= bucket.IsDropped ? 1 : 0;
                 }
             }
@@ -209,7 +225,7 @@ internal sealed class QuotaLimiter(IClusterView cluster, TimeProvider time, long
     /// <summary>The quotas of one metadata image. Never changed once it is published.</summary>
     private sealed record QuotaIndex(object? Source, Dictionary<(QuotaEntity, string), ClientQuota> Quotas);
 
-    private sealed class Bucket
+    private sealed class Bucket(double burstSeconds)
     {
         private double _refilledAt;
 
@@ -219,6 +235,8 @@ internal sealed class QuotaLimiter(IClusterView cluster, TimeProvider time, long
 
         public double Rate { get; set; }
 
+        public double Capacity => Rate * burstSeconds;
+
         public double Tokens { get; set; } = double.PositiveInfinity;
 
         public TimeSpan Delay => TimeSpan.FromSeconds(Math.Clamp(-Tokens / Rate, 0, MaxThrottleSeconds));
@@ -226,7 +244,7 @@ internal sealed class QuotaLimiter(IClusterView cluster, TimeProvider time, long
         // Threads read the clock before they get the lock, so the time can be an earlier one.
         public void Refill(double now)
         {
-            Tokens = Math.Min(Tokens + (Math.Max(0, now - _refilledAt) * Rate), Rate * BurstSeconds);
+            Tokens = Math.Min(Tokens + (Math.Max(0, now - _refilledAt) * Rate), Capacity);
             _refilledAt = Math.Max(_refilledAt, now);
         }
     }

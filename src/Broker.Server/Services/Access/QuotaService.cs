@@ -16,7 +16,10 @@ internal sealed class QuotaService(IClusterView cluster, IController controller,
     private static readonly string[] AddressKeys = [ClientQuota.ConnectionCreationRate];
 
     private static readonly string[] ClientKeys =
-        [ClientQuota.ProducerByteRate, ClientQuota.ConsumerByteRate, ClientQuota.RequestPercentage];
+    [
+        ClientQuota.ProducerByteRate, ClientQuota.ConsumerByteRate, ClientQuota.RequestPercentage,
+        ClientQuota.ControllerMutationRate,
+    ];
 
     /// <summary>Linearizable.</summary>
     public async Task<((ErrorCode Code, string? Message) Error, IEnumerable<ClientQuota> Quotas)> ListAsync(
@@ -38,6 +41,14 @@ internal sealed class QuotaService(IClusterView cluster, IController controller,
             return denial;
         if ((Validate(entity) ?? Validate(changes, entity.Ip is null ? ClientKeys : AddressKeys)) is { } problem)
             return (ErrorCode.InvalidRequest, problem);
+
+        // An older broker would store this quota without enforcing it.
+        const string Mutations = ClientQuota.ControllerMutationRate;
+        if (changes.Any(each => each is (Mutations, not null))
+            && FeatureLevelPlanner.Require(cluster.Image, FeatureLevel.KafkaLimits, Mutations) is { } tooOld)
+        {
+            return RefusalCode.Of(ControllerFault.Refused, tooOld);
+        }
 
         var change = new AccessChanged([], [], [.. changes.Select(c => new ClientQuota(entity, c.Key, c.Value ?? 0))]);
         if (validateOnly)
@@ -82,7 +93,7 @@ internal sealed class QuotaService(IClusterView cluster, IController controller,
                 return $"{key} is given twice.";
             if (value is not (null or (> 0 and <= long.MaxValue)))
                 return $"{key} must be a number greater than 0. To lift the limit, delete the quota.";
-            if (key != ClientQuota.RequestPercentage && value % 1 > 0)
+            if (key is not (ClientQuota.RequestPercentage or ClientQuota.ControllerMutationRate) && value % 1 > 0)
                 return $"{key} must be a whole number.";
         }
 

@@ -20,6 +20,10 @@ const LIMITS = [
     { key: "consumer_byte_rate", title: "Consume", label: "Consumed bytes per second", format: n => `${bytes(n)}/s` },
     { key: "request_percentage", title: "Request time", label: "Percent of one thread", format: n => `${n} %` },
     {
+        key: "controller_mutation_rate", title: "Partition changes", label: "Partitions created or deleted per second",
+        format: n => `${n}/s`,
+    },
+    {
         key: "connection_creation_rate", title: "New connections", label: "Connections per second",
         format: n => `${count(n)}/s`, ofIp: true,
     },
