@@ -214,6 +214,11 @@ internal static class Differences
             "A join replaces the member's whole subscription, also its pattern and assignor.",
             "A static member can restart with another configuration or protocol."),
         new(
+            "ConsumerGroupHeartbeat, ListTransactions",
+            "A subscription's pattern has at most 10,000 characters, and a pattern of transactional ids about 2,000. "
+            + "Large repetitions lower these limits.",
+            "The coordinator matches it against every name, which must take bounded time."),
+        new(
             "ConsumerGroupHeartbeat",
             "A static member can repeat its join under the same member id.",
             "The response may have been lost.",

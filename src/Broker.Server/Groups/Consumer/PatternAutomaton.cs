@@ -8,7 +8,7 @@ namespace Broker.Server.Groups.Consumer;
 internal sealed class PatternAutomaton
 {
     /// <summary>Of the expression's parts, with its repetitions written out.</summary>
-    private const int MaxParts = 5000;
+    private const int MaxParts = TopicPattern.MaxLength + 1000;
     private const int Accepting = 0;
 
     private readonly List<State> _states = [new(null, [])];

@@ -9,15 +9,18 @@ namespace Broker.Server.Groups.Consumer;
 /// </summary>
 internal static class TopicPattern
 {
-    /// <summary>In UTF-16 units.</summary>
-    public const int MaxLength = 1000;
+    /// <summary>In UTF-16 units. Clients join lists of topics or patterns into one.</summary>
+    public const int MaxLength = 10_000;
+
+    /// <summary>The limit below <see cref="Metadata.FeatureLevel.LongPatterns"/>.</summary>
+    public const int FormerMaxLength = 1000;
 
     /// <summary>Of states times names. Above it, .NET's automaton is faster, because it caches transitions.</summary>
     private const long MaxUncachedWork = 1_000_000;
 
     private const RegexOptions Options = RegexOptions.NonBacktracking | RegexOptions.CultureInvariant;
 
-    /// <summary>Returns false if the text is empty, too long or not valid RE2.</summary>
+    /// <summary>Returns false if the text is empty, not valid RE2, or too large for .NET's automaton.</summary>
     public static bool TryParse(string text, [NotNullWhen(true)] out Regex? pattern)
     {
         pattern = null;
@@ -26,11 +29,8 @@ internal static class TopicPattern
 
         try
         {
-            string translated = new Re2Syntax(text).Translate();
-
-            // Parsed alone first, because an unbalanced ')' would close the wrapping group below.
-            _ = new Regex(translated, RegexOptions.CultureInvariant);
-            pattern = new Regex($@"\A(?:{translated})\z", Options);
+            // Parsed alone first, because an unbalanced ')' would close the wrapping group.
+            pattern = new Regex($@"\A(?:{Validated(text)})\z", Options);
             return true;
         }
         catch (Exception refused) when (refused is ArgumentException or NotSupportedException)
@@ -39,22 +39,37 @@ internal static class TopicPattern
         }
     }
 
+    /// <summary>Whether a consumer can subscribe with it. .NET refuses long texts, at about 2,000 states.</summary>
+    public static bool IsValid(string text) =>
+        TryParse(text, out _) || (text.Length is > FormerMaxLength and <= MaxLength && Build(text, Validated) != null);
+
     /// <summary>Returns a test for topic names, which one thread at a time may use.</summary>
-    /// <param name="text">It has passed <see cref="TryParse"/>.</param>
+    /// <param name="text">It has passed <see cref="IsValid"/>.</param>
     /// <param name="names">How many names will be tested.</param>
     public static Func<string, bool> MatcherOf(string text, int names = 1)
     {
+        PatternAutomaton? automaton = Build(text, Translated);
+        bool isCheap = automaton is not null && (long)automaton.StateCount * names <= MaxUncachedWork;
+        return !isCheap && TryParse(text, out Regex? pattern) ? pattern.IsMatch
+            : automaton is not null ? automaton.IsMatch
+            : _ => false;
+    }
+
+    private static PatternAutomaton? Build(string text, Func<string, string> translate)
+    {
         try
         {
-            var automaton = new PatternAutomaton(PatternParser.Parse(new Re2Syntax(text).Translate()));
-            return (long)automaton.StateCount * names <= MaxUncachedWork ? automaton.IsMatch : Compile(text);
+            return new PatternAutomaton(PatternParser.Parse(translate(text)));
         }
         catch (Exception refused) when (refused is ArgumentException or NotSupportedException)
         {
-            return Compile(text);
+            return null;
         }
     }
 
-    private static Func<string, bool> Compile(string text) =>
-        TryParse(text, out Regex? pattern) ? pattern.IsMatch : _ => false;
+    private static string Translated(string text) => new Re2Syntax(text).Translate();
+
+    /// <summary>The translation leaves misplaced quantifiers and parentheses to .NET's parser.</summary>
+    private static string Validated(string text) =>
+        new Regex(Translated(text), RegexOptions.CultureInvariant).ToString();
 }

@@ -1,5 +1,6 @@
 using Broker.Protocol;
 using Broker.Protocol.Messages;
+using Broker.Server.Controller;
 using Broker.Server.Groups.Consumer;
 using Broker.Server.Handlers.Dispatch;
 using Broker.Server.Services;
@@ -12,7 +13,7 @@ namespace Broker.Server.Handlers.Groups;
 /// ConsumerGroupHeartbeat, versions 0 and 1 (KIP-848). Responds when its changes are committed. Requires the feature
 /// level at which every broker can read the records that it writes.
 /// </summary>
-internal sealed class ConsumerGroupHeartbeatHandler(MembershipService members)
+internal sealed class ConsumerGroupHeartbeatHandler(MembershipService members, IClusterView cluster)
     : MessageHandler<ConsumerGroupHeartbeatRequest, ConsumerGroupHeartbeatResponse>(
         ApiKey.ConsumerGroupHeartbeat)
 {
@@ -23,7 +24,7 @@ internal sealed class ConsumerGroupHeartbeatHandler(MembershipService members)
             context.Call,
             request.GroupId,
             AskOf(request, context),
-            assignors => HeartbeatCheck.Of(request, context.Version, assignors));
+            assignors => HeartbeatCheck.Of(request, context.Version, assignors, cluster.Image));
         Fill(exchange.Response, request.GroupId, answer);
         return true;
     }

@@ -1,3 +1,4 @@
+using Broker.Metadata;
 using Broker.Protocol;
 using Broker.Protocol.Messages;
 using Broker.Server.Groups.Consumer;
@@ -7,8 +8,10 @@ namespace Broker.Server.Handlers.Groups;
 /// <summary>Validates the fields of a ConsumerGroupHeartbeat request, independently of the group's state.</summary>
 internal static class HeartbeatCheck
 {
+    private static readonly string LongPattern = $"A pattern of more than {TopicPattern.FormerMaxLength} characters";
+
     public static (ErrorCode Error, string? Why) Of(
-        ConsumerGroupHeartbeatRequest request, short version, IReadOnlyList<string> assignors)
+        ConsumerGroupHeartbeatRequest request, short version, IReadOnlyList<string> assignors, ClusterImage image)
     {
         if (Missing(request, version) is { } missing)
             return (ErrorCode.InvalidRequest, missing);
@@ -18,8 +21,14 @@ internal static class HeartbeatCheck
                 $"Assignor '{assignor}' is not supported; use one of: {string.Join(", ", assignors)}.");
         }
 
+        if (request.SubscribedTopicRegex?.Length is > TopicPattern.FormerMaxLength and <= TopicPattern.MaxLength
+            && FeatureLevelPlanner.Require(image, FeatureLevel.LongPatterns, LongPattern) is { } tooOld)
+        {
+            return (ErrorCode.InvalidRegularExpression, tooOld.Message);
+        }
+
         return string.IsNullOrEmpty(request.SubscribedTopicRegex)
-            || TopicPattern.TryParse(request.SubscribedTopicRegex, out _)
+            || TopicPattern.IsValid(request.SubscribedTopicRegex)
             ? (ErrorCode.None, null)
             : (ErrorCode.InvalidRegularExpression,
                 $"SubscribedTopicRegex must be a valid RE2 regular expression of at most {TopicPattern.MaxLength} "

@@ -60,5 +60,22 @@ public sealed class TopicPatternTests
     [InlineData(@"\x{110000}")]
     [InlineData(@"a\")]
     [InlineData(@"[\b]")]
-    public void Invalid_RE2_is_rejected(string text) => Assert.False(TopicPattern.TryParse(text, out _));
+    public void Invalid_RE2_is_rejected(string text)
+    {
+        Assert.False(TopicPattern.TryParse(text, out _));
+        Assert.False(TopicPattern.IsValid(text));
+        Assert.False(TopicPattern.IsValid($"{new string('x', 3000)}|{text}"));
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(10_000)]
+    public void A_list_of_the_maximum_length_matches_its_topics(int names)
+    {
+        string[] topics = [.. Enumerable.Range(0, names).Select(i => $"orders-{i:D12}")];
+        string text = string.Join('|', Enumerable.Range(0, 500).Select(i => $"orders-{i:D12}")) + "x";
+        Assert.Equal((TopicPattern.MaxLength, true), (text.Length, TopicPattern.IsValid(text)));
+        Assert.False(TopicPattern.IsValid(text + "x"));
+        Assert.Equal(topics.Take(499), topics.Where(TopicPattern.MatcherOf(text, names)));
+    }
 }
