@@ -30,6 +30,7 @@ internal sealed class AmqpListener(IClientListener listener, ExtensionHost host)
         {
             while (await AcceptAsync() is { } transport)
             {
+                await _clients.ThrottleAsync(AmqpSettings.Listener);
                 TimeSpan? delay = _clients.Dispatcher.ChargeConnection(transport.RemoteAddress);
 
                 // A refusal gets no open frame: on that, Qpid Proton starts again at the first of its addresses.
@@ -110,7 +111,7 @@ internal sealed class AmqpListener(IClientListener listener, ExtensionHost host)
 
     private bool IsWithinLimits(string address)
     {
-        SettingDefinition? refusal = _clients.Counts.Enter(address, _clients.Options.Connections);
+        SettingDefinition? refusal = _clients.Counts.Enter(address, _clients.Limits);
         if (refusal is not null && refusal != _lastRefusal)
         {
             string where = refusal == Settings.Connections ? "in total" : "from that address";

@@ -544,7 +544,9 @@ public sealed class BrokerNode
         parts.Metrics.ObserveReplicas(parts.Peers, control, replicas);
         Reports = parts.Metrics.ServeReports(parts, control, replicas.Partitions);
         parts.Metrics.ObserveClients(parts, services, handlers);
-        parts.Listeners.Serve(handlers, Security, Clients, work, _shutdown.Options.RequestTimeout);
+        parts.Listeners.Serve(
+            handlers, () => control.LiveOptions.At(control.Watch.Image), Security, Clients, work,
+            _shutdown.Options.RequestTimeout);
         var tunnels = new ClientTunnels(parts.Peers.Mesh, control.View, parts.Listeners.Clients!);
         work.Add(Clients.Guard(stopping => tunnels.RunAsync(_shutdown.Options.RequestTimeout, stopping)));
         Router router = NodeRouting.Start(services, parts.Peers.Mesh, tunnels, replicas.Queues, work);

@@ -43,7 +43,10 @@ public sealed class DiskClient : IDiskClient
             }
         }
 
-        return new DiskDescription(broker.Id, total, usable, replicas);
+        return new DiskDescription(broker.Id, total, usable, replicas)
+        {
+            IsCordoned = response.Results.Count > 0 && response.Results.All(directory => directory.IsCordoned),
+        };
     }
 
     /// <summary>

@@ -7,4 +7,8 @@ namespace Broker.Client.Disks;
 /// <param name="UsableBytes">The space still available for records, or -1 if not reported.</param>
 /// <param name="Replicas">The log size of each of its replicas, in bytes.</param>
 public sealed record DiskDescription(
-    BrokerId Broker, long TotalBytes, long UsableBytes, IReadOnlyDictionary<TopicPartition, long> Replicas);
+    BrokerId Broker, long TotalBytes, long UsableBytes, IReadOnlyDictionary<TopicPartition, long> Replicas)
+{
+    /// <summary>Whether all its log directories are cordoned, so that plans give it no new replicas.</summary>
+    public bool IsCordoned { get; init; }
+}

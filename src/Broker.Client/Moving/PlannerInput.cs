@@ -30,7 +30,8 @@ internal static class PlannerInput
         BrokerSpec BrokerOf(BrokerDescription broker)
         {
             DiskDescription? disk = layout.Disks.Disks.GetValueOrDefault(broker.Id);
-            bool isSkipped = layout.Draining.Contains(broker.Id) || layout.InMaintenance.Contains(broker.Id);
+            bool isSkipped = layout.Draining.Contains(broker.Id) || layout.InMaintenance.Contains(broker.Id)
+                || disk?.IsCordoned == true;
             BrokerUse use = broker.Id == leaving ? BrokerUse.Leaving
                 : isSkipped ? BrokerUse.Unavailable
                 : BrokerUse.Active;

@@ -44,7 +44,8 @@ public sealed class RebalancePlan
     public IReadOnlyList<UnevenBroker> Uneven { get; }
 
     /// <summary>
-    /// Brokers that are draining or in maintenance keep their replicas and get none. A partition stays if it is
+    /// Draining or cordoned brokers, and those in maintenance, keep their replicas and get none.
+    /// A partition stays if it is
     /// pinned, is already moving or has a replica on a broker that is down.
     /// </summary>
     public static RebalancePlan Make(ClusterLayout layout) => new(PlannerInput.Of(layout));

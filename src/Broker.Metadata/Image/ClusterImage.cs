@@ -46,6 +46,9 @@ public sealed record ClusterImage
     /// <summary>The broker config that is "true" in maintenance mode.</summary>
     public const string MaintenanceConfig = "broker.maintenance";
 
+    /// <summary>The broker config that lists its cordoned directories (KIP-1066).</summary>
+    internal const string CordonConfig = "cordoned.log.dirs";
+
     /// <summary>An entry among a draining broker's configs that clients can neither describe nor set.</summary>
     internal const string DrainStartedConfig = "broker.drain.started";
 
@@ -219,6 +222,12 @@ public sealed record ClusterImage
     /// <summary>Whether a broker is to lead nothing, and to keep its replicas and its vote while it is down.</summary>
     public bool IsInMaintenance(BrokerId broker) =>
         bool.TryParse(ConfigsOf(broker).GetValueOrDefault(MaintenanceConfig), out bool isOn) && isOn;
+
+    /// <summary>A broker has one directory, so any entry in the list cordons the whole broker.</summary>
+    internal bool IsCordoned(BrokerId broker) => ConfigsOf(broker).GetValueOrDefault(CordonConfig) is { Length: > 0 };
+
+    /// <summary>Whether the cluster may choose this broker for a new replica.</summary>
+    internal bool TakesReplicas(BrokerId broker) => !IsDraining(broker) && !IsCordoned(broker);
 
     /// <summary>What is set on that broker itself; for <see cref="BrokerId.None"/>, on all together.</summary>
     public ImmutableSortedDictionary<string, string> ConfigsOf(BrokerId broker) =>

@@ -100,7 +100,7 @@ internal sealed class ReplicationAdmin(
 
         int FaultOf(int partition, BrokerId replica) => !cluster.IsAlive(replica) ? 3
             : !topic.Partitions[partition].InSync.Contains(replica) ? 2
-            : image.Brokers.GetValueOrDefault(replica)?.IsDraining == true ? 1
+            : !image.TakesReplicas(replica) ? 1
             : 0;
     }
 

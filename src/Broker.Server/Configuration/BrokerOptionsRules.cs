@@ -26,6 +26,7 @@ internal static class BrokerOptionsRules
         HttpApiSettings.Check(options, errors);
         SchemaRegistrySettings.Check(options, errors);
         AmqpSettings.Check(options, errors);
+        AddressLimits.Check(options.Connections, errors);
         CheckSharedAddresses(options, errors);
         Below(Settings.Heartbeat, options.Raft.Heartbeat, Settings.ElectionMin, options.Raft.ElectionMin, errors);
         Below(Settings.ElectionMin, options.Raft.ElectionMin, Settings.ElectionMax, options.Raft.ElectionMax, errors);

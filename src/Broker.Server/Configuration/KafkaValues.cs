@@ -34,7 +34,6 @@ internal static class KafkaValues
     /// <summary>Also covers the settings that cannot be changed at run time.</summary>
     public static string TranslateStatic(string key, string value) => key switch
     {
-        "max.connections" or "max.connections.per.ip" => AtMost(value, 1_000_000),
         "connections.max.idle.ms" => value == "-1" ? Text(int.MaxValue) : AtMost(value, int.MaxValue),
         "queued.max.request.bytes" when value == "-1" => Settings.QueuedRequestBytes.Default!,
         _ => Translate(key, value),

@@ -18,6 +18,8 @@ internal sealed record RemoteLogOptions
 
     public long CopyBytesPerSecond { get; init; } = long.MaxValue;
 
+    internal long FetchBytesPerSecond { get; init; } = long.MaxValue;
+
     /// <summary>-1 for the cluster's default.</summary>
     public int SmallUploadsPerMinute { get; init; } = -1;
 
@@ -66,6 +68,13 @@ internal static class RemoteLogSettings
         .Declare(
             Section, (o, v) => o with { CopyBytesPerSecond = v }, Local,
             DynamicScope.PerBroker(FeatureLevel.ExtendedConfigs));
+
+    public static readonly Setting<long> FetchRate = SettingKind.Long(
+        "remote.log.manager.fetch.max.bytes.per.second", Defaults.FetchBytesPerSecond, 1, long.MaxValue,
+        "The rate at which a broker downloads the records of tiered topics for its readers.")
+        .Declare(
+            Section, (o, v) => o with { FetchBytesPerSecond = v }, Local,
+            DynamicScope.PerBroker(FeatureLevel.KafkaLimits));
 
     public static readonly Setting<bool> CopyOrigin = SettingKind.Flag(
         "remote.log.origin.copy.enable", true,

@@ -21,6 +21,8 @@ public static class Settings
 
     private static readonly SettingTable Table = new();
 
+    private static readonly DynamicScope ConnectionScope = DynamicScope.PerBroker(FeatureLevel.KafkaLimits);
+
     private static readonly SettingSection<TopicOptions> OfTopics =
         new(Table, o => o.Topics, (o, v) => o with { Topics = v });
 
@@ -299,14 +301,25 @@ public static class Settings
         .Declare(OfRequests, (o, v) => o with { FetchSessionPatience = v }, Local);
 
     public static readonly Setting<int> Connections = SettingKind.Integer(
-        "max.connections", 10_000, 1, 1_000_000,
+        "max.connections", 10_000, 1, int.MaxValue,
         "The maximum number of client connections.")
-        .Declare(OfConnections, (o, v) => o with { MaxConnections = v }, Local);
+        .Declare(OfConnections, (o, v) => o with { MaxConnections = v }, Local, ConnectionScope);
 
     public static readonly Setting<int> ConnectionsPerAddress = SettingKind.Integer(
-        "max.connections.per.ip", 5_000, 1, 1_000_000,
-        "The maximum number of connections per IP address.")
-        .Declare(OfConnections, (o, v) => o with { MaxConnectionsPerAddress = v }, Local);
+        "max.connections.per.ip", 5_000, 0, int.MaxValue,
+        "The maximum number of connections per IP address. With 0, only the overrides may connect.")
+        .Declare(OfConnections, (o, v) => o with { MaxConnectionsPerAddress = v }, Local, ConnectionScope);
+
+    internal static readonly Setting<string> ConnectionOverrides = new Setting<string>(
+        "max.connections.per.ip.overrides", "", "a list of address:count, or empty",
+        "Replaces max.connections.per.ip for these IP addresses. A host name has no effect, and is logged.",
+        text => AddressLimits.Parse(text) is null ? null : text)
+        .Declare(OfConnections, (o, v) => o with { AddressOverrides = v }, Local, ConnectionScope);
+
+    internal static readonly Setting<int> ConnectionRate = SettingKind.Integer(
+        "max.connection.creation.rate", int.MaxValue, 0, int.MaxValue,
+        "The client connections that a broker accepts per second. Each further one waits for up to a second.")
+        .Declare(OfConnections, (o, v) => o with { MaxCreationRate = v }, Local, ConnectionScope);
 
     public static readonly Setting<int> InFlight = SettingKind.Integer(
         "max.in.flight.requests.per.connection", 100, 1, 100_000,

@@ -23,6 +23,8 @@ public sealed class ClientResources
         Deadlines = deadlines;
         Logger = logger;
         RequestMemory = new RequestMemory(options.Requests.QueuedRequestBytes, deadlines);
+        Counts = new ConnectionCounts { Logger = logger };
+        Rates = new ConnectionRates(time);
         Open = new OpenConnections(options.Id, time);
     }
 
@@ -41,9 +43,28 @@ public sealed class ClientResources
     /// <summary>By listener name. A listener without an entry is plaintext.</summary>
     internal Dictionary<string, ListenerSecurity> Security { get; init; } = [];
 
-    internal ConnectionCounts Counts { get; } = new();
+    /// <summary>Returns the options with the dynamic configs applied. Null if there are none.</summary>
+    internal Func<BrokerOptions>? Live { private get; init; }
+
+    /// <summary>The limits for new connections. No dynamic value can exceed the file descriptors.</summary>
+    internal ConnectionLimits Limits
+    {
+        get
+        {
+            ConnectionLimits limits = (Live?.Invoke() ?? Options).Connections;
+            int descriptors = Options.Resources.ClientConnections;
+            return limits.MaxConnections <= descriptors ? limits : limits with { MaxConnections = descriptors };
+        }
+    }
+
+    internal ConnectionCounts Counts { get; }
+
+    internal ConnectionRates Rates { get; }
 
     internal OpenConnections Open { get; }
+
+    /// <summary>Holds up a listener's accept loop while connections arrive too fast.</summary>
+    internal Task ThrottleAsync(string listener) => Task.Delay(Rates.Charge(listener, Limits), Time);
 
     /// <summary>Creates a connection, which the caller runs. A simulator passes its own transport.</summary>
     public ClientConnection Connect(IClientTransport transport, string listener) => new(transport, listener, this);

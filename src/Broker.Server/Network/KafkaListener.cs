@@ -1,5 +1,6 @@
 using Broker.Model;
 using Broker.Server.Configuration;
+using Broker.Server.Configuration.Live;
 using Broker.Server.Network.Tunnels;
 using Broker.Storage;
 using Microsoft.Extensions.Logging;
@@ -46,6 +47,7 @@ public sealed class KafkaListener : IDisposable
         {
             while (await AcceptAsync() is { } transport)
             {
+                await _resources.ThrottleAsync(_name);
                 TimeSpan? delay = _resources.Dispatcher.ChargeConnection(transport.RemoteAddress);
                 if (delay is not null && IsWithinLimits(transport))
                     _ = ServeAsync(transport, delay.Value);
@@ -81,18 +83,19 @@ public sealed class KafkaListener : IDisposable
         // A consumer that pauses sends no request that would release its last response.
         ForEachConnection(connection => connection.ReleaseAcknowledged());
         bool isLowOnMemory = _resources.Dispatcher.IsLowOnMemory;
-        bool isAtLimit = _resources.Counts.Total >= _resources.Options.Connections.MaxConnections
-            || _resources.Counts.IsAtCeiling;
+        bool isAtLimit = _resources.Counts.Total >= _resources.Limits.MaxConnections || _resources.Counts.IsAtCeiling;
         if (isLowOnMemory || isAtLimit)
             ForEachConnection(connection => connection.Clock.Shed(ShedTimeout, isLowOnMemory, isAtLimit));
     }
 
     private bool IsWithinLimits(IClientTransport transport)
     {
-        SettingDefinition? refusal = _resources.Counts.Enter(transport.RemoteAddress, _resources.Options.Connections);
+        SettingDefinition? refusal = _resources.Counts.Enter(transport.RemoteAddress, _resources.Limits, _name);
         if (refusal is not null && refusal != _lastRefusal)
         {
-            string where = refusal == Settings.Connections ? "in total" : "from that address";
+            string where = refusal == Settings.Connections ? "in total"
+                : refusal == ListenerLimits.Connections ? $"in total, too many of them on listener {_name}"
+                : "from that address";
             NetworkLog.Refused(
                 _logger, transport.RemoteAddress, _resources.Counts.Total, where, _resources.Counts.NameOf(refusal));
         }
@@ -109,7 +112,7 @@ public sealed class KafkaListener : IDisposable
 
         await Task.Delay(delay, _resources.Time);
         await connection.RunAsync();
-        _resources.Counts.Leave(transport.RemoteAddress);
+        _resources.Counts.Leave(transport.RemoteAddress, _name);
         lock (_gate)
         {
             _connections.Remove(connection);

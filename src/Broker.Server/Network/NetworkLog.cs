@@ -24,6 +24,10 @@ internal static partial class NetworkLog
     [LoggerMessage(1006, LogLevel.Warning, "Listener {Name} could not accept a connection: {Reason}")]
     public static partial void AcceptFailed(ILogger logger, string name, string reason);
 
+    [LoggerMessage(1008, LogLevel.Warning,
+        "max.connections.per.ip.overrides has no effect for {Hosts}: list IP addresses instead of host names.")]
+    public static partial void HostNamesIgnored(ILogger logger, string hosts);
+
     [LoggerMessage(1007, LogLevel.Error, "Closing the connection from {Address} after an internal error.")]
     public static partial void Failed(ILogger logger, string address, Exception failure);
 }

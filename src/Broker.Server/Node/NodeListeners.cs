@@ -53,7 +53,12 @@ internal sealed class NodeListeners : IDisposable
         told.Port == 0 ? told with { Port = bound.Port } : told;
 
     public void Serve(
-        IRequestDispatcher dispatcher, NodeSecurity security, ClientAccess access, NodeWork work, TimeSpan grace)
+        IRequestDispatcher dispatcher,
+        Func<BrokerOptions> live,
+        NodeSecurity security,
+        ClientAccess access,
+        NodeWork work,
+        TimeSpan grace)
     {
         ClientResources resources = Clients = new ClientResources(
             _options,
@@ -63,6 +68,7 @@ internal sealed class NodeListeners : IDisposable
             _environment.Loggers.CreateLogger("Broker.Network"))
         {
             Security = security.Listeners,
+            Live = live,
         };
         foreach ((ListenerOptions options, IClientListener listener) in _listeners)
         {

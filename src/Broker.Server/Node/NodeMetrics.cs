@@ -107,7 +107,7 @@ internal sealed class NodeMetrics(BrokerOptions options, BrokerEnvironment envir
             () => parts.Listeners.Clients?.Counts.Total ?? 0);
         _meter.Gauge(
             "broker.connections.limit", null, "The effective max.connections.",
-            () => options.Connections.MaxConnections);
+            () => (parts.Listeners.Clients?.Limits ?? options.Connections).MaxConnections);
         AccessMetrics.Register(_meter, services.QuotaLimiter.Throttling);
         ObserveMemory(parts, services.ResponseMemory.Budget, dispatcher.Buffers.Memory.Budget);
 

@@ -125,8 +125,11 @@ internal sealed class NodeServices
     public ConfigService ConfigService =>
         field ??= new(Cluster, LiveOptions, LoggerConfigs, CoordinatorTopics, Authorizer);
 
-    public ConfigAlteration ConfigAlteration =>
-        field ??= new(Cluster, Controller, LiveOptions, LoggerConfigs, Authorizer, Audit) { Order = OrderGuard };
+    public ConfigAlteration ConfigAlteration => field ??= new(
+        Cluster, Controller, LiveOptions, LoggerConfigs, Authorizer, Audit, Loggers.CreateLogger("Broker.Handlers"))
+    {
+        Order = OrderGuard,
+    };
 
     public CoordinatorService CoordinatorService => field ??= new(Cluster, Finder, CoordinatorTopics, Authorizer, Time);
 

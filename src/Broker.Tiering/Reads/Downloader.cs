@@ -18,6 +18,9 @@ internal sealed class Downloader(IObjectStore store, CorruptObjects corrupt)
     private long _bytes;
     private long _failures;
 
+    /// <summary>Applies to records only, so that it does not delay the lookup of an offset in an index.</summary>
+    public TransferRate? Rate { private get; init; }
+
     public long Bytes => Volatile.Read(ref _bytes);
 
     public long Failures => Volatile.Read(ref _failures);
@@ -79,6 +82,8 @@ internal sealed class Downloader(IObjectStore store, CorruptObjects corrupt)
 
     private async Task<SharedBuffer> ReadChunkAsync(Download chunk, string key, CancellationToken stop)
     {
+        if (Rate is not null)
+            await Rate.WaitAsync(chunk.Length, stop);
         int start = chunk.Key.Position;
         SharedBuffer bytes = (await store.GetPooledAsync(key, start, chunk.Length, stop)).OrThrow();
         if (bytes.Length != chunk.Length)

@@ -14,7 +14,10 @@ internal static class RemoteReads
         (HostedPartitions partitions, TimeProvider time) = (host.Partitions, host.Time);
         var corrupt = new CorruptObjects(
             id => partitions.Find(id) is not null, time, host.Context.Loggers.CreateLogger("Broker.Tiering"));
-        var downloader = new Downloader(store, corrupt);
+        var downloader = new Downloader(store, corrupt)
+        {
+            Rate = new(() => host.LiveOptions.At(host.Watch.Image).RemoteLog.FetchBytesPerSecond, time),
+        };
         var reader = new RemoteReader(
             host.Context.Options.RemoteCacheBytes, downloader, corrupt, time, host.Context.Scheduler);
         partitions.ReadRemotelyWith(reader);

@@ -19,8 +19,7 @@ internal sealed class ObjectUploader(IObjectStore store, int concurrency, Func<l
     private readonly Turns _turns = new(concurrency);
     private readonly Lock _gate = new();
     private readonly HashSet<TopicId> _marked = [];
-    private readonly long _created = time.GetTimestamp();
-    private TimeSpan _throttledUntil;
+    private readonly TransferRate _rate = new(bytesPerSecond, time);
     private long _uploadedBytes;
 
     public int Concurrency => concurrency;
@@ -80,7 +79,7 @@ internal sealed class ObjectUploader(IObjectStore store, int concurrency, Func<l
         await _turns.EnterAsync(cancellation);
         try
         {
-            await ThrottleAsync(entry.Length, cancellation);
+            await _rate.WaitAsync(entry.Length, cancellation);
             await PutAsync(id, entry, await RemoteObjects.ReadAsync(store, id, entry, cancellation), cancellation);
         }
         finally
@@ -112,7 +111,7 @@ internal sealed class ObjectUploader(IObjectStore store, int concurrency, Func<l
     {
         try
         {
-            await ThrottleAsync(entry.Length, cancellation);
+            await _rate.WaitAsync(entry.Length, cancellation);
 
             // Otherwise, and after a failure, the buffer is left to the garbage collector instead of the pool.
             if (!await PutAsync(built.Index.Partition, entry, built.Bytes, cancellation))
@@ -121,25 +120,6 @@ internal sealed class ObjectUploader(IObjectStore store, int concurrency, Func<l
         finally
         {
             _turns.Leave();
-        }
-    }
-
-    // In steps, so that a raised rate takes effect at once.
-    private async Task ThrottleAsync(long bytes, CancellationToken cancellation)
-    {
-        while (bytes > 0 && bytesPerSecond() is < long.MaxValue and long rate)
-        {
-            long step = Math.Min(bytes, rate);
-            bytes -= step;
-            TimeSpan wait;
-            lock (_gate)
-            {
-                TimeSpan now = time.GetElapsedTime(_created);
-                wait = _throttledUntil > now ? _throttledUntil - now : TimeSpan.Zero;
-                _throttledUntil = now + wait + TimeSpan.FromSeconds((double)step / rate);
-            }
-
-            await Task.Delay(wait, time, cancellation);
         }
     }
 }

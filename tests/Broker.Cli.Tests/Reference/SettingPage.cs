@@ -55,11 +55,13 @@ internal static class SettingPage
            orderby subject.Key
            select Blocks($"## {Subjects[subject.Key].Title}", TableOf(subject)),
         "## Only at run time",
-        "These cannot be set in a file. `broker.maintenance` and `broker.draining` are set for one broker.",
+        "These cannot be set in a file. `broker.maintenance`, `broker.draining` and `cordoned.log.dirs` are set for "
+        + "one broker.",
         TableOf(DynamicSettings.MetadataOnly.Append(BalancerSettings.Maintenance).Select(each => each.Definition)),
         $"{Code(DrainingConfig.Name)}: {DrainingConfig.Documentation}",
         "## Dynamic values without effect",
-        "For Kafka's tools, dynamic values of these keys are validated, stored and described, but not applied:",
+        "For Kafka's tools, dynamic values of these keys are validated, stored and described, but not applied. The "
+        + "broker logs a warning when one is set.",
         string.Join('\n', IgnoredSetting.All.Where(each => DynamicSettings.Find(each.Key) is { HasEffect: false })
             .Select(each => $"- {Code(each.Key)}").Order(StringComparer.Ordinal)),
     ]);

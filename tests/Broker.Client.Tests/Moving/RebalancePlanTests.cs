@@ -54,6 +54,16 @@ public sealed class RebalancePlanTests
     }
 
     [Fact]
+    public void A_cordoned_broker_gets_no_replicas()
+    {
+        ClusterLayout layout = Layouts.Of(Layouts.Brokers("", "", ""), [1], [1], [1], [1]);
+        var disks = layout.Disks.Disks.ToDictionary(
+            each => each.Key, each => each.Value with { IsCordoned = each.Key.Value == 2 });
+        RebalancePlan plan = RebalancePlan.Make(layout with { Disks = layout.Disks with { Disks = disks } });
+        Assert.Equal([3, 3], plan.Moves.Select(move => move.Replicas.Single().Value));
+    }
+
+    [Fact]
     public void Pinned_partitions_and_brokers_in_maintenance_are_left_alone()
     {
         RebalancePlan plan = RebalancePlan.Make(Layouts.Of(Layouts.Brokers("", "", ""), [1], [1], [1], [1]) with

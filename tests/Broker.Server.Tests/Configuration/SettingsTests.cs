@@ -23,7 +23,7 @@ public sealed class SettingsTests
 
         Assert.Empty(values.OfType<SettingTable>().SelectMany(each => each.Declarations).Except(Settings.Declarations));
         Assert.Equal(
-            ["broker.maintenance", "inherited.settings", "leader.racks"],
+            ["broker.maintenance", "inherited.settings", "leader.racks", "listener.name.NAME.max.connections"],
             values.OfType<SettingDefinition>().Except(Settings.All).Select(each => each.Key).Order());
     }
 

@@ -38,7 +38,8 @@ public sealed class LogIntegrityTests : IDisposable
         var audit = new AuditLog(levels.CreateLogger(AuditLog.Category));
         var authorizer = new Authorizer(new(), () => [], audit, TimeProvider.System);
         var configs = new ConfigAlteration(
-            _bench.Cluster, _bench.Controller, _bench.Services.LiveOptions, new(levels, new(1)), authorizer, audit);
+            _bench.Cluster, _bench.Controller, _bench.Services.LiveOptions, new(levels, new(1)), authorizer, audit,
+            levels.CreateLogger("Broker.Handlers"));
         var call = new CallContext(new("alice"), "192.0.2.1", "", "client", CancellationToken.None);
 
         foreach (string level in (string[])["OFF", "INFO"])

@@ -20,7 +20,11 @@ internal sealed class RebalanceReport(RebalancePlan plan, ClusterLayout layout)
         ? "replicas, bytes and preferred leaders"
         : "replicas and preferred leaders";
 
-    private JsonArray Skipped => layout.Draining.Union(layout.InMaintenance).Order().Select(id => id.Value).ToJson();
+    private IEnumerable<BrokerId> Cordoned =>
+        layout.Disks.Disks.Values.Where(disk => disk.IsCordoned).Select(disk => disk.Broker).Except(layout.Draining);
+
+    private JsonArray Skipped =>
+        layout.Draining.Union(layout.InMaintenance).Union(Cordoned).Order().Select(id => id.Value).ToJson();
 
     private IEnumerable<string> Notes =>
     [
@@ -28,6 +32,8 @@ internal sealed class RebalanceReport(RebalancePlan plan, ClusterLayout layout)
             + $"broker cluster decommission {broker}, or add --cancel to use it again"),
         .. layout.InMaintenance.Order().Select(broker => $"skipped broker {broker} because it is in maintenance: end "
             + $"that with broker cluster maintenance {broker} --off"),
+        .. Cordoned.Order().Select(
+            broker => $"skipped broker {broker} because it is cordoned: delete its config cordoned.log.dirs to use it"),
         .. layout.Pinned.Take(1).Select(
             _ => $"{BalancerOutput.PinNote(layout.Pinned.Count)}; add --include-pinned to move them too"),
         .. plan.Uneven.Select(Explain),

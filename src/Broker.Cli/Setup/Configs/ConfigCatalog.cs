@@ -31,7 +31,7 @@ internal sealed class ConfigCatalog
     public static bool IsOperational(string name) => RemedyFor(name) is not null
         || name is OrderedPartitions.Config or "balancer.paused" or "log.retention.extension.ms"
             or TopicConfigTable.LeaderThrottledReplicas or TopicConfigTable.FollowerThrottledReplicas
-            or ReplicationThrottles.LeaderRate or ReplicationThrottles.FollowerRate;
+            or ReplicationThrottles.LeaderRate or ReplicationThrottles.FollowerRate or ClusterImage.CordonConfig;
 
     public Field? Find(string name) => _fields.GetValueOrDefault(name)
         ?? (!IsComplete && RemedyFor(name) is null && DynamicSettings.Find(name) is { } other ? FieldOf(other) : null);

@@ -29,7 +29,7 @@ public sealed record BalancerPlan(IReadOnlyList<PlannedMove> Moves, string? Hold
                 blocked ??= leaving;
         }
 
-        // Balancing around a broker that is away would be undone when it returns.
+        // Balancing around a broker that is away or cordoned would be undone when it returns or is emptied.
         if (absent.Length == 0)
             BalancePlanner.Balance(layout);
         else
@@ -47,6 +47,7 @@ public sealed record BalancerPlan(IReadOnlyList<PlannedMove> Moves, string? Hold
 
     private static string HoldOf(ClusterImage image, BrokerId broker) =>
         image.IsInMaintenance(broker) ? $"Broker {broker} is in maintenance."
+        : image.IsCordoned(broker) ? $"Broker {broker} is cordoned and still has replicas."
         : image.IsAlive(broker) ? $"Broker {broker} did not report its disk usage."
         : $"Broker {broker} is down and still has replicas.";
 

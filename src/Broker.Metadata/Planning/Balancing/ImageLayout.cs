@@ -23,8 +23,9 @@ internal sealed class ImageLayout(ClusterImage image, IReadOnlyDictionary<Broker
             Limits);
 
         BrokerUse UseOf(BrokerRegistration broker) => isLeaving(broker) ? BrokerUse.Leaving
-            : broker.Fenced || broker.IsDraining || isAvoided?.Invoke(broker.Id) == true ? BrokerUse.Unavailable
-            : BrokerUse.Active;
+            : broker.Fenced || !image.TakesReplicas(broker.Id) || isAvoided?.Invoke(broker.Id) == true
+                ? BrokerUse.Unavailable
+                : BrokerUse.Active;
     }
 
     private BrokerSpec SpecOf(BrokerRegistration broker, BrokerUse use)

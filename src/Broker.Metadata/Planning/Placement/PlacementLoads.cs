@@ -13,7 +13,7 @@ internal sealed class PlacementLoads
     {
         RackMap map = image.Racks;
         var racks = new SortedDictionary<string, RackLoad>(StringComparer.Ordinal);
-        foreach (BrokerRegistration broker in image.Brokers.Values.Where(broker => !broker.IsDraining))
+        foreach (BrokerRegistration broker in image.Brokers.Values.Where(broker => image.TakesReplicas(broker.Id)))
         {
             string key = map.KeyOf(broker.Id);
             if (!racks.TryGetValue(key, out RackLoad? rack))

@@ -4,7 +4,7 @@ using Broker.Model;
 namespace Broker.Metadata;
 
 // Partition by partition, replica by replica, the next replica goes to the broker that comes first by:
-//   1. sound before doubted before fenced; draining ones are not looked at
+//   1. sound before doubted before fenced; draining and cordoned ones are not looked at
 //   2. the rack that has the fewest of this partition's replicas; for its first two, then the best leader rack
 //   3. the fewest replicas of this topic on the broker, then on its rack (per broker of it)
 //   4. the fewest partitions shared with the brokers already chosen, so that a stopped broker's load is spread widely
@@ -18,7 +18,7 @@ public static class ReplicaPlacer
     /// <summary>
     /// Places <paramref name="count"/> partitions of <paramref name="topic"/>, or of a topic that is not there yet.
     /// A fenced broker is taken only where living ones don't suffice, and never for half of a partition's replicas
-    /// or more: a new partition must be able to elect a leader. One that is being drained is never taken.
+    /// or more: a new partition must be able to elect a leader. A draining or cordoned one is never taken.
     /// </summary>
     /// <param name="doubted">
     /// Live brokers to avoid, such as unreachable ones or those with a full disk: taken last, but before fenced ones.
@@ -47,13 +47,14 @@ public static class ReplicaPlacer
             return Refuse($"The replication factor must be 1 or more, or -1 for the default; not {factor}.");
         }
 
-        BrokerRegistration[] takers = [.. image.Brokers.Values.Where(broker => !broker.IsDraining)];
+        BrokerRegistration[] takers = [.. image.Brokers.Values.Where(broker => image.TakesReplicas(broker.Id))];
         if (factor > takers.Length)
         {
             return Refuse(
                 $"Replication factor {factor} cannot be reached: "
                 + $"{CountText.Of(image.Brokers.Count, "broker is", "brokers are")} registered"
-                + (takers.Length == image.Brokers.Count ? "." : $", of which {Draining(image)} are being drained."));
+                + $"{Excluded(image, image.IsDraining, "are being drained")}"
+                + $"{Excluded(image, image.IsCordoned, $"are cordoned by {ClusterImage.CordonConfig}")}.");
         }
 
         int alive = takers.Count(broker => broker.IsAlive);
@@ -76,8 +77,10 @@ public static class ReplicaPlacer
         return null;
     }
 
-    private static string Draining(ClusterImage image) =>
-        string.Join(", ", image.Brokers.Values.Where(broker => broker.IsDraining).Select(broker => broker.Id));
+    private static string Excluded(ClusterImage image, Func<BrokerId, bool> isExcluded, string state) =>
+        image.Brokers.Keys.Any(isExcluded)
+            ? $", of which {string.Join(", ", image.Brokers.Keys.Where(isExcluded))} {state}"
+            : "";
 
     private static Refusal Refuse(string message) => new(RefusalReason.InvalidReplicationFactor, message);
 }

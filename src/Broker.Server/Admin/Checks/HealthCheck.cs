@@ -28,7 +28,8 @@ internal sealed class HealthCheck(
         DiskSurvey disks = down.Length == 0
             ? DiskSurvey.Nothing
             : await probe.AskDisksAsync(alive.Where(survey.IsResponding), call.Cancellation);
-        var (partitions, hidden) = await CheckPartitionsAsync(call, state, [.. alive.Except(draining)], disks);
+        BrokerId[] hosts = [.. alive.Where(image.TakesReplicas)];
+        var (partitions, hidden) = await CheckPartitionsAsync(call, state, hosts, disks);
 
         Finding[] failures = [.. survey.Conditions(Severity.Failure), .. hidden];
         if (voters.MayWorkElsewhere)

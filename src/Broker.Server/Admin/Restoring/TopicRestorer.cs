@@ -153,7 +153,7 @@ internal sealed class TopicRestorer(
     private async Task CheckSpaceAsync(Draft draft, CancellationToken token)
     {
         ClusterImage image = cluster.Image;
-        var usages = image.Brokers.Keys.Where(id => image.IsAlive(id) && !image.IsDraining(id))
+        var usages = image.Brokers.Keys.Where(id => image.IsAlive(id) && image.TakesReplicas(id))
             .ToDictionary(id => id, id => reports.UsageAsync(id, token));
         Dictionary<BrokerId, long?> free = [];
         foreach ((BrokerId id, Task<BrokerUsage?> usage) in usages)

@@ -18,11 +18,9 @@ public static class DynamicSettings
            select new DynamicSetting(setting, scope, declared),
     ];
 
-    /// <summary>Never in a file: other brokers read these from the metadata.</summary>
-    internal static readonly IReadOnlyList<DynamicSetting> MetadataOnly =
+    /// <summary>As in Kafka, these are described only while they are set.</summary>
+    internal static readonly IReadOnlyList<DynamicSetting> Throttles =
     [
-        DynamicSetting.StoredOnly(TopicDefaultSetting.Racks, DynamicScope.ClusterWide(FeatureLevel.LeaderRacks)),
-        DynamicSetting.StoredOnly(InheritedSettings.Setting, DynamicScope.ClusterWide(FeatureLevel.ReviewedMoves)),
         Throttle(ReplicationThrottles.LeaderRate, "Bytes per second that this broker's throttled leaders send."),
         Throttle(
             ReplicationThrottles.FollowerRate,
@@ -30,10 +28,19 @@ public static class DynamicSettings
         Throttle("replica.alter.log.dirs.io.max.bytes.per.second", "No effect: a broker has one log directory."),
     ];
 
+    /// <summary>Never in a file: other brokers read these from the metadata.</summary>
+    internal static readonly IReadOnlyList<DynamicSetting> MetadataOnly =
+    [
+        DynamicSetting.StoredOnly(TopicDefaultSetting.Racks, DynamicScope.ClusterWide(FeatureLevel.LeaderRacks)),
+        DynamicSetting.StoredOnly(InheritedSettings.Setting, DynamicScope.ClusterWide(FeatureLevel.ReviewedMoves)),
+        CordonConfig.Setting,
+        .. Throttles,
+    ];
+
     /// <summary>Returns null if the key is unknown or not dynamic.</summary>
     public static DynamicSetting? Find(string key) =>
         All.Concat(MetadataOnly).Append(BalancerSettings.Maintenance).FirstOrDefault(setting => setting.Key == key)
-        ?? (IgnoredSetting.Find(key) is { } ignored ? StoredOnly(ignored) : null);
+        ?? ListenerLimits.Find(key) ?? (IgnoredSetting.Find(key) is { } ignored ? StoredOnly(ignored) : null);
 
     /// <summary>The dynamic value that overrides a setting on one broker, or on all; null if there is none.</summary>
     internal static string? ValueIn(ClusterImage image, BrokerId broker, string key) => SettingAlias.NamesOf(key)
@@ -43,7 +50,7 @@ public static class DynamicSettings
     /// <summary>Returns null if the key can be changed in this scope, and otherwise the reason.</summary>
     internal static string? CheckName(string key, bool ofAllBrokers)
     {
-        if (key == BalancerSettings.Maintenance.Key && ofAllBrokers)
+        if (key is ClusterImage.MaintenanceConfig or ClusterImage.CordonConfig && ofAllBrokers)
             return $"{key} is a per-broker config: specify a broker id.";
 
         if (Find(key) is { } setting)
@@ -69,8 +76,11 @@ public static class DynamicSettings
     }
 
     /// <summary>Returns null if the values are valid for this broker, and otherwise the errors.</summary>
+    /// <param name="own">The options to which the values apply.</param>
     /// <param name="configs">Their keys must be dynamic.</param>
-    internal static string? CheckValues(BrokerOptions own, IEnumerable<KeyValuePair<string, string>> configs)
+    /// <param name="current">The options before the change, if it also deletes values.</param>
+    internal static string? CheckValues(
+        BrokerOptions own, IEnumerable<KeyValuePair<string, string>> configs, BrokerOptions? current = null)
     {
         List<string> errors = [];
         BrokerOptions changed = own;
@@ -85,7 +95,7 @@ public static class DynamicSettings
 
         // Only new errors count: defaults derived from a small heap need not meet the rules for files.
         List<string> before = [], after = [];
-        BrokerOptionsRules.Check(own, before);
+        BrokerOptionsRules.Check(current ?? own, before);
         BrokerOptionsRules.Check(changed, after);
         errors.AddRange(after.Except(before));
         return errors.Count == 0 ? null : string.Join(' ', errors);

@@ -3,7 +3,10 @@ using Broker.Metadata;
 
 namespace Broker.Server.Configuration.Live;
 
-/// <summary>A dynamic broker config of Kafka 4.3 that is validated, stored and described, but has no effect.</summary>
+/// <summary>
+/// A dynamic broker config of Kafka 4.3 that is validated, stored and described, but has no effect. Only tuning belongs
+/// here, and checks that are always on: a config that protects a broker or its data must take effect.
+/// </summary>
 internal sealed class IgnoredSetting(string key, TopicConfigType type, string allowed, Func<string, bool> allows)
     : SettingDefinition(key, null, allowed, "Accepted for compatibility with Kafka; a dynamic value has no effect.")
 {
@@ -19,31 +22,21 @@ internal sealed class IgnoredSetting(string key, TopicConfigType type, string al
             "remote.log.manager.follower.thread.pool.size"),
         .. Integers(
             0,
-            "max.connections", "max.connections.per.ip", "max.connection.creation.rate", "log.cleaner.threads",
-            "log.cleaner.io.buffer.size", "log.index.interval.bytes", "group.consumer.assignment.interval.ms",
-            "group.share.assignment.interval.ms", "group.streams.assignment.interval.ms"),
+            "log.cleaner.threads", "log.cleaner.io.buffer.size", "log.index.interval.bytes",
+            "group.consumer.assignment.interval.ms", "group.share.assignment.interval.ms",
+            "group.streams.assignment.interval.ms"),
         .. Integers(4, "log.index.size.max.bytes"),
         .. Integers(
             512 << 10, "group.coordinator.cached.buffer.max.bytes", "share.coordinator.cached.buffer.max.bytes"),
         .. Longs(0, "log.cleaner.backoff.ms", "log.cleaner.dedupe.buffer.size", "log.segment.delete.delay.ms"),
-        .. Longs(
-            1,
-            "remote.log.index.file.cache.total.size.bytes",
-            "remote.log.manager.fetch.max.bytes.per.second", "remote.list.offsets.request.timeout.ms"),
+        .. Longs(1, "remote.log.index.file.cache.total.size.bytes", "remote.list.offsets.request.timeout.ms"),
         .. Flags(
             "log.preallocate", "unclean.leader.election.enable", "transaction.partition.verification.enable",
             "follower.fetch.last.tiered.offset.enable", "log.message.downconversion.enable"),
         new("log.cleaner.io.buffer.load.factor", TopicConfigType.Double, "a number",
             text => double.TryParse(text, NumberStyles.Float, CultureInfo.InvariantCulture, out _)),
-        new("max.connections.per.ip.overrides", TopicConfigType.String, "a list of host:count", text =>
-            text.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries).All(item =>
-                item.Split(':') is [_, .., var count] && IsWhole(count, 0, int.MaxValue))),
-        .. Lists("metric.reporters", "config.providers", "cordoned.log.dirs"),
+        .. Lists("metric.reporters", "config.providers"),
     ];
-
-    /// <summary>The settings that Kafka also accepts as <c>listener.name.NAME.KEY</c>.</summary>
-    private static readonly string[] PerListener =
-        ["max.connections", "max.connection.creation.rate", "num.network.threads"];
 
     public override TopicConfigType Type => type;
 
@@ -52,7 +45,7 @@ internal sealed class IgnoredSetting(string key, TopicConfigType type, string al
     {
         if (key.Split('.', 4) is not ["listener", "name", _, var rest])
             return All.FirstOrDefault(setting => setting.Key == key);
-        return PerListener.Contains(rest) ? Find(rest)!.Named(key) : null;
+        return rest == "num.network.threads" ? Find(rest)!.Named(key) : null;
     }
 
     internal override object? Read(string text) => text.Length <= MaxLength && allows(text) ? text : null;

@@ -121,9 +121,12 @@ public sealed class LiveOptions(BrokerOptions own)
         return new(sources, byBroker, unknown, agreed, given, WithDynamic(options, image, own.Id));
     }
 
-    // A value that this version cannot parse was set by a newer one that allows more, and is ignored.
     internal static BrokerOptions WithDynamic(BrokerOptions start, ClusterImage image, BrokerId broker) =>
-        image.ConfigsOf(BrokerId.None).Concat(image.ConfigsOf(broker)).Aggregate(
+        WithDynamic(start, image.ConfigsOf(BrokerId.None).Concat(image.ConfigsOf(broker)));
+
+    // A value that this version cannot parse was set by a newer one that allows more, and is ignored.
+    internal static BrokerOptions WithDynamic(BrokerOptions start, IEnumerable<KeyValuePair<string, string>> configs) =>
+        configs.Aggregate(
             start, (options, config) => DynamicSettings.Find(config.Key)?.Set(options, config.Value) ?? options);
 
     private sealed record Peer(ProcessIncarnation Process, StaticValues? Values);

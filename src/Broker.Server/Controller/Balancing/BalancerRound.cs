@@ -52,8 +52,9 @@ internal sealed class BalancerRound
     {
         ClusterImage image = log.Image;
         IReadOnlySet<BrokerId> crowded = disks.Crowded(image);
-        (BrokerId, ProcessIncarnation, bool, bool, bool)[] members = [.. image.Brokers.Values.Select(
-            each => (each.Id, each.Process, each.IsAlive, each.IsDraining, image.IsInMaintenance(each.Id)))];
+        (BrokerId, ProcessIncarnation, bool, bool, bool)[] members = [.. image.Brokers.Values.Select(each => (
+            each.Id, each.Process, each.IsAlive, each.IsDraining,
+            image.IsInMaintenance(each.Id) || image.IsCordoned(each.Id)))];
         bool isRegrouped = !members.SequenceEqual(_members);
         bool isFinished = Queue is { IsStarted: true, Count: 0 } && !Moves.IsCopyingOwn(image);
         bool isOutdated = isRegrouped || !crowded.IsSubsetOf(_crowded) || now - Queue.MadeAt >= MaxPlanAge;

@@ -33,7 +33,7 @@ internal sealed class DiskLevels(Func<ClusterImage, int> threshold)
         IReadOnlySet<BrokerId> crowded = Crowded(image);
         RackMap racks = image.Racks;
         BrokerId[] others =
-            [.. image.Brokers.Keys.Where(id => image.IsAlive(id) && !image.IsDraining(id) && !crowded.Contains(id))];
+            [.. image.Brokers.Keys.Where(id => image.IsAlive(id) && image.TakesReplicas(id) && !crowded.Contains(id))];
         bool lacksRacks = others.Length >= 3 && racks.Count(others) < 3;
         return crowded.Where(broker =>
             !lacksRacks || LevelOf(broker) >= AlmostFull || others.Any(other => racks.AreTogether(other, broker)));

@@ -66,6 +66,6 @@ internal sealed class MoveQueue(BalancerPlan plan, TimeSpan madeAt, LoadSurvey s
     }
 
     private bool CanTake(ClusterImage image, BrokerId broker, long size) =>
-        image.IsAlive(broker) && !image.IsDraining(broker) && !image.IsInMaintenance(broker)
+        image.IsAlive(broker) && image.TakesReplicas(broker) && !image.IsInMaintenance(broker)
         && survey.Disks.GetValueOrDefault(broker)?.Room > size + (size / 10);
 }

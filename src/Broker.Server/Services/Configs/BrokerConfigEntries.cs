@@ -11,7 +11,8 @@ internal static class BrokerConfigEntries
 {
     private static readonly SettingDefinition[] Definitions =
     [
-        .. Settings.All, .. DynamicSettings.MetadataOnly.Select(setting => setting.Definition),
+        .. Settings.All,
+        .. DynamicSettings.MetadataOnly.Except(DynamicSettings.Throttles).Select(setting => setting.Definition),
         BalancerSettings.Maintenance.Definition,
     ];
 
@@ -42,10 +43,10 @@ internal static class BrokerConfigEntries
         return new(DrainingConfig.Name, TopicConfigType.Boolean, DrainingConfig.Documentation, synonyms, false);
     }
 
-    /// <summary>A config without effect is described only while it is set, and its documentation says so.</summary>
+    /// <summary>Throttles, listeners' limits and configs without effect are described only while set.</summary>
     private static IEnumerable<SettingDefinition> DefinitionsIn(ClusterImage image, BrokerId broker) =>
         image.ConfigsOf(BrokerId.None).Keys.Concat(image.ConfigsOf(broker).Keys)
-            .Select(IgnoredSetting.Find).OfType<SettingDefinition>()
+            .Select(key => DynamicSettings.Find(key)?.Definition).OfType<SettingDefinition>().Except(Definitions)
             .Concat(Definitions).DistinctBy(setting => setting.Key);
 
     private static ConfigSynonym[] SynonymsOf(

@@ -30,8 +30,8 @@ internal static class BrokerConfigRequest
                 continue;
 
             ConfigChange change = Normalize(given, image.ConfigsOf(broker));
-            if ((Check(change, broker) ?? CheckListener(change, own)) is { } objection)
-                return objection;
+            if ((Check(change, broker) ?? CheckListener(change, own) ?? CheckCordon(change, broker, own)) is { } error)
+                return error;
 
             if (change.Name != DrainingConfig.Name)
                 changes.Add(change);
@@ -42,10 +42,16 @@ internal static class BrokerConfigRequest
         }
 
         wish = new BrokerConfigWish(broker, resource.ReplacesAll, [.. changes], isDraining);
+
+        // Settings constrain each other, so the values that stay count too.
+        BrokerOptions inherited = broker == BrokerId.None ? own : LiveOptions.WithDynamic(own, image, BrokerId.None);
+        IEnumerable<KeyValuePair<string, string>> kept =
+            resource.ReplacesAll ? [] : image.ConfigsOf(broker).RemoveRange(changes.Select(change => change.Name));
         return DynamicSettings.CheckValues(
-            own,
+            LiveOptions.WithDynamic(inherited, kept),
             changes.Where(change => change.Operation == ConfigOperation.Set)
-                .Select(change => KeyValuePair.Create(change.Name, change.Value!)));
+                .Select(change => KeyValuePair.Create(change.Name, change.Value!)),
+            LiveOptions.WithDynamic(own, image, broker));
     }
 
     /// <summary>
@@ -81,6 +87,11 @@ internal static class BrokerConfigRequest
             _ => false,
         };
 
+    private static string? CheckCordon(ConfigChange change, BrokerId broker, BrokerOptions own) =>
+        change is { Name: ClusterImage.CordonConfig, Operation: ConfigOperation.Set } && broker == own.Id
+            ? CordonConfig.Check(change.Value!, own.DataDirectory)
+            : null;
+
     // Also limits the number of stored keys.
     private static string? CheckListener(ConfigChange change, BrokerOptions own) =>
         change.Operation == ConfigOperation.Set && change.Name.Split('.', 4) is ["listener", "name", var name, _]
@@ -105,6 +116,10 @@ internal static class BrokerConfigRequest
 
     private static string? Check(ConfigChange change, BrokerId broker)
     {
+        // Releases up to 1.3.0 also stored it for all brokers.
+        if (change is { Name: ClusterImage.CordonConfig, Operation: ConfigOperation.Delete })
+            return null;
+
         string name = change.Name;
         string? unknown = name == DrainingConfig.Name
             ? broker == BrokerId.None ? $"{name} is a per-broker config: specify a broker id." : null

@@ -6,6 +6,7 @@ using Broker.Server.Configuration.Live;
 using Broker.Server.Controller;
 using Broker.Server.Queues.DeadLetters;
 using Broker.Server.Security;
+using Microsoft.Extensions.Logging;
 
 namespace Broker.Server.Services.Configs;
 
@@ -19,7 +20,8 @@ internal sealed class ConfigAlteration(
     LiveOptions options,
     LoggerConfigs loggers,
     Authorizer authorizer,
-    AuditLog audit)
+    AuditLog audit,
+    ILogger logger)
 {
     // These requests have no timeout field.
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(10);
@@ -227,6 +229,14 @@ internal sealed class ConfigAlteration(
 
         (ControllerFault fault, Refusal? refusal) = await controller.AlterBrokerConfigsAsync(
             wish, validateOnly, Limit, cancellation);
+
+        // A successful response has no field that Kafka's tools would print.
+        foreach (ConfigChange change in fault == ControllerFault.None && !validateOnly ? wish.Changes : [])
+        {
+            if (change.Operation == ConfigOperation.Set && !DynamicSettings.Find(change.Name)!.HasEffect)
+                ConfigLog.HasNoEffect(logger, change.Name);
+        }
+
         return RefusalCode.Of(fault, refusal);
     }
 }

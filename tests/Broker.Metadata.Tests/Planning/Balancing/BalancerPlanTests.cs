@@ -40,6 +40,23 @@ public sealed class BalancerPlanTests
     }
 
     [Fact]
+    public void A_cordoned_broker_gets_no_replicas_from_balancing_or_a_drain()
+    {
+        BrokerId four = new(4);
+        ClusterImage image = Uneven.Then(Cordon(four));
+        foreach (ClusterImage each in (ClusterImage[])[image, image.Then(new BrokerDraining(Three, true))])
+        {
+            Assert.NotEmpty(Make(each).Moves);
+            Assert.DoesNotContain(Make(each).Moves, move => move.To.Contains(four));
+        }
+
+        Assert.Equal("Broker 3 is cordoned and still has replicas.", Make(Uneven.Then(Cordon(Three))).Hold);
+
+        static BrokerConfigsChanged Cordon(BrokerId broker) =>
+            new(broker, Uneven.ConfigsOf(broker).Add(ClusterImage.CordonConfig, "*"));
+    }
+
+    [Fact]
     public void Pinned_replicas_stay_on_a_full_disk_and_that_is_reported()
     {
         BalancerPlan plan = Make(Pinned, fullDisk: 2);

@@ -40,6 +40,7 @@ public sealed class DynamicSettingsTests
                 "0.5" => "0.1",
                 _ when setting.Key.EndsWith(".level", StringComparison.Ordinal) => "5",
                 _ when setting.Key.StartsWith("backup.retained.", StringComparison.Ordinal) => "5",
+                _ when setting.Definition == Settings.ConnectionOverrides => "192.0.2.1:5",
                 _ => "1048577",
             };
             if (setting.Definition == Settings.RebalanceRate)
@@ -58,7 +59,7 @@ public sealed class DynamicSettingsTests
             options.Moves, options.Scrub, options.Compaction, options.Leadership, options.Rebuilds, options.Balancer,
             options.RemoteLog, options.Offsets, options.Transactions, options.Groups.Share.MaxSessions,
             options.Backup, options.SchemaRegistry, string.Join(',', options.BudgetBytes!),
-            $"{options.DemotesSlowBroker}",
+            $"{options.DemotesSlowBroker}", options.Connections,
         ];
     }
 }
