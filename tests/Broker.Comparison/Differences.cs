@@ -367,8 +367,8 @@ internal static class Differences
             "Eligible leader replicas are always empty.",
             "Raft needs none."),
         new(
-            "DescribeLogDirs",
-            "There is one directory per broker. It is cordoned while the broker is being drained.",
+            "DescribeLogDirs, AlterReplicaLogDirs",
+            "There is one directory per broker. It also counts as cordoned while the broker is being drained.",
             "A broker has one data directory."),
         new(
             "DescribeQuorum",

@@ -35,6 +35,7 @@ public sealed class ApiCatalogueTests
     [InlineData(ApiKey.IncrementalAlterConfigs, 0, 0, 1, 1)]
     [InlineData(ApiKey.AlterPartitionReassignments, 0, 0, 1, 0)]
     [InlineData(ApiKey.ListPartitionReassignments, 0, 0, 0, 0)]
+    [InlineData(ApiKey.AlterReplicaLogDirs, 1, 1, 2, 2)]
     [InlineData(ApiKey.DescribeLogDirs, 1, 1, 5, 2)]
     [InlineData(ApiKey.OffsetDelete, 0, 0, 0, short.MaxValue)]
     [InlineData(ApiKey.DescribeQuorum, 0, 0, 2, 0)]

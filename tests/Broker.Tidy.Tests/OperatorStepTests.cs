@@ -24,6 +24,7 @@ public sealed class OperatorStepTests
             ["AddRaftVoter", "RemoveRaftVoter", "UnregisterBroker"]),
         ("they change who may send requests and how fast, and no rule or route of a message",
             ["CreateAcls", "DeleteAcls", "AlterUserScramCredentials", "AlterClientQuotas"]),
+        ("a broker has one log directory, so it moves nothing", ["AlterReplicaLogDirs"]),
         ("it aborts a transaction, whose records were never committed", ["WriteTxnMarkers"]),
         ("it deletes a consumer group's offsets, which decide nothing about the records that stay", ["OffsetDelete"]),
         ("it deletes a share group's state, as the steps with DeleteGroups do", ["DeleteShareGroupOffsets"]),

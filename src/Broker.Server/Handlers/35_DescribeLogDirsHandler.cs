@@ -24,7 +24,7 @@ internal sealed class DescribeLogDirsHandler(LogDirService logDirs)
             return ValueTask.FromResult(true);
 
         DescribeLogDirsResponse.DescribeLogDirsResult result = exchange.Response.Results.Add();
-        (result.LogDir, result.IsCordoned) = (directory.Path, directory.IsDraining);
+        (result.LogDir, result.IsCordoned) = (directory.Path, directory.IsCordoned);
         (result.TotalBytes, result.UsableBytes) = directory.Space;
         foreach (IGrouping<string, (int Index, long Bytes)> replicas in directory.Replicas)
         {

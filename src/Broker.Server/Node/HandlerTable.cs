@@ -151,6 +151,7 @@ internal static class HandlerTable
     [
         new DescribeConfigsHandler(services.ConfigService),
         new AlterConfigsHandler(services.ConfigAlteration),
+        new AlterReplicaLogDirsHandler(services.LogDirService),
         new DescribeLogDirsHandler(services.LogDirService),
         new ElectLeadersHandler(services.ElectionService),
         new IncrementalAlterConfigsHandler(services.ConfigAlteration),

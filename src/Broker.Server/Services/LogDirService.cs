@@ -2,13 +2,14 @@ using Broker.Metadata;
 using Broker.Model;
 using Broker.Model.Acls;
 using Broker.Protocol;
+using Broker.Server.Configuration.Live;
 using Broker.Server.Controller;
 using Broker.Server.Partitions;
 using Broker.Server.Security;
 
 namespace Broker.Server.Services;
 
-/// <summary>Reports the disk usage of this broker. Thread-safe.</summary>
+/// <summary>Describes this broker's log directory, and checks assignments to it. Thread-safe.</summary>
 internal sealed class LogDirService(
     IClusterView cluster, IPartitions partitions, string path, Func<DiskSpace> measure, Authorizer authorizer)
 {
@@ -25,10 +26,33 @@ internal sealed class LogDirService(
         ILookup<string, (int, long)> replicas = hosted
             .Where(each => image.FindTopic(each.Id.Topic) is { } topic && authorizer.CanSeeTopic(call, topic.Name))
             .ToLookup(each => image.FindTopic(each.Id.Topic)!.Name, each => (each.Id.Index, each.SizeInBytes));
-        return (ErrorCode.None, new LogDir(path, image.IsDraining(cluster.Self), measure(), replicas));
+        return (ErrorCode.None, new LogDir(path, !image.TakesReplicas(cluster.Self), measure(), replicas));
     }
+
+    /// <summary>Succeeds for the replicas that are or will be in the directory. Of repeats, the last counts.</summary>
+    public Dictionary<TopicPartition, ErrorCode> Assign(
+        CallContext call, IEnumerable<(TopicPartition Partition, string Path)> assignments)
+    {
+        bool isDenied = authorizer.Denies(call, AclOperation.Alter, Resource.Cluster);
+        ClusterImage image = cluster.Image;
+        Dictionary<TopicPartition, ErrorCode> results = [];
+        foreach ((TopicPartition partition, string directory) in assignments)
+        {
+            results[partition] = isDenied ? ErrorCode.ClusterAuthorizationFailed
+                : !CordonConfig.IsSameDirectory(directory, path) ? ErrorCode.LogDirNotFound
+                : !image.TakesReplicas(cluster.Self) ? ErrorCode.InvalidReplicaAssignment
+                : IsAssigned(image, partition) ? ErrorCode.None
+                : ErrorCode.ReplicaNotAvailable;
+        }
+
+        return results;
+    }
+
+    private bool IsAssigned(ClusterImage image, TopicPartition name) =>
+        image.FindTopic(name.Topic)?.Partitions.ElementAtOrDefault(name.Partition) is { } partition
+        && (partition.Replicas.Contains(cluster.Self) || partition.Target.Contains(cluster.Self));
 
     /// <param name="Replicas">By topic name.</param>
     public sealed record LogDir(
-        string Path, bool IsDraining, DiskSpace Space, ILookup<string, (int Index, long Bytes)> Replicas);
+        string Path, bool IsCordoned, DiskSpace Space, ILookup<string, (int Index, long Bytes)> Replicas);
 }

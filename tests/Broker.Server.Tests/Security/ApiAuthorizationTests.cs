@@ -44,6 +44,7 @@ public sealed class ApiAuthorizationTests : IDisposable
         [ApiKey.DeleteAcls] = [OnCluster(Alter)],
         [ApiKey.DescribeConfigs] = [OnTopic(DescribeConfigs)],
         [ApiKey.AlterConfigs] = [OnTopic(AlterConfigs)],
+        [ApiKey.AlterReplicaLogDirs] = [OnCluster(Alter)],
         [ApiKey.DescribeLogDirs] = [OnCluster(Describe)],
         [ApiKey.CreatePartitions] = [OnTopic(Alter)],
         [ApiKey.DeleteGroups] = [OnGroup(Delete)],

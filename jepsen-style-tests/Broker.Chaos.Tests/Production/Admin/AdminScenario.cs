@@ -158,7 +158,7 @@ internal sealed record AdminScenario(string Name, ProductionCluster Profile, Bro
         return (entry, user with { BootstrapServers = [entry.Addresses.ClientAdvertised] });
     }
 
-    private static async Task<TResponse> SendAsync<TResponse>(BrokerClient client, IRequestFor<TResponse> request)
+    public static async Task<TResponse> SendAsync<TResponse>(BrokerClient client, IRequestFor<TResponse> request)
         where TResponse : class, IResponse, new()
     {
         BrokerConnection connection = await client.Connections.GetAsync(client.Options.BootstrapServers[0], Token);

@@ -9,7 +9,7 @@ internal static class AuditRules
     [
         // These only read.
         @"(API|operation) (Describe|List|Plan|Check|Peek|Review|Trace|Route)\w+", "operation CanStop",
-        @"POST \S*dry-run", "POST setup/plan",
+        @"POST \S*dry-run", "POST setup/plan", "API AlterReplicaLogDirs",
         @"API (\w+Describe|OffsetFetch|FindCoordinator|ApiVersions|Sasl\w+)",
         "broker (debug bundle|deploy restart|queue peek|trace|export|migrate plan|migrate verify|policy explain)",
 

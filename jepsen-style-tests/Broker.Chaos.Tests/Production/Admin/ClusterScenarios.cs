@@ -4,9 +4,11 @@ using Broker.Client;
 using Broker.Client.Administration;
 using Broker.Client.Moving;
 using Broker.Model;
+using Broker.Protocol;
 using Broker.Protocol.Admin.Draining;
 using Broker.Protocol.Admin.Health;
 using Broker.Protocol.Admin.Replicas;
+using Broker.Protocol.Messages;
 using Xunit;
 using static Broker.Chaos.Harness.Production.Grant;
 using static Broker.Chaos.Tests.Production.Admin.AdminScenario;
@@ -96,6 +98,7 @@ internal static class ClusterScenarios
         await ExpectFactorAsync(4);
         await run.HttpAsync($"PUT topics/{name}/replication", new { replicationFactor = 5 }, grants);
         await ExpectFactorAsync(5);
+        await AssignDirectoryAsync(run);
         await run.RunAsync(ReplicationOperations.Set, new(name, 3), grants);
         await ExpectFactorAsync(3);
 
@@ -197,4 +200,16 @@ internal static class ClusterScenarios
 
     private static async Task<BalancerBroker> LastAsync(AdminScenario run) =>
         (await run.Root.Balancer.PreviewAsync(Token)).Brokers.Single(broker => broker.Id == Last);
+
+    // Every broker has a replica. One client sends both requests, because each broker has another directory.
+    private static Task AssignDirectoryAsync(AdminScenario run) => run.SdkAsync(
+        async client =>
+        {
+            AlterReplicaLogDirsRequest request = new();
+            var directory = request.Dirs.Add();
+            directory.Path = (await SendAsync(client, new DescribeLogDirsRequest())).Results[0].LogDir;
+            directory.Topics.Add(new() { Name = run.Name, Partitions = { 0 } });
+            Assert.Equal(ErrorCode.None, (await SendAsync(client, request)).Results[0].Partitions[0].ErrorCode);
+        },
+        Cluster(Alter));
 }
