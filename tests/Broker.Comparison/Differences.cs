@@ -363,6 +363,11 @@ internal static class Differences
             "A cancellation is a move back, and is listed until it completes.",
             "Raft changes one voter at a time."),
         new(
+            "AlterPartitionReassignments",
+            "A partition's new replicas join the ISR together, so a throttled one keeps the others out until it has "
+            + "caught up.",
+            "They become voters in the same Raft configuration change, which also removes the old replicas."),
+        new(
             "DescribeTopicPartitions",
             "Eligible leader replicas are always empty.",
             "Raft needs none."),

@@ -26,6 +26,9 @@ internal sealed record Sequence((string Name, int Seed)[] Steps)
             + "fetch-offsets*2 delete-offsets delete-group describe-group list-groups find-coordinator create-topic "
             + "delete-topic describe-configs alter-configs delete-records describe-producers describe-partitions "
             + "txn-init txn-describe join-consumer describe-consumers"),
+        ("limits", "kafka-config*12 kafka-quota*2 unset-throttles long-topic long-commit"),
+        ("patterns", "subscribe-pattern*4 create-topic delete-topic"),
+        ("replicas", "reassign*4 list-reassignments elect*2 describe-log-dirs*2 assign-log-dir*3 grow-topic metadata"),
     ];
 
     public static IEnumerable<string> ThemeNames => Themes.Select(each => each.Name);

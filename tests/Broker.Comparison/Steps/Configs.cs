@@ -6,6 +6,7 @@ namespace Broker.Comparison.Steps;
 internal sealed class Configs(Session session, Topics topics)
 {
     public const sbyte Topic = 2;
+    public const sbyte Broker = 4;
     public const sbyte Group = 32;
 
     /// <summary>The steps write old timestamps, which must neither expire nor make a segment roll.</summary>

@@ -22,6 +22,9 @@ internal sealed class StepTable
         Membership membership = new(session, classic, consumer, members);
         Shares shares = new(session, topics, writes);
         Streams streams = new(session, topics, offsets, members[0]);
+        Limits limits = new(session, topics, offsets);
+        Patterns patterns = new(session);
+        Replicas replicas = new(session, topics);
         _steps = new()
         {
             ["create-topic"] = topics.CreateAsync,
@@ -90,6 +93,17 @@ internal sealed class StepTable
             ["streams-grow"] = () => GrowAsync(() => streams.HeartbeatAsync(isValid: true)),
             ["streams-leave"] = streams.LeaveAsync,
             ["streams-describe"] = streams.DescribeAsync,
+            ["kafka-config"] = limits.ConfigAsync,
+            ["kafka-quota"] = limits.QuotaAsync,
+            ["unset-throttles"] = limits.UnsetThrottlesAsync,
+            ["long-topic"] = limits.TopicNameAsync,
+            ["long-commit"] = limits.CommitAsync,
+            ["subscribe-pattern"] = patterns.SubscribeAsync,
+            ["reassign"] = replicas.ReassignAsync,
+            ["list-reassignments"] = replicas.ListAsync,
+            ["elect"] = replicas.ElectAsync,
+            ["describe-log-dirs"] = replicas.DescribeDirectoriesAsync,
+            ["assign-log-dir"] = replicas.AssignDirectoryAsync,
         };
     }
 
