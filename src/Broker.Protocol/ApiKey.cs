@@ -97,4 +97,7 @@ public enum ApiKey : short
 
     /// <summary>This broker's own API. The key is far from those of Kafka and of other vendors.</summary>
     Admin = 1700,
+
+    /// <summary>This broker's own API, with which <c>broker migrate copy</c> writes at given offsets.</summary>
+    CopyRecords = 1701,
 }

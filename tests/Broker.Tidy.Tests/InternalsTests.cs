@@ -25,6 +25,7 @@ public sealed class InternalsTests
         ("Broker.Metadata", "broker", "plans with the broker's rules of data loss if a cluster has no dry run"),
         ("Broker.Protocol", "Broker.Server", "shares size limits, and the admin operations that only the CLI calls"),
         ("Broker.Protocol", "broker", "shares size limits, and the admin operations that only the CLI calls"),
+        ("Broker.Protocol", "Broker.Tiering", "rewrites restored batches as a copied topic does"),
         ("Broker.Protocol", "Broker.HttpApi", "returns its buffers to the pool by the same rule"),
         ("Broker.Storage", "Broker.Replication", "reaches the broker's shared tick"),
         ("Broker.Storage", "Broker.Server", "fills a read from the store of a transient queue, and provides the tick"),

@@ -26,6 +26,10 @@ internal sealed record ClusterPair(ClusterState Source, ClusterState Target, Top
 
     public CancellationToken Token => Source.Token;
 
+    /// <summary>The same clusters, without what has been read from them.</summary>
+    public ClusterPair Reread() =>
+        this with { Source = new(Source.Client, null, Token), Target = new(Target.Client, null, Token) };
+
     /// <summary>The selected topics of the source, by name.</summary>
     public async Task<TopicState[]> TopicsAsync() =>
     [

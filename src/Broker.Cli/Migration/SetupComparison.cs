@@ -14,6 +14,9 @@ internal sealed class SetupComparison(ClusterPair clusters, Findings findings)
 {
     private int _mirroring;
 
+    /// <summary>False while a copy adds the missing ones.</summary>
+    public bool ComparesPartitions { get; init; } = true;
+
     public async Task RunAsync(ResourceKind[] kinds)
     {
         TargetSetup setup = await TargetSetup.ReadAsync(clusters, kinds);
@@ -46,10 +49,11 @@ internal sealed class SetupComparison(ClusterPair clusters, Findings findings)
         }
     }
 
-    private static IEnumerable<string> Differences(ResourceKind kind, Resource wanted, Resource found) =>
+    private IEnumerable<string> Differences(ResourceKind kind, Resource wanted, Resource found) =>
         from key in wanted.Values.Keys.Union(found.Values.Keys)
         where key is TopicKind.Partitions or OrderedPartitions.Config
             || (kind.FindField(key)?.Role == FieldRole.Value && !ConfigCatalog.IsOperational(key))
+        where ComparesPartitions || key != TopicKind.Partitions
         let expected = wanted.Effective(key) ?? found.Inherited.GetValueOrDefault(key)
         where expected != found.Effective(key)
         select $"{key} is '{found.Effective(key)}' in the target, but should be '{expected}'";

@@ -11,6 +11,7 @@ internal sealed class TopicSelection
 
     private readonly Regex _selected;
     private readonly Regex _names;
+    private HashSet<string>? _only;
 
     /// <param name="prefixes">Empty for all topics.</param>
     /// <param name="excluded">Names in which * matches any text.</param>
@@ -33,7 +34,15 @@ internal sealed class TopicSelection
 
     public static string PatternOf(string name) => name.Replace(".", "[.]").Replace("*", ".*");
 
-    public bool Includes(string topic) => _selected.IsMatch(topic);
+    public bool Includes(string topic) => _only?.Contains(topic) != false && _selected.IsMatch(topic);
+
+    /// <summary>Narrows <see cref="Includes"/> to these topics.</summary>
+    public TopicSelection Only(IEnumerable<string> topics)
+    {
+        var narrowed = (TopicSelection)MemberwiseClone();
+        narrowed._only = [.. topics];
+        return narrowed;
+    }
 
     public bool HasPrefix(string name) => _names.IsMatch(name);
 

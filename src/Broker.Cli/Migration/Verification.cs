@@ -76,7 +76,7 @@ internal sealed class Verification(ClusterPair clusters)
             }
         }
 
-        ClusterPair now = clusters with { Source = new(clusters.Source.Client, null, clusters.Token) };
+        ClusterPair now = clusters.Reread();
         foreach (TopicPartition added in MaxLag is null ? (await PartitionsAsync(now)).Except(partitions) : [])
             Partitions.Add(new(added, new(0, new("it was created during the comparison") { IsLag = true })));
 

@@ -30,6 +30,7 @@ namespace Broker.Metadata;
 //   RemoteStorageClaimed  directly after the last claim
 //   QueueDeletionChanged  always
 //   TopicRestoreChanged   of a topic that is there
+//   TopicCopyChanged      of an existing topic
 //   TopicCharged          of an existing topic
 //   TeamSet, TeamRemoved  always
 //   ProtectionChanged     always
@@ -159,6 +160,10 @@ public sealed record ClusterImage
     public ImmutableDictionary<TopicId, TopicRestore> TopicRestores { get; init; } =
         ImmutableDictionary<TopicId, TopicRestore>.Empty;
 
+    /// <summary>The topics that are or were copied from another cluster. For look-ups only.</summary>
+    internal ImmutableDictionary<TopicId, TopicCopyState> TopicCopies { get; init; } =
+        ImmutableDictionary<TopicId, TopicCopyState>.Empty;
+
     /// <summary>By prefix, in ordinal order. The same object until a team changes.</summary>
     public ImmutableSortedDictionary<string, Team> Teams { get; internal init; } =
         ImmutableSortedDictionary.Create<string, Team>(StringComparer.Ordinal);
@@ -188,6 +193,10 @@ public sealed record ClusterImage
 
     public TopicImage? FindTopic(TopicId id) =>
         NamesById.TryGetValue(id, out string? name) ? Topics[name] : null;
+
+    /// <summary>Null unless the topic is a copy that has not been cut over.</summary>
+    internal TopicCopyState? RunningCopyOf(TopicId id) =>
+        TopicCopies.TryGetValue(id, out TopicCopyState? copy) && copy.CutoverEnd is null ? copy : null;
 
     /// <summary>The declared queue, or else the native one whose name is this one after the host's prefix.</summary>
     public QueueDeclaration? FindQueue(string host, string name) => Topology.FindDeclared(host, name)
@@ -339,6 +348,7 @@ public sealed record ClusterImage
             BrokerConfigsChanged changed => Configure(changed),
             StaticSettingsReported reported => Configure(reported),
             TopicRestoreChanged changed => Restore(changed),
+            TopicCopyChanged changed => ChangeCopy(changed),
             RemoteStorageClaimed claimed => Claim(claimed),
             TopicCharged charged => Charge(charged),
             TopologyRecord change => Declare(change),
@@ -467,6 +477,7 @@ public sealed record ClusterImage
             NamesById = NamesById.Remove(record.Topic),
             SingleReplicaByDefault = SingleReplicaByDefault.Remove(record.Topic),
             TopicRestores = TopicRestores.Remove(record.Topic),
+            TopicCopies = TopicCopies.Remove(record.Topic),
             ChargedPrincipals = ChargedPrincipals.Remove(record.Topic),
             Topology = Topology.RemoveTarget(record.Topic),
             DeletedTopics = RecentlyDeleted().Add(record.Topic, index),
@@ -544,6 +555,16 @@ public sealed record ClusterImage
             TopicRestores = record.Restore is { } begun
                 ? TopicRestores.SetItem(record.Topic, begun)
                 : TopicRestores.Remove(record.Topic),
+        };
+    }
+
+    private ClusterImage ChangeCopy(TopicCopyChanged record)
+    {
+        Require(NamesById.ContainsKey(record.Topic), record, $"topic id {record.Topic} is unknown");
+        return this with
+        {
+            TopicCopies =
+                record.Copy is { } copy ? TopicCopies.SetItem(record.Topic, copy) : TopicCopies.Remove(record.Topic),
         };
     }
 

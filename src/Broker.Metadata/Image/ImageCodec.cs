@@ -40,6 +40,8 @@ public static class ImageCodec
             FormerLayout = image.FormerLayout,
             TopicRestores = [.. image.TopicRestores.OrderBy(pair => pair.Key.Value)
                 .Select(pair => new TopicRestoreChanged(pair.Key, pair.Value))],
+            TopicCopies = [.. image.TopicCopies.OrderBy(pair => pair.Key.Value)
+                .Select(pair => new TopicCopyChanged(pair.Key, pair.Value))],
             RemoteStorageClaim = image.RemoteStorageClaim,
             QueueDeletions = image.QueueDeletions,
             Topology = [.. image.Topology.ToRecords()],
@@ -99,6 +101,7 @@ public static class ImageCodec
             StaticSettings = snapshot.StaticSettings ?? ClusterImage.Empty.StaticSettings,
             FormerLayout = snapshot.FormerLayout,
             TopicRestores = snapshot.TopicRestores.ToImmutableDictionary(each => each.Topic, each => each.Restore!),
+            TopicCopies = snapshot.TopicCopies.ToImmutableDictionary(each => each.Topic, each => each.Copy!),
             RemoteStorageClaim = snapshot.RemoteStorageClaim,
             Topology = snapshot.Topology.Aggregate(ClusterImage.Empty.Topology, (all, each) => all.Apply(each)),
             Teams = ClusterImage.Empty.Teams.AddRange(snapshot.Teams.ToDictionary(team => team.Prefix)),

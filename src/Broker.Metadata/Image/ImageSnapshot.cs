@@ -81,4 +81,7 @@ public sealed record ImageSnapshot(
 
     [Key(28)]
     public byte[]? FormerLayout { get; init; }
+
+    [Key(29)]
+    public ImmutableArray<TopicCopyChanged> TopicCopies { get; init => field = value.IsDefault ? [] : value; } = [];
 }

@@ -79,6 +79,9 @@ internal readonly record struct ReviewSubject(SubjectKind Kind, string Name = ""
 
         // Without its protection, a queue follows its own rules again. That is what lifting one requests.
         ProtectionChanged => [],
+
+        // The same holds for a topic after its copy.
+        TopicCopyChanged => [],
         _ => throw new NotSupportedException($"{record.GetType().Name} does not state whether it can discard data."),
     };
 

@@ -237,6 +237,9 @@ public static class FeatureLevel
     /// <summary>A subscription's pattern can be longer. An older broker would match no topic with it.</summary>
     internal const int LongPatterns = 13;
 
+    /// <summary>A topic can be the copy of a topic in another cluster, and then refuses other writers.</summary>
+    internal const int TopicCopies = 13;
+
     /// <summary>A policy's pattern can have a lookaround anywhere.</summary>
     internal const int Lookarounds = 13;
 

@@ -28,4 +28,7 @@ public readonly record struct BatchRules(
 
     /// <summary>Checks keys and values. Null skips them without holding them in memory.</summary>
     public IRecordCheck? Content { get; init; }
+
+    /// <summary>The batch comes from a log, so compaction may have removed records and set a delete horizon.</summary>
+    internal bool IsStored { get; init; }
 }

@@ -42,5 +42,7 @@ public readonly record struct RecordBatchAttributes(short Bits)
 
     public RecordBatchAttributes WithLogAppendTime() => new((short)((ushort)Bits | LogAppendTimeBit));
 
+    internal RecordBatchAttributes WithoutDeleteHorizon() => new((short)(Bits & ~DeleteHorizonBit));
+
     internal RecordBatchAttributes WithCreateTime() => new((short)(Bits & ~LogAppendTimeBit));
 }

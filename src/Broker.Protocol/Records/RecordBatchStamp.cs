@@ -38,4 +38,14 @@ public static class RecordBatchStamp
         BinaryPrimitives.WriteInt64BigEndian(batch[MaxTimestamp..], maxTimestamp);
         BinaryPrimitives.WriteUInt32BigEndian(batch[Crc..], Crc32C.Compute(batch[Attributes..]));
     }
+
+    /// <summary>Makes a batch neither idempotent nor transactional, and leaves its records as they are.</summary>
+    internal static void RemoveProducer(Span<byte> batch)
+    {
+        short transactional = RecordBatchAttributes.Of(default, isTransactional: true).Bits;
+        BinaryPrimitives.WriteInt16BigEndian(
+            batch[Attributes..], (short)(RecordBatchHeader.Read(batch).Attributes.Bits & ~transactional));
+        batch[RecordBatchLayout.ProducerId..RecordCount].Fill(0xFF);
+        BinaryPrimitives.WriteUInt32BigEndian(batch[Crc..], Crc32C.Compute(batch[Attributes..]));
+    }
 }

@@ -83,10 +83,10 @@ public static class RecordBatchValidator
             return Refuse(header, BatchFault.CorruptCrc, "the batch is corrupt: its checksum does not match");
         }
 
-        return CheckFields(header);
+        return CheckFields(header, rules.IsStored);
     }
 
-    private static BatchVerdict? CheckFields(in RecordBatchHeader header)
+    private static BatchVerdict? CheckFields(in RecordBatchHeader header, bool isStored)
     {
         RecordBatchAttributes attributes = header.Attributes;
         if (attributes.Compression > CompressionType.Zstd)
@@ -95,20 +95,22 @@ public static class RecordBatchValidator
                 header, BatchFault.UnsupportedCodec, $"unknown compression codec {(byte)attributes.Compression}");
         }
 
-        if (!attributes.IsKnown || attributes.IsControl)
+        if (!(isStored ? attributes.WithoutDeleteHorizon() : attributes).IsKnown || attributes.IsControl)
         {
             return Refuse(header, BatchFault.InvalidRecord,
                 $"a producer must not set attributes {attributes.Bits:x4}");
         }
 
-        if (header.RecordCount <= 0 || header.LastOffsetDelta != header.RecordCount - 1)
+        if (isStored
+            ? header.RecordCount < 0 || header.LastOffsetDelta is < 0 or int.MaxValue
+            : header.RecordCount <= 0 || header.LastOffsetDelta != header.RecordCount - 1)
         {
             return Refuse(header, BatchFault.InvalidRecord,
                 $"record count {header.RecordCount} does not match last offset delta {header.LastOffsetDelta}");
         }
 
         bool namesProducer = header.ProducerEpoch >= 0 && header.BaseSequence >= 0;
-        if (header.IsIdempotent ? !namesProducer : attributes.IsTransactional)
+        if (!isStored && (header.IsIdempotent ? !namesProducer : attributes.IsTransactional))
         {
             return Refuse(header, BatchFault.InvalidRecord,
                 $"producer {header.ProducerId}, epoch {header.ProducerEpoch}, sequence {header.BaseSequence} disagree");
@@ -120,7 +122,7 @@ public static class RecordBatchValidator
     private static BatchVerdict Walk(ref RecordScanner records, in RecordBatchHeader header, in BatchRules rules)
     {
         (long earliest, long latest) = (rules.MinTimestamp ?? long.MinValue, rules.MaxTimestamp ?? long.MaxValue);
-        long maxTimestamp = long.MinValue;
+        (long maxTimestamp, int previous) = (long.MinValue, -1);
         List<RecordError>? errors = null;
         string? outOfRange = null;
         IRecordCheck? content = rules.Content;
@@ -144,8 +146,10 @@ public static class RecordBatchValidator
                 return Refuse(header, BatchFault.InvalidRecord, tooLarge, i) with { ExceedsDecompressionLimit = true };
             }
 
-            if (records.OffsetDelta is var delta && delta != i)
+            int delta = records.OffsetDelta;
+            if (rules.IsStored ? delta <= previous || delta > header.LastOffsetDelta : delta != i)
                 return Refuse(header, BatchFault.InvalidRecord, $"record {i} has offset delta {delta}", i);
+            previous = delta;
 
             long timestamp = header.BaseTimestamp + records.TimestampDelta;
             maxTimestamp = Math.Max(maxTimestamp, timestamp);

@@ -175,6 +175,7 @@ internal sealed class ControllerService
             BeginTopicRestore begin => TopicDecisions.BeginRestore(
                 Decide(image, new CreateTopics([begin.Topic], ValidateOnly: false), frozen), begin),
             EndTopicRestore end => TopicDecisions.EndRestore(image, end),
+            ChangeTopicCopy change => TopicDecisions.ChangeCopy(image, change),
             AtomicChange change => Decision.OfAll(image, change.Steps, (next, each) => Decide(next, each, frozen)),
             BeginQueueDeletion begin => QueueDecisions.Begin(image, begin),
             CommitQueueDeletion commit => QueueDecisions.Commit(image, commit),

@@ -28,6 +28,7 @@ internal static class PeerWaits
         AlterGroupConfigs { ValidateOnly: false } alter => !created.Contains(alter.Spec.Group),
         AlterBrokerConfigs { ValidateOnly: false } alter => alter.Wish.ReplacesAll || !alter.Wish.Changes.IsEmpty,
         ChangePolicies or ChangeProtection => true,
+        ChangeTopicCopy copy => copy.Before?.Owner != copy.After?.Owner || copy.After?.CutoverEnd is not null,
         _ => false,
     };
 

@@ -63,6 +63,16 @@ internal static class TopicDecisions
         image.TopicRestores.ContainsKey(request.Topic) ? [new TopicRestoreChanged(request.Topic, null)] : [],
         new ControllerReply(ControllerStatus.Done));
 
+    public static Decision ChangeCopy(ClusterImage image, ChangeTopicCopy request)
+    {
+        TopicCopyState? current = image.TopicCopies.GetValueOrDefault(request.Topic);
+        Plan plan = image.FindTopic(request.Topic) is null || (current != request.Before && current != request.After)
+            ? Plan.Refuse(RefusalReason.InvalidRequest, "A copied topic was changed at the same time. Try again.")
+            : current == request.After ? Plan.Nothing
+            : Plan.Of(new TopicCopyChanged(request.Topic, request.After));
+        return Decision.Of(plan, new(ControllerStatus.Done));
+    }
+
     public static Decision Delete(ClusterImage image, DeleteTopics request)
     {
         var draft = new Draft(image);

@@ -44,7 +44,7 @@ internal sealed class DiscardGate(
     /// <summary>The rules for state that belongs to no topic. Null during a pause.</summary>
     public DiscardRules? Rules() => IsOpen ? new(image(), options, log) : null;
 
-    /// <summary>Null if the topic is deleted, or unless the gate <see cref="Allows"/> deletions.</summary>
+    /// <summary>Null if the topic is deleted, and during a pause. The rules of a running copy delete nothing.</summary>
     public PartitionRules? RulesOf(PartitionId id)
     {
         bool isOpen = IsOpen;
@@ -54,7 +54,8 @@ internal sealed class DiscardGate(
     }
 
     /// <summary>Whether the rules that the caller reads from the image after this call may delete data.</summary>
-    public bool Allows(PartitionId id) => IsOpen || IsForced(id);
+    /// <remarks>A copy of another cluster's topic deletes only what its source has deleted.</remarks>
+    public bool Allows(PartitionId id) => (IsOpen || IsForced(id)) && image().RunningCopyOf(id.Topic) is null;
 
     /// <summary>Waits for the end of a short pause, which a caller with unfinished work should outlast.</summary>
     /// <param name="id">Null for state that belongs to no topic.</param>

@@ -13,7 +13,9 @@ internal sealed class PartitionRules(DiscardRules broker, TopicImage topic, int 
     public DiscardRules Broker => broker;
 
     /// <summary>From the image. A running partition's own copy lags until the reconciler has updated it.</summary>
-    public TopicSettings Settings { get; } = broker.Options.Topics.Configs.SettingsOf(topic);
+    public TopicSettings Settings { get; } = broker.Image.RunningCopyOf(topic.Id) is null
+        ? broker.Options.Topics.Configs.SettingsOf(topic)
+        : KeepingAll(broker.Options.Topics.Configs.SettingsOf(topic));
 
     /// <summary>The rules may be stale, and apply only because a disk is about to fill.</summary>
     public bool IsLastKnown { get; init; }
@@ -51,4 +53,15 @@ internal sealed class PartitionRules(DiscardRules broker, TopicImage topic, int 
         Report(DiscardReason.RetentionTime, split.Value - first.Value, age, split);
         Report(DiscardReason.RetentionSize, end.Value - split.Value, Explain(TopicConfigTable.RetentionBytes), end);
     }
+
+    // Uploaded records still leave the local disk.
+    private static TopicSettings KeepingAll(TopicSettings own) => own with
+    {
+        RetentionMs = -1,
+        RetentionBytes = -1,
+        Compacts = false,
+        IsQueue = false,
+        LocalRetentionMs = own.LocalRetentionMs < -1 ? own.RetentionMs : own.LocalRetentionMs,
+        LocalRetentionBytes = own.LocalRetentionBytes < -1 ? own.RetentionBytes : own.LocalRetentionBytes,
+    };
 }

@@ -44,7 +44,7 @@ internal sealed class ApiVersionsHandler : ApiHandler
         {
             // Some clients fail on a key that Kafka does not define.
             bool isSdk = context.Session.IsOfSdk;
-            Fill(answer, _apis.Where(api => isSdk || api.Key != ApiKey.Admin));
+            Fill(answer, _apis.Where(api => isSdk || api.Key < ApiKey.Admin));
             FillFeatures(answer, _cluster.Image);
         }
         else if (answer.ErrorCode == ErrorCode.UnsupportedVersion)

@@ -1,5 +1,6 @@
 using Broker.Protocol.Admin;
 using Broker.Protocol.Admin.Connections;
+using Broker.Protocol.Admin.Copying;
 using Broker.Protocol.Admin.Draining;
 using Broker.Protocol.Admin.Exchanges;
 using Broker.Protocol.Admin.Health;
@@ -44,6 +45,7 @@ internal static class AdminTable
         StallAdmin stalls = new(services.Cluster, consumers, services.Authorizer, services.Audit);
         services.Admin.Add(QueueOperations.Release, stalls.ReleaseAsync);
         AddChecks(services, control, router);
+        AddCopies(services, control, router);
         AddDrains(services, control);
         AddTeams(services, control);
         AddReplication(services, control);
@@ -243,6 +245,16 @@ internal static class AdminTable
             await deleter.FinishAsync(call, name);
             await new QueueRequests(router.Requests).CreateShareGroupAsync(call, name);
         }
+    }
+
+    private static void AddCopies(NodeServices services, NodeControl control, Router router)
+    {
+        CopyAdmin copies = new(
+            services.Cluster, control.Client, new(router.Requests, router.Leaders), services.Authorizer,
+            services.Audit);
+        services.Admin.Add(CopyOperations.List, copies.ListAsync);
+        services.Admin.Add(CopyOperations.Change, copies.ChangeAsync);
+        services.CopyService.Register(services.Health);
     }
 
     private static void AddDrains(NodeServices services, NodeControl control)

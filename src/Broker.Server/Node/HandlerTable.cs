@@ -105,6 +105,7 @@ internal static class HandlerTable
         new CreateTopicsHandler(services.TopicService, services.ConfigService),
         new DeleteTopicsHandler(services.TopicService),
         new DeleteRecordsHandler(services.PartitionService),
+        new CopyRecordsHandler(services.CopyService),
         new OffsetForLeaderEpochHandler(services.PartitionService),
         new CreatePartitionsHandler(services.TopicService),
         new DescribeTopicPartitionsHandler(services.MetadataService, services.Cluster, services.Authorizer),

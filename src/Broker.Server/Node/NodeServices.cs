@@ -93,6 +93,8 @@ internal sealed class NodeServices
 
     public ProduceService ProduceService => field ??= new(Finder, Authorizer, Deadlines);
 
+    public CopyService CopyService => field ??= new(Finder, Partitions, Deadlines);
+
     public FetchService FetchService => field ??= new(Cluster, Finder, Options, ResponseMemory, Deadlines);
 
     public QueueService QueueService =>

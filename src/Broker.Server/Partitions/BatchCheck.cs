@@ -8,6 +8,22 @@ namespace Broker.Server.Partitions;
 /// <summary>The checks of a produced batch that do not depend on the log end. Runs on the caller's thread.</summary>
 internal static class BatchCheck
 {
+    public static ProduceOutcome BeingCopied { get; } = new(PartitionFault.Policy)
+    {
+        Message = "the topic is being copied from another cluster; write there until 'broker migrate cutover' has run",
+    };
+
+    /// <summary>The source has accepted the batch, so only this broker's own limits apply.</summary>
+    public static BatchRules RulesOfCopy(TopicSettings settings, ResourceLimits limits)
+    {
+        BatchRules produced = RulesOf(settings, limits, now: 0, isRecoded: false);
+        return new(limits.MaxBatchBytes, OpenCompressed: true, produced.MaxInflatedBytes)
+        {
+            MaxBufferBytes = produced.MaxBufferBytes,
+            IsStored = true,
+        };
+    }
+
     public static BatchRules RulesOf(TopicSettings settings, ResourceLimits limits, long now, bool isRecoded)
     {
         var rules = new BatchRules(Math.Min(settings.MaxMessageBytes, limits.MaxBatchBytes), OpenCompressed: true)
@@ -54,7 +70,7 @@ internal static class BatchCheck
     public static ProduceOutcome TooLarge(long bytes, TopicSettings settings, in BatchRules rules) =>
         new(PartitionFault.BatchTooLarge)
         {
-            Message = bytes > settings.MaxMessageBytes
+            Message = bytes > settings.MaxMessageBytes && !rules.IsStored
                 ? $"the batch has {bytes} bytes, max.message.bytes allows {settings.MaxMessageBytes}"
                 : $"the batch has {bytes} bytes, and this broker replicates at most {rules.MaxBatchBytes} "
                     + "(under 64 MiB, and 1/24 of its heap); send smaller records",

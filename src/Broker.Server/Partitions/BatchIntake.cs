@@ -3,6 +3,7 @@ using Broker.Protocol;
 using Broker.Protocol.Compression;
 using Broker.Protocol.Records;
 using Broker.Server.Partitions.Reading;
+using Broker.Server.Partitions.Teams;
 using Broker.Server.Partitions.Transactions;
 
 namespace Broker.Server.Partitions;
@@ -111,6 +112,9 @@ internal sealed class BatchIntake(Partition partition, PartitionResources resour
         outcome = default;
         TopicSettings settings = partition.Settings;
         Memory<byte> bytes = batch.Buffer.Memory.Slice(batch.Start, batch.Length);
+        if (terms.CopyOwner != 0)
+            return TryCopy(batch, bytes, terms, isInline, out outcome);
+
         CompressionType? codec = BatchRecoding.TargetOf(bytes.Span, settings);
         if (isInline && codec is not null && (bytes.Length > InlineBytes || settings.CompressionLevel is not null))
             return IntakeNeed.Thread;
@@ -152,6 +156,31 @@ internal sealed class BatchIntake(Partition partition, PartitionResources resour
         outcome = codec is { } target
             ? ProduceRecoded(batch, target, settings, rules, classified)
             : partition.Enter(batch, header, classified);
+        return IntakeNeed.None;
+    }
+
+    private IntakeNeed TryCopy(
+        in ProduceBatch batch, Memory<byte> bytes, in AppendOptions terms, bool isInline,
+        out ValueTask<ProduceOutcome> outcome)
+    {
+        outcome = default;
+        BatchRules rules = BatchCheck.RulesOfCopy(partition.Settings, resources.Limits);
+        BatchVerdict verdict = RecordBatchValidator.Validate(
+            bytes, isInline ? rules with { MaxInflatedBytes = InlineBytes } : rules);
+        if (isInline && verdict.ExceedsDecompressionLimit)
+            return IntakeNeed.Thread;
+        if (!verdict.IsValid)
+        {
+            outcome = new(BatchCheck.Reject(verdict, partition.Settings, rules));
+            return IntakeNeed.None;
+        }
+
+        // This cluster allocates the same producer ids to other producers.
+        if (verdict.Header.IsIdempotent || verdict.Header.Attributes.IsTransactional)
+            RecordBatchStamp.RemoveProducer(bytes.Span);
+        outcome = partition.Begin(
+            batch, RecordBatchHeader.Read(bytes.Span),
+            terms with { ExpectedOffset = verdict.Header.BaseOffset, Kind = WriteKind.Client });
         return IntakeNeed.None;
     }
 

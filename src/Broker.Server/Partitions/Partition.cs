@@ -135,6 +135,9 @@ internal sealed class Partition : IReplicaStateMachine, IPartition
     /// <summary>Whether some records exist only in remote storage, as far as this replica is concerned.</summary>
     internal bool HasEvicted => _replica is { } replica && replica.LogStart < replica.LocalStart;
 
+    /// <summary>If set, only that copy may write. It comes from the current image.</summary>
+    internal TopicCopyState? RunningCopy => _resources.Image().RunningCopyOf(Id.Topic);
+
     internal TransactionGate Gate { get; }
 
     internal WriteFence Fence { get; }
@@ -268,13 +271,16 @@ internal sealed class Partition : IReplicaStateMachine, IPartition
         _waiters.WakeAll();
     }
 
-    public ValueTask<ProduceOutcome> ProduceAsync(in ProduceBatch batch, short acks, long deadline)
+    public ValueTask<ProduceOutcome> ProduceAsync(in ProduceBatch batch, short acks, long deadline) =>
+        ProduceAsync(batch, new AppendOptions(acks, deadline));
+
+    internal ValueTask<ProduceOutcome> ProduceAsync(in ProduceBatch batch, in AppendOptions terms)
     {
         if (_replica is null || _status is not { IsLeader: true } || IsRestoring)
             return ValueTask.FromResult(new ProduceOutcome(PartitionFault.NotLeader));
 
         CountClientBytes(batch.Length);
-        return _intake.ProduceAsync(batch, new AppendOptions(acks, deadline));
+        return _intake.ProduceAsync(batch, terms);
     }
 
     public void CountClientBytes(long bytes) => Interlocked.Add(ref _clientBytes, bytes);
@@ -347,12 +353,16 @@ internal sealed class Partition : IReplicaStateMachine, IPartition
             ? _reads.LookUpAsync(replica, timestamp, expectedEpoch, readCommitted)
             : ValueTask.FromResult(PartitionReads.RefuseLookUp(PartitionFault.NotLeader));
 
-    public async Task<DeleteOutcome> DeleteRecordsAsync(
-        Offset? before, TimeSpan patience, CancellationToken cancellation)
+    public Task<DeleteOutcome> DeleteRecordsAsync(Offset? before, TimeSpan patience, CancellationToken cancellation) =>
+        DeleteRecordsAsync(before, followsSource: false, patience, cancellation);
+
+    /// <param name="followsSource">A running copy deletes what its source has deleted.</param>
+    internal async Task<DeleteOutcome> DeleteRecordsAsync(
+        Offset? before, bool followsSource, TimeSpan patience, CancellationToken cancellation)
     {
         if (_replica is not { } replica || _status is not { IsLeader: true } || IsRestoring)
             return DeleteOutcome.Refused(PartitionFault.NotLeader);
-        if (!_settings.Deletes)
+        if (RunningCopy is null ? followsSource || !_settings.Deletes : !followsSource)
             return DeleteOutcome.Refused(PartitionFault.Policy);
 
         Task<DeletionAnswer> deletion = DeleteAndReportAsync();
@@ -369,8 +379,8 @@ internal sealed class Partition : IReplicaStateMachine, IPartition
         {
             DeletionAnswer result = await replica.DeleteRecordsAsync(before);
             _resources.Deletions?.Add(
-                $"{Topic}-{Id.Index}", DiscardReason.DeleteRecords, result.Deleted, "a client's request",
-                result.LogStart);
+                $"{Topic}-{Id.Index}", DiscardReason.DeleteRecords, result.Deleted,
+                followsSource ? "the log start of the copy's source" : "a client's request", result.LogStart);
             return result;
         }
     }

@@ -66,7 +66,7 @@ public enum PartitionFault : byte
     /// <summary>The broker or the replica is stopping; nothing was written.</summary>
     Stopping,
 
-    /// <summary>The topic's cleanup.policy does not allow deleting records.</summary>
+    /// <summary>The topic's cleanup.policy does not allow deleting records, or it is a running copy.</summary>
     Policy,
 
     /// <summary>The partition has reached broker.backlog.max.bytes; nothing was written.</summary>

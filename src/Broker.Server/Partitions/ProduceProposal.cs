@@ -38,6 +38,7 @@ internal sealed class ProduceProposal : Proposal, IValueTaskSource<ProduceOutcom
     private BudgetClient _client;
     private TransactionToken _token;
     private Offset? _expectedOffset;
+    private long _copyOwner;
     private ProduceOutcome _success;
     private int _answered;
     private int _holders;
@@ -79,6 +80,7 @@ internal sealed class ProduceProposal : Proposal, IValueTaskSource<ProduceOutcom
         _client = batch.Client;
         _token = terms.Token;
         _expectedOffset = terms.ExpectedOffset;
+        _copyOwner = terms.CopyOwner;
         _requiredReplicas = _leaderOnly ? 1 : partition.Settings.MinInSyncReplicas;
         _success = default;
         _answered = 0;
@@ -129,6 +131,12 @@ internal sealed class ProduceProposal : Proposal, IValueTaskSource<ProduceOutcom
 
     protected override ProposalStep Prepare(in AppendPoint point)
     {
+        if ((Target.RunningCopy?.Owner ?? 0) != _copyOwner)
+        {
+            End(_copyOwner == 0 ? BatchCheck.BeingCopied : new(PartitionFault.InvalidProducerEpoch));
+            return ProposalStep.Done;
+        }
+
         if (!_leaderOnly && point.InSyncReplicas < _requiredReplicas)
             return Refuse(PartitionFault.NotEnoughReplicas);
         if (_expectedOffset is { } expected && expected != point.NextOffset)
@@ -175,7 +183,7 @@ internal sealed class ProduceProposal : Proposal, IValueTaskSource<ProduceOutcom
         // After the duplicate check, so that the retry of a stored batch still succeeds.
         bool isTooLarge = Target.IsAtSizeLimit;
         if ((isTooLarge || (!_isRepeat && Target.ExceedsLength(point.NextOffset, _header.RecordCount)))
-            && !(_isOwnRedrive && Target.Settings.IsQueue))
+            && !(_isOwnRedrive && Target.Settings.IsQueue) && _copyOwner == 0)
         {
             End(isTooLarge ? BatchCheck.Full(Target.Settings) : BatchCheck.TooLong(Target.Settings));
             return ProposalStep.Done;

@@ -172,7 +172,7 @@ internal sealed class SharePartition : Deadline
 
     /// <summary>The rules by which jobs may be dropped now. Null while deletions are paused.</summary>
     public QueueRules? ConfirmedRules =>
-        !IsReplicated || _resources.Discards.RulesOf(Store.Id) is not null ? Config : null;
+        !IsReplicated || _resources.Discards.Allows(Store.Id) ? Config : null;
 
     /// <summary>The end of the log at the group's isolation level.</summary>
     public long Limit => Store.EndOf(Config.ReadCommitted);

@@ -3,7 +3,6 @@ using Broker.Model;
 using Broker.Protocol.Records;
 using Broker.Replication;
 using Broker.Server.Partitions;
-using Broker.Server.Partitions.Reading;
 using Broker.Storage;
 using Broker.Tiering.Backups;
 

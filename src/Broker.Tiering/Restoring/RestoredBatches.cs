@@ -1,7 +1,4 @@
-using System.Buffers.Binary;
-using Broker.Model;
 using Broker.Protocol.Records;
-using static Broker.Protocol.Records.RecordBatchLayout;
 
 namespace Broker.Tiering.Restoring;
 
@@ -15,17 +12,7 @@ internal static class RestoredBatches
             return batch;
 
         byte[] copy = batch.ToArray();
-        RemoveProducer(copy);
+        RecordBatchStamp.RemoveProducer(copy);
         return copy;
-    }
-
-    /// <summary>Makes a batch neither idempotent nor transactional, and leaves its records as they are.</summary>
-    public static void RemoveProducer(Span<byte> batch)
-    {
-        short transactional = RecordBatchAttributes.Of(default, isTransactional: true).Bits;
-        BinaryPrimitives.WriteInt16BigEndian(
-            batch[Attributes..], (short)(RecordBatchHeader.Read(batch).Attributes.Bits & ~transactional));
-        batch[RecordBatchLayout.ProducerId..RecordCount].Fill(0xFF);
-        BinaryPrimitives.WriteUInt32BigEndian(batch[Crc..], Crc32C.Compute(batch[Attributes..]));
     }
 }

@@ -1,6 +1,6 @@
 using Broker.Model;
+using Broker.Protocol.Records;
 using Broker.Replication;
-using Broker.Server.Partitions.Reading;
 using Broker.Server.Queues;
 using Broker.Server.Queues.State;
 using Broker.Storage;

@@ -21,7 +21,7 @@ internal sealed class RefillProposal : Proposal
     {
         (_frame, _offset, _term) = (LogEntries.Frame(batch), offset, term);
         Span<byte> copy = _frame.Span.Slice(EntryFrame.HeaderSize, batch.Length);
-        RestoredBatches.RemoveProducer(copy);
+        RecordBatchStamp.RemoveProducer(copy);
         _header = RecordBatchHeader.Read(copy);
     }
 

@@ -9,7 +9,7 @@ namespace Broker.Cli.Commands.Migration;
 /// <summary>A command of <c>broker migrate</c>. The usual connection options name the target.</summary>
 internal abstract class MigrateCommand : ClientCommand
 {
-    protected const int FoundProblems = 3;
+    public const int FoundProblems = 3;
 
     private readonly Option<string?> _from =
         new("--from") { Description = "The source's bootstrap servers, host:port,…" };
@@ -24,18 +24,8 @@ internal abstract class MigrateCommand : ClientCommand
         Description = "The source's schema registry, URL,…; default: that of --from-profile, or the source's own",
     };
 
-    private readonly Option<string[]> _prefixes = new("--prefix")
-    {
-        Description = "Only topics whose names start with this; may be repeated",
-        Arity = ArgumentArity.OneOrMore,
-    };
-
-    private readonly Option<string[]> _excluded = new("--exclude")
-    {
-        Description = "Leave out these topics; * matches any text; may be repeated",
-        Arity = ArgumentArity.OneOrMore,
-    };
-
+    private readonly Option<string[]> _prefixes = PrefixOption();
+    private readonly Option<string[]> _excluded = ExcludeOption();
     private readonly Option<OutputFormat> _format = CommonOptions.Format();
 
     protected MigrateCommand(string name, string description)
@@ -49,12 +39,27 @@ internal abstract class MigrateCommand : ClientCommand
     public static Command Group() => new("migrate", "Move from Kafka or another cluster, or from RabbitMQ")
     {
         new PlanMigrationCommand(),
+        new CopyCommand(),
+        new CutoverCommand(),
+        new CancelCopyCommand(),
         new VerifyMigrationCommand(),
         new MigrateOffsetsCommand(),
         new MigrateMessagesCommand(),
     };
 
-    protected static void Print(string label, IEnumerable<string> lines)
+    public static Option<string[]> PrefixOption() => new("--prefix")
+    {
+        Description = "Only topics whose names start with this; may be repeated",
+        Arity = ArgumentArity.OneOrMore,
+    };
+
+    public static Option<string[]> ExcludeOption() => new("--exclude")
+    {
+        Description = "Leave out these topics; * matches any text; may be repeated",
+        Arity = ArgumentArity.OneOrMore,
+    };
+
+    public static void Print(string label, IEnumerable<string> lines)
     {
         foreach (string line in lines)
             Console.WriteLine($"{label}: {line}");

@@ -18,6 +18,9 @@ internal sealed class OffsetMigration(ClusterPair clusters)
     /// <summary>Empty for all groups that have offsets in the selected topics.</summary>
     public string[] Names { get; init; } = [];
 
+    /// <summary>Groups that are left out.</summary>
+    public string[] Skipped { get; init; } = [];
+
     public bool IsDryRun { get; init; }
 
     public bool AllowsInexact { get; init; }
@@ -29,12 +32,47 @@ internal sealed class OffsetMigration(ClusterPair clusters)
 
     public bool Accepts(GroupMove group) => group.Errors is [] && (AllowsInexact || group.Inexact is []);
 
-    public async Task RunAsync()
+    public Task RunAsync() => RunAsync(TranslateAsync);
+
+    /// <summary>For a copy that has the source's offsets.</summary>
+    /// <param name="moved">The topics that are not selected because they have moved already.</param>
+    public Task RunWithSameOffsetsAsync(IReadOnlyCollection<string> moved) => RunAsync(async (groups, allGroups) =>
+    {
+        ILookup<string, TopicPartition> state = await StreamsStateAsync(allGroups);
+
+        // A share group cannot start before its log.
+        var starts = await clusters.Source.Client.Partitions.ListOffsetsAsync(
+            groups.Where(each => each.IsShare).SelectMany(each => each.Positions, (_, at) => at.Partition).Distinct(),
+            StartPosition.Earliest, token: clusters.Token);
+        foreach (GroupMove group in groups)
+        {
+            foreach (GroupPosition position in group.Positions)
+            {
+                long start = group.IsShare ? starts[position.Partition].Value : 0;
+                group.Translate(position, offset => new(Math.Max(offset, start)) { IsSameRecord = true });
+            }
+
+            group.Errors.AddRange(state[group.Listing.Id].Select(each => each.Topic).Distinct()
+                .Where(topic => !clusters.Selection.Includes(topic) && !moved.Contains(topic))
+                .Select(topic => $"topic '{topic}', which holds its state, is not selected"));
+        }
+    });
+
+    /// <summary>Sets the groups that a dry run has accepted.</summary>
+    public async Task CommitAsync()
+    {
+        foreach (GroupMove group in Groups.Where(Accepts))
+            await group.CommitAsync(clusters.Target.Client, clusters.Token);
+    }
+
+    /// <param name="translate">Gets the accepted groups, and the ids of all groups.</param>
+    private async Task RunAsync(Func<GroupMove[], IEnumerable<string>, Task> translate)
     {
         Dictionary<string, GroupListing> listed = await GroupPositions.ListAsync(clusters.Source, "source");
         if (Names.FirstOrDefault(name => !listed.ContainsKey(name)) is { } unknown)
             throw new UsageException($"--group {unknown}: the source has no such group, or its user cannot see it");
-        foreach (GroupListing listing in listed.Values.Where(each => Names is [] || Names.Contains(each.Id)))
+        foreach (GroupListing listing in listed.Values
+            .Where(each => (Names is [] || Names.Contains(each.Id)) && !Skipped.Contains(each.Id)))
         {
             GroupMove group = new(listing);
             await TryAsync(group, async () => group.Positions = await ReadAsync(listing, group.Notes));
@@ -45,7 +83,7 @@ internal sealed class OffsetMigration(ClusterPair clusters)
                 Groups.Add(group);
         }
 
-        await TranslateAsync([.. Groups.Where(Accepts)], listed.Keys);
+        await translate([.. Groups.Where(Accepts)], listed.Keys);
         listed = await GroupPositions.ListAsync(clusters.Source, "source");
         Dictionary<string, GroupListing> inTarget = await GroupPositions.ListAsync(clusters.Target, "target");
         Dictionary<string, TopicState> topics = await clusters.Target.TopicsAsync();
@@ -92,17 +130,19 @@ internal sealed class OffsetMigration(ClusterPair clusters)
         return [.. isSelected[true]];
     }
 
+    // A Streams application's offsets are right only together with all of its state. Of the applications "a" and "a-b",
+    // the topic "a-b-store-changelog" belongs to the second.
+    private async Task<ILookup<string, TopicPartition>> StreamsStateAsync(IEnumerable<string> allGroups) => (
+        from topic in (await clusters.Source.TopicsAsync()).Values
+        let owner = allGroups.Where(id => GroupPositions.IsStreamsTopic(id, topic.Name)).MaxBy(id => id.Length)
+        where owner is not null
+        from index in Enumerable.Range(0, topic.Partitions)
+        select (Owner: owner, Partition: new TopicPartition(topic.Name, index)))
+        .ToLookup(each => each.Owner, each => each.Partition);
+
     private async Task TranslateAsync(GroupMove[] groups, IEnumerable<string> allGroups)
     {
-        // A Streams application's offsets are right only together with all of its state. Of the applications "a" and
-        // "a-b", the topic "a-b-store-changelog" belongs to the second.
-        ILookup<string, TopicPartition> state = (
-            from topic in (await clusters.Source.TopicsAsync()).Values
-            let owner = allGroups.Where(id => GroupPositions.IsStreamsTopic(id, topic.Name)).MaxBy(id => id.Length)
-            where owner is not null
-            from index in Enumerable.Range(0, topic.Partitions)
-            select (Owner: owner, Partition: new TopicPartition(topic.Name, index)))
-            .ToLookup(each => each.Owner, each => each.Partition);
+        ILookup<string, TopicPartition> state = await StreamsStateAsync(allGroups);
         var ends = await clusters.Source.Client.Partitions.ListOffsetsAsync(
             groups.SelectMany(group => state[group.Listing.Id]), StartPosition.Latest, token: clusters.Token);
         if (groups.Any(group => GroupPositions.IsRunning(group.Listing) && state.Contains(group.Listing.Id)))

@@ -56,7 +56,8 @@ internal sealed class MigrationPlan(ClusterPair clusters)
             replicas,
             topics.Append(new(""))
                 .Max(each => MirrorPhase.MessageBytesOf(each, contents.GetValueOrDefault(each.Name))));
-        Files[FinalFile] = "# Apply this after MirrorMaker has stopped.\n" + setup.ToYaml((_, each) => each);
+        Files[FinalFile] = "# Apply this before `broker migrate copy`, or after MirrorMaker has stopped.\n"
+            + setup.ToYaml((_, each) => each);
 
         await CheckBrokersAsync();
         await CheckGroupsAsync();

@@ -21,6 +21,7 @@ namespace Broker.Server.Controller.Messages;
 [JsonDerivedType(typeof(EndQueueDeletion), "end-queue-deletion")]
 [JsonDerivedType(typeof(BeginTopicRestore), "begin-topic-restore")]
 [JsonDerivedType(typeof(EndTopicRestore), "end-topic-restore")]
+[JsonDerivedType(typeof(ChangeTopicCopy), "change-topic-copy")]
 [JsonDerivedType(typeof(CreatePartitions), "create-partitions")]
 [JsonDerivedType(typeof(AllocateProducerIds), "producer-ids")]
 [JsonDerivedType(typeof(ReassignPartitions), "reassign")]
@@ -96,6 +97,9 @@ internal sealed record EndQueueDeletion(string Queue, long Index, bool IsRollbac
 internal sealed record BeginTopicRestore(TopicWish Topic, TopicRestore Restore) : ControllerRequest;
 
 internal sealed record EndTopicRestore(TopicId Topic) : ControllerRequest;
+
+/// <summary>Refused unless the topic's state is still <paramref name="Before"/>, or already the new one.</summary>
+internal sealed record ChangeTopicCopy(TopicId Topic, TopicCopyState? Before, TopicCopyState? After) : ControllerRequest;
 
 internal sealed record CreatePartitions(ImmutableArray<PartitionsWish> Wishes, bool ValidateOnly) : ControllerRequest
 {

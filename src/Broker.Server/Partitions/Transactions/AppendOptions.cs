@@ -15,5 +15,8 @@ internal readonly record struct AppendOptions(short Acks, long Deadline, Transac
     /// <summary>The queue will drop all records as repeats, so its length limit does not apply.</summary>
     public bool IsRepeat { get; init; }
 
+    /// <summary>The <c>TopicCopyState.Owner</c> for a batch from another cluster's log; 0 for any other.</summary>
+    public long CopyOwner { get; init; }
+
     public WriteKind Kind { get; init; }
 }

@@ -51,6 +51,14 @@ internal sealed class MarkerProposal : Proposal
     {
         if (point.Term != _end.Term)
             return Refuse(EndOutcome.NotLeader);
+
+        // It would take the offset of a copied record.
+        if (_partition.RunningCopy is not null && !_partition.Producers.IsInTransaction(_end.Producer))
+        {
+            _partition.Gate.End(_end.Producer, _end.Number, point.Term);
+            return Refuse(EndOutcome.Ended);
+        }
+
         if (_end.Number <= _partition.Producers.EndedNumberOf(_end.Producer))
             return Repeat(point);
         if (_partition.Gate.IsPassed(_end.Producer, _end.Number, point.Term))

@@ -170,6 +170,7 @@ internal sealed partial class QueueExpiry(
         {
             ClusterImage image = cluster.Image;
             if (image.FindTopic(queue.Id) is not { } topic || image.TopicRestores.ContainsKey(queue.Id)
+                || image.RunningCopyOf(queue.Id) is not null
                 || new RuleResolver(image, topic.Name).ExpiresMs != queue.ExpiryMs)
             {
                 uses.Touch(queue.Name);

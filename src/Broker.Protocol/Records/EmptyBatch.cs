@@ -1,9 +1,8 @@
 using System.Buffers.Binary;
 using Broker.Model;
-using Broker.Protocol.Records;
 using static Broker.Protocol.Records.RecordBatchLayout;
 
-namespace Broker.Server.Partitions.Reading;
+namespace Broker.Protocol.Records;
 
 /// <summary>A record batch that takes offsets and has no records, like one that compaction leaves.</summary>
 internal static class EmptyBatch

@@ -1,0 +1,78 @@
+using System.CommandLine;
+using System.Text.Json.Nodes;
+using Broker.Cli.Migration;
+using Broker.Cli.Migration.Copying;
+using Broker.Cli.Output;
+using Broker.Client;
+using Broker.Model;
+
+namespace Broker.Cli.Commands.Migration;
+
+/// <summary><c>broker migrate copy --from SERVERS</c></summary>
+internal sealed class CopyCommand : MigrateCommand
+{
+    private static readonly TimeSpan StatusInterval = TimeSpan.FromSeconds(5);
+
+    private readonly Option<string?> _throttle =
+        new("--throttle") { Description = "The most bytes per second, such as 50MiB" };
+
+    private readonly Option<bool> _once = new("--until-caught-up")
+    {
+        Description = "Exit once the records that exist now are copied; the topics stay closed to writers",
+    };
+
+    private readonly Option<bool> _skipDeleted = new("--skip-deleted")
+    {
+        Description = "Continue after records that the source deleted before they were copied",
+    };
+
+    public CopyCommand()
+        : base("copy", "Copy topics with their offsets, and follow the source until the cutover") =>
+        Options.AddAll(_throttle, _once, _skipDeleted);
+
+    protected override async Task RunAsync(ClusterPair clusters, ParseResult parsed)
+    {
+        CopyThrottle throttle = new(parsed.GetBytes(_throttle, minimum: 1024, maxGiB: 1024));
+        await clusters.CheckAsync();
+        Report("note", (await clusters.DescribeExcludedAsync()).Concat(await clusters.DescribeDeniedAsync()));
+        List<string> hidden = await clusters.CheckVisibilityAsync();
+        Report("problem", hidden);
+
+        await using BrokerClient fetcher = BrokerClient.Create(SourceConnection);
+        CopyRun run = new(clusters, fetcher, throttle)
+        {
+            SkipsDeleted = parsed.GetValue(_skipDeleted),
+            EndsWhenCurrent = parsed.GetValue(_once),
+        };
+        CopyStatus status = new(run, clusters.Progress);
+        Task copy = run.RunAsync();
+        while (await Task.WhenAny(copy, Task.Delay(StatusInterval, CancellationToken.None)) != copy)
+            status.Report();
+        await copy;
+
+        string[] problems = [.. hidden, .. run.Problems];
+        int topics = run.Partitions.Select(each => each.Topic).Distinct().Count();
+        ExitCode = problems is [] ? 0 : FoundProblems;
+        if (IsJson(parsed))
+        {
+            Json.Print(new JsonObject
+            {
+                ["bytes"] = run.Bytes,
+                ["copying"] = topics,
+                ["cutOver"] = run.CutOver,
+                ["problems"] = problems.ToJson(),
+            });
+            return;
+        }
+
+        Print("problem", problems);
+        Console.WriteLine($"Copied {ByteText.Of(run.Bytes)}. Topics that are cut over: {run.CutOver}; waiting for "
+            + $"'broker migrate cutover': {topics}; problems: {problems.Length}.");
+
+        void Report(string label, IEnumerable<string> lines)
+        {
+            foreach (string line in lines)
+                clusters.Progress($"{label}: {line}");
+        }
+    }
+}

@@ -1,0 +1,99 @@
+using Broker.Cli.Migration.Planning;
+using Broker.Cli.Setup;
+using Broker.Cli.Setup.Files;
+using Broker.Client;
+using Broker.Client.Administration;
+using Broker.Protocol;
+using Broker.Protocol.Admin.Copying;
+using Broker.Protocol.Messages;
+
+namespace Broker.Cli.Migration.Copying;
+
+/// <summary>Creates the target's topics as <c>migrate plan</c> describes them, and claims them for a copy.</summary>
+internal sealed class TopicClaims(ClusterPair clusters, CopyRequests requests, long owner)
+{
+    /// <summary>Why a topic cannot be copied now, by its name.</summary>
+    public Dictionary<string, string> Refusals { get; } = [];
+
+    public async Task<List<CopiedTopic>> ClaimAsync(string[] names, string sourceCluster)
+    {
+        ClusterPair now = clusters.Reread() with { Selection = clusters.Selection.Only(names) };
+        TargetSetup setup = await TargetSetup.ReadAsync(now, [ResourceKinds.Topics, ResourceKinds.Queues]);
+        Dictionary<string, TopicState> sources = await now.Source.TopicsAsync();
+        HashSet<string> planned = [.. setup.Sections.Values.SelectMany(each => each).Select(each => each.Name)];
+        foreach (string name in names)
+        {
+            Refusals.Remove(name);
+            if (!planned.Contains(name))
+            {
+                Refusals[name] = sources.GetValueOrDefault(name)?.Configs.Denial
+                    ?? "it cannot be copied; 'broker migrate plan' gives the reason, and --exclude leaves it out";
+            }
+        }
+
+        await CreateAsync(setup, [.. planned.Except((await now.Target.TopicsAsync()).Keys)]);
+        Dictionary<string, TopicState> targets = await clusters.Reread().Target.TopicsAsync();
+        CopyState[] wanted =
+        [
+            .. from name in names.Except(Refusals.Keys)
+               where targets.ContainsKey(name)
+               select new CopyState(name, targets[name].Id.Value, sourceCluster, sources[name].Id.Value, owner),
+        ];
+        foreach (CopyState each in wanted.Where(each => targets[each.Topic].Partitions > sources[each.Topic].Partitions))
+            Refusals[each.Topic] = TooManyPartitions(targets[each.Topic].Partitions, sources[each.Topic].Partitions);
+        await EachAsync([.. wanted.Select(each => each.Topic).Except(Refusals.Keys)], async some =>
+        {
+            var refusals = await requests.ChangeAsync(CopyAction.Claim, wanted.Where(each => some.Contains(each.Topic)));
+            foreach ((string name, string refusal) in refusals)
+                Refusals[name] = refusal;
+        });
+        Dictionary<string, CopyState> copies = await requests.ListAsync();
+        return
+        [
+            .. from each in wanted
+               where !Refusals.ContainsKey(each.Topic) && copies.GetValueOrDefault(each.Topic)?.Id == each.Id
+               select new CopiedTopic(
+                   copies[each.Topic] with { Owner = owner }, requests, sources[each.Topic].Configs.IsQueue),
+        ];
+    }
+
+    public static string TooManyPartitions(int target, int source) => $"it has {target} partitions in the target, and "
+        + $"{source} in the source; delete it in the target, or add partitions in the source";
+
+    public async Task GrowAsync(string topic, int count)
+    {
+        CreatePartitionsRequest request = new() { TimeoutMs = 10_000 };
+        request.Topics.Add(new() { Name = topic, Count = count, Assignments = null });
+        var result = (await clusters.Target.Client.SendToControllerAsync(request, clusters.Token)).Results[0];
+
+        // The target's metadata may have been older than an earlier request.
+        if (result.ErrorCode is not (ErrorCode.None or ErrorCode.InvalidPartitions))
+            throw new RequestException(result.ErrorCode, "cannot add partitions in the target", result.ErrorMessage);
+    }
+
+    private Task CreateAsync(TargetSetup setup, string[] missing) => EachAsync(missing, async some =>
+    {
+        SetupFile file =
+            SetupFile.Parse("the source's setup", setup.ToYaml((_, each) => some.Contains(each.Name) ? each : null));
+        SetupPlan plan = await SetupPlan.CreateAsync(clusters.Target.Client, file, new(), clusters.Token);
+        if (!await plan.ApplyAsync())
+            throw new IOException($"cannot create a topic: {plan.Changes.First(each => each.Error is not null).Error}");
+    });
+
+    /// <summary>Runs a step on all topics at once. If that is refused, it finds the topics that are the cause.</summary>
+    private async Task EachAsync(string[] names, Func<HashSet<string>, Task> step)
+    {
+        try
+        {
+            if (names is not [])
+                await step([.. names]);
+        }
+        catch (Exception e) when (CopyObstacle.Of(e) is { IsProblem: true })
+        {
+            if (names is [var name])
+                Refusals[name] = e is UsageException usage ? string.Join(" ", usage.Lines) : e.Message;
+            foreach (string[] half in names.Length > 1 ? names.Chunk((names.Length + 1) / 2) : [])
+                await EachAsync(half, step);
+        }
+    }
+}

@@ -1,0 +1,60 @@
+using System.Text.Json.Serialization;
+
+namespace Broker.Protocol.Admin.Copying;
+
+/// <summary>The admin operations of <c>broker migrate copy</c>. They need feature level 13.</summary>
+internal static class CopyOperations
+{
+    /// <summary>Lists the copies, also those that are cut over, of the topics that the caller may describe.</summary>
+    public static AdminOperation<ListCopiesRequest, CopyList> List { get; } =
+        new("ListTopicCopies", CopyJson.Default.ListCopiesRequest, CopyJson.Default.CopyList) { IsIdempotent = true };
+
+    /// <summary>Changes each topic independently, and returns the refusals.</summary>
+    public static AdminOperation<ChangeCopiesRequest, CopyRefusals> Change { get; } =
+        new("ChangeTopicCopies", CopyJson.Default.ChangeCopiesRequest, CopyJson.Default.CopyRefusals)
+        {
+            IsIdempotent = true,
+        };
+}
+
+internal enum CopyAction
+{
+    /// <summary>Makes an empty topic a copy, or takes over a copy of the same source topic from its owner.</summary>
+    Claim,
+    RequireKeyCheck,
+    PassKeyCheck,
+
+    /// <summary>Opens the topic to writers.</summary>
+    CutOver,
+
+    /// <summary>Makes it an ordinary topic with the records that it has.</summary>
+    Release,
+}
+
+internal sealed record ListCopiesRequest;
+
+internal sealed record CopyList(IReadOnlyList<CopyState> Copies);
+
+/// <summary>The metadata's <c>TopicCopyState</c>, with the name and id of its topic.</summary>
+internal sealed record CopyState(
+    string Topic, Guid Id, string SourceCluster, Guid SourceTopic, long Owner, bool NeedsKeyCheck = false,
+    long? CutoverEnd = null);
+
+internal sealed record ChangeCopiesRequest(CopyAction Action, IReadOnlyList<CopyState> Copies)
+{
+    public const int MaxCopies = 100;
+}
+
+/// <param name="Refusals">The cause and the remedy, by topic.</param>
+internal sealed record CopyRefusals(IReadOnlyDictionary<string, string> Refusals);
+
+[JsonSourceGenerationOptions(
+    GenerationMode = JsonSourceGenerationMode.Metadata,
+    UseStringEnumConverter = true,
+    RespectNullableAnnotations = true,
+    RespectRequiredConstructorParameters = true)]
+[JsonSerializable(typeof(ListCopiesRequest))]
+[JsonSerializable(typeof(CopyList))]
+[JsonSerializable(typeof(ChangeCopiesRequest))]
+[JsonSerializable(typeof(CopyRefusals))]
+internal sealed partial class CopyJson : JsonSerializerContext;

@@ -1,0 +1,150 @@
+using Broker.Metadata;
+using Broker.Model;
+using Broker.Model.Acls;
+using Broker.Protocol;
+using Broker.Protocol.Admin.Copying;
+using Broker.Server.Controller;
+using Broker.Server.Controller.Messages;
+using Broker.Server.Routing;
+using Broker.Server.Routing.Requests;
+using Broker.Server.Security;
+using Broker.Server.Services;
+
+namespace Broker.Server.Admin;
+
+/// <summary>Begins, takes over and ends the copies of other clusters' topics (decision 0155). Thread-safe.</summary>
+internal sealed class CopyAdmin(
+    IClusterView cluster, ControllerClient controller, LogRequests logs, Authorizer authorizer, AuditLog audit)
+{
+    private const string HasData =
+        "it exists in the target, and holds other data; delete it there, or leave it out with --exclude";
+
+    private const int MaxClusterIdLength = 255;
+
+    public async Task<CopyList> ListAsync(CallContext call, ListCopiesRequest request)
+    {
+        ClusterImage image = await CatchUpAsync(call);
+        return new(
+        [
+            .. from each in image.TopicCopies
+               let name = image.FindTopic(each.Key)!.Name
+               where authorizer.CanSeeTopic(call, name)
+               let copy = each.Value
+               select new CopyState(
+                   name, each.Key.Value, copy.SourceCluster, copy.SourceTopic.Value, copy.Owner, copy.NeedsKeyCheck,
+                   copy.CutoverEnd),
+        ]);
+    }
+
+    public async Task<CopyRefusals> ChangeAsync(CallContext call, ChangeCopiesRequest request)
+    {
+        if (request.Copies.Count > ChangeCopiesRequest.MaxCopies || !Enum.IsDefined(request.Action)
+            || request.Copies.Any(each => each is not { Owner: not 0, SourceCluster.Length: <= MaxClusterIdLength })
+            || DuplicateNames.In(request.Copies.Select(each => each.Topic)).Count > 0)
+        {
+            throw new AdminException(
+                ErrorCode.InvalidRequest,
+                $"Name at most {ChangeCopiesRequest.MaxCopies} different topics, each with its source and owner.");
+        }
+
+        foreach (CopyState each in request.Copies)
+            AdminException.ThrowIfFailed(CopyService.Denial(authorizer, call, each.Topic));
+        ClusterImage image = await CatchUpAsync(call);
+        Dictionary<string, string> refusals = [];
+        List<Change> changes = [];
+        foreach (CopyState wanted in request.Copies)
+        {
+            TopicImage? topic = image.FindTopic(wanted.Topic);
+            TopicCopyState? current = image.TopicCopies.GetValueOrDefault(new(wanted.Id));
+            if (topic?.Id.Value != wanted.Id)
+                refusals[wanted.Topic] = "it was deleted in the target";
+            else if (RefusalOf(request.Action, wanted, current, image) is { } refusal)
+                refusals[wanted.Topic] = refusal;
+            else
+                changes.Add(new(topic, new(topic.Id, current, StateAfter(request.Action, wanted, current))));
+        }
+
+        // The first check keeps a topic in use from refusing its writers. The second finds a write between the two.
+        changes = [.. changes.Except(await FindUsedAsync(call, changes, refusals))];
+        await CommitAsync(call, request.Action, changes);
+        await CommitAsync(call, CopyAction.Release, (await FindUsedAsync(call, changes, refusals))
+            .ConvertAll(each => each with { Step = new(each.Topic.Id, each.Step.After, null) }));
+        return new(refusals);
+    }
+
+    private static string? RefusalOf(CopyAction action, CopyState wanted, TopicCopyState? current, ClusterImage image) =>
+        (action, current) switch
+        {
+            (CopyAction.Claim, null) =>
+                GeneratedTopics.IsOfBroker(wanted.Topic) || image.TopicRestores.ContainsKey(new(wanted.Id))
+                    ? HasData
+                    : null,
+            (CopyAction.Release, null) => null,
+            (_, null) => "it is not a copy, or its copy was cancelled",
+            _ when current.SourceCluster != wanted.SourceCluster =>
+                $"it is a copy from another cluster, {current.SourceCluster}; check --from",
+            _ when current.SourceTopic.Value != wanted.SourceTopic =>
+                "it was deleted and created again in the source; delete it in the target, and copy it again",
+            (CopyAction.CutOver, { NeedsKeyCheck: true }) =>
+                "the copy has yet to check that compaction removed no tombstone before it was copied",
+            (CopyAction.CutOver, _) => wanted.CutoverEnd is null ? "the request has no end offsets" : null,
+            (_, { CutoverEnd: not null }) => "it is already cut over",
+            (CopyAction.Claim or CopyAction.Release, _) => null,
+            _ => current.Owner == wanted.Owner ? null : "another run of the copy has taken it over",
+        };
+
+    private static TopicCopyState? StateAfter(CopyAction action, CopyState wanted, TopicCopyState? current) => action switch
+    {
+        CopyAction.Claim =>
+            new(wanted.SourceCluster, new(wanted.SourceTopic), wanted.Owner, current?.NeedsKeyCheck == true),
+        CopyAction.RequireKeyCheck => current! with { NeedsKeyCheck = true },
+        CopyAction.PassKeyCheck => current! with { NeedsKeyCheck = false },
+        CopyAction.CutOver => current! with { CutoverEnd = current.CutoverEnd ?? wanted.CutoverEnd },
+        _ => null,
+    };
+
+    private async Task<ClusterImage> CatchUpAsync(CallContext call)
+    {
+        if (!await cluster.BarrierAsync(call.Timeout, call.Cancellation))
+            AdminException.ThrowIfFailed(RefusalCode.Of(ControllerFault.NoController, null));
+        return FeatureLevelPlanner.Require(cluster.Image, FeatureLevel.TopicCopies, "Copying a topic") is { } tooOld
+            ? throw new AdminException(ErrorCode.UnsupportedVersion, tooOld.Message)
+            : cluster.Image;
+    }
+
+    /// <summary>Finds the new copies whose topics have ever had a record, and adds their refusals.</summary>
+    private async Task<List<Change>> FindUsedAsync(
+        CallContext call, List<Change> changes, Dictionary<string, string> refusals)
+    {
+        List<Change> begun = changes.FindAll(each => each.Step is { Before: null, After: not null });
+        TopicPartition[] all =
+        [
+            .. from each in begun
+               from index in Enumerable.Range(0, each.Topic.Partitions.Count)
+               select new TopicPartition(each.Topic.Name, index),
+        ];
+        Dictionary<TopicPartition, long> ends = await logs.FindOffsetsAsync(call, all, ReadPosition.Latest);
+        if (all.Except(ends.Keys).ToArray() is [var leaderless, ..])
+            throw new AdminException(ErrorCode.LeaderNotAvailable, $"{leaderless} has no reachable leader.");
+        HashSet<string> used = [.. ends.Where(each => each.Value > 0).Select(each => each.Key.Topic)];
+        foreach (string topic in used)
+            refusals[topic] = HasData;
+        return begun.FindAll(each => used.Contains(each.Topic.Name));
+    }
+
+    private async Task CommitAsync(CallContext call, CopyAction action, List<Change> changes)
+    {
+        if (changes is [])
+            return;
+        (ControllerFault fault, Refusal? refusal) =
+            await controller.ChangeAsync([.. changes.Select(each => each.Step)], call.Timeout, AuditLog.Uncancelled);
+        (ErrorCode code, string? message) = RefusalCode.Of(fault, refusal);
+        foreach (Change each in changes)
+            audit.Changed(call, "ChangeTopicCopy", Resource.Topic(each.Topic.Name), code, $"action={action}");
+
+        // The only refusal is a concurrent change, after which the same request may succeed.
+        AdminException.ThrowIfFailed(refusal is null ? code : ErrorCode.ConcurrentTransactions, message);
+    }
+
+    private sealed record Change(TopicImage Topic, ChangeTopicCopy Step);
+}
