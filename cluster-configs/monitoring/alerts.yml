@@ -265,6 +265,14 @@ groups:
           summary: "The restore of a topic makes no progress"
           description: Run broker topic restores for the cause. See docs/operate/backup.md.
 
+      - alert: TopicCopyStalled
+        expr: broker_health_condition{condition="topic_copy_stalled"} == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The copy of a topic from another cluster has stopped"
+          description: Run broker migrate copy again, or cancel it. See docs/migrate/migration.md.
+
       - alert: StandbyNotReady
         expr: broker_health_condition{condition="standby_not_ready"} == 1
         for: 10m

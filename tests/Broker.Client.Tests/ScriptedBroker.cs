@@ -148,7 +148,7 @@ internal sealed class ScriptedBroker : IAsyncDisposable
         var response = new ApiVersionsResponse();
         if (IsApacheKafka)
             response.SupportedFeatures.Add().Name = "metadata.version";
-        foreach (ApiDescription api in ApiCatalogue.All.Where(a => a.Key is not (ApiKey.SaslHandshake or ApiKey.Admin)))
+        foreach (var api in ApiCatalogue.All.Where(a => a.Key is not ApiKey.SaslHandshake and < ApiKey.Admin))
         {
             ApiVersionsResponse.ApiVersion served = response.ApiKeys.Add();
             (served.ApiKey, served.MinVersion) = ((short)api.Key, api.MinVersion);

@@ -26,6 +26,10 @@ internal sealed record ClusterPair(ClusterState Source, ClusterState Target, Top
 
     public CancellationToken Token => Source.Token;
 
+    /// <summary>For requests that name one partition each.</summary>
+    public ParallelOptions Parallelism =>
+        new() { MaxDegreeOfParallelism = ClusterState.Concurrency, CancellationToken = Token };
+
     /// <summary>The same clusters, without what has been read from them.</summary>
     public ClusterPair Reread() =>
         this with { Source = new(Source.Client, null, Token), Target = new(Target.Client, null, Token) };

@@ -72,7 +72,8 @@ internal sealed class CopyAdmin(
         return new(refusals);
     }
 
-    private static string? RefusalOf(CopyAction action, CopyState wanted, TopicCopyState? current, ClusterImage image) =>
+    private static string? RefusalOf(
+        CopyAction action, CopyState wanted, TopicCopyState? current, ClusterImage image) =>
         (action, current) switch
         {
             (CopyAction.Claim, null) =>
@@ -93,7 +94,8 @@ internal sealed class CopyAdmin(
             _ => current.Owner == wanted.Owner ? null : "another run of the copy has taken it over",
         };
 
-    private static TopicCopyState? StateAfter(CopyAction action, CopyState wanted, TopicCopyState? current) => action switch
+    private static TopicCopyState? StateAfter(
+        CopyAction action, CopyState wanted, TopicCopyState? current) => action switch
     {
         CopyAction.Claim =>
             new(wanted.SourceCluster, new(wanted.SourceTopic), wanted.Owner, current?.NeedsKeyCheck == true),

@@ -62,8 +62,9 @@ internal sealed class CopyService(PartitionFinder finder, IPartitions partitions
         Offset start = Offset.Min(logStart, partition.HighWatermark);
         if (start > partition.Replica.LogStart && !ProtectedNames.Covering(finder.Image, topic.Name).Any())
         {
-            error = FaultCode.OfDelete(
-                (await partition.DeleteRecordsAsync(start, followsSource: true, call.Timeout, call.Cancellation)).Fault);
+            DeleteOutcome deletion =
+                await partition.DeleteRecordsAsync(start, followsSource: true, call.Timeout, call.Cancellation);
+            error = FaultCode.OfDelete(deletion.Fault);
         }
 
         _progress[id] = deadlines.Time.GetTimestamp();

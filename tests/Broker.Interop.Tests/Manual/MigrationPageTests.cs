@@ -12,15 +12,29 @@ public sealed class MigrationPageTests : Procedure
         """;
 
     [Fact]
+    [Runs("docs/migrate/mirrormaker.md", "Migrating with MirrorMaker", "Migrating with MirrorMaker#2")]
+    public async Task A_mirror_moves_records_groups_and_schemas()
+    {
+        string records = await StartClustersAsync();
+
+        await ExampleAsync("Migrating with MirrorMaker", "connect-mirror-maker.sh", $"{Mirror}; test -s");
+        await ExampleAsync("Migrating with MirrorMaker#2");
+
+        await ExpectCopyAsync(records);
+    }
+
+    [Fact]
     [Runs(Page, "Migrating from Kafka", "Migrating from Kafka#2", "Move declared queues")]
     public async Task Records_offsets_schemas_and_messages_move()
     {
         string records = await StartClustersAsync();
 
-        await ExampleAsync("Migrating from Kafka", "connect-mirror-maker.sh", $"{Mirror}; test -s");
-        await ExampleAsync("Migrating from Kafka#2");
+        await ExampleAsync("Migrating from Kafka", "broker migrate copy", "background copy broker migrate copy");
+        await RunAsync("await 'grep -q \"in 0 of 1 partition\" $LOGS/copy.log'");
+        Expect(await ExampleAsync("Migrating from Kafka#2"), "Moved 1 group, and opened 1 topic");
 
         await ExpectCopyAsync(records);
+        await ExpectAsync("k -C -t orders -eq -f '%o '", await RunAsync("k -b kafka1:9092 -C -t orders -eq -f '%o '"));
 
         await RunAsync("""
             broker vhost create shop -b old1:9092

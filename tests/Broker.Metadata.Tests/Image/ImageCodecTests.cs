@@ -120,6 +120,18 @@ public sealed class ImageCodecTests
     }
 
     [Fact]
+    public void A_topic_copy_is_in_a_snapshot_until_its_topic_is_deleted()
+    {
+        (TopicId topic, TopicCopyState copy) = (Cluster.Topic(1), new("kafka", Cluster.Topic(2), 7, true));
+        ClusterImage image = Cluster.OfSize(1)
+            .Then(new TopicCreated(topic, "t", [Cluster.Ids(1)], ImmutableSortedDictionary<string, string>.Empty))
+            .Then(new TopicCopyChanged(topic, copy));
+        ClusterImage read = ImageCodec.Decode(new ReadOnlySequence<byte>(ImageCodec.Encode(image)));
+        Assert.Equal(copy, read.RunningCopyOf(topic));
+        Assert.Empty(read.Then(new TopicDeleted(topic)).TopicCopies);
+    }
+
+    [Fact]
     public void What_is_set_on_brokers_is_in_a_snapshot()
     {
         ImmutableSortedDictionary<string, string> configs =

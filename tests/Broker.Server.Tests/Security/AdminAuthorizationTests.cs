@@ -19,6 +19,9 @@ public sealed class AdminAuthorizationTests
     private const string Redrive = $"{Name}.redrive";
     private const string ReplyQueue = "{'Id':'0b5d2a0e-6f0c-4a55-9d53-1f3f6f1f7c11'}";
 
+    private const string Copy = "{'Topic':'orders','Id':'0b5d2a0e-6f0c-4a55-9d53-1f3f6f1f7c11','SourceCluster':'k',"
+        + "'SourceTopic':'0b5d2a0e-6f0c-4a55-9d53-1f3f6f1f7c11','Owner':1}";
+
     /// <summary>They run in this order on one broker. Each needs all of its ACLs, and no others.</summary>
     private static readonly Rule[] Rules =
     [
@@ -58,6 +61,9 @@ public sealed class AdminAuthorizationTests
         new("StartTopicRestore", "{'Topic':'orders','NewName':'copy'}", Result: ErrorCode.ResourceNotFound, Acls:
             [OnCluster(Alter), OnTopic(Read), OnTopic(Create, "copy")]),
         new("ListTopicRestores", "{'Topic':'orders.dlq'}", [OnTopic(Describe, DeadLetters)]),
+        new("ListTopicCopies", "{}", []),
+        new("ChangeTopicCopies", $"{{'Action':'Claim','Copies':[{Copy}]}}", Acls:
+            [OnTopic(Write), OnTopic(Alter), OnTopic(Delete)]),
         new("DescribeQueueUsage", "{'Group':'orders'}", [OnGroup(Describe)]),
         new("ListQueues", "{}", []),
         new("DescribeQueueName", "{'Name':'orders'}", []),

@@ -107,9 +107,9 @@ public sealed class ApiAuthorizationTests : IDisposable
         _bench.Partitions.Host(_topic, 0).Producers = new(PartitionFault.None, []);
     }
 
-    // Each admin operation has its own ACLs, which AdminAuthorizationTests checks.
+    // Each admin operation has its own ACLs, which AdminAuthorizationTests checks. CopyRecords names topics only by id.
     public static TheoryData<ApiKey> Apis =>
-        [.. ApiCatalogue.All.Select(api => api.Key).Except([.. NeedNoAcl, ApiKey.Admin])];
+        [.. ApiCatalogue.All.Select(api => api.Key).Except([.. NeedNoAcl, ApiKey.Admin, ApiKey.CopyRecords])];
 
     public void Dispose() => _bench.Dispose();
 
@@ -136,6 +136,19 @@ public sealed class ApiAuthorizationTests : IDisposable
 
         Assert.NotEmpty(_bench.Audit.Lines);
         Assert.All(_bench.Audit.Lines, line => Assert.StartsWith("denied principal=\"User:alice\"", line));
+    }
+
+    [Theory]
+    [InlineData(Write, ErrorCode.TopicAuthorizationFailed)]
+    [InlineData(Alter, ErrorCode.TopicAuthorizationFailed)]
+    [InlineData(Delete, ErrorCode.TopicAuthorizationFailed)]
+    [InlineData(Read, ErrorCode.InvalidProducerEpoch)]
+    public async Task Writing_at_an_offset_needs_three_acls_and_a_claim(AclOperation missing, ErrorCode expected)
+    {
+        Grant(_bench, new[] { Write, Alter, Delete }.Except([missing]).Select(each => OnTopic(each)));
+        Protocol.Messages.CopyRecordsRequest request = new() { Partitions = { new() { TopicId = _topic.Id } } };
+
+        Assert.Equal([expected], (await SendAsync(_bench, request, 0)).Errors);
     }
 
     [Theory]

@@ -24,7 +24,7 @@ public sealed class AdminOperationTests(ITestOutputHelper output)
         RedriveScenarios.ExchangeRedriveAsync,
         ExchangeScenarios.RabbitClientsAsync, PolicyScenarios.PoliciesAsync, PolicyScenarios.ManagementApiAsync,
         SetupScenarios.MigrationAsync, ProtectionScenarios.ProtectionsAsync, ReplyScenarios.RepliesAsync,
-        TraceScenarios.TracesAsync, ConnectionScenarios.ConnectionsAsync,
+        TraceScenarios.TracesAsync, ConnectionScenarios.ConnectionsAsync, SetupScenarios.OffsetCopyAsync,
     ];
 
     private static readonly Func<AdminScenario, Task>[] Sequential =

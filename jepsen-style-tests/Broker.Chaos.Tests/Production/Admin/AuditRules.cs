@@ -14,7 +14,7 @@ internal static class AuditRules
         "broker (debug bundle|deploy restart|queue peek|trace|export|migrate plan|migrate verify|policy explain)",
 
         // These are the traffic of producers and consumers.
-        "API ConsumerGroupHeartbeat", "operation SendReply", @"POST \S+/(records|receive|acknowledge)",
+        "API (ConsumerGroupHeartbeat|CopyRecords)", "operation SendReply", @"POST \S+/(records|receive|acknowledge)",
         "operation PublishMessage", "broker exchange publish", "POST exchanges/publish",
 
         // Each admin operation is checked by itself.

@@ -5,6 +5,7 @@ using Broker.Chaos.Harness.Production;
 using Broker.Chaos.Network;
 using Broker.Client;
 using Broker.Protocol.Admin.Access;
+using Broker.Protocol.Admin.Copying;
 using Xunit;
 using static Broker.Chaos.Harness.Production.Grant;
 using static Broker.Model.Acls.AclOperation;
@@ -64,5 +65,38 @@ internal static class SetupScenarios
             foreach (byte value in values)
                 await producer.SendAsync(new() { Topic = name, Value = new[] { value }, Timestamp = now }, token);
         }
+    }
+
+    public static async Task OffsetCopyAsync(AdminScenario run)
+    {
+        (string name, CancellationToken token) = (run.Name, AdminScenario.Token);
+        string folder = Directory.CreateDirectory(Path.Combine(run.Profile.Folder, name)).FullName;
+        await using LoopbackNetwork network = new();
+        await using NodeCluster old = new(folder, 1, network, [Tree.Broker], replicas: 1);
+        await old.BootstrapAsync(token);
+        await using BrokerClient source = BrokerClient.Create(old.Connection);
+        foreach (string topic in (string[])[name, $"{name}-cancelled", $"{name}-released"])
+            await source.Admin.CreateTopicAsync(topic, new() { Partitions = 1 }, token);
+        await using (Producer producer = source.CreateProducer())
+        {
+            foreach (byte value in (byte[])[0, 1, 2])
+                await producer.SendAsync(new() { Topic = name, Value = new[] { value } }, token);
+        }
+
+        await source.Admin.DeleteRecordsAsync(run.First, new(1), token);
+        await source.Groups.ResetAsync(name, [new(run.First, null, new(2))], token);
+
+        Grant copies = Topic($"{name}*", Create, DescribeConfigs, Read, Write, Alter, Delete);
+        await run.CliAsync($"migrate copy --from {old.Bootstrap} --until-caught-up", copies);
+        await run.CliAsync($"migrate cancel --prefix {name}-cancelled --yes", Topic($"{name}*", Delete));
+        await run.ExpectTopicAsync($"{name}-cancelled", null);
+        CopyList listed = await run.RunAsync(CopyOperations.List, new(), Topic($"{name}-released", Describe));
+        Assert.Empty(
+            (await run.RunAsync(CopyOperations.Change, new(CopyAction.Release, listed.Copies), copies)).Refusals);
+        await run.CliAsync(
+            $"migrate cutover --from {old.Bootstrap} --exclude {name}-* --quiet-time 0", copies, Group(name, Read));
+        Assert.Equal(2, (await run.Root.Groups.ListOffsetsAsync(name, token))[run.First].Value);
+        await using Producer moved = run.Root.CreateProducer();
+        Assert.Equal(3, (await moved.SendAsync(new() { Topic = name, Value = new byte[1] }, token)).Offset.Value);
     }
 }

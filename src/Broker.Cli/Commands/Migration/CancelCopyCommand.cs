@@ -37,7 +37,8 @@ internal sealed class CancelCopyCommand : ClientCommand
         CopyRequests requests = new(client, token);
         CopyState[] copies =
         [
-            .. (await requests.ListAsync()).Values.Where(each => each.CutoverEnd is null && selection.Includes(each.Topic))
+            .. (await requests.ListAsync()).Values
+                .Where(each => each.CutoverEnd is null && selection.Includes(each.Topic))
                 .OrderBy(each => each.Topic, StringComparer.Ordinal),
         ];
         Dictionary<string, string> refusals = !isConfirmed ? []
@@ -75,7 +76,8 @@ internal sealed class CancelCopyCommand : ClientCommand
             DeleteTopicsRequest request = new() { TimeoutMs = 20_000 };
             foreach (CopyState copy in chunk)
                 request.Topics.Add(new() { Name = null, TopicId = new(copy.Id) });
-            foreach ((CopyState copy, var result) in chunk.Zip((await client.SendToControllerAsync(request, token)).Responses))
+            DeleteTopicsResponse response = await client.SendToControllerAsync(request, token);
+            foreach ((CopyState copy, var result) in chunk.Zip(response.Responses))
             {
                 if (result.ErrorCode is not (ErrorCode.None or ErrorCode.UnknownTopicId))
                     refusals[copy.Topic] = result.ErrorMessage ?? ErrorText.MessageFor(result.ErrorCode);

@@ -39,7 +39,8 @@ internal sealed class CopyCommand : MigrateCommand
         Report("problem", hidden);
 
         await using BrokerClient fetcher = BrokerClient.Create(SourceConnection);
-        CopyRun run = new(clusters, fetcher, throttle)
+        using TopicRoster roster = new(clusters);
+        CopyRun run = new(clusters, fetcher, throttle, roster)
         {
             SkipsDeleted = parsed.GetValue(_skipDeleted),
             EndsWhenCurrent = parsed.GetValue(_once),
@@ -59,14 +60,14 @@ internal sealed class CopyCommand : MigrateCommand
             {
                 ["bytes"] = run.Bytes,
                 ["copying"] = topics,
-                ["cutOver"] = run.CutOver,
+                ["cutOver"] = roster.CutOver,
                 ["problems"] = problems.ToJson(),
             });
             return;
         }
 
         Print("problem", problems);
-        Console.WriteLine($"Copied {ByteText.Of(run.Bytes)}. Topics that are cut over: {run.CutOver}; waiting for "
+        Console.WriteLine($"Copied {ByteText.Of(run.Bytes)}. Topics that are cut over: {roster.CutOver}; waiting for "
             + $"'broker migrate cutover': {topics}; problems: {problems.Length}.");
 
         void Report(string label, IEnumerable<string> lines)

@@ -11,7 +11,8 @@ namespace Broker.Cli.Migration.Copying;
 /// One reading of a cluster's metadata, with single attempts at its leaders. Unlike the SDK's calls, these never wait
 /// for one partition while the others could continue. Thread-safe.
 /// </summary>
-internal sealed class ClusterRoutes(BrokerClient client, MetadataResponse metadata, string role, CancellationToken token)
+internal sealed class ClusterRoutes(
+    BrokerClient client, MetadataResponse metadata, string role, CancellationToken token)
 {
     public const long Latest = -1;
     public const long Earliest = -2;
@@ -44,13 +45,17 @@ internal sealed class ClusterRoutes(BrokerClient client, MetadataResponse metada
     {
         ListOffsetsRequest request = new() { IsolationLevel = (sbyte)(isolation == Isolation.ReadCommitted ? 1 : 0) };
         request.Topics.Add().Name = route.Partition.Topic;
-        request.Topics[0].Partitions.Add(
-            new() { PartitionIndex = route.Partition.Partition, CurrentLeaderEpoch = route.Epoch, Timestamp = position });
+        request.Topics[0].Partitions.Add(new()
+        {
+            PartitionIndex = route.Partition.Partition,
+            CurrentLeaderEpoch = route.Epoch,
+            Timestamp = position,
+        });
         var found = (await SendAsync(route, request)).Topics[0].Partitions[0];
         return found.ErrorCode == ErrorCode.None ? found.Offset : throw Failure(found.ErrorCode);
     }
 
-    /// <summary>Fetches the batch that has the offset, or the next one. Null if the log does not have the offset.</summary>
+    /// <summary>Fetches the batch that has the offset, or the next one. Null if the offset is out of range.</summary>
     public async Task<FetchResponse.PartitionData?> FetchOneAsync(Route route, long offset)
     {
         FetchRequest request = Route.NewFetch(maxBytes: 1, maxWaitMs: 5000);

@@ -67,7 +67,7 @@ internal sealed class CopiedPartition(CopiedTopic topic, int index)
     }
 }
 
-/// <summary>A partition's position between two checked leaders. Only the lane of its source leader changes it.</summary>
+/// <summary>A partition's position between two checked leaders. Only one lane changes it.</summary>
 internal sealed class CopyCursor(CopiedPartition partition, LogEnds ends)
 {
     public CopiedPartition Partition => partition;

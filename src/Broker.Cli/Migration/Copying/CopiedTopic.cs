@@ -19,7 +19,7 @@ internal sealed class CopiedTopic(CopyState state, CopyRequests requests, bool i
 
     public string Name => state.Topic;
 
-    /// <summary>Its records are deleted as soon as they are processed, so a copy can miss them without a loss.</summary>
+    /// <summary>Its records are deleted once they are processed, so a copy can miss them without a loss.</summary>
     public bool IsDrained => isQueue || GeneratedTopics.IsRepartition(Name);
 
     public bool IsActive => Problem is null && !IsCutOver;

@@ -11,7 +11,7 @@ namespace Broker.Cli.Migration.Copying;
 /// Copies the partitions that one broker of the source leads. It fetches the next batches while the target appends the
 /// last ones, so it holds two responses at most.
 /// </summary>
-/// <param name="source">A client of the lanes alone, because a fetch delays the other requests of its connection.</param>
+/// <param name="source">Only for lanes, because a fetch delays the other requests of its connection.</param>
 internal sealed class CopyLane(CopyRun run, BrokerClient source, BrokerDescription broker, CancellationToken token)
 {
     private const int MaxWaitMs = 250;
@@ -20,14 +20,16 @@ internal sealed class CopyLane(CopyRun run, BrokerClient source, BrokerDescripti
     /// <summary>The target reports a copy as stalled if it gets no request for much longer.</summary>
     private static readonly TimeSpan HeartbeatInterval = TimeSpan.FromSeconds(30);
 
+    private IEnumerable<CopyCursor> Cursors =>
+        run.Partitions.Select(each => each.Cursor).OfType<CopyCursor>().Where(each => each.Source.Leader == broker);
+
     /// <summary>Returns once the broker leads nothing that is being copied.</summary>
     public async Task RunAsync()
     {
         Task appending = Task.CompletedTask;
         try
         {
-            while (run.Partitions.Select(each => each.Cursor).OfType<CopyCursor>()
-                .Where(each => each.Source.Leader == broker).OrderBy(each => each.ServedAt).ToArray() is [_, ..] cursors)
+            while (Cursors.OrderBy(each => each.ServedAt).ToArray() is [_, ..] cursors)
             {
                 List<Append> appends = [];
                 await TryAsync(cursors, async () => appends = await FetchAsync(cursors));
@@ -131,8 +133,8 @@ internal sealed class CopyLane(CopyRun run, BrokerClient source, BrokerDescripti
         {
             if (result.ErrorCode != ErrorCode.None)
             {
-                append.Cursor.Fail(
-                    CopyObstacle.Of(new RequestException(result.ErrorCode, "the target refused", result.ErrorMessage))!);
+                RequestException refusal = new(result.ErrorCode, "the target refused", result.ErrorMessage);
+                append.Cursor.Fail(CopyObstacle.Of(refusal)!);
                 continue;
             }
 

@@ -1,18 +1,15 @@
-using System.Collections.Concurrent;
 using System.Diagnostics;
 using Broker.Cli.Migration.Records;
-using Broker.Cli.Setup;
 using Broker.Client;
-using Broker.Model;
 using Broker.Protocol.Admin.Copying;
 
 namespace Broker.Cli.Migration.Copying;
 
 /// <summary>
-/// Follows the source until its topics are cut over (decision 0155). This loop finds topics and checks partitions, and a
+/// Follows the source until its topics are cut over (decision 0155). This loop checks the partitions, and a
 /// <see cref="CopyLane"/> for each broker of the source moves the batches. The target's logs are the only progress.
 /// </summary>
-internal sealed class CopyRun(ClusterPair clusters, BrokerClient fetcher, CopyThrottle throttle)
+internal sealed class CopyRun(ClusterPair clusters, BrokerClient fetcher, CopyThrottle throttle, TopicRoster roster)
 {
     /// <summary>For the responses of all lanes. Each holds two.</summary>
     private const int FetchBudget = 12 << 20;
@@ -23,20 +20,14 @@ internal sealed class CopyRun(ClusterPair clusters, BrokerClient fetcher, CopyTh
     private static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan RefreshInterval = TimeSpan.FromSeconds(3);
-    private static readonly TimeSpan ClaimInterval = TimeSpan.FromSeconds(30);
 
-    private readonly ConcurrentDictionary<string, CopiedTopic> _topics = new();
     private readonly Dictionary<BrokerDescription, Task> _lanes = [];
-
-    /// <summary>The problems of topics that each refresh examines again.</summary>
-    private readonly ConcurrentDictionary<string, string> _problems = new();
     private volatile CopiedPartition[] _partitions = [];
     private long _bytes;
-    private long _claimedAt;
     private int _sourceBrokers = 1;
     private Task _keyCheck = Task.CompletedTask;
 
-    public long Owner { get; } = Random.Shared.NextInt64(1, long.MaxValue);
+    public long Owner => roster.Owner;
 
     /// <summary>Whether it continues after records that the source deleted before they were copied.</summary>
     public bool SkipsDeleted { get; init; }
@@ -56,15 +47,12 @@ internal sealed class CopyRun(ClusterPair clusters, BrokerClient fetcher, CopyTh
 
     public long Bytes => Interlocked.Read(ref _bytes);
 
-    public int CutOver { get; private set; }
-
     /// <summary>Why the clusters' metadata cannot be read now.</summary>
     public string? Outage { get; private set; }
 
     /// <summary>What needs the user's action. Any thread.</summary>
     public IEnumerable<string> Problems =>
-        _problems.Select(each => $"topic '{each.Key}': {each.Value}")
-            .Concat(_topics.Values.Where(each => each.Problem is not null).Select(at => $"topic '{at.Name}': {at.Problem}"))
+        roster.Problems
             .Concat(
                 from each in _partitions
                 let obstacle = each.Obstacle
@@ -85,9 +73,6 @@ internal sealed class CopyRun(ClusterPair clusters, BrokerClient fetcher, CopyTh
 
     public async Task RunAsync()
     {
-        CopyRequests requests = new(Target, clusters.Token);
-        TopicClaims claims = new(clusters, requests, Owner);
-        await requests.ListAsync();
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(clusters.Token);
         await using ClusterLogs sources = new(new(clusters.Source.Client, null, stop.Token));
         await using ClusterLogs targets = new(new(Target, null, stop.Token));
@@ -99,7 +84,7 @@ internal sealed class CopyRun(ClusterPair clusters, BrokerClient fetcher, CopyTh
                     || _partitions.Any(each => each.IsDue) || IsFinished())
                 {
                     // Only a finish that outlasts a refresh counts, because that may find new topics.
-                    if (await TryRefreshAsync(requests, claims) is false && IsFinished())
+                    if (await TryRefreshAsync() && IsFinished())
                         return;
                     refreshedAt = Stopwatch.GetTimestamp();
                 }
@@ -112,129 +97,51 @@ internal sealed class CopyRun(ClusterPair clusters, BrokerClient fetcher, CopyTh
         {
             await stop.CancelAsync();
             await Task.WhenAll([.. _lanes.Values, _keyCheck]).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            foreach (CopiedTopic topic in _topics.Values)
-                topic.Dispose();
         }
     }
 
-    /// <summary>Why a claimed topic can no longer be copied.</summary>
-    private string? ProblemOf(CopiedTopic topic, CopyState? copy, ClusterRoutes source) =>
-        copy?.Id != topic.State.Id ? "its copy was cancelled in the target; to start over, run this command again"
-        : copy.Owner != Owner ? "another run of the copy has taken it over"
-        : source.Topics.TryGetValue(topic.Name, out var found) && found.Id.Value != topic.State.SourceTopic
-            ? "it was deleted and created again in the source; delete it in the target, and run this command again"
-        : null;
-
-    private bool IsFinished() => _topics.Values.Where(topic => topic.IsActive).All(topic => EndsWhenCurrent
-        && (_problems.ContainsKey(topic.Name) || topic.Partitions.Any(each => each.Obstacle is { IsProblem: true })
+    private bool IsFinished() => roster.Active.All(topic => EndsWhenCurrent
+        && (roster.HasProblem(topic) || topic.Partitions.Any(each => each.Obstacle is { IsProblem: true })
             ? topic.Partitions.All(each => each.Obstacle is not null || each.HasCaughtUp)
             : topic is { NeedsKeyCheck: false, Partitions.Count: > 0 }
                 && topic.Partitions.All(each => each is { HasCaughtUp: true, Obstacle: null })));
 
-    /// <summary>Returns whether it found new topics or partitions; null if it failed.</summary>
-    private async Task<bool?> TryRefreshAsync(CopyRequests requests, TopicClaims claims)
+    /// <summary>Returns whether it succeeded, and found no new topic.</summary>
+    private async Task<bool> TryRefreshAsync()
     {
         try
         {
-            (int topics, int partitions) = (_topics.Count, _partitions.Length);
-            bool isComplete = await RefreshAsync(requests, claims);
+            ClusterRoutes source = await ClusterRoutes.ReadAsync(clusters.Source.Client, "source", clusters.Token);
+            _sourceBrokers = Math.Max(1, source.BrokerCount);
+            bool isUnchanged;
+            try
+            {
+                isUnchanged = await roster.RefreshAsync(source);
+            }
+            finally
+            {
+                // Partitions continue without the target's metadata quorum, and after a new topic has failed.
+                await CheckAsync(source);
+            }
+
             Outage = null;
-            return !isComplete || _topics.Count > topics || _partitions.Length > partitions;
+            return isUnchanged;
         }
         catch (Exception e) when (CopyObstacle.Of(e) is { IsProblem: false })
         {
             Outage = e.Message;
-            return null;
+            return false;
         }
     }
 
-    /// <summary>Returns whether every selected topic is claimed, cut over or refused.</summary>
-    private async Task<bool> RefreshAsync(CopyRequests requests, TopicClaims claims)
-    {
-        ClusterRoutes source = await ClusterRoutes.ReadAsync(clusters.Source.Client, "source", clusters.Token);
-        _sourceBrokers = Math.Max(1, source.BrokerCount);
-        try
-        {
-            return await FindTopicsAsync(source, await requests.ListAsync(), claims);
-        }
-        finally
-        {
-            // Partitions continue without the target's metadata quorum, and after a new topic has failed.
-            await CheckAsync(source, claims);
-        }
-    }
-
-    private async Task<bool> FindTopicsAsync(
-        ClusterRoutes source, Dictionary<string, CopyState> copies, TopicClaims claims)
-    {
-        foreach (CopiedTopic topic in _topics.Values.Where(each => each.IsActive))
-        {
-            CopyState? copy = copies.GetValueOrDefault(topic.Name);
-            topic.IsCutOver = copy is { CutoverEnd: not null } && copy.Id == topic.State.Id;
-            _problems.TryRemove(topic.Name, out _);
-            if (!topic.IsCutOver && ProblemOf(topic, copy, source) is { } problem)
-                topic.Problem = problem;
-        }
-
-        CopyState[] own =
-            [.. copies.Values.Where(each => each.SourceCluster == source.ClusterId && Includes(each.Topic))];
-        CutOver = own.Count(each => each.CutoverEnd is not null);
-        foreach (CopyState copy in own.Where(each => each.CutoverEnd is null && !source.Topics.ContainsKey(each.Topic)))
-            _problems.TryAdd(copy.Topic, Cutover.DeletedInSource);
-
-        string[] unclaimed =
-        [
-            .. source.Topics.Keys.Where(Includes).Except(_topics.Keys)
-                .Except(own.Where(each => each.CutoverEnd is not null).Select(each => each.Topic)),
-        ];
-        foreach (string gone in _problems.Keys.Except([.. unclaimed, .. _topics.Keys, .. own.Select(at => at.Topic)]))
-            _problems.TryRemove(gone, out _);
-        if (unclaimed.Except(claims.Refusals.Keys).Any()
-            || (unclaimed is not [] && Stopwatch.GetElapsedTime(_claimedAt) >= ClaimInterval))
-        {
-            foreach (CopiedTopic topic in await claims.ClaimAsync(unclaimed, source.ClusterId))
-            {
-                _topics[topic.Name] = topic;
-                _problems.TryRemove(topic.Name, out _);
-            }
-
-            _claimedAt = Stopwatch.GetTimestamp();
-        }
-
-        foreach (string name in unclaimed.Intersect(claims.Refusals.Keys))
-            _problems[name] = claims.Refusals[name];
-        return unclaimed.All(name => _topics.ContainsKey(name) || claims.Refusals.ContainsKey(name));
-
-        bool Includes(string name) => clusters.Selection.Includes(name);
-    }
-
-    private async Task CheckAsync(ClusterRoutes source, TopicClaims claims)
+    private async Task CheckAsync(ClusterRoutes source)
     {
         ClusterRoutes target = await ClusterRoutes.ReadAsync(Target, "target", clusters.Token);
-        foreach (CopiedTopic topic in _topics.Values.Where(each => each.IsActive))
-        {
-            if (!source.Topics.TryGetValue(topic.Name, out var original)
-                || !target.Topics.TryGetValue(topic.Name, out var copy))
-            {
-                continue;
-            }
-
-            topic.Grow(original.Partitions.Length);
-            try
-            {
-                if (copy.Partitions.Length < original.Partitions.Length)
-                    await claims.GrowAsync(topic.Name, original.Partitions.Length);
-            }
-            catch (RequestException e) when (CopyObstacle.Of(e) is { IsProblem: true })
-            {
-                _problems[topic.Name] = e.Message;
-            }
-        }
-
-        _partitions = [.. _topics.Values.Where(topic => topic.IsActive).SelectMany(topic => topic.Partitions)];
+        await roster.GrowAsync(source, target);
+        _partitions = [.. roster.Active.SelectMany(topic => topic.Partitions)];
         await Parallel.ForEachAsync(
             _partitions.Where(each => each.IsDue),
-            new ParallelOptions { MaxDegreeOfParallelism = ClusterState.Concurrency, CancellationToken = clusters.Token },
+            clusters.Parallelism,
             async (partition, _) =>
             {
                 try
@@ -279,7 +186,7 @@ internal sealed class CopyRun(ClusterPair clusters, BrokerClient fetcher, CopyTh
         // A check waits for the copy, so it begins when the remaining lag is likely to be short.
         CopiedTopic[] due =
         [
-            .. _topics.Values.Where(topic => topic is { IsActive: true, NeedsKeyCheck: true, Partitions.Count: > 0 }
+            .. roster.Active.Where(topic => topic is { NeedsKeyCheck: true, Partitions.Count: > 0 }
                 && topic.Partitions.All(each => each is { HasCaughtUp: true, Obstacle: null })),
         ];
         if (due is [])
@@ -296,7 +203,7 @@ internal sealed class CopyRun(ClusterPair clusters, BrokerClient fetcher, CopyTh
                     }
                     catch (Exception e) when (CopyObstacle.Of(e) is not null)
                     {
-                        clusters.Progress($"note: topic '{topic.Name}': the check of its keys starts over: {e.Message}");
+                        clusters.Progress($"note: topic '{topic.Name}': its key check starts over: {e.Message}");
                         await Task.Delay(RefreshInterval, stop);
                     }
                 }

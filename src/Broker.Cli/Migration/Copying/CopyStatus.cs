@@ -29,7 +29,8 @@ internal sealed class CopyStatus(CopyRun run, Action<string> print)
             parts.Add($"the keys of {CountText.Of(compacted, "compacted topic")} are yet to be checked");
         if (problems is not [])
             parts.Add(CountText.Of(problems.Length, "problem"));
-        string? wait = all.Select(each => each.Obstacle is { IsProblem: false } at ? $"{each.Name}: {at.Message}" : null)
+        string? wait = all
+            .Select(each => each.Obstacle is { IsProblem: false } at ? $"{each.Name}: {at.Message}" : null)
             .FirstOrDefault(each => each is not null);
         if ((run.Outage ?? wait) is { } cause)
             parts.Add($"retrying: {cause}");

@@ -74,7 +74,7 @@ internal sealed class Cutover(ClusterPair clusters, Func<ClusterPair, OffsetMigr
 
         Groups.AddRange(groups.Groups);
         Findings.Notes.AddRange(
-            Groups.SelectMany(each => each.Notes.Concat(each.Inexact), (at, note) => $"group '{at.Listing.Id}': {note}"));
+            Groups.SelectMany(at => at.Notes.Concat(at.Inexact), (at, note) => $"group '{at.Listing.Id}': {note}"));
         if (IsDryRun)
         {
             Opened.AddRange(copies.Select(each => each.Topic));
@@ -131,7 +131,7 @@ internal sealed class Cutover(ClusterPair clusters, Func<ClusterPair, OffsetMigr
         if (KeepsTargetConfigs)
             Findings.Notes.AddRange(topics.Problems);
         else
-            Findings.Problems.AddRange(topics.Problems.Select(each => $"{each}; {Remedy}, or add --keep-target-configs"));
+            Findings.Problems.AddRange(topics.Problems.Select(at => $"{at}; {Remedy}, or add --keep-target-configs"));
         if (access.Problems is [var first, ..])
         {
             Findings.Notes.Add($"users and ACLs have {CountText.Of(access.Problems.Count, "difference")}, such as "
@@ -158,11 +158,10 @@ internal sealed class Cutover(ClusterPair clusters, Func<ClusterPair, OffsetMigr
         Dictionary<TopicPartition, long> ends = [];
         foreach (TopicPartition[] chunk in PartitionsOf(source, copies).Chunk(ClusterState.BatchSize))
         {
-            foreach ((TopicPartition partition, Offset end) in
-                await clusters.Source.Client.Partitions.ListOffsetsAsync(chunk, StartPosition.Latest, token: clusters.Token))
-            {
+            var found = await clusters.Source.Client.Partitions.ListOffsetsAsync(
+                chunk, StartPosition.Latest, token: clusters.Token);
+            foreach ((TopicPartition partition, Offset end) in found)
                 ends[partition] = end.Value;
-            }
         }
 
         return ends;
@@ -176,7 +175,8 @@ internal sealed class Cutover(ClusterPair clusters, Func<ClusterPair, OffsetMigr
 
     private async Task<bool> IsQuietAsync(CopyState[] copies, Dictionary<TopicPartition, long> before)
     {
-        Findings.Problems.AddRange((await ReadEndsAsync(copies)).Except(before).Select(each => each.Key.Topic).Distinct()
+        Findings.Problems.AddRange((await ReadEndsAsync(copies)).Except(before)
+            .Select(each => each.Key.Topic).Distinct()
             .Select(topic => $"topic '{topic}' is still being written to in the source; stop its producers"));
         return Findings.Problems is [];
     }
@@ -224,7 +224,7 @@ internal sealed class Cutover(ClusterPair clusters, Func<ClusterPair, OffsetMigr
         TopicPartition[] open = [.. PartitionsOf(source, copies).Except(complete)];
         await Parallel.ForEachAsync(
             open,
-            new ParallelOptions { MaxDegreeOfParallelism = ClusterState.Concurrency, CancellationToken = clusters.Token },
+            clusters.Parallelism,
             async (partition, _) =>
             {
                 try

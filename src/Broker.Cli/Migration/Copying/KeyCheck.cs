@@ -7,7 +7,7 @@ namespace Broker.Cli.Migration.Copying;
 
 /// <summary>
 /// Finds a key that lives on in the target, because the source's compaction removed its tombstone before the copy got
-/// there. Compaction removes all older records of a key before its tombstone, so the source has no record of such a key.
+/// there. Compaction removes all older records of a key before its tombstone, so the source lacks such a key.
 /// </summary>
 internal sealed class KeyCheck(ClusterLogs source, ClusterLogs target, CancellationToken token)
 {

@@ -56,7 +56,7 @@ internal sealed class SourceBatches
         return result;
     }
 
-    /// <summary>The whole batches of a fetch. Markers and the records of aborted transactions are not committed.</summary>
+    /// <summary>The whole batches of a fetch. Markers and aborted records are not committed.</summary>
     public static IEnumerable<(RecordBatchHeader Header, ReadOnlyMemory<byte> Bytes, bool IsCommitted)> Read(
         FetchResponse.PartitionData data)
     {
@@ -87,8 +87,8 @@ internal sealed class SourceBatches
             bool isControl = header.Attributes.IsControl;
             if (isControl && header.RecordCount > 0 && TransactionMarker.Read(bytes) is { IsCommit: false })
                 aborted.Remove(header.ProducerId);
-            yield return (
-                header, bytes, !isControl && !(header.Attributes.IsTransactional && aborted.Contains(header.ProducerId)));
+            bool isAborted = header.Attributes.IsTransactional && aborted.Contains(header.ProducerId);
+            yield return (header, bytes, !isControl && !isAborted);
         }
     }
 

@@ -39,11 +39,11 @@ internal sealed class TopicClaims(ClusterPair clusters, CopyRequests requests, l
                where targets.ContainsKey(name)
                select new CopyState(name, targets[name].Id.Value, sourceCluster, sources[name].Id.Value, owner),
         ];
-        foreach (CopyState each in wanted.Where(each => targets[each.Topic].Partitions > sources[each.Topic].Partitions))
+        foreach (CopyState each in wanted.Where(at => targets[at.Topic].Partitions > sources[at.Topic].Partitions))
             Refusals[each.Topic] = TooManyPartitions(targets[each.Topic].Partitions, sources[each.Topic].Partitions);
         await EachAsync([.. wanted.Select(each => each.Topic).Except(Refusals.Keys)], async some =>
         {
-            var refusals = await requests.ChangeAsync(CopyAction.Claim, wanted.Where(each => some.Contains(each.Topic)));
+            var refusals = await requests.ChangeAsync(CopyAction.Claim, wanted.Where(at => some.Contains(at.Topic)));
             foreach ((string name, string refusal) in refusals)
                 Refusals[name] = refusal;
         });
@@ -80,7 +80,7 @@ internal sealed class TopicClaims(ClusterPair clusters, CopyRequests requests, l
             throw new IOException($"cannot create a topic: {plan.Changes.First(each => each.Error is not null).Error}");
     });
 
-    /// <summary>Runs a step on all topics at once. If that is refused, it finds the topics that are the cause.</summary>
+    /// <summary>Runs a step on all topics at once. If that is refused, it finds those that are the cause.</summary>
     private async Task EachAsync(string[] names, Func<HashSet<string>, Task> step)
     {
         try

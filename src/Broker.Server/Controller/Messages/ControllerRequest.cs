@@ -99,7 +99,8 @@ internal sealed record BeginTopicRestore(TopicWish Topic, TopicRestore Restore) 
 internal sealed record EndTopicRestore(TopicId Topic) : ControllerRequest;
 
 /// <summary>Refused unless the topic's state is still <paramref name="Before"/>, or already the new one.</summary>
-internal sealed record ChangeTopicCopy(TopicId Topic, TopicCopyState? Before, TopicCopyState? After) : ControllerRequest;
+internal sealed record ChangeTopicCopy(TopicId Topic, TopicCopyState? Before, TopicCopyState? After)
+    : ControllerRequest;
 
 internal sealed record CreatePartitions(ImmutableArray<PartitionsWish> Wishes, bool ValidateOnly) : ControllerRequest
 {

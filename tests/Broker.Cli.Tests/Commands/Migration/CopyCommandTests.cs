@@ -1,0 +1,286 @@
+using System.Diagnostics;
+using Broker.Cli.Tests.Setup;
+using Broker.Client;
+using Broker.Protocol;
+using Broker.Testing;
+using Xunit;
+using static Broker.Cli.Tests.Commands.Migration.CopyBench;
+using static Broker.Cli.Tests.Setup.SetupRuns;
+
+namespace Broker.Cli.Tests.Commands.Migration;
+
+[Trait("Tier", "Default")]
+public sealed class CopyCommandTests(CliFixture cli)
+{
+    private const string Compacted = """
+        topics: [{name: t, partitions: 1, configs:
+          {cleanup.policy: compact, segment.ms: 100, min.cleanable.dirty.ratio: 0, delete.retention.ms: 0}}]
+        """;
+
+    [Fact]
+    public async Task Records_and_groups_keep_their_offsets_and_the_topics_open_at_the_cutover()
+    {
+        await using CopyBench run = await StartAsync(cli);
+        await run.Source.ApplyAsync("""
+            topics: [{name: t, partitions: 1}, {name: empty, partitions: 1}]
+            queues: [{name: jobs, partitions: 1}]
+            """);
+        DateTimeOffset later = DateTimeOffset.UtcNow.AddHours(1);
+        await WriteAsync(run.Source, "t", "old");
+        await WriteAsync(run.Source, "t", "a b=", commits: true);
+        await WriteAsync(run.Source, "t", "aborted", commits: false, later.AddMinutes(1));
+        await WriteAsync(run.Source, "t", "c", commits: true, later);
+        await WriteAsync(run.Source, "empty", "x y");
+        await WriteAsync(run.Source, "jobs", "j k l");
+        await run.Source.Admin.DeleteRecordsAsync(new("t", 0), new(1), Token);
+        await run.Source.Admin.DeleteRecordsAsync(new("empty", 0), new(2), Token);
+        await run.Source.Groups.ResetAsync("app", [new(new("t", 0), null, new(4))], Token);
+        await run.Source.Queues.ResetAsync("share", [new(new("t", 0), null, new(2))], Token);
+
+        (await run.CopyAsync()).Success();
+
+        Assert.Equal("1:a 2:b 6:c", await KeysAsync(run.Target, "t"));
+        Assert.Equal(6, await OffsetAsync(run.Target, "t", StartPosition.From(later)));
+        await ExpectRefusedAsync(() => WriteAsync(run.Target, "t", "early"));
+        await ExpectRefusedAsync(() => WriteAsync(run.Target, "t", "early", commits: true));
+        await ExpectRefusedAsync(() => run.Target.Admin.DeleteRecordsAsync(new("t", 0), new(2), Token));
+        Assert.Contains("Would move", (await run.CutOverAsync("--dry-run")).Success());
+        Assert.Empty(await run.Target.Groups.ListOffsetsAsync("app", Token));
+
+        Assert.Contains("opened 4 topics", (await run.CutOverAsync()).Success());
+
+        foreach (string topic in (string[])["t", "empty", "jobs"])
+            await run.ExpectSameAsync(topic);
+        Assert.Equal(4, (await run.Target.Groups.ListOffsetsAsync("app", Token)).Single().Value.Value);
+        Assert.Equal(2, (await run.Target.Queues.ListOffsetsAsync("share", Token)).Single().StartOffset?.Value);
+        await WriteAsync(run.Target, "t", "new", commits: true);
+        Assert.Equal("1:a 2:b 6:c 8:new", await KeysAsync(run.Target, "t"));
+
+        // Neither command touches a topic or group after its cutover.
+        await run.Target.Groups.ResetAsync("app", [new(new("t", 0), null, new(9))], Token);
+        Assert.Contains("Nothing was changed", (await run.CutOverAsync()).Success());
+        await WriteAsync(run.Source, "t", "late");
+        Expect(await run.CutOverAsync(), "'t' got 1 offset in the source after its cutover");
+        (await run.CopyAsync()).Success();
+        Assert.Contains("No selected topic", (await run.OnTargetAsync("migrate", "cancel", "--yes")).Success());
+        Assert.Equal("1:a 2:b 6:c 8:new", await KeysAsync(run.Target, "t"));
+        Assert.Equal(9, (await run.Target.Groups.ListOffsetsAsync("app", Token)).Single().Value.Value);
+    }
+
+    [Fact]
+    public async Task A_cutover_changes_nothing_until_every_check_passes()
+    {
+        await using CopyBench run = await StartAsync(cli);
+        await run.Source.ApplyAsync("topics: [{name: t, partitions: 1}, {name: other, partitions: 1}]");
+        await WriteAsync(run.Source, "t", "a");
+        await run.Source.Groups.ResetAsync("app", [new(new("t", 0), null, new(1))], Token);
+        Expect(await run.CutOverAsync(), "'t': it is not being copied");
+        (await run.CopyAsync()).Success();
+
+        await WriteAsync(run.Source, "t", "b");
+        Expect(await run.CutOverAsync("--timeout", "0"), "t-0: copied up to offset 1 of 2");
+        Process copy = run.StartCopy();
+        Task<CliResult> cutover = run.CutOverAsync(quietSeconds: 3);
+        while (!cutover.IsCompleted)
+            await WriteAsync(run.Source, "t", "more");
+        Expect(await cutover, "'t' is still being written to");
+
+        await using (Producer producer = run.Source.CreateProducer(new() { TransactionalId = "open" }))
+        {
+            await using var transaction = await producer.BeginTransactionAsync(Token);
+            await producer.SendAsync(new() { Topic = "t", Value = "x"u8.ToArray() }, Token);
+            Expect(await run.CutOverAsync("--timeout", "0"), "open transaction");
+        }
+
+        await using (var member = run.Source.CreateConsumer<string, string>(new() { GroupId = "app" }))
+        {
+            member.Subscribe(["t"]);
+            await member.ReadAsync(Token).FirstAsync(Token);
+            Expect(await run.CutOverAsync(), "group 'app': it has members in the source");
+        }
+
+        await run.Source.ApplyAsync("topics: [{name: t, partitions: 1, configs: {retention.ms: -1}}]");
+        Expect(await run.CutOverAsync(), "retention.ms is '604800000' in the target, but should be '-1'");
+        await ExpectRefusedAsync(() => WriteAsync(run.Target, "other", "early"));
+        Assert.Empty(await run.Target.Groups.ListOffsetsAsync("app", Token));
+
+        (await run.CutOverAsync("--prefix", "t", "--keep-target-configs")).Success();
+        await run.ExpectSameAsync("t");
+        await ExpectRefusedAsync(() => WriteAsync(run.Target, "other", "early"));
+        Assert.False(copy.HasExited);
+        (await run.CutOverAsync()).Success();
+        Assert.Equal(0, await CliFixture.WaitForExitAsync(copy));
+    }
+
+    [Fact]
+    public async Task The_target_deletes_only_what_the_source_has_deleted()
+    {
+        await using CopyBench run = await StartAsync(cli);
+        const string Expiring = "{name: NAME, partitions: 1, configs: {retention.ms: 1, segment.ms: 1}}";
+        await run.Source.ApplyAsync("topics: [{name: t, partitions: 1}]");
+        await run.Target.ApplyAsync(
+            $"topics: [{Expiring.Replace("NAME", "t")}, {Expiring.Replace("NAME", "control")}]");
+        await WriteAsync(run.Source, "t", "a b c d");
+        (await run.CopyAsync()).Success();
+
+        // Twice, so that a whole retention check has run since the copy.
+        for (int end = 2; end <= 4; end += 2)
+        {
+            await WriteAsync(run.Target, "control", "x y");
+            await UntilAsync("retention", async () =>
+                await OffsetAsync(run.Target, "control", StartPosition.Earliest) >= end - 1);
+        }
+
+        await run.ExpectSameAsync("t");
+        await run.Source.Admin.DeleteRecordsAsync(new("t", 0), new(2), Token);
+        (await run.CopyAsync()).Success();
+        Assert.Equal("2:c 3:d", await KeysAsync(run.Target, "t"));
+    }
+
+    [Fact]
+    public async Task A_source_that_has_changed_under_the_copy_is_reported()
+    {
+        await using CopyBench run = await StartAsync(cli);
+        string[] names = ["trimmed", "recreated", "deleted", "used", "sound"];
+        foreach (string name in names)
+        {
+            await run.From.CreateTopicAsync(name, 1, Token);
+            await WriteAsync(run.Source, name, "a");
+        }
+
+        await run.To.CreateTopicAsync("used", 1, Token);
+        await WriteAsync(run.Target, "used", "own");
+        Expect(await run.CopyAsync(), "'used': it exists in the target, and holds other data");
+        await WriteAsync(run.Target, "used", "more");
+        Assert.Equal("0:own 1:more", await KeysAsync(run.Target, "used"));
+
+        await run.Source.Admin.DeleteTopicAsync("deleted", Token);
+        await run.Source.Admin.DeleteTopicAsync("recreated", Token);
+        await run.From.CreateTopicAsync("recreated", 1, Token);
+        foreach (string name in (string[])["trimmed", "recreated", "sound"])
+            await WriteAsync(run.Source, name, "b c d");
+        await run.Source.Admin.DeleteRecordsAsync(new("trimmed", 0), new(2), Token);
+
+        Expect(
+            await run.CopyAsync("--exclude", "used"), "trimmed-0: the source deleted offsets 1 to 1 before",
+            "'recreated': it was deleted and created again", "'deleted': the source no longer lists it");
+        await run.ExpectSameAsync("sound");
+        foreach (string name in names[..3])
+            Assert.Equal("0:a", await KeysAsync(run.Target, name));
+        Expect(await run.CutOverAsync("--exclude", "used"), "'recreated'", "'deleted'");
+
+        (await run.CopyAsync("--prefix", "trimmed", "--skip-deleted")).Success();
+        await run.ExpectSameAsync("trimmed");
+        Assert.Contains("add --yes", (await run.OnTargetAsync("migrate", "cancel")).Success());
+        (await run.OnTargetAsync("migrate", "cancel", "--prefix", "deleted", "--keep-data", "--yes")).Success();
+        await WriteAsync(run.Target, "deleted", "b");
+        (await run.OnTargetAsync("migrate", "cancel", "--yes")).Success();
+        Assert.Equal(
+            ["deleted", "used"],
+            (await run.Target.Admin.ListTopicsAsync(Token)).Select(at => at.Name).Intersect(names).Order());
+    }
+
+    [Fact]
+    public async Task A_tombstone_that_compaction_removed_before_the_copy_is_reported()
+    {
+        await using CopyBench run = await StartAsync(cli);
+        await run.Source.ApplyAsync(Compacted);
+        await WriteAsync(run.Source, "t", "a b c");
+        (await run.CopyAsync()).Success();
+
+        await WriteAsync(run.Source, "t", "a=1 a=2");
+        await CompactAsync(keys => !keys.Contains("3:a"));
+        (await run.CopyAsync()).Success();
+        Assert.StartsWith("0:a 1:b 2:c 4:a ", await KeysAsync(run.Target, "t"));
+        (await run.CutOverAsync("--dry-run")).Success();
+
+        await WriteAsync(run.Source, "t", "b=");
+        await CompactAsync(keys => !keys.Contains(":b"));
+        Expect(await run.CopyAsync(), "the key at offset 1 of t-0 was deleted in the source");
+        Expect(await run.CutOverAsync("--timeout", "0"), "its keys are not checked yet");
+
+        (await run.OnTargetAsync("migrate", "cancel", "--yes")).Success();
+        (await run.CopyAsync()).Success();
+        (await run.CutOverAsync()).Success();
+        Assert.DoesNotContain(":b", await KeysAsync(run.Target, "t"));
+
+        Task CompactAsync(Predicate<string> isDone) => UntilAsync("compaction", async () =>
+        {
+            await WriteAsync(run.Source, "t", "roll");
+            return isDone(await KeysAsync(run.Source, "t"));
+        });
+    }
+
+    [Fact]
+    public async Task A_copy_stops_at_a_team_limit()
+    {
+        await using CopyBench run = await StartAsync(cli);
+        await run.From.CreateTopicAsync("red.t", 1, Token);
+        await run.Target.ApplyAsync("teams: [{prefix: red., maxBytes: 1000}]");
+        await WriteAsync(run.Source, "red.t", $"a={new string('x', 2000)} b");
+
+        Expect(await run.CopyAsync(), "Team 'red.' stores");
+
+        Assert.DoesNotContain(":b", await KeysAsync(run.Target, "red.t"));
+    }
+
+    [Fact]
+    public async Task A_copy_follows_new_partitions_through_kills_and_a_second_copy()
+    {
+        await using CopyBench run = await StartAsync(cli, brokers: 3);
+        await run.From.CreateTopicAsync("t", 1, Token);
+        using CancellationTokenSource stop = new();
+        Task writing = Task.Run(
+            async () =>
+            {
+                for (int i = 0; !stop.IsCancellationRequested; i++)
+                    await WriteAsync(run.Source, "t", $"a{i} b{i} c{i}");
+            },
+            Token);
+        Process first = run.StartCopy();
+        await ProgressAsync();
+
+        foreach (TestCluster cluster in (TestCluster[])[run.From, run.To])
+        {
+            TestBroker killed = await cluster.KillLeaderAsync("t", 0, Token);
+            await ProgressAsync();
+            await killed.RestartAsync(Token);
+        }
+
+        Process second = run.StartCopy();
+        Assert.Equal(3, await CliFixture.WaitForExitAsync(first));
+        Assert.Contains("another run of the copy has taken it over", await first.StandardOutput.ReadToEndAsync(Token));
+        await ProgressAsync();
+        second.Kill();
+        Process third = run.StartCopy();
+        await ProgressAsync();
+        await run.From.CreateTopicAsync("new", 1, Token);
+        await run.Source.Admin.AddPartitionsAsync("t", 2, Token);
+        await run.UntilCopiedAsync("new");
+        await run.UntilCopiedAsync("t", 1);
+        await stop.CancelAsync();
+        await writing;
+
+        (await run.CutOverAsync()).Success();
+
+        await run.ExpectSameAsync("t", partitions: 2);
+        Assert.Equal(0, await CliFixture.WaitForExitAsync(third));
+
+        async Task ProgressAsync()
+        {
+            long end = await OffsetAsync(run.Source, "t", StartPosition.Latest);
+            await UntilAsync("the copy's progress", async () =>
+                (await run.Target.Admin.ListTopicsAsync(Token)).Any(each => each.Name == "t")
+                && await OffsetAsync(run.Target, "t", StartPosition.Latest) > end + 10);
+        }
+    }
+
+    private static void Expect(CliResult result, params string[] problems)
+    {
+        Assert.True(
+            result.Code == 3 && problems.All(result.Output.Contains), $"{result.Code}: {result.Output}{result.Error}");
+    }
+
+    private static async Task ExpectRefusedAsync(Func<Task> change) =>
+        Assert.Equal(ErrorCode.PolicyViolation, (await Assert.ThrowsAsync<RequestException>(change)).Code);
+}
