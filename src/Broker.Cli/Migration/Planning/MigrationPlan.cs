@@ -205,7 +205,7 @@ internal sealed class MigrationPlan(ClusterPair clusters)
                 GroupPositions.Share when clusters.Selection.HasPrefix(group.Id) =>
                     "only its start offsets move, so let it finish the records that it has begun",
                 _ when topics.Any(topic => GroupPositions.IsStreamsTopic(group.Id, topic.Name)) =>
-                    "delete this Streams application's state directories before it starts in the target",
+                    "only with MirrorMaker, delete this Streams application's state directories after the move",
                 _ => null,
             };
             if (advice is not null)
