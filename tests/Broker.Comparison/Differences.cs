@@ -19,6 +19,10 @@ internal static class Differences
             new Pair("(Alter|Delete)ShareGroupOffsets", "NonEmptyGroup|GroupIdNotFound", "UnknownTopicOrPartition"),
             new Pair("Produce.*Acks=2", "UnknownTopic|AuthorizationFailed", "InvalidRequiredAcks"),
             new Pair("ListOffsets.*Timestamp=-[3-7]", "TopicAuthorizationFailed", "UnsupportedVersion"),
+            new Mask(
+                @"AlterPartitionReassignments.*FactorChange=False.*Replicas=\[(node node)?\]",
+                "InvalidReplicationFactor",
+                "InvalidReplicaAssignment"),
             new Pair("ConsumerGroupHeartbeat", "UnreleasedInstanceId", "InvalidRegularExpression")),
         new(
             "any with a timeout",
@@ -144,6 +148,14 @@ internal static class Differences
                 "KafkaConfig.*(Name='max.connections' Value='0'|Name='message.max.bytes' Value='(0|2147483647)')",
                 "None",
                 "InvalidRequest")),
+        new(
+            "AlterConfigs, IncrementalAlterConfigs",
+            "One broker can have its own `min.insync.replicas`, and `log.retention.ms` can be 0.",
+            "There are no eligible leader replicas that need one value, and a topic's `retention.ms` can be 0 too.",
+            new Pair(
+                "KafkaConfig.*ResourceType=4.*(Name='min.insync.replicas'|Name='log.retention.ms' Value='0')",
+                "InvalidConfig|InvalidRequest",
+                "None")),
         new(
             "AlterClientQuotas",
             "Each broker enforces `controller_mutation_rate` separately. A request that only validates is not counted.",

@@ -41,16 +41,17 @@ internal sealed class LogDirService(
             results[partition] = isDenied ? ErrorCode.ClusterAuthorizationFailed
                 : !CordonConfig.IsSameDirectory(directory, path) ? ErrorCode.LogDirNotFound
                 : !image.TakesReplicas(cluster.Self) ? ErrorCode.InvalidReplicaAssignment
-                : IsAssigned(image, partition) ? ErrorCode.None
-                : ErrorCode.ReplicaNotAvailable;
+                : FindAssignment(image, partition);
         }
 
         return results;
     }
 
-    private bool IsAssigned(ClusterImage image, TopicPartition name) =>
-        image.FindTopic(name.Topic)?.Partitions.ElementAtOrDefault(name.Partition) is { } partition
-        && (partition.Replicas.Contains(cluster.Self) || partition.Target.Contains(cluster.Self));
+    private ErrorCode FindAssignment(ClusterImage image, TopicPartition name) =>
+        image.FindTopic(name.Topic)?.Partitions.ElementAtOrDefault(name.Partition) is not { } partition
+            ? ErrorCode.UnknownTopicOrPartition
+        : partition.Replicas.Contains(cluster.Self) || partition.Target.Contains(cluster.Self) ? ErrorCode.None
+        : ErrorCode.ReplicaNotAvailable;
 
     /// <param name="Replicas">By topic name.</param>
     public sealed record LogDir(

@@ -14,18 +14,18 @@ public sealed class KafkaFixtureTests
 
     private static readonly string Folder = Requires.InRepository("tests/Broker.Comparison")!;
 
-    /// <summary>The themes whose fixtures are still to be recorded from a running Kafka.</summary>
-    private static readonly string[] Unrecorded = ["limits", "patterns", "replicas"];
-
-    public static TheoryData<string> Themes => [.. Recorded];
-
-    private static IEnumerable<string> Recorded => Sequence.ThemeNames.Except(Unrecorded);
+    public static TheoryData<string> Themes => [.. Sequence.ThemeNames];
 
     [Theory]
     [MemberData(nameof(Themes))]
     public async Task The_responses_equal_Kafkas_apart_from_the_listed_differences(string theme)
     {
-        await using NodeCluster nodes = await StartAsync();
+        await using NodeCluster nodes = await NodeCluster.StartAsync(1,
+        [
+            .. File.ReadLines(Path.Combine(Folder, "both.properties")).Select(line => $"--{line}"),
+            "--offsets.topic.num.partitions=1", "--transaction.state.log.num.partitions=1",
+            "--group.consumer.heartbeat.interval.ms=5000", "--group.min.session.timeout.ms=6000",
+        ]);
         Cluster broker = await Cluster.ConnectAsync(nodes.Nodes[0].Address);
 
         Outcome[] outcomes = await Comparer.MapAsync([.. Read(theme)], each => Comparer.ReplayAsync(broker, each));
@@ -35,25 +35,9 @@ public sealed class KafkaFixtureTests
     }
 
     [Fact]
-    public async Task A_theme_without_fixtures_runs_to_its_end_with_repeatable_responses()
-    {
-        await using NodeCluster nodes = await StartAsync();
-        Cluster broker = await Cluster.ConnectAsync(nodes.Nodes[0].Address);
-        int[] seeds = [.. Enumerable.Range(0, 36).Where(seed => Unrecorded.Contains(Sequence.ThemeOf(seed)))];
-
-        Outcome[] outcomes = await Comparer.MapAsync(seeds, async seed =>
-            await Comparer.ReplayAsync(broker, await Comparer.RecordAsync(broker, Sequence.Of(seed, 10))));
-
-        Assert.All(Unrecorded, theme => Assert.False(File.Exists(Path.Combine(Folder, "Fixtures", $"{theme}.txt"))));
-        Assert.All(outcomes, each => Assert.True(each.Failure is null, each.Failure));
-        Assert.All(outcomes, each => Assert.InRange(each.Compared.Count, 10, int.MaxValue));
-        Assert.DoesNotContain(outcomes.SelectMany(each => each.Compared), each => each.Response.Contains("stuck"));
-    }
-
-    [Fact]
     public void The_fixtures_have_every_version_of_their_APIs()
     {
-        Recording[] all = [.. Recorded.SelectMany(Read)];
+        Recording[] all = [.. Sequence.ThemeNames.SelectMany(Read)];
         HashSet<string> sent = [.. all.SelectMany(each => each.Exchanges).Select(each => each.Api)];
         ApiKey[] compared = [.. all[0].Versions.Keys.Where(api => sent.Any(each => each.Split(' ')[0] == $"{api}"))];
 
@@ -84,13 +68,6 @@ public sealed class KafkaFixtureTests
 
         Assert.Equal(Differences.Table, parts[1]);
     }
-
-    private static Task<NodeCluster> StartAsync() => NodeCluster.StartAsync(1,
-    [
-        .. File.ReadLines(Path.Combine(Folder, "both.properties")).Select(line => $"--{line}"),
-        "--offsets.topic.num.partitions=1", "--transaction.state.log.num.partitions=1",
-        "--group.consumer.heartbeat.interval.ms=5000", "--group.min.session.timeout.ms=6000",
-    ]);
 
     private static List<Recording> Read(string theme) =>
         Recording.Read(Path.Combine(Folder, "Fixtures", $"{theme}.txt"));

@@ -23,10 +23,10 @@ public sealed class AlterReplicaLogDirsHandlerTests : IDisposable
     [InlineData(1, "", "orders", 0, ErrorCode.None)]
     [InlineData(2, "/", "orders", 0, ErrorCode.None)]
     [InlineData(2, "/other", "orders", 0, ErrorCode.LogDirNotFound)]
-    [InlineData(2, "", "orders", 1, ErrorCode.ReplicaNotAvailable)]
-    [InlineData(2, "", "orders", -1, ErrorCode.ReplicaNotAvailable)]
+    [InlineData(2, "", "orders", 1, ErrorCode.UnknownTopicOrPartition)]
+    [InlineData(2, "", "orders", -1, ErrorCode.UnknownTopicOrPartition)]
     [InlineData(2, "", "elsewhere", 0, ErrorCode.ReplicaNotAvailable)]
-    [InlineData(2, "", "missing", 0, ErrorCode.ReplicaNotAvailable)]
+    [InlineData(2, "", "missing", 0, ErrorCode.UnknownTopicOrPartition)]
     public async Task A_replica_can_be_assigned_to_the_described_directory(
         short version, string suffix, string topic, int partition, ErrorCode expected) =>
         Assert.Equal(expected, await AssignAsync(version, suffix, topic, partition));

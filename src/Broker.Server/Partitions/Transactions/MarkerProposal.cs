@@ -51,14 +51,6 @@ internal sealed class MarkerProposal : Proposal
     {
         if (point.Term != _end.Term)
             return Refuse(EndOutcome.NotLeader);
-
-        // It would take the offset of a copied record.
-        if (_partition.RunningCopy is not null && !_partition.Producers.IsInTransaction(_end.Producer))
-        {
-            _partition.Gate.End(_end.Producer, _end.Number, point.Term);
-            return Refuse(EndOutcome.Ended);
-        }
-
         if (_end.Number <= _partition.Producers.EndedNumberOf(_end.Producer))
             return Repeat(point);
         if (_partition.Gate.IsPassed(_end.Producer, _end.Number, point.Term))
@@ -67,7 +59,11 @@ internal sealed class MarkerProposal : Proposal
             return Refuse(EndOutcome.Fenced);
 
         _partition.Gate.End(_end.Producer, _end.Number, point.Term);
-        return ProposalStep.Append(ProduceProposal.Seal(_buffer, 0, _length, _header, point));
+
+        // In a running copy, the marker would take the offset of a copied record.
+        return _partition.RunningCopy is not null && !_partition.Producers.IsInTransaction(_end.Producer)
+            ? Refuse(EndOutcome.Ended)
+            : ProposalStep.Append(ProduceProposal.Seal(_buffer, 0, _length, _header, point));
     }
 
     protected override void Completed(LogIndex index) => Answer(EndOutcome.Ended);
