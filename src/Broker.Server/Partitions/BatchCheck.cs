@@ -8,7 +8,7 @@ namespace Broker.Server.Partitions;
 /// <summary>The checks of a produced batch that do not depend on the log end. Runs on the caller's thread.</summary>
 internal static class BatchCheck
 {
-    public static ProduceOutcome BeingCopied { get; } = new(PartitionFault.Policy)
+    public static ProduceOutcome BeingCopied { get; } = new(PartitionFault.OverBudget)
     {
         Message = "the topic is being copied from another cluster; write there until 'broker migrate cutover' has run",
     };

@@ -358,7 +358,7 @@ internal sealed class Partition : IReplicaStateMachine, IPartition
 
     /// <param name="followsSource">A running copy deletes what its source has deleted.</param>
     internal async Task<DeleteOutcome> DeleteRecordsAsync(
-        Offset? before, bool followsSource, TimeSpan patience, CancellationToken cancellation)
+        Offset? before, bool followsSource, TimeSpan timeout, CancellationToken cancellation)
     {
         if (_replica is not { } replica || _status is not { IsLeader: true } || IsRestoring)
             return DeleteOutcome.Refused(PartitionFault.NotLeader);
@@ -366,7 +366,7 @@ internal sealed class Partition : IReplicaStateMachine, IPartition
             return DeleteOutcome.Refused(PartitionFault.Policy);
 
         Task<DeletionAnswer> deletion = DeleteAndReportAsync();
-        if (!await deletion.WithinAsync(patience, _resources.Time, cancellation))
+        if (!await deletion.WithinAsync(timeout, _resources.Time, cancellation))
             return DeleteOutcome.Refused(PartitionFault.TimedOut);
 
         DeletionAnswer answer = await deletion;

@@ -72,7 +72,7 @@ public enum PartitionFault : byte
     /// <summary>The partition has reached broker.backlog.max.bytes; nothing was written.</summary>
     BacklogFull,
 
-    /// <summary>A memory budget is full, or the topic's team is at its limit; nothing was written.</summary>
+    /// <summary>A budget or the team's limit is reached, or a copy owns the topic; nothing was written.</summary>
     OverBudget,
 
     /// <summary>The records are in remote storage, which cannot be read now.</summary>

@@ -86,7 +86,7 @@ internal sealed class CopyService(PartitionFinder finder, IPartitions partitions
             int length = declared >= RecordBatchLayout.HeaderSize && declared <= records.Length
                 ? (int)declared
                 : records.Length;
-            inFlight.Enqueue(partition.ProduceAsync(records with { Length = length }, terms).AsTask());
+            inFlight.Enqueue(AppendAsync(records with { Length = length }));
             records = records with { Start = records.Start + length, Length = records.Length - length };
             if (inFlight.Count >= MaxInFlight)
                 outcome = await inFlight.Dequeue();
@@ -99,6 +99,8 @@ internal sealed class CopyService(PartitionFinder finder, IPartitions partitions
         }
 
         return outcome;
+
+        async Task<ProduceOutcome> AppendAsync(ProduceBatch batch) => await partition.ProduceAsync(batch, terms);
     }
 
     private List<PartitionId> FindStalled()

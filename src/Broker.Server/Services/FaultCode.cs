@@ -21,7 +21,7 @@ internal static class FaultCode
         PartitionFault.NotEnoughReplicasAfterAppend => ErrorCode.NotEnoughReplicasAfterAppend,
         PartitionFault.Storage => ErrorCode.KafkaStorageError,
         PartitionFault.CorruptBatch => ErrorCode.CorruptMessage,
-        PartitionFault.BacklogFull or PartitionFault.Policy => ErrorCode.PolicyViolation,
+        PartitionFault.BacklogFull => ErrorCode.PolicyViolation,
         PartitionFault.InvalidRecord => ErrorCode.InvalidRecord,
         PartitionFault.BatchTooLarge => ErrorCode.MessageTooLarge,
         PartitionFault.InvalidTimestamp => ErrorCode.InvalidTimestamp,

@@ -31,7 +31,7 @@ internal sealed class CutoverCommand : MigrateCommand
 
     private readonly Option<bool> _inexact = new("--allow-inexact")
     {
-        Description = "Also move groups that may then get records again, such as running ones",
+        Description = "Also move share groups that may then get finished records again",
     };
 
     private readonly Option<bool> _rewind = new("--rewind")

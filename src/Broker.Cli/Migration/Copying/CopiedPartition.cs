@@ -32,6 +32,8 @@ internal sealed class CopiedPartition(CopiedTopic topic, int index)
     /// <summary>Whether the target has accepted all that the source had at this run's first check.</summary>
     public bool HasCaughtUp { get; private set; }
 
+    public bool IsAtOpenTransaction { get; private set; }
+
     /// <summary>The last failure, until the copy has succeeded again.</summary>
     public CopyObstacle? Obstacle { get; private set; }
 
@@ -41,12 +43,16 @@ internal sealed class CopiedPartition(CopiedTopic topic, int index)
     public void Start(LogEnds ends)
     {
         Copied = ends.Copied;
-        _firstEnd ??= ends.LastStable;
-        Observe(ends.LastStable);
+        _firstEnd ??= ends.HighWatermark;
+        Observe(ends.LastStable, ends.HighWatermark);
         Volatile.Write(ref _cursor, new(this, ends));
     }
 
-    public void Observe(long sourceEnd) => Volatile.Write(ref _sourceEnd, sourceEnd);
+    public void Observe(long lastStable, long highWatermark)
+    {
+        IsAtOpenTransaction = Copied >= lastStable && lastStable < highWatermark;
+        Volatile.Write(ref _sourceEnd, highWatermark);
+    }
 
     public void Advance(CopyCursor cursor, long copied)
     {

@@ -22,6 +22,9 @@ internal sealed class CopiedTopic(CopyState state, CopyRequests requests, bool i
     /// <summary>Its records are deleted once they are processed, so a copy can miss them without a loss.</summary>
     public bool IsDrained => isQueue || GeneratedTopics.IsRepartition(Name);
 
+    /// <summary>Whether an earlier run has claimed it.</summary>
+    public bool IsResumed { get; init; }
+
     public bool IsActive => Problem is null && !IsCutOver;
 
     /// <summary>Why this run has given it up.</summary>

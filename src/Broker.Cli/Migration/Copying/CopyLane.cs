@@ -95,7 +95,7 @@ internal sealed class CopyLane(CopyRun run, BrokerClient source, BrokerDescripti
     {
         if (data.ErrorCode != ErrorCode.None)
             throw new RequestException(data.ErrorCode, "cannot read the source");
-        cursor.Partition.Observe(data.LastStableOffset);
+        cursor.Partition.Observe(data.LastStableOffset, data.HighWatermark);
         SourceBatches batches = SourceBatches.Of(data, cursor.End, cursor.FetchOffset);
         if (batches.IsTrimmed)
             run.SkipDeleted(cursor);
@@ -118,16 +118,7 @@ internal sealed class CopyLane(CopyRun run, BrokerClient source, BrokerDescripti
     {
         CopyRecordsRequest request = new() { Owner = run.Owner, TimeoutMs = AppendTimeoutMs };
         foreach (Append append in appends)
-        {
-            request.Partitions.Add(new()
-            {
-                TopicId = append.Cursor.Target.Topic,
-                Index = append.Cursor.Target.Partition.Partition,
-                LogStartOffset = append.LogStart,
-                Records = append.Records,
-            });
-        }
-
+            append.Cursor.Target.AddTo(request, append.LogStart, append.Records);
         CopyRecordsResponse response = await run.Target.SendToBrokerAsync(leader, request, token);
         foreach ((Append append, var result) in appends.Zip(response.Partitions))
         {

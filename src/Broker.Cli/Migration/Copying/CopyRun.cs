@@ -153,7 +153,16 @@ internal sealed class CopyRun(ClusterPair clusters, BrokerClient fetcher, CopyTh
                         throw new IOException("its topic has another id now");
                     }
 
-                    partition.Start(await TailCheck.RunAsync(source, target, partition.Name));
+                    LogEnds ends = await TailCheck.RunAsync(source, target, partition.Name);
+                    if (ends.IsTailCompacted)
+                        await partition.Topic.PassGapAsync();
+                    if (ends is { Copied: 0, LogStart: > 0 } && partition.Topic.IsResumed && partition.Lag is null)
+                    {
+                        clusters.Progress($"note: {partition.Name}: the source deleted the offsets before "
+                            + $"{ends.LogStart} before any was copied");
+                    }
+
+                    partition.Start(ends);
                 }
                 catch (Exception e) when (CopyObstacle.Of(e) is { } obstacle)
                 {

@@ -7,6 +7,7 @@ namespace Broker.Cli.Migration.Copying;
 internal sealed class CopyStatus(CopyRun run, Action<string> print)
 {
     private HashSet<string> _reported = [];
+    private HashSet<(TopicPartition Partition, long Offset)> _blocked = [];
     private (long Bytes, long At) _last = (0, Stopwatch.GetTimestamp());
 
     public void Report()
@@ -27,6 +28,10 @@ internal sealed class CopyStatus(CopyRun run, Action<string> print)
         ];
         if (all.Select(each => each.Topic).Distinct().Count(each => each.NeedsKeyCheck) is > 0 and var compacted)
             parts.Add($"the keys of {CountText.Of(compacted, "compacted topic")} are yet to be checked");
+        var blocked = all.Where(each => each.IsAtOpenTransaction).Select(each => (each.Name, each.Copied)).ToArray();
+        if (_blocked.Intersect(blocked).ToArray() is [var (partition, offset), ..])
+            parts.Add($"{partition} waits for the source's open transaction at offset {offset}");
+        _blocked = [.. blocked];
         if (problems is not [])
             parts.Add(CountText.Of(problems.Length, "problem"));
         string? wait = all

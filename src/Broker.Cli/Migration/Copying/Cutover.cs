@@ -3,8 +3,11 @@ using System.Diagnostics;
 using Broker.Cli.Migration.Groups;
 using Broker.Cli.Setup;
 using Broker.Client;
+using Broker.Client.Administration;
 using Broker.Model;
+using Broker.Protocol;
 using Broker.Protocol.Admin.Copying;
+using Broker.Protocol.Messages;
 
 namespace Broker.Cli.Migration.Copying;
 
@@ -20,6 +23,12 @@ internal sealed class Cutover(ClusterPair clusters, Func<ClusterPair, OffsetMigr
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(500);
 
     private readonly CopyRequests _requests = new(clusters.Target.Client, clusters.Token);
+
+    /// <summary>The partitions whose copy is complete.</summary>
+    private readonly ConcurrentDictionary<TopicPartition, LogEnds> _complete = new();
+
+    /// <summary>The running copies that are not selected.</summary>
+    private string[] _pending = [];
 
     /// <summary>How long the source must have had no write and no commit.</summary>
     public TimeSpan QuietTime { get; init; }
@@ -66,7 +75,7 @@ internal sealed class Cutover(ClusterPair clusters, Func<ClusterPair, OffsetMigr
         OffsetMigration groups = await ReadGroupsAsync(part.Reread());
         Findings.Problems.AddRange(
             from moved in groups.Groups
-            where moved.Inexact is [] && before.Groups.Find(each => each.Listing.Id == moved.Listing.Id)?.Positions
+            where before.Groups.Find(each => each.Listing.Id == moved.Listing.Id)?.Positions
                 .SequenceEqual(moved.Positions) != true
             select $"group '{moved.Listing.Id}': its offsets are still changing in the source; stop its consumers");
         if (!await IsQuietAsync(copies, ends))
@@ -81,6 +90,7 @@ internal sealed class Cutover(ClusterPair clusters, Func<ClusterPair, OffsetMigr
             return;
         }
 
+        await MoveLogStartsAsync();
         await groups.CommitAsync();
         ILookup<string, long> byTopic = ends.ToLookup(each => each.Key.Topic, each => each.Value);
         copies = Array.ConvertAll(copies, each => each with { CutoverEnd = byTopic[each.Topic].Sum() });
@@ -95,11 +105,12 @@ internal sealed class Cutover(ClusterPair clusters, Func<ClusterPair, OffsetMigr
         Dictionary<string, CopyState> copies = await _requests.ListAsync();
         var (sources, targets) = (await clusters.Source.TopicsAsync(), await clusters.Target.TopicsAsync());
         string cluster = await clusters.Source.IdAsync();
+        string[] running =
+            [.. copies.Values.Where(at => at.SourceCluster == cluster && at.CutoverEnd is null).Select(at => at.Topic)];
+        _pending = Array.FindAll(running, name => !clusters.Selection.Includes(name));
         List<CopyState> found = [];
-        foreach (string name in sources.Keys
-            .Union(copies.Values.Where(each => each.SourceCluster == cluster && each.CutoverEnd is null)
-                .Select(each => each.Topic))
-            .Where(clusters.Selection.Includes).Order(StringComparer.Ordinal))
+        foreach (string name in
+            sources.Keys.Union(running).Where(clusters.Selection.Includes).Order(StringComparer.Ordinal))
         {
             var (copy, source) = (copies.GetValueOrDefault(name), sources.GetValueOrDefault(name));
             int partitions = targets.GetValueOrDefault(name)?.Partitions ?? 0;
@@ -142,7 +153,7 @@ internal sealed class Cutover(ClusterPair clusters, Func<ClusterPair, OffsetMigr
     private async Task<OffsetMigration> ReadGroupsAsync(ClusterPair part)
     {
         OffsetMigration groups = newGroups(part);
-        await groups.RunWithSameOffsetsAsync(OpenedEarlier);
+        await groups.RunWithSameOffsetsAsync(OpenedEarlier, _pending);
         Findings.Problems.AddRange(
             from moved in groups.Groups
             where !groups.Accepts(moved)
@@ -192,15 +203,30 @@ internal sealed class Cutover(ClusterPair clusters, Func<ClusterPair, OffsetMigr
                 + "the target does not have; move that producer, and send those records again");
     }
 
+    // Records that the source has deleted since the copy last ran must not return.
+    private async Task MoveLogStartsAsync()
+    {
+        Dictionary<string, CopyState> copies = await _requests.ListAsync();
+        foreach (var led in _complete.Values.Where(each => each.LogStart > 0)
+            .GroupBy(each => (each.Target.Leader, copies.GetValueOrDefault(each.Target.Partition.Topic)?.Owner)))
+        {
+            CopyRecordsRequest request = new() { Owner = led.Key.Owner ?? 0, TimeoutMs = 20_000 };
+            foreach (LogEnds ends in led)
+                ends.Target.AddTo(request, ends.LogStart, RecordBytes.Empty);
+            var response = await clusters.Target.Client.SendToBrokerAsync(led.Key.Leader, request, clusters.Token);
+            if (response.Partitions.FirstOrDefault(each => each.ErrorCode != ErrorCode.None) is { } failed)
+                throw new RequestException(failed.ErrorCode, "no topic was opened, so try again", failed.ErrorMessage);
+        }
+    }
+
     private async Task<bool> AwaitCopyAsync(CopyState[] copies)
     {
-        HashSet<TopicPartition> complete = [];
         for (long began = Stopwatch.GetTimestamp(); ; await Task.Delay(PollInterval, clusters.Token))
         {
             CopyObstacle[] obstacles;
             try
             {
-                obstacles = await FindObstaclesAsync(copies, complete);
+                obstacles = await FindObstaclesAsync(copies);
             }
             catch (Exception e) when (CopyObstacle.Of(e) is { IsProblem: false } obstacle)
             {
@@ -215,15 +241,14 @@ internal sealed class Cutover(ClusterPair clusters, Func<ClusterPair, OffsetMigr
         }
     }
 
-    private async Task<CopyObstacle[]> FindObstaclesAsync(CopyState[] copies, HashSet<TopicPartition> complete)
+    private async Task<CopyObstacle[]> FindObstaclesAsync(CopyState[] copies)
     {
         const string Remedy = "see the output of 'broker migrate copy', which must be running";
         ClusterRoutes source = await ClusterRoutes.ReadAsync(clusters.Source.Client, "source", clusters.Token);
         ClusterRoutes target = await ClusterRoutes.ReadAsync(clusters.Target.Client, "target", clusters.Token);
         ConcurrentDictionary<TopicPartition, CopyObstacle> found = new();
-        TopicPartition[] open = [.. PartitionsOf(source, copies).Except(complete)];
         await Parallel.ForEachAsync(
-            open,
+            PartitionsOf(source, copies).Except(_complete.Keys),
             clusters.Parallelism,
             async (partition, _) =>
             {
@@ -234,13 +259,13 @@ internal sealed class Cutover(ClusterPair clusters, Func<ClusterPair, OffsetMigr
                         throw new IOException("the source has an open transaction; wait until it ends");
                     if (ends.Copied < ends.HighWatermark)
                         throw new IOException($"copied up to offset {ends.Copied} of {ends.HighWatermark}; {Remedy}");
+                    _complete[partition] = ends;
                 }
                 catch (Exception e) when (CopyObstacle.Of(e) is { } obstacle)
                 {
                     found[partition] = obstacle with { Message = $"{partition}: {obstacle.Message}" };
                 }
             });
-        complete.UnionWith(open.Except(found.Keys));
 
         // After the logs, because a copy sets the flag before it passes a gap.
         Dictionary<string, CopyState> states = await _requests.ListAsync();
@@ -249,7 +274,7 @@ internal sealed class Cutover(ClusterPair clusters, Func<ClusterPair, OffsetMigr
             .. found.Values,
             .. from copy in copies
                where states.GetValueOrDefault(copy.Topic) is { NeedsKeyCheck: true }
-               select new CopyObstacle($"topic '{copy.Topic}': its keys are not checked yet; {Remedy}", false),
+               select new CopyObstacle($"topic '{copy.Topic}': its key check has not passed; {Remedy}", false),
         ];
     }
 }

@@ -1,5 +1,6 @@
 using Broker.Client;
 using Broker.Model;
+using Broker.Protocol;
 using Broker.Protocol.Messages;
 
 namespace Broker.Cli.Migration.Copying;
@@ -11,6 +12,9 @@ internal sealed record Route(TopicPartition Partition, TopicId Topic, BrokerDesc
 {
     public static FetchRequest NewFetch(int maxBytes, int maxWaitMs) =>
         new() { IsolationLevel = 1, MinBytes = 1, MaxBytes = maxBytes, MaxWaitMs = maxWaitMs };
+
+    public void AddTo(CopyRecordsRequest request, long logStart, RecordBytes records) => request.Partitions.Add(
+        new() { TopicId = Topic, Index = Partition.Partition, LogStartOffset = logStart, Records = records });
 
     public void AddTo(FetchRequest request, long offset, int maxBytes)
     {

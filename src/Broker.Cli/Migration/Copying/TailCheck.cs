@@ -37,15 +37,17 @@ internal static class TailCheck
         {
             FetchResponse.PartitionData original = await source.FetchOneAsync(from, copied - 1)
                 ?? throw new RequestException(ErrorCode.OffsetNotAvailable, "the source's log start has moved");
-            if (!Matches(original, copy, copied))
-                throw new InvalidDataException(Diverged(copied));
+            bool? matches = Matches(original, copy, copied);
+            return matches == false
+                ? throw new InvalidDataException(Diverged(copied))
+                : ends with { IsTailCompacted = matches is null };
         }
 
         return ends;
     }
 
-    /// <summary>Compaction may have removed any of the source's records, but has changed no other.</summary>
-    internal static bool Matches(FetchResponse.PartitionData source, FetchResponse.PartitionData target, long end)
+    /// <summary>Null if the source's compaction has left nothing of the batch to compare.</summary>
+    internal static bool? Matches(FetchResponse.PartitionData source, FetchResponse.PartitionData target, long end)
     {
         if (SourceBatches.Read(target).Take(1).ToArray() is not [var copy])
             throw new RequestException(ErrorCode.OffsetNotAvailable, "the target has not served its last batch yet");
@@ -53,17 +55,17 @@ internal static class TailCheck
         // Only committed records were copied, so an open transaction cannot include them.
         if (SourceBatches.Read(source).Take(1).ToArray() is not [var original])
         {
-            return source.LastStableOffset <= end
-                ? source.LastStableOffset == end
+            return source.LastStableOffset < end ? false
+                : source.LastStableOffset == end ? null
                 : throw new RequestException(ErrorCode.OffsetNotAvailable, "the source has not served a batch yet");
         }
 
         if (original.Header.BaseOffset.Value >= end)
-            return true;
+            return null;
         if (original.Header.NextOffset.Value != end)
             return false;
         if (original.Header.RecordCount == 0)
-            return true;
+            return null;
         return original.IsCommitted
             ? IsSubset(original.Bytes, copy.Bytes)
             : copy.Header.RecordCount == 0 && copy.Header.MaxTimestamp == original.Header.MaxTimestamp;
@@ -105,4 +107,8 @@ internal static class TailCheck
 
 /// <param name="Copied">The target's end offset. The other offsets are the source's.</param>
 internal sealed record LogEnds(
-    Route Source, Route Target, long Copied, long LogStart, long LastStable, long HighWatermark);
+    Route Source, Route Target, long Copied, long LogStart, long LastStable, long HighWatermark)
+{
+    /// <summary>Only a <see cref="KeyCheck"/> can show that the source was not truncated.</summary>
+    public bool IsTailCompacted { get; init; }
+}

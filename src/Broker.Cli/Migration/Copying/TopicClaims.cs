@@ -31,6 +31,7 @@ internal sealed class TopicClaims(ClusterPair clusters, CopyRequests requests, l
             }
         }
 
+        Dictionary<string, CopyState> earlier = await requests.ListAsync();
         await CreateAsync(setup, [.. planned.Except((await now.Target.TopicsAsync()).Keys)]);
         Dictionary<string, TopicState> targets = await clusters.Reread().Target.TopicsAsync();
         CopyState[] wanted =
@@ -53,7 +54,10 @@ internal sealed class TopicClaims(ClusterPair clusters, CopyRequests requests, l
             .. from each in wanted
                where !Refusals.ContainsKey(each.Topic) && copies.GetValueOrDefault(each.Topic)?.Id == each.Id
                select new CopiedTopic(
-                   copies[each.Topic] with { Owner = owner }, requests, sources[each.Topic].Configs.IsQueue),
+                   copies[each.Topic] with { Owner = owner }, requests, sources[each.Topic].Configs.IsQueue)
+               {
+                   IsResumed = earlier.ContainsKey(each.Topic),
+               },
         ];
     }
 
@@ -74,7 +78,7 @@ internal sealed class TopicClaims(ClusterPair clusters, CopyRequests requests, l
     private Task CreateAsync(TargetSetup setup, string[] missing) => EachAsync(missing, async some =>
     {
         SetupFile file =
-            SetupFile.Parse("the source's setup", setup.ToYaml((_, each) => some.Contains(each.Name) ? each : null));
+            SetupFile.Parse("topics", setup.ToYaml((_, each) => some.Contains(each.Name) ? each : null));
         SetupPlan plan = await SetupPlan.CreateAsync(clusters.Target.Client, file, new(), clusters.Token);
         if (!await plan.ApplyAsync())
             throw new IOException($"cannot create a topic: {plan.Changes.First(each => each.Error is not null).Error}");
@@ -90,8 +94,13 @@ internal sealed class TopicClaims(ClusterPair clusters, CopyRequests requests, l
         }
         catch (Exception e) when (CopyObstacle.Of(e) is { IsProblem: true })
         {
+            // The lines of a refused setup file start with its name and a line number.
             if (names is [var name])
-                Refusals[name] = e is UsageException usage ? string.Join(" ", usage.Lines) : e.Message;
+            {
+                Refusals[name] = e is not UsageException usage ? e.Message : string.Join(
+                    ' ', usage.Lines.Except([Problems.NothingChanged]).Select(line => line.Split(": ", 2)[^1]));
+            }
+
             foreach (string[] half in names.Length > 1 ? names.Chunk((names.Length + 1) / 2) : [])
                 await EachAsync(half, step);
         }

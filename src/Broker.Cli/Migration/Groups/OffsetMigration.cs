@@ -15,6 +15,9 @@ internal sealed class OffsetMigration(ClusterPair clusters)
 
     private ILookup<TopicPartition, (GroupListing Group, long Offset)>? _readers;
 
+    /// <summary>Null unless this is a cutover.</summary>
+    private HashSet<string>? _pending;
+
     /// <summary>Empty for all groups that have offsets in the selected topics.</summary>
     public string[] Names { get; init; } = [];
 
@@ -34,9 +37,16 @@ internal sealed class OffsetMigration(ClusterPair clusters)
 
     public Task RunAsync() => RunAsync(TranslateAsync);
 
-    /// <summary>For a copy that has the source's offsets.</summary>
-    /// <param name="moved">The topics that are not selected because they have moved already.</param>
-    public Task RunWithSameOffsetsAsync(IReadOnlyCollection<string> moved) => RunAsync(async (groups, allGroups) =>
+    /// <summary>For a cutover, which keeps the offsets and accepts no running group.</summary>
+    /// <param name="moved">The topics that are not selected because they are cut over.</param>
+    /// <param name="pending">The topics that are not selected, and are still being copied.</param>
+    public Task RunWithSameOffsetsAsync(IReadOnlyCollection<string> moved, IReadOnlyCollection<string> pending)
+    {
+        _pending = [.. pending];
+        return RunAsync((groups, allGroups) => KeepAsync(groups, allGroups, moved));
+    }
+
+    private async Task KeepAsync(GroupMove[] groups, IEnumerable<string> allGroups, IReadOnlyCollection<string> moved)
     {
         ILookup<string, TopicPartition> state = await StreamsStateAsync(allGroups);
 
@@ -56,7 +66,7 @@ internal sealed class OffsetMigration(ClusterPair clusters)
                 .Where(topic => !clusters.Selection.Includes(topic) && !moved.Contains(topic))
                 .Select(topic => $"topic '{topic}', which holds its state, is not selected"));
         }
-    });
+    }
 
     /// <summary>Sets the groups that a dry run has accepted.</summary>
     public async Task CommitAsync()
@@ -78,9 +88,10 @@ internal sealed class OffsetMigration(ClusterPair clusters)
             await TryAsync(group, async () => group.Positions = await ReadAsync(listing, group.Notes));
             if (group is { Positions: [], Errors: [] } && Names is not [])
                 group.Errors.Add("it has no offsets in the selected topics");
+            if (group is { Positions: [], Errors: [] })
+                continue;
             CheckStopped(group, listed);
-            if (group is not { Positions: [], Errors: [] })
-                Groups.Add(group);
+            Groups.Add(group);
         }
 
         await translate([.. Groups.Where(Accepts)], listed.Keys);
@@ -97,12 +108,13 @@ internal sealed class OffsetMigration(ClusterPair clusters)
         }
     }
 
-    private static void CheckStopped(GroupMove group, Dictionary<string, GroupListing> listed)
+    private void CheckStopped(GroupMove group, Dictionary<string, GroupListing> listed)
     {
         const string Running = "it has members in the source; stop them, and wait until their sessions have expired";
         bool isRunning = listed.TryGetValue(group.Listing.Id, out var now) && GroupPositions.IsRunning(now);
-        if (isRunning && !group.Inexact.Contains(Running))
-            group.Inexact.Add(Running);
+        List<string> problems = _pending is null ? group.Inexact : group.Errors;
+        if (isRunning && !problems.Contains(Running))
+            problems.Add(Running);
     }
 
     private static async Task TryAsync(GroupMove group, Func<Task> step)
@@ -126,6 +138,13 @@ internal sealed class OffsetMigration(ClusterPair clusters)
         var isSelected = (await GroupPositions.ReadAsync(clusters.Source, group, isStable))
             .Where(each => each.Partition.Partition < topics.GetValueOrDefault(each.Partition.Topic)?.Partitions)
             .ToLookup(each => clusters.Selection.Includes(each.Partition.Topic));
+        if (isSelected.Contains(true)
+            && isSelected[false].FirstOrDefault(each => _pending?.Contains(each.Partition.Topic) == true) is { } split)
+        {
+            throw new IOException($"it also has offsets in topic '{split.Partition.Topic}', which is still being "
+                + "copied; select that topic too, or add --skip-group");
+        }
+
         notes.AddRange(isSelected[false].Select(each => $"topic '{each.Partition.Topic}' is not selected").Distinct());
         return [.. isSelected[true]];
     }

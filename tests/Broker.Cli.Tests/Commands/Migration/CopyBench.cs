@@ -1,8 +1,13 @@
 using System.Diagnostics;
 using System.Text;
+using Broker.Cli.Migration.Copying;
 using Broker.Cli.Migration.Records;
 using Broker.Client;
+using Broker.Client.Administration;
 using Broker.Model;
+using Broker.Protocol;
+using Broker.Protocol.Messages;
+using Broker.Protocol.Records;
 using Broker.Testing;
 using Xunit;
 using static Broker.Cli.Tests.Setup.SetupRuns;
@@ -87,6 +92,23 @@ internal sealed class CopyBench(CliFixture cli, TestCluster from, TestCluster to
                     await OffsetAsync(Source, topic, edge, index), await OffsetAsync(Target, topic, edge, index));
             }
         }
+    }
+
+    /// <summary>Fills an empty copy with the records that <see cref="WriteAsync"/> would write.</summary>
+    public async Task AppendToCopyAsync(string topic, string records, DateTimeOffset time)
+    {
+        using RecordBatchBuilder batch = new();
+        foreach (var parts in records.Split(' ').Select(at => at.Split('=').Select(Encoding.UTF8.GetBytes).ToArray()))
+            batch.Append(time.ToUnixTimeMilliseconds(), parts[0], parts[^1] is [] ? null : parts[^1], [new("h", [1])]);
+        Assert.Equal(ErrorCode.None, await AppendToCopyAsync(topic, batch.Build().ToArray()));
+    }
+
+    public async Task<ErrorCode> AppendToCopyAsync(string topic, byte[] batches)
+    {
+        Route route = (await ClusterRoutes.ReadAsync(Target, "target", Token)).Find(new(topic, 0));
+        CopyRecordsRequest request = new() { Owner = (await new CopyRequests(Target, Token).ListAsync())[topic].Owner };
+        route.AddTo(request, 0, batches);
+        return (await Target.SendToBrokerAsync(route.Leader, request, Token)).Partitions[0].ErrorCode;
     }
 
     public Task UntilCopiedAsync(string topic, int index = 0) => UntilAsync($"the copy of {topic}-{index}", async () =>

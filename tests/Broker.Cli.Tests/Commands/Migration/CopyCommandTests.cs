@@ -2,6 +2,7 @@ using System.Diagnostics;
 using Broker.Cli.Tests.Setup;
 using Broker.Client;
 using Broker.Protocol;
+using Broker.Protocol.Records;
 using Broker.Testing;
 using Xunit;
 using static Broker.Cli.Tests.Commands.Migration.CopyBench;
@@ -96,7 +97,7 @@ public sealed class CopyCommandTests(CliFixture cli)
         {
             member.Subscribe(["t"]);
             await member.ReadAsync(Token).FirstAsync(Token);
-            Expect(await run.CutOverAsync(), "group 'app': it has members in the source");
+            Expect(await run.CutOverAsync("--allow-inexact"), "group 'app': it has members in the source");
         }
 
         await run.Source.ApplyAsync("topics: [{name: t, partitions: 1, configs: {retention.ms: -1}}]");
@@ -104,7 +105,11 @@ public sealed class CopyCommandTests(CliFixture cli)
         await ExpectRefusedAsync(() => WriteAsync(run.Target, "other", "early"));
         Assert.Empty(await run.Target.Groups.ListOffsetsAsync("app", Token));
 
-        (await run.CutOverAsync("--prefix", "t", "--keep-target-configs")).Success();
+        await run.Source.Groups.ResetAsync(
+            "both", [new(new("t", 0), null, new(1)), new(new("other", 0), null, new(0))], Token);
+        string[] part = ["--prefix", "t", "--keep-target-configs"];
+        Expect(await run.CutOverAsync(part), "group 'both': it also has offsets in topic 'other'");
+        (await run.CutOverAsync([.. part, "--skip-group", "both"])).Success();
         await run.ExpectSameAsync("t");
         await ExpectRefusedAsync(() => WriteAsync(run.Target, "other", "early"));
         Assert.False(copy.HasExited);
@@ -135,6 +140,11 @@ public sealed class CopyCommandTests(CliFixture cli)
         await run.Source.Admin.DeleteRecordsAsync(new("t", 0), new(2), Token);
         (await run.CopyAsync()).Success();
         Assert.Equal("2:c 3:d", await KeysAsync(run.Target, "t"));
+
+        await run.Target.ApplyAsync("topics: [{name: t, partitions: 1, configs: {retention.ms: 604800000}}]");
+        await run.Source.Admin.DeleteRecordsAsync(new("t", 0), new(3), Token);
+        (await run.CutOverAsync()).Success();
+        Assert.Equal("3:d", await KeysAsync(run.Target, "t"));
     }
 
     [Fact]
@@ -196,8 +206,8 @@ public sealed class CopyCommandTests(CliFixture cli)
 
         await WriteAsync(run.Source, "t", "b=");
         await CompactAsync(keys => !keys.Contains(":b"));
-        Expect(await run.CopyAsync(), "the key at offset 1 of t-0 was deleted in the source");
-        Expect(await run.CutOverAsync("--timeout", "0"), "its keys are not checked yet");
+        Expect(await run.CopyAsync(), "the record at offset 1 of t-0 differs from the source");
+        Expect(await run.CutOverAsync("--timeout", "0"), "its key check has not passed");
 
         (await run.OnTargetAsync("migrate", "cancel", "--yes")).Success();
         (await run.CopyAsync()).Success();
@@ -209,6 +219,49 @@ public sealed class CopyCommandTests(CliFixture cli)
             await WriteAsync(run.Source, "t", "roll");
             return isDone(await KeysAsync(run.Source, "t"));
         });
+    }
+
+    // The target gets the records that a source would have had before its truncation.
+    [Theory]
+    [InlineData("a b roll", "a=lost b roll")]
+    [InlineData("a roll roll", "a a=lost roll")]
+    [InlineData("a roll roll", "a a= roll")]
+    public async Task A_truncation_that_compaction_has_hidden_is_reported(string kept, string lost)
+    {
+        await using CopyBench run = await StartAsync(cli);
+        DateTimeOffset time = DateTimeOffset.UtcNow;
+        await run.Source.ApplyAsync(Compacted);
+        (await run.CopyAsync()).Success();
+        await run.AppendToCopyAsync("t", lost, time);
+        await WriteAsync(run.Source, "t", kept, time: time);
+        await UntilAsync("compaction", async () =>
+        {
+            await WriteAsync(run.Source, "t", "roll");
+            return !(await KeysAsync(run.Source, "t")).Contains(" 2:");
+        });
+
+        Expect(await run.CopyAsync(), "the record at offset 0 of t-0 differs");
+    }
+
+    [Fact]
+    public async Task The_leader_appends_only_valid_batches_at_the_end_of_its_log()
+    {
+        await using CopyBench run = await StartAsync(cli);
+        await run.From.CreateTopicAsync("t", 1, Token);
+        (await run.CopyAsync()).Success();
+        using RecordBatchBuilder builder = new();
+        builder.Append(1, [(byte)'k'], [1]);
+        byte[] batch = builder.Build().ToArray(), later = [.. batch];
+        RecordBatchStamp.Stamp(later, new(2), default);
+
+        Assert.Equal(ErrorCode.OffsetOutOfRange, await run.AppendToCopyAsync("t", later));
+        Assert.Equal(ErrorCode.CorruptMessage, await run.AppendToCopyAsync("t", batch[..^1]));
+        Assert.Equal(ErrorCode.CorruptMessage, await run.AppendToCopyAsync("t", [.. batch[..^1], 9]));
+        Assert.Equal(
+            ErrorCode.InvalidRecord,
+            await run.AppendToCopyAsync("t", new TransactionMarker(true, 0).ToBatch(new(1), 0, 1)));
+        Assert.Equal(ErrorCode.OffsetOutOfRange, await run.AppendToCopyAsync("t", [.. batch, .. batch]));
+        Assert.Equal("0:k", await KeysAsync(run.Target, "t"));
     }
 
     [Fact]

@@ -68,8 +68,8 @@ public sealed class SourceBatchesTests
     [InlineData("0ab", "", "0ab", true)]
     [InlineData("0ab/7", "", "0ab", true)]
     [InlineData("0.b", "", "0ab", true)]
-    [InlineData("0..", "", "0ab", true)]
-    [InlineData("2c", "", "0ab", true)]
+    [InlineData("0..", "", "0ab", null)]
+    [InlineData("2c", "", "0ab", null)]
     [InlineData("1+/7", "", "1.", true)]
     [InlineData("1x/7", "7@1", "1.", true)]
     [InlineData("0ac", "", "0ab", false)]
@@ -79,8 +79,8 @@ public sealed class SourceBatchesTests
     [InlineData("1+/7", "", "1b", false)]
     [InlineData("1b/7", "7@1", "1b", false)]
     [InlineData("1+/7", "", "0..", false)]
-    public void The_last_batch_may_differ_only_by_compaction(string source, string aborts, string copy, bool matches) =>
-        Assert.Equal(matches, TailCheck.Matches(Fetched(source, aborts), Fetched(copy), end: 2));
+    public void The_last_batch_may_differ_only_by_compaction(string source, string aborts, string copy, bool? same) =>
+        Assert.Equal(same, TailCheck.Matches(Fetched(source, aborts), Fetched(copy), end: 2));
 
     private static FetchResponse.PartitionData Fetched(string log, string aborts = "")
     {
