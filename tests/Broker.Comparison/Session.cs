@@ -47,6 +47,10 @@ internal sealed class Session(Cluster cluster, ApiVersions versions, IReadOnlyLi
     public short Version(ApiKey api, int min = 0, int max = short.MaxValue) =>
         (short)Dice.Between(Math.Max(min, versions[api].Min), Math.Min(max, versions[api].Max));
 
+    /// <summary>Key 74 has two names, and which one <c>ToString</c> returns changes as keys are added.</summary>
+    public static string NameOf(ApiKey api) =>
+        api == ApiKey.ListConfigResources ? nameof(ApiKey.ListConfigResources) : $"{api}";
+
     /// <summary>Sends and records a request; without a version, in a random one that can express it.</summary>
     /// <param name="lane">Names the connection and is the client id, for requests that wait for each other.</param>
     public async Task<T> SendAsync<T>(
@@ -59,7 +63,7 @@ internal sealed class Session(Cluster cluster, ApiVersions versions, IReadOnlyLi
             .. Enumerable.Range(min, max - min + 1).Select(each => (short)each)
                 .Where(each => Connection.AsSentIn(request, each) is not null),
         ]);
-        Call call = new($"{request.ApiKey} {chosen}", Connection.AsSentIn(request, chosen));
+        Call call = new($"{NameOf(request.ApiKey)} {chosen}", Connection.AsSentIn(request, chosen));
         _calls.Add(call);
         call.Response = await RetryAsync(request, to, chosen, lane);
         return call.Response as T ?? new();

@@ -101,7 +101,8 @@ public static class ImageCodec
             StaticSettings = snapshot.StaticSettings ?? ClusterImage.Empty.StaticSettings,
             FormerLayout = snapshot.FormerLayout,
             TopicRestores = snapshot.TopicRestores.ToImmutableDictionary(each => each.Topic, each => each.Restore!),
-            TopicCopies = snapshot.TopicCopies.ToImmutableDictionary(each => each.Topic, each => each.Copy!),
+            TopicCopies = snapshot.TopicCopies.Cast<TopicCopyChanged>()
+                .ToImmutableDictionary(each => each.Topic, each => each.Copy!),
             RemoteStorageClaim = snapshot.RemoteStorageClaim,
             Topology = snapshot.Topology.Aggregate(ClusterImage.Empty.Topology, (all, each) => all.Apply(each)),
             Teams = ClusterImage.Empty.Teams.AddRange(snapshot.Teams.ToDictionary(team => team.Prefix)),

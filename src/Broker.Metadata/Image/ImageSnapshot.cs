@@ -83,5 +83,5 @@ public sealed record ImageSnapshot(
     public byte[]? FormerLayout { get; init; }
 
     [Key(29)]
-    public ImmutableArray<TopicCopyChanged> TopicCopies { get; init => field = value.IsDefault ? [] : value; } = [];
+    public ImmutableArray<MetadataRecord> TopicCopies { get; init => field = value.IsDefault ? [] : value; } = [];
 }

@@ -39,14 +39,15 @@ public sealed class KafkaFixtureTests
     {
         Recording[] all = [.. Sequence.ThemeNames.SelectMany(Read)];
         HashSet<string> sent = [.. all.SelectMany(each => each.Exchanges).Select(each => each.Api)];
-        ApiKey[] compared = [.. all[0].Versions.Keys.Where(api => sent.Any(each => each.Split(' ')[0] == $"{api}"))];
+        ApiKey[] compared =
+            [.. all[0].Versions.Keys.Where(api => sent.Any(each => each.Split(' ')[0] == Session.NameOf(api)))];
 
-        Assert.Equal(49, compared.Length);
+        Assert.Equal(52, compared.Length);
         Assert.Empty(
             from api in compared
             let range = all[0].Versions[api]
             from version in Enumerable.Range(range.Min, range.Max - range.Min + 1)
-            where !sent.Contains($"{api} {version}")
+            where !sent.Contains($"{Session.NameOf(api)} {version}")
             select $"{api} {version}");
     }
 

@@ -6,7 +6,7 @@ namespace Broker.Metadata;
 /// <summary>The copy of a topic has begun, has a new state, or is cancelled.</summary>
 /// <param name="Copy">Null if it is cancelled.</param>
 [MessagePackObject]
-public sealed record TopicCopyChanged([property: Key(0)] TopicId Topic, [property: Key(1)] TopicCopyState? Copy)
+internal sealed record TopicCopyChanged([property: Key(0)] TopicId Topic, [property: Key(1)] TopicCopyState? Copy)
     : MetadataRecord
 {
     [IgnoreMember]

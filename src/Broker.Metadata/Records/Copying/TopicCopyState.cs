@@ -13,6 +13,6 @@ namespace Broker.Metadata;
 /// <param name="NeedsKeyCheck">The copy has passed a gap, in which compaction may have removed a tombstone.</param>
 /// <param name="CutoverEnd">The sum of the partitions' end offsets at the cutover; null before it.</param>
 [MessagePackObject]
-public sealed record TopicCopyState(
+internal sealed record TopicCopyState(
     [property: Key(0)] string SourceCluster, [property: Key(1)] TopicId SourceTopic, [property: Key(2)] long Owner,
     [property: Key(3)] bool NeedsKeyCheck = false, [property: Key(4)] long? CutoverEnd = null);
