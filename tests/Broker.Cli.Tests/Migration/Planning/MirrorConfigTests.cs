@@ -30,7 +30,7 @@ public sealed class MirrorConfigTests
 
     [Fact]
     public void The_manual_shows_the_excluded_configs() =>
-        Assert.Contains($"exclude = {MirrorConfig.ExcludedConfigs}\n", Checkout.Read("docs/migrate/migration.md"));
+        Assert.Contains($"exclude = {MirrorConfig.ExcludedConfigs}\n", Checkout.Read("docs/migrate/mirrormaker.md"));
 
     [Theory]
     [InlineData("sasl.jaas.config", "M required username=\"u\" password=\"hunter2\";")]
