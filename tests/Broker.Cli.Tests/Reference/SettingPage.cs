@@ -30,11 +30,34 @@ internal static class SettingPage
         ("Behavior of 1.0.0", "legacy"),
     ];
 
+    private static readonly (string Task, string Keys)[] MostUsed =
+    [
+        ("identify the broker, and place replicas", "broker.id broker.rack"),
+        ("store its data", "data.dir"),
+        ("form the cluster", "metadata.voters peer.advertised"),
+        ("accept Kafka clients", "listeners.NAME.bind listeners.NAME.advertised"),
+        ("encrypt connections", "listener.security.protocol.map ssl.keystore.location ssl.truststore.location"),
+        ("create the first user", "sasl.bootstrap.user sasl.bootstrap.password.file"),
+        ("enforce ACLs", "authorizer.class.name super.users"),
+        ("serve health, metrics and the console", "http.bind http.api.enable"),
+        ("accept RabbitMQ and JMS clients", "amqp.bind"),
+        ("back up to an object store", "remote.storage.url"),
+        ("set the defaults of topics", "num.partitions log.retention.ms"),
+    ];
+
+    private static IEnumerable<SettingDefinition> All => Settings.All.Concat(ListenerSettings.Patterns);
+
     public static string Render() => Blocks(
     [
-        $"""
+        """
         # Broker settings
 
+        Most clusters need only these twenty. [`broker deploy`](../operate/deployment.md) sets most of them.
+        """,
+        Table(
+            ["to", "set"],
+            MostUsed.Select(each => new[] { each.Task, string.Join(", ", each.Keys.Split(' ').Select(LinkTo)) })),
+        $"""
         [Configuration](../operate/configuration.md) explains how to set these. Times are in milliseconds, and sizes in
         bytes, unless the key names another unit. On a small heap or a low `ulimit -n`, some defaults are
         [lower](limits.md) than listed here. [Topic configs](topic-configs.md) and [group configs](group-configs.md)
@@ -49,9 +72,8 @@ internal static class SettingPage
         [reports](../operate/runbooks.md#settings-differ) that, and a difference in a setting on which *brokers must
         agree*. The other settings are local to a broker.
         """,
-        .. from setting in Settings.All.Concat(ListenerSettings.Patterns)
-           group setting by Array.FindLastIndex(Subjects, each => Regex.IsMatch(setting.Key, $"^({each.Keys})"))
-           into subject
+        .. from setting in All
+           group setting by SubjectOf(setting) into subject
            orderby subject.Key
            select Blocks($"## {Subjects[subject.Key].Title}", TableOf(subject)),
         "## Only at run time",
@@ -65,6 +87,15 @@ internal static class SettingPage
         string.Join('\n', IgnoredSetting.All.Where(each => DynamicSettings.Find(each.Key) is { HasEffect: false })
             .Select(each => $"- {Code(each.Key)}").Order(StringComparer.Ordinal)),
     ]);
+
+    private static int SubjectOf(SettingDefinition setting) =>
+        Array.FindLastIndex(Subjects, each => Regex.IsMatch(setting.Key, $"^({each.Keys})"));
+
+    private static string LinkTo(string key)
+    {
+        string title = Subjects[SubjectOf(All.Single(setting => setting.Key == key))].Title;
+        return $"[{Code(key)}](#{title.ToLowerInvariant().Replace(",", "").Replace(' ', '-')})";
+    }
 
     private static string TableOf(IEnumerable<SettingDefinition> settings) => Table(
         ["key", "default", "allowed", "meaning"],
