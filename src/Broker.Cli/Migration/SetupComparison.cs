@@ -17,6 +17,8 @@ internal sealed class SetupComparison(ClusterPair clusters, Findings findings)
     /// <summary>False while a copy adds the missing ones.</summary>
     public bool ComparesPartitions { get; init; } = true;
 
+    public Func<ResourceKind, Resource, bool> Includes { get; init; } = (_, _) => true;
+
     public async Task RunAsync(ResourceKind[] kinds)
     {
         TargetSetup setup = await TargetSetup.ReadAsync(clusters, kinds);
@@ -30,7 +32,7 @@ internal sealed class SetupComparison(ClusterPair clusters, Findings findings)
                 if (wanted is [] && kind != ResourceKinds.Acls)
                     continue;
                 var existing = (await clusters.Target.ReadAsync(kind)).ToDictionary(each => each.Name);
-                Compare(kind, wanted, existing);
+                Compare(kind, wanted.FindAll(each => Includes(kind, each)), existing);
                 if (kind == ResourceKinds.Acls)
                     CheckExtraAcls(setup, existing.Values, await clusters.TopicsAsync());
             }

@@ -181,6 +181,9 @@ internal sealed class ClusterState(BrokerClient client, SetupFile? file, Cancell
             return await client.Configs.ListResourcesAsync(ConfigResourceType.Group, token);
         }
 
+        if (await Exporting.ExportVisibility.DescribeAsync(client, SetupScope.Everything, token) is { } visible)
+            return visible.Groups;
+
         GroupSurvey survey = await client.Groups.ListAsync(token);
         Gaps.Add("groups that have configs but were never used cannot be listed by this user or cluster");
         Gaps.AddRange(survey.Silent.Select(each => $"groups of broker {each.Key} may be missing: {each.Value}"));

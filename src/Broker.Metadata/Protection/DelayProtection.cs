@@ -51,6 +51,7 @@ internal static class DelayProtection
     /// <summary>A team that is denied only Alter, so that it cannot lift a protection, still owns its topics.</summary>
     private static string[] OwnersOf(ClusterImage image, string topic)
     {
+        QueueDeclaration? declared = image.FindTopic(topic) is { } found ? image.Topology.FindQueue(found.Id) : null;
         ILookup<AclPermission, AclBinding> acls = image.Access.Acls
             .Where(acl => acl.Operation is AclOperation.All or AclOperation.Alter or AclOperation.Delete)
             .Where(acl => acl.ResourceType == AclResourceType.Topic && Matches(acl))
@@ -63,6 +64,11 @@ internal static class DelayProtection
 
         bool Matches(AclBinding acl) => acl.ResourceName switch
         {
+            _ when AmqpAclName.Of(acl) is { } named => named.IsQueue && declared?.VirtualHost == named.Host
+                && DelayQueues.TopicStemOf(declared) is var name
+                && (acl.PatternType == AclPatternType.Prefixed
+                    ? name.StartsWith(named.Name, StringComparison.Ordinal)
+                    : name == named.Name),
             var host when host.StartsWith(AclBinding.VirtualHostPrefix, StringComparison.Ordinal) =>
                 image.Topology.Hosts.Where(each => topic.StartsWith(each.Value, StringComparison.Ordinal))
                     .MaxBy(each => each.Value.Length).Key == host[AclBinding.VirtualHostPrefix.Length..],

@@ -154,6 +154,10 @@ internal sealed class RuleReview(ClusterImage before, ClusterImage after, Review
         if (from is not null && old is null)
             return [];
 
+        // No protection can cover such a queue.
+        if (ProtectedNames.IsExempt(after, to.Name) && (from is null || !ProtectedNames.IsExempt(before, from)))
+            return [new("they are deleted when its clients leave")];
+
         // Retention does not delete a queue's unfinished jobs.
         TopicSettings kept =
             old?.Settings.IsQueue == false ? first.SettingsOf(old) : TopicSettings.Default with { RetentionMs = -1 };

@@ -94,16 +94,16 @@ internal sealed class CopyAdmin(
             _ => current.Owner == wanted.Owner ? null : "another run of the copy has taken it over",
         };
 
-    private static TopicCopyState? StateAfter(
-        CopyAction action, CopyState wanted, TopicCopyState? current) => action switch
-    {
-        CopyAction.Claim =>
-            new(wanted.SourceCluster, new(wanted.SourceTopic), wanted.Owner, current?.NeedsKeyCheck == true),
-        CopyAction.RequireKeyCheck => current! with { NeedsKeyCheck = true },
-        CopyAction.PassKeyCheck => current! with { NeedsKeyCheck = false },
-        CopyAction.CutOver => current! with { CutoverEnd = current.CutoverEnd ?? wanted.CutoverEnd },
-        _ => null,
-    };
+    private static TopicCopyState? StateAfter(CopyAction action, CopyState wanted, TopicCopyState? current) =>
+        action switch
+        {
+            CopyAction.Claim =>
+                new(wanted.SourceCluster, new(wanted.SourceTopic), wanted.Owner, current?.NeedsKeyCheck == true),
+            CopyAction.RequireKeyCheck => current! with { NeedsKeyCheck = true },
+            CopyAction.PassKeyCheck => current! with { NeedsKeyCheck = false },
+            CopyAction.CutOver => current! with { CutoverEnd = current.CutoverEnd ?? wanted.CutoverEnd },
+            _ => null,
+        };
 
     private async Task<ClusterImage> CatchUpAsync(CallContext call)
     {
@@ -119,18 +119,35 @@ internal sealed class CopyAdmin(
         CallContext call, List<Change> changes, Dictionary<string, string> refusals)
     {
         List<Change> begun = changes.FindAll(each => each.Step is { Before: null, After: not null });
-        TopicPartition[] all =
+
+        // An empty dead-letter topic is in use if its queue is.
+        ClusterImage image = cluster.Image;
+        (string Name, TopicImage Queue)[] senders =
         [
             .. from each in begun
-               from index in Enumerable.Range(0, each.Topic.Partitions.Count)
-               select new TopicPartition(each.Topic.Name, index),
+               let queue = image.FindTopic(DeadLetterReferences.FindUser(image, each.Topic.Name, except: "") ?? "")
+               where queue is { Settings.IsQueue: true } && image.RunningCopyOf(queue.Id) is null
+               select (each.Topic.Name, queue),
+        ];
+        TopicPartition[] all =
+        [
+            .. from topic in begun.Select(each => each.Topic).Concat(senders.Select(each => each.Queue))
+                   .DistinctBy(each => each.Id)
+               from index in Enumerable.Range(0, topic.Partitions.Count)
+               select new TopicPartition(topic.Name, index),
         ];
         Dictionary<TopicPartition, long> ends = await logs.FindOffsetsAsync(call, all, ReadPosition.Latest);
         if (all.Except(ends.Keys).ToArray() is [var leaderless, ..])
             throw new AdminException(ErrorCode.LeaderNotAvailable, $"{leaderless} has no reachable leader.");
         HashSet<string> used = [.. ends.Where(each => each.Value > 0).Select(each => each.Key.Topic)];
-        foreach (string topic in used)
+        foreach (string topic in used.Intersect(begun.Select(each => each.Topic.Name)))
             refusals[topic] = HasData;
+        foreach ((string name, _) in Array.FindAll(senders, each => used.Contains(each.Queue.Name)))
+        {
+            used.Add(name);
+            refusals[name] = "it takes the dead letters of a queue that is in use in the target; --exclude it";
+        }
+
         return begun.FindAll(each => used.Contains(each.Topic.Name));
     }
 

@@ -46,8 +46,8 @@ internal sealed partial record Affected(
         let name = mention.Groups["name"].Value
         let index = mention.Groups["index"]
         let partition = index.Success ? int.Parse(index.Value, CultureInfo.InvariantCulture) : (int?)null
-        select (image.FindTopic(name) is { } topic ? Of(topic, partition) : new(Unknown, name))
-            with { IsMentioned = true };
+        let found = image.FindTopic(name) is { } topic ? Of(topic, partition) : new(Unknown, name)
+        select found with { IsMentioned = true };
 
     public static IEnumerable<Affected> MentionedBrokers(ClusterImage image, string message) =>
         from id in BrokerMention.Matches(message).SelectMany(mention => mention.Groups["id"].Captures)

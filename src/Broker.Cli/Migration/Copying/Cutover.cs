@@ -135,8 +135,8 @@ internal sealed class Cutover(ClusterPair clusters, Func<ClusterPair, OffsetMigr
     private async Task CompareSetupAsync(ClusterPair part)
     {
         Findings topics = new(), access = new();
-        await new SetupComparison(part, topics) { ComparesPartitions = false }
-            .RunAsync([ResourceKinds.Topics, ResourceKinds.Queues]);
+        await new SetupComparison(part, topics) { ComparesPartitions = false, Includes = ConcernsCopy }
+            .RunAsync([ResourceKinds.Topics, ResourceKinds.Queues, ResourceKinds.Bindings]);
         await new SetupComparison(part, access).RunAsync([ResourceKinds.Users, ResourceKinds.Acls]);
         const string Remedy = "run 'broker migrate plan', and apply its final.yaml";
         if (KeepsTargetConfigs)
@@ -148,6 +148,10 @@ internal sealed class Cutover(ClusterPair clusters, Func<ClusterPair, OffsetMigr
             Findings.Notes.Add($"users and ACLs have {CountText.Of(access.Problems.Count, "difference")}, such as "
                 + $"{first}; {Remedy}");
         }
+
+        // A topic that was deleted and copied again has lost its bindings.
+        bool ConcernsCopy(ResourceKind kind, Resource each) => kind != ResourceKinds.Bindings
+            || ((each["topic"] ?? each["queue"]) is { } topic && part.Selection.Includes(topic));
     }
 
     private async Task<OffsetMigration> ReadGroupsAsync(ClusterPair part)

@@ -7,6 +7,7 @@ using Broker.Protocol.Admin.Protecting;
 using Broker.Server.Configuration;
 using Broker.Server.Configuration.Live;
 using Broker.Server.Controller;
+using Broker.Server.Health;
 using Broker.Server.Queues.DeadLetters;
 using Broker.Server.Security;
 using Broker.Server.Services;
@@ -38,6 +39,16 @@ internal sealed class ChangeReviewer(
             AdminException.ThrowIfFailed(RefusalCode.Of(ControllerFault.NoController, null));
 
         ClusterImage image = cluster.Image;
+
+        // The change itself needs Write on a dead-letter topic, so it will be refused.
+        changes = [.. changes.Select(each =>
+            each.Configs?.GetValueOrDefault(ShareConfigTable.DeadLetterTopic)?.Trim() is [_, ..] target
+            && !authorizer.CanSeeTopic(call, target)
+                ? each with
+                {
+                    Configs = each.Configs.Where(at => at.Key != ShareConfigTable.DeadLetterTopic).ToDictionary(),
+                }
+                : each)];
         ChangeDraft draft = new(image);
         MetadataRecord[][] records =
             ProposedRecords.Apply(draft, changes, DeadLetterOwner.Encode(call), out Refusal? invalidPolicies);
@@ -56,7 +67,7 @@ internal sealed class ChangeReviewer(
                     return ReviewPurge(image, change);
                 case (Configure, ProposedChange.Broker):
                     DiscardedData[] losses = [.. LossesOfDefaults(image, draft.Image, change)];
-                    return new(losses, [], losses is [] ? null : refusal);
+                    return new(losses, [], losses is [] || refusal is null ? null : WithoutHidden(refusal));
                 case (Configure, _):
                     return new(
                         [.. LossesOfConfigs([.. review.LossesOf(made)], change, access)],
@@ -76,6 +87,10 @@ internal sealed class ChangeReviewer(
             IEnumerable<string> lines = Describe(review.LossesOf(made), change);
             return result with { Discards = [.. lines.Select(each => new DiscardedData(each))] };
         }
+
+        string WithoutHidden(string text) =>
+            new HealthCondition("", default, text) { Resources = [.. Affected.MentionedTopics(image, text)] }
+                .For(resource => authorizer.CanSee(call, resource)).Text;
 
         IEnumerable<string> WarningOf(ProposedChange change, MetadataRecord[] made) =>
             ProposedRecords.IsOfPolicy(change) && invalidPolicies is { Message: var cause }

@@ -51,12 +51,18 @@ internal sealed class DeletionReviewer(
             return new([], warnings)
             {
                 InUse = isQueue ? await DescribeConsumersAsync(call, name, hasGroups) : null,
-                Owner = isQueue ? null
+                Owner = HasHiddenSender(call, image, name) ? "another group, as its dead-letter topic"
+                    : isQueue ? null
                     : used?.Generator is { } group ? $"the Kafka Streams application of {NameOf(call, group)}"
                     : GeneratedTopics.OwnerOf(name, mayBeOfStreams: isUnknown),
             };
         }
     }
+
+    /// <summary>A plan keeps only the dead-letter topics of groups whose configs it can read.</summary>
+    private bool HasHiddenSender(CallContext call, ClusterImage image, string topic) =>
+        image.Totals.GroupsByDeadLetterTopic.GetValueOrDefault(topic)?.Any(group =>
+            group != topic && !authorizer.Allows(call, AclOperation.DescribeConfigs, Resource.Group(group))) == true;
 
     private IEnumerable<string> WarningsOf(CallContext call, string topic, TopicReaders? used)
     {

@@ -5,6 +5,7 @@ using Broker.Protocol;
 using Broker.Server.Controller;
 using Broker.Server.Groups.Share;
 using Broker.Server.Security;
+using Broker.Server.Services;
 using Broker.Server.Services.Protecting;
 
 namespace Broker.Server.Queues.Services;
@@ -147,6 +148,14 @@ internal sealed class ShareOffsetService(
         SharePartitionOffset[] own = Array.FindAll(parts, part => part.IsOk && part.Topic == group);
         if (own is [] || !ProtectedNames.Covering(cluster.Image, group).Any())
             return own is not [];
+
+        // A cutover sets the start offsets that the source has. Its user has Alter, and so could lift the protection.
+        if (cluster.Image.RunningCopyOf(own[0].Id.Topic) is not null
+            && CopyService.Denial(authorizer, call, group) is null)
+        {
+            return false;
+        }
+
         ShareStateResult[] current = await states.DescribeAsync(group, IdsOf(own), call.Timeout, call.Cancellation);
         return own.Zip(current).Any(each => offsetOf(each.First) > Math.Max(0, each.Second.StartOffset));
     }

@@ -265,6 +265,39 @@ public sealed class CopyCommandTests(CliFixture cli)
     }
 
     [Fact]
+    public async Task A_protected_queue_is_cut_over_with_its_finished_jobs_and_its_bindings()
+    {
+        await using CopyBench run = await StartAsync(cli);
+        const string Bindings = "exchanges: [{name: x}]\nbindings: [{source: x, topic: t}]";
+        await run.Source.ApplyAsync($"topics: [{{name: t}}]\nqueues: [{{name: jobs, partitions: 1}}]\n{Bindings}");
+        await WriteAsync(run.Source, "jobs", "a b c");
+        await run.Source.Queues.ResetAsync("jobs", [new(new("jobs", 0), null, new(2))], Token);
+        (await run.CopyAsync()).Success();
+        await run.Target.ApplyAsync("protections: [{name: jobs}]");
+
+        Expect(await run.CutOverAsync(), "it is missing from the target");
+        await run.Target.ApplyAsync(Bindings);
+        (await run.CutOverAsync()).Success();
+
+        Assert.Equal(2, (await run.Target.Queues.ListOffsetsAsync("jobs", Token)).Single().StartOffset?.Value);
+        await ExpectRefusedAsync(
+            () => run.Target.Queues.ResetAsync("jobs", [new(new("jobs", 0), null, new(3))], Token));
+    }
+
+    [Fact]
+    public async Task The_empty_dead_letter_topic_of_a_queue_in_use_is_not_claimed()
+    {
+        await using CopyBench run = await StartAsync(cli);
+        foreach (BrokerClient client in (BrokerClient[])[run.Source, run.Target])
+            await client.ApplyAsync("queues: [{name: live, partitions: 1}]");
+        await WriteAsync(run.Target, "live", "a");
+
+        Expect(await run.CopyAsync("--exclude", "live"), "'live.dlq': it takes the dead letters of a queue");
+
+        await WriteAsync(run.Target, "live.dlq", "dead");
+    }
+
+    [Fact]
     public async Task A_copy_stops_at_a_team_limit()
     {
         await using CopyBench run = await StartAsync(cli);
