@@ -34,9 +34,14 @@ public sealed record CircuitBreakerOptions
         init => _maxProbesPerRecord.Set(this, value);
     }
 
+    /// <summary>A record that still fails after the circuit has closed this often is at fault itself.</summary>
+    internal int MaxRecoveriesPerRecord { get; private init; } = int.MaxValue;
+
     /// <param name="knowsBadRecords">ShouldRetry identifies them, so any other failure is an outage.</param>
     internal CircuitBreakerOptions WithSafeDefaults(bool knowsBadRecords) =>
-        knowsBadRecords ? this with { MaxProbesPerRecord = _maxProbesPerRecord.Or(int.MaxValue) } : this;
+        knowsBadRecords && !_maxProbesPerRecord.IsExplicit
+            ? this with { MaxProbesPerRecord = int.MaxValue, MaxRecoveriesPerRecord = 3 }
+            : this;
 
     internal void Validate(Action<bool, string> require)
     {

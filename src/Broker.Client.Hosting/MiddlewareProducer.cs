@@ -27,7 +27,11 @@ internal sealed class MiddlewareProducer<TKey, TValue>(
         return order?.RunAsync(placed => SendAllAsync(all, placed, token), token) ?? SendAllAsync(all, null, token);
     }
 
-    public Task FlushAsync(CancellationToken token = default) => inner.FlushAsync(token);
+    public async Task FlushAsync(CancellationToken token = default)
+    {
+        await (order?.WhenPlaced() ?? Task.CompletedTask).WaitAsync(token).ConfigureAwait(false);
+        await inner.FlushAsync(token).ConfigureAwait(false);
+    }
 
     public IBrokerProducer<TOtherKey, TOtherValue> As<TOtherKey, TOtherValue>(
         ISerde<TOtherKey>? keys = null, ISerde<TOtherValue>? values = null) =>
@@ -36,18 +40,29 @@ internal sealed class MiddlewareProducer<TKey, TValue>(
     public Task InitTransactionsAsync(CancellationToken token = default) => inner.InitTransactionsAsync(token);
 
     public Task<IBrokerTransaction> BeginTransactionAsync(CancellationToken token = default) =>
-        inner.BeginTransactionAsync(token);
+        InOrderAsync(inner.BeginTransactionAsync(token));
 
     public Task<IBrokerTransaction> BeginTransactionAsync(
-        IConsumerControl consumer, CancellationToken token = default) => inner.BeginTransactionAsync(consumer, token);
+        IConsumerControl consumer, CancellationToken token = default) =>
+        InOrderAsync(inner.BeginTransactionAsync(consumer, token));
 
-    public ValueTask DisposeAsync() => inner.DisposeAsync();
+    public async ValueTask DisposeAsync()
+    {
+        await (order?.DrainAsync() ?? Task.CompletedTask).ConfigureAwait(false);
+        await inner.DisposeAsync().ConfigureAwait(false);
+    }
 
     // A producer's call has its place in the order when it returns its task.
     private static Task Place(Task sent, Action? placed)
     {
         placed?.Invoke();
         return sent;
+    }
+
+    private async Task<IBrokerTransaction> InOrderAsync(Task<IBrokerTransaction> beginning)
+    {
+        IBrokerTransaction transaction = await beginning.ConfigureAwait(false);
+        return order is null ? transaction : new OrderedTransaction(transaction, order);
     }
 
     private async Task SendAllAsync(ProducerRecord<TKey, TValue>[] records, Action? placed, CancellationToken token)

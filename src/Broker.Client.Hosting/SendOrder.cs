@@ -6,8 +6,17 @@ namespace Broker.Client.Hosting;
 /// </summary>
 internal sealed class SendOrder
 {
+    private static readonly TimeSpan CloseTimeout = TimeSpan.FromSeconds(30);
+
     private readonly AsyncLocal<bool> _isInMiddleware = new();
     private Task _last = Task.CompletedTask;
+
+    /// <summary>Completes when the earlier sends have reached the producer, or have failed.</summary>
+    public Task WhenPlaced() => _isInMiddleware.Value ? Task.CompletedTask : Volatile.Read(ref _last);
+
+    /// <summary>For a disposal or abort, which has no token, and must not hang with a middleware.</summary>
+    public async Task DrainAsync() =>
+        await WhenPlaced().WaitAsync(CloseTimeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
     /// <param name="send">Calls its argument when its records have their place in the producer.</param>
     public async Task RunAsync(Func<Action, Task> send, CancellationToken token)

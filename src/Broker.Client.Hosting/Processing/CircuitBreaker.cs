@@ -91,7 +91,11 @@ internal sealed class CircuitBreaker(CircuitBreakerOptions options, string group
 
             // The dependency may fail again at once, so this success costs the held records only one of their probes.
             foreach (var (id, held) in _failed.Where(each => each.Value.LastBeforeFailure >= earlierSuccess).ToArray())
-                _failed[id] = new(_admitted, held.Probes + 1);
+            {
+                if (held.Recoveries < options.MaxRecoveriesPerRecord)
+                    _failed[id] = new(_admitted, held.Probes + 1, held.Recoveries + 1);
+            }
+
             (_cause, _lastBeforeChange, _probe) = (null, _admitted, 0);
             _timer?.Dispose();
             _waiters.ForEach(waiter => waiter.SetResult(new(++_admitted, IsProbe: false)));
@@ -193,7 +197,8 @@ internal sealed class CircuitBreaker(CircuitBreakerOptions options, string group
 
     /// <param name="LastBeforeFailure">The last call that was admitted before the record first failed.</param>
     /// <param name="Probes">The probes that it has failed.</param>
-    private readonly record struct History(long LastBeforeFailure, int Probes);
+    /// <param name="Recoveries">How often another record has closed the circuit while this one was held.</param>
+    private readonly record struct History(long LastBeforeFailure, int Probes, int Recoveries = 0);
 
     private sealed class Waiter(int probes)
         : TaskCompletionSource<CallPermit>(TaskCreationOptions.RunContinuationsAsynchronously)

@@ -277,7 +277,10 @@ internal sealed class QueueHandlerService<TKey, TValue, THandler>(
         }
 
         long started = _clock.GetTimestamp();
-        TimeSpan? limit = options.FollowsRequestTimeout && left is { Days: 0 } ? left + ReplyGrace : null;
+
+        // A probe has waited for the circuit, so its request may have too little time left for any call to succeed.
+        TimeSpan? limit =
+            options.FollowsRequestTimeout && !permit.IsProbe && left is { Days: 0 } ? left + ReplyGrace : null;
         Exception? error = record.Error ?? await CallAsync(record, limit, token).ConfigureAwait(false);
         HandlerTelemetry.Duration.Record(
             _clock.GetElapsedTime(started).TotalSeconds, HandlerTelemetry.Tags(Group, record.Partition.Topic, error));
@@ -295,7 +298,11 @@ internal sealed class QueueHandlerService<TKey, TValue, THandler>(
             if (!isOutage && !token.IsCancellationRequested)
             {
                 _recent.Add(IdOf(record), error);
-                bool isExcused = retries
+
+                // The requester chose that timeout, so it is no evidence of an outage.
+                bool isOverdue =
+                    limit is not null && error is TimeoutException && Replier!.TimeLeft(record) < TimeSpan.Zero;
+                bool isExcused = retries && !isOverdue
                     && _gate?.Failed(permit, IdOf(record), (RecordLock)record.Lock, error) == true;
                 if (isExcused && !record.Lock.IsAcknowledged)
                     return (error, true);

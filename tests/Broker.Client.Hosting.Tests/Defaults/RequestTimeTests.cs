@@ -46,6 +46,31 @@ public sealed class RequestTimeTests
         Assert.Equal(["first", "hang", "last"], handler.Seen);
     }
 
+    [Fact]
+    public async Task Requests_that_run_out_of_time_do_not_open_the_circuit()
+    {
+        await using TestCluster cluster = await StartClusterAsync();
+        Application handler = new()
+        {
+            Handle = (value, token) => value == "slow" ? Task.Delay(Timeout.Infinite, token) : Task.CompletedTask,
+        };
+        using IHost host = await handler.StartAsync(cluster.ClientOptions, broker => broker.DeclareQueue("echo")
+            .AddReplyHandler<string, string, Application>("echo", options => options with
+            {
+                MaxConcurrency = 1,
+                CircuitBreaker = new() { FailureThreshold = 1, BreakDuration = 60 * Minute },
+            }));
+        await using BrokerClient client = await cluster.ConnectAsync(Token);
+        await using var requester = client.CreateRequester<string, string>();
+        await requester.RequestAsync("echo", "first", Minute, Token);
+
+        await Assert.ThrowsAsync<TimeoutException>(
+            () => requester.RequestAsync("echo", "slow", TimeSpan.FromSeconds(4), Token));
+
+        Assert.Equal("last", await requester.RequestAsync("echo", "last", Minute, Token));
+        Assert.Contains("slow", handler.Seen);
+    }
+
     private static void AddEcho(BrokerBuilder broker) => broker.DeclareQueue("echo")
         .AddReplyHandler<string, string, Application>("echo", options => options with { MaxConcurrency = 1 });
 

@@ -41,7 +41,8 @@ public sealed class SafeOptionsTests
         Assert.Null(source.Handler("off").For(client).CircuitBreaker);
         QueueHandlerOptions jobs = (source.Queue("jobs") with { ShouldRetry = _ => true }).For(client);
         Assert.Equal(TimeSpan.FromMinutes(5), jobs.CallTimeout);
-        Assert.Equal(new() { FailureThreshold = 2, MaxProbesPerRecord = int.MaxValue }, jobs.CircuitBreaker);
+        Assert.Equal(
+            (2, int.MaxValue), (jobs.CircuitBreaker!.FailureThreshold, jobs.CircuitBreaker.MaxProbesPerRecord));
     }
 
     [Fact]

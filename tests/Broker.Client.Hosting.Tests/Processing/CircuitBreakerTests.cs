@@ -44,6 +44,24 @@ public sealed class CircuitBreakerTests
     }
 
     [Fact]
+    public async Task A_record_that_fails_after_four_recoveries_is_at_fault_even_with_unlimited_probes()
+    {
+        FakeTimeProvider clock = new();
+        CircuitBreakerOptions options = new CircuitBreakerOptions().WithSafeDefaults(knowsBadRecords: true);
+        CircuitBreaker breaker = new(options, "g", clock, NullLogger.Instance);
+        List<bool> excused = [];
+
+        for (int other = 1; other <= 5; other++)
+        {
+            excused.Add(breaker.Failed(await breaker.EnterAsync(Id(0), Never), Id(0), Down, isAtLimit: true));
+            clock.Advance(Second);
+            breaker.Succeeded(await breaker.EnterAsync(null, Never), Id(other));
+        }
+
+        Assert.Equal([true, true, true, true, false], excused);
+    }
+
+    [Fact]
     public void A_cancelled_waiter_does_not_take_the_probe() => Interleavings.Explore(seeds: 50, scenario: async run =>
     {
         CircuitBreaker breaker = new(new() { FailureThreshold = 1 }, "g", run.Time, NullLogger.Instance);
