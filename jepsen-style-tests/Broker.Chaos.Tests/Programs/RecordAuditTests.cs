@@ -133,6 +133,22 @@ public sealed class RecordAuditTests
         Assert.Equal(["record-unprocessed: 1 after kill at 0:10: id 2"], Failures(new() { MaxLost = Objectives.Any }));
     }
 
+    [Theory]
+    [InlineData(true, 0)]
+    [InlineData(false, 1)]
+    public void Dead_letters_are_allowed_only_if_a_job_succeeds_after_the_last_fault(bool succeeds, int failures)
+    {
+        long[] ids = [.. Enumerable.Range(0, 2).Select(at => _ledger.Send(at, 30 * Second, isWarmUp: false))];
+        Array.ForEach(ids, _ledger.Acknowledge);
+        _ledger.DeadLetter(ids[0]);
+        if (succeeds)
+            Receive(31, ids[1]);
+        else
+            _ledger.DeadLetter(ids[1]);
+
+        Assert.Equal(Enumerable.Repeat("record-unprocessed", failures), Failures().Select(each => each.Split(':')[0]));
+    }
+
     [Fact]
     public void Unknown_ids_and_slow_records_fail()
     {

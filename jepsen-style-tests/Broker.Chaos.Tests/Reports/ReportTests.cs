@@ -137,6 +137,18 @@ public sealed class ReportTests : IDisposable
         Assert.Equal(code, Check(Facts with { CommandFaults = isCommand ? ["stop"] : [] }).ExitCode);
     }
 
+    [Theory]
+    [InlineData("1", 2)]
+    [InlineData("1 2", 0)]
+    public void A_command_with_several_targets_must_take_effect_on_each(string affected, int code)
+    {
+        Inject(
+            "broker 1, broker 2 (all)",
+            () => Array.ForEach(affected.Split(' '), id => _story.Tells(Functions.Failover, new Told(id))));
+
+        Assert.Equal(code, Check(Facts with { CommandFaults = ["stop"] }).ExitCode);
+    }
+
     [Fact]
     public void A_run_that_ended_before_its_first_fault_is_inconclusive() =>
         Assert.Equal("no-fault", Check(Facts).Verdict.Failures.Single(finding => finding.IsError).Name);

@@ -30,6 +30,16 @@ internal sealed class RecordAudit
         (_ledger, _faults, _limits, _cutoff) = (ledger, faults, limits, cutoff);
         foreach (IGrouping<int, FedRecord> partition in ledger.Records.GroupBy(record => record.Partition))
             FindMissing(partition);
+
+        // Faults can exhaust a job's deliveries, but a correct program processes jobs again once they are healed.
+        long healed = faults.Select(fault => fault.To).DefaultIfEmpty().Max();
+        FedRecord[] last = [.. ledger.Records.Where(each => each is { IsWarmUp: false } && each.SentAt > healed)];
+        if (cutoff is null && Array.TrueForAll(last, each => each.Copies == 0))
+        {
+            foreach (FedRecord record in last.Where(each => each.IsDeadLettered))
+                _found.Add((Unprocessed, record, When(record.SentAt, record.SentAt)));
+        }
+
         foreach (FedRecord record in ledger.FindReordered())
             _found.Add((Reordered, record, When(record.SentAt, record.FirstSeenAt)));
         foreach (FedRecord record in ledger.Records)

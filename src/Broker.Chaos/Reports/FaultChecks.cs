@@ -1,11 +1,12 @@
 using System.Collections.Immutable;
+using System.Text.RegularExpressions;
 using Broker.Chaos.Faults;
 using Broker.Chaos.Histories;
 
 namespace Broker.Chaos.Reports;
 
 /// <summary>The checks that make a run inconclusive when its faults did not test anything.</summary>
-internal static class FaultChecks
+internal static partial class FaultChecks
 {
     private const string NoFault = "no-fault";
     private const string NoEffect = "fault-without-effect";
@@ -46,9 +47,10 @@ internal static class FaultChecks
         from fault in faults
         where facts.OptionalFaults?.Contains(fault.Name) != true
         let isCommand = facts.CommandFaults?.Contains(fault.Name) == true
-        group fault by (fault.Name, IsCommand: isCommand, Target: isCommand ? string.Join(", ", fault.Brokers) : "")
+        from target in isCommand ? fault.Brokers.DefaultIfEmpty("") : [""]
+        group fault by (fault.Name, IsCommand: isCommand, Target: target)
         into injections
-        where injections.All(fault => fault.Effects.IsEmpty)
+        where !injections.Any(fault => HasEffectOn(fault, injections.Key.Target))
         let key = injections.Key
         where !key.IsCommand || !injections.All(WasCutShort)
             || faults.All(fault => fault.Name != key.Name || fault.Effects.IsEmpty)
@@ -60,6 +62,14 @@ internal static class FaultChecks
                 : FaultCatalogue.Aimed.Any(fault => fault.Name == key.Name)
                 ? ", but the program did not reach its moment; if the fault applies, raise --time or --idle-timeout"
                 : $" without an observed effect{DeedsOf(injections.Last())}; make it last longer, or change --target");
+
+    /// <summary>An effect that only the clients noticed names no broker, and counts for all targets.</summary>
+    private static bool HasEffectOn(FaultWindow fault, string broker) =>
+        fault.Effects.Any(effect => broker == "" || fault.Brokers.Count() < 2
+            || NamedBroker().Match(effect) is not { Success: true } named || named.Groups[1].Value == broker);
+
+    [GeneratedRegex(@"\bbroker ([0-9]+)")]
+    private static partial Regex NamedBroker();
 
     private static bool WasCutShort(FaultWindow fault) => fault.Deeds == Functions.CutShort;
 
