@@ -1,5 +1,3 @@
-using Broker.Client.Queues;
-
 namespace Broker.Client.Hosting;
 
 /// <summary>Ends only after the earlier sends have passed their middleware, so that none joins the next one.</summary>

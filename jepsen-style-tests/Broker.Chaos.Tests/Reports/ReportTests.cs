@@ -143,7 +143,7 @@ public sealed class ReportTests : IDisposable
     public void A_command_with_several_targets_must_take_effect_on_each(string affected, int code)
     {
         Inject(
-            "broker 1, broker 2 (all)",
+            "brokers 1, 2 (all)",
             () => Array.ForEach(affected.Split(' '), id => _story.Tells(Functions.Failover, new Told(id))));
 
         Assert.Equal(code, Check(Facts with { CommandFaults = ["stop"] }).ExitCode);
