@@ -59,6 +59,12 @@ public sealed class ScenarioFileTests : IDisposable
     [InlineData(Step + "  - fault: isolate\n    target: all\n", 4, "'all' is not a target of 'isolate'")]
     [InlineData(Step + "    fault: kill\n", 2, "either wait, or fault")]
     [InlineData(Step + "rate: 1\nrate: 2\n", 4, "Duplicate key")]
+    [InlineData(Step + "faults:\n  a: {inject: 'true'}\n  a: {inject: 'true'}\n", 5, "Duplicate key")]
+    [InlineData(Step + "    wait: 2s\n", 3, "Duplicate key")]
+    [InlineData(Step + "name: *absent\n", 3, "has no anchor")]
+    [InlineData(Step + "name: &a [*a]\n", 3, "has no anchor")]
+    [InlineData(Step + "name: null\n", 3, "has no value")]
+    [InlineData(Step + "name: [a\n", 3, "invalid YAML")]
     [InlineData(Step + "\t- wait: 1s\n", 3, "not tabs")]
     [InlineData(Step + "---\nrate: 1\n", 4, "one document")]
     [InlineData(Step + "repeat: 1.5\n", 3, "not a whole number")]
@@ -77,6 +83,46 @@ public sealed class ScenarioFileTests : IDisposable
 
         Assert.Contains(error.Split('\n'), each => each.StartsWith($"{_file}:{line}: ", StringComparison.Ordinal)
             && each.Contains(message, StringComparison.Ordinal));
+    }
+
+    [Theory]
+    [InlineData("name: !custom a", "a")]
+    [InlineData("name: ! a", "a")]
+    [InlineData("name: Null", "Null")]
+    [InlineData("name: NULL", "NULL")]
+    [InlineData("name: “a”", "“a”")]
+    [InlineData("name: |\n  a\n  \tb\n", "a\n\tb\n")]
+    [InlineData("name: *later\nrate: &later 5", "5")]
+    [InlineData("objectives: &a {max-lost: &a 0}\nname: *a", "0")]
+    [InlineData("faults: {null: {inject: 'true'}}\nname: a", "a")]
+    public void Text_that_a_setup_file_reads_differently_keeps_its_meaning(string text, string name)
+    {
+        File.WriteAllText(_file, Step + text);
+
+        Assert.Equal(name, ScenarioFile.Load(_file, ScenarioUse.Run).Name);
+    }
+
+    [Fact]
+    public void An_anchor_may_follow_its_alias_and_contain_another()
+    {
+        File.WriteAllText(_file, "steps: [*step, &step {wait: *time}, wait: &time 2s]");
+
+        Assert.Equal([2, 2, 2], ScenarioFile.Load(_file, ScenarioUse.Run).Steps.Select(step => step.Duration.Seconds));
+    }
+
+    [Fact]
+    public void Nesting_and_the_expansion_of_aliases_are_limited()
+    {
+        IEnumerable<string> doubled = Enumerable.Range(0, 28).Select(n => $"- &a{n + 1} [*a{n}, *a{n}]\n");
+
+        Assert.Contains("nested more than 32 deep", ErrorOf(string.Concat(Enumerable.Repeat("- ", 100_000))));
+        Assert.Contains("aliases expand the file", ErrorOf($"- &a0 text\n{string.Concat(doubled)}"));
+
+        string ErrorOf(string text)
+        {
+            File.WriteAllText(_file, text);
+            return Assert.Throws<ClusterException>(() => ScenarioFile.Load(_file, ScenarioUse.Run)).Message;
+        }
     }
 
     [Fact]

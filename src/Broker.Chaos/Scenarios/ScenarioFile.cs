@@ -5,7 +5,7 @@ using Broker.Chaos.Commands;
 using Broker.Chaos.Deployments;
 using Broker.Chaos.Faults;
 using Broker.Chaos.Runs;
-using YamlDotNet.RepresentationModel;
+using Node = Broker.Chaos.Yaml.Node;
 
 namespace Broker.Chaos.Scenarios;
 
@@ -38,14 +38,14 @@ internal sealed partial class ScenarioFile
 
     private Scenario Read()
     {
-        YamlNode root = _yaml.Load();
+        Node root = _yaml.Load();
         var entries = _yaml.Map(
             root, "a scenario", "name", "workload", "rate", "repeat", "objectives", "faults", "steps");
-        foreach ((string name, YamlNode fault) in _yaml.Map(entries.GetValueOrDefault("faults"), "faults"))
+        foreach ((string name, Node fault) in _yaml.Map(entries.GetValueOrDefault("faults"), "faults"))
             _defined[name] = ReadDefinition(name, fault);
 
-        YamlNode? steps = entries.GetValueOrDefault("steps");
-        if (steps is not YamlSequenceNode { Children.Count: > 0 } && root is YamlMappingNode)
+        Node? steps = entries.GetValueOrDefault("steps");
+        if (steps is not { Items.Count: > 0 } && root.Members is not null)
             _yaml.Error(steps ?? root, "steps must be a list of entries such as '- wait: 5s' or '- fault: kill'");
         Scenario scenario = new(
             _yaml.Text(entries.GetValueOrDefault("name"), "name"),
@@ -53,12 +53,12 @@ internal sealed partial class ScenarioFile
             _yaml.Number(entries.GetValueOrDefault("rate"), "rate", 0.1, LoadFlags.MaxRate, isWhole: false),
             (int)(_yaml.Number(entries.GetValueOrDefault("repeat"), "repeat", 1, MaxCount) ?? 1),
             ReadObjectives(entries.GetValueOrDefault("objectives")),
-            [.. (steps as YamlSequenceNode)?.Children.Select(ReadStep).OfType<ScenarioStep>() ?? []]);
+            [.. steps?.Items?.Select(ReadStep).OfType<ScenarioStep>() ?? []]);
         _yaml.ThrowIfInvalid();
         return scenario;
     }
 
-    private string? ReadWorkload(YamlNode? node)
+    private string? ReadWorkload(Node? node)
     {
         string? workload = _yaml.Text(node, "workload");
         if (workload is not null && _use == ScenarioUse.Exec)
@@ -68,13 +68,13 @@ internal sealed partial class ScenarioFile
         return workload;
     }
 
-    private Objectives ReadObjectives(YamlNode? node)
+    private Objectives ReadObjectives(Node? node)
     {
         var entries = _yaml.Map(node, "objectives", ObjectiveKeys);
         return new Objectives
         {
             MaxWritePause = Time("max-write-pause", applies: true, ""),
-            MaxRecovery = entries.GetValueOrDefault("max-recovery") is YamlScalarNode { Value: Duration.Off }
+            MaxRecovery = entries.GetValueOrDefault("max-recovery") is { Text: Duration.Off }
                 ? Timeout.InfiniteTimeSpan
                 : Time("max-recovery", applies: true, ""),
             MaxDelay = Time("max-delay", _use == ScenarioUse.Exec, "exec"),
@@ -86,15 +86,15 @@ internal sealed partial class ScenarioFile
 
         TimeSpan? Time(string key, bool applies, string commands)
         {
-            if (entries.TryGetValue(key, out YamlNode? value) && !applies)
+            if (entries.TryGetValue(key, out Node? value) && !applies)
                 _yaml.Error(value, $"{key} applies only to {commands}");
             return _yaml.Time(value, key);
         }
 
         int Count(string key)
         {
-            YamlNode? value = entries.GetValueOrDefault(key);
-            int count = value is YamlScalarNode { Value: "any" }
+            Node? value = entries.GetValueOrDefault(key);
+            int count = value is { Text: "any" }
                 ? Objectives.Any
                 : (int)(_yaml.Number(value, key, 0, MaxCount) ?? 0);
             if (count > 0 && _use != ScenarioUse.Exec)
@@ -103,7 +103,7 @@ internal sealed partial class ScenarioFile
         }
     }
 
-    private FaultDefinition? ReadDefinition(string name, YamlNode node)
+    private FaultDefinition? ReadDefinition(string name, Node node)
     {
         LaunchedProcess.CheckSupported("a scenario with commands");
         if (!FaultName().IsMatch(name))
@@ -117,17 +117,17 @@ internal sealed partial class ScenarioFile
         return inject is null ? null : new FaultDefinition(inject, heal, timeout);
     }
 
-    private FaultCommand? ReadCommand(YamlNode? node, string key)
+    private FaultCommand? ReadCommand(Node? node, string key)
     {
         if (node is null)
             return null;
-        string?[] words = node is YamlSequenceNode list
-            ? [.. list.Children.Select(word => _yaml.Text(word, $"an argument of {key}"))]
+        string?[] words = node.Items is { } list
+            ? [.. list.Select(word => _yaml.Text(word, $"an argument of {key}"))]
             : [_yaml.Text(node, key)];
         if (words.Contains(null))
             return null;
 
-        FaultCommand command = new([.. words.OfType<string>()], IsScript: node is not YamlSequenceNode);
+        FaultCommand command = new([.. words.OfType<string>()], IsScript: node.Items is null);
         if (string.IsNullOrWhiteSpace(words.FirstOrDefault()))
             _yaml.Error(node, $"{key} is empty");
         else if (command.Words.Any(word => word.AsSpan().ContainsAny("\uFFFD\u00A0\u201C\u201D\u2018\u2019\0")))
@@ -137,19 +137,19 @@ internal sealed partial class ScenarioFile
         return command;
     }
 
-    private ScenarioStep? ReadStep(YamlNode node)
+    private ScenarioStep? ReadStep(Node node)
     {
         var entries = _yaml.Map(node, "a step", "wait", "fault", "target", "for");
-        if (entries.Count == 1 && entries.TryGetValue("wait", out YamlNode? wait))
+        if (entries.Count == 1 && entries.TryGetValue("wait", out Node? wait))
             return _yaml.Time(wait, "wait") is { } time ? new WaitStep(time) : null;
-        if (entries.ContainsKey("wait") || !entries.TryGetValue("fault", out YamlNode? fault))
+        if (entries.ContainsKey("wait") || !entries.TryGetValue("fault", out Node? fault))
         {
             _yaml.Error(node, "a step has either wait, or fault with optional target and for; start each with '- '");
             return null;
         }
 
-        YamlNode? length = entries.GetValueOrDefault("for");
-        bool isLong = length is YamlScalarNode { Value: Long };
+        Node? length = entries.GetValueOrDefault("for");
+        bool isLong = length is { Text: Long };
         if (isLong && _use == ScenarioUse.Verify)
             _yaml.Error(length!, $"'for: {Long}' applies only to run and exec; give a duration");
         TimeSpan duration = _yaml.Time(isLong ? null : length, "for") ?? DefaultDuration;
@@ -166,13 +166,13 @@ internal sealed partial class ScenarioFile
             return null;
         }
 
-        YamlNode? target = entries.GetValueOrDefault("target");
+        Node? target = entries.GetValueOrDefault("target");
         IReadOnlyList<Aim> aims = _defined.ContainsKey(name) ? Fault.AtBrokers : FaultCatalogue.Make(name).Aims;
         FaultStep step = new(name, aims[0], null, duration, _yaml.Where(target ?? fault), commands) { IsLong = isLong };
         return _yaml.Text(target, "target") is { } text ? WithTarget(step, aims, text, target!) : step;
     }
 
-    private FaultStep WithTarget(FaultStep step, IReadOnlyList<Aim> aims, string text, YamlNode node)
+    private FaultStep WithTarget(FaultStep step, IReadOnlyList<Aim> aims, string text, Node node)
     {
         bool takesId = aims.Contains(Aim.One);
         bool takesNone = step.Commands is { Inject.UsesBroker: false, Heal: null or { UsesBroker: false } };

@@ -1,20 +1,23 @@
 using System.Globalization;
 using Broker.Chaos.Clusters;
 using Broker.Chaos.Commands;
+using Broker.Chaos.Yaml;
 using YamlDotNet.Core;
-using YamlDotNet.RepresentationModel;
+using Node = Broker.Chaos.Yaml.Node;
 
 namespace Broker.Chaos.Scenarios;
 
-/// <summary>Reads typed values from a YAML file, and collects each mistake with its line.</summary>
+/// <summary>Reads typed values from a scenario file, and collects each mistake with its line.</summary>
 internal sealed class YamlReader(string path)
 {
     private const int MaxBytes = 1 << 20;
 
+    private static readonly YamlOptions Options = new(ExpandedSize: 64 << 20) { IsVerbatim = true };
+
     private readonly List<(long Line, string Text)> _errors = [];
 
     /// <exception cref="ClusterException">The file is missing, or is not one YAML document.</exception>
-    public YamlNode Load()
+    public Node Load()
     {
         if (!Path.Exists(path) || Directory.Exists(path))
             throw new ClusterException($"the scenario file {path} does not exist");
@@ -30,23 +33,7 @@ internal sealed class YamlReader(string path)
         if (indented >= 0)
             throw new ClusterException($"{path}:{indented + 1}: indent with spaces, not no-break spaces");
 
-        YamlStream stream = [];
-        Parser parser = new(new StringReader(text));
-        try
-        {
-            stream.Load(parser);
-        }
-        catch (Exception invalid) when (invalid is YamlException or InvalidOperationException or ArgumentException)
-        {
-            long line = (invalid as YamlException)?.Start.Line ?? parser.Current?.End.Line ?? 1;
-            int tabbed = Array.FindIndex(lines, each => each.TrimStart(' ').StartsWith('\t') && each.Trim() != "") + 1;
-            throw new ClusterException(tabbed > 0
-                ? $"{path}:{tabbed}: indent with spaces, not tabs"
-                : $"{path}:{line}: invalid YAML: {invalid.Message.TrimEnd('.')}. "
-                    + "Check the indentation, and put text that contains : # { or [ in single quotes.");
-        }
-
-        return stream.Documents.Select(document => document.RootNode).Where(root => !IsNull(root)).ToArray() switch
+        return Parse(text, lines).Where(root => !IsNull(root)).ToArray() switch
         {
             [] => throw new ClusterException($"{path}:1: the file is empty; a scenario needs steps"),
             [var root] => root,
@@ -54,9 +41,9 @@ internal sealed class YamlReader(string path)
         };
     }
 
-    public string Where(YamlNode node) => $"{path}:{node.Start.Line}";
+    public string Where(Node node) => $"{path}:{node.Line}";
 
-    public void Error(YamlNode node, string text) => _errors.Add((node.Start.Line, text));
+    public void Error(Node node, string text) => _errors.Add((node.Line, text));
 
     /// <exception cref="ClusterException">Lists all mistakes.</exception>
     public void ThrowIfInvalid()
@@ -69,35 +56,32 @@ internal sealed class YamlReader(string path)
 
     /// <summary>The entries of a mapping. A node that is absent or has no value has none.</summary>
     /// <param name="keys">The allowed keys; empty for any.</param>
-    public Dictionary<string, YamlNode> Map(YamlNode? node, string what, params string[] keys)
+    public Dictionary<string, Node> Map(Node? node, string what, params string[] keys)
     {
-        Dictionary<string, YamlNode> entries = [];
-        if (node is not (null or YamlMappingNode) && !IsNull(node))
+        Dictionary<string, Node> entries = [];
+        if (node is { Members: null } && !IsNull(node))
             Error(node, $"{what} must have 'key: value' entries{(keys is [] ? "" : $": {string.Join(", ", keys)}")}");
-        if (node is not YamlMappingNode map)
-            return entries;
-        foreach ((YamlNode key, YamlNode value) in map.Children)
+        foreach ((string name, int line, Node value) in node?.Members ?? [])
         {
-            string name = (key as YamlScalarNode)?.Value ?? "";
             if (keys.Length > 0 && !keys.Contains(name))
-                Error(key, $"unknown key '{name}' in {what}; use {string.Join(", ", keys)}");
+                _errors.Add((line, $"unknown key '{name}' in {what}; use {string.Join(", ", keys)}"));
             else if (!entries.TryAdd(name, value))
-                Error(key, $"'{name}' appears twice in {what}");
+                _errors.Add((line, $"Duplicate key '{name}' in {what}"));
         }
 
         return entries;
     }
 
-    public string? Text(YamlNode? node, string key)
+    public string? Text(Node? node, string key)
     {
-        if (node is YamlScalarNode { Value: { } text } && !IsNull(node))
+        if (node is { Text: { } text } && !IsNull(node))
             return text;
         if (node is not null)
-            Error(node, node is YamlScalarNode ? $"{key} has no value" : $"{key} must be a single value");
+            Error(node, node.Text is not null ? $"{key} has no value" : $"{key} must be a single value");
         return null;
     }
 
-    public TimeSpan? Time(YamlNode? node, string key)
+    public TimeSpan? Time(Node? node, string key)
     {
         if (Text(node, key) is not { } text)
             return null;
@@ -107,7 +91,7 @@ internal sealed class YamlReader(string path)
         return null;
     }
 
-    public double? Number(YamlNode? node, string key, double min, double max, bool isWhole = true)
+    public double? Number(Node? node, string key, double min, double max, bool isWhole = true)
     {
         if (Text(node, key) is not { } text)
             return null;
@@ -121,6 +105,26 @@ internal sealed class YamlReader(string path)
         return null;
     }
 
-    private static bool IsNull(YamlNode node) =>
-        node is YamlScalarNode { Style: ScalarStyle.Plain or ScalarStyle.Any, Value: null or "" or "~" or "null" };
+    private static bool IsNull(Node node) => node is { IsQuoted: false, Text: "" or "~" or "null" };
+
+    private List<Node> Parse(string text, string[] lines)
+    {
+        try
+        {
+            return YamlSyntax.Parse(text, Options);
+        }
+        catch (SyntaxException invalid) when (invalid.InnerException is { } cause)
+        {
+            long line = (cause as YamlException)?.Start.Line ?? invalid.Line;
+            int tabbed = Array.FindIndex(lines, each => each.TrimStart(' ').StartsWith('\t') && each.Trim() != "") + 1;
+            throw new ClusterException(tabbed > 0
+                ? $"{path}:{tabbed}: indent with spaces, not tabs"
+                : $"{path}:{line}: invalid YAML: {cause.Message.TrimEnd('.')}. "
+                    + "Check the indentation, and put text that contains : # { or [ in single quotes.");
+        }
+        catch (SyntaxException invalid)
+        {
+            throw new ClusterException($"{path}:{invalid.Line}: {invalid.Message}");
+        }
+    }
 }

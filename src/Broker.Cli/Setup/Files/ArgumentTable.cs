@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text.Json;
 using System.Text.RegularExpressions;
+using Broker.Chaos.Yaml;
 using Broker.Cli.Output;
 using Broker.Metadata.Fields;
 

@@ -1,3 +1,4 @@
+using Broker.Chaos.Yaml;
 using Broker.Cli.Setup.Configs;
 using Broker.Metadata;
 

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text;
 using System.Text.Json.Nodes;
+using Broker.Chaos.Yaml;
 using Broker.Cli.Output;
 using Broker.Metadata;
 

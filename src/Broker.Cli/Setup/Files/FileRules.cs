@@ -1,3 +1,5 @@
+using Broker.Chaos.Yaml;
+
 namespace Broker.Cli.Setup.Files;
 
 /// <summary>The top-level keys that limit what applying a setup file may do. Documents add to each other.</summary>

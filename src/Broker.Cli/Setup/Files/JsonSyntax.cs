@@ -1,5 +1,6 @@
 using System.Text;
 using System.Text.Json;
+using Broker.Chaos.Yaml;
 
 namespace Broker.Cli.Setup.Files;
 

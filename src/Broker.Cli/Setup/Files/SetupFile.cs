@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using Broker.Chaos.Yaml;
 using Broker.Cli.Input;
 using Broker.Cli.Setup.RabbitMq;
 using Broker.Metadata;
@@ -99,9 +100,10 @@ internal sealed partial class SetupFile
         // The YAML parser would take it for the end of the file.
         if (text.IndexOf('\0') is >= 0 and int zero)
             throw new SyntaxException(text.AsSpan(0, zero).Count('\n') + 1, "this is not text; save the file as UTF-8");
+        YamlOptions yaml = new(limits.ExpandedSize) { CheckMemory = limits.Heap is { } heap ? heap.Require : null };
         ReadOnlySpan<char> start = text.AsSpan().TrimStart();
         if (start is not ['{' or '/', ..])
-            return YamlSyntax.Parse(text, limits);
+            return YamlSyntax.Parse(text, yaml);
         try
         {
             return new JsonSyntax(text, limits.Heap).Parse();
@@ -109,7 +111,7 @@ internal sealed partial class SetupFile
         catch (SyntaxException) when (start[0] == '{' && !path.EndsWith(".json", StringComparison.OrdinalIgnoreCase))
         {
             // An import tolerates unknown keys, so it would accept what YAML makes of broken JSON.
-            List<Node> documents = YamlSyntax.Parse(text, limits);
+            List<Node> documents = YamlSyntax.Parse(text, yaml);
             if (documents.Exists(DefinitionsImport.Recognizes))
                 throw;
             return documents;

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.RegularExpressions;
+using Broker.Chaos.Yaml;
 using Broker.Cli.Setup.Files;
 
 namespace Broker.Cli.Setup.RabbitMq;

@@ -1,4 +1,4 @@
-namespace Broker.Cli.Setup.Files;
+namespace Broker.Chaos.Yaml;
 
 /// <summary>A YAML or JSON value: text, a list, a mapping, or null if it is none of them.</summary>
 internal sealed record Node(int Line)
@@ -19,7 +19,8 @@ internal sealed record Node(int Line)
 
 internal sealed record Member(string Key, int Line, Node Value);
 
-internal sealed class SyntaxException(long line, string message) : Exception(message)
+internal sealed class SyntaxException(long line, string message, Exception? cause = null)
+    : Exception(message, cause)
 {
     public int Line { get; } = (int)line;
 }

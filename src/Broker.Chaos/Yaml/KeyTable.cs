@@ -1,4 +1,4 @@
-namespace Broker.Cli.Setup.Files;
+namespace Broker.Chaos.Yaml;
 
 /// <summary>Keeps one string for each of the keys that all entries of a file repeat.</summary>
 internal sealed class KeyTable
