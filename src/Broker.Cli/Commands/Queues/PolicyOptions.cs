@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
+using Broker.Metadata;
 using Broker.Protocol.Admin;
 
 namespace Broker.Cli.Commands.Queues;
@@ -106,10 +107,7 @@ internal sealed class PolicyOptions
     private static string? Duration(string name, long? milliseconds) => milliseconds switch
     {
         null => null,
-        long ms when ms % 86_400_000 == 0 => $"{name} {ms / 86_400_000}d",
-        long ms when ms % 3_600_000 == 0 => $"{name} {ms / 3_600_000}h",
-        long ms when ms % 60_000 == 0 => $"{name} {ms / 60_000}m",
-        long ms when ms % 1000 == 0 => $"{name} {ms / 1000}s",
-        long ms => $"{name} {ms}ms",
+        0 => $"{name} 0d",
+        long ms => $"{name} {Units.Milliseconds.Format(ms)}",
     };
 }
