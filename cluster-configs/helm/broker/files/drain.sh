@@ -6,6 +6,7 @@ if [ "${current:-0}" -le "$REPLICAS" ]; then
     exit 0
 fi
 
+connect
 drained=''
 cancel() {
     echo "The brokers could not be drained, so none is removed." >&2
@@ -14,13 +15,14 @@ cancel() {
 trap cancel EXIT
 
 for id in $(seq "$((current - 1))" -1 "$REPLICAS"); do
-    if plan=$(broker cluster decommission "$id" --plan 2>&1); then
+    if [ "$(membership "$id")" = unknown ]; then
+        # For example, its pod was never scheduled.
+        echo "Broker $id is not registered."
+    else
+        # The plan fails before anything moves if a replica has no destination, but also for a stopped, empty broker.
+        if is_running "$id"; then broker cluster decommission "$id" --plan >/dev/null; fi
         drained="$drained $id"
         broker cluster decommission "$id"
-    else
-        echo "$plan" >&2
-        # For example, its pod was never scheduled.
-        case $plan in *'is not running and has no replicas'*) ;; *) exit 1 ;; esac
     fi
 
     quorum=$(broker cluster voters list --format json)

@@ -4,5 +4,6 @@ until fetch "$STATEFULSET" && [ "$(member observedGeneration)" = "$(member gener
     echo "Waiting for the rolling update."
     sleep 5
 done
+connect
 broker cluster health --watch
 broker cluster finalize

@@ -1,31 +1,32 @@
-# Retries a broker command for 30 s if its connection to the Service fails, which can route to a pod that is stopping.
-attempt=$(mktemp -d)
+# The hooks run the image of image.tag, which can be older than the chart. They therefore use only the exit codes and
+# JSON fields of released commands, and never the text of an error.
+service=$BROKER_BOOTSTRAP
 
-# Copies each line as it arrives, so that the job's log shows the progress of a long command. The image has no tee.
-copy_errors() {
-    while IFS= read -r line || [ -n "$line" ]; do
-        printf '%s\n' "$line" >&2
-        printf '%s\n' "$line"
-    done >"$attempt/errors"
-}
-
-# Errors that name a broker's own address are not retried, because the command may have taken effect.
-service_failed() {
-    grep -qF -e "broker: no connection to $BROKER_BOOTSTRAP:" -e "broker: $BROKER_BOOTSTRAP did not respond" \
-        -e "broker: the connection to $BROKER_BOOTSTRAP was lost" "$attempt/errors"
-}
-
-broker() {
+# connect: lets later commands bootstrap from every running broker, because the Service can route to a pod that is
+# stopping. Only this read is retried, for 30 s: a command that failed may have taken effect.
+connect() {
     retry_until=''
-    while true; do
-        echo 0 >"$attempt/code"
-        { { env broker "$@" 2>&1 >&3 || echo $? >"$attempt/code"; } | copy_errors; } 3>&1
-        read -r code <"$attempt/code"
+    until cluster=$(broker cluster status --format json); do
+        [ $? = 1 ] || return 1
         # Counted from the first failure, which may itself be a long timeout.
         [ -n "$retry_until" ] || retry_until=$(($(date +%s) + 30))
-        if [ "$code" != 1 ] || [ "$(date +%s)" -ge "$retry_until" ] || ! service_failed; then
-            return "$code"
-        fi
+        [ "$(date +%s)" -lt "$retry_until" ] || return 1
         sleep 1
     done
+    cluster=$(echo "$cluster" | tr -d ' \n')
+    BROKER_BOOTSTRAP=$(echo "$cluster" | grep -o '"address":"[^"]*' | cut -d '"' -f 4 | tr '\n' ,)$service
+}
+
+# is_running ID: whether the broker ran at the last "connect".
+is_running() {
+    echo "$cluster" | grep -qF "\"id\":$1,"
+}
+
+# membership ID: prints "member" for a registered broker or a voter, "unknown" for another id, or nothing on an error.
+membership() {
+    if check=$(broker cluster can-stop "$1" --format json 2>/dev/null) || [ $? != 2 ]; then
+        [ -z "$check" ] || echo member
+    else
+        echo unknown
+    fi
 }
