@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Text;
+using System.Text.Json.Nodes;
 using Broker.Cli.Tests;
 using Broker.Testing;
 using Xunit;
@@ -16,6 +17,9 @@ public sealed record CliResult(int Code, string Output, string Error)
         Assert.True(Code == 0, $"exit code {Code}: {Error}");
         return Output;
     }
+
+    /// <summary>The output of a command that must have succeeded and printed exactly one JSON document.</summary>
+    public JsonNode Json() => JsonNode.Parse(Success())!;
 }
 
 /// <summary>Runs the executable against a shared broker. Input and output are Latin-1: a character per byte.</summary>

@@ -6,7 +6,7 @@ using Broker.Chaos.Reports;
 namespace Broker.Chaos.Commands;
 
 /// <summary><c>broker chaos check FILE</c></summary>
-internal sealed class CheckCommand : Command
+internal class CheckCommand : Command
 {
     private readonly Argument<FileSystemInfo> _history = new Argument<FileSystemInfo>("history")
     {
@@ -28,6 +28,12 @@ internal sealed class CheckCommand : Command
         "--max-write-pause",
         "--unavailability");
 
+    protected virtual void Print(ParseResult parsed, Report report, string folder)
+    {
+        Summary.Write(Console.Out, report);
+        Console.WriteLine($"report: {Path.Combine(folder, ReportFolder.PageName)}");
+    }
+
     private int Check(ParseResult parsed)
     {
         string path = parsed.GetRequiredValue(_history).FullName;
@@ -44,8 +50,7 @@ internal sealed class CheckCommand : Command
         History history = HistoryFile.Read(file);
         Report report = Report.Of(facts, history);
         ReportFolder.WriteVerdict(folder, report);
-        Summary.Write(Console.Out, report);
-        Console.WriteLine($"report: {Path.Combine(folder, ReportFolder.PageName)}");
+        Print(parsed, report, folder);
         return report.ExitCode;
     }
 }

@@ -11,7 +11,7 @@ internal static class Waiting
 
     /// <summary>Returns false after the timeout, having printed what remains.</summary>
     public static async Task<bool> UntilAsync(
-        Func<Task<IEnumerable<string>>> findObstacles, TimeSpan timeout, CancellationToken token)
+        Func<Task<IEnumerable<string>>> findObstacles, TimeSpan timeout, TextWriter progress, CancellationToken token)
     {
         var total = Stopwatch.StartNew();
         var sinceRepeat = Stopwatch.StartNew();
@@ -31,9 +31,9 @@ internal static class Waiting
             // A changed count or time after the subject does not make a new obstacle.
             string[] news = [.. obstacles.Take(MaxLines).Where(each => printed.Add(KindOf(each)))];
             foreach (string obstacle in news)
-                Console.WriteLine($"  waiting: {obstacle}");
+                progress.WriteLine($"  waiting: {obstacle}");
             if (news.Length > 0 && obstacles.Length > MaxLines)
-                Console.WriteLine($"  and {obstacles.Length - MaxLines} more");
+                progress.WriteLine($"  and {obstacles.Length - MaxLines} more");
             if (isOver)
                 return false;
         }

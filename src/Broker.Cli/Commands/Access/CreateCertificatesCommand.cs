@@ -1,5 +1,7 @@
 using System.CommandLine;
 using System.Security.Cryptography;
+using System.Text.Json.Nodes;
+using Broker.Cli.Output;
 using Broker.Server.Security.Tls;
 
 namespace Broker.Cli.Commands.Access;
@@ -28,12 +30,13 @@ internal sealed class CreateCertificatesCommand : Command
     };
 
     private readonly Option<int> _days = Days();
+    private readonly Option<OutputFormat> _format = CommonOptions.Format();
 
     public CreateCertificatesCommand()
         : base("create", "Create a CA, and certificates for brokers and clients")
     {
         Arguments.Add(_directory);
-        Options.AddAll(_brokers, _clients, _days, _renew, _createAuthority);
+        Options.AddAll(_brokers, _clients, _days, _renew, _createAuthority, _format);
         SetAction(Run);
     }
 
@@ -60,6 +63,18 @@ internal sealed class CreateCertificatesCommand : Command
     private static bool HasIssued(string directory) => Directory.Exists(directory)
         && Directory.GetFiles(directory, "broker-*.pem").Concat(Directory.GetFiles(directory, "client-*.pem")).Any();
 
+    private static JsonObject ToJson(CertificateAuthority authority, bool isNew, List<Keystore> issued) => new()
+    {
+        ["truststore"] = authority.CertificateFile,
+        ["createdCa"] = isNew,
+        ["keystores"] = issued.Select(keystore => new JsonObject
+        {
+            ["path"] = keystore.Path,
+            ["broker"] = keystore.Broker,
+            ["client"] = keystore.Client,
+        }).ToJson(),
+    };
+
     private void Run(ParseResult parsed)
     {
         string directory = parsed.GetRequiredValue(_directory);
@@ -82,19 +97,32 @@ internal sealed class CreateCertificatesCommand : Command
 
         try
         {
+            OutputFormat format = parsed.GetValue(_format);
+            TextWriter progress = format.ProgressWriter();
             var authority = new CertificateAuthority(directory, TimeProvider.System);
             if (!hasAuthority)
-                Console.WriteLine("Created a new CA.");
-            Console.WriteLine($"{authority.CertificateFile}: ssl.truststore.location of all brokers and clients");
+                progress.WriteLine("Created a new CA.");
+            progress.WriteLine($"{authority.CertificateFile}: ssl.truststore.location of all brokers and clients");
+            List<Keystore> issued = [];
             foreach ((int id, string[] hosts) in brokers)
-                Console.WriteLine($"{authority.IssueBroker(id, hosts, validity)}: keystore of {hosts[0]}");
+                Add(new(authority.IssueBroker(id, hosts, validity), id, null), hosts[0]);
             foreach (string name in clients)
-                Console.WriteLine($"{authority.IssueClient(name, validity)}: keystore of User:CN={name}");
-            Console.WriteLine("Keep ca.key off the brokers. It is needed only to issue certificates.");
+                Add(new(authority.IssueClient(name, validity), null, name), $"User:CN={name}");
+            progress.WriteLine("Keep ca.key off the brokers. It is needed only to issue certificates.");
+            if (format == OutputFormat.Json)
+                Json.Print(ToJson(authority, !hasAuthority, issued));
+
+            void Add(Keystore keystore, string owner)
+            {
+                issued.Add(keystore);
+                progress.WriteLine($"{keystore.Path}: keystore of {owner}");
+            }
         }
         catch (CryptographicException e)
         {
             throw new IOException($"cannot use the CA in {directory}: {e.Message}", e);
         }
     }
+
+    private sealed record Keystore(string Path, int? Broker, string? Client);
 }

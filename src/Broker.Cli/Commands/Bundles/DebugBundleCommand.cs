@@ -1,6 +1,8 @@
 using System.CommandLine;
 using System.Globalization;
+using System.Text.Json.Nodes;
 using Broker.Cli.Commands.Serving;
+using Broker.Cli.Output;
 using Broker.Client;
 using Broker.Server.Configuration;
 
@@ -26,13 +28,15 @@ internal sealed class DebugBundleCommand : ClientCommand
         Description = "Contact no broker; read only --config and --data-dir",
     };
 
+    private readonly Option<OutputFormat> _format = CommonOptions.Format();
+
     public DebugBundleCommand()
         : base("bundle", "Collect versions, health, configs without secrets, metrics and crash reports in one archive")
     {
         Options.Add(_output);
         Options.Add(_dataDirectory);
         _config.AddTo(this);
-        Options.Add(_offline);
+        Options.AddAll(_offline, _format);
     }
 
     protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
@@ -61,7 +65,11 @@ internal sealed class DebugBundleCommand : ClientCommand
             throw new IOException("Nothing was collected. On a broker's host, pass --config or --data-dir.");
 
         bundle.Save(path);
-        Console.WriteLine($"Wrote {path}. It names hosts, users, topics and groups: review it before you share it.");
+        OutputFormat format = parsed.GetValue(_format);
+        format.ProgressWriter().WriteLine(
+            $"Wrote {path}. It names hosts, users, topics and groups: review it before you share it.");
+        if (format == OutputFormat.Json)
+            Json.Print(new JsonObject { ["path"] = path, ["missing"] = bundle.Missing.ToJson() });
     }
 
     private string OutputOf(ParseResult parsed)

@@ -1,7 +1,6 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
 using Broker.Chaos.Clusters;
-using Broker.Chaos.Commands;
 using Broker.Client;
 
 namespace Broker.Cli.Commands.Chaos;
@@ -17,7 +16,7 @@ internal sealed class ChaosCommand : Command
         Subcommands.Add(new ChaosRunCommand());
         Subcommands.Add(new ChaosExecCommand());
         Subcommands.Add(new ChaosVerifyCommand());
-        Subcommands.Add(new CheckCommand());
+        Subcommands.Add(new ChaosCheckCommand());
     }
 
     public static bool Includes(ParseResult parsed) =>

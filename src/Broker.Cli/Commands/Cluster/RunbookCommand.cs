@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.Text.Json.Nodes;
 using Broker.Cli.Output;
 using Broker.HttpApi.Runbooks;
 
@@ -13,6 +14,8 @@ internal sealed class RunbookCommand : Command
         Arity = ArgumentArity.ZeroOrOne,
     };
 
+    private readonly Option<OutputFormat> _format = CommonOptions.Format();
+
     public RunbookCommand()
         : base("runbook", "Print what to do about a health condition; needs no cluster")
     {
@@ -22,6 +25,7 @@ internal sealed class RunbookCommand : Command
                 result.AddError($"There is no runbook '{name}'.{Suggest(name)} Run 'broker runbook' to list them.");
         });
         Arguments.Add(_condition);
+        Options.Add(_format);
         SetAction(Run);
     }
 
@@ -33,18 +37,42 @@ internal sealed class RunbookCommand : Command
         return closest.Key == 0 ? "" : $" Similar: {string.Join(", ", closest.Take(5))}.";
     }
 
+    private static JsonObject ToJson(RunbookLink link) => new() { ["name"] = link.Name, ["title"] = link.Title };
+
+    private static void PrintList(OutputFormat format)
+    {
+        IEnumerable<RunbookLink> others = ManualSection.All.Where(each => each.Page == ManualSection.RunbookPage)
+            .Skip(1).Except(Runbook.Conditions.Values).Select(each => new RunbookLink(each.Name, each.Title));
+        IEnumerable<RunbookLink> all =
+            Runbook.Conditions.Select(each => new RunbookLink(each.Key, each.Value.Title)).Concat(others);
+        if (format == OutputFormat.Json)
+            Json.Print(all.Select(ToJson));
+        else
+            TextTable.Print(["NAME", "TITLE"], all.Select(each => new[] { each.Name, each.Title }));
+    }
+
     private void Run(ParseResult parsed)
     {
+        OutputFormat format = parsed.GetValue(_format);
         if (parsed.GetValue(_condition) is not { } name)
         {
-            IEnumerable<string[]> others = ManualSection.All.Where(each => each.Page == ManualSection.RunbookPage)
-                .Skip(1).Except(Runbook.Conditions.Values).Select(each => new[] { each.Name, each.Title });
-            IEnumerable<string[]> conditions = Runbook.Conditions.Select(each => new[] { each.Key, each.Value.Title });
-            TextTable.Print(["NAME", "TITLE"], conditions.Concat(others));
+            PrintList(format);
             return;
         }
 
         Runbook entry = Runbook.Find(name)!;
+        if (format == OutputFormat.Json)
+        {
+            Json.Print(new JsonObject
+            {
+                ["name"] = name,
+                ["title"] = entry.Title,
+                ["text"] = entry.Text,
+                ["related"] = entry.Related.Select(ToJson).ToJson(),
+            });
+            return;
+        }
+
         LineWriter.PrintDocument($"{entry.Title}\n\n{entry.Text}");
         if (entry.Related.Count == 0)
             return;

@@ -1,8 +1,10 @@
 using System.CommandLine;
 using System.Net.Security;
 using System.Security.Cryptography.X509Certificates;
+using System.Text.Json.Nodes;
 using Broker.Cli.Deployment;
 using Broker.Cli.Deployment.Installing;
+using Broker.Cli.Output;
 using Broker.Protocol.Security;
 using Broker.Server;
 using Broker.Server.Configuration;
@@ -47,11 +49,13 @@ internal sealed class InstallCommand : Command
         Description = "Confirm that the data on a host without an installed bundle is this broker's",
     };
 
+    private readonly Option<OutputFormat> _format = CommonOptions.Format();
+
     public InstallCommand()
         : base("install", "Install a host's bundle, start its broker under systemd, and wait until it is ready")
     {
         Arguments.Add(_bundle);
-        Options.AddAll(_dryRun, _noWait, _noStart, _timeout, _skipHostCheck, _useData);
+        Options.AddAll(_dryRun, _noWait, _noStart, _timeout, _skipHostCheck, _useData, _format);
         SetAction(RunAsync);
     }
 
@@ -79,22 +83,22 @@ internal sealed class InstallCommand : Command
             throw new ConfigurationException(problems);
     }
 
-    private static void PrintNextSteps(BrokerOptions options, string bundle)
+    private static void PrintNextSteps(TextWriter output, BrokerOptions options, string bundle)
     {
         const string Config = $"{Bundle.Target}/{Bundle.Config}";
         string console = $"https://{options.HttpBind!.Value with { Host = options.PeerAdvertised.Host }}/";
-        Console.WriteLine();
-        Console.WriteLine("Next, on the machine that prepared the cluster, with its profile in BROKER_PROFILE:");
-        Console.WriteLine("  broker cluster health                      # checks all brokers and their links");
-        Console.WriteLine("  broker user set alice                      # a login; 'broker acl add' grants it access");
-        Console.WriteLine("  broker protection add orders. --prefixed   # no command can discard these topics' data");
-        Console.WriteLine(options.Given.GetValueOrDefault("remote.storage.url") is { Length: > 0 } store
+        output.WriteLine();
+        output.WriteLine("Next, on the machine that prepared the cluster, with its profile in BROKER_PROFILE:");
+        output.WriteLine("  broker cluster health                      # checks all brokers and their links");
+        output.WriteLine("  broker user set alice                      # a login; 'broker acl add' grants it access");
+        output.WriteLine("  broker protection add orders. --prefixed   # no command can discard these topics' data");
+        output.WriteLine(options.Given.GetValueOrDefault("remote.storage.url") is { Length: > 0 } store
             ? $"Check on this host that backups arrive in {store}: sudo broker backup verify --config {Config}"
             : "The cluster has no backup. Run 'broker deploy prepare' with --remote-storage URL, install the bundles "
                 + "again, and run 'broker deploy restart'.");
         if (options.ServesHttpApi)
-            Console.WriteLine($"The console is at {console}. Sign in as admin, with the content of {Bundle.Password}.");
-        Console.WriteLine($"Delete {bundle} on this host: it has a copy of the broker's key and that password.");
+            output.WriteLine($"The console is at {console}. Sign in as admin, with the content of {Bundle.Password}.");
+        output.WriteLine($"Delete {bundle} on this host: it has a copy of the broker's key and that password.");
     }
 
     private async Task<int> RunAsync(ParseResult parsed, CancellationToken token)
@@ -115,7 +119,9 @@ internal sealed class InstallCommand : Command
             await HostCheck.VerifyAsync(plan.Options.PeerAdvertised.Host, token);
         Verify(plan);
 
-        Installer installer = new(plan, isDryRun);
+        OutputFormat format = parsed.GetValue(_format);
+        TextWriter output = format.ProgressWriter();
+        Installer installer = new(plan, isDryRun, output);
         await installer.RunAsync();
         UnitState? unit = UnitState.HasSystemd ? await UnitState.ReadAsync() : null;
         if (unit is not null && !isDryRun)
@@ -131,29 +137,45 @@ internal sealed class InstallCommand : Command
         }
 
         // The running process may have other ports than the new settings, so it is not watched.
-        if (unit is { IsRunning: true } && installer.NeedsRestart)
+        bool needsRestart = unit is { IsRunning: true } && installer.NeedsRestart;
+        (bool watches, bool waits) = (starts && !isDryRun && !needsRestart, !parsed.GetValue(_noWait));
+        if (needsRestart)
         {
-            Console.WriteLine("The running broker uses these changes after a restart. Use 'broker deploy restart', or "
+            output.WriteLine("The running broker uses these changes after a restart. Use 'broker deploy restart', or "
                 + "'systemctl restart broker' if it has not joined the cluster yet.");
-            return 0;
         }
 
-        return isDryRun || !starts ? 0 : await WatchAsync(plan, bundle, !parsed.GetValue(_noWait), timeout, token);
+        if (watches && !await WatchAsync(plan, bundle, waits, timeout, output, token))
+            return 1;
+        if (format == OutputFormat.Json)
+        {
+            Json.Print(new JsonObject
+            {
+                ["broker"] = plan.Options.Id.Value,
+                ["dryRun"] = isDryRun,
+                ["steps"] = installer.Steps.ToJson(),
+                ["needsRestart"] = needsRestart,
+                ["state"] = !watches ? null : waits ? "ready" : "running",
+            });
+        }
+
+        return 0;
     }
 
-    private static async Task<int> WatchAsync(
-        InstallPlan plan, string bundle, bool waits, TimeSpan timeout, CancellationToken token)
+    /// <summary>Returns false if the broker has exited.</summary>
+    private static async Task<bool> WatchAsync(
+        InstallPlan plan, string bundle, bool waits, TimeSpan timeout, TextWriter output, CancellationToken token)
     {
         using HostProbe probe = new(plan.Keystore, plan.Truststore);
         StartWatch watch = new(plan.Options, probe);
         bool isDone = await Waiting.UntilAsync(
-            () => waits ? watch.CheckReadyAsync(token) : watch.CheckStartedAsync(token), timeout, token);
+            () => waits ? watch.CheckReadyAsync(token) : watch.CheckStartedAsync(token), timeout, output, token);
         if (watch.HasExited)
         {
             Console.Error.WriteLine("broker: the broker has exited. Correct the cause, and run this command again:");
             foreach (string line in await UnitState.ReadLogAsync())
                 Console.Error.WriteLine($"  {line}");
-            return 1;
+            return false;
         }
 
         if (!isDone)
@@ -162,13 +184,13 @@ internal sealed class InstallCommand : Command
                 + "run this command again to wait for it.");
         }
 
-        Console.WriteLine($"Broker {plan.Options.Id} is {(waits ? "ready" : "running, and may not be ready yet")}.");
+        output.WriteLine($"Broker {plan.Options.Id} is {(waits ? "ready" : "running, and may not be ready yet")}.");
         if (!waits)
-            return 0;
+            return true;
 
         foreach (string problem in await watch.CheckVotersAsync(token))
             Console.Error.WriteLine($"warning: {problem}");
-        PrintNextSteps(plan.Options, bundle);
-        return 0;
+        PrintNextSteps(output, plan.Options, bundle);
+        return true;
     }
 }

@@ -53,12 +53,14 @@ internal sealed class PrepareCommand : Command
         Description = "The name of the admin's connection profile; by default, that of the directory",
     };
 
+    private readonly Option<OutputFormat> _format = CommonOptions.Format();
+
     public PrepareCommand()
         : base("prepare", "Write a cluster's CA, admin profile and one bundle per host; add, replace or renew hosts")
     {
         Arguments.Add(_directory);
         Arguments.Add(_hosts);
-        Options.AddAll(_racks, _amqp, _registry, _store, _set, _replace, _renew, _days, _profile);
+        Options.AddAll(_racks, _amqp, _registry, _store, _set, _replace, _renew, _days, _profile, _format);
         SetAction(Run);
     }
 
@@ -66,13 +68,33 @@ internal sealed class PrepareCommand : Command
         ["BROKER", "HOST", "RACK", "ROLE", "CERTIFICATE EXPIRES", "BUNDLE", ""],
         cluster.Hosts.Select(host => new[]
         {
-            $"{host.Id}", host.Name, host.Rack ?? "-",
-            host.Voters.Any(voter => voter.Id.Value == host.Id) ? "voter" : "observer",
-            $"{host.Certificate!.NotAfter.ToUniversalTime():yyyy-MM-dd}", cluster.BundleOf(host),
-            !host.Exists ? "created" : host.HasChanged ? "updated" : "unchanged",
+            $"{host.Id}", host.Name, host.Rack ?? "-", RoleOf(host),
+            $"{host.Certificate!.NotAfter.ToUniversalTime():yyyy-MM-dd}", cluster.BundleOf(host), StatusOf(host),
         }));
 
-    private static void PrintNextSteps(ClusterDirectory cluster, ClusterChange change, bool isNew)
+    private static JsonObject ToJson(ClusterDirectory cluster, string profile, string profileFile) => new()
+    {
+        ["profile"] = profile,
+        ["profileFile"] = profileFile,
+        ["hosts"] = cluster.Hosts.Select(host => new JsonObject
+        {
+            ["broker"] = host.Id,
+            ["host"] = host.Name,
+            ["rack"] = host.Rack,
+            ["role"] = RoleOf(host),
+            ["certificateExpiresAt"] = new DateTimeOffset(host.Certificate!.NotAfter.ToUniversalTime()),
+            ["bundle"] = cluster.BundleOf(host),
+            ["status"] = StatusOf(host),
+        }).ToJson(),
+    };
+
+    private static string RoleOf(PreparedHost host) =>
+        host.Voters.Any(voter => voter.Id.Value == host.Id) ? "voter" : "observer";
+
+    private static string StatusOf(PreparedHost host) =>
+        !host.Exists ? "created" : host.HasChanged ? "updated" : "unchanged";
+
+    private static void PrintNextSteps(TextWriter output, ClusterDirectory cluster, ClusterChange change, bool isNew)
     {
         PreparedHost[] changed =
         [
@@ -85,18 +107,18 @@ internal sealed class PrepareCommand : Command
         BrokerOptions first = cluster.Options[0];
         int?[] ports = [.. first.Listeners.Select(each => each.Bind.Port), first.HttpBind?.Port];
         ports = [.. ports, .. ((string[])["amqp.bind", "schema.registry.bind"]).Select(PortOf)];
-        Console.WriteLine();
+        output.WriteLine();
         if (change.Replaced is { } old)
-            Console.WriteLine($"Make sure that the old {old} cannot start its broker again.");
-        Console.WriteLine($"Open port {first.PeerBind.Port} between the hosts, and "
+            output.WriteLine($"Make sure that the old {old} cannot start its broker again.");
+        output.WriteLine($"Open port {first.PeerBind.Port} between the hosts, and "
             + $"{string.Join(", ", ports.OfType<int>())} to clients. Copy each new or updated bundle to its host, and "
             + "install it there, as in:");
-        Console.WriteLine($"  scp -r {FaultCommand.Quote(cluster.BundleOf(changed[0]))} {changed[0].Name}:");
-        Console.WriteLine($"  ssh {changed[0].Name} sudo broker deploy install {changed[0].Name}");
+        output.WriteLine($"  scp -r {FaultCommand.Quote(cluster.BundleOf(changed[0]))} {changed[0].Name}:");
+        output.WriteLine($"  ssh {changed[0].Name} sudo broker deploy install {changed[0].Name}");
         if (isNew)
-            Console.WriteLine("An installation waits for the other hosts, so add --no-wait on all but the last.");
+            output.WriteLine("An installation waits for the other hosts, so add --no-wait on all but the last.");
         else if (change.Settings.Count > 0 || change.Racks.Count > 0)
-            Console.WriteLine("A running broker needs a restart for new settings: see 'broker deploy restart --help'.");
+            output.WriteLine("A running broker needs a restart for new settings: see 'broker deploy restart --help'.");
 
         int? PortOf(string key) =>
             Model.HostAndPort.TryParse(cluster.Hosts[0].Settings[key] ?? "", out var bind) ? bind.Port : null;
@@ -152,10 +174,15 @@ internal sealed class PrepareCommand : Command
             cluster.Apply(change);
             profile.Write();
 
-            Print(cluster);
-            Console.WriteLine($"The admin's profile is {profile.Location}. Use it with --profile {name}.");
+            OutputFormat format = parsed.GetValue(_format);
+            if (format == OutputFormat.Json)
+                Json.Print(ToJson(cluster, name, profile.Location));
+            else
+                Print(cluster);
+            TextWriter output = format.ProgressWriter();
+            output.WriteLine($"The admin's profile is {profile.Location}. Use it with --profile {name}.");
             if (isNew)
-                Console.WriteLine($"Keep {path} private and backed up: it has the CA's key and the admin's password.");
+                output.WriteLine($"Keep {path} private and backed up: it has the CA's key and the admin's password.");
             if (cluster.Hosts[0].Voters.Length < 3)
                 Console.Error.WriteLine("warning: with fewer than three voters, the cluster tolerates no failed host");
             if (cluster.Hosts.Count > 1 && change.Settings.GetValueOrDefault("remote.storage.url") is { } store
@@ -164,7 +191,7 @@ internal sealed class PrepareCommand : Command
                 Console.Error.WriteLine($"warning: backups need the same network share at {store} on all hosts");
             }
 
-            PrintNextSteps(cluster, change, isNew);
+            PrintNextSteps(output, cluster, change, isNew);
         }
         catch (CryptographicException e)
         {

@@ -1,5 +1,7 @@
 using System.CommandLine;
+using System.Text.Json.Nodes;
 using Broker.Cli.Deployment.Restarting;
+using Broker.Cli.Output;
 using Broker.Client;
 using Broker.Client.Health;
 using Broker.Model;
@@ -31,30 +33,64 @@ internal sealed class RollingRestartCommand : ClientCommand
         Description = "Print the commands, and exit with 1 if a broker cannot be stopped now",
     };
 
+    private readonly Option<OutputFormat> _format = CommonOptions.Format();
+
     public RollingRestartCommand()
         : base("restart", "Restart or upgrade the brokers one at a time with your command, without an outage")
     {
         Arguments.Add(_command);
-        Options.AddAll(_brokers, _timeout, _dryRun);
+        Options.AddAll(_brokers, _timeout, _dryRun, _format);
     }
 
     protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
     {
-        RollingRestart restart = new(
-            client, new HostCommand(parsed.GetValue(_command) ?? []), parsed.GetDuration(_timeout)!.Value);
+        OutputFormat format = parsed.GetValue(_format);
+        TextWriter progress = format.ProgressWriter();
+        HostCommand command = new(parsed.GetValue(_command) ?? []) { RedirectsOutput = format == OutputFormat.Json };
+        RollingRestart restart = new(client, command, parsed.GetDuration(_timeout)!.Value, progress);
         BrokerId[]? selected =
             parsed.GetValue(_brokers) is { } ids ? CommonOptions.BrokerIds(ids, _brokers.Name) : null;
         await restart.PlanAsync(selected, token);
-        if (parsed.GetValue(_dryRun))
+        bool isDryRun = parsed.GetValue(_dryRun);
+        List<BrokerRestart> results = isDryRun ? await restart.PreviewAsync(token) : await RestartAsync(restart, token);
+        ExitCode = results.Exists(each => each.Blockers.Length > 0) ? 1 : 0;
+        int? level = null;
+        if (!isDryRun)
         {
-            ExitCode = await restart.PreviewAsync(token) ? 0 : 1;
-            return;
+            progress.WriteLine($"Restarted {CountText.Of(results.Count, "broker")}.");
+            level = (await ClusterHealthCheck.RunAsync(client, token)).LevelToFinalize;
         }
 
-        int count = restart.Remaining.Count;
+        if (format == OutputFormat.Json)
+        {
+            Json.Print(new JsonObject
+            {
+                ["dryRun"] = isDryRun,
+                ["brokers"] = results.Select(ToJson).ToJson(),
+                ["levelToFinalize"] = level,
+            });
+        }
+        else if (level is not null)
+        {
+            Console.WriteLine($"All brokers support feature level {level}; 'broker cluster finalize' raises it.");
+        }
+    }
+
+    private static JsonObject ToJson(BrokerRestart result) => new()
+    {
+        ["id"] = result.Broker.Id.Value,
+        ["host"] = result.Broker.Address.Host,
+        ["command"] = result.Command.ToJson(),
+        ["version"] = result.Version,
+        ["newVersion"] = result.NewVersion,
+        ["blockers"] = result.Blockers.ToJson(),
+    };
+
+    private static async Task<List<BrokerRestart>> RestartAsync(RollingRestart restart, CancellationToken token)
+    {
         try
         {
-            await restart.RunAsync(token);
+            return await restart.RunAsync(token);
         }
         finally
         {
@@ -64,9 +100,5 @@ internal sealed class RollingRestartCommand : ClientCommand
                     + $"{string.Join(',', restart.Remaining.Select(broker => broker.Id))} before the --.");
             }
         }
-
-        Console.WriteLine($"Restarted {CountText.Of(count, "broker")}.");
-        if ((await ClusterHealthCheck.RunAsync(client, token)).LevelToFinalize is { } level)
-            Console.WriteLine($"All brokers support feature level {level}; 'broker cluster finalize' raises it.");
     }
 }

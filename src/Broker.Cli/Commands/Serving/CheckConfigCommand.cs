@@ -1,4 +1,7 @@
 using System.CommandLine;
+using System.Text.Json.Nodes;
+using Broker.Cli.Output;
+using Broker.Model;
 using Broker.Server;
 using Broker.Server.Configuration;
 using Broker.Server.Node;
@@ -28,13 +31,15 @@ internal sealed class CheckConfigCommand : Command
         Description = "Also write, read, list and delete a test object at remote.storage.url",
     };
 
+    private readonly Option<OutputFormat> _format = CommonOptions.Format();
+
     public CheckConfigCommand()
         : base("check", "Validate the configuration that 'broker serve' would use, without starting the broker")
     {
         _config.AddTo(this);
         Options.Add(_strict);
         Options.Add(_skipStartupChecks);
-        Options.Add(_remoteStorage);
+        Options.AddAll(_remoteStorage, _format);
         SetAction(RunAsync);
     }
 
@@ -50,8 +55,23 @@ internal sealed class CheckConfigCommand : Command
         foreach (string warning in warnings)
             Console.Error.WriteLine($"warning: {warning}");
 
-        bool votes = options.MetadataVoters.Any(voter => voter.Id == options.Id);
-        Console.WriteLine($"broker: {options.Id} ({(votes ? "voter" : "observer")})");
+        OutputFormat format = parsed.GetValue(_format);
+        if (format == OutputFormat.Text)
+            Print(options);
+        StoreCheck? store =
+            await CheckRemoteStorageAsync(options, parsed.GetValue(_remoteStorage), format.ProgressWriter(), stop);
+        if (format == OutputFormat.Json)
+            Json.Print(ToJson(options, store, warnings));
+        else
+            Console.WriteLine("The configuration is valid.");
+    }
+
+    private static string RoleOf(BrokerOptions options) =>
+        options.MetadataVoters.Any(voter => voter.Id == options.Id) ? "voter" : "observer";
+
+    private static void Print(BrokerOptions options)
+    {
+        Console.WriteLine($"broker: {options.Id} ({RoleOf(options)})");
         Console.WriteLine($"data directory: {Path.GetFullPath(options.DataDirectory)}");
         foreach (ListenerOptions listener in options.Listeners)
             Console.WriteLine($"listener {listener.Name}: {listener.Bind}, advertised as {listener.Advertised}");
@@ -62,9 +82,35 @@ internal sealed class CheckConfigCommand : Command
         Console.WriteLine($"ACLs: {(options.Authorization.IsEnabled ? "on" : "off")}");
         if (SecurityCheck.DescribePrincipals(options) is { } principals)
             Console.WriteLine($"principals: {principals}");
-        await CheckRemoteStorageAsync(options, parsed.GetValue(_remoteStorage), stop);
-        Console.WriteLine("The configuration is valid.");
     }
+
+    private static JsonObject ToJson(BrokerOptions options, StoreCheck? store, IEnumerable<string> warnings) => new()
+    {
+        ["broker"] = options.Id.Value,
+        ["role"] = RoleOf(options),
+        ["dataDirectory"] = Path.GetFullPath(options.DataDirectory),
+        ["listeners"] = options.Listeners.Select(listener => new JsonObject
+        {
+            ["name"] = listener.Name,
+            ["bind"] = listener.Bind.ToString(),
+            ["advertised"] = listener.Advertised.ToString(),
+        }).ToJson(),
+        ["peerBind"] = options.PeerBind.ToString(),
+        ["peerAdvertised"] = options.PeerAdvertised.ToString(),
+        ["peerAuthentication"] = SecurityCheck.DescribePeerAuthentication(options),
+        ["httpBind"] = options.HttpBind?.ToString(),
+        ["metadataVoters"] = options.MetadataVoters.Select(voter => voter.ToString()).ToJson(),
+        ["aclsEnabled"] = options.Authorization.IsEnabled,
+        ["principals"] = SecurityCheck.DescribePrincipals(options),
+        ["remoteStorage"] = store is null ? null : new JsonObject
+        {
+            ["url"] = store.Url,
+            ["tested"] = store.IsTested,
+            ["owner"] = store.Owner?.ToString(),
+            ["renewedAt"] = store.Renewed,
+        },
+        ["warnings"] = warnings.ToJson(),
+    };
 
     /// <exception cref="ConfigurationException">A certificate, key or password file cannot be loaded.</exception>
     private static IReadOnlyList<string> OpenPortWarnings(BrokerOptions options)
@@ -75,20 +121,25 @@ internal sealed class CheckConfigCommand : Command
             : [];
     }
 
-    private static async Task CheckRemoteStorageAsync(BrokerOptions options, bool testsAccess, CancellationToken stop)
+    private static async Task<StoreCheck?> CheckRemoteStorageAsync(
+        BrokerOptions options, bool testsAccess, TextWriter progress, CancellationToken stop)
     {
         if (ObjectStores.UrlOf(options) is null && !testsAccess)
-            return;
+            return null;
 
         using IObjectStore store = ObjectStores.Open(options, TimeProvider.System, new Random());
-        Console.WriteLine($"remote storage: {store.Url}{(testsAccess ? "" : " (test it with --remote-storage)")}");
+        progress.WriteLine($"remote storage: {store.Url}{(testsAccess ? "" : " (test it with --remote-storage)")}");
         if (!testsAccess)
-            return;
+            return new(store.Url, IsTested: false, null, null);
 
         await AccessTest.RunAsync(store, new Random(), stop);
-        Console.WriteLine("remote storage access: ok");
-        Console.WriteLine((await StoreOwnership.ReadAsync(store, stop)).OrThrow() is { } owner
-            ? $"remote storage owner: cluster {owner.Cluster}, last renewed {owner.Renewed:u}"
-            : "remote storage owner: none");
+        progress.WriteLine("remote storage access: ok");
+        var owner = (await StoreOwnership.ReadAsync(store, stop)).OrThrow();
+        progress.WriteLine(owner is null
+            ? "remote storage owner: none"
+            : $"remote storage owner: cluster {owner.Cluster}, last renewed {owner.Renewed:u}");
+        return new(store.Url, IsTested: true, owner?.Cluster, owner?.Renewed);
     }
+
+    private sealed record StoreCheck(string Url, bool IsTested, ClusterId? Owner, DateTimeOffset? Renewed);
 }

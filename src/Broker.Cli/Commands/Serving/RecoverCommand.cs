@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.Text.Json.Nodes;
 using Broker.Cli.Commands.Backups;
 using Broker.Cli.Output;
 using Broker.Model;
@@ -35,13 +36,15 @@ internal sealed class RecoverCommand : Command
         Description = "Restart the partitions without a surviving replica empty, and do not read the backup",
     };
 
+    private readonly Option<OutputFormat> _format = CommonOptions.Format();
+
     public RecoverCommand()
         : base("recover", "Recover from the permanent loss of a majority; run it on each stopped survivor")
     {
         _config.AddTo(this);
         Options.Add(_survivors);
         Options.Add(_accept);
-        Options.Add(_withoutBackup);
+        Options.AddAll(_withoutBackup, _format);
         SetAction(RunAsync);
     }
 
@@ -62,26 +65,54 @@ internal sealed class RecoverCommand : Command
         if (accepted)
             await lost.AcceptAsync(PrintDownload, token);
 
-        PrintPlan(plan, options.Id, survivors, lost);
-        PrintWarnings(plan);
+        List<string> warnings = [.. WarningsOf(plan)];
         if (survivors.Length > 1)
-            Console.WriteLine("This plan is from the local metadata. The recovery uses the newest of any survivor.");
+            warnings.Add("This plan is from the local metadata. The recovery uses the newest of any survivor.");
         if (!accepted && lost.MayReplaceLogs)
-            Console.WriteLine("The backup replaces surviving logs that are older, unless you add --without-backup.");
+            warnings.Add("The backup replaces surviving logs that are older, unless you add --without-backup.");
         if (lost.MayBeInBackup && store is null)
-            Console.WriteLine("The backup of the lost partitions expires with its points, unless you pin one.");
-        foreach (string note in lost.Notes)
-            Console.WriteLine($"{note}.");
-        Console.WriteLine();
-        Console.WriteLine(
+            warnings.Add("The backup of the lost partitions expires with its points, unless you pin one.");
+        warnings.AddRange(lost.Notes.Select(note => $"{note}."));
+
+        OutputFormat format = parsed.GetValue(_format);
+        if (format == OutputFormat.Json)
+        {
+            Json.Print(new JsonObject
+            {
+                ["broker"] = options.Id.Value,
+                ["accepted"] = accepted,
+                ["survivors"] = ToJson(survivors),
+                ["lost"] = ToJson(plan.Lost),
+                ["newCluster"] = plan.NewCluster.ToString(),
+                ["metadataIndex"] = plan.MetadataIndex,
+                ["point"] = lost.Point?.Number,
+                ["pointTime"] = lost.Point?.Time,
+                ["partitions"] = plan.Partitions.Select(each => ToJson(each, lost)).ToJson(),
+                ["warnings"] = warnings.ToJson(),
+            });
+        }
+        else
+        {
+            PrintPlan(plan, options.Id, survivors, lost);
+            warnings.ForEach(Console.WriteLine);
+            Console.WriteLine();
+        }
+
+        PrintNextSteps(format.ProgressWriter(), plan, options, survivors, accepted);
+    }
+
+    private static void PrintNextSteps(
+        TextWriter output, RecoveryPreview plan, BrokerOptions options, BrokerId[] survivors, bool accepted)
+    {
+        output.WriteLine(
             !accepted ? "Nothing was changed. To recover, repeat the command with --accept-data-loss."
             : survivors.Length == 1 ? $"Accepted. Start broker {options.Id} to complete the recovery."
             : "Accepted. Run the same command on every other survivor, then start them all to complete the recovery.");
         if (accepted && plan.Lost.Count > 0)
-            Console.WriteLine($"Then start the lost brokers ({Join(plan.Lost)}) with empty data directories.");
+            output.WriteLine($"Then start the lost brokers ({Join(plan.Lost)}) with empty data directories.");
         if (!options.MetadataVoters.Any(voter => survivors.Contains(voter.Id)))
         {
-            Console.WriteLine(
+            output.WriteLine(
                 "No broker in metadata.voters survives. Before you start the lost brokers, add a survivor to their "
                 + $"metadata.voters, such as {options.Id}@{options.PeerAdvertised}, or they bootstrap a new cluster.");
         }
@@ -142,26 +173,40 @@ internal sealed class RecoverCommand : Command
         Console.WriteLine();
     }
 
-    private static void PrintWarnings(RecoveryPreview plan)
+    private static IEnumerable<string> WarningsOf(RecoveryPreview plan)
     {
-        Console.WriteLine("Records, committed offsets and metadata changes that reached no survivor will be lost.");
+        yield return "Records, committed offsets and metadata changes that reached no survivor will be lost.";
         if (plan.CopyProblem is { } problem)
-            Console.WriteLine($"{problem}. Metadata changes that no other log or copy has will be lost.");
+            yield return $"{problem}. Metadata changes that no other log or copy has will be lost.";
         foreach (PartitionPreview blocked in plan.Partitions
             .Where(each => Math.Max(1, each.Surviving.Count) < each.MinInSyncReplicas).DistinctBy(each => each.Topic))
         {
-            Console.WriteLine(
+            yield return
                 $"Topic {blocked.Topic} has min.insync.replicas={blocked.MinInSyncReplicas}: it refuses acks=all until "
-                + "the lost brokers are replaced or you lower the setting with 'broker topic alter'.");
+                + "the lost brokers are replaced or you lower the setting with 'broker topic alter'.";
         }
 
         if (plan is { MetadataIndex: > 0, Unlisted.Count: > 0 })
         {
-            Console.WriteLine(
+            yield return
                 "The local metadata does not list these replicas. Unless another survivor's does, they move to stray/: "
-                + string.Join(", ", plan.Unlisted));
+                + string.Join(", ", plan.Unlisted);
         }
     }
+
+    private static JsonObject ToJson(PartitionPreview partition, LostPartitions lost) => new()
+    {
+        ["topic"] = partition.Topic,
+        ["partition"] = partition.Partition,
+        ["replicas"] = ToJson(partition.Replicas),
+        ["surviving"] = ToJson(partition.Surviving),
+        ["source"] = lost.IsInBackup(partition) || lost.IsReplaced(partition) ? "backup"
+            : partition.Surviving.Count > 0 ? "survivor"
+            : "none",
+    };
+
+    private static JsonArray ToJson(IEnumerable<BrokerId> brokers) =>
+        brokers.Order().Select(broker => broker.Value).ToJson();
 
     private static string ActionFor(PartitionPreview partition, LostPartitions lost) => partition.Surviving.Count switch
     {

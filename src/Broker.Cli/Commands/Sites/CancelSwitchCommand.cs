@@ -1,13 +1,19 @@
 using System.CommandLine;
+using System.Text.Json.Nodes;
 using Broker.Cli.Commands.Backups;
+using Broker.Cli.Output;
 using Broker.Tiering.Sites;
 
 namespace Broker.Cli.Commands.Sites;
 
 /// <summary><c>broker site cancel</c>. Exits with 1 if it is too late.</summary>
-internal sealed class CancelSwitchCommand()
-    : SiteCommand("cancel", "Cancel a switch, unless the other site already serves clients")
+internal sealed class CancelSwitchCommand : SiteCommand
 {
+    private readonly Option<OutputFormat> _format = CommonOptions.Format();
+
+    public CancelSwitchCommand()
+        : base("cancel", "Cancel a switch, unless the other site already serves clients") => Options.Add(_format);
+
     protected override async Task<int> RunAsync(ParseResult parsed, Context context, CancellationToken token)
     {
         SiteRecord record = await context.Sites.CancelAsync("an operator ran 'broker site cancel'", token);
@@ -17,10 +23,13 @@ internal sealed class CancelSwitchCommand()
                 $"It is too late: {Describe(record)}. Start its hosts and switch back, or fail over to another site.");
         }
 
-        if (record.Note.Length > 0)
+        bool cancelled = record.Note.Length > 0;
+        if (cancelled)
             await OfflineAudit.RecordAsync(new(context.Store), "CancelSiteSwitch", $"site={record.Site}", token);
-        Console.WriteLine(
-            $"{(record.Note.Length > 0 ? "Cancelled" : "No switch is in progress")}: {Describe(record)}.");
+        if (parsed.GetValue(_format) == OutputFormat.Json)
+            Json.Print(new JsonObject { ["site"] = record.Site, ["cancelled"] = cancelled });
+        else
+            Console.WriteLine($"{(cancelled ? "Cancelled" : "No switch is in progress")}: {Describe(record)}.");
         return 0;
     }
 }

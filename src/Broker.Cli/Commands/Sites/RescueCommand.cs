@@ -25,11 +25,17 @@ internal sealed class RescueCommand : SiteCommand
 
     private readonly Option<string?> _topic = new("--topic") { Description = "Only this topic or queue" };
 
+    private readonly Option<ConsumeFormat> _format = new("--format")
+    {
+        Description = "How to print each record; keyvalue puts a tab between key and value",
+        DefaultValueFactory = _ => ConsumeFormat.Json,
+    };
+
     public RescueCommand()
         : base("rescue", "Print the records that a failover lost, from the retired site's disks, as JSON lines")
     {
         Arguments.Add(_directories);
-        Options.Add(_topic);
+        Options.AddAll(_topic, _format);
     }
 
     protected override async Task<int> RunAsync(ParseResult parsed, Context context, CancellationToken token)
@@ -37,7 +43,7 @@ internal sealed class RescueCommand : SiteCommand
         string[] roots = parsed.GetValue(_directories) is [_, ..] given ? given : [context.Options.DataDirectory];
         using var files = new PosixFileSystem();
         LostRecords lost = await LostRecords.OpenAsync(files, context.Store, roots, token);
-        var printer = new RecordPrinter(ConsumeFormat.Json, " ", null, token);
+        var printer = new RecordPrinter(parsed.GetValue(_format), @"\t", null, token);
         using var reader = new RecordBatchReader();
         SortedDictionary<string, long> counts = new(StringComparer.Ordinal);
         foreach ((TopicPartition partition, ReadOnlyMemory<byte> batch) in lost.Read(parsed.GetValue(_topic)))

@@ -1,4 +1,6 @@
 using System.CommandLine;
+using System.Text.Json.Nodes;
+using Broker.Cli.Output;
 using Broker.Client;
 using Broker.Model;
 using Broker.Protocol;
@@ -29,6 +31,8 @@ internal sealed class CreateTopicCommand : ClientCommand
         Description = "Succeed without changes if the topic exists",
     };
 
+    private readonly Option<OutputFormat> _format = CommonOptions.Format();
+
     public CreateTopicCommand()
         : base("create", "Create a topic and wait until its partitions have leaders")
     {
@@ -36,7 +40,7 @@ internal sealed class CreateTopicCommand : ClientCommand
         Options.Add(_partitions);
         Options.Add(_replication);
         Options.Add(_configs);
-        Options.Add(_ifNotExists);
+        Options.AddAll(_ifNotExists, _format);
     }
 
     protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
@@ -49,14 +53,19 @@ internal sealed class CreateTopicCommand : ClientCommand
             ReplicationFactor = parsed.GetValue(_replication) == -1 ? null : parsed.GetAtLeast(_replication, (short)1),
             Configs = CommonOptions.Pairs(parsed.GetValue(_configs) ?? [], "--config"),
         };
+        TopicId? id;
         try
         {
-            TopicId id = await client.Admin.CreateTopicAsync(name, settings, token);
-            Console.WriteLine($"created topic '{name}' ({id})");
+            id = await client.Admin.CreateTopicAsync(name, settings, token);
         }
         catch (RequestException e) when (e.Code == ErrorCode.TopicAlreadyExists && parsed.GetValue(_ifNotExists))
         {
-            Console.WriteLine($"topic '{name}' already exists");
+            id = null;
         }
+
+        if (parsed.GetValue(_format) == OutputFormat.Json)
+            Json.Print(new JsonObject { ["name"] = name, ["id"] = id?.ToString(), ["created"] = id is not null });
+        else
+            Console.WriteLine(id is null ? $"topic '{name}' already exists" : $"created topic '{name}' ({id})");
     }
 }

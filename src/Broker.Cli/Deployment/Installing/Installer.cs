@@ -1,14 +1,17 @@
 namespace Broker.Cli.Deployment.Installing;
 
 /// <summary>Carries out an <see cref="InstallPlan"/>, and prints each step. Every step can be repeated.</summary>
-internal sealed class Installer(InstallPlan plan, bool isDryRun)
+internal sealed class Installer(InstallPlan plan, bool isDryRun, TextWriter progress)
 {
     private const string User = "broker";
 
     /// <summary>The unit's sandbox hides these.</summary>
     private static readonly string[] Hidden = ["/home/", "/root/", "/tmp/", "/var/tmp/", "/run/user/"];
 
-    private bool _hasSteps;
+    private readonly List<string> _steps = [];
+
+    /// <summary>The steps so far, or those that a dry run would take.</summary>
+    public IReadOnlyList<string> Steps => _steps;
 
     /// <summary>Whether a running broker lacks something that was installed. It reloads only its TLS files.</summary>
     public bool NeedsRestart { get; private set; }
@@ -21,9 +24,9 @@ internal sealed class Installer(InstallPlan plan, bool isDryRun)
         bool keepsExecutable = plan.IsPackaged || await IsNewerInstalledAsync();
         FileChange? executable = keepsExecutable ? null : PlanExecutable();
         foreach (string note in plan.Notes)
-            Console.WriteLine(note);
+            progress.WriteLine(note);
         if (plan.IsPackaged && Environment.ProcessPath != InstallPlan.PackagedExecutable)
-            Console.WriteLine($"use the package's {InstallPlan.PackagedExecutable}, and not this executable");
+            progress.WriteLine($"use the package's {InstallPlan.PackagedExecutable}, and not this executable");
 
         await CreateUserAsync();
         await CreateDirectoryAsync(Bundle.Target, "root", "750");
@@ -37,8 +40,8 @@ internal sealed class Installer(InstallPlan plan, bool isDryRun)
         else if (!keepsExecutable)
             await LinkExecutableAsync();
 
-        if (!_hasSteps)
-            Console.WriteLine("The files are up to date.");
+        if (_steps.Count == 0)
+            progress.WriteLine("The files are up to date.");
         if (isDryRun)
             return;
 
@@ -50,8 +53,8 @@ internal sealed class Installer(InstallPlan plan, bool isDryRun)
 
     public Task StepAsync(string description, Func<Task> run)
     {
-        _hasSteps = true;
-        Console.WriteLine(isDryRun ? $"would {description}" : description);
+        _steps.Add(description);
+        progress.WriteLine(isDryRun ? $"would {description}" : description);
         return isDryRun ? Task.CompletedTask : run();
     }
 
@@ -62,7 +65,7 @@ internal sealed class Installer(InstallPlan plan, bool isDryRun)
     private static bool IsSingleFile => !File.Exists(Path.Combine(AppContext.BaseDirectory, "broker.dll"));
 
     // The copy that installed the host may still be there after an upgrade, and may be unable to open the data.
-    private static async Task<bool> IsNewerInstalledAsync()
+    private async Task<bool> IsNewerInstalledAsync()
     {
         string printed = (await SystemProgram.TryAsync(InstallPlan.OwnExecutable, "--version")).Output;
         if (!Version.TryParse(printed.Split('+', '-', '\n')[0], out Version? installed)
@@ -71,7 +74,7 @@ internal sealed class Installer(InstallPlan plan, bool isDryRun)
             return false;
         }
 
-        Console.WriteLine($"keep {InstallPlan.OwnExecutable}, which is the newer release {installed}");
+        progress.WriteLine($"keep {InstallPlan.OwnExecutable}, which is the newer release {installed}");
         return true;
     }
 

@@ -11,12 +11,18 @@ internal sealed class HostCommand
     private const string Host = "{host}";
     private const string Id = "{id}";
 
+    /// <summary>A process that the command leaves behind may keep the pipe open.</summary>
+    private static readonly TimeSpan OutputTimeout = TimeSpan.FromSeconds(1);
+
     private readonly string[] _words;
 
     public HostCommand(string[] words) => _words = words.Length > 0 && (Has(words, Host) || Has(words, Id))
         ? words
         : throw new UsageException(
             $"give a command with {Host} or {Id} after --, as in: -- ssh {Host} sudo systemctl restart broker");
+
+    /// <summary>Whether the command's standard output is copied to standard error.</summary>
+    public bool RedirectsOutput { get; init; }
 
     /// <exception cref="UsageException">The host name could be taken for an option or for shell code.</exception>
     public string[] For(BrokerDescription broker)
@@ -38,8 +44,13 @@ internal sealed class HostCommand
         string[] words = For(broker);
         try
         {
-            using Process process = Process.Start(words[0], words[1..]);
+            using Process process = Process.Start(
+                new ProcessStartInfo(words[0], words[1..]) { RedirectStandardOutput = RedirectsOutput })!;
+            Task copying = RedirectsOutput
+                ? process.StandardOutput.BaseStream.CopyToAsync(Console.OpenStandardError(), token)
+                : Task.CompletedTask;
             await process.WaitForExitAsync(token);
+            await copying.WaitAsync(OutputTimeout, token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             return process.ExitCode;
         }
         catch (Win32Exception e)

@@ -6,11 +6,17 @@ using Broker.Protocol.Admin.Health;
 
 namespace Broker.Cli.Deployment.Restarting;
 
+/// <summary>The result for one broker.</summary>
+/// <param name="Blockers">In a preview, why the broker cannot be stopped now.</param>
+/// <param name="NewVersion">Null in a preview.</param>
+internal sealed record BrokerRestart(
+    BrokerDescription Broker, string[] Command, string Version, string? NewVersion, string[] Blockers);
+
 /// <summary>
 /// Restarts brokers one at a time. The cluster decides whether a broker can stop and whether it is ready, and a restart
 /// counts only if another process responds afterwards, whatever the command's exit code was.
 /// </summary>
-internal sealed class RollingRestart(BrokerClient client, HostCommand command, TimeSpan timeout)
+internal sealed class RollingRestart(BrokerClient client, HostCommand command, TimeSpan timeout, TextWriter progress)
 {
     /// <summary>A command may return before the controlled shutdown has ended.</summary>
     private static readonly TimeSpan StopTimeout = Invocation.StopLimit + TimeSpan.FromSeconds(30);
@@ -39,36 +45,36 @@ internal sealed class RollingRestart(BrokerClient client, HostCommand command, T
         Remaining.ForEach(broker => command.For(broker));
     }
 
-    /// <summary>Prints the commands. Returns whether each broker could be stopped now.</summary>
-    public async Task<bool> PreviewAsync(CancellationToken token)
+    /// <summary>Prints the commands, and why a broker could not be stopped now.</summary>
+    public async Task<List<BrokerRestart>> PreviewAsync(CancellationToken token)
     {
-        bool canStop = true;
+        List<BrokerRestart> results = [];
         foreach (BrokerDescription broker in Remaining)
         {
             string version = VersionOf(await DescribeAsync(broker, token));
-            Console.WriteLine($"broker {broker.Id}, version {version}: would run {command.Describe(broker)}");
-            foreach (string blocker in (await FindBlockersAsync(broker, token)).Take(5))
-            {
-                Console.WriteLine($"  it cannot be stopped now: {blocker}");
-                canStop = false;
-            }
+            progress.WriteLine($"broker {broker.Id}, version {version}: would run {command.Describe(broker)}");
+            string[] blockers = [.. await FindBlockersAsync(broker, token)];
+            foreach (string blocker in blockers.Take(5))
+                progress.WriteLine($"  it cannot be stopped now: {blocker}");
+            results.Add(new(broker, command.For(broker), version, null, blockers));
         }
 
-        return canStop;
+        return results;
     }
 
     /// <exception cref="IOException">A step has failed; no later broker was touched.</exception>
-    public async Task RunAsync(CancellationToken token)
+    public async Task<List<BrokerRestart>> RunAsync(CancellationToken token)
     {
+        List<BrokerRestart> results = [];
         BrokerDescription[] all = [.. Remaining];
         foreach ((int index, BrokerDescription broker) in all.Index())
         {
-            Console.WriteLine($"[{index + 1}/{all.Length}] broker {broker.Id} on {broker.Address.Host}");
+            progress.WriteLine($"[{index + 1}/{all.Length}] broker {broker.Id} on {broker.Address.Host}");
             if (!await UntilAsync(() => FindBlockersAsync(broker, token), timeout, token))
                 throw new IOException($"broker {broker.Id} cannot be stopped without an outage, and still runs.");
 
             DiagnosticsResponse? before = await DescribeAsync(broker, token);
-            Console.WriteLine($"  running {command.Describe(broker)}");
+            progress.WriteLine($"  running {command.Describe(broker)}");
             if (await command.RunAsync(broker, token) is not 0 and var code)
                 throw new IOException($"the command for broker {broker.Id} exited with {code}. Check that broker.");
 
@@ -77,15 +83,18 @@ internal sealed class RollingRestart(BrokerClient client, HostCommand command, T
             if (!await UntilAsync(() => FindUnreadyAsync(broker.Id, token), timeout, token))
                 throw new IOException($"broker {broker.Id} restarted, but is not ready. See 'broker cluster health'.");
             (string old, string now) = (VersionOf(before), VersionOf(after));
-            Console.WriteLine(
+            progress.WriteLine(
                 old == now ? $"  ready, still with version {now}" : $"  ready, with version {now} instead of {old}");
+            results.Add(new(broker, command.For(broker), old, now, []));
         }
+
+        return results;
     }
 
     private static string VersionOf(DiagnosticsResponse? broker) =>
         broker?.Version.Split('\n')[0].Split(": ")[^1] ?? "unknown";
 
-    private static Task<bool> UntilAsync(
+    private Task<bool> UntilAsync(
         Func<Task<IEnumerable<string>>> findObstacles, TimeSpan limit, CancellationToken token) => Waiting.UntilAsync(
         async () =>
         {
@@ -99,6 +108,7 @@ internal sealed class RollingRestart(BrokerClient client, HostCommand command, T
             }
         },
         limit,
+        progress,
         token);
 
     private async Task<IEnumerable<string>> FindBlockersAsync(BrokerDescription broker, CancellationToken token) =>

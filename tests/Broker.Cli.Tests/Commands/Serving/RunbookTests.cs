@@ -1,3 +1,4 @@
+using System.Text.Json.Nodes;
 using Broker.Metadata;
 using Broker.Model;
 using Broker.Server;
@@ -30,9 +31,20 @@ public sealed class RunbookTests(CliFixture cli)
         Assert.Equal(2, (await cli.RunAsync([.. command, "1;2"])).Code);
         string plan = (await cli.RunAsync([.. command, "1"])).Success();
         Assert.Matches("orders +1 +1 +keep the surviving log +0-2", plan);
+        JsonNode json = (await cli.RunAsync([.. command, "1", "--format=json"])).Json();
+        Assert.Equal(
+            """{"topic":"orders","partition":2,"replicas":[1],"surviving":[1],"source":"survivor"}""",
+            json["partitions"]!.AsArray().Last(each => $"{each!["topic"]}" == "orders")!.ToJsonString());
+        Assert.Equal(("[1]", "[]"), (json["survivors"]!.ToJsonString(), json["lost"]!.ToJsonString()));
+        Assert.Equal((1, false), ((int)json["broker"]!, (bool)json["accepted"]!));
+        Assert.Contains($"new cluster id:  {json["newCluster"]}\n", plan);
+        Assert.Contains($"up to entry {json["metadataIndex"]}\n", plan);
+        Assert.Contains($"\n{json["warnings"]![0]}\n", plan);
         Assert.False(Directory.Exists(Path.Combine(root, "recovery")));
 
-        (await cli.RunAsync([.. command, "1", "--accept-data-loss"])).Success();
+        CliResult accepted = await cli.RunAsync([.. command, "1", "--accept-data-loss", "--format=json"]);
+        Assert.True((bool)accepted.Json()["accepted"]!);
+        Assert.Contains("Start broker 1", accepted.Error);
         await cluster[1].RestartAsync(Token);
         Assert.Contains($"new cluster id:  {cluster[1].Node.Cluster!.Image.ClusterId}", plan);
     }

@@ -42,8 +42,13 @@ public sealed class SiteCommandTests(CliFixture cli)
         await east.LoggedAsync("action=\"FailOverSite\"");
 
         Assert.Equal("lost", $"{JsonNode.Parse((await west.RunAsync("site", "rescue")).Success())!["value"]}");
+        Assert.Equal("lost", $"{(await west.RunAsync("site", "rescue", "--format=json")).Json()["value"]}");
+        Assert.Equal("key\tlost\n", (await west.RunAsync("site", "rescue", "--format=keyvalue")).Success());
         Assert.Equal(1, (await east.RunAsync("site", "rejoin", "--yes")).Code);
-        (await west.RunAsync("site", "rejoin", "--yes")).Success();
+        Assert.Equal(
+            $$"""{"dataDirectory":"{{west.DataDirectory}}","retired":true,"deleted":false}""",
+            (await west.RunAsync("site", "rejoin", "--format=json")).Json().ToJsonString());
+        Assert.True((bool)(await west.RunAsync("site", "rejoin", "--yes", "--format=json")).Json()["deleted"]!);
         await east.LoggedAsync("action=\"RejoinSite\"");
     }
 
@@ -58,9 +63,16 @@ public sealed class SiteCommandTests(CliFixture cli)
         var log = new SiteLog(store);
         SiteRecord active = (await log.LatestAsync(null, Token))!;
         SiteRecord request = active.Next(SitePhase.Requested, DateTimeOffset.UtcNow) with { Target = "west" };
+        Assert.Equal(
+            """{"site":"east","cancelled":false}""",
+            (await east.RunAsync("site", "cancel", "--format=json")).Json().ToJsonString());
         await log.TryAppendAsync(request, Token);
 
         Assert.StartsWith("Cancelled", (await east.RunAsync("site", "cancel")).Success());
+        SiteRecord cancelled = (await log.LatestAsync(null, Token))!;
+        request = cancelled.Next(SitePhase.Requested, DateTimeOffset.UtcNow) with { Target = "west" };
+        await log.TryAppendAsync(request, Token);
+        Assert.True((bool)(await east.RunAsync("site", "cancel", "--format=json")).Json()["cancelled"]!);
 
         await east.StartAsync();
         await east.LoggedAsync("action=\"CancelSiteSwitch\"");

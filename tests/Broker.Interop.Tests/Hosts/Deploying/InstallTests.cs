@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Text.Json.Nodes;
 using Xunit;
 
 namespace Broker.Interop.Tests.Hosts.Deploying;
@@ -18,6 +19,9 @@ public sealed class InstallTests
         string fresh = await site.RunAsync(State);
 
         await site.ExpectAsync(0, $"{Install} ~/prod/broker-1 --dry-run", "would write /etc/broker/", "would start");
+        JsonNode planned = await JsonAsync("~/prod/broker-1 --dry-run");
+        Assert.Equal((true, null), ((bool)planned["dryRun"]!, planned["state"]));
+        Assert.Equal("start the broker", $"{planned["steps"]!.AsArray()[^1]}");
         await site.ExpectAsync(2, $"{Install} ~/prod/broker-2", "for broker-2 (192.0.2.3), but this host is broker-1");
         await site.ExpectAsync(2, $"{Install} ~/prod/broker-3", "broker-3, which does not resolve");
         await site.ExpectAsync(2, $"{Install} ~/prod", "ca.key");
@@ -36,6 +40,9 @@ public sealed class InstallTests
         await site.RunAsync("broker topic create t --profile other; echo kept | broker produce t --profile other");
         string process = await site.ProcessOfAsync("broker-1");
         await site.ExpectAsync(0, $"{Install} ~/other/broker-1", "The files are up to date.", "Broker 1 is ready.");
+        Assert.Equal(
+            """{"broker":1,"dryRun":false,"steps":[],"needsRestart":false,"state":"ready"}""",
+            (await JsonAsync("~/other/broker-1")).ToJsonString());
         await site.ExpectAsync(2, $"{Install} ~/prod/broker-1", "belongs to another cluster");
         Assert.Equal(process, await site.ProcessOfAsync("broker-1"));
 
@@ -53,6 +60,9 @@ public sealed class InstallTests
         await site.RunAsync($"ssh broker-1 'rm {Executable}; cat >{Executable}; chmod +x {Executable}'", Newer);
         await site.ExpectAsync(0, $"{Install} ~/other/broker-1 --no-start", "the newer release 99.0.0");
         Assert.Equal(Newer, await site.RunAsync($"ssh broker-1 cat {Executable}"));
+
+        async Task<JsonNode> JsonAsync(string arguments) =>
+            JsonNode.Parse(await site.RunAsync($"{Install} {arguments} --format json 2>/dev/null"))!;
     }
 
     [Fact]
