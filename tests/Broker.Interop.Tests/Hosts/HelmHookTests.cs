@@ -24,9 +24,10 @@ public sealed class HelmHookTests
         if [ "$call" = "$FAILING" ] && [ "$(grep -cx "$call" calls)" -le "$FAILURES" ]; then fail "$CODE"; fi
         [ "$call" = status ] || [ "$BROKER_BOOTSTRAP" = b0:9092,b3:9092,service:9092 ] || fail 99
         case $call in
-            status) echo '{"brokers": [{"id": 0, "address": "b0:9092"}, {"id": 3, "address": "b3:9092"}]}' ;;
+            status) printf '{"brokers": [{"id": 0, "address": "b0:9092", "replicas": 7},
+                {"id": 3, "address": "b3:9092", "replicas": %d}]}' "${LISTED:-0}" ;;
             'can-stop '[34]) [ -n "$UNREACHABLE" ] || echo '{"canStop": false}'; exit 1 ;;
-            'plan 3') if [ -n "$REPLICA" ]; then echo '[{"topic": "t"}]'; else echo '[]'; fi ;;
+            'plan 3') if [ -n "$PLANNED" ]; then echo '[{"topic": "t"}]'; else echo '[]'; fi ;;
             'unregister '[34] | 'decommission '[34] | cancel*) echo "did $call" ;;
             'voters list') echo '{"voters": [{"id": 0}]}' ;;
             unregister*) fail 1 ;;
@@ -61,7 +62,8 @@ public sealed class HelmHookTests
     [InlineData("status", 1, "", 31)]
     [InlineData("status", 2, "", 1)]
     [InlineData("unregister 3", 1, "", 91)]
-    [InlineData("unregister 3", 1, "REPLICA=1", 1)]
+    [InlineData("unregister 3", 1, "LISTED=1", 1)]
+    [InlineData("unregister 3", 1, "PLANNED=1", 1)]
     [InlineData("unregister 3", 1, "UNREACHABLE=1", 1)]
     public async Task It_retries_only_what_had_no_effect_and_not_forever(
         string failing, int code, string variable, int calls)

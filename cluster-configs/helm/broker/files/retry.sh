@@ -22,6 +22,12 @@ is_running() {
     echo "$cluster" | grep -qF "\"id\":$1,"
 }
 
+# has_replicas ID: succeeds if the broker has any, unless it is stopped and no other broker can take them.
+has_replicas() {
+    echo "$cluster" | grep -q "\"id\":$1,[^}]*\"replicas\":[1-9]" \
+        || broker cluster decommission "$1" --plan --format json 2>/dev/null | grep -qF '"topic"'
+}
+
 # membership ID: prints "member" for a registered broker or a voter, "unknown" for another id, or nothing on an error.
 membership() {
     if check=$(broker cluster can-stop "$1" --format json 2>/dev/null) || [ $? != 2 ]; then

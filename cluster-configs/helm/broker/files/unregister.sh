@@ -1,9 +1,5 @@
 # After an upgrade or rollback: unregisters the removed brokers, so that their ids can take replicas again later.
 # It never fails the release. The cluster refuses to unregister a broker that has replicas or a metadata vote.
-has_replicas() {
-    broker cluster decommission "$1" --plan --format json 2>/dev/null | grep -qF '"topic"'
-}
-
 id=$REPLICAS
 deadline=$(($(date +%s) + 180))
 while connect; do
