@@ -102,6 +102,19 @@ public sealed class AgreedSettingsTests
         Assert.Contains("(0 on broker 1; above 0 on broker 2;", Warning(live));
     }
 
+    [Theory]
+    [InlineData(5, 7, "dynamic config of broker 2")]
+    [InlineData(9, 9, "static setting of broker 1")]
+    public void Another_brokers_dynamic_config_applies_if_it_keeps_more(int configured, int agreed, string source)
+    {
+        LiveOptions live = Pair($"--{Retention}={configured}", $"--{Retention}={configured}");
+
+        _cluster.Apply(Dynamic(Second, Retention));
+
+        Assert.Equal(agreed, live.At(_cluster.Image).Topics.RetentionTime.TotalMilliseconds);
+        Assert.Equal($"{Retention}={agreed} ({source})", live.Explain(Retention, _cluster.Image));
+    }
+
     [Fact]
     public void A_value_is_explained_by_its_source()
     {
