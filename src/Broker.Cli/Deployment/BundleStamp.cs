@@ -1,4 +1,6 @@
 using System.Globalization;
+using System.Security.Cryptography;
+using System.Text;
 
 namespace Broker.Cli.Deployment;
 
@@ -8,6 +10,13 @@ namespace Broker.Cli.Deployment;
 internal sealed record BundleStamp(string Deployment, int Revision)
 {
     public const string FileName = "bundle.json";
+
+    /// <summary>Identifies the settings of this revision, so that an edit of the file raises it too.</summary>
+    public string? Digest { get; init; }
+
+    public static string DigestOf(SettingsJson settings) => Convert.ToHexStringLower(SHA256.HashData(
+        Encoding.UTF8.GetBytes(string.Join('\n', settings.Keys.Order(StringComparer.Ordinal)
+            .Select(key => $"{key}={settings[key]}")))));
 
     /// <summary>Null if the directory has none, as on a host that was set up by hand.</summary>
     /// <exception cref="UsageException">The file is invalid.</exception>
@@ -20,7 +29,7 @@ internal sealed record BundleStamp(string Deployment, int Revision)
         var values = SettingsJson.Parse(path, content);
         return values["deployment"] is { Length: > 0 } deployment
             && int.TryParse(values["revision"], NumberStyles.None, CultureInfo.InvariantCulture, out int revision)
-                ? new(deployment, revision)
+                ? new(deployment, revision) { Digest = values["digest"] }
                 : throw new UsageException($"{path} lacks its deployment or revision. Restore it, or delete it.");
     }
 
@@ -30,6 +39,7 @@ internal sealed record BundleStamp(string Deployment, int Revision)
         SettingsJson values = new();
         values.Set("deployment", Deployment);
         values.Set("revision", Revision);
+        values.Set("digest", Digest);
         return this != Read(directory) && AtomicFile.Write(Path.Combine(directory, FileName), values.ToBytes());
     }
 }

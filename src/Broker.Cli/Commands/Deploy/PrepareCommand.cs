@@ -171,6 +171,7 @@ internal sealed class PrepareCommand : Command
             ClusterDirectory cluster = new(path);
             AdminProfile profile = new(name, cluster);
             bool isNew = cluster.Hosts.Count == 0;
+            bool hadOneVoter = cluster.Hosts is [{ Voters.Length: 1 }, ..];
             cluster.Apply(change);
             profile.Write();
 
@@ -185,6 +186,8 @@ internal sealed class PrepareCommand : Command
                 output.WriteLine($"Keep {path} private and backed up: it has the CA's key and the admin's password.");
             if (cluster.Hosts[0].Voters.Length < 3)
                 Console.Error.WriteLine("warning: with fewer than three voters, the cluster tolerates no failed host");
+            else if (hadOneVoter)
+                Console.Error.WriteLine("warning: run 'broker cluster voters add ID' for each new voter once it runs");
             if (cluster.Hosts.Count > 1 && change.Settings.GetValueOrDefault("remote.storage.url") is { } store
                 && $"{store}".StartsWith("file:", StringComparison.OrdinalIgnoreCase))
             {

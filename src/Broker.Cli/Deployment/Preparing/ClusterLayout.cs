@@ -31,7 +31,18 @@ internal static class ClusterLayout
         }
 
         PreparedHost template = isNew ? Template(change) : hosts[0];
+        if (change.Settings.TryGetValue(VotersKey, out JsonNode? list))
+            hosts.ForEach(host => host.Settings.Set(VotersKey, list.DeepClone()));
         MetadataVoter[] voters = isNew ? [] : template.Voters;
+
+        // Only the ids, because an interrupted replacement leaves different addresses.
+        HashSet<BrokerId> ids = [.. voters.Select(voter => voter.Id)];
+        if (hosts.Find(host => !ids.SetEquals(host.Voters.Select(voter => voter.Id))) is { } edited)
+        {
+            throw new UsageException($"{template.Name} and {edited.Name} list different voters. Give all bundles one "
+                + $"list with --set {VotersKey}=ID@HOST:PORT,ID@HOST:PORT,…");
+        }
+
         foreach (HostNames names in change.Hosts)
         {
             if (hosts.Find(host => host.Name == names.Name) is not { } known)
@@ -46,13 +57,15 @@ internal static class ClusterLayout
         if (hosts.Count > 1 && hosts.Find(host => IsLocal(host.Name)) is { } local)
             throw new UsageException($"other hosts cannot reach {local.Name}. Give each host's own name or address.");
 
-        voters = isNew ? ChooseVoters(hosts) : voters;
+        // A broker that lists only itself bootstraps another cluster after the loss of its disk. In a cluster that has
+        // started, a longer list changes no voter.
+        voters = isNew || (voters.Length == 1 && hosts.Count >= 3) ? ChooseVoters(hosts) : voters;
         foreach (PreparedHost host in hosts)
         {
             // A voter whose bundle was deleted keeps its entry.
             host.Settings.Set(VotersKey, voters.Select(voter =>
                 $"{voter.Id}@{hosts.Find(each => each.Id == voter.Id.Value)?.Address ?? voter.Address}").ToJson());
-            foreach ((string key, JsonNode value) in change.Settings)
+            foreach ((string key, JsonNode value) in change.Settings.Where(each => each.Key != VotersKey))
                 host.Settings.Set(key, value.DeepClone());
         }
     }
@@ -73,7 +86,7 @@ internal static class ClusterLayout
             throw new UsageException("with --replace OLD, name only the new host");
         foreach (string key in change.Settings.Keys)
         {
-            if (key is IdKey or VotersKey or RackKey || IsAdvertised(key) || (key == BindKey && !isNew))
+            if (key is IdKey or RackKey || IsAdvertised(key) || key == (isNew ? VotersKey : BindKey))
                 throw new UsageException($"--set cannot change {key} on all hosts. Edit each host's bundle.");
         }
     }

@@ -148,7 +148,10 @@ internal sealed class RollingRestart(BrokerClient client, HostCommand command, T
         async Task<IEnumerable<string>> CheckAsync()
         {
             isSame = false;
-            after = await DescribeAsync(broker, token);
+
+            // The new process may advertise another address.
+            ClusterDescription cluster = await client.Admin.DescribeClusterAsync(token);
+            after = await DescribeAsync(cluster.Brokers.FirstOrDefault(each => each.Id == broker.Id) ?? broker, token);
             isSame = after?.StartedAt == before?.StartedAt;
             return isSame ? [$"the old process of broker {broker.Id} is still running"] : [];
         }

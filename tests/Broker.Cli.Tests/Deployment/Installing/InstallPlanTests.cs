@@ -101,12 +101,16 @@ public sealed class InstallPlanTests : IDisposable
         Assert.Equal(["settings that change: metadata.voters"], new InstallPlan($"{_prod.Path}/a", false, Root).Notes);
     }
 
-    [Fact]
-    public void An_older_bundle_does_not_undo_a_setting()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void An_older_bundle_does_not_undo_a_setting(bool isEdited)
     {
         foreach (string file in Directory.GetFiles($"{_prod.Path}/a"))
             Write($"{_prod.Folder}/old/{Path.GetFileName(file)}", File.ReadAllBytes(file));
-        _prod.Apply(Hosts() with { Settings = new() { ["log.retention.ms"] = "-1" } });
+        if (isEdited)
+            Edit($"{_prod.Path}/a/broker.json", "{", """{ "log.retention.ms": -1,""");
+        _prod.Apply(isEdited ? Hosts() : Hosts() with { Settings = new() { ["log.retention.ms"] = "-1" } });
         Install();
         Assert.Contains("older than the installed one", Refusal($"{_prod.Folder}/old"));
 

@@ -220,6 +220,29 @@ public sealed class ClusterDirectoryTests : IDisposable
     }
 
     [Fact]
+    public void The_first_host_of_a_grown_cluster_cannot_bootstrap_alone()
+    {
+        _prod.Apply(Hosts("a"));
+
+        _prod.Apply(Hosts("b", "c"));
+
+        Assert.Equal("1@a:9192,2@b:9192,3@c:9192", _prod.SettingsOf("a")["metadata.voters"]);
+    }
+
+    [Fact]
+    public void An_edit_of_the_voters_is_not_undone()
+    {
+        _prod.Apply(Hosts("a", "b", "c", "d"));
+        Edit($"{_prod.Path}/d/broker.json", "1@a:", "4@d:");
+
+        Assert.Contains("different voters", Assert.Throws<UsageException>(() => _prod.Apply(Hosts("e"))).Message);
+
+        const string Voters = "2@b:9192,3@c:9192,4@d:9192";
+        _prod.Apply(Hosts("e") with { Settings = new() { ["metadata.voters"] = Voters } });
+        Assert.All("ade", host => Assert.Equal(Voters, _prod.SettingsOf($"{host}")["metadata.voters"]));
+    }
+
+    [Fact]
     public void Another_clusters_profile_and_a_lost_CA_are_not_replaced()
     {
         _prod.Apply(Hosts("a", "b", "c"));
