@@ -52,7 +52,7 @@ internal sealed class BackupRound(
             await BeginAsync(image, cancellation);
             DateTimeOffset cutAt = time.GetUtcNow();
             ConsistentCut cut = await CutAsync(image, cancellation);
-            image = await cluster.ReadImageAsync(cancellation);
+            image = RequireNoOpenedTopic(image, await cluster.ReadImageAsync(cancellation));
             BackupException? objection = null;
             ImmutableSortedDictionary<PartitionId, BrokerId> sources = _needsNoProof
                 ? cut.Assess(image, mayCarry: true, out objection)
@@ -83,6 +83,14 @@ internal sealed class BackupRound(
             await CallAllAsync(request with { Step = BackupStep.End }, cancellation);
         }
     }
+
+    // The point would show such a topic as complete, without the records that it got after the cut.
+    private static ClusterImage RequireNoOpenedTopic(ClusterImage before, ClusterImage after) =>
+        before.TopicRestores.Keys.Concat(before.TopicCopies.Keys.Where(id => before.RunningCopyOf(id) is not null))
+            .Any(id => after.FindTopic(id) is not null && !after.TopicRestores.ContainsKey(id)
+                && after.RunningCopyOf(id) is null)
+            ? throw new BackupException("A topic's restore or copy ended during the cut.")
+            : after;
 
     // An attempt that cannot succeed must not pause transactions.
     private async Task BeginAsync(ClusterImage image, CancellationToken cancellation)

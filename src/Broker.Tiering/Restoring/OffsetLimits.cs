@@ -19,6 +19,7 @@ internal static class OffsetLimits
     public static int GapOf(RestorePlan plan, TopicImage topic) =>
         // A queue would count the gap as backlog, and its consumers keep no offsets.
         topic.Settings.IsQueue || InternalTopics.IsInternal(topic.Name) || DeadLetterTopics.IsDefaultName(topic.Name)
+        || IsBeingFilled(plan, topic)
             ? 0
             : plan.Record.OffsetGap;
 
@@ -38,6 +39,11 @@ internal static class OffsetLimits
 
         return GroupBatch.Split(moved, plan.Record.Time.ToUnixTimeMilliseconds(), BatchBytes);
     }
+
+    // The log end is the only progress of a topic restore or a copy. Below the level, the failover refuses the gap.
+    private static bool IsBeingFilled(RestorePlan plan, TopicImage topic) =>
+        plan.Original.Level >= FeatureLevel.OffsetsPastGaps
+        && (plan.Original.TopicRestores.ContainsKey(topic.Id) || plan.Original.RunningCopyOf(topic.Id) is not null);
 
     // Below the level, another host may run a release that does not move these offsets.
     private static bool MovesPastGaps(RestorePlan plan) =>

@@ -90,7 +90,11 @@ internal sealed class RestorePlan
     {
         // In milliseconds, as the other brokers read both times.
         long age = Record.Time.ToUnixTimeMilliseconds() - Point.Time.ToUnixTimeMilliseconds();
-        long negligible = Original.Topics.Values.Select(topic => topic.Settings)
+
+        // Without hosts, an older release may derive this plan too, and it ignores the brokers' defaults.
+        BrokerOptions? rules = Record.Hosts.IsEmpty ? null : RestoredRules.OptionsIn(Original);
+        long negligible = Original.Topics.Values
+            .Select(topic => rules?.Topics.Configs.SettingsOf(topic) ?? topic.Settings)
             .Where(settings => settings is { Deletes: true, RetentionMs: >= 0 })
             .Select(settings => settings.RetentionMs / 10).Append((long)ExtensionMargin.TotalMilliseconds).Min();
         if (Original.Level < FeatureLevel.VerifiedBackups || age <= negligible)

@@ -3,6 +3,7 @@ using Broker.Metadata;
 using Broker.Model;
 using Broker.Server.Configuration;
 using Broker.Server.Configuration.Live;
+using Broker.Tiering.Retaining;
 using BrokerConfigs = System.Collections.Immutable.ImmutableSortedDictionary<
     Broker.Model.BrokerId, System.Collections.Immutable.ImmutableSortedDictionary<string, string>>;
 
@@ -19,15 +20,23 @@ internal static class RestoredRules
         : StaticValues.KeepingMost([.. image.StaticSettings.Values.Select(each => new StaticValues(each))])
             .KeepingAlso(InheritedSettings.In(image));
 
+    /// <summary>The options by which a cluster discards data; null if its metadata lacks its static settings.</summary>
+    public static BrokerOptions? OptionsIn(ClusterImage image) => AgreedIn(image) is { } agreed
+        ? EffectiveIn(image, agreed, image.Brokers.Keys).ApplyTo(SettingBinding.Defaults)
+        : null;
+
     /// <summary>The values of the old cluster that some of the new brokers would not keep by themselves.</summary>
     public static IEnumerable<(string Key, string Value)> Inherited(ClusterImage old, RestoreRecord record)
     {
-        if (AgreedIn(old) is not { } agreed || record.Hosts.IsEmpty)
+        if (old.StaticSettings.IsEmpty || record.Hosts.IsEmpty)
             return InheritedSettings.In(old).Select(each => (each.Key, each.Value));
+        StaticValues agreed = StaticValues
+            .KeepingMost([.. old.StaticSettings.Values.Select(each => Resolve(new(each), old))])
+            .KeepingAlso(InheritedSettings.In(old));
 
         // A copy has backups of its own.
         return from setting in StaticValues.Discarding
-               where record.Hosts.Any(host => host.Settings.KeepingLessThan(agreed).Contains(setting))
+               where record.Hosts.Any(host => Resolve(host.Settings, old).KeepingLessThan(agreed).Contains(setting))
                    && (record.Source.Length == 0 || !setting.Key.StartsWith("backup.", StringComparison.Ordinal))
                select (setting.Key, agreed[setting]);
     }
@@ -68,6 +77,17 @@ internal static class RestoredRules
         }
 
         return shared.IsEmpty ? configs : configs.Add(BrokerId.None, shared);
+    }
+
+    // The meaning of -1 depends on backup.retained.points, so only the resulting numbers can be compared.
+    private static StaticValues Resolve(StaticValues values, ClusterImage image)
+    {
+        PointRetention kept = PointRetention.Of(values.ApplyTo(SettingBinding.Defaults).Backup, image);
+        return new(new Dictionary<string, string>(values.NonDefault)
+        {
+            [BackupSettings.RetainedHours.Key] = $"{kept.Hours}",
+            [BackupSettings.RetainedDays.Key] = $"{kept.Days}",
+        });
     }
 
     private static StaticValues EffectiveIn(ClusterImage image, StaticValues agreed, IEnumerable<BrokerId> brokers)

@@ -143,7 +143,7 @@ internal sealed class LostRecords
             Offset? first = null;
             while (walk.TryStep())
                 first ??= walk.Entry.Offset;
-            bool hasGap = (first ?? walk.NextOffset) > from && !topic.Settings.Compacts;
+            bool hasGap = (first ?? walk.NextOffset) > from && topic.Settings.Deletes;
             string? problem = hasGap
                 ? $"offsets {from} to {(first ?? walk.NextOffset) - 1} have expired, or are only in tiered storage"
                 : walk.Problems.FirstOrDefault(each => each.IsError)?.ToString();

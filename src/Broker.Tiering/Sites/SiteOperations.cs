@@ -122,6 +122,11 @@ internal sealed class SiteOperations(IObjectStore store, TimeProvider time, Rand
             : target.QuorumProblem is { } split ? $"{split}. To fail over anyway, add --force"
             : null;
         string? unaccepted = FindPointProblem(point)
+            ?? (request.OffsetGap > 0
+                && point.DecodeImage() is { Level: < FeatureLevel.OffsetsPastGaps, TopicRestores.IsEmpty: false }
+                ? "--offset-gap would skip records of a topic that is being restored. Omit it, or add "
+                    + "--accept-data-loss and restore that topic again"
+                : null)
             ?? (survey.Review(target).Loss is { } loss ? $"{loss}. To fail over anyway, add --accept-data-loss" : null);
         return (
             point,

@@ -64,7 +64,7 @@ internal sealed partial class Standby(
         {
             for (string? logged = null; !await TryStepAsync(stop);)
             {
-                host.Report(OwnProblem);
+                host.Report(ForProbe(OwnProblem));
                 if ((_problem ?? _configProblem ?? _checks.LinkProblem) is { } problem && problem != logged)
                     LogProblem(logger, logged = problem);
                 bool isDue = (_record is { IsSwitching: true } record && record.Target == _own.Site)
@@ -80,6 +80,11 @@ internal sealed partial class Standby(
             await StopFeedAsync();
         }
     }
+
+    // The readiness probe is anonymous, and the errors of a restore name topics.
+    private string? ForProbe(string? problem) => problem is not (null or Promoting) && _awaited == _record?.Cluster
+        ? "its promotion has failed; see its log, or 'broker site status'"
+        : problem;
 
     private void Register()
     {
@@ -182,7 +187,7 @@ internal sealed partial class Standby(
             // A retry keeps the error of the last attempt, so that it does not look like progress.
             if (_awaited != record.Cluster)
                 _problem = Promoting;
-            host.Report(_problem);
+            host.Report(ForProbe(_problem));
             try
             {
                 // First, because a promoted directory without its record would not learn that it has retired.

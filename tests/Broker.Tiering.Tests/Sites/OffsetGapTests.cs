@@ -1,6 +1,7 @@
 using Broker.Client;
 using Broker.Client.Groups;
 using Broker.Model;
+using Broker.Server.Controller.Messages;
 using static Broker.Tiering.Tests.Backups.BackupSite;
 
 namespace Broker.Tiering.Tests.Sites;
@@ -15,6 +16,27 @@ public sealed class OffsetGapTests
     private static readonly TopicPartition Ledger = new("ledger", 0), Letters = new("orders.dlq", 0);
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
+
+    [Fact]
+    public async Task A_topic_that_is_being_copied_gets_no_gap()
+    {
+        await using TwoSites sites = await TwoSites.StartAsync(1);
+        await using BrokerClient client = sites.Connect();
+        foreach (TopicPartition each in (TopicPartition[])[Orders, Ledger])
+            await client.Admin.CreateTopicAsync(each.Topic, new() { Partitions = 1 }, Token);
+        TopicId id = sites.A[0].Node!.Cluster!.Image.Topics[Ledger.Topic].Id;
+        await sites.A[0].Node!.Services!.Controller.ChangeAsync(
+            [new ChangeTopicCopy(id, null, new("source", id, 1, false))], TimeSpan.FromMinutes(1), Token);
+        await sites.Files.NextPointAsync();
+        await sites.UntilReadyAsync("b");
+
+        await TwoSites.KillAsync(sites.A);
+        await sites.FailOverAsync("b", Gap);
+        await sites.UntilServingAsync(sites.B);
+
+        var ends = await client.Partitions.ListOffsetsAsync([Orders, Ledger], StartPosition.Latest, token: Token);
+        Assert.Equal((Gap, 0), (ends[Orders].Value, ends[Ledger].Value));
+    }
 
     [Theory]
     [InlineData(13, Gap, true)]

@@ -45,6 +45,27 @@ public sealed class UnequalSiteTests
     }
 
     [Fact]
+    public async Task A_failover_keeps_the_backup_history_and_extends_the_brokers_default_retention()
+    {
+        const string Retention = "log.retention.ms=10";
+        await using var sites = new TwoSites(
+            (1, [Retention, "backup.retained.points=120"]), (1, [Retention, "backup.retained.points=500"]));
+        await sites.StartAsync();
+        await using BrokerClient client = sites.Connect();
+        await client.Admin.CreateTopicAsync("orders", new() { Partitions = 1 }, Token);
+        await sites.Files.NextPointAsync();
+        await sites.UntilReadyAsync("b");
+
+        await TwoSites.KillAsync(sites.A);
+        await sites.FailOverAsync("b");
+        await sites.UntilServingAsync(sites.B);
+
+        var backup = sites.B[0].Node!.Host!.Options.Backup;
+        Assert.Equal((500, 24, 7), (backup.RetainedPoints, backup.RetainedHours, backup.RetainedDays));
+        Assert.True(backup.RetentionExtension > TimeSpan.Zero);
+    }
+
+    [Fact]
     public async Task A_move_to_a_smaller_site_and_back_leaves_the_cluster_as_it_was()
     {
         await using var sites = new TwoSites((3, ["log.cleanup.policy=compact"]), (1, []));

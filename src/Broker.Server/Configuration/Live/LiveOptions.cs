@@ -39,7 +39,10 @@ public sealed class LiveOptions(BrokerOptions own)
 
     /// <summary>The effective options with each broker's values that can discard, for settings that interact.</summary>
     internal IEnumerable<BrokerOptions> OfEachBroker(ClusterImage image) =>
-        ValuesByBroker(image).Values.Select(values => WithDynamic(values.ApplyTo(own), image, own.Id));
+        from ofBroker in ValuesByBroker(image).Values
+        let inheriting = ofBroker.KeepingAlso(InheritedSettings.In(image))
+        from values in inheriting.DiscardsLike(ofBroker) ? [ofBroker] : (StaticValues[])[ofBroker, inheriting]
+        select WithDynamic(values.ApplyTo(own), image, own.Id);
 
     /// <summary>What a broker's settings contribute to the rules at this image.</summary>
     /// <param name="broker"><see cref="BrokerId.None"/> stands for one without dynamic configs of its own.</param>

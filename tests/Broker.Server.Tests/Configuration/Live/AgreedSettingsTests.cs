@@ -139,6 +139,17 @@ public sealed class AgreedSettingsTests
     }
 
     [Fact]
+    public void The_options_of_each_broker_include_the_inherited_settings()
+    {
+        LiveOptions live = Pair("--backup.retained.points=5", "--backup.retained.points=5");
+        var configs = _cluster.Image.ConfigsOf(BrokerId.None).Add(InheritedSettings.Key, "backup.retained.points=1000");
+
+        _cluster.Apply(new BrokerConfigsChanged(BrokerId.None, configs));
+
+        Assert.Equal(1000, live.OfEachBroker(_cluster.Image).Max(each => each.Backup.RetainedPoints));
+    }
+
+    [Fact]
     public void A_live_broker_is_unknown_until_its_current_process_has_responded()
     {
         LiveOptions live = new(Load($"--{Retention}=5"));
