@@ -15,5 +15,6 @@ public static class AmqpEnvironment
             : null) with
         {
             TypedProperties = MessageProperties.ReadStored,
+            Refine = Messages.BasicTypes.Refine,
         };
 }

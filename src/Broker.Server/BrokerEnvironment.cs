@@ -93,6 +93,9 @@ public sealed partial record BrokerEnvironment
     /// <summary>For selectors. A partition's leader needs it even if its own AMQP listener is off.</summary>
     internal TypedProperties? TypedProperties { get; init; }
 
+    /// <summary>Likewise, gives the dead letter of an AMQP 1.0 message the types of its properties.</summary>
+    internal Func<IncomingRecord, BasicProperties, BasicProperties>? Refine { get; init; }
+
     /// <summary>Off in simulations, where the summary's timer would make a traced run differ from its seed.</summary>
     internal bool SummarizesLogs { get; init; }
 

@@ -16,14 +16,14 @@ internal static class NodeFlow
     /// </summary>
     public static Lazy<MessageFlow> Prepare(
         NodeServices services, NodeParts parts, NodeControl control, NodeQueues shares, Router router,
-        ConsumerRegistry consumers, TopologyService topology)
+        ConsumerRegistry consumers, TopologyService topology, BrokerEnvironment environment)
     {
         FlowMonitor monitor =
             new(services.ExchangeTraffic, services.Time, services.Loggers.CreateLogger("Broker.Groups"));
         MemoryBudget unwritten = HeapShare.AmqpUnwritten.NewBudget(services.Options.Resources);
         monitor.Register(parts.Health, parts.Metrics.Meter, shares.Transient, unwritten);
-        Lazy<DeadLetterRouter> deadLetters =
-            new(() => new(router, topology, NewDirectory(), NewFullTeams(), monitor, shares.Discards));
+        Lazy<DeadLetterRouter> deadLetters = new(() =>
+            new(router, topology, NewDirectory(), NewFullTeams(), monitor, shares.Discards, environment.Refine));
         shares.DeadLetters.Exchanges = new(() => deadLetters.Value);
         return new(Start);
 

@@ -31,4 +31,18 @@ public sealed class DeclaredNameAclTests
 
         Assert.False(authorizer.HaveSameAcls("billing", "billing.dlq"));
     }
+
+    [Fact]
+    public async Task A_new_queue_does_not_take_another_users_declared_queue_for_its_dead_letters()
+    {
+        await using TestCluster cluster = await TestCluster.StartSecureAsync(new() { Brokers = 1 }, Token);
+        await using BrokerClient root = await cluster.ConnectAsync(Token);
+        await root.Acls.CreateAsync(
+            [new("User:app", AclOperation.All, AclResourceType.Topic, "amqp:queues/%2F/pay.dlq")], Token);
+        await root.Exchanges.DeclareQueueAsync(new("pay.dlq"), token: Token);
+
+        var refusal = await Assert.ThrowsAnyAsync<RequestException>(() => root.Queues.CreateAsync("pay", token: Token));
+
+        Assert.Contains("'pay.dlq' is ", refusal.Message);
+    }
 }

@@ -1,6 +1,7 @@
 using Broker.Client;
 using Broker.Client.Groups;
 using Broker.Model;
+using Broker.Server.Controller;
 using Broker.Server.Controller.Messages;
 using static Broker.Tiering.Tests.Backups.BackupSite;
 
@@ -25,7 +26,7 @@ public sealed class OffsetGapTests
         foreach (TopicPartition each in (TopicPartition[])[Orders, Ledger])
             await client.Admin.CreateTopicAsync(each.Topic, new() { Partitions = 1 }, Token);
         TopicId id = sites.A[0].Node!.Cluster!.Image.Topics[Ledger.Topic].Id;
-        await sites.A[0].Node!.Services!.Controller.ChangeAsync(
+        await ((ControllerClient)sites.A[0].Node!.Services!.Controller).ChangeAsync(
             [new ChangeTopicCopy(id, null, new("source", id, 1, false))], TimeSpan.FromMinutes(1), Token);
         await sites.Files.NextPointAsync();
         await sites.UntilReadyAsync("b");

@@ -152,6 +152,11 @@ internal sealed class DeclaredQueueKind() : DeclarationKind("declaredQueues", "d
             where (each.Key, each.Value) is not (QueueConfigs.MaxBacklogBytes, "-1")
             where each.Key is not (Name or TopicKind.ReplicationFactor) && !ConfigCatalog.IsOperational(each.Key)
             select $"{each.Key}={each.Value} is not exported, because its declaration does not have it");
+        queue.Remarks.AddRange(
+            from each in declared.Settings.ToConfigs()
+            where queue[each.Config] is null && (each.Value == QueueConfigs.DropOldest || each.Config
+                is ShareConfigTable.RecordTtlMs or QueueConfigs.MaxBacklogRecords or QueueConfigs.UnusedExpiryMs)
+            select $"{each.Config} is switched off, which is not exported; a new queue gets {each.Value}");
         return queue with { IsImplicit = true, Denial = isListed ? "it belongs under 'declaredQueues'" : null };
     }
 

@@ -299,6 +299,15 @@ internal sealed class DefinitionsImport(SetupFile file, Problems problems)
         if (type == Quorum && (own is null || standard == Quorum))
             policy[DeclaredQueueKind.TypeArgument] = ArgumentTable.ValueOf(type);
         declared = declared with { Policy = FieldJson.ToTable(policy) };
+        if (type == Quorum && Versions.Any(key => _root!.Text(key) is ['3', '.', ..])
+            && declared with { Policy = FieldJson.ToTable(policies.ArgumentsFor(entry, declared)) } is var merged
+            && merged.Settings["x-delivery-limit"].IsMissing && merged.Settings.DeadLetterExchange is null)
+        {
+            Omissions.AddLoss(
+                entry, entry.Name, ResourceKinds.DeclaredQueues, "queues",
+                $"the unlimited redeliveries of {declared}, which drops a message after 20; set delivery-limit to -1");
+        }
+
         if (_target.Imported.TryGetValue(queue.Name, out QueueDefinition? existing))
         {
             policy = existing.Policy!.ToDictionary();

@@ -21,7 +21,7 @@ namespace Broker.Server.Exchanges.Messaging;
 /// <summary>Publishes dead letters through their queue's dead-letter exchange, at least once. Thread-safe.</summary>
 internal sealed class DeadLetterRouter(
     Router router, TopologyService topology, QueueDirectory queues, FullTeams fullTeams, FlowMonitor monitor,
-    DiscardGate discards) : ILetterRouter
+    DiscardGate discards, Func<IncomingRecord, BasicProperties, BasicProperties>? refine) : ILetterRouter
 {
     private const int MaxBytesInFlight = 2 << 20;
 
@@ -198,7 +198,7 @@ internal sealed class DeadLetterRouter(
     private Letter Decode(
         QueueDeclaration queue, IncomingRecord dead, long offset, string? reason, MessageKeyCreated? signer, long now)
     {
-        (BasicMessage message, FieldTable? routed) = (BasicRecord.Read(dead, queue.Name, signer: signer), null);
+        (BasicMessage message, FieldTable? routed) = (BasicRecord.Read(dead, queue.Name, refine, signer), null);
         if (queue.HoldsDelays)
             (message, routed) = DelayedMessage.Unwrap(message, RemainingMsOf(dead));
         else

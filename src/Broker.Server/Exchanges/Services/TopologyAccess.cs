@@ -81,6 +81,16 @@ internal sealed class TopologyAccess(Authorizer authorizer)
     public bool MayReadTransient(in CallContext call, QueueDeclaration queue) =>
         authorizer.Allows(call, AclOperation.Read, ResourceOf(queue)) || IsGranted(call, AclOperation.Read, queue);
 
+    /// <summary>The permission to set a virtual host's policies does not lift a denial on one of its queues.</summary>
+    public void RequireNoDenial(in CallContext author, QueueDeclaration queue)
+    {
+        if (OwnsHost(author, queue.VirtualHost) && !authorizer.Allows(author, AclOperation.Alter, Resource.Cluster)
+            && Denial(author, AclOperation.Read, ResourceOf(queue)) is { } denial)
+        {
+            throw Refuse(author, AclOperation.Read, $"{queue}", denial);
+        }
+    }
+
     /// <summary>A dead-letter exchange reads the queue, and publishes on the caller's behalf.</summary>
     public void RequireDeadLetters(in CallContext call, ClusterImage image, QueueDeclaration queue)
     {

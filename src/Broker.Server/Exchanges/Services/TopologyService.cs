@@ -71,6 +71,8 @@ internal sealed class TopologyService(
             && user.Principal != Principal.Anonymous)
         {
             access.RequireDeadLetters(user, log.Image, queue);
+            if (queue.DeadLetterPolicy is not null)
+                access.RequireNoDenial(user, queue);
         }
 
         QueueDeclaration? named =

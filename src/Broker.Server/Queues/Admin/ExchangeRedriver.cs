@@ -48,11 +48,30 @@ internal sealed class ExchangeRedriver(
             : targets.FindVisible(call, new(cursor.Source)) ?? throw Deleted("the queue that has the dead letters");
         if (source is not null)
             targets.RequireUnambiguous(queue, source);
+
+        // Like the source, the target is first a queue of the same virtual host.
+        if (source is not null && request.TargetTopic is { } named
+            && cluster.Image.FindQueue(queue.VirtualHost, named) is { } declared)
+        {
+            request = !declared.IsTransient
+                ? request with { TargetTopic = declared.Topic }
+                : throw new AdminException(ErrorCode.InvalidRequest, $"the target '{named}' is a transient queue");
+        }
+
         if (source is { IsQueue: false } && queue.IsTransient && request.TargetTopic is null)
         {
             throw new AdminException(
                 ErrorCode.InvalidRequest,
                 $"a redrive from the topic '{source.Name}' cannot write to a transient queue; name a target topic");
+        }
+
+        if (source is { IsQueue: false }
+            && new RuleResolver(cluster.Image, request.TargetTopic ?? queue.Topic).Resolve()
+                is { DropsOldest: true, KeepsFailedRecords: false })
+        {
+            throw new AdminException(
+                ErrorCode.PolicyViolation,
+                "the target discards its oldest messages when it is full; lift its limit, or set --overflow reject");
         }
 
         if (source is not { IsQueue: true } || (cursor is null && request.Cursor is not null))
@@ -168,7 +187,8 @@ internal sealed class ExchangeRedriver(
         session.Charge(ClientQuota.ProducerByteRate, bytes);
         MessageKeyCreated? signer = cluster.Image.Topology.MessageKey;
         int fitting = await CountFittingAsync(call, target, letters);
-        OutgoingRecord[] records = [.. letters.Take(fitting).Select(each => DeathHistory.Restore(each, signer))];
+        OutgoingRecord[] records =
+            [.. letters.Take(fitting).Select(each => DeathHistory.Restore(each, signer, target.Id != queue.Id))];
         ProduceResult[] results =
         [
             .. fitting == 0 ? [] : await session.ProduceAsync(target, records),

@@ -152,6 +152,14 @@ internal sealed class QueueCreator(
             current = null;
         deadLetters = (exists ? current ?? deadLetters : deadLetters ?? current)
             ?? (request.IsTemporary ? "" : QueueConfigs.DeadLetterTopicOf(name));
+        if (!exists && !needsDeadLetters && current is null && authorizer.IsEnabled
+            && image.FindTopic(deadLetters) is { } taken && image.Topology.FindQueue(taken.Id) is { } declared
+            && !authorizer.HaveSameAcls(deadLetters, name))
+        {
+            throw new AdminException(
+                ErrorCode.InvalidConfig, $"'{deadLetters}' is {declared}; name a topic in {DeadLetterConfig}");
+        }
+
         if (deadLetters != current)
             ofGroup[DeadLetterConfig] = deadLetters;
 

@@ -43,7 +43,7 @@ internal sealed class RedriveEncoder(
         int partition = origin.Partition.Partition;
         if (origin.Reason == ThroughExchange && letter.Large is null)
         {
-            record = DeathHistory.Restore(letter, image.Topology.MessageKey);
+            record = DeathHistory.Restore(letter, image.Topology.MessageKey, topic.Name != origin.Partition.Topic);
         }
         else if (topic.Name == origin.Partition.Topic && partition < topic.Partitions.Count
             && !new RecordPlacement(image, topic).HasMovedFrom(record, partition))

@@ -32,6 +32,7 @@ internal sealed class DeadLetterPump(SharePartition share, QueueResources resour
     // Only the running pump uses the fields below.
     private LetterLanes _lanes = null!;
     private LetterWrites? _writes;
+    private TopicId _declaration;
     private uint _failedSends;
     private bool _hasLoggedLoop;
 
@@ -82,6 +83,9 @@ internal sealed class DeadLetterPump(SharePartition share, QueueResources resour
         await Task.Yield();
         _lanes = new();
         RouteVersion routes = new(share);
+
+        // The rules of a deleted topic no longer name its declaration.
+        _declaration = share.Config.IsDeclared ? share.Config.Declaration : _declaration;
 
         // The lanes of an earlier run are gone.
         using (share.Enter(out DeliveryMachine? first))
@@ -143,8 +147,8 @@ internal sealed class DeadLetterPump(SharePartition share, QueueResources resour
                 return true;
             }
 
-            if (machine is null && !_lanes.IsEmpty && share.Config.IsDeclared)
-                resources.DeadLetters.Exchanges?.Value.ReportClosed(share.Config.Declaration.Value);
+            if (machine is null && !_lanes.IsEmpty && !_declaration.IsEmpty)
+                resources.DeadLetters.Exchanges?.Value.ReportClosed(_declaration.Value);
 
             // Under the lock, so that the next dead letter starts the pump again.
             (Error, IsBlocked, _failure, _firstMoving) = (null, false, default, long.MaxValue);

@@ -33,6 +33,20 @@ public sealed class DeclarationKindTests
         """;
 
     [Fact]
+    public async Task An_export_notes_a_rule_that_is_switched_off()
+    {
+        await using TestCluster cluster = await TestCluster.StartAsync(1, Token);
+        await using BrokerClient client = await cluster.ConnectAsync(Token);
+        await client.ApplyAsync("declaredQueues: [{name: q, arguments: {x-message-ttl: 9000}}]");
+        await client.Queues.ConfigureAsync(
+            "q", new Dictionary<string, string?> { ["share.record.ttl.ms"] = null }, Token);
+
+        SetupExport export = await SetupExport.ReadAsync(client, SetupScope.Everything, Token);
+
+        Assert.Contains(export.Notes, note => note.Contains("share.record.ttl.ms is switched off"));
+    }
+
+    [Fact]
     public async Task An_export_restores_what_was_pruned_and_temporary_queues_are_left_alone()
     {
         await using TestCluster cluster = await TestCluster.StartAsync(1, Token);

@@ -29,6 +29,22 @@ public sealed class DefinitionsImportTests
     }
 
     [Theory]
+    [InlineData("3.13.7", "", true)]
+    [InlineData("3.13.7", ", \"x-delivery-limit\": 5", false)]
+    [InlineData("4.1.0", "", false)]
+    public void A_quorum_queue_of_RabbitMQ_3_would_get_a_delivery_limit(string version, string limit, bool isReported)
+    {
+        SetupFile file = SetupFile.Parse("definitions.json", $$"""
+            { "rabbit_version": "{{version}}", "vhosts": [{ "name": "/" }], "queues": [
+              { "name": "q", "vhost": "/", "durable": true, "arguments": { "x-queue-type": "quorum"{{limit}} } }] }
+            """);
+
+        Assert.Equal(
+            isReported,
+            file.Import!.Omissions.In(SetupScope.Everything).Any(each => each.Text.Contains("unlimited redeliveries")));
+    }
+
+    [Theory]
     [InlineData("\"durable\": false", "\"durable\": 7", "f:26: durable is '7'")]
     [InlineData("\"^orders\",", "\"(\",", "f:18: the regular expression")]
     [InlineData("\"priority\": 2", "\"priority\": []1", "invalid JSON")]

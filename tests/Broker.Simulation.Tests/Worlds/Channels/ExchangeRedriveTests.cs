@@ -143,6 +143,57 @@ public sealed class ExchangeRedriveTests : IDisposable
         Assert.Equal(("L a", "b c"), (_client.Drain(Work), _client.Drain("parked")));
     }
 
+    [Fact]
+    public void A_redrive_from_a_topic_does_not_overflow_its_target()
+    {
+        _world.Create("failures", isQueue: false);
+        _client.BindFanout("failures", BindingKind.Topic);
+        _client.Declare("work", true, DeadLetters);
+        _client.Declare("small", true, ("x-max-length", 1));
+        Reject("work", "a b");
+        _client.Send("small", "L");
+
+        var refusal = Assert.Throws<AdminException>(() => Redrive(new("work", TargetTopic: "small")));
+
+        Assert.Contains("discards its oldest", refusal.Message);
+        _world.World.RunFor(TimeSpan.FromSeconds(1));
+        Assert.Equal("L", _client.Drain("small"));
+    }
+
+    [Fact]
+    public void A_letter_that_was_redriven_to_an_earlier_queue_is_no_cycle()
+    {
+        foreach ((string queue, string next) in new[] { ("work", "failed"), ("failed", "parked") })
+        {
+            _client.Declare(
+                queue, true, ("x-message-ttl", 0), ("x-dead-letter-exchange", ""), ("x-dead-letter-routing-key", next));
+        }
+
+        _client.Declare("parked", true);
+        _client.Send("work", "a");
+        _world.World.RunFor(TimeSpan.FromSeconds(4));
+
+        Assert.Equal((1, 0, true), Redrive(new("failed", TargetTopic: "work")));
+
+        _world.World.RunFor(TimeSpan.FromSeconds(4));
+        Assert.Equal("a", _client.Drain("parked"));
+    }
+
+    [Fact]
+    public void Health_reports_the_dead_letters_that_were_deleted_with_their_queue()
+    {
+        _client.Declare("full", true, ("x-max-length", 1), ("x-overflow", "reject-publish"));
+        _client.BindFanout("full");
+        _client.Send("full", "L");
+        _client.Declare("work", true, DeadLetters);
+        Reject("work", "a b c");
+        Assert.False(_client.Warns("exchange_discards"));
+
+        _world.Finish(_world.Start(_client.Id, QueueOperations.Delete, new("work", Force: true)));
+
+        _world.Until(() => _client.Warns("exchange_discards"));
+    }
+
     private void Park(string queue, bool isDurable = true)
     {
         _client.Declare(queue, isDurable);

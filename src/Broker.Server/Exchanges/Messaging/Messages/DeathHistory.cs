@@ -74,9 +74,11 @@ internal static class DeathHistory
     }
 
     /// <summary>Gives a dead letter the exchange and routing key that it had in its queue. Its history stays.</summary>
-    public static OutgoingRecord Restore(IncomingRecord letter, MessageKeyCreated? signer)
+    /// <param name="isMoved">It goes to another queue, whose dead letters would seem to be in a cycle.</param>
+    public static OutgoingRecord Restore(IncomingRecord letter, MessageKeyCreated? signer, bool isMoved)
     {
         BasicMessage message = BasicRecord.Read(letter, "", signer: signer);
+        message = message with { IsDeadLetter = message.IsDeadLetter && !isMoved };
         var properties = BasicProperties.Parse(message.Properties);
         FieldTable last = DeathsIn(properties.Headers ?? default).FirstOrDefault();
         if (last["exchange"].AsText is { } exchange && KeysIn(last["routing-keys"]).FirstOrDefault().AsText is { } key
