@@ -17,6 +17,9 @@ internal sealed class SetupComparison(ClusterPair clusters, Findings findings)
     /// <summary>False while a copy adds the missing ones.</summary>
     public bool ComparesPartitions { get; init; } = true;
 
+    /// <summary>Whether the suspended configs of the MirrorMaker phase count as equal.</summary>
+    public bool AcceptsMirrorPhase { get; init; } = true;
+
     public Func<ResourceKind, Resource, bool> Includes { get; init; } = (_, _) => true;
 
     public async Task RunAsync(ResourceKind[] kinds)
@@ -73,7 +76,7 @@ internal sealed class SetupComparison(ClusterPair clusters, Findings findings)
                 continue;
 
             // Against the closer of the two files, so that only the real differences are listed.
-            Resource? mirror = MirrorPhase.Of(kind, wanted, MirrorPhase.ContentsOf(found));
+            Resource? mirror = AcceptsMirrorPhase ? MirrorPhase.Of(kind, wanted, MirrorPhase.ContentsOf(found)) : null;
             if (mirror is null && found is null && _mirroring > 0)
                 differences = [];
             else if (mirror is not null && found is { Denial: null })

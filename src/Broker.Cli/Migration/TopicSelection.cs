@@ -32,6 +32,9 @@ internal sealed class TopicSelection
 
     public string[] Excluded { get; }
 
+    /// <summary>The groups that are selected without a prefix, because they read the selected topics.</summary>
+    public IReadOnlySet<string> Readers { get; private set; } = new HashSet<string>();
+
     public static string PatternOf(string name) => name.Replace(".", "[.]").Replace("*", ".*");
 
     public bool Includes(string topic) => _only?.Contains(topic) != false && _selected.IsMatch(topic);
@@ -42,6 +45,13 @@ internal sealed class TopicSelection
         var narrowed = (TopicSelection)MemberwiseClone();
         narrowed._only = [.. topics];
         return narrowed;
+    }
+
+    public TopicSelection WithReaders(IEnumerable<string> groups)
+    {
+        var widened = (TopicSelection)MemberwiseClone();
+        widened.Readers = groups.ToHashSet();
+        return widened;
     }
 
     public bool HasPrefix(string name) => _names.IsMatch(name);

@@ -61,10 +61,11 @@ internal sealed class Cutover(ClusterPair clusters, Func<ClusterPair, OffsetMigr
             return;
 
         ClusterPair part = clusters with { Selection = clusters.Selection.Only(copies.Select(each => each.Topic)) };
-        await CompareSetupAsync(part);
         long began = Stopwatch.GetTimestamp();
         Dictionary<TopicPartition, long> ends = await ReadEndsAsync(copies);
         OffsetMigration before = await ReadGroupsAsync(part);
+        await CompareSetupAsync(
+            part with { Selection = part.Selection.WithReaders(before.Groups.Select(each => each.Listing.Id)) });
         if (Findings.Problems is not [])
             return;
 
@@ -135,14 +136,20 @@ internal sealed class Cutover(ClusterPair clusters, Func<ClusterPair, OffsetMigr
     private async Task CompareSetupAsync(ClusterPair part)
     {
         Findings topics = new(), access = new();
-        await new SetupComparison(part, topics) { ComparesPartitions = false, Includes = ConcernsCopy }
-            .RunAsync([ResourceKinds.Topics, ResourceKinds.Queues, ResourceKinds.Bindings]);
+        SetupComparison rules =
+            new(part, topics) { ComparesPartitions = false, AcceptsMirrorPhase = false, Includes = ConcernsCopy };
+        await rules.RunAsync(
+        [
+            ResourceKinds.Topics, ResourceKinds.Queues, ResourceKinds.Groups, ResourceKinds.Hosts,
+            ResourceKinds.Exchanges, ResourceKinds.Bindings, ResourceKinds.Policies, ResourceKinds.Protections,
+        ]);
         await new SetupComparison(part, access).RunAsync([ResourceKinds.Users, ResourceKinds.Acls]);
         const string Remedy = "run 'broker migrate plan', and apply its final.yaml";
+        string remedy = Remedy + (part.Selection.Prefixes is [] ? "" : " (it has only the groups with your prefixes)");
         if (KeepsTargetConfigs)
             Findings.Notes.AddRange(topics.Problems);
         else
-            Findings.Problems.AddRange(topics.Problems.Select(at => $"{at}; {Remedy}, or add --keep-target-configs"));
+            Findings.Problems.AddRange(topics.Problems.Select(at => $"{at}; {remedy}, or add --keep-target-configs"));
         if (access.Problems is [var first, ..])
         {
             Findings.Notes.Add($"users and ACLs have {CountText.Of(access.Problems.Count, "difference")}, such as "

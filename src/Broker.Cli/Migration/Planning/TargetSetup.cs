@@ -125,6 +125,7 @@ internal sealed class TargetSetup
     private bool IsSelected(ResourceKind kind, Resource resource) => HasRecords(kind)
         ? _clusters.Selection.Includes(resource.Name)
         : kind == ResourceKinds.Acls || kind == ResourceKinds.Users || kind == ResourceKinds.Quotas
+            || (kind == ResourceKinds.Groups && _clusters.Selection.Readers.Contains(resource.Name))
             || _clusters.Selection.HasPrefix(kind.ScopeName(resource) ?? "");
 
     private async Task<Resource> AdaptAsync(Resource original, string label)

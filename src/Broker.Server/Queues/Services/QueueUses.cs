@@ -123,6 +123,8 @@ internal sealed class QueueUses(TimeProvider time) : IMetadataSubscriber
             {
                 if (record is TopicDeleted deleted && _image.FindTopic(deleted.Topic) is { } gone)
                     _queues.Remove(gone.Name);
+                else if (FilledBy(record) is { } filled && image.FindTopic(filled) is { } opened)
+                    Touch(opened.Name);
                 else if (TopicOf(record) is { } id && image.FindTopic(id) is { } topic)
                     hasChanged |= Track(image, topic);
             }
@@ -139,6 +141,10 @@ internal sealed class QueueUses(TimeProvider time) : IMetadataSubscriber
     }
 
     void IMetadataSubscriber.LeadershipChanged(MetadataLeadership leadership) => Notify();
+
+    // No worker can use a queue until its copy or restore has ended.
+    private static TopicId? FilledBy(MetadataRecord record) =>
+        (record as TopicCopyChanged)?.Topic ?? (record as TopicRestoreChanged)?.Topic;
 
     private static TopicId? TopicOf(MetadataRecord record) =>
         (record as TopicCreated)?.Topic ?? (record as TopicConfigsChanged)?.Topic;

@@ -284,6 +284,24 @@ public sealed class CopyCommandTests(CliFixture cli)
             () => run.Target.Queues.ResetAsync("jobs", [new(new("jobs", 0), null, new(3))], Token));
     }
 
+    [Theory]
+    [InlineData("groups: [{name: workers, configs: {share.auto.offset.reset: earliest}}]", "group 'workers'")]
+    [InlineData("protections: [{name: p.t}]", "'p.t'")]
+    [InlineData("exchanges: [{name: p.x}]", "'p.x'")]
+    public async Task A_cutover_waits_for_the_rules_that_a_copy_does_not_create(string setup, string name)
+    {
+        await using CopyBench run = await StartAsync(cli);
+        await run.Source.ApplyAsync($"topics: [{{name: p.t, partitions: 1}}]\n{setup}");
+        await WriteAsync(run.Source, "p.t", "a");
+        await run.Source.Queues.ResetAsync("workers", [new(new("p.t", 0), null, new(0))], Token);
+        (await run.CopyAsync()).Success();
+
+        Expect(await run.CutOverAsync("--prefix", "p."), name, "missing from the target");
+
+        await run.Target.ApplyAsync(setup);
+        (await run.CutOverAsync("--prefix", "p.")).Success();
+    }
+
     [Fact]
     public async Task The_empty_dead_letter_topic_of_a_queue_in_use_is_not_claimed()
     {
