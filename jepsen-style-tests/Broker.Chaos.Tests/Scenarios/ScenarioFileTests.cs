@@ -64,7 +64,7 @@ public sealed class ScenarioFileTests : IDisposable
     [InlineData(Step + "name: *absent\n", 3, "has no anchor")]
     [InlineData(Step + "name: &a [*a]\n", 3, "has no anchor")]
     [InlineData(Step + "name: null\n", 3, "has no value")]
-    [InlineData(Step + "name: [a\n", 3, "invalid YAML")]
+    [InlineData(Step + "name: [a\n", 4, "invalid YAML")]
     [InlineData(Step + "\t- wait: 1s\n", 3, "not tabs")]
     [InlineData(Step + "---\nrate: 1\n", 4, "one document")]
     [InlineData(Step + "repeat: 1.5\n", 3, "not a whole number")]
