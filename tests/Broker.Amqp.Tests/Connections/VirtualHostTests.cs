@@ -360,6 +360,55 @@ public sealed class VirtualHostTests(AmqpCluster cluster) : IClassFixture<AmqpCl
         }
     }
 
+    [Fact]
+    public async Task A_dead_letter_keeps_its_property_types_and_is_redriven_within_its_virtual_host()
+    {
+        await Topology.DeclareAsync(new("typed", "headers", Staging), token: Token);
+        await Topology.DeclareQueueAsync(
+            new("expiring", Staging, Arguments: Table("{'x-message-ttl':0,'x-dead-letter-exchange':'typed'}")),
+            token: Token);
+        await Topology.DeclareQueueAsync(new("parked", Staging), token: Token);
+        await Topology.BindAsync(
+            new("typed", "parked", VirtualHost: Staging, Arguments: Table("{'tenant':7}")), token: Token);
+        foreach (string host in (string[])["/", Staging])
+            await Topology.DeclareQueueAsync(new("retried", host), token: Token);
+        Message message = new("a") { ApplicationProperties = new() { ["tenant"] = 7 } };
+
+        Assert.Equal("accepted", await SendAsync(await ConnectAsync(Staging), "/queues/expiring", message));
+        await UntilAsync(async () => await CountAsync("parked", Staging) == 1);
+        await cluster.Client.Queues.RedriveAsync("staging.expiring", new() { TargetTopic = "retried" }, Token);
+
+        Assert.Equal((0, 1), (await CountAsync("retried", "/"), await CountAsync("retried", Staging)));
+    }
+
+    [Fact]
+    public async Task A_policy_forwards_no_dead_letters_of_a_queue_that_its_author_is_denied()
+    {
+        await using TestCluster secure = await StartSecureAsync();
+        await using BrokerClient admin = await secure.ConnectAsync(Token);
+        await admin.Exchanges.DeclareVirtualHostAsync("shop", token: Token);
+        foreach (string queue in (string[])["q-cards", "q-open", "parked"])
+            await admin.Exchanges.DeclareQueueAsync(new(queue, "shop"), token: Token);
+        await admin.Exchanges.BindAsync(new("amq.fanout", "parked", VirtualHost: "shop"), token: Token);
+        AclBinding all = new("User:alice", AclOperation.All, AclResourceType.Topic, "vhost:shop");
+        await admin.Acls.CreateAsync(
+            [all, all with { ResourceName = "shop.q-cards", Permission = AclPermission.Deny }], Token);
+        await admin.Users.SetPasswordAsync("alice", "secret", token: Token);
+        await using var alice = BrokerClient.Create(
+            secure.ClientOptions with { Sasl = new() { Username = "alice", Password = "secret" } });
+        var definition = Table("{'message-ttl':0,'dead-letter-exchange':'amq.fanout'}");
+        await alice.Exchanges.ChangePoliciesAsync(new([new("p", "^q-", definition, "shop")], []), Token);
+        string login = $"admin:{Uri.EscapeDataString(secure.Security!.Admin.Password!)}@";
+        Session session = new(await DialAsync(secure[1].AmqpUrl.Port, "vhost:shop", login));
+
+        foreach (string queue in (string[])["q-cards", "q-open"])
+            Assert.Equal("accepted", await SendAsync(session, $"/queues/{queue}", new(queue)));
+
+        await UntilAsync(async () => (await Client.Health.ClusterHealthCheck.RunAsync(admin, Token)).Warnings
+            .Any(each => each.Condition == "dead_letters_blocked"));
+        Assert.Equal(["q-open"], await TakeAsync(session, "/queues/parked", 1));
+    }
+
     public async ValueTask InitializeAsync() => await Topology.DeclareVirtualHostAsync(Staging, token: Token);
 
     public async ValueTask DisposeAsync()

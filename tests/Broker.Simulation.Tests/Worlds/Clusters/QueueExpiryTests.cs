@@ -1,6 +1,9 @@
+using Broker.Metadata;
 using Broker.Model;
 using Broker.Protocol;
 using Broker.Protocol.Admin;
+using Broker.Server.Controller;
+using Broker.Server.Controller.Messages;
 using Broker.Server.Groups.Share;
 using Broker.Server.Routing;
 using Xunit;
@@ -61,6 +64,25 @@ public sealed class QueueExpiryTests : IDisposable
         Assert.Null(_world.World.Metadata.Image.FindTopic($"{Name}.dlq"));
         Assert.Empty(_world.World.Metadata.Image.ConfigsOfGroup(Name));
         Assert.NotNull(_world.World.Metadata.Image.FindTopic("other"));
+    }
+
+    [Fact]
+    public void The_idle_time_of_a_copied_queue_starts_when_its_copy_ends()
+    {
+        var controller = (ControllerClient)_world.World.Seat(_entry).Node!.Services!.Controller;
+        TopicCopyState copy = new("source", _queue.Id, 1, false);
+        Change(null, copy);
+        Wait(ExpirySeconds - 3);
+
+        Change(copy, null);
+
+        Wait(ExpirySeconds - 3);
+        Assert.True(Exists);
+        Wait(6);
+        Assert.False(Exists);
+
+        void Change(TopicCopyState? before, TopicCopyState? after) => _world.Run(_entry, () => controller.ChangeAsync(
+            [new ChangeTopicCopy(_queue.Id, before, after)], TimeSpan.FromSeconds(10), default));
     }
 
     [Theory]
