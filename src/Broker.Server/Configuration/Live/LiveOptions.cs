@@ -6,8 +6,8 @@ namespace Broker.Server.Configuration.Live;
 
 /// <summary>
 /// A broker's effective options. Per-broker dynamic configs override cluster-wide ones, which override the static
-/// configuration. Of a static setting that can discard data, the value that keeps the most among the registered brokers,
-/// their own dynamic configs and the <see cref="InheritedSettings"/> applies. Any thread.
+/// configuration. Of a static setting that can discard data, the value that keeps the most among the registered
+/// brokers, their own dynamic configs and the <see cref="InheritedSettings"/> applies. Any thread.
 /// </summary>
 public sealed class LiveOptions(BrokerOptions own)
 {
