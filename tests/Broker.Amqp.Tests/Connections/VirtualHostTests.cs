@@ -406,7 +406,7 @@ public sealed class VirtualHostTests(AmqpCluster cluster) : IClassFixture<AmqpCl
 
         await UntilAsync(async () => (await Client.Health.ClusterHealthCheck.RunAsync(admin, Token)).Warnings
             .Any(each => each.Condition == "dead_letters_blocked"));
-        Assert.Equal(["q-open"], await TakeAsync(session, "/queues/parked", 1));
+        Assert.Equal("q-open"u8.ToArray(), (await TakeAsync(session, "/queues/parked", 1))[0]);
     }
 
     public async ValueTask InitializeAsync() => await Topology.DeclareVirtualHostAsync(Staging, token: Token);

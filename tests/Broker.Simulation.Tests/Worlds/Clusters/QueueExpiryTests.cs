@@ -1,4 +1,3 @@
-using Broker.Metadata;
 using Broker.Model;
 using Broker.Protocol;
 using Broker.Protocol.Admin;
@@ -6,6 +5,7 @@ using Broker.Server.Controller;
 using Broker.Server.Controller.Messages;
 using Broker.Server.Groups.Share;
 using Broker.Server.Routing;
+using Broker.Simulation.Worlds.Clusters;
 using Xunit;
 using static Broker.Simulation.Tests.Worlds.Clusters.RoutedWorld;
 
@@ -70,19 +70,18 @@ public sealed class QueueExpiryTests : IDisposable
     public void The_idle_time_of_a_copied_queue_starts_when_its_copy_ends()
     {
         var controller = (ControllerClient)_world.World.Seat(_entry).Node!.Services!.Controller;
-        TopicCopyState copy = new("source", _queue.Id, 1, false);
-        Change(null, copy);
+        Change(CopySteps.Begin(_queue.Id));
         Wait(ExpirySeconds - 3);
 
-        Change(copy, null);
+        Change(CopySteps.Cancel(_queue.Id));
 
         Wait(ExpirySeconds - 3);
         Assert.True(Exists);
         Wait(6);
         Assert.False(Exists);
 
-        void Change(TopicCopyState? before, TopicCopyState? after) => _world.Run(_entry, () => controller.ChangeAsync(
-            [new ChangeTopicCopy(_queue.Id, before, after)], TimeSpan.FromSeconds(10), default));
+        void Change(ChangeTopicCopy step) =>
+            _world.Run(_entry, () => controller.ChangeAsync([step], TimeSpan.FromSeconds(10), default));
     }
 
     [Theory]
