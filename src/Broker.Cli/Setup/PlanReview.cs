@@ -1,6 +1,8 @@
 using System.Text.Json;
 using Broker.Cli.Setup.Exchanges;
+using Broker.Cli.Setup.Kinds;
 using Broker.Client;
+using Broker.Metadata;
 using Broker.Protocol;
 using Broker.Protocol.Admin.Protecting;
 
@@ -83,8 +85,9 @@ internal static class PlanReview
     {
         try
         {
+            ProposedChange[] proposals = Array.ConvertAll(batch, each => each.Proposal);
             return await plan.Cluster.Client.Protections.ReviewAsync(
-                Array.ConvertAll(batch, each => each.Proposal), plan.Cluster.Token);
+                [.. proposals, .. NewTargetsOf(plan, proposals)], plan.Cluster.Token);
         }
         catch (RequestException e)
             when (ClusterState.IsUnavailable(e) && batch[0].Proposal.Action is ProposedChange.Create)
@@ -96,6 +99,21 @@ internal static class PlanReview
         {
             return await OlderClusterReview.RunAsync(plan, batch);
         }
+    }
+
+    /// <summary>The dead-letter topics that the plan creates, which the broker compares with the old ones.</summary>
+    private static IEnumerable<ProposedChange> NewTargetsOf(SetupPlan plan, ProposedChange[] proposals)
+    {
+        HashSet<string?> targets = [.. proposals.Select(each => each.Configs?.GetValueOrDefault(DeadLetters.Config))];
+        return from change in plan.ChangesOf(ResourceKinds.Topics).Concat(plan.ChangesOf(ResourceKinds.Queues))
+               where change.Current is null && targets.Contains(change.Name)
+               let kind = change.Kind == ResourceKinds.Queues ? ProposedChange.Queue : ProposedChange.Topic
+               select new ProposedChange(ProposedChange.Configure, kind, change.Name)
+               {
+                   Configs = change.Subject.Values.Keys
+                       .Where(key => (TopicConfigTable.Find(key) ?? GroupConfigTable.Find(key)) is not null)
+                       .ToDictionary(key => key, key => change.Subject[key]),
+               };
     }
 
     private static void Add(SetupPlan plan, Change change, ChangeReview review)

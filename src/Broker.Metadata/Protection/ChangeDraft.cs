@@ -87,6 +87,8 @@ internal sealed class ChangeDraft(ClusterImage origin)
     public MetadataRecord[] ProvideHost(string host) =>
         Image.Topology.Hosts.ContainsKey(host) ? [] : Change(new VirtualHostDeclaration(host));
 
+    public TopicId ProvideTopic(string name, bool isQueue) => Image.FindTopic(name)?.Id ?? CreateTopic(name, isQueue);
+
     private static ConfigMap Set(ConfigMap configs, IEnumerable<KeyValuePair<string, string?>> changes) =>
         changes.Aggregate(
             configs, (all, each) => each.Value is { } set ? all.SetItem(each.Key, set) : all.Remove(each.Key));
@@ -111,7 +113,7 @@ internal sealed class ChangeDraft(ClusterImage origin)
     {
         (string host, string name) = (binding.VirtualHost, binding.Destination);
         if (binding.Kind == BindingKind.Topic)
-            return Image.FindTopic(name)?.Id ?? CreateTopic(name, isQueue: false);
+            return ProvideTopic(name, isQueue: false);
         if (binding.Kind == BindingKind.Exchange)
             return TopicId.Empty;
         DeclareQueue(new(host, name));

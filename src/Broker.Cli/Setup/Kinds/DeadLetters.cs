@@ -64,43 +64,10 @@ internal static class DeadLetters
                 topicChanges[^1].Error = "this dead-letter topic is outside the prefix; create it first";
         }
 
-        MarkNewTargets(plan, topicChanges, topics, groups);
         HashSet<string> needed = [.. targets.Values];
         Predicate<Change> deletesNeeded = change => change.Wanted is null && needed.Contains(change.Name);
         topicChanges.RemoveAll(deletesNeeded);
         foreach (Change queue in plan.ChangesOf(ResourceKinds.Queues).FindAll(deletesNeeded))
             queue.Error = "it takes the dead letters of another queue or group; declare it, or change that first";
-    }
-
-    /// <summary>The broker's dry run compares a queue's dead-letter topic only with a new one that exists.</summary>
-    private static void MarkNewTargets(
-        SetupPlan plan,
-        List<Change> topicChanges,
-        Dictionary<string, TopicState> topics,
-        Dictionary<string, ConfigSet> groups)
-    {
-        foreach (Change queue in plan.ChangesOf(ResourceKinds.Queues).Where(each => each.Current is not null))
-        {
-            if (queue.Differences.Find(each => each.Key == Config) is not { To: { } name } moved
-                || topics.GetValueOrDefault(Of(groups[queue.Name])) is not { } old
-                || topicChanges.Concat(plan.ChangesOf(ResourceKinds.Queues))
-                    .FirstOrDefault(each => each.Current is null && each.Name == name) is not { } created)
-            {
-                continue;
-            }
-
-            string[] limits = created.Kind == ResourceKinds.Queues
-                ? [ShareConfigTable.RecordTtlMs, QueueConfigs.Overflow, QueueConfigs.UnusedExpiryMs]
-                : [TopicConfigTable.RetentionMs, TopicConfigTable.RetentionBytes, TopicConfigTable.CleanupPolicy];
-            moved.Loss ??= limits.Select(key => DataLoss.OfConfig(key, Before, After)).OfType<string>()
-                .Select(loss => $"dead letters go to '{name}', where {loss}").FirstOrDefault();
-
-            string? Before(string key) =>
-                old.Configs.Own.GetValueOrDefault(key) ?? old.Configs.Inherited.GetValueOrDefault(key);
-
-            string? After(string key) => created.Subject[key]
-                ?? (QueueOf(name) == queue.Name ? QueueConfigs.DeadLetterDefaults.GetValueOrDefault(key) : null)
-                ?? plan.NewDefault(key) ?? old.Configs.Inherited.GetValueOrDefault(key);
-        }
     }
 }

@@ -58,6 +58,16 @@ internal static class ProposedRecords
         ChangeDraft draft, IReadOnlyList<ProposedChange> changes, string owner, out Refusal? invalid)
     {
         (var records, invalid) = (new MetadataRecord[changes.Count][], null);
+
+        // A missing dead-letter topic is assumed to be created with the configs that another change gives it.
+        HashSet<string?> targets =
+            [.. changes.Select(at => at.Configs?.GetValueOrDefault(ShareConfigTable.DeadLetterTopic))];
+        foreach (ProposedChange change in changes)
+        {
+            if (change is { Action: Configure, Kind: Topic or Queue } && targets.Contains(change.Name))
+                draft.ProvideTopic(change.Name, change.Kind == Queue);
+        }
+
         foreach (var stage in changes.Index().GroupBy(each => StageOf(each.Item)).OrderBy(each => each.Key))
         {
             MetadataRecord[][]? together =
