@@ -3,9 +3,11 @@ using System.Diagnostics.Metrics;
 using Broker.Model;
 using Broker.Replication;
 using Broker.Server.Configuration;
+using Broker.Server.Exchanges.Messaging.Messages;
 using Broker.Server.Extensions;
 using Broker.Server.Network;
 using Broker.Server.Queues.Selectors;
+using Broker.Server.Routing;
 using Broker.Server.Timing;
 using Broker.Storage;
 using Microsoft.Extensions.Logging;
@@ -92,6 +94,9 @@ public sealed partial record BrokerEnvironment
 
     /// <summary>For selectors. A partition's leader needs it even if its own AMQP listener is off.</summary>
     internal TypedProperties? TypedProperties { get; init; }
+
+    /// <summary>Likewise, gives the dead letter of an AMQP 1.0 message the types of its properties.</summary>
+    internal Func<IncomingRecord, BasicProperties, BasicProperties>? Refine { get; init; }
 
     /// <summary>Off in simulations, where the summary's timer would make a traced run differ from its seed.</summary>
     internal bool SummarizesLogs { get; init; }

@@ -102,6 +102,19 @@ public sealed class AgreedSettingsTests
         Assert.Contains("(0 on broker 1; above 0 on broker 2;", Warning(live));
     }
 
+    [Theory]
+    [InlineData(5, 7, "dynamic config of broker 2")]
+    [InlineData(9, 9, "static setting of broker 1")]
+    public void Another_brokers_dynamic_config_applies_if_it_keeps_more(int configured, int agreed, string source)
+    {
+        LiveOptions live = Pair($"--{Retention}={configured}", $"--{Retention}={configured}");
+
+        _cluster.Apply(Dynamic(Second, Retention));
+
+        Assert.Equal(agreed, live.At(_cluster.Image).Topics.RetentionTime.TotalMilliseconds);
+        Assert.Equal($"{Retention}={agreed} ({source})", live.Explain(Retention, _cluster.Image));
+    }
+
     [Fact]
     public void A_value_is_explained_by_its_source()
     {
@@ -123,6 +136,17 @@ public sealed class AgreedSettingsTests
             [(500, -1, 7), (120, 3, 7)],
             live.OfEachBroker(_cluster.Image).Select(each => each.Backup)
                 .Select(each => (each.RetainedPoints, each.RetainedHours, each.RetainedDays)));
+    }
+
+    [Fact]
+    public void The_options_of_each_broker_include_the_inherited_settings()
+    {
+        LiveOptions live = Pair("--backup.retained.points=5", "--backup.retained.points=5");
+        var configs = _cluster.Image.ConfigsOf(BrokerId.None).Add(InheritedSettings.Key, "backup.retained.points=1000");
+
+        _cluster.Apply(new BrokerConfigsChanged(BrokerId.None, configs));
+
+        Assert.Equal(1000, live.OfEachBroker(_cluster.Image).Max(each => each.Backup.RetainedPoints));
     }
 
     [Fact]

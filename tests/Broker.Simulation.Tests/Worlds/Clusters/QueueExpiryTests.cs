@@ -1,8 +1,11 @@
 using Broker.Model;
 using Broker.Protocol;
 using Broker.Protocol.Admin;
+using Broker.Server.Controller;
+using Broker.Server.Controller.Messages;
 using Broker.Server.Groups.Share;
 using Broker.Server.Routing;
+using Broker.Simulation.Worlds.Clusters;
 using Xunit;
 using static Broker.Simulation.Tests.Worlds.Clusters.RoutedWorld;
 
@@ -61,6 +64,24 @@ public sealed class QueueExpiryTests : IDisposable
         Assert.Null(_world.World.Metadata.Image.FindTopic($"{Name}.dlq"));
         Assert.Empty(_world.World.Metadata.Image.ConfigsOfGroup(Name));
         Assert.NotNull(_world.World.Metadata.Image.FindTopic("other"));
+    }
+
+    [Fact]
+    public void The_idle_time_of_a_copied_queue_starts_when_its_copy_ends()
+    {
+        var controller = (ControllerClient)_world.World.Seat(_entry).Node!.Services!.Controller;
+        Change(CopySteps.Begin(_queue.Id));
+        Wait(ExpirySeconds - 3);
+
+        Change(CopySteps.Cancel(_queue.Id));
+
+        Wait(ExpirySeconds - 3);
+        Assert.True(Exists);
+        Wait(6);
+        Assert.False(Exists);
+
+        void Change(ChangeTopicCopy step) =>
+            _world.Run(_entry, () => controller.ChangeAsync([step], TimeSpan.FromSeconds(10), default));
     }
 
     [Theory]
