@@ -8,7 +8,7 @@ using Broker.Server.Health;
 
 namespace Broker.Server.Monitoring;
 
-/// <summary>Warns about static settings that differ between brokers, unless they are local.</summary>
+/// <summary>Warns about settings that differ between brokers, unless they are local.</summary>
 /// <param name="voters">The number of metadata voters.</param>
 internal sealed class SettingDifferences(IClusterView cluster, LiveOptions options, Func<int> voters)
 {
@@ -34,13 +34,40 @@ internal sealed class SettingDifferences(IClusterView cluster, LiveOptions optio
                select Describe(setting, byValue),
         ];
         if (differences is [])
-            return DescribeInherited(image, StaticValues.KeepingMost([.. brokers.Values]));
+        {
+            return DescribeMissingConfigs(image)
+                ?? DescribeInherited(image, StaticValues.KeepingMost([.. brokers.Values]));
+        }
 
         BrokerId[] stopped = [.. brokers.Keys.Where(id => id != cluster.Self && !cluster.IsAlive(id))];
         return $"the brokers were started with different settings: {string.Join(", ", differences)}. "
             + "Correct the configuration of the brokers that are wrong, and restart them."
             + (stopped is [] ? "" : " A stopped broker counts until it restarts with other settings or is "
                 + $"unregistered: {NamesOf(stopped)}.");
+    }
+
+    // A leader's deletion applies to every replica, so a broker without the config undoes it, such as a new broker.
+    private string? DescribeMissingConfigs(ClusterImage image)
+    {
+        BrokerOptions common = LiveOptions.WithDynamic(options.StaticAt(image), image.ConfigsOf(BrokerId.None));
+        string[] missing =
+        [
+            .. from setting in StaticValues.Discarding
+               let brokers = image.Brokers.Keys.Order()
+                   .ToLookup(id => DynamicSettings.ValueIn(image, id, setting.Key) is not null)
+               where brokers[false].Any()
+               let value = setting.ValueIn(common)
+               let most = brokers[true]
+                   .Select(id => setting.ValueIn(LiveOptions.WithDynamic(common, image.ConfigsOf(id))))
+                   .Aggregate(value, setting.Role.Discards!.KeepingMore)
+               where most != value
+               select $"{setting.Key} ({Show(setting, value)} on {NamesOf([.. brokers[false]])}, "
+                   + $"instead of {Show(setting, most)})",
+        ];
+        return missing is [] ? null
+            : "some brokers lack a dynamic config by which others keep more data, and delete by their own value when "
+                + $"they lead: {string.Join(", ", missing)}. Set it for all brokers with "
+                + "`broker cluster config --add-config KEY=VALUE`.";
     }
 
     private static string? DescribeInherited(ClusterImage image, StaticValues own)

@@ -7,7 +7,7 @@ namespace Broker.Server.Configuration.Live;
 /// <summary>
 /// A broker's effective options. Per-broker dynamic configs override cluster-wide ones, which override the static
 /// configuration. Of a static setting that can discard data, the value that keeps the most among the registered
-/// brokers, their own dynamic configs and the <see cref="InheritedSettings"/> applies. Any thread.
+/// brokers and the <see cref="InheritedSettings"/> applies. Any thread.
 /// </summary>
 public sealed class LiveOptions(BrokerOptions own)
 {
@@ -84,12 +84,7 @@ public sealed class LiveOptions(BrokerOptions own)
             return $"{setting.Key}={rule.Show(value)} ({InheritedSettings.Key})";
         string source = value == StaticValues.DefaultOf(setting) ? "default" : reading.ByBroker
             .Where(each => each.Value[setting] == value).OrderBy(each => each.Key != own.Id)
-            .Select(each => $"static setting of broker {each.Key}")
-            .Concat(
-                from id in OthersWithConfigs(image)
-                where DiscardingConfigsOf(image, id).GetValueOrDefault(setting.Key) == value
-                select $"dynamic config of broker {id}")
-            .FirstOrDefault("static settings of all brokers");
+            .Select(each => $"static setting of broker {each.Key}").FirstOrDefault("static settings of all brokers");
         return $"{setting.Key}={rule.Show(value)} ({source})";
     }
 
@@ -122,25 +117,11 @@ public sealed class LiveOptions(BrokerOptions own)
         }
 
         var agreed = StaticValues.KeepingMost(byBroker.Values).KeepingAlso(InheritedSettings.In(image));
-
-        // A deletion applies to every replica, so one broker's dynamic config counts like its static setting.
-        foreach (BrokerId broker in OthersWithConfigs(image))
-            agreed = agreed.KeepingAlso(DiscardingConfigsOf(image, broker));
         if (last is not null && last.Sources.Configs == sources.Configs && last.Agreed.DiscardsLike(agreed))
             return last with { Sources = sources, ByBroker = byBroker, Unknown = unknown };
         BrokerOptions options = agreed.ApplyTo(own);
         BrokerOptions given = ReferenceEquals(options, own) ? Described : StaticValues.AsGiven(options);
         return new(sources, byBroker, unknown, agreed, given, WithDynamic(options, image, own.Id));
-    }
-
-    private IEnumerable<BrokerId> OthersWithConfigs(ClusterImage image) =>
-        image.BrokerConfigs.Keys.Where(id => id != own.Id && image.Brokers.ContainsKey(id));
-
-    private Dictionary<string, string> DiscardingConfigsOf(ClusterImage image, BrokerId broker)
-    {
-        BrokerOptions options = WithDynamic(own, image.ConfigsOf(broker));
-        return StaticValues.Discarding.Where(each => DynamicSettings.ValueIn(image, broker, each.Key) is not null)
-            .ToDictionary(each => each.Key, each => each.ValueIn(options));
     }
 
     internal static BrokerOptions WithDynamic(BrokerOptions start, ClusterImage image, BrokerId broker) =>

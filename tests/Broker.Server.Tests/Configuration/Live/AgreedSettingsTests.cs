@@ -103,16 +103,18 @@ public sealed class AgreedSettingsTests
     }
 
     [Theory]
-    [InlineData(5, 7, "dynamic config of broker 2")]
-    [InlineData(9, 9, "static setting of broker 1")]
-    public void Another_brokers_dynamic_config_applies_if_it_keeps_more(int configured, int agreed, string source)
+    [InlineData(5, "log.retention.ms (5 on brokers 1, 3, instead of 7)")]
+    [InlineData(7, null)]
+    [InlineData(9, null)]
+    public void Brokers_that_lack_a_dynamic_config_that_keeps_more_are_reported(int configured, string? expected)
     {
         LiveOptions live = Pair($"--{Retention}={configured}", $"--{Retention}={configured}");
 
         _cluster.Apply(Dynamic(Second, Retention));
 
-        Assert.Equal(agreed, live.At(_cluster.Image).Topics.RetentionTime.TotalMilliseconds);
-        Assert.Equal($"{Retention}={agreed} ({source})", live.Explain(Retention, _cluster.Image));
+        Assert.Equal(expected, Warning(live)?.Split(": ")[1].Split(". Set")[0]);
+        _cluster.Apply(Dynamic(BrokerId.None, Retention));
+        Assert.Null(Warning(live));
     }
 
     [Fact]
