@@ -67,7 +67,7 @@ internal sealed class SettingDifferences(IClusterView cluster, LiveOptions optio
         return missing is [] ? null
             : "some brokers lack a dynamic config by which others keep more data, and delete by their own value when "
                 + $"they lead: {string.Join(", ", missing)}. Set it for all brokers with "
-                + "`broker cluster config --add-config KEY=VALUE`.";
+                + "`broker cluster config --config KEY=VALUE`.";
     }
 
     private static string? DescribeInherited(ClusterImage image, StaticValues own)
