@@ -143,9 +143,12 @@ public static class TopicPlanner
                 $"The partition count must be from 1 to {defaults.MaxPartitions}, or -1 for the default; not {count}.");
         }
 
+        // Without its internal topic, no group or transaction works, so a cordon or a drain must not prevent it.
+        bool isEssential = InternalTopics.IsInternal(wish.Name);
         return wish.ReplicationFactor == -1
             ? DefaultReplication.Place(image, count, defaults, doubted, racks, out partitions)
-            : ReplicaPlacer.Place(image, null, count, wish.ReplicationFactor, doubted, racks, out partitions);
+            : ReplicaPlacer.Place(
+                image, null, count, wish.ReplicationFactor, doubted, racks, out partitions, isEssential);
     }
 
     private static Refusal? TakeAssignments(

@@ -30,6 +30,23 @@ public sealed class InternalTopicsTests
         Assert.Equal(inSync, image.Topics[InternalTopics.ConsumerOffsets].Settings.MinInSyncReplicas);
     }
 
+    [Theory]
+    [InlineData(true, 3, 50)]
+    [InlineData(false, 3, 50)]
+    [InlineData(true, 2, 0)]
+    [InlineData(false, 2, 0)]
+    public void Offsets_use_a_cordoned_or_draining_broker_only_if_they_need_it(bool cordons, int replicas, int onIt)
+    {
+        BrokerId broker = new(2);
+        ClusterImage image = cordons
+            ? Three.Then(new BrokerConfigsChanged(broker, Three.ConfigsOf(broker).Add(ClusterImage.CordonConfig, "*")))
+            : Three.Then(new BrokerDraining(broker, true));
+
+        TopicImage topic = image.Then(Create(image, replicas)).Topics[InternalTopics.ConsumerOffsets];
+
+        Assert.Equal(onIt, topic.Partitions.Count(partition => partition.Replicas.Contains(broker)));
+    }
+
     [Fact]
     public void Groups_wait_for_their_feature_level()
     {

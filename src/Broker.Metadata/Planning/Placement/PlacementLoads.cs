@@ -9,11 +9,16 @@ internal sealed class PlacementLoads
     private readonly SortedDictionary<BrokerId, BrokerLoad> _byId = [];
 
     /// <param name="doubted">Taken only where others don't suffice.</param>
-    public PlacementLoads(ClusterImage image, TopicImage? topic, IReadOnlySet<BrokerId> doubted, LeaderRacks leaders)
+    public PlacementLoads(
+        ClusterImage image,
+        BrokerRegistration[] takers,
+        TopicImage? topic,
+        IReadOnlySet<BrokerId> doubted,
+        LeaderRacks leaders)
     {
         RackMap map = image.Racks;
         var racks = new SortedDictionary<string, RackLoad>(StringComparer.Ordinal);
-        foreach (BrokerRegistration broker in image.Brokers.Values.Where(broker => image.TakesReplicas(broker.Id)))
+        foreach (BrokerRegistration broker in takers)
         {
             string key = map.KeyOf(broker.Id);
             if (!racks.TryGetValue(key, out RackLoad? rack))

@@ -32,6 +32,7 @@ public static class ReplicaPlacer
         out ImmutableArray<ImmutableArray<BrokerId>> partitions) =>
         Place(image, topic, count, factor, doubted, LeaderRacks.Of(image, topic?.Configs), out partitions);
 
+    /// <param name="isEssential">Draining and cordoned brokers are taken if the others are too few.</param>
     internal static Refusal? Place(
         ClusterImage image,
         TopicImage? topic,
@@ -39,7 +40,8 @@ public static class ReplicaPlacer
         int factor,
         IReadOnlySet<BrokerId> doubted,
         LeaderRacks racks,
-        out ImmutableArray<ImmutableArray<BrokerId>> partitions)
+        out ImmutableArray<ImmutableArray<BrokerId>> partitions,
+        bool isEssential = false)
     {
         partitions = [];
         if (factor < 1 || factor > short.MaxValue)
@@ -48,6 +50,12 @@ public static class ReplicaPlacer
         }
 
         BrokerRegistration[] takers = [.. image.Brokers.Values.Where(broker => image.TakesReplicas(broker.Id))];
+        if (isEssential && factor > takers.Length && factor <= image.Brokers.Count)
+        {
+            doubted = doubted.Union(image.Brokers.Keys.Where(id => !image.TakesReplicas(id))).ToHashSet();
+            takers = [.. image.Brokers.Values];
+        }
+
         if (factor > takers.Length)
         {
             return Refuse(
@@ -64,7 +72,7 @@ public static class ReplicaPlacer
                 + "brokers are alive.");
         }
 
-        var loads = new PlacementLoads(image, topic, doubted, racks);
+        var loads = new PlacementLoads(image, takers, topic, doubted, racks);
         var placed = new List<BrokerLoad[]>(count);
         for (int i = 0; i < count; i++)
         {
