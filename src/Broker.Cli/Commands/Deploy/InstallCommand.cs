@@ -137,12 +137,14 @@ internal sealed class InstallCommand : Command
         }
 
         // The running process may have other ports than the new settings, so it is not watched.
-        bool needsRestart = unit is { IsRunning: true } && installer.NeedsRestart;
+        bool needsRestart = unit is { IsRunning: true } && (installer.NeedsRestart || unit.IsOutdated);
+        if (needsRestart && !isDryRun)
+            unit!.MarkOutdated();
         (bool watches, bool waits) = (starts && !isDryRun && !needsRestart, !parsed.GetValue(_noWait));
         if (needsRestart)
         {
-            output.WriteLine("The running broker uses these changes after a restart. Use 'broker deploy restart', or "
-                + "'systemctl restart broker' if it has not joined the cluster yet.");
+            output.WriteLine("The running broker uses the installed files after a restart. Use 'broker deploy restart', "
+                + "or 'systemctl restart broker' if it has not joined the cluster yet.");
         }
 
         if (watches && !await WatchAsync(plan, bundle, waits, timeout, output, token))

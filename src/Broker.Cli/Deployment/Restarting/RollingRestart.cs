@@ -1,8 +1,11 @@
 using Broker.Client;
+using Broker.Client.Administration;
 using Broker.Client.Health;
+using Broker.Metadata;
 using Broker.Model;
 using Broker.Protocol;
 using Broker.Protocol.Admin.Health;
+using Broker.Protocol.Messages;
 
 namespace Broker.Cli.Deployment.Restarting;
 
@@ -30,11 +33,11 @@ internal sealed class RollingRestart(BrokerClient client, HostCommand command, T
     {
         ClusterDescription cluster = await client.Admin.DescribeClusterAsync(token);
         ClusterHealthReport health = await ClusterHealthCheck.RunAsync(client, token);
-        BrokerId[] down = [.. health.Down.Union(health.VotersDown)];
+        BrokerId[] down = [.. health.Down.Union(health.VotersDown).Union(await FindFencedAsync(health, token))];
         if (down.Where(id => selected?.Contains(id) != false).ToArray() is [var missing, ..])
         {
-            throw new IOException($"broker {missing} is down, so nothing was restarted. Start it on its host, or name "
-                + "the others with --brokers.");
+            throw new IOException($"broker {missing} is down, so nothing was restarted. Start it on its host, "
+                + "unregister it if it is gone for good, or name the others with --brokers.");
         }
 
         if (selected?.Except(cluster.Brokers.Select(broker => broker.Id)).ToArray() is [var unknown, ..])
@@ -93,6 +96,16 @@ internal sealed class RollingRestart(BrokerClient client, HostCommand command, T
 
     private static string VersionOf(DiagnosticsResponse? broker) =>
         broker?.Version.Split('\n')[0].Split(": ")[^1] ?? "unknown";
+
+    // Health omits a stopped broker without replicas. Brokers that support only lower levels cannot list it.
+    private async Task<IEnumerable<BrokerId>> FindFencedAsync(ClusterHealthReport health, CancellationToken token)
+    {
+        if (health.Features?.Level is not >= FeatureLevel.UnregisterBroker)
+            return [];
+        DescribeClusterResponse response =
+            await client.SendToControllerAsync(new DescribeClusterRequest { IncludeFencedBrokers = true }, token);
+        return response.Brokers.Where(each => each.IsFenced).Select(each => each.BrokerId);
+    }
 
     private Task<bool> UntilAsync(
         Func<Task<IEnumerable<string>>> findObstacles, TimeSpan limit, CancellationToken token) => Waiting.UntilAsync(

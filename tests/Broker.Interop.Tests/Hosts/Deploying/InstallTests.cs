@@ -46,6 +46,13 @@ public sealed class InstallTests
         await site.ExpectAsync(2, $"{Install} ~/prod/broker-1", "belongs to another cluster");
         Assert.Equal(process, await site.ProcessOfAsync("broker-1"));
 
+        // A repetition finds the files up to date, but the process still has the old settings.
+        await site.RunAsync("broker deploy prepare other --amqp");
+        Assert.True((bool)(await JsonAsync("~/other/broker-1"))["needsRestart"]!);
+        Assert.True((bool)(await JsonAsync("~/other/broker-1"))["needsRestart"]!);
+        await site.RunAsync("ssh broker-1 systemctl restart broker");
+        await site.ExpectAsync(0, $"{Install} ~/other/broker-1", "Broker 1 is ready.");
+
         // As after reinstalling the operating system.
         await site.RunAsync("ssh broker-1 'systemctl stop broker; rm -r /etc/broker'");
         await site.ExpectAsync(2, $"{Install} ~/other/broker-1", "--use-existing-data");

@@ -48,6 +48,18 @@ public sealed class RollingRestartTests
         Assert.Equal(["broker-2", "broker-3"], await RestartedAsync());
         await site.RunAsync("broker cluster health --profile prod");
 
+        // A stopped broker without replicas or a vote would stay on the old release.
+        await site.AddAsync("broker-4");
+        await site.RunAsync(
+            """
+            broker topic delete t --profile prod
+            broker deploy prepare prod broker-4
+            ssh broker-4 ~/dist/broker deploy install ~/prod/broker-4
+            ssh broker-4 systemctl stop broker
+            """);
+        await site.ExpectAsync(1, $"{Restart} {Command}", "broker 4 is down");
+        Assert.Empty(await RestartedAsync());
+
         async Task<string[]> RestartedAsync()
         {
             (string[] before, processes) = (processes, await Task.WhenAll(hosts.Select(site.ProcessOfAsync)));
