@@ -38,6 +38,8 @@ internal sealed class DeadLetterSender(HostedPartitions partitions, Authorizer a
         PartitionFault.BacklogFull =>
             $"{Full} Run `broker queue redrive`, delete the records that you have handled with "
             + $"`broker topic delete-records`, or raise its {QueueConfigs.MaxBacklogBytes}.",
+        PartitionFault.OverBudget =>
+            "refuses writes, because it is being copied from another cluster, or a limit is reached.",
         _ => $"is unavailable ({fault}).",
     };
 
