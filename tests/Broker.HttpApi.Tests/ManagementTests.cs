@@ -222,6 +222,22 @@ public sealed class ManagementTests(ManagementTests.Managed cluster) : IClassFix
     }
 
     [Fact]
+    public async Task Definitions_keep_the_policy_that_a_queue_was_declared_with()
+    {
+        await Api.OkAsync("PUT /api/vhosts/own");
+        await Api.OkAsync("PUT /api/vhosts/own-copy");
+        await Api.OkAsync("POST declared-queues", "{'name':'q','virtualHost':'own','policy':{'x-max-length':5}}");
+        await Api.OkAsync("PUT /api/policies/own/ttl", "{'pattern':'q','definition':{'message-ttl':90000}}");
+
+        string exported = (await Api.SendAsync("GET /api/definitions/own")).Text;
+        await Api.OkAsync("POST /api/definitions/own", exported);
+        await Api.OkAsync("POST /api/definitions/own-copy", exported);
+
+        JsonNode copy = (await Api.OkAsync("GET /api/definitions/own-copy"))["queues"]![0]!;
+        Assert.Equal("""{"x-max-length":5}""", copy["queue_policy"]?.ToJsonString());
+    }
+
+    [Fact]
     public async Task The_queue_of_a_delayed_exchange_does_not_exist_for_RabbitMQ_tools()
     {
         const string Queue = "/api/queues/hidden/amq.delayed.later";

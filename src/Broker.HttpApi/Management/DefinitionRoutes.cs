@@ -16,6 +16,10 @@ internal static class DefinitionRoutes
     ];
 
     private const string OperatorPolicy = "operator_policy";
+
+    /// <summary>A queue's <see cref="QueueDefinition.Policy"/>. RabbitMQ has no such field.</summary>
+    private const string QueuePolicy = "queue_policy";
+
     private const int Concurrency = 8;
 
     /// <summary>
@@ -43,7 +47,7 @@ internal static class DefinitionRoutes
         [
             ("parameters", PolicyRoutes.Of(all, isOperator: true).Select(ToParameter)),
             ("policies", PolicyRoutes.Of(all, isOperator: false).Select(RabbitJson.Of)),
-            ("queues", queues.Select(RabbitJson.Of)),
+            ("queues", queues.Select(each => RabbitJson.Of(each).With(QueuePolicy, OwnPolicyOf(each)))),
             ("exchanges", all.Exchanges.Where(each => !each.IsBuiltIn).Select(RabbitJson.Of)),
             ("bindings", BindingRoutes.Explicit(all).Where(each => each.DestinationType != BindingDefinition.Queue
                 || !omitted.Contains((each.VirtualHost, each.Destination))).Select(RabbitJson.Of)),
@@ -60,6 +64,12 @@ internal static class DefinitionRoutes
                     .. sections,
                 ]));
     }
+
+    // The queue's type is exported among its arguments.
+    private static JsonObject? OwnPolicyOf(QueueDefinition queue) =>
+        Without(RabbitJson.Of(queue.DeclaredPolicy ?? queue.Policy), RabbitJson.QueueType) is { Count: > 0 } policy
+            ? policy
+            : null;
 
     private static JsonObject ToParameter(PolicyDefinition policy) => new()
     {
@@ -98,7 +108,10 @@ internal static class DefinitionRoutes
                 .Select(each => RabbitJson.ToExchange(each, HostOf(each), NameOf(each), isDurable: true)),
         ];
         QueueDefinition[] queues =
-            [.. file.List("queues").Select(each => RabbitJson.ToQueue(each, HostOf(each), NameOf(each), true))];
+        [
+            .. file.List("queues").Select(each =>
+                RabbitJson.ToQueue(each, HostOf(each), NameOf(each), true) with { Policy = each.Table(QueuePolicy) }),
+        ];
         BindingDefinition[] bindings =
         [
             .. file.List("bindings").Where(each => each.Required("source") != "").Select(each => new BindingDefinition(

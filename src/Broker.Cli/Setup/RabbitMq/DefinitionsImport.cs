@@ -294,8 +294,10 @@ internal sealed class DefinitionsImport(SetupFile file, Problems problems)
             return;
         }
 
+        // Only this broker's exports have the field.
+        Dictionary<string, JsonElement> policy = entry.Table("queue_policy");
+
         // The application's own declaration may rely on the default type.
-        Dictionary<string, JsonElement> policy = [];
         if (type == Quorum && (own is null || standard == Quorum))
             policy[DeclaredQueueKind.TypeArgument] = ArgumentTable.ValueOf(type);
         declared = declared with { Policy = FieldJson.ToTable(policy) };

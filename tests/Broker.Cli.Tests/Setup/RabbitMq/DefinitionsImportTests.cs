@@ -28,6 +28,17 @@ public sealed class DefinitionsImportTests
         Assert.DoesNotContain("secret-", notes);
     }
 
+    [Fact]
+    public void The_policy_that_a_queue_of_this_broker_was_declared_with_is_kept()
+    {
+        SetupFile file = SetupFile.Parse("definitions.json", """
+            { "rabbit_version": "4.1.0", "vhosts": [{ "name": "/" }], "queues": [
+              { "name": "q", "vhost": "/", "durable": true, "queue_policy": { "x-max-length": 5 } }] }
+            """);
+
+        Assert.Equal("""{"x-max-length":5}""", file.Declared(ResourceKinds.DeclaredQueues)["q"]["policy"]);
+    }
+
     [Theory]
     [InlineData("3.13.7", "", true)]
     [InlineData("3.13.7", ", \"x-delivery-limit\": 5", false)]
