@@ -31,6 +31,9 @@ internal sealed class HandlerStatus(string group, string[] topics)
     /// <summary>Describes the calls that stop all progress, or returns null.</summary>
     public Func<string?>? Stall { get; set; }
 
+    /// <summary>Describes a partition whose fetches keep failing, or returns null.</summary>
+    public Func<string?>? Unreadable { get; set; }
+
     /// <summary>Describes an open circuit or a high rate of failed calls, or returns null.</summary>
     public Func<string?>? Outage { get; set; }
 
@@ -64,7 +67,8 @@ internal sealed class HandlerStatus(string group, string[] topics)
     {
         IEnumerable<string> stuck = Stuck.Where(each => !Failures.ContainsKey(each.Key)).Select(each => each.Value)
             .Order(StringComparer.Ordinal).Take(MaxStuckRecordsShown);
-        IEnumerable<string> warnings = Outage?.Invoke() is { } outage ? stuck.Prepend(outage) : stuck;
+        IEnumerable<string> warnings =
+            new[] { Outage?.Invoke(), Unreadable?.Invoke() }.OfType<string>().Concat(stuck);
         return (Consumer as ConsumerControl)?.OutOfRangeWithin(ResetReportTime) is { } reset
             ? warnings.Append($"{reset.Partition} offset {reset.Offset} was not in the log, so unread records may have "
                 + "been deleted; raise the topic's retention or add instances")

@@ -122,6 +122,7 @@ internal sealed class HandlerService(
         {
             status.Consumer = consumer;
             status.Stall = dispatcher.DescribeStall;
+            status.Unreadable = () => (status.Consumer as ConsumerControl)?.FindUnreadable(options.StalledAfter!.Value);
             consumer.Subscribe(status.Topics);
 
             // An error in one partition is no reason to leave the group.

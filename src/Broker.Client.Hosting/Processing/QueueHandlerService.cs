@@ -68,6 +68,8 @@ internal sealed class QueueHandlerService<TKey, TValue, THandler>(
         status.IsQueueMember = () => consumer.IsMember;
         status.SerdeOutage = () => (consumer as QueueConsumer<TKey, TValue>)?.SerdeOutage;
         status.Stall = DescribeStall;
+        status.Unreadable =
+            () => (consumer as QueueConsumer<TKey, TValue>)?.FindUnreadable(options.StalledAfter!.Value);
         if (options.CircuitBreaker is { } breaker)
             _gate = new(new(breaker, Group, _retryClock, _log), options.MaxConcurrency, _clock);
         status.Outage = () => _gate?.Breaker.Describe() ?? _recent.Describe();

@@ -144,6 +144,17 @@ internal abstract class ConsumerControl : IConsumerControl, IWorker
         }
     }
 
+    /// <summary>Describes a partition whose fetches have failed for longer than this time, or returns null.</summary>
+    public string? FindUnreadable(TimeSpan time)
+    {
+        lock (State.Lock)
+        {
+            return State.Cursors.Values.Where(cursor => !cursor.IsPaused)
+                .Select(cursor => cursor.Failures?.Describe($"{cursor.Partition}", _options.Clock, time))
+                .FirstOrDefault(each => each is not null);
+        }
+    }
+
     public void LimitBatches(int records)
     {
         lock (State.Lock)

@@ -105,7 +105,7 @@ internal sealed class FetchResults(
         }
 
         bool committedOnly = settings.Isolation == Isolation.ReadCommitted;
-        cursor.Backoff = null;
+        (cursor.Backoff, cursor.Failures) = (null, null);
         cursor.LogEnd = new Offset(committedOnly ? data.LastStableOffset : data.HighWatermark);
         FetchedBatches fetched =
             new(cursor.FetchOffset, data.Records.Memory, committedOnly ? data.AbortedTransactions : null);
@@ -213,6 +213,7 @@ internal sealed class FetchResults(
     {
         if (cursor.Backoff is null)
             _log.FetchRetrying(cursor.Partition, cause);
+        cursor.Failures = FailedFetches.After(cursor.Failures, options.Clock, cause);
         Backoff backoff = cursor.Backoff ?? new Backoff(options);
         cursor.NotBefore = Deadlines.After(options, backoff.Next());
         (cursor.Backoff, cursor.PreferredReplica) = (backoff, null);

@@ -126,6 +126,8 @@ internal sealed class PartitionCursor(TopicPartition partition, CursorChanges? c
 
     public Term TriedEpoch { get; set; }
     public Backoff? Backoff { get; set; }
+
+    public FailedFetches? Failures { get; set; }
     public long? MissingSince { get; set; }
 
     public bool IsReadable => !IsPaused && (!HasPosition || Position < Limit);

@@ -69,6 +69,9 @@ internal sealed class QueueConsumer<TKey, TValue> : IQueueConsumer<TKey, TValue>
         }
     }
 
+    /// <inheritdoc cref="ShareFetcher.FindUnreadable"/>
+    public string? FindUnreadable(TimeSpan time) => _fetcher.FindUnreadable(time);
+
     public void Subscribe(params IEnumerable<string> topics)
     {
         string[] names = [.. topics.Distinct()];

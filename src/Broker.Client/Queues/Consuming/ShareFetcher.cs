@@ -1,4 +1,5 @@
 using Broker.Client.Connections;
+using Broker.Client.Consuming;
 using Broker.Client.Metadata;
 using Broker.Model;
 using Broker.Protocol;
@@ -25,6 +26,7 @@ internal sealed class ShareFetcher(
     private (ClusterSnapshot? Cluster, object? Assigned, object? Topics) _routed;
     private Task _refreshing = Task.CompletedTask;
     private bool _hasUnrouted;
+    private FailedFetches? _unrouted;
     private long _nextTick;
     private long _nextRefresh;
     private long _nextPartitionCheck;
@@ -61,6 +63,19 @@ internal sealed class ShareFetcher(
         }
 
         await _pool.DisposeAsync().ConfigureAwait(false);
+    }
+
+    /// <inheritdoc cref="ConsumerControl.FindUnreadable"/>
+    public string? FindUnreadable(TimeSpan time)
+    {
+        lock (state.Lock)
+        {
+            return (from session in _sessions.Values
+                    from partition in session.Partitions.Values.Where(each => each.IsWanted).Take(1)
+                    select session.Failures?.Describe($"{partition.Name}", options.Clock, time))
+                .Append(_unrouted?.Describe("a partition", options.Clock, time))
+                .FirstOrDefault(each => each is not null);
+        }
     }
 
     /// <summary>Returns how long to wait for the next step, or null at the end.</summary>
@@ -231,6 +246,7 @@ internal sealed class ShareFetcher(
     private void Maintain(long now)
     {
         _nextTick = now + Deadlines.Ticks(options, Tick);
+        _unrouted = _hasUnrouted ? FailedFetches.After(_unrouted, options.Clock, "it has no leader") : null;
         foreach (ShareSession session in _sessions.Values)
             session.Partitions.Maintain(now, session.LastFetchAt);
     }

@@ -1,4 +1,5 @@
 using Broker.Client.Connections;
+using Broker.Client.Consuming;
 using Broker.Client.Metadata;
 using Broker.Client.Telemetry;
 using Broker.Client.Transactions;
@@ -48,6 +49,8 @@ internal sealed class ShareSession(
 
     public bool IsFetching { get; private set; }
 
+    public FailedFetches? Failures { get; private set; }
+
     public bool IsBusy => _calls.Count > 0;
 
     public bool HasUnsent => Partitions.Active.Any(
@@ -89,6 +92,7 @@ internal sealed class ShareSession(
         {
             Reset(mayKeepLocks: e is UnreachableException);
             (NotBefore, state.NeedsMetadata) = (Deadlines.After(_options, _backoff.Next()), true);
+            Failures = FailedFetches.After(Failures, _options.Clock, e.Message);
             Report(e);
         }
     }
@@ -331,6 +335,7 @@ internal sealed class ShareSession(
         state.SupportsTransactions |= response.SupportsTransactions;
         state.MovesLocks |= response.MovesLocks;
         bool hasErrors = partitions.Any(each => each.Data.ErrorCode != ErrorCode.None);
+        Failures = null;
         if (state is { Settings.Exclusive: true, SupportsExclusive: true })
             state.IsRefused = partitions.Any(each => each.Data.ErrorCode == ErrorCode.GroupMaxSizeReached);
         _nextAttach = Deadlines.After(_options, hasErrors ? _options.RetryBackoff : AttachInterval);
