@@ -34,7 +34,7 @@ internal sealed class RecordAudit
         // Faults can exhaust a job's deliveries, but a correct program processes jobs again once they are healed.
         long healed = faults.Select(fault => fault.To).DefaultIfEmpty().Max();
         FedRecord[] last = [.. ledger.Records.Where(each => each is { IsWarmUp: false } && each.SentAt > healed)];
-        if (cutoff is null && Array.TrueForAll(last, each => each.Copies == 0))
+        if (cutoff is null && Array.TrueForAll(last, each => each.Copies == 0 || each.IsDeadLettered))
         {
             foreach (FedRecord record in last.Where(each => each.IsDeadLettered))
                 _found.Add((Unprocessed, record, When(record.SentAt, record.SentAt)));
@@ -48,7 +48,7 @@ internal sealed class RecordAudit
                 _found.Add((LostWithSite, record, LossAfter(record.SentAt)));
             if (record.Copies - record.LostCopies > 1)
                 _found.Add((Duplicated, record, When(record.FirstSeenAt, record.SecondSeenAt)));
-            if (record is { IsDeadLettered: true, Copies: 0 })
+            if (record.IsDeadLettered)
                 _found.Add((DeadLettered, record, When(record.SentAt, record.SentAt)));
             if (DelayOf(record) > limits.MaxDelay)
                 _found.Add((Delayed, record, When(record.SentAt, record.FirstSeenAt)));

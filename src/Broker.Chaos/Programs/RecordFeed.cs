@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Broker.Chaos.Histories;
 using Broker.Chaos.Programs.Inputs;
 using Broker.Chaos.Programs.Outputs;
@@ -101,12 +102,18 @@ internal sealed class RecordFeed(
     /// <summary>These records follow any replay, and show whether the program reaches the end of its input.</summary>
     public async Task SendLastAsync(CancellationToken token)
     {
+        if (Expected is not null)
+        {
+            await AwaitNewRecordAsync(token);
+            return;
+        }
+
         int fed = Ledger.Fed;
         for (int attempt = 0; attempt < MaxLastAttempts && Failure is null; attempt++)
         {
             await Task.Delay(attempt * RetryDelay, token);
             await SendToAllAsync(isWarmUp: false, 1, token);
-            if (Expected is not null || Ledger.LastAcknowledged > fed)
+            if (Ledger.LastAcknowledged > fed)
                 return;
         }
 
@@ -167,6 +174,21 @@ internal sealed class RecordFeed(
     {
         foreach (IDisposable part in _sources.Concat<object>(_readers).OfType<IDisposable>())
             part.Dispose();
+    }
+
+    // The program creates its own records, so only a new one shows that it has survived the last fault.
+    private async Task AwaitNewRecordAsync(CancellationToken token)
+    {
+        int fed = Ledger.Fed;
+        await SendToAllAsync(isWarmUp: false, 1, token);
+        for (long start = Stopwatch.GetTimestamp();
+            Ledger.LastAcknowledged <= fed && Failure is null && Stopwatch.GetElapsedTime(start) < options.IdleTimeout;)
+        {
+            await Task.Delay(RetryDelay, token);
+            await SendToAllAsync(isWarmUp: false, 1, token);
+        }
+
+        await ConfirmAsync(fed, token);
     }
 
     private async Task<IRecordSource> OpenSourceAsync(Stage stage, Destinations destinations, CancellationToken token)

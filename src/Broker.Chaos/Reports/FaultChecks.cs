@@ -65,7 +65,7 @@ internal static partial class FaultChecks
 
     /// <summary>An effect that only the clients noticed names no broker, and counts for all targets.</summary>
     private static bool HasEffectOn(FaultWindow fault, string broker) =>
-        fault.Effects.Any(effect => broker == "" || fault.Brokers.Count() < 2
+        fault.Effects.Any(effect => broker == ""
             || NamedBroker().Match(effect) is not { Success: true } named || named.Groups[1].Value == broker);
 
     [GeneratedRegex(@"\bbroker ([0-9]+)")]

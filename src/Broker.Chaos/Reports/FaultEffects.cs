@@ -62,7 +62,14 @@ internal sealed class FaultEffects
 
         // What clients noticed names no broker, so it proves nothing while another fault is active.
         bool isAlone = _windows.Count(other => other.From < window.To && window.From < other.To) <= 1;
-        return effects.IsEmpty && isAlone && OnClients(window) is { } noticed ? [noticed] : effects;
+        if (!effects.IsEmpty || !isAlone || OnClients(window) is not { } noticed)
+            return effects;
+
+        // If another broker failed meanwhile, the fault may have hit that one instead of its target.
+        return _observations.FirstOrDefault(each =>
+            each.Time >= window.From && each.Time <= window.To && each.Function != Functions.Failover) is { } other
+            ? [$"{noticed}, but broker {((Told)other.Value).Text} failed"]
+            : [noticed];
     }
 
     private IEnumerable<string> OnBrokers(FaultWindow window)
