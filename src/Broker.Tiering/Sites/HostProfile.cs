@@ -13,6 +13,7 @@ namespace Broker.Tiering.Sites;
 internal sealed record HostProfile(RestoreHost Host, ImmutableArray<string> Entrances, TimeSpan BackupInterval)
 {
     private const string JaasUser = "the JAAS user ";
+    private const string BootstrapUser = "the bootstrap user ";
 
     /// <summary>Where a standby responds to link tests; empty if it does not.</summary>
     public string PeerAddress { get; init; } = "";
@@ -52,16 +53,23 @@ internal sealed record HostProfile(RestoreHost Host, ImmutableArray<string> Entr
 
     /// <summary>An entrance as health may show it, to users who must not see principals.</summary>
     public static string Redact(string entrance) =>
-        entrance.StartsWith(JaasUser, StringComparison.Ordinal) ? "a user in sasl.jaas.config" : entrance;
+        entrance.StartsWith(JaasUser, StringComparison.Ordinal) ? "a user in sasl.jaas.config"
+        : entrance.StartsWith(BootstrapUser, StringComparison.Ordinal) ? "the user in sasl.bootstrap.user"
+        : entrance;
 
     private static IEnumerable<string> EntrancesOf(BrokerOptions options)
     {
-        foreach (ListenerOptions listener in options.Listeners)
+        // Kafka listeners are interchangeable, but each of the others serves a protocol of its own.
+        string[] kafka = [.. options.Listeners.Select(each => each.Name)];
+        foreach (string name in kafka.Union(options.Security.Listeners.Keys))
         {
-            ListenerProtocol? protocol = options.Security.Listeners.GetValueOrDefault(listener.Name);
-            string transport = protocol?.Tls is not { } tls ? "a listener without TLS"
-                : tls.ClientAuth == ClientAuth.Required ? "a listener with TLS and client certificates"
-                : "a listener with TLS";
+            ListenerProtocol? protocol = options.Security.Listeners.GetValueOrDefault(name);
+            if (!kafka.Contains(name) && protocol is { Tls: null, Mechanisms.Count: 0 })
+                continue;
+            string listener = kafka.Contains(name) ? "a listener" : $"the listener '{name}'";
+            string transport = protocol?.Tls is not { } tls ? $"{listener} without TLS"
+                : tls.ClientAuth == ClientAuth.Required ? $"{listener} with TLS and client certificates"
+                : $"{listener} with TLS";
             if (protocol is not { Mechanisms.Count: > 0 })
                 yield return $"{transport}, and no SASL";
             foreach (string mechanism in protocol?.Mechanisms ?? [])
@@ -71,5 +79,7 @@ internal sealed record HostProfile(RestoreHost Host, ImmutableArray<string> Entr
         // Unlike the other users, these are not in the metadata.
         foreach (string user in options.Security.JaasUsers?.Keys ?? [])
             yield return JaasUser + user;
+        if (options.Security.BootstrapUser is { } bootstrap)
+            yield return BootstrapUser + bootstrap;
     }
 }

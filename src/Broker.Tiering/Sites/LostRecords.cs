@@ -106,6 +106,8 @@ internal sealed class LostRecords
             Offset end = restored?.EndOffset ?? Offset.Zero;
             if (FindLongest(topic, id, end) is not { } replica)
                 continue;
+            if (restored is not null && _point.Cluster != _image.ClusterId)
+                end = Offset.Min(end, FindFirstAfter(replica, restored.LastTerm) ?? end);
 
             // A transaction's records may begin anywhere before the end, and so may the last marker of its producer.
             var undecided = committing.Where(each => each.Value.Partitions.Contains(name)).ToDictionary();
@@ -180,6 +182,10 @@ internal sealed class LostRecords
             }
         }
     }
+
+    /// <summary>The point of an earlier cluster may hold other records at the offsets of later terms.</summary>
+    private Offset? FindFirstAfter(ReplicaDirectory replica, Term term) => BatchesOf(replica, Offset.Zero)
+        .Where(entry => entry.Term > term).Select(entry => (Offset?)entry.Offset).FirstOrDefault();
 
     private Term LastTermOf(ReplicaDirectory replica)
     {

@@ -199,6 +199,17 @@ internal sealed partial class Standby(
             {
                 LogJoiningEmpty(logger, failure.Message);
             }
+            catch (StoreException failure) when (record.Phase != SitePhase.Promoting)
+            {
+                // The object may be lost with its region. A complete point shows that no partition needs this host.
+                if (await _archive.FindDeliveredAsync(stop) is not { IsComplete: true } latest
+                    || latest.Cluster.Root() != record.Cluster.Root())
+                {
+                    throw;
+                }
+
+                LogJoiningEmpty(logger, failure.Message);
+            }
         }
 
         // From now on this broker may vote, so no other directory may get its state from the backup.

@@ -59,7 +59,7 @@ internal sealed class BackupCatalog : IBackupCatalog
                 if (await read is { } point && !(point.Time > time) && point.DecodeImage() is var image
                     && image.FindTopic(topic) is { } found && !image.TopicRestores.ContainsKey(found.Id))
                 {
-                    return new FoundPoint(point.Number, point.Time, image, point.Carried, point.IsUnproven);
+                    return Describe(point, image);
                 }
             }
         }
@@ -94,7 +94,7 @@ internal sealed class BackupCatalog : IBackupCatalog
             }
 
             return named is { } other && other != id && !image!.TopicRestores.ContainsKey(other)
-                ? new FoundPoint(read!.Number, read.Time, image, read.Carried, read.IsUnproven)
+                ? Describe(read!, image)
                 : await SearchAsync(low, middle, named is null || named == id ? deletion : null);
         }
 
@@ -189,6 +189,12 @@ internal sealed class BackupCatalog : IBackupCatalog
         }));
         return all;
     }
+
+    private static FoundPoint Describe(BackupPoint point, ClusterImage image) =>
+        new(point.Number, point.Time, image, point.Carried, point.IsUnproven)
+        {
+            Rules = RestoredRules.OptionsIn(image),
+        };
 
     private static PartitionBackup[] PartitionsOf(BackupPoint point, TopicId? topic) =>
         [.. point.Partitions.Values.Where(each => each.Id.Topic == topic)];

@@ -11,6 +11,11 @@ public sealed class SiteWorldTests
     public void One_site_is_writable_and_every_loss_is_reported() =>
         Searches.RunWorlds<SiteWorld>(SiteWorld.Name, [1, 2, 3], static _ => { });
 
+    // The new site serves without one of its hosts, whose last object was lost with the old site's region.
+    [Fact]
+    public void A_host_whose_promotion_cannot_read_an_object_joins_the_running_cluster() =>
+        Searches.RunWorlds<SiteWorld>(SiteWorld.Name, [100162274], static _ => { });
+
     [Theory]
     [InlineData(false)]
     [InlineData(true)]

@@ -50,6 +50,39 @@ public sealed class FailoverTests
     }
 
     [Fact]
+    public async Task Rescue_returns_the_records_that_a_point_of_another_history_has_replaced()
+    {
+        await using TwoSites sites = await TwoSites.StartAsync(1);
+        long early = await WriteAsync(sites.A, "a"), late = await WriteAsync(sites.A, "b");
+        await FailOverAsync(sites.A, "b", early);
+        await WriteAsync(sites.B, "c");
+        Assert.True(await sites.Operations.RejoinAsync(sites.A[0].Options, SiteBroker.NewEnvironment(), true, Token));
+        sites.A[0].Start();
+
+        await FailOverAsync(sites.B, "a", late);
+
+        Assert.Equal(["c"], await sites.RescueAsync(sites.B, "t"));
+
+        async Task<long> WriteAsync(SiteBroker[] site, string value)
+        {
+            await sites.UntilServingAsync(site);
+            await using BrokerClient client = sites.Connect(site);
+            if (value == "a")
+                await client.Admin.CreateTopicAsync("t", new() { Partitions = 1 }, Token);
+            await using var producer = client.CreateProducer<string, string>();
+            await producer.SendAsync("t", value, value, Token);
+            return (await sites.Files.NextPointAsync()).Number;
+        }
+
+        async Task FailOverAsync(SiteBroker[] from, string to, long point)
+        {
+            await sites.UntilReadyAsync(to);
+            await TwoSites.KillAsync(from);
+            await sites.Operations.FailOverAsync(new(to, point, Force: true, AcceptsLoss: false, 0), Token);
+        }
+    }
+
+    [Fact]
     public async Task A_running_site_is_replaced_only_by_force_and_then_retires()
     {
         await using TwoSites sites = await TwoSites.StartAsync(1);

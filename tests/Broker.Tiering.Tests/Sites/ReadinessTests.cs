@@ -14,6 +14,10 @@ namespace Broker.Tiering.Tests.Sites;
 public sealed class ReadinessTests
 {
     private const string Login = "listener.security.protocol.map=client:SASL_PLAINTEXT";
+    private const string Bootstrap = Login + " sasl.bootstrap.password=0123456789abcdef sasl.bootstrap.user=";
+    private const string Amqp = Login + " amqp.security.protocol=SASL_PLAINTEXT amqp.bind=127.0.0.1:4 "
+        + "listener.name.amqp.sasl.enabled.mechanisms=";
+
     private const string Three = "metadata.voters=1@127.0.0.1:2,2@127.0.0.1:4,3@127.0.0.1:5";
     private const string Acls = "authorizer.class.name=StandardAuthorizer";
 
@@ -101,6 +105,9 @@ public sealed class ReadinessTests
     [InlineData(Acls, Acls + " super.users=User:eve", "super.users has another value")]
     [InlineData(Login, Login + " sasl.enabled.mechanisms=SCRAM-SHA-256", "without TLS, and SCRAM-SHA-512")]
     [InlineData(Login, Login + " listeners.open.bind=127.0.0.1:1", "not allow: a listener without TLS, and no SASL")]
+    [InlineData(Bootstrap + "ann", Bootstrap + "ann", null)]
+    [InlineData(Bootstrap + "ann", Bootstrap + "eve", "the user in sasl.bootstrap.user")]
+    [InlineData(Amqp + "PLAIN,SCRAM-SHA-256", Amqp + "SCRAM-SHA-256", "the listener 'amqp' without TLS, and PLAIN")]
     public void A_standby_falls_short_if_it_protects_writes_less_or_admits_other_clients(
         string active, string standby, string? expected)
     {

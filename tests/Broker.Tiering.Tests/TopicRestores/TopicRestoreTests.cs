@@ -187,6 +187,25 @@ public sealed class TopicRestoreTests
             note => Assert.Contains($"For the earlier one, restore point {plan.Point},", note));
     }
 
+    [Theory]
+    [InlineData("log.retention.ms", "3600000", "retention.ms", "604800000")]
+    [InlineData("log.retention.bytes", "1", "retention.bytes", "-1")]
+    [InlineData("log.retention.ms", "-1", "retention.ms", null)]
+    public async Task A_restored_topic_keeps_a_default_that_has_been_lowered_since(
+        string setting, string now, string config, string? kept)
+    {
+        using var site = new BackupSite();
+        await using TestCluster cluster = await site.StartAsync("live", 1);
+        await using BrokerClient client = await cluster.ConnectAsync(Token);
+        await client.Admin.CreateTopicAsync("t", new() { Partitions = 1 }, Token);
+        BackupPoint point = await site.NextPointAsync();
+        await client.BrokerConfigs.AlterAsync(null, new Dictionary<string, string?> { [setting] = now }, [], Token);
+
+        await client.Restores.StartAsync(new("t") { NewName = "old", Point = point.Number }, Token);
+
+        Assert.Equal(kept, cluster[1].Node.Cluster!.Image.Topics["old"].Configs.GetValueOrDefault(config));
+    }
+
     [Fact]
     public void A_restore_is_refused_if_a_broker_that_must_take_replicas_lacks_the_space()
     {

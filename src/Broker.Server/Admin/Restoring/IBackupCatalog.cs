@@ -1,5 +1,6 @@
 using Broker.Metadata;
 using Broker.Model;
+using Broker.Server.Configuration;
 using Broker.Server.Routing;
 
 namespace Broker.Server.Admin.Restoring;
@@ -45,7 +46,11 @@ internal interface IBackups
 /// <param name="IsUnproven">It may hold a part of a transaction.</param>
 internal sealed record FoundPoint(
     long Number, DateTimeOffset Time, ClusterImage Image, IReadOnlyDictionary<PartitionId, DateTimeOffset> Carried,
-    bool IsUnproven);
+    bool IsUnproven)
+{
+    /// <summary>The options by which the cluster then discarded data; null if it did not record its settings.</summary>
+    public BrokerOptions? Rules { get; init; }
+}
 
 /// <param name="IsDone">Everything is committed.</param>
 internal sealed record PartitionProgress(PartitionId Id, long RemainingOffsets, bool IsDone, string? Error);

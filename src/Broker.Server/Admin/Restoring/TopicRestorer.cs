@@ -4,6 +4,7 @@ using Broker.Model;
 using Broker.Model.Acls;
 using Broker.Protocol;
 using Broker.Protocol.Admin.Restoring;
+using Broker.Server.Configuration;
 using Broker.Server.Configuration.Live;
 using Broker.Server.Controller;
 using Broker.Server.Controller.Messages;
@@ -385,8 +386,17 @@ internal sealed class TopicRestorer(
             .ToDictionary(each => each.Key, string? (each) => each.Value);
         if (RestoredDeclarations.DropsExpiry(draft.Point.Image, cluster.Image, source, name))
             configs.Remove(QueueConfigs.UnusedExpiryMs);
+        TopicConfigDefaults defaults = options.At(cluster.Image).Topics.Configs;
+        var effective = defaults.Values.SetItems(source.Configs);
+        foreach ((string key, string value) in DefaultsThatKeptMore(draft.Point, defaults)
+            .Where(each => !configs.ContainsKey(each.Key) && request.Configs?.ContainsKey(each.Key) != true))
+        {
+            (configs[key], effective) = (value, effective.SetItem(key, value));
+            draft.Notes.Add($"{name} keeps {key}={value}, because the brokers' default now discards more.");
+        }
+
         long age = (long)(time.GetUtcNow() - draft.Point.Time).TotalMilliseconds;
-        if (options.At(cluster.Image).Topics.Configs.SettingsOf(source) is { Deletes: true, RetentionMs: >= 0 } settings
+        if (TopicSettings.From(effective) is { Deletes: true, RetentionMs: >= 0 } settings
             && age > settings.RetentionMs / 10 && request.Configs?.ContainsKey(TopicConfigTable.RetentionMs) != true)
         {
             long raised = settings.RetentionMs + age + RetentionMarginMs;
@@ -400,6 +410,16 @@ internal sealed class TopicRestorer(
             configs[key] = value;
         return configs;
     }
+
+    /// <summary>By topic config. A lowered default may be the very reason for the restore.</summary>
+    private IEnumerable<(string Key, string Value)> DefaultsThatKeptMore(FoundPoint point, TopicConfigDefaults now) =>
+        from earlier in (point.Rules
+                ?? LiveOptions.WithDynamic(options.StaticAt(cluster.Image), point.Image, cluster.Self))
+            .Topics.Configs.Values
+        let rule = Settings.Find(now.Find(earlier.Key)!.Key)?.Role.Discards
+        let current = now.Values[earlier.Key]
+        where earlier.Value != current && rule is not null && rule.KeepingMore(earlier.Value, current) != current
+        select (earlier.Key, earlier.Value);
 
     private sealed record Draft(FoundPoint Point)
     {
