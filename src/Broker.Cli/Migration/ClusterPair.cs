@@ -1,10 +1,12 @@
 using Broker.Cli.Input;
 using Broker.Cli.Setup;
+using Broker.Cli.Setup.Exporting;
 using Broker.Client;
 using Broker.Client.Administration;
 using Broker.Metadata;
 using Broker.Model.Acls;
 using Broker.Protocol;
+using Broker.Protocol.Admin.Access;
 using Broker.Protocol.Messages;
 
 namespace Broker.Cli.Migration;
@@ -60,6 +62,16 @@ internal sealed record ClusterPair(ClusterState Source, ClusterState Target, Top
                 problems.Add("the source may have topics that its user cannot see; grant it Describe on "
                     + (prefix == "" ? "the topic '*', or pass --prefix" : $"the topic prefix '{prefix}'"));
             }
+        }
+
+        // Only this broker has these kinds, and reports what it hides.
+        SetupScope scope = new([.. Selection.Prefixes], []);
+        if (problems is [] && await ExportVisibility.DescribeAsync(Source.Client, scope, Token) is { } visibility)
+        {
+            if (visibility.Hidden.HasFlag(ListedKinds.Exchanges))
+                problems.Add("the source has exchanges that its user cannot see; grant it Describe on the exchanges");
+            if (visibility.Hidden.HasFlag(ListedKinds.Groups))
+                problems.Add("the source has groups that its user cannot see; grant it Describe on the groups");
         }
 
         return problems;

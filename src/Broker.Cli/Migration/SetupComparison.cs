@@ -1,10 +1,15 @@
+using Broker.Cli.Migration.Groups;
 using Broker.Cli.Migration.Planning;
 using Broker.Cli.Setup;
 using Broker.Cli.Setup.Configs;
+using Broker.Cli.Setup.Exchanges;
 using Broker.Cli.Setup.Files;
 using Broker.Cli.Setup.Kinds;
 using Broker.Client;
+using Broker.Client.Groups;
 using Broker.Metadata;
+using Broker.Metadata.Exchanges;
+using Broker.Metadata.Exchanges.Policies;
 using Broker.Model;
 
 namespace Broker.Cli.Migration;
@@ -12,6 +17,8 @@ namespace Broker.Cli.Migration;
 /// <summary>Compares the target's configs and ACLs with those that a plan would give it now.</summary>
 internal sealed class SetupComparison(ClusterPair clusters, Findings findings)
 {
+    public const string DeliveryLimit = "group.share.delivery.count.limit";
+
     private int _mirroring;
 
     /// <summary>False while a copy adds the missing ones.</summary>
@@ -32,12 +39,16 @@ internal sealed class SetupComparison(ClusterPair clusters, Findings findings)
         {
             try
             {
-                if (wanted is [] && kind != ResourceKinds.Acls)
+                if (wanted is [] && !HasLeftovers(kind))
                     continue;
                 var existing = (await clusters.Target.ReadAsync(kind)).ToDictionary(each => each.Name);
                 Compare(kind, wanted.FindAll(each => Includes(kind, each)), existing);
                 if (kind == ResourceKinds.Acls)
                     CheckExtraAcls(setup, existing.Values, await clusters.TopicsAsync());
+                else if (kind == ResourceKinds.Groups)
+                    await CheckGroupRulesAsync(existing.Values);
+                else if (kind == ResourceKinds.Policies)
+                    await CheckExtraPoliciesAsync(existing.Values);
             }
             catch (RequestException e) when (ClusterState.IsUnavailable(e))
             {
@@ -52,6 +63,58 @@ internal sealed class SetupComparison(ClusterPair clusters, Findings findings)
                 $"{CountText.Of(_mirroring, "resource is", "resources are")} still as in {MigrationPlan.MirrorFile}; "
                 + $"apply {MigrationPlan.FinalFile} after MirrorMaker has stopped, and before the clients start");
         }
+    }
+
+    /// <summary>Whether an entry that only the target has can affect what is migrated.</summary>
+    private static bool HasLeftovers(ResourceKind kind) =>
+        kind == ResourceKinds.Acls || kind == ResourceKinds.Groups || kind == ResourceKinds.Policies;
+
+    private async Task CheckGroupRulesAsync(IEnumerable<Resource> extra)
+    {
+        GroupListing[] moved =
+        [
+            .. (await GroupPositions.ListAsync(clusters.Source, "source")).Values.Where(each =>
+                clusters.Selection.Readers.Contains(each.Id) || clusters.Selection.HasPrefix(each.Id)),
+        ];
+        findings.Problems.AddRange(
+            from resource in extra.IntersectBy(moved.Select(each => each.Id), each => each.Name)
+            where !resource.IsImplicit && Includes(ResourceKinds.Groups, resource)
+            select $"group '{resource.Name}' has configs only in the target, such as {resource.Values.Keys.First()}; "
+                + "delete them there");
+        if (!moved.Any(each => each.ProtocolType == GroupPositions.Share)
+            && !(await clusters.TopicsAsync()).Any(each => each.Configs.IsQueue))
+        {
+            return;
+        }
+
+        if (await DeliveryLimitAsync(clusters.Source) is { } source
+            && await DeliveryLimitAsync(clusters.Target) is { } target && target < source)
+        {
+            findings.Problems.Add($"{DeliveryLimit} is {source} in the source, but {target} in the target, which would "
+                + "give up jobs earlier; raise it on the target's brokers");
+        }
+
+        static async Task<long?> DeliveryLimitAsync(ClusterState cluster) => long.TryParse(
+            (await cluster.ReadAsync(ResourceKinds.Cluster)).Single().Effective(DeliveryLimit), out long limit)
+            ? limit
+            : null;
+    }
+
+    private async Task CheckExtraPoliciesAsync(IEnumerable<Resource> extra)
+    {
+        QueueDeclaration[] queues =
+        [
+            .. from resource in await clusters.Source.ReadAsync(ResourceKinds.DeclaredQueues)
+               where clusters.Selection.HasPrefix(ResourceKinds.DeclaredQueues.ScopeName(resource) ?? "")
+               select DeclaredQueueKind.DeclarationOf(resource),
+        ];
+        findings.Problems.AddRange(
+            from resource in extra
+            let policy = PolicyKind.DeclarationOf(resource)
+            where queues.Any(each =>
+                each.VirtualHost == policy.VirtualHost && PolicyRules.Select([policy], each) is not null)
+            select $"{ResourceKinds.Policies.Label(resource.Name)} is only in the target, and applies to migrated "
+                + "queues; delete it there");
     }
 
     private IEnumerable<string> Differences(ResourceKind kind, Resource wanted, Resource found) =>

@@ -21,6 +21,9 @@ internal sealed class CopyAdmin(
 
     private const int MaxClusterIdLength = 255;
 
+    /// <summary>The owner of an abandoned copy. That of a run is positive.</summary>
+    private const long NoOwner = -1;
+
     public async Task<CopyList> ListAsync(CallContext call, ListCopiesRequest request)
     {
         ClusterImage image = await CatchUpAsync(call);
@@ -86,11 +89,13 @@ internal sealed class CopyAdmin(
                 $"it is a copy from another cluster, {current.SourceCluster}; check --from",
             _ when current.SourceTopic.Value != wanted.SourceTopic =>
                 "it was deleted and created again in the source; delete it in the target, and copy it again",
+            (CopyAction.Claim or CopyAction.CutOver, { Owner: NoOwner }) =>
+                "its copy is being cancelled; finish that with 'broker migrate cancel'",
             (CopyAction.CutOver, { NeedsKeyCheck: true }) =>
                 "the copy has yet to check that compaction removed no tombstone before it was copied",
             (CopyAction.CutOver, _) => wanted.CutoverEnd is null ? "the request has no end offsets" : null,
             (_, { CutoverEnd: not null }) => "it is already cut over",
-            (CopyAction.Claim or CopyAction.Release, _) => null,
+            (CopyAction.Claim or CopyAction.Release or CopyAction.Abandon or CopyAction.Resume, _) => null,
             _ => current.Owner == wanted.Owner ? null : "another run of the copy has taken it over",
         };
 
@@ -102,6 +107,8 @@ internal sealed class CopyAdmin(
             CopyAction.RequireKeyCheck => current! with { NeedsKeyCheck = true },
             CopyAction.PassKeyCheck => current! with { NeedsKeyCheck = false },
             CopyAction.CutOver => current! with { CutoverEnd = current.CutoverEnd ?? wanted.CutoverEnd },
+            CopyAction.Abandon => current! with { Owner = NoOwner },
+            CopyAction.Resume => current! with { Owner = Math.Abs(wanted.Owner) },
             _ => null,
         };
 

@@ -20,8 +20,11 @@ internal sealed class CopyService(PartitionFinder finder, IPartitions partitions
 
     private const int MaxInFlight = 512;
 
-    /// <summary>When the copy of each partition that this broker leads last succeeded, or was first noticed.</summary>
+    /// <summary>When the copy of each partition that this broker leads last succeeded, or may have begun.</summary>
     private readonly ConcurrentDictionary<PartitionId, long> _progress = new();
+
+    /// <summary>Health is checked only on request, so a copy that is new to a check may be as old as this.</summary>
+    private long _checkedAt = deadlines.Time.GetTimestamp();
 
     /// <summary>A copy chooses offsets, keeps other writers out, and moves the log start.</summary>
     public static (ErrorCode Code, string? Message)? Denial(Authorizer authorizer, CallContext call, string topic) =>
@@ -105,6 +108,8 @@ internal sealed class CopyService(PartitionFinder finder, IPartitions partitions
 
     private List<PartitionId> FindStalled()
     {
+        long now = deadlines.Time.GetTimestamp();
+        long since = Interlocked.Exchange(ref _checkedAt, now);
         if (finder.Image.TopicCopies.IsEmpty && _progress.IsEmpty)
             return [];
         HashSet<PartitionId> led =
@@ -114,7 +119,6 @@ internal sealed class CopyService(PartitionFinder finder, IPartitions partitions
         ];
         foreach (PartitionId id in _progress.Keys.Except(led))
             _progress.TryRemove(id, out _);
-        long now = deadlines.Time.GetTimestamp();
-        return [.. led.Where(id => deadlines.Time.GetElapsedTime(_progress.GetOrAdd(id, now), now) >= StallTimeout)];
+        return [.. led.Where(id => deadlines.Time.GetElapsedTime(_progress.GetOrAdd(id, since), now) >= StallTimeout)];
     }
 }

@@ -43,7 +43,7 @@ internal sealed class CancelCopyCommand : ClientCommand
         ];
         Dictionary<string, string> refusals = !isConfirmed ? []
             : keeps ? await requests.ChangeAsync(CopyAction.Release, copies)
-            : await DeleteAsync(client, copies, token);
+            : await DeleteAsync(client, requests, copies, token);
         string[] done = [.. copies.Select(each => each.Topic).Except(refusals.Keys)];
         string[] problems = [.. refusals.Select(each => $"topic '{each.Key}': {each.Value}")];
         ExitCode = problems is [] ? 0 : MigrateCommand.FoundProblems;
@@ -66,11 +66,12 @@ internal sealed class CancelCopyCommand : ClientCommand
             : $"To {(keeps ? "open" : "delete")} {count} in the target, add --yes.");
     }
 
-    // By id, so that no topic is deleted that has replaced a copy.
+    // By id, so that no topic is deleted that has replaced a copy. No cutover can follow the first step.
     private static async Task<Dictionary<string, string>> DeleteAsync(
-        BrokerClient client, CopyState[] copies, CancellationToken token)
+        BrokerClient client, CopyRequests requests, CopyState[] copies, CancellationToken token)
     {
-        Dictionary<string, string> refusals = [];
+        Dictionary<string, string> refusals = await requests.ChangeAsync(CopyAction.Abandon, copies);
+        copies = Array.FindAll(copies, each => !refusals.ContainsKey(each.Topic));
         foreach (CopyState[] chunk in copies.Chunk(ClusterState.BatchSize))
         {
             DeleteTopicsRequest request = new() { TimeoutMs = 20_000 };
@@ -84,6 +85,7 @@ internal sealed class CancelCopyCommand : ClientCommand
             }
         }
 
+        await requests.ChangeAsync(CopyAction.Resume, copies.Where(each => refusals.ContainsKey(each.Topic)));
         return refusals;
     }
 }

@@ -233,6 +233,13 @@ internal sealed class OffsetMigration(ClusterPair clusters)
         }
 
         GroupPosition[] positions = await GroupPositions.ReadAsync(clusters.Target, inTarget, isStable: true);
+        if (_pending is not null && !group.IsShare
+            && positions.Where(at => clusters.Selection.Includes(at.Partition.Topic))
+                .ExceptBy(group.Offsets.Select(at => at.Partition), at => at.Partition).FirstOrDefault() is { } own)
+        {
+            return $"{own.Partition}: only the target has an offset there; delete the group in the target";
+        }
+
         foreach (var (now, moved) in
             positions.Join(group.Offsets, a => a.Partition, b => b.Partition, (a, b) => (a, b)))
         {

@@ -165,7 +165,10 @@ internal sealed class MigrationPlan(ClusterPair clusters)
     private async Task CheckBrokersAsync()
     {
         string[] compared =
-            ["auto.create.topics.enable", "num.partitions", "offsets.retention.minutes", "transaction.max.timeout.ms"];
+        [
+            "auto.create.topics.enable", "num.partitions", "offsets.retention.minutes", "transaction.max.timeout.ms",
+            SetupComparison.DeliveryLimit,
+        ];
         try
         {
             Resource source = (await clusters.Source.ReadAsync(ResourceKinds.Cluster)).Single();

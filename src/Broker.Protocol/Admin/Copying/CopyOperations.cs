@@ -29,6 +29,12 @@ internal enum CopyAction
 
     /// <summary>Makes it an ordinary topic with the records that it has.</summary>
     Release,
+
+    /// <summary>Prevents a cutover and further copying, so that the topic can be deleted.</summary>
+    Abandon,
+
+    /// <summary>Undoes <see cref="Abandon"/>, after a deletion was refused.</summary>
+    Resume,
 }
 
 internal sealed record ListCopiesRequest;

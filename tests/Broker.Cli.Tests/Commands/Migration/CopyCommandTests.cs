@@ -1,7 +1,9 @@
 using System.Diagnostics;
+using Broker.Cli.Migration.Copying;
 using Broker.Cli.Tests.Setup;
 using Broker.Client;
 using Broker.Protocol;
+using Broker.Protocol.Admin.Copying;
 using Broker.Protocol.Records;
 using Broker.Testing;
 using Xunit;
@@ -300,6 +302,51 @@ public sealed class CopyCommandTests(CliFixture cli)
 
         await run.Target.ApplyAsync(setup);
         (await run.CutOverAsync("--prefix", "p.")).Success();
+    }
+
+    [Theory]
+    [InlineData("groups: [{name: workers, configs: {share.record.ttl.ms: 1000}}]", "group 'workers' has configs only")]
+    [InlineData("policies: [{name: short, pattern: q, definition: {message-ttl: 1000}}]", "'short' is only in")]
+    public async Task A_cutover_refuses_a_rule_that_only_the_target_has(string setup, string problem)
+    {
+        await using CopyBench run = await StartAsync(cli);
+        await run.Source.ApplyAsync("topics: [{name: t, partitions: 1}]\ndeclaredQueues: [{name: q}]");
+        await run.Target.ApplyAsync($"declaredQueues: [{{name: q}}]\n{setup}");
+        await run.Source.Queues.ResetAsync("workers", [new(new("t", 0), null, new(0))], Token);
+        (await run.CopyAsync("--exclude", "q")).Success();
+
+        Expect(await run.CutOverAsync("--exclude", "q"), problem);
+
+        (await run.CutOverAsync("--exclude", "q", "--keep-target-configs")).Success();
+    }
+
+    [Fact]
+    public async Task A_cutover_refuses_an_offset_that_only_the_target_has()
+    {
+        await using CopyBench run = await StartAsync(cli);
+        await run.Source.ApplyAsync("topics: [{name: t, partitions: 2}]");
+        await run.Source.Groups.ResetAsync("app", [new(new("t", 0), null, new(0))], Token);
+        (await run.CopyAsync()).Success();
+        await run.Target.Groups.ResetAsync("app", [new(new("t", 1), null, new(0))], Token);
+
+        Expect(await run.CutOverAsync("--rewind"), "t-1: only the target has an offset");
+    }
+
+    [Fact]
+    public async Task Of_a_cancellation_and_a_cutover_only_the_first_takes_effect()
+    {
+        await using CopyBench run = await StartAsync(cli);
+        await run.Source.ApplyAsync("topics: [{name: t, partitions: 1}]");
+        (await run.CopyAsync()).Success();
+        CopyRequests requests = new(run.Target, Token);
+        CopyState[] listed = [.. (await requests.ListAsync()).Values];
+
+        Assert.Empty(await requests.ChangeAsync(CopyAction.Abandon, listed));
+        Expect(await run.CutOverAsync(), "being cancelled");
+
+        Assert.Empty(await requests.ChangeAsync(CopyAction.Resume, listed));
+        (await run.CutOverAsync()).Success();
+        Assert.Equal("it is already cut over", (await requests.ChangeAsync(CopyAction.Abandon, listed))["t"]);
     }
 
     [Fact]
