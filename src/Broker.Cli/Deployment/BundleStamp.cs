@@ -6,17 +6,22 @@ namespace Broker.Cli.Deployment;
 
 /// <summary>The content of a bundle's <c>bundle.json</c>.</summary>
 /// <param name="Deployment">Identifies the cluster's directory. Clusters may share a CA, and hosts may move.</param>
-/// <param name="Revision">Grows whenever <c>broker deploy prepare</c> changes the bundle's settings.</param>
+/// <param name="Revision">Grows whenever <c>broker deploy prepare</c> finds the bundle changed.</param>
 internal sealed record BundleStamp(string Deployment, int Revision)
 {
     public const string FileName = "bundle.json";
 
-    /// <summary>Identifies the settings of this revision, so that an edit of the file raises it too.</summary>
+    /// <summary>Identifies the files of this revision, so that an edit of one raises it too.</summary>
     public string? Digest { get; init; }
 
-    public static string DigestOf(SettingsJson settings) => Convert.ToHexStringLower(SHA256.HashData(
-        Encoding.UTF8.GetBytes(string.Join('\n', settings.Keys.Order(StringComparer.Ordinal)
-            .Select(key => $"{key}={settings[key]}")))));
+    /// <summary>It ignores the comments and the layout of the settings.</summary>
+    public static string DigestOf(string directory, SettingsJson settings)
+    {
+        IEnumerable<string> lines = settings.Keys.Order(StringComparer.Ordinal).Select(key => $"{key}={settings[key]}")
+            .Concat(Bundle.Files(directory).Where(file => file.Key is not (FileName or Bundle.Config))
+                .Select(file => $"{file.Key} {Convert.ToHexString(SHA256.HashData(File.ReadAllBytes(file.Value)))}"));
+        return Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(string.Join('\n', lines))));
+    }
 
     /// <summary>Null if the directory has none, as on a host that was set up by hand.</summary>
     /// <exception cref="UsageException">The file is invalid.</exception>

@@ -15,9 +15,28 @@ internal sealed class UnreplicatedTopics(
 {
     public const string Condition = "unreplicated_topics";
 
-    public void Register(HealthConditions health) => health.Add(
-        Condition, Severity.Warning, () => cluster.Controller == cluster.Self ? Describe() : null,
-        (image, _) => Find(image, options.At(image), DefaultsToOne(image)).Select(topic => Affected.Of(topic)));
+    public void Register(HealthConditions health)
+    {
+        health.Add(
+            Condition, Severity.Warning, () => cluster.Controller == cluster.Self ? Describe() : null,
+            (image, _) => Find(image, options.At(image), DefaultsToOne(image)).Select(topic => Affected.Of(topic)));
+        health.Add(
+            Condition, Severity.Warning, () => cluster.Controller == cluster.Self ? DescribeUnwritable() : null,
+            (image, _) => FindUnwritable(image).Select(topic => Affected.Of(topic)));
+    }
+
+    private IEnumerable<TopicImage> FindUnwritable(ClusterImage image)
+    {
+        TopicConfigDefaults configs = options.At(image).Topics.Configs;
+        return image.Topics.Values.Where(topic =>
+            configs.SettingsOf(topic).MinInSyncReplicas is > 1 and int required
+            && InternalTopics.FewestReplicas(topic) < required);
+    }
+
+    private string? DescribeUnwritable() => FindUnwritable(cluster.Image).Count() is > 0 and int topics
+        ? $"{topics} topic(s) have fewer replicas than their {TopicConfigTable.MinInSyncReplicas}, so they refuse "
+            + "every write with acks=all. Run broker topic set-replication-factor TOPIC 3, or lower that config."
+        : null;
 
     private bool DefaultsToOne(ClusterImage image) => defaults(image).ReplicationFactor == 1;
 

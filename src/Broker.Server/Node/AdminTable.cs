@@ -209,11 +209,12 @@ internal static class AdminTable
         QueueContents contents = new(cluster, services.ShareStates!, groups, router);
         LogRequests logs = new(router.Requests, router.Leaders);
         DeadLetterSpace space = new(cluster, services.ShareStates!, groups, logs, authorizer);
+        RedriveCapacity capacity = new(cluster, flow);
         Redriver ofTopics = new(
-            cluster, router, groups, contents, space, services.LiveOptions, services.Ids, authorizer, services.Audit,
-            services.Time);
+            cluster, router, groups, contents, space, capacity, services.LiveOptions, services.Ids, authorizer,
+            services.Audit, services.Time);
         ExchangeRedriver redriver = new(
-            cluster, names, new(cluster, names, authorizer), browser, ofTopics, router, flow, authorizer,
+            cluster, names, new(cluster, names, authorizer), browser, ofTopics, router, capacity, authorizer,
             services.Audit, services.Time);
         services.Admin.Add(QueueOperations.Redrive, redriver.StepAsync);
         services.Admin.Add(QueueOperations.RedriveRecord, ofTopics.CopyAsync);

@@ -117,13 +117,10 @@ public sealed class ClusterRecovery : IDisposable
     /// <param name="prepare">May add replicas, unless the recovery <see cref="HasBegun"/>.</param>
     internal async Task AcceptAsync(Func<Task> prepare, CancellationToken cancellation)
     {
-        if (_pending?.Cluster == _request.Cluster)
-        {
-            await prepare();
-            return;
-        }
-
-        if (await RunningBrokers.FindAsync(_image, _options, _environment, cancellation) is { Count: > 0 } running)
+        // In a repetition, the other survivors may already be waiting for this one.
+        bool isRepeated = _pending?.Cluster == _request.Cluster;
+        if ((await RunningBrokers.FindAsync(_image, _options, _environment, cancellation))
+            .Except(isRepeated ? _request.Survivors : []).ToArray() is [_, ..] running)
         {
             throw new RefusedByClusterException(
                 "Nothing was changed, because these brokers are still running with their data: "
@@ -132,6 +129,8 @@ public sealed class ClusterRecovery : IDisposable
         }
 
         await prepare();
+        if (isRepeated)
+            return;
         _files.DeleteAll();
         _files.Write(RecoveryFiles.Pending, RecoveryCodec.Encode(_request));
     }

@@ -11,6 +11,7 @@ namespace Broker.Server.Recovery;
 /// <summary>Finds the brokers of an image that still run on the data directories they registered with.</summary>
 internal static class RunningBrokers
 {
+    /// <exception cref="RefusedByClusterException">A process at a broker's address rejects the handshake.</exception>
     public static async Task<IReadOnlyList<BrokerId>> FindAsync(
         ClusterImage image, BrokerOptions options, BrokerEnvironment environment, CancellationToken cancellation)
     {
@@ -40,17 +41,15 @@ internal static class RunningBrokers
             .Union(image.Brokers.Values.Select(broker => (broker.Id, Address: broker.Peer)))
             .Where(peer => peer.Id != options.Id)
             .Select(peer => ProbeAsync(mesh, peer.Address, cancellation))];
-        SortedSet<BrokerId> running = [];
-        foreach (Task<PeerIdentity?> probe in probes)
-        {
-            if (await probe is { } peer && peer.Cluster == image.ClusterId
-                && image.Brokers.GetValueOrDefault(peer.Broker)?.Incarnation == peer.Incarnation)
-            {
-                running.Add(peer.Broker);
-            }
-        }
 
-        return [.. running];
+        // An empty replacement may already have the cluster's id, but it has another incarnation.
+        return
+        [
+            .. (await Task.WhenAll(probes)).OfType<PeerIdentity>()
+                .Where(peer => peer.Cluster == image.ClusterId
+                    && image.Brokers.GetValueOrDefault(peer.Broker)?.Incarnation == peer.Incarnation)
+                .Select(peer => peer.Broker).Distinct().Order(),
+        ];
     }
 
     private static async Task<PeerIdentity?> ProbeAsync(PeerMesh mesh, HostAndPort address, CancellationToken token)
@@ -60,6 +59,12 @@ internal static class RunningBrokers
             (PeerIdentity peer, Stream stream) = await mesh.OpenStreamAsync(address, token);
             await stream.DisposeAsync();
             return peer;
+        }
+        catch (PeerConnectionException e) when (e.Error == PeerConnectionError.Protocol)
+        {
+            throw new RefusedByClusterException(
+                $"Nothing was changed, because the process at {address} may be a broker with its data: {e.Message}. "
+                + "Correct this broker's peer secret or certificate, or stop that process.");
         }
         catch (PeerConnectionException)
         {

@@ -29,6 +29,20 @@ public sealed class ReplicationDefaultTests
     }
 
     [Fact]
+    public async Task Health_reports_a_topic_with_fewer_replicas_than_a_write_needs()
+    {
+        await using TestCluster cluster = await StartAsync(1, FeatureLevel.Newest);
+        await using BrokerClient client = await cluster.ConnectAsync(Token);
+        await CreateAsync(cluster, client, "orders");
+
+        await SetAsync(client, "min.insync.replicas", "2");
+        await UntilWarnedAsync(client, "refuse every write with acks=all");
+
+        await SetAsync(client, "min.insync.replicas", "1");
+        await UntilWarnedAsync(client, null);
+    }
+
+    [Fact]
     public async Task A_new_cluster_gives_topics_three_replicas_even_before_its_third_broker_registers()
     {
         await using TestCluster cluster = await StartAsync(3, FeatureLevel.Newest);

@@ -206,6 +206,19 @@ public sealed class ClusterRecoveryTests
         Assert.Equal(before, Fingerprint(node));
     }
 
+    [Fact]
+    public async Task A_repetition_is_refused_if_the_lost_brokers_have_returned()
+    {
+        await using NodeCluster cluster = await StartAsync(3);
+        await KillAsync(cluster.Nodes);
+        await AcceptAsync(cluster.Nodes[0], 1);
+
+        await RunAsync(cluster.Nodes[1], cluster.Nodes[2]);
+
+        var refused = await Assert.ThrowsAsync<RefusedByClusterException>(() => AcceptAsync(cluster.Nodes[0], 1));
+        Assert.Contains("still running with their data: 2, 3", refused.Message);
+    }
+
     [Theory]
     [InlineData(true)]
     [InlineData(false)]

@@ -32,11 +32,13 @@ internal sealed class MaintenanceCommand : ClientCommand
         await client.Balancer.SetMaintenanceAsync(broker, isOn, token);
         string[] led = isOn ? await TransferAsync(client, broker, token) : [];
         ExitCode = led.Length > 0 ? 1 : 0;
+        bool isPartial = isOn && await HiddenTopics.WarnAsync(client, "their leaders are not checked", token);
         JsonObject result = new() { ["broker"] = broker.Value, ["maintenance"] = isOn, ["leads"] = led.ToJson() };
         Console.WriteLine(
             parsed.GetValue(_format) == OutputFormat.Json ? Json.Line(result)
             : !isOn ? $"broker {broker} is no longer in maintenance; its leaderships will return"
             : led.Length == 0 ? $"broker {broker} is in maintenance and leads no partition"
+                + (isPartial ? " that you may describe" : "")
             : $"broker {broker} is in maintenance, but still leads {led.Length} partition(s) that no other replica can "
                 + $"lead now, such as {string.Join(", ", led.Take(5))}. Each needs another in-sync replica on a "
                 + "broker that is not in maintenance");

@@ -66,6 +66,7 @@ internal sealed class RebalanceCommand : ClientCommand
     private async Task<RebalanceReport> PlanAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
     {
         ClusterLayout layout = await ReadAsync(client, token);
+        await HiddenTopics.WarnAsync(client, "their partitions are neither counted nor moved", token);
         if (parsed.GetValue(_includePinned))
             layout = layout with { Pinned = new HashSet<TopicPartition>() };
         return new RebalanceReport(RebalancePlan.Make(layout), layout);

@@ -143,8 +143,8 @@ internal sealed class InstallCommand : Command
         (bool watches, bool waits) = (starts && !isDryRun && !needsRestart, !parsed.GetValue(_noWait));
         if (needsRestart)
         {
-            output.WriteLine("The running broker uses the installed files after a restart. Use 'broker deploy restart', "
-                + "or 'systemctl restart broker' if it has not joined the cluster yet.");
+            output.WriteLine("The running broker uses the installed files after a restart. Use "
+                + "'broker deploy restart', or 'systemctl restart broker' if it has not joined the cluster yet.");
         }
 
         if (watches && !await WatchAsync(plan, bundle, waits, timeout, output, token))

@@ -121,7 +121,7 @@ internal sealed class InstallPlan
                 throw new UsageException($"this host belongs to another cluster with the same CA. {Remedy}");
             if (stamp.Revision < installed.Revision)
             {
-                throw new UsageException("the bundle is older than the installed one, and would undo its settings. "
+                throw new UsageException("the bundle is older than the installed one, and would undo its changes. "
                     + $"Copy the current bundle, or delete {Installed(BundleStamp.FileName)} to go back.");
             }
 

@@ -134,9 +134,6 @@ internal sealed class ClusterDirectory
         // A file without a new value keeps its comments and layout.
         if (!host.Exists || SettingsJson.Parse(config, File.ReadAllBytes(config)).Differences(host.Settings).Any())
             host.HasChanged |= AtomicFile.Write(config, host.Settings.ToBytes());
-        (BundleStamp? stamp, string digest) = (BundleStamp.Read(bundle), BundleStamp.DigestOf(host.Settings));
-        int revision = (stamp?.Revision ?? 0) + (stamp?.Digest == digest ? 0 : 1);
-        host.HasChanged |= new BundleStamp(Deployment, revision) { Digest = digest }.Write(bundle);
 
         SortedDictionary<string, string> files = host.Exists ? [] : FilesOf(host);
         files.Remove(Bundle.Config);
@@ -155,6 +152,9 @@ internal sealed class ClusterDirectory
             (host.Certificate, host.HasChanged) = (Bundle.CertificateOf(keystore), true);
         }
 
+        (BundleStamp? stamp, string digest) = (BundleStamp.Read(bundle), BundleStamp.DigestOf(bundle, host.Settings));
+        int revision = (stamp?.Revision ?? 0) + (stamp?.Digest == digest ? 0 : 1);
+        host.HasChanged |= new BundleStamp(Deployment, revision) { Digest = digest }.Write(bundle);
         if (bundle != BundleOf(host))
             Directory.Move(bundle, BundleOf(host));
     }

@@ -65,7 +65,8 @@ internal sealed class StopCheck(
     private async Task<List<StopBlocker>> CheckPartitionsAsync(
         CallContext call, ClusterState state, HashSet<BrokerId> stopping)
     {
-        TopicConfigDefaults defaults = options.At(state.Image).Topics.Configs;
+        Dictionary<BrokerId, TopicConfigDefaults> defaults = state.Image.Brokers.Keys
+            .ToDictionary(id => id, id => options.MinInSyncAs(state.Image, id).Topics.Configs);
         List<StopBlocker> blockers = [];
         int hidden = 0;
         HashSet<BrokerId> withFailedReplicas = [.. state.Survey.Conditions(Severity.Failure)
@@ -86,7 +87,9 @@ internal sealed class StopCheck(
                     continue;
                 }
 
-                int minInSync = defaults.SettingsOf(partition.Topic).MinInSyncReplicas;
+                // Any replica that stays may lead, and then applies its own default.
+                int minInSync = partition.Image.Replicas.Except(stopping).Where(defaults.ContainsKey)
+                    .Select(id => defaults[id].SettingsOf(partition.Topic).MinInSyncReplicas).DefaultIfEmpty(1).Max();
                 if (CheckPartition(diagnosis, minInSync, stopping) is not { } reason)
                     continue;
 

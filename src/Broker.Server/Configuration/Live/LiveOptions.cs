@@ -44,6 +44,14 @@ public sealed class LiveOptions(BrokerOptions own)
         from values in inheriting.DiscardsLike(ofBroker) ? [ofBroker] : (StaticValues[])[ofBroker, inheriting]
         select WithDynamic(values.ApplyTo(own), image, own.Id);
 
+    /// <summary>This broker's options, with another broker's dynamic configs and static minimum ISR size.</summary>
+    internal BrokerOptions MinInSyncAs(ClusterImage image, BrokerId broker)
+    {
+        SettingDeclaration setting = Settings.Find(Settings.MinInSyncReplicas.Key)!;
+        StaticValues values = ValuesByBroker(image).GetValueOrDefault(broker, OwnValues);
+        return WithDynamic(setting.With(own, values[setting]), image, broker);
+    }
+
     /// <summary>What a broker's settings contribute to the rules at this image.</summary>
     /// <param name="broker"><see cref="BrokerId.None"/> stands for one without dynamic configs of its own.</param>
     internal RuleDefaults DefaultsOf(ClusterImage image, BrokerId broker)

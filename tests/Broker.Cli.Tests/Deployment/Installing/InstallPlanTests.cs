@@ -46,7 +46,7 @@ public sealed class InstallPlanTests : IDisposable
         Edit(Config, "{", """{ "log": { "retention": { "ms": -1 } },""");
         File.AppendAllText($"{Root}/etc/systemd/system/broker.service", "# edited\n");
         _prod.Apply(Hosts() with { Renews = true });
-        Assert.Equal(["broker.pem"], Install());
+        Assert.Equal(["broker.pem", "bundle.json"], Install());
 
         _prod.Apply(Hosts() with { Settings = new() { ["num.partitions"] = "6" } });
         Assert.Contains("undo this host's changes to log.retention.ms.", Refusal());
@@ -99,6 +99,18 @@ public sealed class InstallPlanTests : IDisposable
         _prod.Apply(Hosts("y") with { Replaced = "c" });
 
         Assert.Equal(["settings that change: metadata.voters"], new InstallPlan($"{_prod.Path}/a", false, Root).Notes);
+    }
+
+    [Fact]
+    public void An_older_bundle_does_not_restore_a_secret()
+    {
+        foreach (string file in Directory.GetFiles($"{_prod.Path}/a"))
+            Write($"{_prod.Folder}/old/{Path.GetFileName(file)}", File.ReadAllBytes(file));
+        File.WriteAllText($"{_prod.Path}/a/{Bundle.Password}", "another-long-password\n");
+        _prod.Apply(Hosts());
+        Install();
+
+        Assert.Contains("older than the installed one", Refusal($"{_prod.Folder}/old"));
     }
 
     [Theory]

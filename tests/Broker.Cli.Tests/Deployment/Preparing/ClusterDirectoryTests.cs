@@ -107,7 +107,7 @@ public sealed class ClusterDirectoryTests : IDisposable
         ClusterDirectory cluster = _prod.Apply(Hosts() with { Renews = true });
 
         Assert.Equal(3, _prod.Snapshot().Except(before).Count(file => file.Contains("/broker.pem: ")));
-        Assert.Equal(3, _prod.Snapshot().Except(before).Count());
+        Assert.Equal(3, _prod.Snapshot().Except(before).Count(file => !file.Contains("/bundle.json: ")));
         Assert.Equal(["a", "alias"], Bundle.NamesOf(cluster.Hosts[0].Certificate!));
     }
 

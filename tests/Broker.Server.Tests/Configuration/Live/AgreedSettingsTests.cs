@@ -118,6 +118,17 @@ public sealed class AgreedSettingsTests
     }
 
     [Fact]
+    public void The_minimum_ISR_size_of_each_broker_is_known()
+    {
+        LiveOptions live = Pair("", "--min.insync.replicas=2");
+        _cluster.Apply(Dynamic(Third, "min.insync.replicas"));
+
+        Assert.Equal(
+            [1, 2, 7],
+            _cluster.Image.Brokers.Keys.Select(id => live.MinInSyncAs(_cluster.Image, id).Topics.MinInSyncReplicas));
+    }
+
+    [Fact]
     public void A_value_is_explained_by_its_source()
     {
         LiveOptions live = Pair("", $"--{Retention}=-1");
