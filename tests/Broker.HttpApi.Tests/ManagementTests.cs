@@ -298,8 +298,36 @@ public sealed class ManagementTests(ManagementTests.Managed cluster) : IClassFix
             Assert.DoesNotContain("secret", (await nobody.SendAsync($"GET /api/{list}")).Text);
         }
 
+        Assert.Contains("partial_export", KeysOf(await nobody.OkAsync("GET /api/definitions")));
+        Assert.DoesNotContain("partial_export", KeysOf(await Api.OkAsync("GET /api/definitions")));
         foreach (string path in (string[])["queues/%2F/secret", "queues/%2F/secret/contents", "policies/%2F/secret"])
             Refused(await nobody.SendAsync($"DELETE /api/{path}"), 401, "not_authorised");
+    }
+
+    [Theory]
+    [InlineData("reader", "read", "topic", "", 401)]
+    [InlineData("member", "read", "group", "", 401)]
+    [InlineData("writer", "write", "topic", "exchange:", 401)]
+    [InlineData("keeper", "alter", "topic", "", 201)]
+    public async Task The_owner_of_a_virtual_host_cannot_pass_a_denial_with_a_policy(
+        string name, string operation, string type, string kind, int status)
+    {
+        const string Policy = "{'pattern':'.','definition':{'message-ttl':1}}";
+        await Api.OkAsync($"PUT /api/vhosts/{name}");
+        await Api.OkAsync($"PUT users/{name}", "{'password':'p'}");
+        foreach (string each in (string[])[name, $"exchange:{name}"])
+            await AddAsync("all", "topic", $"'resourceName':'{each}.','patternType':'prefixed'");
+        ApiClient owner = cluster.Api.As(name, "p");
+        await owner.OkAsync($"PUT /api/policies/{name}/before", Policy);
+
+        await AddAsync(operation, type, $"'resourceName':'{kind}{name}.secret','permission':'deny'");
+
+        Assert.Equal(status, (await owner.SendAsync($"PUT /api/policies/{name}/after", Policy)).Status);
+
+        Task AddAsync(string allowed, string resourceType, string rest) => Api.OkAsync(
+            "POST acls",
+            $"{{'acls':[{{'principal':'User:{name}','operation':'{allowed}',"
+            + $"'resourceType':'{resourceType}',{rest}}}]}}");
     }
 
     private static void Refused(Reply reply, int status, string cause)

@@ -70,7 +70,8 @@ internal sealed class ImportedMessage
                 Encoding.UTF8.GetString(_exchange.Span), Encoding.UTF8.GetString(_routingKey.Span),
                 properties.ToBytes(), default)
             {
-                IsDeadLetter = properties.Headers?["x-death"].IsMissing == false,
+                // A client may have published the history, in which a later dead letter would seem to be in a cycle.
+                IsDeadLetter = DeathHistory.EndsWithRejection(properties.Headers ?? default),
             };
             return BasicRecord.Write(message, properties).Headers!;
         }

@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
 using Broker.Metadata.Exchanges;
 using Broker.Model.Acls;
+using Broker.Protocol.Admin.Access;
 using Broker.Protocol.Admin.Exchanges;
 using Broker.Server.Security;
 
@@ -42,6 +43,10 @@ internal static class DefinitionRoutes
             ["product_name"] = ClusterRoutes.ProductName,
             ["product_version"] = version,
         };
+
+        // The key keeps `broker apply --prune` from deleting what this user cannot see.
+        if (call.Host is null && await HidesAnyAsync(call))
+            head["partial_export"] = true;
         JsonObject clusterName = new() { ["name"] = "cluster_name", ["value"] = ClusterRoutes.ClusterNameOf(call) };
         (string Key, IEnumerable<JsonObject> Items)[] sections =
         [
@@ -64,6 +69,10 @@ internal static class DefinitionRoutes
                     .. sections,
                 ]));
     }
+
+    private static async Task<bool> HidesAnyAsync(ManagementCall call) =>
+        ((await call.Api.RunAsync(AccessOperations.DescribeVisibility, new([]))).Hidden
+            & ~(ListedKinds.Topics | ListedKinds.Groups | ListedKinds.Teams)) != ListedKinds.None;
 
     // The queue's type is exported among its arguments.
     private static JsonObject? OwnPolicyOf(QueueDefinition queue) =>

@@ -40,7 +40,7 @@ internal sealed partial class ManagementCall(ApiCall call, Dictionary<string, st
 
     public string? Query(string name) => call.Http.Request.Query[name] is [.., { Length: > 0 } value] ? value : null;
 
-    public bool Has(string flag) => Query(flag) == "true";
+    public bool Has(string flag) => string.Equals(Query(flag), "true", StringComparison.OrdinalIgnoreCase);
 
     /// <summary>
     /// What the caller may describe in the route's virtual host, which must exist. As with RabbitMQ's plugin, a delayed

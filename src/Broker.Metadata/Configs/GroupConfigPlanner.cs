@@ -43,6 +43,16 @@ public static class GroupConfigPlanner
                 return Plan.Refuse(RefusalReason.InvalidConfig, error);
         }
 
+        if (configs.GetValueOrDefault(ShareConfigTable.DeadLetterTopic) is [_, ..] topic
+            && topic != before.GetValueOrDefault(ShareConfigTable.DeadLetterTopic)
+            && image.FindTopic(spec.Group) is { } own && image.Topology.FindQueue(own.Id) is { HoldsDelays: true })
+        {
+            return Plan.Refuse(
+                RefusalReason.InvalidConfig,
+                $"'{spec.Group}' holds a delayed exchange's messages, which a dead-letter topic would divert. Bind "
+                + "the topic to the exchange instead.");
+        }
+
         foreach ((string lower, string upper) in GroupConfigTable.Ordered)
         {
             if (Effective(lower) >= Effective(upper))

@@ -44,9 +44,18 @@ internal static class DelayProtection
     /// <summary>A name without owners belongs to the administrators, and they have not consented for a team.</summary>
     private static bool OwnersOwn(ClusterImage image, string name, string other)
     {
-        (string[] owners, string[] others) = (OwnersOf(image, name), OwnersOf(image, other));
+        (string[] owners, string[] others) = (OwnersOf(image, name), WithMembers(image, OwnersOf(image, other)));
         return others.Contains(Everyone) || (owners is [] ? others is [] : !owners.Except(others).Any());
     }
+
+    private static string[] WithMembers(ClusterImage image, string[] owners) =>
+    [
+        .. owners,
+        .. from acl in image.Access.Acls
+           where acl is { ResourceType: AclResourceType.User, Permission: AclPermission.Allow }
+           where owners.Contains(acl.ResourceName)
+           select acl.Principal,
+    ];
 
     /// <summary>A team that is denied only Alter, so that it cannot lift a protection, still owns its topics.</summary>
     private static string[] OwnersOf(ClusterImage image, string topic)

@@ -65,7 +65,8 @@ internal sealed class RuleResolver
         queue.IsTransient ? new(queue) : new(image, queue.Topic);
 
     /// <summary>The configured or default dead-letter topic, which need not exist. Empty for none.</summary>
-    public string DeadLetterTopicName => Text(DeadLetterTopic);
+    /// <remarks>A delayed exchange's queue has none, because its dead letters are the messages that are due.</remarks>
+    public string DeadLetterTopicName => _declared is { HoldsDelays: true } ? "" : Text(DeadLetterTopic);
 
     /// <summary>The time after which an unused queue is deleted. The queue of a deleted exchange has one.</summary>
     public long? ExpiresMs => _isOrphan ? OrphanExpiryMs

@@ -76,7 +76,7 @@ internal sealed class ProduceProposal : Proposal, IValueTaskSource<ProduceOutcom
         _mayStartSequence = batch.MayStartSequence;
         _isOwnRedrive = batch.IsOwnRedrive;
         _isRepeat = terms.IsRepeat;
-        _kind = batch.IsOwnRedrive && partition.Settings.IsQueue ? WriteKind.Broker : terms.Kind;
+        _kind = batch.IsOwnRedrive && partition.Settings.IsQueue ? WriteKind.Redrive : terms.Kind;
         _client = batch.Client;
         _token = terms.Token;
         _expectedOffset = terms.ExpectedOffset;

@@ -68,30 +68,30 @@ internal sealed class AclIndex
     /// <summary>The allowed operations as bits. Null if no ACL of any principal matches the resource.</summary>
     /// <param name="principals">The caller's user and roles.</param>
     /// <param name="asPrefix">Evaluates the names that start with the resource's name, not the name itself.</param>
-    public int? Evaluate(ReadOnlySpan<string> principals, string host, Resource resource, bool asPrefix = false)
+    public int? Evaluate(ReadOnlySpan<string> principals, string host, Resource resource, bool asPrefix = false) =>
+        Match(principals, host, resource, asPrefix).Result;
+
+    /// <summary>Whether a DENY applies, as opposed to a missing ALLOW.</summary>
+    public bool Denies(ReadOnlySpan<string> principals, string host, Resource resource, AclOperation operation) =>
+        (Match(principals, host, resource, asPrefix: false).Denied & Bit(operation)) != 0;
+
+    /// <summary>The operations that a DENY refuses on some topic, group or exchange of a virtual host.</summary>
+    public int DeniedWithin(string[] principals, string host, string vhost)
     {
+        string prefix = TopologyNames.PrefixOf(vhost);
+        IEnumerable<AclBinding> acls = (
+                from type in (AclResourceType[])[AclResourceType.Topic, AclResourceType.Group, Resource.ExchangeType]
+                from acl in OfCaller(_byType.GetValueOrDefault(type))
+                where acl.ResourceName.StartsWith(prefix, StringComparison.Ordinal)
+                select acl)
+            .Concat(OfCaller(_declared.GetValueOrDefault((true, vhost))))
+            .Concat(OfCaller(_declared.GetValueOrDefault((false, vhost))));
         Access access = default;
-        if (resource.Declared is ({ } vhost, var name)
-            && _declared.TryGetValue((resource.Type != Resource.ExchangeType, vhost), out Patterns? declared))
-        {
-            declared.AddTo(ref access, principals, host, name, asPrefix);
+        new Entries(acls).AddTo(ref access, principals, host);
+        return access.Denied;
 
-            // Declaring a queue sets its group's configs, and deleting it removes them.
-            if (resource.Type == AclResourceType.Group
-                && (access.Result & (Bit(AclOperation.Create) | Bit(AclOperation.Delete))) > 0)
-            {
-                access.Allowed |= Bit(AclOperation.AlterConfigs) | Bit(AclOperation.DescribeConfigs);
-            }
-        }
-
-        if (HostOf(resource) is { } ofHost && ofHost != Entries.None)
-            ofHost.AddTo(ref access, principals, host);
-        if (!_byType.TryGetValue(resource.Type, out Patterns? patterns))
-            return access.Result;
-
-        patterns.Literal.GetValueOrDefault(AclBinding.Wildcard)?.AddTo(ref access, principals, host);
-        patterns.AddTo(ref access, principals, host, resource.Name, asPrefix);
-        return access.Result;
+        IEnumerable<AclBinding> OfCaller(Patterns? patterns) =>
+            principals.Append(AllUsers).SelectMany(principal => patterns?.ByPrincipal[principal] ?? []);
     }
 
     /// <summary>Whether an ACL allows the operation on some resource of the type, and none overrides it.</summary>
@@ -176,6 +176,32 @@ internal sealed class AclIndex
         acl.ResourceType == AclResourceType.Topic && acl.ResourceName.StartsWith(prefix, StringComparison.Ordinal)
             ? acl with { ResourceType = type, ResourceName = acl.ResourceName[prefix.Length..] }
             : null;
+
+    private Access Match(ReadOnlySpan<string> principals, string host, Resource resource, bool asPrefix)
+    {
+        Access access = default;
+        if (resource.Declared is ({ } vhost, var name)
+            && _declared.TryGetValue((resource.Type != Resource.ExchangeType, vhost), out Patterns? declared))
+        {
+            declared.AddTo(ref access, principals, host, name, asPrefix);
+
+            // Declaring a queue sets its group's configs, and deleting it removes them.
+            if (resource.Type == AclResourceType.Group
+                && (access.Result & (Bit(AclOperation.Create) | Bit(AclOperation.Delete))) > 0)
+            {
+                access.Allowed |= Bit(AclOperation.AlterConfigs) | Bit(AclOperation.DescribeConfigs);
+            }
+        }
+
+        if (HostOf(resource) is { } ofHost && ofHost != Entries.None)
+            ofHost.AddTo(ref access, principals, host);
+        if (!_byType.TryGetValue(resource.Type, out Patterns? patterns))
+            return access;
+
+        patterns.Literal.GetValueOrDefault(AclBinding.Wildcard)?.AddTo(ref access, principals, host);
+        patterns.AddTo(ref access, principals, host, resource.Name, asPrefix);
+        return access;
+    }
 
     /// <summary>A name belongs to the virtual host with the longest prefix, which is "" or ends in a dot.</summary>
     private Entries? HostOf(Resource resource)

@@ -130,6 +130,34 @@ public sealed class MetadataReviewTests
         Assert.Equal(isFrozen, bench.Review("unbind later mail").Refusal is not null);
     }
 
+    [Theory]
+    [InlineData("User:a", true)]
+    [InlineData("User:b", false)]
+    public void A_delayed_exchange_that_is_owned_through_a_role_is_protected_with_its_queue(string member, bool isKept)
+    {
+        ReviewBench bench = new($"{Delayed}; protect mail");
+        AclBinding[] acls =
+        [
+            new("User:a", AclOperation.Delete, AclResourceType.Topic, "mail"),
+            new("Role:shop", AclOperation.Delete, AclResourceType.Topic, "later.delayed"),
+            new(member, AclOperation.All, AclResourceType.User, "Role:shop"),
+        ];
+        bench.Image = bench.Image.Then(new AccessChanged([.. acls], [], []));
+
+        Assert.Equal(isKept, bench.Review("delete-exchange later").Refusal is not null);
+    }
+
+    [Fact]
+    public void No_dead_letter_topic_diverts_delayed_messages()
+    {
+        const string Queue = "later.delayed";
+        ClusterImage image = new ReviewBench(Delayed).Image;
+        GroupConfigsChanged stored =
+            new(Queue, image.ConfigsOfGroup(Queue).SetItem(ShareConfigTable.DeadLetterTopic, "t"));
+
+        Assert.True(new RuleResolver(image.Then(stored), Queue).Resolve().UsesDeadLetterExchange);
+    }
+
     [Fact]
     public void A_transient_queue_replaces_no_protected_route_and_can_always_end()
     {

@@ -76,13 +76,15 @@ internal sealed class PartitionBench : IDisposable
 
     /// <summary>A batch as it is.</summary>
     public Task<ProduceOutcome> SendAsync(
-        ReadOnlyMemory<byte> batch, short acks = -1, int seconds = 30, string? transactionalId = null)
+        ReadOnlyMemory<byte> batch, short acks = -1, int seconds = 30, string? transactionalId = null,
+        bool isRedrive = false)
     {
         SharedBuffer buffer = SharedBuffer.Rent(EntryFrame.HeaderSize + batch.Length);
         batch.Span.CopyTo(buffer.Span[EntryFrame.HeaderSize..]);
         var request = new ProduceBatch(buffer, EntryFrame.HeaderSize, batch.Length, Exclusive: true)
         {
             TransactionalId = transactionalId,
+            IsOwnRedrive = isRedrive,
         };
         return AnswerAsync(request, acks, _deadlines.After(TimeSpan.FromSeconds(seconds)));
     }

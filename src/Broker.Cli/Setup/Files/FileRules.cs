@@ -34,6 +34,8 @@ internal sealed class FileRules
 
     public SetupScope Pruned => new(IsPartialExport ? [PartialExport] : Prefixes, []);
 
+    public void MarkPartial() => Prefixes = [PartialExport];
+
     /// <summary>Returns false if the key is none of <see cref="Fields"/>.</summary>
     public bool TryRead(Member member, Problems problems)
     {

@@ -1,3 +1,4 @@
+using Broker.Cli.Commands.Queues;
 using Broker.Cli.Setup.Files;
 using Broker.Protocol.Admin.Protecting;
 
@@ -38,8 +39,19 @@ internal sealed class ProtectionKind() : ResourceKind("protections", "protection
         AddAsync(plan.Cluster, changes, validateOnly: false);
 
     private static Task AddAsync(ClusterState cluster, IEnumerable<Change> changes, bool validateOnly) =>
-        cluster.ForEachAsync(changes, change =>
-            cluster.Client.Protections.AddAsync(ProtectionOf(change.Subject), validateOnly, cluster.Token));
+        cluster.ForEachAsync(changes, async change =>
+        {
+            // A declared queue's topic may have another name. It comes first, so that a repetition finds the change.
+            Protection protection = ProtectionOf(change.Subject);
+            if (!protection.IsPrefix && !validateOnly
+                && await QueueArgument.FindTopicOrQueueAsync(cluster.Client, protection.Name, null, cluster.Token)
+                    is { Owner: null, Id: var topic } && topic != protection.Name)
+            {
+                await cluster.Client.Protections.AddAsync(protection with { Name = topic }, token: cluster.Token);
+            }
+
+            await cluster.Client.Protections.AddAsync(protection, validateOnly, cluster.Token);
+        });
 
     private static Protection ProtectionOf(Resource entry) => new(entry[Name]!, entry[Prefixed] == "true");
 

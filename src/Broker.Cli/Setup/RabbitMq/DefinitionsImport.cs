@@ -20,6 +20,9 @@ internal sealed class DefinitionsImport(SetupFile file, Problems problems)
     public static readonly string[] BuiltInExchanges =
         ["amq.direct", "amq.fanout", "amq.topic", "amq.headers", "amq.match"];
 
+    /// <summary>This broker's API adds it for a user who may not see everything.</summary>
+    private const string PartialKey = "partial_export";
+
     private const string Classic = DeclarationRules.Classic;
     private const string Quorum = DeclarationRules.Quorum;
 
@@ -33,7 +36,7 @@ internal sealed class DefinitionsImport(SetupFile file, Problems problems)
     private static readonly string[] Descriptions =
     [
         .. Versions, "product_name", "product_version", "rabbitmq_definition_format", "original_cluster_name",
-        "original_vhost_name", "explanation", "description", "metadata", "limits",
+        "original_vhost_name", "explanation", "description", "metadata", "limits", PartialKey,
     ];
 
     private readonly HashSet<(string Type, string Identity)> _skipped = [];
@@ -70,6 +73,8 @@ internal sealed class DefinitionsImport(SetupFile file, Problems problems)
         string host = document.Members!.Find(each => each.Key == "original_vhost_name")?.Value.Text ?? "/";
         Definition root = _root = new(_document = document, "the file", host, problems);
         OmitUnknown(root, [.. Descriptions, .. SharedSections, .. OwnSections]);
+        if (root[PartialKey] is not null)
+            file.Rules.MarkPartial();
         PolicyImport policies = new(root, _target, Omissions);
         ReadHost(root, host, policies);
         foreach (Definition each in Section("vhosts", ResourceKinds.Hosts))

@@ -56,7 +56,10 @@ internal sealed class TopologyAccess(Authorizer authorizer)
                 return false;
         }
 
-        return authorizer.AllowsAll(call, AclOperation.AlterConfigs, topics);
+        // A denial of Alter only keeps a team from lifting its protections.
+        return authorizer.AllowsAll(call, AclOperation.AlterConfigs, topics) && !authorizer.DeniesWithin(
+            call, host, AclOperation.Read, AclOperation.Write, AclOperation.Delete, AclOperation.AlterConfigs,
+            AclOperation.Describe);
     }
 
     public void RequireExchange(in CallContext call, AclOperation operation, string host, string name)
@@ -81,13 +84,17 @@ internal sealed class TopologyAccess(Authorizer authorizer)
     public bool MayReadTransient(in CallContext call, QueueDeclaration queue) =>
         authorizer.Allows(call, AclOperation.Read, ResourceOf(queue)) || IsGranted(call, AclOperation.Read, queue);
 
-    /// <summary>The permission to set a virtual host's policies does not lift a denial on one of its queues.</summary>
+    /// <summary>A policy outlasts its author's permissions, but its dead letters do not pass a later denial.</summary>
     public void RequireNoDenial(in CallContext author, QueueDeclaration queue)
     {
-        if (OwnsHost(author, queue.VirtualHost) && !authorizer.Allows(author, AclOperation.Alter, Resource.Cluster)
-            && Denial(author, AclOperation.Read, ResourceOf(queue)) is { } denial)
+        if (authorizer.Allows(author, AclOperation.Alter, Resource.Cluster))
+            return;
+        if (authorizer.HasDenyAcl(author, AclOperation.Read, ResourceOf(queue)))
+            RequireQueue(author, AclOperation.Read, queue);
+        if (queue.Settings.DeadLetterExchange is [_, ..] exchange
+            && authorizer.HasDenyAcl(author, AclOperation.Write, ResourceOf(queue.VirtualHost, exchange)))
         {
-            throw Refuse(author, AclOperation.Read, $"{queue}", denial);
+            RequireExchange(author, AclOperation.Write, queue.VirtualHost, exchange);
         }
     }
 

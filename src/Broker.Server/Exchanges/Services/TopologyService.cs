@@ -63,7 +63,8 @@ internal sealed class TopologyService(
     {
         (string host, string exchange) = (queue.VirtualHost, queue.Settings.DeadLetterExchange!);
         RouteMatcher matcher = new();
-        RouteTarget[] targets = matcher.Match(log.Routes, host, exchange, routingKey, headers, properties);
+        RouteTarget[] targets = TopologySession.WithoutNamedDelayQueues(
+            matcher.Match(log.Routes, host, exchange, routingKey, headers, properties));
         TopologySession.RequireDelayQueue(matcher);
 
         // A queue from before logins were required keeps the destination that its arguments name.

@@ -10,14 +10,14 @@ namespace Broker.Server.Partitions.Teams;
 /// </summary>
 internal sealed class TeamGate(Partition partition, PartitionResources resources)
 {
-    private const long MinTombstoneBytes = 1 << 20;
+    private const long MinAllowance = 1 << 20;
 
     private static readonly TombstoneCheck OnlyTombstones = new();
 
     private volatile Limits? _limits;
 
-    /// <summary>What tombstones may still add, or null if none were written at the limit.</summary>
-    private long? _tombstoneBytesLeft;
+    /// <summary>What tombstones and redrives may still add, or null if none were written at the limit.</summary>
+    private long? _tombstoneBytesLeft, _redriveBytesLeft;
 
     private (Team Team, TeamCounter Used)[] Current
     {
@@ -48,7 +48,17 @@ internal sealed class TeamGate(Partition partition, PartitionResources resources
     public string? Admit(int bytes, WriteKind kind)
     {
         (Team Team, TeamCounter Used)[] teams = Current;
-        bool isExempt = kind == WriteKind.Broker || (kind == WriteKind.Tombstones && AdmitTombstones(bytes));
+        bool isExempt = kind switch
+        {
+            // Keys and headers take space too, so tombstones may only double the partition.
+            WriteKind.Tombstones => Spend(ref _tombstoneBytesLeft, partition.SizeInBytes, bytes),
+
+            // The same letters can be redriven repeatedly, and one pass copies at most what the team stores.
+            WriteKind.Redrive =>
+                Array.Find(teams, static each => each.Used.Bytes >= each.Team.MaxBytes).Used is { } full
+                && Spend(ref _redriveBytesLeft, full.Bytes, bytes),
+            _ => kind == WriteKind.Broker,
+        };
         foreach ((Team team, TeamCounter used) in teams)
         {
             if (!isExempt && used.Bytes is var stored && stored >= team.MaxBytes)
@@ -63,17 +73,16 @@ internal sealed class TeamGate(Partition partition, PartitionResources resources
         foreach ((_, TeamCounter used) in teams)
             used.Add(bytes);
         if (kind == WriteKind.Client)
-            _tombstoneBytesLeft = null;
+            (_tombstoneBytesLeft, _redriveBytesLeft) = (null, null);
         return null;
     }
 
     private static string RefusalOf(Team team) => $"Team '{team.Prefix}' stores";
 
-    // Keys and headers take space too, so tombstones may only double the partition.
-    private bool AdmitTombstones(int bytes)
+    private static bool Spend(ref long? remaining, long allowance, int bytes)
     {
-        long left = _tombstoneBytesLeft ?? Math.Max(MinTombstoneBytes, partition.SizeInBytes);
-        _tombstoneBytesLeft = Math.Max(0, left - bytes);
+        long left = remaining ?? Math.Max(MinAllowance, allowance);
+        remaining = Math.Max(0, left - bytes);
         return left > 0;
     }
 

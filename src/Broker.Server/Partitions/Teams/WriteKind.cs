@@ -11,4 +11,7 @@ internal enum WriteKind : byte
 
     /// <summary>A client deletes keys of a compacted topic, which it can do at the limit too.</summary>
     Tombstones,
+
+    /// <summary>A queue gets its dead letters back, which it can do at the limit too.</summary>
+    Redrive,
 }

@@ -24,7 +24,7 @@ namespace Broker.Server.Queues.Admin;
 /// </summary>
 internal sealed class ExchangeRedriver(
     IClusterView cluster, QueueNames names, LetterTargets targets, JobBrowser browser, Redriver topics, IRouter router,
-    Lazy<MessageFlow> flow, Authorizer authorizer, AuditLog audit, TimeProvider time)
+    RedriveCapacity capacity, Authorizer authorizer, AuditLog audit, TimeProvider time)
 {
     private const int BatchRecords = 1000;
 
@@ -65,15 +65,6 @@ internal sealed class ExchangeRedriver(
                 $"a redrive from the topic '{source.Name}' cannot write to a transient queue; name a target topic");
         }
 
-        if (source is { IsQueue: false }
-            && new RuleResolver(cluster.Image, request.TargetTopic ?? queue.Topic).Resolve()
-                is { DropsOldest: true, KeepsFailedRecords: false })
-        {
-            throw new AdminException(
-                ErrorCode.PolicyViolation,
-                "the target discards its oldest messages when it is full; lift its limit, or set --overflow reject");
-        }
-
         if (source is not { IsQueue: true } || (cursor is null && request.Cursor is not null))
         {
             request = request with { Group = queue.Topic, DeadLetterTopic = source?.Name ?? request.DeadLetterTopic };
@@ -87,6 +78,7 @@ internal sealed class ExchangeRedriver(
             throw new AdminException(ErrorCode.InvalidRequest, "the target is the queue that has the dead letters");
         if (!request.DryRun)
             Authorize(call, source, target);
+        capacity.RequireKeeping(target);
         if (cursor is null)
         {
             if (!request.DryRun)
@@ -144,29 +136,6 @@ internal sealed class ExchangeRedriver(
             AdminException.ThrowIfFailed(authorizer.Denial(call, operation, resource));
     }
 
-    /// <summary>How many of the letters fit. A full queue might otherwise drop its oldest messages for them.</summary>
-    private async Task<int> CountFittingAsync(
-        CallContext call, Destination target, IReadOnlyList<IncomingRecord> letters)
-    {
-        ClusterImage image = cluster.Image;
-        QueueRules rules = (image.Topology.FindQueue(target.Id) is { } queue
-            ? RuleResolver.For(image, queue)
-            : new(image, target.Name)).Resolve();
-        if (!target.IsQueue || rules is { MaxLength: null, MaxBytes: null })
-            return letters.Count;
-        try
-        {
-            (long messages, long bytes, _) =
-                await flow.Value.Queues.CountAsync(call with { IsAuthorized = true }, target) ?? default;
-            return letters.TakeWhile(each => !(++messages > rules.MaxLength * target.Partitions)
-                && !((bytes += each.Value?.Length ?? 0) > rules.MaxBytes)).Count();
-        }
-        catch (ReplyException)
-        {
-            return 0;
-        }
-    }
-
     private async Task<int> MoveAsync(
         CallContext call, QueueDeclaration queue, Destination source, Destination target, FetchOptions options)
     {
@@ -186,7 +155,8 @@ internal sealed class ExchangeRedriver(
         session.Charge(ClientQuota.ConsumerByteRate, bytes);
         session.Charge(ClientQuota.ProducerByteRate, bytes);
         MessageKeyCreated? signer = cluster.Image.Topology.MessageKey;
-        int fitting = await CountFittingAsync(call, target, letters);
+        int fitting =
+            await capacity.CountFittingAsync(call, target, [.. letters.Select(each => each.Value?.Length ?? 0)]);
         OutgoingRecord[] records =
             [.. letters.Take(fitting).Select(each => DeathHistory.Restore(each, signer, target.Id != queue.Id))];
         ProduceResult[] results =

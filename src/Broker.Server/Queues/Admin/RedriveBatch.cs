@@ -75,6 +75,15 @@ internal sealed class RedriveBatch(
     /// <summary>Returns how many records it has removed.</summary>
     public int RemoveSettled(LetterReport claim) => _copies.RemoveAll(copy => claim.IsSettled(copy.Offset));
 
+    public async Task RequireFitAsync(RedriveCapacity capacity)
+    {
+        foreach (IGrouping<Destination, Copy> copies in _copies.GroupBy(copy => copy.Target))
+        {
+            await capacity.RequireFitAsync(
+                call, copies.Key, [.. copies.Select(copy => copy.Record.Value?.Length ?? 0)]);
+        }
+    }
+
     public async Task WriteAsync(Func<Destination, IReadOnlyList<OutgoingRecord>, Task<ProduceResult[]>> produce)
     {
         foreach (Destination topic in _targets.Values)

@@ -29,6 +29,7 @@ internal sealed class Redriver(
     QueueRequests groups,
     QueueContents contents,
     DeadLetterSpace space,
+    RedriveCapacity capacity,
     LiveOptions options,
     RandomIds ids,
     Authorizer authorizer,
@@ -120,6 +121,7 @@ internal sealed class Redriver(
                 ErrorCode.InvalidRequest,
                 $"The record in {position} is not a dead letter of '{group}', or it has only its origin. "
                 + "Check its broker-dlq-group and broker-dlq-omitted headers."));
+            await batch.RequireFitAsync(capacity);
             await using RedriveLease lease = new(contents.Letters, call, source, partition, ids.NewGuid());
             if (request.OnlyIfWaiting && !await LeaseIfWaitingAsync(call, lease, source, request))
                 return new RedriveResponse(source.Name, Redriven: 0, Skipped: 1, IsComplete: true);
@@ -233,6 +235,7 @@ internal sealed class Redriver(
 
         RedriveCursor before = cursor;
         (cursor, bool isAtLimit) = await FillAsync(call, batch, source, cursor, partition, request.MaxRecords);
+        await batch.RequireFitAsync(capacity);
         if (transaction is not null)
         {
             await using RedriveLease lease = new(contents.Letters, call, source, partition, ids.NewGuid());

@@ -41,6 +41,18 @@ public sealed class SafePipelineTests(CliFixture cli) : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_protection_in_a_file_covers_a_declared_queue_whose_topic_has_another_name()
+    {
+        const string File = "declaredQueues: [{name: mail.out}]\nprotections: [{name: mail.out}, {name: absent}]";
+        (await RunAsync("topic create mail_out")).Success();
+
+        (await RunAsync("apply - --yes", File)).Success();
+
+        Assert.Contains("is protected", (await RunAsync("queue purge mail.out")).Error);
+        (await RunAsync("apply - --check", File)).Success();
+    }
+
+    [Fact]
     public async Task An_export_prunes_only_its_prefix_and_no_file_lifts_a_protection()
     {
         string exported = (await RunAsync("export --prefix orders.")).Success();

@@ -28,6 +28,18 @@ public sealed class DefinitionsImportTests
         Assert.DoesNotContain("secret-", notes);
     }
 
+    [Theory]
+    [InlineData("", false)]
+    [InlineData("\"partial_export\": true,", true)]
+    public void A_partial_export_prunes_nothing(string mark, bool isPartial)
+    {
+        SetupFile file = SetupFile.Parse(
+            "definitions.json", $$"""{ "rabbit_version": "4.1.0", {{mark}} "vhosts": [{ "name": "shop" }] }""");
+
+        Assert.Equal(isPartial, file.Rules.IsPartialExport);
+        Assert.Empty(file.Import!.Omissions.In(SetupScope.Everything));
+    }
+
     [Fact]
     public void The_policy_that_a_queue_of_this_broker_was_declared_with_is_kept()
     {

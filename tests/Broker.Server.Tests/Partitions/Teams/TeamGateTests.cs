@@ -43,6 +43,29 @@ public sealed class TeamGateTests : IDisposable
     }
 
     [Fact]
+    public async Task A_queue_takes_a_bounded_amount_of_redriven_letters_at_the_limit()
+    {
+        _bench.Dispose();
+        _bench = new(_cluster.AddTopic("jobs", 1, (QueueConfigs.IsQueue, "true")).Settings);
+        _bench.Group.Lead(term: 1);
+        Limit(0);
+
+        Assert.Equal(PartitionFault.None, await RedriveAsync());
+        Assert.Equal(PartitionFault.None, await RedriveAsync());
+        Assert.Equal(PartitionFault.OverBudget, await RedriveAsync());
+
+        async Task<PartitionFault> RedriveAsync()
+        {
+            using var builder = new RecordBatchBuilder();
+            builder.Append(1000, null, new byte[600_000]);
+            Task<ProduceOutcome> outcome = _bench.SendAsync(builder.Build(), isRedrive: true);
+            _bench.Group.TakeProposals();
+            _bench.Group.CommitAll();
+            return (await outcome).Fault;
+        }
+    }
+
+    [Fact]
     public async Task A_compacted_topic_takes_a_bounded_amount_of_tombstones_at_the_limit()
     {
         _bench.Dispose();

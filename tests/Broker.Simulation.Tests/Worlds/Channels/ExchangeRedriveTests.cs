@@ -143,13 +143,16 @@ public sealed class ExchangeRedriveTests : IDisposable
         Assert.Equal(("L a", "b c"), (_client.Drain(Work), _client.Drain("parked")));
     }
 
-    [Fact]
-    public void A_redrive_from_a_topic_does_not_overflow_its_target()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_redrive_from_a_topic_does_not_overflow_its_target(bool hasUnboundExchange)
     {
         _world.Create("failures", isQueue: false);
         _client.BindFanout("failures", BindingKind.Topic);
         _client.Declare("work", true, DeadLetters);
-        _client.Declare("small", true, ("x-max-length", 1));
+        (string, object)[] exchange = hasUnboundExchange ? [("x-dead-letter-exchange", "amq.direct")] : [];
+        _client.Declare("small", true, [("x-max-length", 2), .. exchange]);
         Reject("work", "a b");
         _client.Send("small", "L");
 
@@ -158,6 +161,23 @@ public sealed class ExchangeRedriveTests : IDisposable
         Assert.Contains("discards its oldest", refusal.Message);
         _world.World.RunFor(TimeSpan.FromSeconds(1));
         Assert.Equal("L", _client.Drain("small"));
+        Assert.Equal((2, 0, true), Redrive(new("work", TargetTopic: "small")));
+        _world.World.RunFor(TimeSpan.FromSeconds(1));
+        Assert.Equal("a b", _client.Drain("small"));
+    }
+
+    [Fact]
+    public void A_redrive_refuses_a_target_that_would_discard_the_letters()
+    {
+        Park("parked");
+        _client.Declare("work", true, DeadLetters);
+        _client.Declare("instant", true, ("x-message-ttl", 0));
+        Reject("work", "a b");
+
+        var refusal = Assert.Throws<AdminException>(() => Redrive(new("work", TargetTopic: "instant")));
+
+        Assert.Contains("TTL of 0", refusal.Message);
+        Assert.Equal("a b", _client.Drain("parked"));
     }
 
     [Fact]

@@ -59,6 +59,10 @@ internal static class DeathHistory
         .TakeWhile(each => each["reason"].AsText != ExchangeLetters.Rejected)
         .Any(each => each["queue"].AsText == queue);
 
+    /// <summary>Such a history makes no later dead letter part of a cycle.</summary>
+    public static bool EndsWithRejection(FieldTable headers) =>
+        DeathsIn(headers).FirstOrDefault()["reason"].AsText == ExchangeLetters.Rejected;
+
     /// <summary>The queue that has last dead-lettered a record, or null.</summary>
     public static string? LastQueueIn(IReadOnlyList<KeyValuePair<string, byte[]?>> headers) =>
         (headers.LastOrDefault(each => each.Key == LastQueue).Value
