@@ -150,6 +150,17 @@ public sealed class RecordAuditTests
     }
 
     [Fact]
+    public void A_job_with_an_output_has_not_succeeded_if_it_was_also_dead_lettered()
+    {
+        long id = _ledger.Send(0, 30 * Second, isWarmUp: false);
+        _ledger.Acknowledge(id);
+        Receive(31, id);
+        _ledger.DeadLetter(id);
+
+        Assert.Contains("record-unprocessed", Failures().Select(each => each.Split(':')[0]));
+    }
+
+    [Fact]
     public void Unknown_ids_and_slow_records_fail()
     {
         Send(0);

@@ -126,6 +126,17 @@ public sealed class ReportTests : IDisposable
     }
 
     [Theory]
+    [InlineData("2", 0)]
+    [InlineData("3", 2)]
+    public void Failed_writes_do_not_prove_a_command_that_stopped_another_broker(string stopped, int code)
+    {
+        Inject("broker 2 (any)", () => _story.Tells(Functions.LeftIsr, new Told(stopped))
+            .Does(5, OperationType.Info, Functions.Send, Story.To(1, 1)));
+
+        Assert.Equal(code, Check(Facts with { CommandFaults = ["stop"] }).ExitCode);
+    }
+
+    [Theory]
     [InlineData(false, "", 0)]
     [InlineData(true, "", 2)]
     [InlineData(true, Functions.CutShort, 0)]

@@ -207,6 +207,23 @@ public sealed class ClusterRecoveryTests
     }
 
     [Fact]
+    public async Task A_wrong_peer_secret_does_not_make_running_brokers_seem_lost()
+    {
+        await using NodeCluster cluster = await NodeCluster.StartAsync(3, "--peer.secret=right-0123456789abcdef");
+        NodeUnderTest node = cluster.Nodes[0];
+        await node.KillAsync();
+        using var recovery = ClusterRecovery.Open(
+            node.Options with { Security = node.Options.Security with { PeerSecrets = ["wrong-0123456789abcdef"] } },
+            BrokerEnvironment.Real(TimeProvider.System, new Random(1), NullLoggerFactory.Instance),
+            [node.Id]);
+
+        var refused = await Assert.ThrowsAsync<RefusedByClusterException>(
+            () => recovery.AcceptAsync(TestContext.Current.CancellationToken));
+
+        Assert.Contains("peer secret", refused.Message);
+    }
+
+    [Fact]
     public async Task A_repetition_is_refused_if_the_lost_brokers_have_returned()
     {
         await using NodeCluster cluster = await StartAsync(3);

@@ -29,6 +29,25 @@ public sealed class WaitTests
     }
 
     [Fact]
+    public async Task A_group_has_not_caught_up_with_records_behind_an_open_transaction()
+    {
+        await using TestCluster cluster =
+            await TestCluster.StartAsync(new TestClusterOptions { Brokers = 1, Defaults = "1.4" }, Token);
+        await cluster.CreateTopicAsync(Topic, 1, Token);
+        await using BrokerClient client = await cluster.ConnectAsync(Token);
+        await using var producer = client.CreateProducer<string, string>(new() { TransactionalId = "shop" });
+        await using var transaction = await producer.BeginTransactionAsync(Token);
+        await producer.SendAsync(Topic, "a", "open", Token);
+        await WriteAsync(cluster, "b", Topic);
+
+        Task caughtUp = cluster.WaitForGroupAsync("billing", Topic, Token);
+        await AssertBlockedAsync(caughtUp);
+        await transaction.AbortAsync(Token);
+        await client.Groups.ResetAsync("billing", [new(new(Topic, 0), null, new(2))], Token);
+        await caughtUp;
+    }
+
+    [Fact]
     public async Task A_queue_is_empty_once_its_jobs_are_finished()
     {
         await using TestCluster cluster = await TestCluster.StartAsync(1, Token);

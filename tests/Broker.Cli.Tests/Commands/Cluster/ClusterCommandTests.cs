@@ -82,6 +82,7 @@ public sealed class ClusterCommandTests(CliFixture cli)
                 + "sasl.username=ops\nsasl.password=a-long-password\n",
                 Token);
             await AssertAsync("can-stop 2", 1, "1 partition(s) of topics");
+            await AssertAsync("rebalance --plan", 0, "their partitions are neither counted nor moved");
             await AssertAsync("decommission 2 --plan", 1, "has 1 replica of topics");
             await AssertAsync("decommission 2", 1, "has 1 replica of topics");
 

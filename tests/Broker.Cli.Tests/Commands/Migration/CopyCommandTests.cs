@@ -321,6 +321,19 @@ public sealed class CopyCommandTests(CliFixture cli)
     }
 
     [Fact]
+    public async Task A_cutover_refuses_a_lower_delivery_limit_in_the_target()
+    {
+        TestClusterOptions strict = new() { Brokers = 1, Settings = { ["group.share.delivery.count.limit"] = "2" } };
+        await using CopyBench run =
+            new(cli, await TestCluster.StartAsync(1, Token), await TestCluster.StartAsync(strict, Token));
+        await run.Source.ApplyAsync("topics: [{name: t, partitions: 1}]");
+        await run.Source.Queues.ResetAsync("workers", [new(new("t", 0), null, new(0))], Token);
+        (await run.CopyAsync()).Success();
+
+        Expect(await run.CutOverAsync(), "would give up jobs earlier");
+    }
+
+    [Fact]
     public async Task A_cutover_refuses_an_offset_that_only_the_target_has()
     {
         await using CopyBench run = await StartAsync(cli);

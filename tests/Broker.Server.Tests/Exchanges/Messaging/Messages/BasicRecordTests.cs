@@ -72,6 +72,18 @@ public sealed class BasicRecordTests
         }
     }
 
+    [Theory]
+    [InlineData("rejected", true)]
+    [InlineData("expired", false)]
+    public void Only_a_history_that_ends_with_a_rejection_cannot_start_a_cycle(string reason, bool isHarmless)
+    {
+        QueueDeclaration queue = new("/", "q", Arguments: FieldTable.Of(("x-dead-letter-exchange", FieldValue.Of(""))));
+        var headers = BasicProperties.Parse(DeathHistory.Add(Message, queue, reason, 1).Properties).Headers!.Value;
+
+        Assert.Equal(isHarmless, DeathHistory.EndsWithRejection(headers));
+        Assert.Equal(!isHarmless, DeathHistory.IsCycle(headers, "q"));
+    }
+
     [Fact]
     public void Headers_that_fit_no_frame_are_left_out_and_counted()
     {
