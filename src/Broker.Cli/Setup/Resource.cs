@@ -14,7 +14,7 @@ internal sealed record Resource(string Name)
     public int Line { get; init; }
 
     /// <summary>In a file: the line of each value.</summary>
-    public Dictionary<string, int> Lines { get; } = [];
+    public Dictionary<string, int> Lines { get; init; } = [];
 
     /// <summary>In a cluster: the value that each config has unless it is set.</summary>
     public Dictionary<string, string> Inherited => field ??= [];

@@ -56,7 +56,7 @@ internal sealed class PolicyKind() : ResourceKind("policies", "policy")
         // A forgotten pattern would match everything.
         string? mistake = entry[Pattern] is null ? "it needs a pattern" : PolicyRules.Check(DeclarationOf(entry));
         if (mistake is null)
-            return [Describe(DefinitionOf(entry)) with { Line = entry.Line }];
+            return [Describe(DefinitionOf(entry)) with { Line = entry.Line, Lines = entry.Lines }];
         problems.Add(entry.Line, $"{Label(entry[Name]!)}: {mistake}");
         return [];
     }
@@ -87,6 +87,9 @@ internal sealed class PolicyKind() : ResourceKind("policies", "policy")
         {
             known[0].Error = e.Message;
         }
+
+        foreach (Change change in known.Where(each => !plan.Options.Prune && each.Loss is not null && OnlyOmits(each)))
+            change.Blocker ??= "the file omits a part of it, and removing that discards data; set it, or add --prune";
     }
 
     public override async Task ApplyAsync(SetupPlan plan, Change[] changes)
@@ -94,6 +97,14 @@ internal sealed class PolicyKind() : ResourceKind("policies", "policy")
         await changes[0].TryAsync(() => SendAsync(plan, InOrder(changes), validateOnly: false));
         Array.ForEach(changes, change => change.Error = changes[0].Error);
     }
+
+    private static bool OnlyOmits(Change change) => change.Action == ChangeAction.Update
+        && change.Differences.TrueForAll(each => each.Key == Definition
+            ? !EntriesOf(each.To).Except(EntriesOf(each.From)).Any()
+            : !change.Subject.Lines.ContainsKey(each.Key));
+
+    private static IEnumerable<(string, string)> EntriesOf(string? definition) =>
+        ArgumentTable.Parse(definition).Select(each => (each.Key, each.Value.GetRawText()));
 
     private static Change[] InOrder(IEnumerable<Change> changes) => [.. changes.OrderBy(each => each.Wanted is null)];
 

@@ -34,7 +34,8 @@ internal static class DeadLetters
     public static async Task ReconcileAsync(SetupPlan plan, List<Change> topicChanges)
     {
         ResourceKind[] kinds = [ResourceKinds.Queues, ResourceKinds.Groups];
-        if (!kinds.SelectMany(plan.Wanted).Any() && !topicChanges.Exists(change => change.Wanted is null))
+        Dictionary<Change, string> pruned = await PrunedQueuesAsync(plan);
+        if (!kinds.SelectMany(plan.Wanted).Any() && !topicChanges.Exists(at => at.Wanted is null) && pruned.Count == 0)
             return;
         Dictionary<string, TopicState> topics = await plan.Cluster.TopicsAsync();
         Dictionary<string, ConfigSet> groups = await plan.Cluster.GroupsAsync();
@@ -43,12 +44,14 @@ internal static class DeadLetters
             targets[queue.Name] = QueueConfigs.DeadLetterTopicOf(queue.Name);
 
         // A deleted queue takes its default topic with it, unless that is a queue too.
-        foreach (Change deleted in kinds.SelectMany(plan.ChangesOf).Where(change => change.Wanted is null))
+        foreach (string queue in pruned.Values)
         {
-            string own = Of(deleted.Kind, new(deleted.Name));
-            targets[deleted.Name] = topics.GetValueOrDefault(own) is { Configs.IsQueue: true } ? "" : own;
+            string own = QueueConfigs.DeadLetterTopicOf(queue);
+            targets[queue] = topics.GetValueOrDefault(own) is { Configs.IsQueue: true } ? "" : own;
         }
 
+        foreach (Change group in plan.ChangesOf(ResourceKinds.Groups).Where(change => change.Wanted is null))
+            targets[group.Name] = "";
         HashSet<string> known =
             [.. topics.Keys, .. topicChanges.Concat(plan.ChangesOf(ResourceKinds.Queues)).Select(each => each.Name)];
         foreach ((ResourceKind kind, Resource owner) in kinds.SelectMany(plan.Wanted, (kind, owner) => (kind, owner)))
@@ -65,9 +68,22 @@ internal static class DeadLetters
         }
 
         HashSet<string> needed = [.. targets.Values];
-        Predicate<Change> deletesNeeded = change => change.Wanted is null && needed.Contains(change.Name);
-        topicChanges.RemoveAll(deletesNeeded);
-        foreach (Change queue in plan.ChangesOf(ResourceKinds.Queues).FindAll(deletesNeeded))
+        topicChanges.RemoveAll(change => change.Wanted is null && needed.Contains(change.Name));
+        foreach (Change queue in pruned.Keys.Where(change => needed.Contains(pruned[change])))
             queue.Error = "it takes the dead letters of another queue or group; declare it, or change that first";
+    }
+
+    /// <summary>The deletions of queues and declared queues, each with its topic.</summary>
+    private static async Task<Dictionary<Change, string>> PrunedQueuesAsync(SetupPlan plan)
+    {
+        Dictionary<Change, string> topics = [];
+        ResourceKind[] kinds = [ResourceKinds.Queues, ResourceKinds.DeclaredQueues];
+        foreach (Change change in kinds.SelectMany(plan.ChangesOf))
+        {
+            if (change.Wanted is null && await change.Kind.ProposeAsync(plan, change) is { } deletion)
+                topics[change] = deletion.Name;
+        }
+
+        return topics;
     }
 }

@@ -124,6 +124,7 @@ internal sealed class QueueKind() : ResourceKind("queues", "queue")
         await CheckRedirectionsAsync(plan, changes, provided);
         await requests.CreateAsync(created);
         await requests.UpdateAsync(changes);
+        await ResizeConvertedAsync(plan, requests, changes);
         await requests.DeleteAsync(changes);
         await GroupKind.ConfigureAsync(plan, changes, validateOnly: true);
     }
@@ -155,7 +156,9 @@ internal sealed class QueueKind() : ResourceKind("queues", "queue")
             changes.Where(c => c.Current is not null || c.Differences.Exists(d => d.From is not null))
                 .Union(redirected),
             validateOnly: false);
-        await new TopicRequests(plan, validateOnly: false).UpdateAsync(changes);
+        TopicRequests requests = new(plan, validateOnly: false);
+        await requests.UpdateAsync(changes);
+        await ResizeConvertedAsync(plan, requests, changes);
         await cluster.ForEachAsync(
             redirected.Where(change => !kept.Contains(FirstDeadLetterTopic(change, provided))),
             change => cluster.Client.Admin.DeleteTopicAsync(FirstDeadLetterTopic(change, provided), cluster.Token));
@@ -200,6 +203,22 @@ internal sealed class QueueKind() : ResourceKind("queues", "queue")
             ConvertTopic = plan.Options.ConvertsTopics,
         };
         return plan.Cluster.Client.Queues.CreateAsync(queue.Name, settings, plan.Cluster.Token);
+    }
+
+    /// <summary>A conversion keeps the topic's partitions and replicas, which may differ from the file's.</summary>
+    private static async Task ResizeConvertedAsync(SetupPlan plan, TopicRequests requests, IEnumerable<Change> changes)
+    {
+        Dictionary<string, TopicState> topics = await plan.Cluster.TopicsAsync();
+        foreach (Change change in changes.Where(at => at is { Current: null, Error: null }))
+        {
+            if (!topics.TryGetValue(change.Name, out TopicState? topic))
+                continue;
+            Change update = Comparison.Of(change.Kind, TopicKind.Describe(topic, change.Wanted), change.Wanted);
+            update.Differences.RemoveAll(each => each.Key is not (TopicKind.Partitions or TopicKind.ReplicationFactor));
+            await requests.UpdateAsync(update.Differences is [] ? [] : [update]);
+            change.Warnings.AddRange(update.Warnings);
+            change.Error = update.Error;
+        }
     }
 
     private static void CheckDeletion(SetupPlan plan, Change change)

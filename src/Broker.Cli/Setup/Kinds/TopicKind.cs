@@ -71,6 +71,11 @@ internal sealed class TopicKind() : ResourceKind("topics", "topic")
                 topic.Remarks.Clear();
                 topic.Remarks.Add($"not exported: it belongs to {owner}");
             }
+            else if (cluster.Declared(ResourceKinds.Queues).ContainsKey(topic.Name))
+            {
+                // The file lists it, as a queue that it has yet to become.
+                topic = topic with { IsImplicit = true };
+            }
             else if (topics.GetValueOrDefault(DeadLetters.QueueOf(topic.Name)) is { Configs.IsQueue: true } queue)
             {
                 Resource standard = DeadLetters.NewTopic(topic.Name, $"{queue.Factors[^1]}");

@@ -53,6 +53,56 @@ public sealed class SafePipelineTests(CliFixture cli) : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_protection_covers_a_queue_that_is_declared_later_with_the_name_of_a_topic()
+    {
+        (await RunAsync("protection add billing.paid")).Success();
+
+        (await RunAsync("queue declare billing.paid")).Success();
+
+        Assert.Contains("is protected", (await RunAsync("queue purge billing.paid --vhost /")).Error);
+    }
+
+    [Fact]
+    public async Task A_converted_topic_is_not_pruned_and_gets_the_files_partitions()
+    {
+        const string File = $"{Whole}\nqueues: [{{name: billing.paid, partitions: 13}}]";
+        (await RunAsync("produce billing.paid", "job\n")).Success();
+
+        (await RunAsync("apply - --yes --prune --convert-topics", File)).Success();
+
+        (await RunAsync("apply - --check --prune", File)).Success();
+        Assert.Contains("job", (await RunAsync("queue peek billing.paid")).Success());
+    }
+
+    [Fact]
+    public async Task A_declared_queue_that_takes_dead_letters_is_not_pruned()
+    {
+        (await RunAsync("queue declare parked")).Success();
+        (await RunAsync("apply - --yes", "queues: [{name: jobs, deadLetterTopic: parked}]")).Success();
+
+        await RefusedAsync("apply - --yes --prune", "declaredQueues: []", "takes the dead letters");
+
+        (await RunAsync("apply - --yes --prune", "queues: []\ndeclaredQueues: []")).Success();
+    }
+
+    [Theory]
+    [InlineData("definition: {max-length: 900, dead-letter-exchange: amq.fanout}", true)]
+    [InlineData("priority: 9, definition: {max-length: 900}", true)]
+    [InlineData("priority: 0, definition: {max-length: 900, dead-letter-exchange: amq.fanout}", false)]
+    public async Task Omitting_a_part_of_a_policy_discards_nothing_without_pruning(string fields, bool isRefused)
+    {
+        const string File = "declaredQueues: [{name: q}, {name: dead}]\n"
+            + "bindings: [{source: amq.fanout, queue: dead}]\npolicies:\n"
+            + "- {name: all, pattern: ^q, priority: 1, definition: {max-length: 5}}\n- {name: own, pattern: ^q, ";
+        const string Own = "priority: 9, definition: {max-length: 900, dead-letter-exchange: amq.fanout}}";
+        (await RunAsync("apply - --yes", File + Own)).Success();
+
+        CliResult result = await RunAsync("apply - --yes", $"{File}{fields}}}");
+
+        Assert.Equal((isRefused, isRefused ? 2 : 0), (result.Error.Contains("omits a part"), result.Code));
+    }
+
+    [Fact]
     public async Task An_export_prunes_only_its_prefix_and_no_file_lifts_a_protection()
     {
         string exported = (await RunAsync("export --prefix orders.")).Success();
