@@ -87,6 +87,12 @@ internal sealed record ProtectedNames(ImmutableSortedSet<string> Names, Immutabl
 
         if (all.Names.Contains(topic))
             yield return new(topic, IsPrefix: false);
+        if (DeclaredNameOf(image, topic) is { } declared && declared != topic && all.Names.Contains(declared)
+            && TopicOwners.MayProtect(image, declared, topic))
+        {
+            yield return new(declared, IsPrefix: false);
+        }
+
         if (DeadLetterTopics.IsDefaultName(topic) && topic[..^QueueConfigs.DeadLetterSuffix.Length] is var queue
             && all.Names.Contains(queue) && image.FindTopic(queue) is not { Settings.IsQueue: false })
         {
@@ -149,4 +155,10 @@ internal sealed record ProtectedNames(ImmutableSortedSet<string> Names, Immutabl
         { IsProtected: true } => this with { Names = Names.Add(change.Name) },
         _ => this with { Names = Names.Remove(change.Name) },
     };
+
+    /// <summary>A declared queue's topic has another name if that one was illegal or taken.</summary>
+    private static string? DeclaredNameOf(ClusterImage image, string topic) =>
+        image.FindTopic(topic) is { } found && image.Topology.FindQueue(found.Id) is { HoldsDelays: false } queue
+            ? TopologyNames.PrefixOf(queue.VirtualHost) + queue.Name
+            : null;
 }

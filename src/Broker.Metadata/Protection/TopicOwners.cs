@@ -1,0 +1,60 @@
+using Broker.Metadata.Exchanges;
+using Broker.Model.Acls;
+
+namespace Broker.Metadata;
+
+/// <summary>Compares the owners that ACLs give two names, so that no protection binds another team. Pure.</summary>
+internal static class TopicOwners
+{
+    private const string Everyone = "User:*";
+
+    /// <summary>Whether everyone who can protect the name could also protect the topic.</summary>
+    public static bool MayProtect(ClusterImage image, string name, string topic) =>
+        OwnersOf(image, name) is [] || OwnersOwn(image, name, topic);
+
+    /// <summary>A name without owners belongs to the administrators, and they have not consented for a team.</summary>
+    public static bool OwnersOwn(ClusterImage image, string name, string other)
+    {
+        (string[] owners, string[] others) = (OwnersOf(image, name), WithMembers(image, OwnersOf(image, other)));
+        return others.Contains(Everyone) || (owners is [] ? others is [] : !owners.Except(others).Any());
+    }
+
+    private static string[] WithMembers(ClusterImage image, string[] owners) =>
+    [
+        .. owners,
+        .. from acl in image.Access.Acls
+           where acl is { ResourceType: AclResourceType.User, Permission: AclPermission.Allow }
+           where owners.Contains(acl.ResourceName)
+           select acl.Principal,
+    ];
+
+    /// <summary>A team that is denied only Alter, so that it cannot lift a protection, still owns its topics.</summary>
+    private static string[] OwnersOf(ClusterImage image, string topic)
+    {
+        QueueDeclaration? declared = image.FindTopic(topic) is { } found ? image.Topology.FindQueue(found.Id) : null;
+        ILookup<AclPermission, AclBinding> acls = image.Access.Acls
+            .Where(acl => acl.Operation is AclOperation.All or AclOperation.Alter or AclOperation.Delete)
+            .Where(acl => acl.ResourceType == AclResourceType.Topic && Matches(acl))
+            .ToLookup(acl => acl.Permission);
+        return
+        [
+            .. acls[AclPermission.Allow].Select(acl => acl.Principal).Except(
+                from acl in acls[AclPermission.Deny] where acl.Operation == AclOperation.All select acl.Principal),
+        ];
+
+        bool Matches(AclBinding acl) => acl.ResourceName switch
+        {
+            _ when AmqpAclName.Of(acl) is { } named => named.IsQueue && declared?.VirtualHost == named.Host
+                && DelayQueues.TopicStemOf(declared) is var name
+                && (acl.PatternType == AclPatternType.Prefixed
+                    ? name.StartsWith(named.Name, StringComparison.Ordinal)
+                    : name == named.Name),
+            var host when host.StartsWith(AclBinding.VirtualHostPrefix, StringComparison.Ordinal) =>
+                image.Topology.Hosts.Where(each => topic.StartsWith(each.Value, StringComparison.Ordinal))
+                    .MaxBy(each => each.Value.Length).Key == host[AclBinding.VirtualHostPrefix.Length..],
+            var prefix when acl.PatternType == AclPatternType.Prefixed =>
+                topic.StartsWith(prefix, StringComparison.Ordinal),
+            var literal => literal == topic || literal == AclBinding.Wildcard,
+        };
+    }
+}
