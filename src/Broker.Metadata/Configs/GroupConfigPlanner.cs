@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Globalization;
+using Broker.Metadata.Exchanges;
 
 namespace Broker.Metadata;
 
@@ -43,15 +44,8 @@ public static class GroupConfigPlanner
                 return Plan.Refuse(RefusalReason.InvalidConfig, error);
         }
 
-        if (configs.GetValueOrDefault(ShareConfigTable.DeadLetterTopic) is [_, ..] topic
-            && topic != before.GetValueOrDefault(ShareConfigTable.DeadLetterTopic)
-            && image.FindTopic(spec.Group) is { } own && image.Topology.FindQueue(own.Id) is { HoldsDelays: true })
-        {
-            return Plan.Refuse(
-                RefusalReason.InvalidConfig,
-                $"'{spec.Group}' holds a delayed exchange's messages, which a dead-letter topic would divert. Bind "
-                + "the topic to the exchange instead.");
-        }
+        if (DelayQueues.RefuseConfigs(image, spec.Group, before, configs) is { } refusal)
+            return refusal;
 
         foreach ((string lower, string upper) in GroupConfigTable.Ordered)
         {

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Globalization;
+using Broker.Metadata.Exchanges;
 
 namespace Broker.Metadata;
 
@@ -94,6 +95,8 @@ public static class QueueConfigs
     internal static Refusal? Validate(
         ClusterImage image, string topic, ImmutableSortedDictionary<string, string> configs)
     {
+        if (DelayQueues.RefuseConfigs(image, topic, image.FindTopic(topic)?.Configs ?? configs, configs) is { } delay)
+            return delay;
         var settings = TopicSettings.From(configs);
         if (Array.Find([MaxBacklogRecords, Overflow, UnusedExpiryMs], configs.ContainsKey) is { } policy)
         {

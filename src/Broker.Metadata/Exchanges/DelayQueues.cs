@@ -16,6 +16,28 @@ internal static class DelayQueues
 
     private const int MaxPlainBytes = 200;
 
+    /// <summary>These would discard, divert or hasten the waiting messages, so they are refused and ignored.</summary>
+    private static readonly string[] FixedConfigs =
+    [
+        ShareConfigTable.DeadLetterTopic, ShareConfigTable.DeadLetterCopy, ShareConfigTable.RecordTtlMs,
+        QueueConfigs.Overflow, QueueConfigs.UnusedExpiryMs,
+    ];
+
+    public static bool IsFixed(string config) => FixedConfigs.Contains(config);
+
+    /// <summary>Null unless a delay queue's topic or group would get a new value of a fixed config.</summary>
+    public static Refusal? RefuseConfigs(
+        ClusterImage image, string name, IReadOnlyDictionary<string, string> before,
+        IReadOnlyDictionary<string, string> after) =>
+        image.FindTopic(name) is { } topic && image.Topology.FindQueue(topic.Id) is { HoldsDelays: true }
+        && Array.Find(FixedConfigs, key => after.GetValueOrDefault(key) is { } value
+            && value is not ("" or "reject") && value != before.GetValueOrDefault(key)) is { } config
+            ? new(
+                RefusalReason.InvalidConfig,
+                $"'{name}' holds a delayed exchange's messages, which {config} would discard or divert. Set it on "
+                + "the queues that are bound to the exchange.")
+            : null;
+
     public static string NameOf(string exchange) => Prefix + (Encoding.UTF8.GetByteCount(exchange) <= MaxPlainBytes
         ? exchange
         : Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(exchange))));

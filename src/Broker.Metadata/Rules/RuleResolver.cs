@@ -46,7 +46,7 @@ internal sealed class RuleResolver
     {
         (_topic, var ofGroup) = (image.FindTopic(name), image.ConfigsOfGroup(name));
         _declared = _topic is null ? null : image.Topology.FindQueue(_topic.Id);
-        _set = key => ofGroup.GetValueOrDefault(key) ?? _topic?.Configs.GetValueOrDefault(key);
+        _set = key => IsFixed(key) ? null : ofGroup.GetValueOrDefault(key) ?? _topic?.Configs.GetValueOrDefault(key);
         _ofGroupKind = QueueConfigs.GroupDefaults(name, image);
         _hasNoConfigs = ofGroup.IsEmpty && _ofGroupKind.Count == 0;
         _isOrphan = _declared is not null && image.Topology.OrphanedQueues.Contains(_declared.Id)
@@ -70,7 +70,7 @@ internal sealed class RuleResolver
 
     /// <summary>The time after which an unused queue is deleted. The queue of a deleted exchange has one.</summary>
     public long? ExpiresMs => _isOrphan ? OrphanExpiryMs
-        : _declared is { IsTransient: true } ? Arguments.ExpiresMs
+        : _declared is { IsTransient: true } or { HoldsDelays: true } ? Arguments.ExpiresMs
         : (_topic?.Settings.UnusedExpiryMs ?? Limit(QueueConfigs.UnusedExpiryMs)) is >= 0 and long ms ? ms : null;
 
     /// <inheritdoc cref="QueueRules.KeepsUnrouted"/>
@@ -200,6 +200,8 @@ internal sealed class RuleResolver
     };
 
     private string? ImpliedValueOf(string config) => _declared is null ? null : Implied.GetValueOrDefault(config);
+
+    private bool IsFixed(string config) => _declared is { HoldsDelays: true } && DelayQueues.IsFixed(config);
 
     private bool IsOverride(string config) => _declared?.Overrides?.Configs.Contains(config) == true;
 

@@ -147,15 +147,20 @@ public sealed class MetadataReviewTests
         Assert.Equal(isKept, bench.Review("delete-exchange later").Refusal is not null);
     }
 
-    [Fact]
-    public void No_dead_letter_topic_diverts_delayed_messages()
+    [Theory]
+    [InlineData(ShareConfigTable.DeadLetterTopic, "t")]
+    [InlineData(ShareConfigTable.DeadLetterCopy, "false")]
+    [InlineData(ShareConfigTable.RecordTtlMs, "1000")]
+    [InlineData(QueueConfigs.Overflow, QueueConfigs.DropOldest)]
+    [InlineData(QueueConfigs.UnusedExpiryMs, "2000")]
+    public void No_config_discards_or_diverts_delayed_messages(string config, string value)
     {
         const string Queue = "later.delayed";
         ClusterImage image = new ReviewBench(Delayed).Image;
-        GroupConfigsChanged stored =
-            new(Queue, image.ConfigsOfGroup(Queue).SetItem(ShareConfigTable.DeadLetterTopic, "t"));
+        GroupConfigsChanged stored = new(Queue, image.ConfigsOfGroup(Queue).SetItem(config, value));
 
-        Assert.True(new RuleResolver(image.Then(stored), Queue).Resolve().UsesDeadLetterExchange);
+        Assert.NotNull(DelayQueues.RefuseConfigs(image, Queue, image.ConfigsOfGroup(Queue), stored.Configs));
+        Assert.Equal(new RuleResolver(image, Queue).Resolve(), new RuleResolver(image.Then(stored), Queue).Resolve());
     }
 
     [Fact]

@@ -213,7 +213,7 @@ public sealed class ClusterRecoveryTests
         NodeUnderTest node = cluster.Nodes[0];
         await node.KillAsync();
         using var recovery = ClusterRecovery.Open(
-            node.Options with { Security = node.Options.Security with { PeerSecrets = ["wrong-0123456789abcdef"] } },
+            node.Options with { Security = new() { PeerSecrets = ["wrong-0123456789abcdef"] } },
             BrokerEnvironment.Real(TimeProvider.System, new Random(1), NullLoggerFactory.Instance),
             [node.Id]);
 

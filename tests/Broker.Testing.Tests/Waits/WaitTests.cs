@@ -42,7 +42,7 @@ public sealed class WaitTests
 
         Task caughtUp = cluster.WaitForGroupAsync("billing", Topic, Token);
         await AssertBlockedAsync(caughtUp);
-        await transaction.AbortAsync(Token);
+        await transaction.AbortAsync();
         await client.Groups.ResetAsync("billing", [new(new(Topic, 0), null, new(2))], Token);
         await caughtUp;
     }

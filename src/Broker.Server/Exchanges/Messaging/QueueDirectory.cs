@@ -53,23 +53,21 @@ internal sealed class QueueDirectory(
 
     /// <summary>Applies the limits and expiry that are due, and is a use. Null if the queue is deleted.</summary>
     /// <exception cref="ReplyException">The queue is unavailable.</exception>
-    public async Task<QueueCounts?> CountAsync(CallContext call, Destination queue, bool awaitsPending = false)
+    public async Task<QueueCounts?> CountAsync(CallContext call, Destination queue, bool awaitsPending = false) =>
+        (await CountPartitionsAsync(call, queue, awaitsPending))?.Aggregate((sum, part) =>
+            new(sum.Messages + part.Messages, sum.Bytes + part.Bytes, Math.Max(sum.Consumers, part.Consumers)));
+
+    /// <summary>In the order of the partitions. Null if the queue is gone.</summary>
+    public async Task<QueueCounts[]?> CountPartitionsAsync(CallContext call, Destination queue, bool awaitsPending)
     {
         PartResult[] parts = await leaders.RetryAsync(
             new CountCall(call, queue.Id, ReadPosition.All(queue.Partitions), queue.Name, awaitsPending)
             {
                 Owner = queue.Owner,
             });
-        QueueCounts sum = default;
-        foreach (QueueResult part in parts.Cast<QueueResult>())
-        {
-            if (part.Failure is { } error)
-                return IsGone(queue, error) ? null : throw Unavailable(queue, error);
-            (long messages, long bytes, int attached) = part.Counts;
-            sum = new(sum.Messages + messages, sum.Bytes + bytes, Math.Max(sum.Consumers, attached));
-        }
-
-        return sum;
+        if (parts.Select(part => part.Failure).FirstOrDefault(each => each is not null) is { } error)
+            return IsGone(queue, error) ? null : throw Unavailable(queue, error);
+        return [.. parts.Cast<QueueResult>().Select(part => part.Counts)];
     }
 
     /// <summary>Spares the messages that consumers hold. Returns how many it removed.</summary>

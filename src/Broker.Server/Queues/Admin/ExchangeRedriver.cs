@@ -155,13 +155,12 @@ internal sealed class ExchangeRedriver(
         session.Charge(ClientQuota.ConsumerByteRate, bytes);
         session.Charge(ClientQuota.ProducerByteRate, bytes);
         MessageKeyCreated? signer = cluster.Image.Topology.MessageKey;
-        int fitting =
-            await capacity.CountFittingAsync(call, target, [.. letters.Select(each => each.Value?.Length ?? 0)]);
         OutgoingRecord[] records =
-            [.. letters.Take(fitting).Select(each => DeathHistory.Restore(each, signer, target.Id != queue.Id))];
+            [.. letters.Select(each => DeathHistory.Restore(each, signer, target.Id != queue.Id))];
+        int fitting = await capacity.CountFittingAsync(call, target, records);
         ProduceResult[] results =
         [
-            .. fitting == 0 ? [] : await session.ProduceAsync(target, records),
+            .. fitting == 0 ? [] : await session.ProduceAsync(target, records[..fitting]),
             .. Enumerable.Repeat(new ProduceResult(0, -1, Full), letters.Count - fitting),
         ];
         var receipts = letters.Zip(results).ToLookup(each => each.Second.Error is null, each => each.First.Receipt);

@@ -1,10 +1,13 @@
 using Broker.Metadata;
 using Broker.Metadata.Exchanges;
+using Broker.Model;
 using Broker.Protocol;
 using Broker.Server.Controller;
 using Broker.Server.Exchanges.Messaging;
 using Broker.Server.Exchanges.Services;
 using Broker.Server.Routing;
+using Broker.Server.Routing.Operations;
+using Broker.Server.Routing.Writing;
 using Broker.Server.Security;
 using Broker.Server.Services;
 
@@ -19,16 +22,17 @@ internal sealed class RedriveCapacity(IClusterView cluster, Lazy<MessageFlow> fl
         QueueRules rules = RulesOf(target);
         if (target.IsQueue && rules.TtlMs == 0 && !KeepsFailed(rules, target))
             throw Refuse($"'{target.Name}' has a TTL of 0, and would discard the letters; name another target");
+        if (cluster.Image.Topology.FindQueue(target.Id) is { HoldsDelays: true })
+            throw Refuse($"'{target.Name}' holds a delayed exchange's messages; name a queue that is bound to it");
     }
 
     /// <summary>Also refuses letters that would make a full target discard its oldest messages.</summary>
-    /// <param name="sizes">Of the letters' values.</param>
-    public async Task RequireFitAsync(CallContext call, Destination target, long[] sizes)
+    public async Task RequireFitAsync(CallContext call, Destination target, OutgoingRecord[] letters)
     {
         RequireKeeping(target);
         QueueRules rules = RulesOf(target);
         if (rules.DropsOldest && !KeepsFailed(rules, target)
-            && await CountFittingAsync(call, target, sizes) is var fitting && fitting < sizes.Length)
+            && await CountFittingAsync(call, target, letters) is var fitting && fitting < letters.Length)
         {
             throw Refuse($"'{target.Name}' discards its oldest messages when it is full, and only {fitting} more fit; "
                 + "redrive fewer, lift its limit, or set --overflow reject");
@@ -36,22 +40,37 @@ internal sealed class RedriveCapacity(IClusterView cluster, Lazy<MessageFlow> fl
     }
 
     /// <summary>How many of the letters stay within the target's limits; 0 if it cannot be counted.</summary>
-    /// <param name="sizes">Of the letters' values.</param>
-    public async Task<int> CountFittingAsync(CallContext call, Destination target, long[] sizes)
+    public async Task<int> CountFittingAsync(CallContext call, Destination target, OutgoingRecord[] letters)
     {
         QueueRules rules = RulesOf(target);
         if (!target.IsQueue || rules is { MaxLength: null, MaxBytes: null })
-            return sizes.Length;
+            return letters.Length;
+        QueueCounts[] counts;
         try
         {
-            (long messages, long bytes, _) =
-                await flow.Value.Queues.CountAsync(call with { IsAuthorized = true }, target) ?? default;
-            return sizes.TakeWhile(size =>
-                !(++messages > rules.MaxLength * target.Partitions) && !((bytes += size) > rules.MaxBytes)).Count();
+            counts = await flow.Value.Queues.CountPartitionsAsync(call with { IsAuthorized = true }, target, false)
+                ?? new QueueCounts[target.Partitions];
         }
         catch (ReplyException)
         {
             return 0;
+        }
+
+        // The length limit is per partition. The letters that select none go to one, which may be the fullest.
+        ClusterImage image = cluster.Image;
+        RecordPlacement? placement = image.FindTopic(target.Id) is { } topic ? new(image, topic) : null;
+        long[] lengths = Array.ConvertAll(counts, each => each.Messages);
+        (long bytes, long longest, long unplaced) = (counts.Sum(each => each.Bytes), lengths.Max(), 0);
+        return letters.TakeWhile(Fits).Count();
+
+        bool Fits(OutgoingRecord letter)
+        {
+            long length = (letter.Partition ?? placement?.PartitionOf(letter)) is { } index && index < lengths.Length
+                ? ++lengths[index]
+                : 0;
+            (longest, unplaced) = (Math.Max(longest, length), unplaced + (length == 0 ? 1 : 0));
+            return !((unplaced > 0 ? longest + unplaced : length) > rules.MaxLength)
+                && !((bytes += letter.Value?.Length ?? 0) > rules.MaxBytes);
         }
     }
 
@@ -64,9 +83,8 @@ internal sealed class RedriveCapacity(IClusterView cluster, Lazy<MessageFlow> fl
         if (!rules.UsesDeadLetterExchange || rules.KeepsUnrouted)
             return rules.KeepsFailedRecords;
         return rules.KeepsFailedRecords && image.Topology.FindQueue(target.Id) is { VirtualHost: var host }
-            && (rules.DeadLetterExchange is [_, ..] exchange
-                ? Routes.TargetsOf(image, host, exchange).Any()
-                : rules.DeadLetterRoutingKey is { } key && image.FindQueue(host, key) is not null);
+            && new Routes(image, host, rules.DeadLetterExchange!, rules.DeadLetterRoutingKey, new()).Targets
+                .Any(id => id != target.Id && id != TopicId.Empty);
     }
 
     private QueueRules RulesOf(Destination target)

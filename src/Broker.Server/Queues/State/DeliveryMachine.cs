@@ -339,8 +339,8 @@ internal sealed class DeliveryMachine
             && !(_locks.Runs.TryFind(offset, out OffsetRun<RecordLock> locked) && locked.First == offset);
         foreach (IdentifiedRecord record in records)
         {
-            (long offset, long time) = (record.Offset, Math.Min(record.Timestamp, _now));
-            if (offset < ids.End || !ids.Repeats(record with { Timestamp = time }, isNew(offset), isNew, _uptime))
+            long offset = record.Offset;
+            if (offset < ids.End || !ids.Repeats(record, isNew(offset), isNew, _now, _uptime))
                 continue;
 
             Withdraw(offset, offset + 1, RecordState.Finished);

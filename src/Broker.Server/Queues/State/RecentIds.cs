@@ -9,7 +9,8 @@ internal readonly record struct IdentifiedRecord(long Offset, UInt128 Id, long T
 
 /// <summary>
 /// The message ids within a group's deduplication window. Each leader derives them from the log (decision 0126). Time
-/// is the largest timestamp so far, so the time of writing counts, also in a backlog. Not thread-safe.
+/// is the largest timestamp so far, so the time of writing counts, also in a backlog. One timestamp in the future stops
+/// that time, so a repeat's own timestamp must be within the window too. Not thread-safe.
 /// </summary>
 internal sealed class RecentIds
 {
@@ -21,7 +22,7 @@ internal sealed class RecentIds
 
     public const int EntriesPerId = 2;
 
-    private readonly Dictionary<UInt128, long> _offsets = [];
+    private readonly Dictionary<UInt128, (long Offset, long Timestamp)> _firsts = [];
     private readonly Queue<(long Offset, UInt128 Id, long Timestamp)> _byAge = [];
 
     /// <summary>The <see cref="DelayStamp.End"/> of the ids that came through a delayed exchange.</summary>
@@ -46,14 +47,15 @@ internal sealed class RecentIds
     /// <summary>Returns whether the record repeats an id. Call it in offset order.</summary>
     /// <param name="isDroppable">Otherwise it may have been delivered, so it starts a new window.</param>
     /// <param name="isUndelivered">Whether the record at an offset is waiting for its first delivery.</param>
-    public bool Repeats(in IdentifiedRecord record, bool isDroppable, Func<long, bool> isUndelivered, long uptime)
+    public bool Repeats(
+        in IdentifiedRecord record, bool isDroppable, Func<long, bool> isUndelivered, long now, long uptime)
     {
-        Advance(record.Timestamp, uptime);
+        Advance(Math.Min(record.Timestamp, now), uptime);
 
         // Consumers retry a message by delaying a copy of it. That is no repeat, so a delayed message is dropped only
         // if it was published before any consumer can have seen the first one.
-        if (isDroppable && _offsets.TryGetValue(record.Id, out long first)
-            && (record.Delay is not { } stamp || isUndelivered(first)
+        if (isDroppable && _firsts.TryGetValue(record.Id, out var first) && AreClose(first.Timestamp, record.Timestamp)
+            && (record.Delay is not { } stamp || isUndelivered(first.Offset)
                 || stamp.Offset < _delayEnds.GetValueOrDefault(record.Id)))
         {
             return true;
@@ -62,7 +64,7 @@ internal sealed class RecentIds
         // A finished record may be a repeat that an earlier leader dropped, which no consumer has seen.
         if (record.Delay is { End: var end })
             _delayEnds[record.Id] = isDroppable ? end : 0;
-        _offsets[record.Id] = record.Offset;
+        _firsts[record.Id] = (record.Offset, record.Timestamp);
         _byAge.Enqueue((record.Offset, record.Id, _time));
         return false;
     }
@@ -72,7 +74,8 @@ internal sealed class RecentIds
     {
         long expired = _byAge.TakeWhile(each => each.Timestamp <= Math.Max(_time, now) - WindowMs)
             .Select(each => each.Offset).LastOrDefault(-1);
-        return Array.ConvertAll(ids, id => _offsets.GetValueOrDefault(id, -1) > expired);
+        return Array.ConvertAll(ids, id =>
+            _firsts.TryGetValue(id, out var first) && first.Offset > expired && AreClose(first.Timestamp, now));
     }
 
     /// <summary>Forgets the ids that have left the window, and the oldest ones beyond the limit.</summary>
@@ -82,15 +85,17 @@ internal sealed class RecentIds
         while (_byAge.TryPeek(out var oldest) && (oldest.Timestamp <= _time - WindowMs || Count > Limit))
         {
             LastEviction = oldest.Timestamp <= _time - WindowMs ? LastEviction : uptime;
-            if (_offsets[_byAge.Dequeue().Id] == oldest.Offset && _offsets.Remove(oldest.Id))
+            if (_firsts[_byAge.Dequeue().Id].Offset == oldest.Offset && _firsts.Remove(oldest.Id))
                 _delayEnds.Remove(oldest.Id);
         }
 
         if (_byAge.Capacity > (4L * Count) + Guaranteed)
         {
             _byAge.TrimExcess();
-            _offsets.TrimExcess();
+            _firsts.TrimExcess();
             _delayEnds.TrimExcess();
         }
     }
+
+    private bool AreClose(long first, long second) => Int128.Abs((Int128)first - second) < WindowMs;
 }

@@ -32,6 +32,24 @@ public sealed class QueueCommandTests(CliFixture cli)
     }
 
     [Fact]
+    public async Task A_redrive_does_not_overflow_one_partition_of_its_target()
+    {
+        await RunAsync("queue create keyed --partitions 1");
+        await RunAsync("queue create narrow --partitions 4 --max-length 2 --overflow drop-oldest");
+        await RunAsync("queue configure narrow -c errors.deadletterqueue.topic.name=");
+        (await cli.PipeAsync("k:a\nk:b\nk:c\n", "produce", "keyed", "-k", ":")).Success();
+        await RunAsync("queue consume keyed -n 3 --ack reject");
+        await RunAsync("consume keyed.dlq --from earliest -n 3");
+
+        CliResult refused = await cli.RunAsync("queue", "redrive", "keyed", "--to-topic", "narrow");
+
+        Assert.Contains("only 2 more fit", refused.Error);
+        Assert.Equal(2, (int)(await JsonAsync("queue redrive keyed --to-topic narrow -n 2"))["redriven"]!);
+        await RunAsync("queue delete keyed --force");
+        await RunAsync("queue delete narrow --force");
+    }
+
+    [Fact]
     public async Task A_queue_is_created_drained_and_deleted_by_its_name()
     {
         Assert.True((bool)(await JsonAsync("queue create resize --max-bytes 4GiB"))["created"]!);

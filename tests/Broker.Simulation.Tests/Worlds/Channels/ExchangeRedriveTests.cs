@@ -166,12 +166,18 @@ public sealed class ExchangeRedriveTests : IDisposable
         Assert.Equal("a b", _client.Drain("small"));
     }
 
-    [Fact]
-    public void A_redrive_refuses_a_target_that_would_discard_the_letters()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_redrive_refuses_a_target_that_would_discard_the_letters(bool hasUnboundKey)
     {
         Park("parked");
         _client.Declare("work", true, DeadLetters);
-        _client.Declare("instant", true, ("x-message-ttl", 0));
+        _world.Run(
+            _client.Id,
+            () => _client.Connection.Topology.BindAsync("amq.direct", BindingKind.Queue, "parked", "", default));
+        (string, object)[] route = [("x-dead-letter-exchange", "amq.direct"), ("x-dead-letter-routing-key", "own")];
+        _client.Declare("instant", true, [("x-message-ttl", 0), .. hasUnboundKey ? route : []]);
         Reject("work", "a b");
 
         var refusal = Assert.Throws<AdminException>(() => Redrive(new("work", TargetTopic: "instant")));
