@@ -113,6 +113,12 @@ internal sealed class LostRecords
             var undecided = committing.Where(each => each.Value.Partitions.Contains(name)).ToDictionary();
             Offset from = restored?.OpenProducers.IsEmpty == false || undecided.Count > 0 ? Offset.Zero : end;
             ILookup<ProducerId, (Offset First, Offset Next)> lost = FindLostCommits(replica, from, end, undecided);
+            if (topic.Settings.Deletes && restored is not null && FindCutOff(replica, restored, lost) is { } start)
+            {
+                _warnings.Add($"{name}: a lost transaction may have begun before offset {start}. Those records have "
+                    + "expired, or are only in tiered storage");
+            }
+
             foreach (LogEntry entry in BatchesOf(replica, from))
             {
                 RecordBatchHeader header = RecordBatchHeader.Read(entry.Payload.Span);
@@ -181,6 +187,32 @@ internal sealed class LostRecords
                 yield return entry;
             }
         }
+    }
+
+    /// <summary>The log's first offset, if it may lack the start of a transaction that was open in the point.</summary>
+    private Offset? FindCutOff(
+        ReplicaDirectory replica, PartitionBackup restored, ILookup<ProducerId, (Offset First, Offset Next)> lost)
+    {
+        (HashSet<ProducerId> unseen, Offset? start) = ([.. restored.OpenProducers], null);
+        foreach (LogEntry entry in BatchesOf(replica, Offset.Zero).TakeWhile(_ => unseen.Count > 0))
+        {
+            RecordBatchHeader header = RecordBatchHeader.Read(entry.Payload.Span);
+            if ((start ??= entry.Offset) == Offset.Zero)
+                return null;
+            if (!header.Attributes.IsTransactional || !unseen.Remove(header.ProducerId))
+                continue;
+
+            // The producer's first batch in this log shows nothing of what came before, unless it is its first ever.
+            if (header.Attributes.IsControl
+                ? entry.Offset >= restored.EndOffset && TransactionMarker.Read(entry.Payload) is { IsCommit: true }
+                : lost[header.ProducerId].Any(each => each.First == entry.Offset)
+                    && (header.BaseSequence != 0 || entry.Offset >= restored.EndOffset))
+            {
+                return start;
+            }
+        }
+
+        return null;
     }
 
     /// <summary>The point of an earlier cluster may hold other records at the offsets of later terms.</summary>

@@ -3,6 +3,7 @@ using System.Text;
 using System.Text.Json.Nodes;
 using Broker.Cli.Output;
 using Broker.Client;
+using Broker.Client.Administration;
 using Broker.Client.Security;
 using Broker.Protocol.Security;
 
@@ -41,6 +42,7 @@ internal sealed class ChangeUserCommand : ClientCommand
 
         // Before the deletion, because a user may delete itself.
         var dependencies = _sets ? [] : await DependencyWarnings.FindAsync(client, $"User:{user}", token);
+        bool isBootstrap = !_sets && await IsBootstrapUserAsync(client, user, token);
         string? password = _sets ? await ReadPasswordAsync(token) : null;
         await (password is not null
             ? client.Users.SetPasswordAsync(user, password, parsed.GetValue(_iterations), token)
@@ -50,10 +52,30 @@ internal sealed class ChangeUserCommand : ClientCommand
         else
             Console.WriteLine(_sets ? $"Set the password of '{user}'." : $"Deleted user '{user}'.");
         DependencyWarnings.Print(dependencies);
+        if (isBootstrap)
+        {
+            Console.Error.WriteLine($"warning: '{user}' can now log in with the bootstrap password again. Remove the "
+                + "sasl.bootstrap settings from every broker, and restart them");
+        }
+
         if (_sets && Profile is { } profile && Connection.Sasl is { Mechanism: not SaslMechanism.OAuthBearer } login
             && login.Username == user && login.Password != password)
         {
             Console.Error.WriteLine($"warning: you log in as this user, so update {profile.PasswordSource}");
+        }
+    }
+
+    private static async Task<bool> IsBootstrapUserAsync(BrokerClient client, string user, CancellationToken token)
+    {
+        try
+        {
+            string broker = $"{(await client.Admin.DescribeClusterAsync(token)).Brokers[0].Id}";
+            return (await client.Configs.DescribeAsync(ConfigResourceType.Broker, broker, token))
+                .Any(each => each.Name == "sasl.bootstrap.user" && each.Value == user);
+        }
+        catch (Exception e) when (e is RequestException or IOException)
+        {
+            return false;
         }
     }
 

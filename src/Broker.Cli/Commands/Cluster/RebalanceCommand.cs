@@ -84,20 +84,28 @@ internal sealed class RebalanceCommand : ClientCommand
         BrokerClient client, RebalanceReport report, int concurrent, OutputFormat format, CancellationToken token)
     {
         var waiting = new Queue<ReplicaMove>(report.Plan.Moves);
-        var moving = new HashSet<(string Topic, int Partition)>();
+        List<ReplicaMove> moving = [], undone = [];
         int told = -1;
         while (waiting.Count + moving.Count > 0)
         {
             while (moving.Count < concurrent && waiting.TryDequeue(out ReplicaMove? move))
             {
                 if (await TryMoveAsync(client, move, token))
-                    moving.Add((move.Topic, move.Partition));
+                    moving.Add(move);
                 else
                     report.OutdatedMoves++;
             }
 
             IReadOnlyList<ReassignmentDescription> open = await client.Admin.ListReassignmentsAsync(token);
-            moving.IntersectWith(open.Select(each => (each.Topic, each.Partition)));
+            ReplicaMove[] ended =
+                [.. moving.ExceptBy(open.Select(at => (at.Topic, at.Partition)), at => (at.Topic, at.Partition))];
+            moving.RemoveAll(ended.Contains);
+            foreach (ReplicaMove move in ended)
+            {
+                if (await WasUndoneAsync(client, move, token))
+                    undone.Add(move);
+            }
+
             int left = waiting.Count + moving.Count;
             if (left != told && left > 0)
                 report.Tell(told = left, format);
@@ -105,7 +113,38 @@ internal sealed class RebalanceCommand : ClientCommand
                 await Task.Delay(Pause, token);
         }
 
+        if (undone is [var first, ..])
+        {
+            throw new IOException($"{undone.Count} of {report.Plan.Moves.Count} moves were reverted, cancelled or "
+                + $"replaced, such as that of {first.Topic}/{first.Partition}; check broker cluster health, and run "
+                + "this command again");
+        }
+
         report.Tell(0, format);
+    }
+
+    /// <summary>Asks several times, because the broker that responds may not have applied the move yet.</summary>
+    private static async Task<bool> WasUndoneAsync(BrokerClient client, ReplicaMove move, CancellationToken token)
+    {
+        try
+        {
+            for (int attempt = 0; attempt < 3; attempt++)
+            {
+                await Task.Delay(attempt * Pause, token);
+                TopicDescription topic = await client.Admin.DescribeTopicAsync(move.Topic, token);
+                if (topic.Partitions.ElementAtOrDefault(move.Partition)?.Replicas.ToHashSet().SetEquals(move.Replicas)
+                    != false)
+                {
+                    return false;
+                }
+            }
+
+            return true;
+        }
+        catch (RequestException deleted) when (deleted.Code == ErrorCode.UnknownTopicOrPartition)
+        {
+            return false;
+        }
     }
 
     /// <summary>False: the topic was deleted, or its replication factor changed, after the plan was made.</summary>

@@ -17,7 +17,10 @@ namespace Broker.Server.Admin.Restoring;
 internal static class RestoredDeclarations
 {
     private static readonly string[] ArgumentsOfOriginal =
-        ["x-dead-letter-exchange", "x-dead-letter-routing-key", "x-message-ttl", "x-expires"];
+    [
+        RuleResolver.Exchange, RuleResolver.RoutingKey, RuleResolver.Ttl, RuleResolver.Expiry, RuleResolver.Length,
+        RuleResolver.Bytes, RuleResolver.LengthOverflow,
+    ];
 
     /// <summary>
     /// Whether a declared queue is restored beside the original, and not in its place. A copy must neither lose its
@@ -73,7 +76,8 @@ internal static class RestoredDeclarations
             queue = prefix is not null && copy.Name != prefix && copy.Name.StartsWith(prefix, StringComparison.Ordinal)
                 ? queue with { Name = copy.Name[prefix.Length..] }
                 : queue with { Name = copy.Name, VirtualHost = TopologyNames.DefaultHost };
-            notes.Add($"{copy.Name} is {queue}, without a TTL, an expiry, auto-delete or a dead-letter exchange.");
+            notes.Add($"{copy.Name} is {queue}, without a TTL, an expiry, a length limit, auto-delete or a dead-letter "
+                + "exchange. Messages with their own expiration still expire.");
             FieldTable policy = Strip(old.Policy);
             if (current.Topology.PoliciesOf(queue.VirtualHost).Any())
                 policy = policy.With(PolicyRules.ExemptArgument, FieldValue.Of(true));

@@ -308,7 +308,18 @@ internal sealed class TopicRestorer(
         var configs = RestoredDeclarations.WithoutPolicies(draft.Point.Image, source).ConfigsOfGroup(request.Topic)
             .Remove(ShareConfigTable.DeadLetterOwner).ToDictionary(each => each.Key, string? (each) => each.Value);
         if (RestoredDeclarations.IsCopy(draft.Point.Image, cluster.Image, source, name))
+        {
             configs.Remove(ShareConfigTable.RecordTtlMs);
+
+            // It replaces the dead-letter exchange, for the messages that have expired since the point.
+            string own = QueueConfigs.DeadLetterTopicOf(name);
+            if (configs.GetValueOrDefault(ShareConfigTable.DeadLetterTopic) == ""
+                && authorizer.Allows(call, AclOperation.Write, Resource.Topic(own)))
+            {
+                configs[ShareConfigTable.DeadLetterTopic] = own;
+            }
+        }
+
         ImmutableSortedDictionary<string, string> existing = cluster.Image.ConfigsOfGroup(name);
         string letters = configs.GetValueOrDefault(ShareConfigTable.DeadLetterTopic)
             ?? existing.GetValueOrDefault(ShareConfigTable.DeadLetterTopic, QueueConfigs.DeadLetterTopicOf(name));
@@ -386,6 +397,8 @@ internal sealed class TopicRestorer(
             .ToDictionary(each => each.Key, string? (each) => each.Value);
         if (RestoredDeclarations.DropsExpiry(draft.Point.Image, cluster.Image, source, name))
             configs.Remove(QueueConfigs.UnusedExpiryMs);
+        if (RestoredDeclarations.IsCopy(draft.Point.Image, cluster.Image, source, name))
+            Array.ForEach([QueueConfigs.MaxBacklogRecords, QueueConfigs.Overflow], key => configs.Remove(key));
         TopicConfigDefaults defaults = options.At(cluster.Image).Topics.Configs;
         var effective = defaults.Values.SetItems(source.Configs);
         foreach ((string key, string value) in DefaultsThatKeptMore(draft.Point, defaults)
