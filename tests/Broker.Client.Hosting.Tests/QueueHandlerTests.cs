@@ -151,14 +151,31 @@ public sealed class QueueHandlerTests
         await UntilHealth(host, null);
     }
 
-    [Fact]
-    public async Task A_job_is_released_if_its_posted_output_fails()
+    [Theory]
+    [InlineData("")]
+    [InlineData("accepts")]
+    [InlineData("awaits acceptance")]
+    [InlineData("does not await")]
+    [InlineData("posts when disposed")]
+    public async Task A_job_is_released_if_its_posted_output_fails(string handler)
     {
         await using Scenario test = await CreateAsync();
         await using var output = test.Client.CreateProducer<string, int>();
         await test.SendAsync(0, 1);
-        using IHost host = await StartAsync(test, new(), (record, token) =>
-            output.PostAsync(Output(record.DeliveryCount, isValid: record.DeliveryCount > 1), token).AsTask());
+        using IHost host = await StartAsync(test, new(), async (record, token) =>
+        {
+            Task PostAsync() =>
+                output.PostAsync(Output(record.DeliveryCount, isValid: record.DeliveryCount > 1), token).AsTask();
+
+            if (handler == "posts when disposed")
+                Handler.OnDisposal[record] = PostAsync;
+            else if (PostAsync() is var posting && handler != "does not await")
+                await posting;
+            if (handler == "accepts")
+                record.Accept();
+            if (handler == "awaits acceptance")
+                await record.AcceptAsync(token);
+        });
 
         await Until(async () => await ProgressAsync(test) is { StartOffset.Value: 1 });
         Assert.Equal(2, Serdes.Int32.Deserialize((await test.DeadLettersAsync())[0].Value));
@@ -310,8 +327,19 @@ public sealed class QueueHandlerTests
     }
 
     private sealed class Handler(Func<QueueRecord<string, int>, CancellationToken, Task> handle)
-        : IQueueHandler<string, int>
+        : IQueueHandler<string, int>, IAsyncDisposable
     {
-        public Task HandleAsync(QueueRecord<string, int> record, CancellationToken token) => handle(record, token);
+        private object? _job;
+
+        public static ConcurrentDictionary<object, Func<Task>> OnDisposal { get; } = [];
+
+        public Task HandleAsync(QueueRecord<string, int> record, CancellationToken token)
+        {
+            _job = record;
+            return handle(record, token);
+        }
+
+        public ValueTask DisposeAsync() =>
+            _job is not null && OnDisposal.TryRemove(_job, out Func<Task>? last) ? new(last()) : default;
     }
 }

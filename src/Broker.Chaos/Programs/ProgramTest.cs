@@ -119,7 +119,12 @@ internal sealed class ProgramTest(ProgramOptions options, Objectives limits, Pro
         await _end.CancelAsync();
         await Task.WhenAll(_reading, _supervising);
         await Program.StopAllAsync();
+
+        // Before the last query, whose new ids are not required either.
+        FedRecord[] early = [.. Feed?.Ledger.Records.Where(each => each.IsWarmUp && each.IsAcknowledged) ?? []];
         await (Feed?.FinishAsync(token) ?? Task.CompletedTask);
+        if (early.Count(each => each is { Copies: 0, IsDeadLettered: false }) is > 0 and int skipped)
+            progress.Say($"not checked: {Text.Of(skipped)} record(s) from the program's start have no result");
     }
 
     public RunFacts AddResults(RunFacts facts, History history, string folder)

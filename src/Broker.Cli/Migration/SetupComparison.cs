@@ -2,14 +2,12 @@ using Broker.Cli.Migration.Groups;
 using Broker.Cli.Migration.Planning;
 using Broker.Cli.Setup;
 using Broker.Cli.Setup.Configs;
-using Broker.Cli.Setup.Exchanges;
 using Broker.Cli.Setup.Files;
 using Broker.Cli.Setup.Kinds;
 using Broker.Client;
 using Broker.Client.Groups;
 using Broker.Metadata;
 using Broker.Metadata.Exchanges;
-using Broker.Metadata.Exchanges.Policies;
 using Broker.Model;
 
 namespace Broker.Cli.Migration;
@@ -18,6 +16,7 @@ namespace Broker.Cli.Migration;
 internal sealed class SetupComparison(ClusterPair clusters, Findings findings)
 {
     public const string DeliveryLimit = "group.share.delivery.count.limit";
+    public const string RetentionExtension = "log.retention.extension.ms";
 
     private int _mirroring;
 
@@ -45,6 +44,8 @@ internal sealed class SetupComparison(ClusterPair clusters, Findings findings)
                 Compare(kind, wanted.FindAll(each => Includes(kind, each)), existing);
                 if (kind == ResourceKinds.Acls)
                     CheckExtraAcls(setup, existing.Values, await clusters.TopicsAsync());
+                else if (kind == ResourceKinds.Topics)
+                    await CheckBrokerLimitAsync(RetentionExtension, "delete records");
                 else if (kind == ResourceKinds.Groups)
                     await CheckGroupRulesAsync(existing.Values);
                 else if (kind == ResourceKinds.Policies)
@@ -81,38 +82,42 @@ internal sealed class SetupComparison(ClusterPair clusters, Findings findings)
             where !resource.IsImplicit && Includes(ResourceKinds.Groups, resource)
             select $"group '{resource.Name}' has configs only in the target, such as {resource.Values.Keys.First()}; "
                 + "delete them there");
-        if (!moved.Any(each => each.ProtocolType == GroupPositions.Share)
-            && !(await clusters.TopicsAsync()).Any(each => each.Configs.IsQueue))
+        if (moved.Any(each => each.ProtocolType == GroupPositions.Share)
+            || (await clusters.TopicsAsync()).Any(each => each.Configs.IsQueue))
         {
-            return;
+            await CheckBrokerLimitAsync(DeliveryLimit, "give up jobs");
+        }
+    }
+
+    /// <summary>For a broker config that no topic config can replace, and whose lower values discard more.</summary>
+    private async Task CheckBrokerLimitAsync(string key, string consequence)
+    {
+        try
+        {
+            if (await ReadAsync(clusters.Source) is { } source && await ReadAsync(clusters.Target) is { } target
+                && target < source)
+            {
+                findings.Problems.Add($"{key} is {source} in the source, but {target} in the target, which would "
+                    + $"{consequence} earlier; raise it on the target's brokers");
+            }
+        }
+        catch (RequestException e) when (ClusterState.IsUnavailable(e))
+        {
+            findings.Notes.Add($"{key} is not compared: {e.Message}");
         }
 
-        if (await DeliveryLimitAsync(clusters.Source) is { } source
-            && await DeliveryLimitAsync(clusters.Target) is { } target && target < source)
-        {
-            findings.Problems.Add($"{DeliveryLimit} is {source} in the source, but {target} in the target, which would "
-                + "give up jobs earlier; raise it on the target's brokers");
-        }
-
-        static async Task<long?> DeliveryLimitAsync(ClusterState cluster) => long.TryParse(
-            (await cluster.ReadAsync(ResourceKinds.Cluster)).Single().Effective(DeliveryLimit), out long limit)
-            ? limit
-            : null;
+        async Task<long?> ReadAsync(ClusterState cluster) =>
+            long.TryParse((await cluster.ReadAsync(ResourceKinds.Cluster)).Single().Effective(key), out long limit)
+                ? limit
+                : null;
     }
 
     private async Task CheckExtraPoliciesAsync(IEnumerable<Resource> extra)
     {
-        QueueDeclaration[] queues =
-        [
-            .. from resource in await clusters.Source.ReadAsync(ResourceKinds.DeclaredQueues)
-               where clusters.Selection.HasPrefix(ResourceKinds.DeclaredQueues.ScopeName(resource) ?? "")
-               select DeclaredQueueKind.DeclarationOf(resource),
-        ];
+        QueueDeclaration[] queues = await TargetSetup.DeclaredQueuesAsync(clusters);
         findings.Problems.AddRange(
             from resource in extra
-            let policy = PolicyKind.DeclarationOf(resource)
-            where queues.Any(each =>
-                each.VirtualHost == policy.VirtualHost && PolicyRules.Select([policy], each) is not null)
+            where TargetSetup.AppliesToAny(resource, queues)
             select $"{ResourceKinds.Policies.Label(resource.Name)} is only in the target, and applies to migrated "
                 + "queues; delete it there");
     }

@@ -26,8 +26,8 @@ internal sealed class TimedCalls(TimeSpan? timeout, TimeProvider clock)
 
         async Task CallAsync(CancellationToken cancel)
         {
-            await using var disposal = scope.ConfigureAwait(false);
-            await PostedRecords.RunAsync(() => handle(scope.ServiceProvider, cancel), cancel).ConfigureAwait(false);
+            await PostedRecords.RunAsync(() => handle(scope.ServiceProvider, cancel), scope, cancel)
+                .ConfigureAwait(false);
 
             // The handler may have caught the cancellation, and returned with its work unfinished.
             cancel.ThrowIfCancellationRequested();

@@ -4,7 +4,7 @@ namespace Broker.Client.Producing;
 /// The records that one handler call has posted. The call succeeds only if they are acknowledged, so that its input is
 /// never committed ahead of its output. Thread-safe.
 /// </summary>
-internal sealed class PostedRecords
+internal sealed class PostedRecords(CancellationToken callToken)
 {
     private const int MinPruneCount = 1024;
 
@@ -15,23 +15,79 @@ internal sealed class PostedRecords
     private int _pruneCount = MinPruneCount;
     private volatile bool _isClosed;
 
+    /// <summary>The posts that wait for space or metadata, and the actions that wait for records.</summary>
+    private List<Task>? _pending;
+
     /// <summary>Null outside a handler call, also in a task that has outlived the call that started it.</summary>
     public static PostedRecords? Current => Ambient.Value is { _isClosed: false } open ? open : null;
 
     /// <summary>Runs a handler call, waits for its records, and throws the first failure.</summary>
-    public static async Task RunAsync(Func<Task> call, CancellationToken token)
+    /// <param name="scope">Is disposed after the call's records are confirmed, and may post more.</param>
+    public static async Task RunAsync<TScope>(Func<Task> call, TScope scope, CancellationToken token)
+        where TScope : IAsyncDisposable
     {
-        PostedRecords records = Ambient.Value = new();
+        PostedRecords records = Ambient.Value = new(token);
         try
         {
             await call().ConfigureAwait(false);
+            await records.ConfirmAllAsync().ConfigureAwait(false);
+        }
+        catch
+        {
+            await records.WhenPendingEnd().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            throw;
         }
         finally
         {
-            records._isClosed = true;
+            try
+            {
+                await scope.DisposeAsync().ConfigureAwait(false);
+            }
+            finally
+            {
+                records._isClosed = true;
+            }
         }
 
-        await records.ConfirmAsync(null, token).ConfigureAwait(false);
+        await records.ConfirmAllAsync().ConfigureAwait(false);
+    }
+
+    /// <summary>Makes the call wait for a post that is not admitted yet, even if the handler does not.</summary>
+    public Task AddLater(BatchQueues producer, Task<ProducerBatch> admission, Task ack)
+    {
+        return Track(AddAsync());
+
+        async Task AddAsync() => Add(producer, await admission.ConfigureAwait(false), ack);
+    }
+
+    /// <summary>Runs an action once the records so far are acknowledged, and never if one fails.</summary>
+    /// <returns>False, without running it, if there is nothing to wait for.</returns>
+    public bool TryDefer(Action action)
+    {
+        lock (_lock)
+        {
+            if (_posted.TrueForAll(each => each.Ack.IsCompletedSuccessfully) && WhenPendingEnd().IsCompleted)
+                return false;
+        }
+
+        _ = Track(RunLaterAsync());
+        return true;
+
+        async Task RunLaterAsync()
+        {
+            await WhenStoredAsync().ConfigureAwait(false);
+            callToken.ThrowIfCancellationRequested();
+            action();
+        }
+    }
+
+    /// <summary>Waits for the records so far. A failure that it throws still fails the call.</summary>
+    public async Task WhenStoredAsync()
+    {
+        await WhenPendingEnd().ConfigureAwait(false);
+        List<Posted> due = Find(null);
+        await FlushAsync(due, callToken).ConfigureAwait(false);
+        await Task.WhenAll(due.Select(each => each.Ack)).ConfigureAwait(false);
     }
 
     public void Add(BatchQueues producer, ProducerBatch batch, Task ack)
@@ -49,20 +105,56 @@ internal sealed class PostedRecords
     /// <summary>Waits for the records of one producer, or for null of all. Each failure is thrown only once.</summary>
     public async Task ConfirmAsync(BatchQueues? producer, CancellationToken token)
     {
-        List<Posted> due;
-        lock (_lock)
-            due = _posted.FindAll(each => producer is null || each.Producer == producer);
+        List<Posted> due = Find(producer);
         if (due.Count == 0)
             return;
 
-        await Task.WhenAll(due.GroupBy(each => each.Producer, each => each.Batch)
-            .Select(batches => batches.Key.FlushAsync(batches.Distinct(), token))).ConfigureAwait(false);
+        await FlushAsync(due, token).ConfigureAwait(false);
         lock (_lock)
             _posted.RemoveAll(due.ToHashSet().Contains);
 
         // A batch that was split has failed if either half has, so only a record's own result counts.
         foreach (Posted each in due)
             await each.Ack.ConfigureAwait(false);
+    }
+
+    private static Task FlushAsync(List<Posted> due, CancellationToken token) => Task.WhenAll(
+        due.GroupBy(each => each.Producer, each => each.Batch)
+            .Select(batches => batches.Key.FlushAsync(batches.Distinct(), token)));
+
+    private async Task ConfirmAllAsync()
+    {
+        await WhenPendingEnd().ConfigureAwait(false);
+        await ConfirmAsync(null, callToken).ConfigureAwait(false);
+    }
+
+    private List<Posted> Find(BatchQueues? producer)
+    {
+        lock (_lock)
+            return _posted.FindAll(each => producer is null || each.Producer == producer);
+    }
+
+    private Task Track(Task task)
+    {
+        lock (_lock)
+        {
+            if ((_pending ??= []) is [.., { IsCompleted: true }])
+                _pending.RemoveAll(each => each.IsCompleted);
+            _pending.Add(task);
+        }
+
+        return task;
+    }
+
+    // A post that has already failed is left out, because the handler may have handled its error.
+    private Task WhenPendingEnd()
+    {
+        lock (_lock)
+        {
+            return _pending is null
+                ? Task.CompletedTask
+                : Task.WhenAll(_pending.Where(each => !each.IsCompleted)).WaitAsync(callToken);
+        }
     }
 
     private readonly record struct Posted(BatchQueues Producer, ProducerBatch Batch, Task Ack);

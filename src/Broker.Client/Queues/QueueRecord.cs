@@ -1,3 +1,4 @@
+using Broker.Client.Producing;
 using Broker.Model;
 
 namespace Broker.Client;
@@ -38,7 +39,12 @@ public sealed class QueueRecord<TKey, TValue>(
     public IRecordLock Lock => recordLock;
 
     /// <inheritdoc cref="AckType.Accept"/>
-    public void Accept() => recordLock.Acknowledge(AckType.Accept);
+    /// <remarks>In a hosted handler, it takes effect once the records that the call has posted are stored.</remarks>
+    public void Accept()
+    {
+        if (PostedRecords.Current?.TryDefer(AcceptUnlessSettled) != true)
+            recordLock.Acknowledge(AckType.Accept);
+    }
 
     /// <inheritdoc cref="AckType.Release"/>
     public void Release() => recordLock.Acknowledge(AckType.Release);
@@ -69,7 +75,10 @@ public sealed class QueueRecord<TKey, TValue>(
     public void Reject(IBrokerTransaction transaction) => transaction.Acknowledge(recordLock, AckType.Reject);
 
     /// <summary>Accepts the record and returns the outcome. The token cancels only the wait.</summary>
-    public Task<AckResult> AcceptAsync(CancellationToken token = default) => SendAsync(AckType.Accept, token);
+    public Task<AckResult> AcceptAsync(CancellationToken token = default) =>
+        PostedRecords.Current is { } posted
+            ? AcceptAfterAsync(posted).WaitAsync(token)
+            : SendAsync(AckType.Accept, token);
 
     /// <summary>Releases the record and returns the outcome. The token cancels only the wait.</summary>
     public Task<AckResult> ReleaseAsync(CancellationToken token = default) => SendAsync(AckType.Release, token);
@@ -82,4 +91,16 @@ public sealed class QueueRecord<TKey, TValue>(
 
     private Task<AckResult> SendAsync(AckType type, CancellationToken token) =>
         recordLock.AcknowledgeAsync(type).WaitAsync(token);
+
+    private async Task<AckResult> AcceptAfterAsync(PostedRecords posted)
+    {
+        await posted.WhenStoredAsync().ConfigureAwait(false);
+        return await recordLock.AcknowledgeAsync(AckType.Accept).ConfigureAwait(false);
+    }
+
+    private void AcceptUnlessSettled()
+    {
+        if (!recordLock.IsAcknowledged)
+            recordLock.Acknowledge(AckType.Accept);
+    }
 }

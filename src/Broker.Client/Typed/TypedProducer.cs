@@ -39,7 +39,10 @@ internal sealed class TypedProducer<TKey, TValue>(
         {
             TaskCompletionSource<RecordPosition> ack = OutgoingRecord.NewAck();
             ProducerBatch? batch = Admit(record, ack, isPosted: false, token, out Task<ProducerBatch>? waiting);
-            return TrackAsync(posted, batch is null ? new(waiting!) : new(batch), ack.Task);
+            if (batch is null)
+                return new(posted.AddLater(producer.Queues, waiting!, ack.Task));
+            posted.Add(producer.Queues, batch, ack.Task);
+            return default;
         }
 
         return Admit(record, null, isPosted: true, token, out Task<ProducerBatch>? later) is null
@@ -102,9 +105,6 @@ internal sealed class TypedProducer<TKey, TValue>(
         if (error is not null)
             ExceptionDispatchInfo.Throw(error);
     }
-
-    private async ValueTask TrackAsync(PostedRecords posted, ValueTask<ProducerBatch> admitted, Task ack) =>
-        posted.Add(producer.Queues, await admitted.ConfigureAwait(false), ack);
 
     private async Task ThrowPostErrorAsync(CancellationToken token)
     {

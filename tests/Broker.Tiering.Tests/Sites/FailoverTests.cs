@@ -1,4 +1,6 @@
+using System.Security.Cryptography;
 using Broker.Client;
+using Broker.Storage;
 using Broker.Tiering.Backups;
 using Broker.Tiering.Sites;
 using static Broker.Tiering.Tests.Backups.BackupSite;
@@ -80,6 +82,38 @@ public sealed class FailoverTests
             await TwoSites.KillAsync(from);
             await sites.Operations.FailOverAsync(new(to, point, Force: true, AcceptsLoss: false, 0), Token);
         }
+    }
+
+    [Fact]
+    public async Task Rescue_warns_if_the_start_of_a_lost_transaction_is_no_longer_on_disk()
+    {
+        await using TwoSites sites = await TwoSites.StartAsync(1, "log.retention.check.interval.ms=100");
+        long point;
+        await using (BrokerClient client = sites.Connect(sites.A))
+        {
+            Dictionary<string, string?> configs = new() { ["segment.bytes"] = "1048576" };
+            await client.Admin.CreateTopicAsync("t", new() { Partitions = 1, Configs = configs }, Token);
+            await using var producer = client.CreateProducer<string, string>(new() { TransactionalId = "long" });
+            await using var transaction = await producer.BeginTransactionAsync(Token);
+            for (int i = 0; i < 6; i++)
+                await producer.SendAsync("t", $"{i}", RandomNumberGenerator.GetHexString(800_000), Token);
+            point = (await sites.Files.NextPointAsync()).Number;
+            await transaction.CommitAsync(Token);
+            await client.Admin.DeleteRecordsAsync(new("t", 0), new(5), Token);
+        }
+
+        string directory = sites.A[0].Options.DataDirectory;
+        await sites.UntilAsync("the deletion", () =>
+            new DirectoryInfo(directory).EnumerateFiles("00000000000000000000.log", SearchOption.AllDirectories)
+                .All(file => !file.Directory!.Name.StartsWith("t-", StringComparison.Ordinal)));
+        await sites.UntilReadyAsync("b");
+        await TwoSites.KillAsync(sites.A);
+        await sites.Operations.FailOverAsync(new("b", point, Force: true, AcceptsLoss: false, 0), Token);
+
+        using var files = new PosixFileSystem();
+        LostRecords lost = await LostRecords.OpenAsync(files, sites.Files.Archive.Store, [directory], Token);
+        Assert.InRange(lost.Read("t").Count(), 1, 5);
+        Assert.Contains("a lost transaction may have begun before", Assert.Single(lost.Warnings));
     }
 
     [Fact]

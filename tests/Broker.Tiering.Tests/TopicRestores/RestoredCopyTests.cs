@@ -1,6 +1,8 @@
 using System.Net.Http.Json;
+using System.Text.Json;
 using System.Text.Json.Nodes;
 using Broker.Client;
+using Broker.Client.Queues;
 using Broker.Model.Acls;
 using Broker.Protocol;
 using Broker.Protocol.Admin.Restoring;
@@ -132,6 +134,30 @@ public sealed class RestoredCopyTests
             (await worker.ReadAsync(Token).FirstAsync(Token)).Reject();
             await UntilAsync("the dead letter", async () => await ReadAsync(client, letters) is [{ Value: "job" }, ..]);
         }
+    }
+
+    [Fact]
+    public async Task A_copy_of_a_declared_queue_has_no_length_limit_and_keeps_its_dead_letters()
+    {
+        using var site = new BackupSite();
+        await using TestCluster cluster = await site.StartAsync("live", 1);
+        await using BrokerClient client = await cluster.ConnectAsync(Token);
+        await using var producer = client.CreateProducer<string, string>();
+        Dictionary<string, JsonElement> arguments = new() { ["x-max-length"] = JsonElement.Parse("1") };
+        await client.Exchanges.DeclareQueueAsync(new("jobs", Arguments: arguments), token: Token);
+        await producer.SendAsync("jobs", "k", "old", Token);
+        BackupPoint point = await site.NextPointAsync();
+
+        await client.Restores.StartAsync(new("jobs") { NewName = "copy", Point = point.Number }, Token);
+        await client.Restores.WaitAsync("copy", null, Token);
+
+        await producer.SendAsync("copy", "k", "new", Token);
+        await using var worker = client.CreateQueueConsumer<string, string>(new() { GroupId = "copy" });
+        worker.Subscribe("copy");
+        QueueRecord<string, string> first = await worker.ReadAsync(Token).FirstAsync(Token);
+        Assert.Equal("old", first.Value);
+        first.Reject();
+        await UntilAsync("the dead letter", async () => await ReadAsync(client, "copy.dlq") is [{ Value: "old" }]);
     }
 
     [Fact]

@@ -32,6 +32,9 @@ internal sealed class CopiedPartition(CopiedTopic topic, int index)
     /// <summary>Whether the target has accepted all that the source had at this run's first check.</summary>
     public bool HasCaughtUp { get; private set; }
 
+    /// <summary>The source's log start at this run's first check. The copy must get all records from there.</summary>
+    public long? FirstStart { get; private set; }
+
     public bool IsAtOpenTransaction { get; private set; }
 
     /// <summary>The last failure, until the copy has succeeded again.</summary>
@@ -44,6 +47,7 @@ internal sealed class CopiedPartition(CopiedTopic topic, int index)
     {
         Copied = ends.Copied;
         _firstEnd ??= ends.HighWatermark;
+        FirstStart ??= ends.LogStart;
         Observe(ends.LastStable, ends.HighWatermark);
         Volatile.Write(ref _cursor, new(this, ends));
     }

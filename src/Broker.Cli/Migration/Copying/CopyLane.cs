@@ -97,7 +97,7 @@ internal sealed class CopyLane(CopyRun run, BrokerClient source, BrokerDescripti
             throw new RequestException(data.ErrorCode, "cannot read the source");
         cursor.Partition.Observe(data.LastStableOffset, data.HighWatermark);
         SourceBatches batches = SourceBatches.Of(data, cursor.End, cursor.FetchOffset);
-        if (batches.IsTrimmed)
+        if (batches.IsTrimmed || (cursor.End == 0 && batches.End > 0 && cursor.LogStart > cursor.Partition.FirstStart))
             run.SkipDeleted(cursor);
         if (batches.HasGap)
             await cursor.Partition.Topic.PassGapAsync();

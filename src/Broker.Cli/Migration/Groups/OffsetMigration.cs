@@ -146,7 +146,18 @@ internal sealed class OffsetMigration(ClusterPair clusters)
         }
 
         notes.AddRange(isSelected[false].Select(each => $"topic '{each.Partition.Topic}' is not selected").Distinct());
-        return [.. isSelected[true]];
+        if (group.ProtocolType != GroupPositions.Share)
+            return [.. isSelected[true]];
+
+        // The source delivers an added partition from its start, but the target would not know that it was added.
+        TopicPartition[] unread =
+        [
+            .. isSelected[true].Select(each => each.Partition.Topic).Distinct()
+                .SelectMany(topic => Enumerable.Range(0, topics[topic].Partitions), (a, b) => new TopicPartition(a, b))
+                .Except(isSelected[true].Select(each => each.Partition)),
+        ];
+        notes.AddRange(unread.Select(each => $"it has no offset in {each}, so it starts at the first record there"));
+        return [.. isSelected[true], .. unread.Select(each => new GroupPosition(each, 0, ""))];
     }
 
     // A Streams application's offsets are right only together with all of its state. Of the applications "a" and "a-b",

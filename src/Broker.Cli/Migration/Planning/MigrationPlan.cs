@@ -167,7 +167,7 @@ internal sealed class MigrationPlan(ClusterPair clusters)
         string[] compared =
         [
             "auto.create.topics.enable", "num.partitions", "offsets.retention.minutes", "transaction.max.timeout.ms",
-            SetupComparison.DeliveryLimit,
+            SetupComparison.DeliveryLimit, SetupComparison.RetentionExtension,
         ];
         try
         {

@@ -1,9 +1,12 @@
 using Broker.Cli.Setup;
 using Broker.Cli.Setup.Configs;
+using Broker.Cli.Setup.Exchanges;
 using Broker.Cli.Setup.Files;
 using Broker.Cli.Setup.Kinds;
 using Broker.Client;
 using Broker.Metadata;
+using Broker.Metadata.Exchanges;
+using Broker.Metadata.Exchanges.Policies;
 using Broker.Model;
 using Broker.Protocol;
 using static Broker.Metadata.TopicConfigTable;
@@ -64,6 +67,17 @@ internal sealed class TargetSetup
         return setup;
     }
 
+    public static async Task<QueueDeclaration[]> DeclaredQueuesAsync(ClusterPair clusters) =>
+    [
+        .. from resource in await clusters.Source.ReadAsync(ResourceKinds.DeclaredQueues)
+           where clusters.Selection.HasPrefix(ResourceKinds.DeclaredQueues.ScopeName(resource) ?? "")
+           select DeclaredQueueKind.DeclarationOf(resource),
+    ];
+
+    public static bool AppliesToAny(Resource policy, QueueDeclaration[] queues) =>
+        PolicyKind.DeclarationOf(policy) is var declared && queues.Any(each =>
+            each.VirtualHost == declared.VirtualHost && PolicyRules.Select([declared], each) is not null);
+
     public static string? PrincipalOf(Resource acl) => acl["principal"];
 
     /// <summary>
@@ -103,9 +117,10 @@ internal sealed class TargetSetup
         Resource[] found =
             [.. (await _clusters.Source.ReadAsync(kind)).OrderBy(each => each.Name, StringComparer.Ordinal)];
         List<Resource> section = [];
+        QueueDeclaration[] queues = kind == ResourceKinds.Policies ? await DeclaredQueuesAsync(_clusters) : [];
         foreach (Resource resource in kind == ResourceKinds.Acls ? WithoutOrphanedGrants(found) : found)
         {
-            if (!IsSelected(kind, resource))
+            if (!IsSelected(kind, resource) && !(queues is not [] && AppliesToAny(resource, queues)))
                 continue;
             string label = kind.Label(resource.Name);
             Findings.Notes.AddRange(resource.Remarks.Select(remark => $"{label}: {remark}"));
@@ -126,6 +141,8 @@ internal sealed class TargetSetup
         ? _clusters.Selection.Includes(resource.Name)
         : kind == ResourceKinds.Acls || kind == ResourceKinds.Users || kind == ResourceKinds.Quotas
             || (kind == ResourceKinds.Groups && _clusters.Selection.Readers.Contains(resource.Name))
+            || (kind == ResourceKinds.Protections && resource.Name is [.. var start, '*']
+                && _clusters.Selection.Prefixes.Any(prefix => prefix.StartsWith(start, StringComparison.Ordinal)))
             || _clusters.Selection.HasPrefix(kind.ScopeName(resource) ?? "");
 
     private async Task<Resource> AdaptAsync(Resource original, string label)

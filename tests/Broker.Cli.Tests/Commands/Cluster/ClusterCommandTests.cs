@@ -96,6 +96,10 @@ public sealed class ClusterCommandTests(CliFixture cli)
             Assert.Equal(0, (await admin.Balancer.CountReplicasAsync(new(2), Token))!.Total);
             await AssertAsync("decommission 1", 1, "no other live broker");
             await AssertAsync("decommission 9 --plan", 2, "is not running and has no replicas");
+
+            await admin.Users.SetPasswordAsync("admin", "a-later-password", token: Token);
+            CliResult deleted = await cli.RunAsync("user", "delete", "admin", "--command-config", profile);
+            Assert.Contains("can now log in with the bootstrap password", deleted.Error);
         }
         finally
         {

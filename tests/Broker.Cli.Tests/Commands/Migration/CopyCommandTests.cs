@@ -193,6 +193,27 @@ public sealed class CopyCommandTests(CliFixture cli)
     }
 
     [Fact]
+    public async Task A_running_copy_reports_the_first_records_of_a_partition_if_it_has_missed_them()
+    {
+        await using CopyBench run = await StartAsync(cli);
+        await run.Source.ApplyAsync("topics: [{name: t, partitions: 1}, {name: seen, partitions: 1}]");
+        await WriteAsync(run.Source, "seen", "a");
+        string report = "";
+        run.StartCopy().ErrorDataReceived += (_, line) => report += line.Data;
+        await run.UntilCopiedAsync("seen");
+
+        // The copy cannot read the records of an open transaction.
+        await using var producer = run.Source.CreateProducer<string, string>(new() { TransactionalId = "open" });
+        await using var transaction = await producer.BeginTransactionAsync(Token);
+        await producer.SendAsync("t", "a", "a", Token);
+        await producer.SendAsync("t", "b", "b", Token);
+        await run.Source.Admin.DeleteRecordsAsync(new("t", 0), new(1), Token);
+        await transaction.CommitAsync(Token);
+
+        await UntilAsync("the problem", () => Task.FromResult(report.Contains("t-0: the source deleted offsets 0 to")));
+    }
+
+    [Fact]
     public async Task A_tombstone_that_compaction_removed_before_the_copy_is_reported()
     {
         await using CopyBench run = await StartAsync(cli);
@@ -321,16 +342,45 @@ public sealed class CopyCommandTests(CliFixture cli)
     }
 
     [Fact]
-    public async Task A_cutover_refuses_a_lower_delivery_limit_in_the_target()
+    public async Task A_share_group_gets_all_records_of_a_partition_in_which_it_has_no_offset()
     {
-        TestClusterOptions strict = new() { Brokers = 1, Settings = { ["group.share.delivery.count.limit"] = "2" } };
+        await using CopyBench run = await StartAsync(cli);
+        await run.Source.ApplyAsync("topics: [{name: t, partitions: 2}]");
+        await run.Source.Queues.ResetAsync("workers", [new(new("t", 1), null, new(0))], Token);
+        await WriteAsync(run.Source, "t", "a b");
+        (await run.CopyAsync()).Success();
+
+        (await run.CutOverAsync()).Success();
+
+        Assert.Equal(
+            [0, 0], (await run.Target.Queues.ListOffsetsAsync("workers", Token)).Select(at => at.StartOffset?.Value));
+    }
+
+    [Theory]
+    [InlineData("protections: [{name: p., prefixed: true}]", "protection of 'p.*'")]
+    [InlineData("policies: [{name: keep, pattern: q, definition: {max-length: 9}}]", "policy 'keep'")]
+    public async Task A_cutover_of_a_prefix_needs_the_wider_rules_that_cover_it(string setup, string problem)
+    {
+        await using CopyBench run = await StartAsync(cli);
+        await run.Source.ApplyAsync($"topics: [{{name: p.eu.t}}]\ndeclaredQueues: [{{name: p.eu.q}}]\n{setup}");
+        (await run.CopyAsync("--prefix", "p.eu.", "--exclude", "p.eu.q")).Success();
+
+        Expect(await run.CutOverAsync("--prefix", "p.eu.", "--exclude", "p.eu.q"), problem);
+    }
+
+    [Theory]
+    [InlineData("group.share.delivery.count.limit", "would give up jobs earlier")]
+    [InlineData("log.retention.extension.ms", "would delete records earlier")]
+    public async Task A_cutover_refuses_a_broker_setting_that_keeps_less(string key, string problem)
+    {
+        TestClusterOptions lenient = new() { Brokers = 1, Settings = { [key] = "9" } };
         await using CopyBench run =
-            new(cli, await TestCluster.StartAsync(1, Token), await TestCluster.StartAsync(strict, Token));
+            new(cli, await TestCluster.StartAsync(lenient, Token), await TestCluster.StartAsync(1, Token));
         await run.Source.ApplyAsync("topics: [{name: t, partitions: 1}]");
         await run.Source.Queues.ResetAsync("workers", [new(new("t", 0), null, new(0))], Token);
         (await run.CopyAsync()).Success();
 
-        Expect(await run.CutOverAsync(), "would give up jobs earlier");
+        Expect(await run.CutOverAsync(), problem);
     }
 
     [Fact]
