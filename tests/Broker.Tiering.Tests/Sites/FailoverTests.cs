@@ -88,6 +88,7 @@ public sealed class FailoverTests
     public async Task Rescue_warns_if_the_start_of_a_lost_transaction_is_no_longer_on_disk()
     {
         await using TwoSites sites = await TwoSites.StartAsync(1, "log.retention.check.interval.ms=100");
+        string directory = sites.A[0].Options.DataDirectory;
         long point;
         await using (BrokerClient client = sites.Connect(sites.A))
         {
@@ -99,13 +100,12 @@ public sealed class FailoverTests
                 await producer.SendAsync("t", $"{i}", RandomNumberGenerator.GetHexString(800_000), Token);
             point = (await sites.Files.NextPointAsync()).Number;
             await transaction.CommitAsync(Token);
+            string oldest = Directory.GetFiles(directory, "*.log", SearchOption.AllDirectories)
+                .GroupBy(Path.GetDirectoryName).MaxBy(segments => segments.Count())!.Min(StringComparer.Ordinal)!;
             await client.Admin.DeleteRecordsAsync(new("t", 0), new(5), Token);
+            await sites.UntilAsync("the deletion", () => !File.Exists(oldest));
         }
 
-        string directory = sites.A[0].Options.DataDirectory;
-        await sites.UntilAsync("the deletion", () =>
-            new DirectoryInfo(directory).EnumerateFiles("00000000000000000000.log", SearchOption.AllDirectories)
-                .All(file => !file.Directory!.Name.StartsWith("t-", StringComparison.Ordinal)));
         await sites.UntilReadyAsync("b");
         await TwoSites.KillAsync(sites.A);
         await sites.Operations.FailOverAsync(new("b", point, Force: true, AcceptsLoss: false, 0), Token);

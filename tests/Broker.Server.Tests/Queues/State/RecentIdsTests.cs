@@ -1,7 +1,7 @@
 using Broker.Server.Queues.State;
 using Xunit;
 
-namespace Broker.Server.Tests.Queues;
+namespace Broker.Server.Tests.Queues.State;
 
 public sealed class RecentIdsTests
 {
