@@ -173,12 +173,14 @@ public sealed class QueueHandlerTests
                 await posting;
             if (handler == "accepts")
                 record.Accept();
+            if (handler == "accepts" && record.DeliveryCount > 1 && !record.Lock.IsAcknowledged)
+                record.Reject();
             if (handler == "awaits acceptance")
                 await record.AcceptAsync(token);
         });
 
         await Until(async () => await ProgressAsync(test) is { StartOffset.Value: 1 });
-        Assert.Equal(2, Serdes.Int32.Deserialize((await test.DeadLettersAsync())[0].Value));
+        Assert.Equal(2, Serdes.Int32.Deserialize(Assert.Single(await test.DeadLettersAsync()).Value));
     }
 
     [Fact]

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Broker.Client.Producing;
 using Broker.Client.Queues;
 using Broker.Client.Queues.Consuming;
 using Broker.Client.Telemetry;
@@ -381,8 +382,11 @@ internal sealed class QueueHandlerService<TKey, TValue, THandler>(
             Interlocked.Decrement(ref _runningCalls);
         }
 
-        Task HandleAsync(IServiceProvider services, CancellationToken cancel) =>
-            pipeline.RunAsync(services, [record.Record], handler => Call(handler, cancel), cancel);
+        Task HandleAsync(IServiceProvider services, CancellationToken cancel)
+        {
+            (record.Lock as RecordLock)?.Call = PostedRecords.Current;
+            return pipeline.RunAsync(services, [record.Record], handler => Call(handler, cancel), cancel);
+        }
 
         Task Call(THandler handler, CancellationToken cancel) => Replier is null
             ? ((IQueueHandler<TKey, TValue>)handler).HandleAsync(record, cancel)

@@ -21,6 +21,8 @@ internal sealed class PostedRecords(CancellationToken callToken)
     /// <summary>Null outside a handler call, also in a task that has outlived the call that started it.</summary>
     public static PostedRecords? Current => Ambient.Value is { _isClosed: false } open ? open : null;
 
+    public bool IsRunning => !_isClosed && !callToken.IsCancellationRequested;
+
     /// <summary>Runs a handler call, waits for its records, and throws the first failure.</summary>
     /// <param name="scope">Is disposed after the call's records are confirmed, and may post more.</param>
     public static async Task RunAsync<TScope>(Func<Task> call, TScope scope, CancellationToken token)
@@ -61,17 +63,16 @@ internal sealed class PostedRecords(CancellationToken callToken)
     }
 
     /// <summary>Runs an action once the records so far are acknowledged, and never if one fails.</summary>
-    /// <returns>False, without running it, if there is nothing to wait for.</returns>
-    public bool TryDefer(Action action)
+    /// <returns>Null, without running it, if there is nothing to wait for.</returns>
+    public Task? Defer(Action action)
     {
         lock (_lock)
         {
-            if (_posted.TrueForAll(each => each.Ack.IsCompletedSuccessfully) && WhenPendingEnd().IsCompleted)
-                return false;
+            if (_isClosed || (_posted.TrueForAll(at => at.Ack.IsCompletedSuccessfully) && WhenPendingEnd().IsCompleted))
+                return null;
         }
 
-        _ = Track(RunLaterAsync());
-        return true;
+        return Track(RunLaterAsync());
 
         async Task RunLaterAsync()
         {
@@ -79,15 +80,6 @@ internal sealed class PostedRecords(CancellationToken callToken)
             callToken.ThrowIfCancellationRequested();
             action();
         }
-    }
-
-    /// <summary>Waits for the records so far. A failure that it throws still fails the call.</summary>
-    public async Task WhenStoredAsync()
-    {
-        await WhenPendingEnd().ConfigureAwait(false);
-        List<Posted> due = Find(null);
-        await FlushAsync(due, callToken).ConfigureAwait(false);
-        await Task.WhenAll(due.Select(each => each.Ack)).ConfigureAwait(false);
     }
 
     public void Add(BatchQueues producer, ProducerBatch batch, Task ack)
@@ -121,6 +113,15 @@ internal sealed class PostedRecords(CancellationToken callToken)
     private static Task FlushAsync(List<Posted> due, CancellationToken token) => Task.WhenAll(
         due.GroupBy(each => each.Producer, each => each.Batch)
             .Select(batches => batches.Key.FlushAsync(batches.Distinct(), token)));
+
+    /// <summary>Waits for the records so far. A failure that it throws still fails the call.</summary>
+    private async Task WhenStoredAsync()
+    {
+        await WhenPendingEnd().ConfigureAwait(false);
+        List<Posted> due = Find(null);
+        await FlushAsync(due, callToken).ConfigureAwait(false);
+        await Task.WhenAll(due.Select(each => each.Ack)).ConfigureAwait(false);
+    }
 
     private async Task ConfirmAllAsync()
     {

@@ -1,4 +1,3 @@
-using Broker.Client.Producing;
 using Broker.Model;
 
 namespace Broker.Client;
@@ -39,12 +38,8 @@ public sealed class QueueRecord<TKey, TValue>(
     public IRecordLock Lock => recordLock;
 
     /// <inheritdoc cref="AckType.Accept"/>
-    /// <remarks>In a hosted handler, it takes effect once the records that the call has posted are stored.</remarks>
-    public void Accept()
-    {
-        if (PostedRecords.Current?.TryDefer(AcceptUnlessSettled) != true)
-            recordLock.Acknowledge(AckType.Accept);
-    }
+    /// <remarks>A hosted handler's job is accepted once the records that the call has posted are stored.</remarks>
+    public void Accept() => recordLock.Acknowledge(AckType.Accept);
 
     /// <inheritdoc cref="AckType.Release"/>
     public void Release() => recordLock.Acknowledge(AckType.Release);
@@ -75,10 +70,7 @@ public sealed class QueueRecord<TKey, TValue>(
     public void Reject(IBrokerTransaction transaction) => transaction.Acknowledge(recordLock, AckType.Reject);
 
     /// <summary>Accepts the record and returns the outcome. The token cancels only the wait.</summary>
-    public Task<AckResult> AcceptAsync(CancellationToken token = default) =>
-        PostedRecords.Current is { } posted
-            ? AcceptAfterAsync(posted).WaitAsync(token)
-            : SendAsync(AckType.Accept, token);
+    public Task<AckResult> AcceptAsync(CancellationToken token = default) => SendAsync(AckType.Accept, token);
 
     /// <summary>Releases the record and returns the outcome. The token cancels only the wait.</summary>
     public Task<AckResult> ReleaseAsync(CancellationToken token = default) => SendAsync(AckType.Release, token);
@@ -91,16 +83,4 @@ public sealed class QueueRecord<TKey, TValue>(
 
     private Task<AckResult> SendAsync(AckType type, CancellationToken token) =>
         recordLock.AcknowledgeAsync(type).WaitAsync(token);
-
-    private async Task<AckResult> AcceptAfterAsync(PostedRecords posted)
-    {
-        await posted.WhenStoredAsync().ConfigureAwait(false);
-        return await recordLock.AcknowledgeAsync(AckType.Accept).ConfigureAwait(false);
-    }
-
-    private void AcceptUnlessSettled()
-    {
-        if (!recordLock.IsAcknowledged)
-            recordLock.Acknowledge(AckType.Accept);
-    }
 }

@@ -20,10 +20,13 @@ internal static class RunningBrokers
             TlsPeerNetwork.Over(environment.PeerNetwork, options, environment.Time, environment.Loggers);
         var incarnation = Incarnation.New(random);
         PeerAdmission? admission = null;
+        bool mayBeUnknown = false;
         if (options.Security.ChallengesPeers)
         {
             ILogger logger = environment.Loggers.CreateLogger("Broker.Security");
-            admission = new PeerAdmission(options, new PeerKeys(options.Security, environment.Time, logger), _ => null);
+            PeerKeys keys = new(options.Security, environment.Time, logger);
+            mayBeUnknown = keys.IsEmpty && options.MetadataVoters.All(voter => voter.Id != options.Id);
+            admission = new PeerAdmission(options, keys, _ => null);
             admission.Follow(image);
 
             // Without a shared key, the other brokers recognize this one by its data directory.
@@ -40,19 +43,25 @@ internal static class RunningBrokers
         Task<PeerIdentity?>[] probes = [.. options.MetadataVoters.Select(voter => (voter.Id, voter.Address))
             .Union(image.Brokers.Values.Select(broker => (broker.Id, Address: broker.Peer)))
             .Where(peer => peer.Id != options.Id)
-            .Select(peer => ProbeAsync(mesh, peer.Address, cancellation))];
+            .Select(peer => ProbeAsync(mesh, peer.Address, mayBeUnknown, cancellation))];
+        await Waiting.AllAsync(probes);
+        SortedSet<BrokerId> running = [];
+        foreach (Task<PeerIdentity?> probe in probes)
+        {
+            // An empty replacement may already have the cluster's id, but it has another incarnation.
+            if (await probe is { } peer && peer.Cluster == image.ClusterId
+                && image.Brokers.GetValueOrDefault(peer.Broker)?.Incarnation == peer.Incarnation)
+            {
+                running.Add(peer.Broker);
+            }
+        }
 
-        // An empty replacement may already have the cluster's id, but it has another incarnation.
-        return
-        [
-            .. (await Task.WhenAll(probes)).OfType<PeerIdentity>()
-                .Where(peer => peer.Cluster == image.ClusterId
-                    && image.Brokers.GetValueOrDefault(peer.Broker)?.Incarnation == peer.Incarnation)
-                .Select(peer => peer.Broker).Distinct().Order(),
-        ];
+        return [.. running];
     }
 
-    private static async Task<PeerIdentity?> ProbeAsync(PeerMesh mesh, HostAndPort address, CancellationToken token)
+    /// <param name="mayBeUnknown">Without a shared key, an empty replacement rejects a broker that is no voter.</param>
+    private static async Task<PeerIdentity?> ProbeAsync(
+        PeerMesh mesh, HostAndPort address, bool mayBeUnknown, CancellationToken token)
     {
         try
         {
@@ -60,7 +69,7 @@ internal static class RunningBrokers
             await stream.DisposeAsync();
             return peer;
         }
-        catch (PeerConnectionException e) when (e.Error == PeerConnectionError.Protocol)
+        catch (PeerConnectionException e) when (e.Error == PeerConnectionError.Protocol && !mayBeUnknown)
         {
             throw new RefusedByClusterException(
                 $"Nothing was changed, because the process at {address} may be a broker with its data: {e.Message}. "

@@ -88,7 +88,9 @@ internal sealed class PolicyKind() : ResourceKind("policies", "policy")
             known[0].Error = e.Message;
         }
 
-        foreach (Change change in known.Where(each => !plan.Options.Prune && each.Loss is not null && OnlyOmits(each)))
+        // RabbitMQ's definitions state each policy whole, so they omit nothing.
+        bool mayOmit = !plan.Options.Prune && plan.File.Import is null;
+        foreach (Change change in known.Where(each => mayOmit && each.Loss is not null && OnlyOmits(each)))
             change.Blocker ??= "the file omits a part of it, and removing that discards data; set it, or add --prune";
     }
 
@@ -101,7 +103,7 @@ internal sealed class PolicyKind() : ResourceKind("policies", "policy")
     private static bool OnlyOmits(Change change) => change.Action == ChangeAction.Update
         && change.Differences.TrueForAll(each => each.Key == Definition
             ? !EntriesOf(each.To).Except(EntriesOf(each.From)).Any()
-            : !change.Subject.Lines.ContainsKey(each.Key));
+            : each.To is null && !change.Subject.Lines.ContainsKey(each.Key));
 
     private static IEnumerable<(string, string)> EntriesOf(string? definition) =>
         ArgumentTable.Parse(definition).Select(each => (each.Key, each.Value.GetRawText()));

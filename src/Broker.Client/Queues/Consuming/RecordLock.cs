@@ -1,3 +1,4 @@
+using Broker.Client.Producing;
 using Broker.Client.Transactions;
 using Broker.Protocol;
 
@@ -18,6 +19,9 @@ internal sealed class RecordLock(SessionPartition partition, long first, long la
     private CancellationTokenSource? _lost;
     private TaskCompletionSource<AckResult>? _done;
     private TaskCompletionSource<AckResult>? _renewed;
+
+    /// <summary>An acceptance that waits for the records of the <see cref="Call"/>.</summary>
+    private Task? _accepting;
 
     public SessionPartition Partition => partition;
 
@@ -69,6 +73,13 @@ internal sealed class RecordLock(SessionPartition partition, long first, long la
 
     public bool IsAcknowledged => Type is not null;
 
+    /// <summary>The hosted handler's call that processes it.</summary>
+    public PostedRecords? Call { get; set; }
+
+    bool IRecordLock.IsAcknowledged => IsAccepting || IsAcknowledged;
+
+    private bool IsAccepting => _accepting is { IsCompleted: false } && Call!.IsRunning;
+
     public CancellationToken Lost
     {
         get
@@ -82,8 +93,14 @@ internal sealed class RecordLock(SessionPartition partition, long first, long la
     {
         if (type is < AckType.Accept or > AckType.Renew)
             OptionChecks.Defined(type);
+        if (type == AckType.Accept && TryAcceptLater())
+            return;
         lock (partition.State.Lock)
+        {
+            if (IsAccepting && type is AckType.Release or AckType.Reject)
+                throw AlreadyAcknowledged();
             Enqueue(type);
+        }
     }
 
     public void SetError(string reason)
@@ -97,6 +114,8 @@ internal sealed class RecordLock(SessionPartition partition, long first, long la
 
     public Task<AckResult> AcknowledgeAsync(AckType type)
     {
+        if (type == AckType.Accept && TryAcceptLater())
+            return SendAfterAsync(_accepting!);
         lock (partition.State.Lock)
         {
             Acknowledge(type);
@@ -104,6 +123,12 @@ internal sealed class RecordLock(SessionPartition partition, long first, long la
                 return Task.FromResult(AckResult.LockLost);
             Task<AckResult> done = SendAsync();
             return type == AckType.Renew && _renewed is not null ? _renewed.Task : done;
+        }
+
+        async Task<AckResult> SendAfterAsync(Task accepting)
+        {
+            await accepting.ConfigureAwait(false);
+            return await SendAsync().ConfigureAwait(false);
         }
     }
 
@@ -244,4 +269,18 @@ internal sealed class RecordLock(SessionPartition partition, long first, long la
         {
             Partition = partition.Name,
         });
+
+    private bool TryAcceptLater()
+    {
+        if (IsAccepting)
+            return true;
+        _accepting = IsAcknowledged ? null : Call?.Defer(Accept);
+        return _accepting is not null;
+
+        void Accept()
+        {
+            lock (partition.State.Lock)
+                Enqueue(Type ?? AckType.Accept);
+        }
+    }
 }

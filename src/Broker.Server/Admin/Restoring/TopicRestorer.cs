@@ -401,7 +401,9 @@ internal sealed class TopicRestorer(
             Array.ForEach([QueueConfigs.MaxBacklogRecords, QueueConfigs.Overflow], key => configs.Remove(key));
         TopicConfigDefaults defaults = options.At(cluster.Image).Topics.Configs;
         var effective = defaults.Values.SetItems(source.Configs);
+        bool hasOwnPolicy = source.Settings.IsQueue || source.Settings.IsTiered;
         foreach ((string key, string value) in DefaultsThatKeptMore(draft.Point, defaults)
+            .Where(each => !hasOwnPolicy || each.Key != TopicConfigTable.CleanupPolicy)
             .Where(each => !configs.ContainsKey(each.Key) && request.Configs?.ContainsKey(each.Key) != true))
         {
             (configs[key], effective) = (value, effective.SetItem(key, value));

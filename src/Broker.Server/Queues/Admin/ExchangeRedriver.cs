@@ -157,7 +157,7 @@ internal sealed class ExchangeRedriver(
         MessageKeyCreated? signer = cluster.Image.Topology.MessageKey;
         OutgoingRecord[] records =
             [.. letters.Select(each => DeathHistory.Restore(each, signer, target.Id != queue.Id))];
-        int fitting = await capacity.CountFittingAsync(call, target, records);
+        int fitting = await capacity.CountFittingAsync(call, session, target, records);
         ProduceResult[] results =
         [
             .. fitting == 0 ? [] : await session.ProduceAsync(target, records[..fitting]),

@@ -78,7 +78,7 @@ internal sealed class RedriveBatch(
     public async Task RequireFitAsync(RedriveCapacity capacity)
     {
         foreach (IGrouping<Destination, Copy> copies in _copies.GroupBy(copy => copy.Target))
-            await capacity.RequireFitAsync(call, copies.Key, [.. copies.Select(copy => copy.Record)]);
+            await capacity.RequireFitAsync(call, session, copies.Key, [.. copies.Select(copy => copy.Record)]);
     }
 
     public async Task WriteAsync(Func<Destination, IReadOnlyList<OutgoingRecord>, Task<ProduceResult[]>> produce)

@@ -27,12 +27,13 @@ internal sealed class RedriveCapacity(IClusterView cluster, Lazy<MessageFlow> fl
     }
 
     /// <summary>Also refuses letters that would make a full target discard its oldest messages.</summary>
-    public async Task RequireFitAsync(CallContext call, Destination target, OutgoingRecord[] letters)
+    public async Task RequireFitAsync(
+        CallContext call, ICallerSession session, Destination target, OutgoingRecord[] letters)
     {
         RequireKeeping(target);
         QueueRules rules = RulesOf(target);
         if (rules.DropsOldest && !KeepsFailed(rules, target)
-            && await CountFittingAsync(call, target, letters) is var fitting && fitting < letters.Length)
+            && await CountFittingAsync(call, session, target, letters) is var fitting && fitting < letters.Length)
         {
             throw Refuse($"'{target.Name}' discards its oldest messages when it is full, and only {fitting} more fit; "
                 + "redrive fewer, lift its limit, or set --overflow reject");
@@ -40,11 +41,17 @@ internal sealed class RedriveCapacity(IClusterView cluster, Lazy<MessageFlow> fl
     }
 
     /// <summary>How many of the letters stay within the target's limits; 0 if it cannot be counted.</summary>
-    public async Task<int> CountFittingAsync(CallContext call, Destination target, OutgoingRecord[] letters)
+    public async Task<int> CountFittingAsync(
+        CallContext call, ICallerSession session, Destination target, OutgoingRecord[] letters)
     {
         QueueRules rules = RulesOf(target);
         if (!target.IsQueue || rules is { MaxLength: null, MaxBytes: null })
             return letters.Length;
+        long[] unstable = rules.DropsOldest && target.Owner is null
+            ? await CountUnstableAsync(session, target)
+            : new long[target.Partitions];
+        if (rules.MaxBytes is not null && unstable.Any(each => each > 0))
+            return 0;
         QueueCounts[] counts;
         try
         {
@@ -59,7 +66,7 @@ internal sealed class RedriveCapacity(IClusterView cluster, Lazy<MessageFlow> fl
         // The length limit is per partition. The letters that select none go to one, which may be the fullest.
         ClusterImage image = cluster.Image;
         RecordPlacement? placement = image.FindTopic(target.Id) is { } topic ? new(image, topic) : null;
-        long[] lengths = Array.ConvertAll(counts, each => each.Messages);
+        long[] lengths = [.. counts.Zip(unstable, (count, more) => count.Messages + more)];
         (long bytes, long longest, long unplaced) = (counts.Sum(each => each.Bytes), lengths.Max(), 0);
         return letters.TakeWhile(Fits).Count();
 
@@ -75,6 +82,14 @@ internal sealed class RedriveCapacity(IClusterView cluster, Lazy<MessageFlow> fl
     }
 
     private static AdminException Refuse(string message) => new(ErrorCode.PolicyViolation, message);
+
+    /// <summary>For each partition, the offsets behind an open transaction, which a queue does not count yet.</summary>
+    private static async Task<long[]> CountUnstableAsync(ICallerSession session, Destination target)
+    {
+        var ends = (await session.FindOffsetsAsync(target, ReadPosition.Latest, readCommitted: false)).OrThrow();
+        var stable = (await session.FindOffsetsAsync(target, ReadPosition.Latest)).OrThrow();
+        return [.. ends.Zip(stable, (end, last) => Math.Max(0, end.Offset - last.Offset))];
+    }
 
     // A dead-letter exchange may be missing, or lead nowhere.
     private bool KeepsFailed(QueueRules rules, Destination target)
