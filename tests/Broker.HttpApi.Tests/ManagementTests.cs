@@ -312,17 +312,20 @@ public sealed class ManagementTests(ManagementTests.Managed cluster) : IClassFix
     public async Task The_owner_of_a_virtual_host_cannot_pass_a_denial_with_a_policy(
         string name, string operation, string type, string kind, int status)
     {
-        const string Policy = "{'pattern':'.','definition':{'message-ttl':1}}";
+        const string Policy = "{'pattern':'secret','definition':{'message-ttl':1,'alternate-exchange':'amq.fanout'}}";
         await Api.OkAsync($"PUT /api/vhosts/{name}");
         await Api.OkAsync($"PUT users/{name}", "{'password':'p'}");
         foreach (string each in (string[])[name, $"exchange:{name}"])
             await AddAsync("all", "topic", $"'resourceName':'{each}.','patternType':'prefixed'");
         ApiClient owner = cluster.Api.As(name, "p");
+        await Api.OkAsync($"PUT /api/queues/{name}/secret", "{'durable':true}");
+        await Api.OkAsync($"PUT /api/exchanges/{name}/secret", "{'type':'direct'}");
         await owner.OkAsync($"PUT /api/policies/{name}/before", Policy);
 
         await AddAsync(operation, type, $"'resourceName':'{kind}{name}.secret','permission':'deny'");
 
         Assert.Equal(status, (await owner.SendAsync($"PUT /api/policies/{name}/after", Policy)).Status);
+        await owner.OkAsync($"PUT /api/policies/{name}/other", Policy.Replace("secret", "open"));
 
         Task AddAsync(string allowed, string resourceType, string rest) => Api.OkAsync(
             "POST acls",

@@ -50,8 +50,15 @@ internal sealed class CopyAdmin(
                 $"Name at most {ChangeCopiesRequest.MaxCopies} different topics, each with its source and owner.");
         }
 
+        // These two only surround the topic's deletion.
+        bool isOfDeletion = request.Action is CopyAction.Abandon or CopyAction.Resume;
         foreach (CopyState each in request.Copies)
-            AdminException.ThrowIfFailed(CopyService.Denial(authorizer, call, each.Topic));
+        {
+            AdminException.ThrowIfFailed(isOfDeletion
+                ? authorizer.Denial(call, AclOperation.Delete, Resource.Topic(each.Topic))
+                : CopyService.Denial(authorizer, call, each.Topic));
+        }
+
         ClusterImage image = await CatchUpAsync(call);
         Dictionary<string, string> refusals = [];
         List<Change> changes = [];

@@ -28,9 +28,13 @@ internal sealed class UnreplicatedTopics(
     private IEnumerable<TopicImage> FindUnwritable(ClusterImage image)
     {
         TopicConfigDefaults configs = options.At(image).Topics.Configs;
+
+        // Whoever chose one replica may write to it with acks=1.
+        HashSet<string> single = [.. Find(image, options.At(image), DefaultsToOne(image)).Select(each => each.Name)];
         return image.Topics.Values.Where(topic =>
             configs.SettingsOf(topic).MinInSyncReplicas is > 1 and int required
-            && InternalTopics.FewestReplicas(topic) < required);
+            && InternalTopics.FewestReplicas(topic) is var replicas && replicas < required
+            && (replicas > 1 || single.Contains(topic.Name)));
     }
 
     private string? DescribeUnwritable() => FindUnwritable(cluster.Image).Count() is > 0 and int topics

@@ -75,25 +75,6 @@ internal sealed class AclIndex
     public bool Denies(ReadOnlySpan<string> principals, string host, Resource resource, AclOperation operation) =>
         (Match(principals, host, resource, asPrefix: false).Denied & Bit(operation)) != 0;
 
-    /// <summary>The operations that a DENY refuses on some topic, group or exchange of a virtual host.</summary>
-    public int DeniedWithin(string[] principals, string host, string vhost)
-    {
-        string prefix = TopologyNames.PrefixOf(vhost);
-        IEnumerable<AclBinding> acls = (
-                from type in (AclResourceType[])[AclResourceType.Topic, AclResourceType.Group, Resource.ExchangeType]
-                from acl in OfCaller(_byType.GetValueOrDefault(type))
-                where acl.ResourceName.StartsWith(prefix, StringComparison.Ordinal)
-                select acl)
-            .Concat(OfCaller(_declared.GetValueOrDefault((true, vhost))))
-            .Concat(OfCaller(_declared.GetValueOrDefault((false, vhost))));
-        Access access = default;
-        new Entries(acls).AddTo(ref access, principals, host);
-        return access.Denied;
-
-        IEnumerable<AclBinding> OfCaller(Patterns? patterns) =>
-            principals.Append(AllUsers).SelectMany(principal => patterns?.ByPrincipal[principal] ?? []);
-    }
-
     /// <summary>Whether an ACL allows the operation on some resource of the type, and none overrides it.</summary>
     public bool AllowsAny(
         string[] principals, string host, AclResourceType type, AclOperation operation, string prefix = "") =>

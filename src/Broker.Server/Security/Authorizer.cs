@@ -158,11 +158,6 @@ internal sealed class Authorizer(
         !Allows(call, operation, resource)
         && Index.Denies(IdentityOf(call.Principal).Names, call.Address, resource, operation);
 
-    /// <summary>Whether an ACL denies one of the operations on some name in a virtual host.</summary>
-    public bool DeniesWithin(in CallContext call, string vhost, params AclOperation[] operations) =>
-        options.IsEnabled && !call.IsAuthorized && IdentityOf(call.Principal) is { IsSuperUser: false } identity
-        && (Index.DeniedWithin(identity.Names, call.Address, vhost) & operations.Sum(AclIndex.Bit)) != 0;
-
     /// <summary>The allowed operations as a bit field indexed by <see cref="AclOperation"/> (KIP-430).</summary>
     public int OperationsOn(in CallContext call, Resource resource) =>
         Evaluate(call, resource) & resource.Operations.Sum(AclIndex.Bit);

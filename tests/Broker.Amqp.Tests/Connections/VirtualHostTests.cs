@@ -391,13 +391,14 @@ public sealed class VirtualHostTests(AmqpCluster cluster) : IClassFixture<AmqpCl
             await admin.Exchanges.DeclareQueueAsync(new(queue, "shop"), token: Token);
         await admin.Exchanges.BindAsync(new("amq.fanout", "parked", VirtualHost: "shop"), token: Token);
         AclBinding all = new("User:alice", AclOperation.All, AclResourceType.Topic, "vhost:shop");
-        await admin.Acls.CreateAsync(
-            [all, all with { ResourceName = "shop.q-cards", Permission = AclPermission.Deny }], Token);
+        await admin.Acls.CreateAsync([all], Token);
         await admin.Users.SetPasswordAsync("alice", "secret", token: Token);
         await using var alice = BrokerClient.Create(
             secure.ClientOptions with { Sasl = new() { Username = "alice", Password = "secret" } });
         var definition = Table("{'message-ttl':0,'dead-letter-exchange':'amq.fanout'}");
         await alice.Exchanges.ChangePoliciesAsync(new([new("p", "^q-", definition, "shop")], []), Token);
+        await admin.Acls.CreateAsync(
+            [all with { ResourceName = "shop.q-cards", Permission = AclPermission.Deny }], Token);
         string login = $"admin:{Uri.EscapeDataString(secure.Security!.Admin.Password!)}@";
         Session session = new(await DialAsync(secure[1].AmqpUrl.Port, "vhost:shop", login));
 

@@ -60,8 +60,12 @@ public sealed class UnreadableObjectTests
         // The operator's host can read all objects.
         Volatile.Write(ref lost, await ListLastAsync(sites.Files, intact, "backup/"));
         Task stuck = sites.FailOverAsync("b");
-        await sites.UntilAsync("the failure", () => sites.B[0].Node!.NotReadyReason?.Contains("region is down") == true
+        await sites.UntilAsync("the failure", () => sites.B[0].Node!.NotReadyReason?.Contains("has failed") == true
             && File.Exists(sites.Files.PathOf(BackupSite.Bucket, "sites", "log", "000000000002")));
+
+        // The readiness probe is anonymous, so only the host's report has the cause.
+        await sites.UntilSurveyAsync("the cause", survey => survey.Standbys.SelectMany(each => each.Hosts)
+            .Any(host => host.Problem?.Contains("region is down") == true));
         await sites.Operations.FailOverAsync(new("b", intact.Number, Force: false, AcceptsLoss: false, 0), Token);
         await stuck;
 

@@ -36,6 +36,8 @@ internal sealed class PolicyAdmin(TopologyService topology, TopologyLog log, Top
         ChangeDraft draft = new(image);
         MetadataRecord[][] records =
             draft.ChangePolicies(changes, out Refusal? invalid) ?? throw ReplyException.Of(invalid!);
+        foreach (PoliciesApplied applied in records.SelectMany(each => each).OfType<PoliciesApplied>())
+            access.RequireNoDenial(call, image, applied);
         MetadataReview review = draft.Review(log.Reviews);
         if (review.RefusalOf(records.SelectMany(each => each)) is { } refusal)
             throw ReplyException.Of(refusal);

@@ -1,5 +1,6 @@
 using Broker.Metadata;
 using Broker.Metadata.Exchanges;
+using Broker.Metadata.Exchanges.Policies;
 using Broker.Model.Acls;
 using Broker.Protocol;
 using Broker.Server.Security;
@@ -56,10 +57,26 @@ internal sealed class TopologyAccess(Authorizer authorizer)
                 return false;
         }
 
+        return authorizer.AllowsAll(call, AclOperation.AlterConfigs, topics);
+    }
+
+    /// <summary>Owning a virtual host does not let a policy change a queue or exchange that an ACL denies.</summary>
+    public void RequireNoDenial(in CallContext call, ClusterImage image, PoliciesApplied change)
+    {
+        Resource[] resources = image.Topology.FindQueue(change.Queue) is { } queue
+            ? [ResourceOf(queue), ResourceOf(queue, AclResourceType.Group)]
+            : [ResourceOf(change.VirtualHost, change.Name)];
+
         // A denial of Alter only keeps a team from lifting its protections.
-        return authorizer.AllowsAll(call, AclOperation.AlterConfigs, topics) && !authorizer.DeniesWithin(
-            call, host, AclOperation.Read, AclOperation.Write, AclOperation.Delete, AclOperation.AlterConfigs,
-            AclOperation.Describe);
+        foreach (AclOperation operation in (AclOperation[])
+            [AclOperation.Read, AclOperation.Write, AclOperation.Delete, AclOperation.AlterConfigs])
+        {
+            foreach (Resource resource in resources)
+            {
+                if (authorizer.HasDenyAcl(call, operation, resource))
+                    Require(call, AclOperation.Alter, Resource.Cluster);
+            }
+        }
     }
 
     public void RequireExchange(in CallContext call, AclOperation operation, string host, string name)

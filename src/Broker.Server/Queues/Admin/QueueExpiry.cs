@@ -66,6 +66,7 @@ internal sealed partial class QueueExpiry(
     {
         CallContext self = CallContext.OfBroker(cluster.Self, stop) with { Timeout = StepTimeout };
         (long version, bool leads) = (0, false);
+        uses.Skipping += () => CheckWitnesses();
         while (true)
         {
             await uses.WaitAsync(version, untilDue: leads, stop);

@@ -23,6 +23,9 @@ internal sealed class QueueUses(TimeProvider time) : IMetadataSubscriber
     private ClusterImage _image = ClusterImage.Empty;
     private long _version;
 
+    /// <summary>Precedes skipped time, so that an earlier reason to start the wait again does not undo it.</summary>
+    public event Action? Skipping;
+
     /// <summary>While there are such queues, it increases with their configs, the brokers and the leadership.</summary>
     public long Version => Volatile.Read(ref _version);
 
@@ -61,6 +64,7 @@ internal sealed class QueueUses(TimeProvider time) : IMetadataSubscriber
     /// <summary>Counts a test's skipped time as time without a use, except for some queues.</summary>
     public void AddIdleTime(long ms, IReadOnlySet<string> used)
     {
+        Skipping?.Invoke();
         lock (_gate)
         {
             foreach ((string name, var entry) in _queues.Where(each => !used.Contains(each.Key)).ToArray())
