@@ -83,7 +83,7 @@ internal sealed partial class Standby(
 
     // The readiness probe is anonymous, and the errors of a restore name topics.
     private string? ForProbe(string? problem) => problem is not (null or Promoting) && _awaited == _record?.Cluster
-        ? "its promotion has failed; see its log, or 'broker site status'"
+        ? "its promotion has failed; see its log, or the output of the switch or failover"
         : problem;
 
     private void Register()

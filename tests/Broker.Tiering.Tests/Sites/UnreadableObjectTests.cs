@@ -64,7 +64,8 @@ public sealed class UnreadableObjectTests
             && File.Exists(sites.Files.PathOf(BackupSite.Bucket, "sites", "log", "000000000002")));
 
         // The readiness probe is anonymous, so only the host's report has the cause.
-        await sites.UntilSurveyAsync("the cause", survey => survey.Standbys.SelectMany(each => each.Hosts)
+        HostReports reports = new(sites.Files.Archive.Store);
+        await sites.UntilAsync("the cause", async () => (await reports.ReadSiteAsync("b", Token))
             .Any(host => host.Problem?.Contains("region is down") == true));
         await sites.Operations.FailOverAsync(new("b", intact.Number, Force: false, AcceptsLoss: false, 0), Token);
         await stuck;
