@@ -1,4 +1,3 @@
-using Broker.Cli.Commands.Queues;
 using Broker.Cli.Setup.Files;
 using Broker.Protocol.Admin.Protecting;
 
@@ -41,16 +40,10 @@ internal sealed class ProtectionKind() : ResourceKind("protections", "protection
     private static Task AddAsync(ClusterState cluster, IEnumerable<Change> changes, bool validateOnly) =>
         cluster.ForEachAsync(changes, async change =>
         {
-            // A declared queue's topic may have another name. It comes first, so that a repetition finds the change.
             Protection protection = ProtectionOf(change.Subject);
-            if (!protection.IsPrefix && !validateOnly
-                && await QueueArgument.FindTopicOrQueueAsync(cluster.Client, protection.Name, null, cluster.Token)
-                    is { Owner: null, Id: var topic } && topic != protection.Name)
-            {
-                await cluster.Client.Protections.AddAsync(protection with { Name = topic }, token: cluster.Token);
-            }
-
-            await cluster.Client.Protections.AddAsync(protection, validateOnly, cluster.Token);
+            (_, int topics, _) = await cluster.Client.Protections.AddAsync(protection, validateOnly, cluster.Token);
+            if (topics == 0 && !validateOnly && !protection.IsPrefix)
+                await Console.Error.WriteLineAsync($"broker: warning: the {change} covers no topic or queue yet");
         });
 
     private static Protection ProtectionOf(Resource entry) => new(entry[Name]!, entry[Prefixed] == "true");

@@ -46,10 +46,15 @@ public sealed class SafePipelineTests(CliFixture cli) : IAsyncLifetime
         const string File = "declaredQueues: [{name: mail.out}]\nprotections: [{name: mail.out}, {name: absent}]";
         (await RunAsync("topic create mail_out")).Success();
 
-        (await RunAsync("apply - --yes", File)).Success();
+        CliResult applied = await RunAsync("apply - --yes", File);
 
+        applied.Success();
+        Assert.Equal("broker: warning: the protection of 'absent' covers no topic or queue yet", applied.Error.Trim());
         Assert.Contains("is protected", (await RunAsync("queue purge mail.out")).Error);
         (await RunAsync("apply - --check", File)).Success();
+
+        (await RunAsync("protection remove mail.out")).Success();
+        Assert.DoesNotContain("mail", (await RunAsync("protection list")).Success());
     }
 
     [Fact]
