@@ -70,9 +70,7 @@ internal sealed class ShareFetcher(
     {
         lock (state.Lock)
         {
-            return (from session in _sessions.Values
-                    from partition in session.Partitions.Values.Where(each => each.IsWanted).Take(1)
-                    select session.Failures?.Describe($"{partition.Name}", options.Clock, time))
+            return _sessions.Values.Select(session => session.FindUnreadable(time))
                 .Append(_unrouted?.Describe("a partition", options.Clock, time))
                 .FirstOrDefault(each => each is not null);
         }

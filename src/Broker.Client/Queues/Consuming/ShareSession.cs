@@ -31,6 +31,7 @@ internal sealed class ShareSession(
     private readonly ClientOptions _options = state.Options;
     private readonly LeaderWatch _leaders = new(state.Options, pool, metadata);
     private readonly Queue<Call> _calls = [];
+    private readonly FetchFailures _failures = new(state.Options.Clock);
     private Backoff _backoff = new(state.Options);
     private BrokerConnection? _connection;
     private int _epoch;
@@ -49,8 +50,6 @@ internal sealed class ShareSession(
 
     public bool IsFetching { get; private set; }
 
-    public FailedFetches? Failures { get; private set; }
-
     public bool IsBusy => _calls.Count > 0;
 
     public bool HasUnsent => Partitions.Active.Any(
@@ -61,6 +60,10 @@ internal sealed class ShareSession(
 
     /// <summary>Whether a request in flight can still change the partition's locks.</summary>
     public bool Awaits(SessionPartition partition) => _calls.Any(call => call.Partitions.Contains(partition));
+
+    /// <inheritdoc cref="ShareFetcher.FindUnreadable"/>
+    public string? FindUnreadable(TimeSpan time) => Partitions.Values.Where(each => each.IsWanted)
+        .Select(each => _failures.Describe(each, time)).FirstOrDefault(problem => problem is not null);
 
     /// <summary>Starts the requests that were planned. Called by the fetcher's loop, outside the lock.</summary>
     public void StartCalls()
@@ -92,7 +95,7 @@ internal sealed class ShareSession(
         {
             Reset(mayKeepLocks: e is UnreachableException);
             (NotBefore, state.NeedsMetadata) = (Deadlines.After(_options, _backoff.Next()), true);
-            Failures = FailedFetches.After(Failures, _options.Clock, e.Message);
+            _failures.OnFailedRequest(e.Message);
             Report(e);
         }
     }
@@ -282,7 +285,11 @@ internal sealed class ShareSession(
                    select AcquiredRecords.Read(known[(topic.TopicId, data.PartitionIndex)], data, decode),
             ];
             buffer.Release();
-            return () => Apply(response, acquired, received);
+            return () =>
+            {
+                Apply(response, acquired, received);
+                _failures.OnResponse(request.MaxRecords > 0 ? known : null, acquired);
+            };
         });
         (call.Partitions, _isPolling) = (partitions, wait > TimeSpan.Zero);
     }
@@ -335,7 +342,6 @@ internal sealed class ShareSession(
         state.SupportsTransactions |= response.SupportsTransactions;
         state.MovesLocks |= response.MovesLocks;
         bool hasErrors = partitions.Any(each => each.Data.ErrorCode != ErrorCode.None);
-        Failures = null;
         if (state is { Settings.Exclusive: true, SupportsExclusive: true })
             state.IsRefused = partitions.Any(each => each.Data.ErrorCode == ErrorCode.GroupMaxSizeReached);
         _nextAttach = Deadlines.After(_options, hasErrors ? _options.RetryBackoff : AttachInterval);
@@ -423,9 +429,7 @@ internal sealed class ShareSession(
 
     private void Report(Exception error)
     {
-        bool needsNewSession = (error as RequestException)?.Code is ErrorCode.ShareSessionNotFound
-            or ErrorCode.InvalidShareSessionEpoch or ErrorCode.ShareSessionLimitReached or ErrorCode.FencedStateEpoch;
-        if (needsNewSession || Retriable.Is(error))
+        if (error is RequestException refusal ? FetchFailures.IsRetried(refusal.Code) : Retriable.Is(error))
             state.Warn("fetch", $"{error.Message}; retrying");
         else
             state.Fail(error);
