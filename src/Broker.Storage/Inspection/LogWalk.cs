@@ -46,6 +46,9 @@ internal sealed class LogWalk : IDisposable
 
     public LogIndex FirstIndex { get; private set; } = new(1);
 
+    /// <summary>The term of the entry before the first one.</summary>
+    public Term PreviousTerm { get; private set; }
+
     public LogIndex LastIndex { get; private set; }
 
     public Term LastTerm { get; private set; }
@@ -131,7 +134,7 @@ internal sealed class LogWalk : IDisposable
         {
             FirstIndex = header.FirstIndex;
             LastIndex = header.FirstIndex - 1;
-            LastTerm = header.PreviousTerm;
+            LastTerm = PreviousTerm = header.PreviousTerm;
         }
         else if (header.FirstIndex != LastIndex + 1)
         {

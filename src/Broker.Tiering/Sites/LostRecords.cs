@@ -107,7 +107,14 @@ internal sealed class LostRecords
             if (FindLongest(topic, id, end) is not { } replica)
                 continue;
             if (restored is not null && _point.Cluster != _image.ClusterId)
+            {
                 end = Offset.Min(end, FindFirstAfter(replica, restored.LastTerm) ?? end);
+                if (topic.Settings.Deletes && FindStartAfter(replica, restored.LastTerm) is { Value: > 0 } first)
+                {
+                    _warnings.Add($"{name}: the restored point may have replaced records before offset {first}. They "
+                        + "have expired, or are only in tiered storage");
+                }
+            }
 
             // A transaction's records may begin anywhere before the end, and so may the last marker of its producer.
             var undecided = committing.Where(each => each.Value.Partitions.Contains(name)).ToDictionary();
@@ -218,6 +225,14 @@ internal sealed class LostRecords
     /// <summary>The point of an earlier cluster may hold other records at the offsets of later terms.</summary>
     private Offset? FindFirstAfter(ReplicaDirectory replica, Term term) => BatchesOf(replica, Offset.Zero)
         .Where(entry => entry.Term > term).Select(entry => (Offset?)entry.Offset).FirstOrDefault();
+
+    /// <summary>The log's first offset, if entries of a later term have been deleted from its start.</summary>
+    private Offset? FindStartAfter(ReplicaDirectory replica, Term term)
+    {
+        using var walk = new LogWalk(_files, replica);
+        Offset start = walk.TryStep() ? walk.Entry.Offset : walk.NextOffset;
+        return walk.PreviousTerm > term ? start : null;
+    }
 
     private Term LastTermOf(ReplicaDirectory replica)
     {

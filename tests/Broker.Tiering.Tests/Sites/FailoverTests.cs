@@ -55,33 +55,31 @@ public sealed class FailoverTests
     public async Task Rescue_returns_the_records_that_a_point_of_another_history_has_replaced()
     {
         await using TwoSites sites = await TwoSites.StartAsync(1);
-        long early = await WriteAsync(sites.A, "a"), late = await WriteAsync(sites.A, "b");
-        await FailOverAsync(sites.A, "b", early);
-        await WriteAsync(sites.B, "c");
-        Assert.True(await sites.Operations.RejoinAsync(sites.A[0].Options, SiteBroker.NewEnvironment(), true, Token));
-        sites.A[0].Start();
 
-        await FailOverAsync(sites.B, "a", late);
+        await ReplaceHistoryAsync(sites, 1, () => WriteAsync(sites, sites.B, "c"));
 
         Assert.Equal(["c"], await sites.RescueAsync(sites.B, "t"));
+    }
 
-        async Task<long> WriteAsync(SiteBroker[] site, string value)
-        {
-            await sites.UntilServingAsync(site);
-            await using BrokerClient client = sites.Connect(site);
-            if (value == "a")
-                await client.Admin.CreateTopicAsync("t", new() { Partitions = 1 }, Token);
-            await using var producer = client.CreateProducer<string, string>();
-            await producer.SendAsync("t", value, value, Token);
-            return (await sites.Files.NextPointAsync()).Number;
-        }
+    [Fact]
+    public async Task Rescue_warns_if_replaced_records_are_no_longer_on_disk()
+    {
+        await using TwoSites sites = await TwoSites.StartAsync(1, "log.retention.check.interval.ms=100");
+        string directory = sites.B[0].Options.DataDirectory;
 
-        async Task FailOverAsync(SiteBroker[] from, string to, long point)
+        await ReplaceHistoryAsync(sites, 8, async () =>
         {
-            await sites.UntilReadyAsync(to);
-            await TwoSites.KillAsync(from);
-            await sites.Operations.FailOverAsync(new(to, point, Force: true, AcceptsLoss: false, 0), Token);
-        }
+            await WriteAsync(sites, sites.B, "c", count: 6, bytes: 800_000);
+            string[] oldest = [.. SegmentsOfLongestLog(directory).Take(2)];
+            await using BrokerClient client = sites.Connect(sites.B);
+            await client.Admin.DeleteRecordsAsync(new("t", 0), new(6), Token);
+            await sites.UntilAsync("the deletion", () => !oldest.Any(File.Exists));
+        });
+
+        using var files = new PosixFileSystem();
+        LostRecords lost = await LostRecords.OpenAsync(files, sites.Files.Archive.Store, [directory], Token);
+        Assert.InRange(lost.Read("t").Count(), 1, 5);
+        Assert.Contains("may have replaced records before offset", Assert.Single(lost.Warnings));
     }
 
     [Fact]
@@ -100,8 +98,7 @@ public sealed class FailoverTests
                 await producer.SendAsync("t", $"{i}", RandomNumberGenerator.GetHexString(800_000), Token);
             point = (await sites.Files.NextPointAsync()).Number;
             await transaction.CommitAsync(Token);
-            string oldest = Directory.GetFiles(directory, "*.log", SearchOption.AllDirectories)
-                .GroupBy(Path.GetDirectoryName).MaxBy(segments => segments.Count())!.Min(StringComparer.Ordinal)!;
+            string oldest = SegmentsOfLongestLog(directory).First();
             await client.Admin.DeleteRecordsAsync(new("t", 0), new(5), Token);
             await sites.UntilAsync("the deletion", () => !File.Exists(oldest));
         }
@@ -197,5 +194,42 @@ public sealed class FailoverTests
         string? problem = null;
         await sites.UntilAsync(part, () => (problem = sites.A[0].Node!.NotReadyReason)?.Contains(part) == true);
         return problem!;
+    }
+
+    private static IOrderedEnumerable<string> SegmentsOfLongestLog(string directory) =>
+        Directory.GetFiles(directory, "*.log", SearchOption.AllDirectories)
+            .GroupBy(Path.GetDirectoryName).MaxBy(segments => segments.Count())!.Order(StringComparer.Ordinal);
+
+    /// <summary>Site b continues from an early point of site a, which then takes over from a later one.</summary>
+    private static async Task ReplaceHistoryAsync(TwoSites sites, int laterRecords, Func<Task> writeInB)
+    {
+        long early = await WriteAsync(sites, sites.A, "a"), late = await WriteAsync(sites, sites.A, "b", laterRecords);
+        await FailOverAsync(sites.A, "b", early);
+        await writeInB();
+        Assert.True(await sites.Operations.RejoinAsync(sites.A[0].Options, SiteBroker.NewEnvironment(), true, Token));
+        sites.A[0].Start();
+        await FailOverAsync(sites.B, "a", late);
+
+        async Task FailOverAsync(SiteBroker[] from, string to, long point)
+        {
+            await sites.UntilReadyAsync(to);
+            await TwoSites.KillAsync(from);
+            await sites.Operations.FailOverAsync(new(to, point, Force: true, AcceptsLoss: false, 0), Token);
+        }
+    }
+
+    /// <summary>Returns the next point. The key "a" creates the topic.</summary>
+    private static async Task<long> WriteAsync(
+        TwoSites sites, SiteBroker[] site, string key, int count = 1, int bytes = 1)
+    {
+        await sites.UntilServingAsync(site);
+        await using BrokerClient client = sites.Connect(site);
+        Dictionary<string, string?> configs = new() { ["segment.bytes"] = "1048576" };
+        if (key == "a")
+            await client.Admin.CreateTopicAsync("t", new() { Partitions = 1, Configs = configs }, Token);
+        await using var producer = client.CreateProducer<string, string>();
+        for (int i = 0; i < count; i++)
+            await producer.SendAsync("t", key, RandomNumberGenerator.GetHexString(bytes), Token);
+        return (await sites.Files.NextPointAsync()).Number;
     }
 }
