@@ -13,8 +13,6 @@ namespace Broker.Cli.Commands.Cluster;
 /// </summary>
 internal sealed class RebalanceCommand : ClientCommand
 {
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(500);
-
     private readonly Option<bool> _plan = new("--plan") { Description = "Print the plan and change nothing" };
 
     private readonly Watching _watch;
@@ -50,26 +48,29 @@ internal sealed class RebalanceCommand : ClientCommand
         if (concurrent < 1)
             throw new UsageException($"--concurrent {concurrent}: must be at least 1");
 
+        bool checkedVisibility = false;
         if (parsed.GetValue(_plan))
-            await _watch.ShowAsync(() => ShowPlanAsync(client, parsed, token), parsed, token);
+            await _watch.ShowAsync(ShowPlanAsync, parsed, token);
         else
-            await CarryOutAsync(client, await PlanAsync(client, parsed, token), concurrent, format, token);
-    }
+            await CarryOutAsync(client, await PlanAsync(), concurrent, format, token);
 
-    private async Task<bool> ShowPlanAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
-    {
-        RebalanceReport report = await PlanAsync(client, parsed, token);
-        report.Print(parsed.GetValue(_format));
-        return report.Plan.Moves.Count == 0;
-    }
+        async Task<bool> ShowPlanAsync()
+        {
+            RebalanceReport report = await PlanAsync();
+            report.Print(format);
+            return report.Plan.Moves.Count == 0;
+        }
 
-    private async Task<RebalanceReport> PlanAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
-    {
-        ClusterLayout layout = await ReadAsync(client, token);
-        await HiddenTopics.WarnAsync(client, "their partitions are neither counted nor moved", token);
-        if (parsed.GetValue(_includePinned))
-            layout = layout with { Pinned = new HashSet<TopicPartition>() };
-        return new RebalanceReport(RebalancePlan.Make(layout), layout);
+        async Task<RebalanceReport> PlanAsync()
+        {
+            ClusterLayout layout = await ReadAsync(client, token);
+            if (!checkedVisibility)
+                await HiddenTopics.WarnAsync(client, "their partitions are neither counted nor moved", token);
+            checkedVisibility = true;
+            if (parsed.GetValue(_includePinned))
+                layout = layout with { Pinned = new HashSet<TopicPartition>() };
+            return new RebalanceReport(RebalancePlan.Make(layout), layout);
+        }
     }
 
     private static async Task<ClusterLayout> ReadAsync(BrokerClient client, CancellationToken token)
@@ -100,17 +101,14 @@ internal sealed class RebalanceCommand : ClientCommand
             ReplicaMove[] ended =
                 [.. moving.ExceptBy(open.Select(at => (at.Topic, at.Partition)), at => (at.Topic, at.Partition))];
             moving.RemoveAll(ended.Contains);
-            foreach (ReplicaMove move in ended)
-            {
-                if (await WasUndoneAsync(client, move, token))
-                    undone.Add(move);
-            }
+            foreach (IGrouping<string, ReplicaMove> ofTopic in ended.GroupBy(move => move.Topic))
+                undone.AddRange(await FindUndoneAsync(client, ofTopic, token));
 
             int left = waiting.Count + moving.Count;
             if (left != told && left > 0)
                 report.Tell(told = left, format);
             if (moving.Count > 0)
-                await Task.Delay(Pause, token);
+                await Task.Delay(ReassignmentWait.Pause, token);
         }
 
         if (undone is [var first, ..])
@@ -123,28 +121,22 @@ internal sealed class RebalanceCommand : ClientCommand
         report.Tell(0, format);
     }
 
-    /// <summary>Asks several times, because the broker that responds may not have applied the move yet.</summary>
-    private static async Task<bool> WasUndoneAsync(BrokerClient client, ReplicaMove move, CancellationToken token)
+    private static async Task<IEnumerable<ReplicaMove>> FindUndoneAsync(
+        BrokerClient client, IGrouping<string, ReplicaMove> ended, CancellationToken token)
     {
+        Dictionary<int, ReplicaMove> moves = ended.ToDictionary(move => move.Partition);
         try
         {
-            for (int attempt = 0; attempt < 3; attempt++)
-            {
-                await Task.Delay(attempt * Pause, token);
-                TopicDescription topic = await client.Admin.DescribeTopicAsync(move.Topic, token);
-                if (topic.Partitions.ElementAtOrDefault(move.Partition)?.Replicas.ToHashSet().SetEquals(move.Replicas)
-                    != false)
-                {
-                    return false;
-                }
-            }
-
-            return true;
+            return (await ReassignmentWait.FindUndoneAsync(client, ended.Key, IsUndone, token))
+                .Select(partition => moves[partition.Index]);
         }
         catch (RequestException deleted) when (deleted.Code == ErrorCode.UnknownTopicOrPartition)
         {
-            return false;
+            return [];
         }
+
+        bool IsUndone(PartitionDescription partition) => moves.TryGetValue(partition.Index, out ReplicaMove? move)
+            && !partition.Replicas.ToHashSet().SetEquals(move.Replicas);
     }
 
     /// <summary>False: the topic was deleted, or its replication factor changed, after the plan was made.</summary>

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
+using Broker.Cli.Commands.Cluster;
 using Broker.Cli.Output;
 using Broker.Client;
 using Broker.Model;
@@ -11,8 +12,6 @@ namespace Broker.Cli.Commands.Topics;
 /// <summary><c>broker topic set-replication-factor</c>. If it is interrupted, running it again continues.</summary>
 internal sealed class SetReplicationFactorCommand : ClientCommand
 {
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(500);
-
     private readonly Argument<string> _topic = CommonOptions.Topic();
     private readonly Argument<int> _factor = new("factor") { Description = "The number of replicas per partition" };
     private readonly Option<bool> _plan = new("--plan", "--dry-run") { Description = "Only print the plan" };
@@ -50,8 +49,8 @@ internal sealed class SetReplicationFactorCommand : ClientCommand
         foreach (ReplicaChange move in isText ? moves : [])
             Console.WriteLine($"{name}/{move.Partition} {verb} reassigned to {string.Join(',', move.To)}");
 
-        if (waits)
-            await WaitAsync(client, name, factor, token);
+        if (waits && await ReassignmentWait.ForFactorAsync(client, name, factor, token) is { } failure)
+            throw new IOException(failure);
         if (!isText)
             Json.Print(ToJson(name, factor, moves));
         else if (waits)
@@ -71,26 +70,6 @@ internal sealed class SetReplicationFactorCommand : ClientCommand
             when (e.Code is ErrorCode.InvalidReplicationFactor or ErrorCode.ReassignmentInProgress)
         {
             throw new UsageException(e.Message);
-        }
-    }
-
-    private static async Task WaitAsync(BrokerClient client, string name, int factor, CancellationToken token)
-    {
-        for (int reported = 0; ; await Task.Delay(Pause, token))
-        {
-            int left = (await client.Admin.ListReassignmentsAsync(token)).Count(move => move.Topic == name);
-            if (left == 0)
-                break;
-            if (left != reported)
-                Console.Error.WriteLine($"partitions left: {reported = left}");
-        }
-
-        TopicDescription topic = await client.Admin.DescribeTopicAsync(name, token);
-        if (topic.Partitions.FirstOrDefault(partition => partition.Replicas.Count != factor) is { } other)
-        {
-            throw new IOException(
-                $"{name}/{other.Index} has {CountText.Of(other.Replicas.Count, "replica")}: its reassignment was "
-                + "cancelled or replaced; run this command again");
         }
     }
 

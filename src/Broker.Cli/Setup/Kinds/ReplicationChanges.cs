@@ -1,3 +1,4 @@
+using Broker.Cli.Commands.Cluster;
 using Broker.Metadata;
 using Broker.Model.Acls;
 
@@ -12,20 +13,20 @@ internal static class ReplicationChanges
         foreach (Change change in changes.Where(each => each.Error is null))
         {
             // A dry run's refusal is ignored, because an earlier step may lower min.insync.replicas.
-            int factor = (int)change.Wanted!.Number(TopicKind.ReplicationFactor)!;
-            await change.TryAsync(() =>
-                cluster.Client.Balancer.SetReplicationFactorAsync(change.Name, factor, validateOnly, cluster.Token));
+            await change.TryAsync(() => cluster.Client.Balancer
+                .SetReplicationFactorAsync(change.Name, FactorOf(change), validateOnly, cluster.Token));
         }
 
-        HashSet<string> awaited =
-        [
-            .. changes.Where(each => each.Error is null && each.Differs(TopicConfigTable.MinInSyncReplicas))
-                .Select(each => each.Name),
-        ];
-        if (validateOnly || awaited.Count == 0)
+        Change[] awaited = [.. changes.Where(c => c.Error is null && c.Differs(TopicConfigTable.MinInSyncReplicas))];
+        if (validateOnly || awaited.Length == 0)
             return;
         Console.Error.WriteLine($"waiting for reassignments, because {TopicConfigTable.MinInSyncReplicas} changes too");
-        while ((await cluster.Client.Admin.ListReassignmentsAsync(cluster.Token)).Any(m => awaited.Contains(m.Topic)))
-            await Task.Delay(TimeSpan.FromMilliseconds(500), cluster.Token);
+        foreach (Change change in awaited)
+        {
+            await change.TryAsync(async () => change.Error =
+                await ReassignmentWait.ForFactorAsync(cluster.Client, change.Name, FactorOf(change), cluster.Token));
+        }
     }
+
+    private static int FactorOf(Change change) => (int)change.Wanted!.Number(TopicKind.ReplicationFactor)!;
 }
