@@ -213,6 +213,28 @@ public sealed class MigrateCommandTests(CliFixture cli) : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Exchanges_and_groups_that_the_user_cannot_see_are_problems()
+    {
+        await _source.Users.SetPasswordAsync("team", "secret-X", token: Token);
+        await _source.ApplyAsync("""
+            groups: [{name: app, configs: {share.auto.offset.reset: earliest}}]
+            exchanges: [{name: pay, type: direct}]
+            acls:
+              - {principal: "User:team", cluster: true, operations: [Describe]}
+              - {principal: "User:team", topic: "*", operations: [Describe]}
+              - {principal: "User:team", topic: pay, operations: [All], deny: true}
+            """);
+        await using BrokerClient team = BrokerClient.Create(
+            _clusters[0].ClientOptions with { Sasl = new() { Username = "team", Password = "secret-X" } });
+
+        Assert.Collection(
+            await (Pair() with { Source = new(team, null, Token) }).CheckVisibilityAsync(),
+            problem => Assert.Contains("has exchanges that its user cannot see", problem),
+            problem => Assert.Contains("has groups that its user cannot see", problem));
+        Assert.Empty(await Pair().CheckVisibilityAsync());
+    }
+
+    [Fact]
     public async Task Topics_that_a_DENY_hides_from_the_user_are_reported_unless_they_are_excluded()
     {
         await _source.Users.SetPasswordAsync("team", "secret-X", token: Token);

@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Broker.Client;
 using Broker.Testing;
 using Xunit;
 
@@ -47,6 +48,32 @@ public sealed class QueueCommandTests(CliFixture cli)
         Assert.Equal(2, (int)(await JsonAsync("queue redrive keyed --to-topic narrow -n 2"))["redriven"]!);
         await RunAsync("queue delete keyed --force");
         await RunAsync("queue delete narrow --force");
+    }
+
+    [Fact]
+    public async Task A_redrive_counts_the_jobs_behind_an_open_transaction()
+    {
+        CancellationToken token = TestContext.Current.CancellationToken;
+        await RunAsync("queue create failing --partitions 1");
+        await RunAsync("queue create pending --partitions 1 --max-length 3 --overflow drop-oldest");
+        await RunAsync("queue configure pending -c errors.deadletterqueue.topic.name=");
+        (await cli.PipeAsync("a\nb\n", "produce", "failing")).Success();
+        await RunAsync("queue consume failing -n 2 --ack reject");
+        await RunAsync("consume failing.dlq --from earliest -n 2");
+        await using (BrokerClient client = await cli.Cluster.ConnectAsync(token))
+        {
+            await using var producer = client.CreateProducer<string, string>(new() { TransactionalId = "pending" });
+            await using var transaction = await producer.BeginTransactionAsync(token);
+            await producer.SendAsync("pending", "k", "x", token);
+            await producer.SendAsync("pending", "k", "y", token);
+
+            CliResult refused = await cli.RunAsync("queue", "redrive", "failing", "--to-topic", "pending");
+
+            Assert.Contains("only 1 more fit", refused.Error);
+        }
+
+        await RunAsync("queue delete failing --force");
+        await RunAsync("queue delete pending --force");
     }
 
     [Fact]
