@@ -33,6 +33,9 @@ public sealed class LeakTests : IDisposable
 
         // The names and ids of the latest deleted topics.
         "PartitionNames._deleted", "ClusterImage.DeletedTopics", "ReplicaReconciler._forgotten", "BackupPoint.Metadata",
+
+        // The names of the latest created topics. TopicChangeTests reaches that limit.
+        "TopicChange._previous",
     ];
 
     private static readonly FetchOptions Briefly = new(10, TimeSpan.FromMilliseconds(500));
