@@ -20,7 +20,8 @@ internal sealed class SoakOperator(ProductionCluster profile, int seed, TimeSpan
     private static readonly TimeSpan LongRun = TimeSpan.FromMinutes(20);
 
     /// <summary>The names that some steps use outside the prefix, so that the audits do not see them.</summary>
-    private static readonly string[] Scratch = [$"vhost-{Prefix}*", $"publish-{Prefix}*", $"replicate-{Prefix}*"];
+    private static readonly string[] Scratch =
+        [$"vhost-{Prefix}*", $"publish-{Prefix}*", $"replicate-{Prefix}*", $"copy-topic-{Prefix}*"];
 
     private readonly Tally _tally = new();
     private ClientOptions? _user;
@@ -46,7 +47,8 @@ internal sealed class SoakOperator(ProductionCluster profile, int seed, TimeSpan
         [
             Grant.Topic($"{Prefix}*", All), Grant.Group($"{Prefix}*", All), Grant.Transaction($"{Prefix}*", All),
             Grant.Subject($"{Prefix}*", All), Grant.Cluster(Describe, Alter, DescribeConfigs, AlterConfigs),
-            Grant.Exchange("amq.direct", Read),
+            Grant.Exchange("amq.direct", Read), Grant.Topic("temp-queue.*", Create, Read, Write),
+            Grant.Group("temp-queue.*", Read),
             .. Scratch.SelectMany(names =>
                 new[] { Grant.Exchange(names, All), Grant.Topic(names, All), Grant.Group(names, All) }),
         ],
@@ -55,6 +57,13 @@ internal sealed class SoakOperator(ProductionCluster profile, int seed, TimeSpan
     public Task RunAsync(CancellationToken until) => Task.Factory.StartNew(
         () => SearchAsync(until), CancellationToken.None, TaskCreationOptions.None,
         new ConcurrentExclusiveSchedulerPair().ExclusiveScheduler).Unwrap();
+
+    /// <summary>Runs one sequence as the operator's user, and returns its violation, if any.</summary>
+    public async Task<string?> RunOnceAsync(Step[] steps, CancellationToken until)
+    {
+        await using SocketTransport transport = new(profile, _user!);
+        return (await RunAsync(transport, seed, steps, until)).Violation;
+    }
 
     /// <summary>Every sequence ends with its own audit, including the one that the end of the run cuts short.</summary>
     public Task VerifyAsync(CancellationToken token) => Task.CompletedTask;

@@ -1,5 +1,6 @@
 using Broker.Chaos.Harness.Operators;
 using Broker.Chaos.Harness.Production;
+using Broker.Chaos.Harness.Soak;
 using Broker.Chaos.Tests.Runs;
 using Xunit;
 
@@ -28,6 +29,26 @@ public sealed class SoakRunTests
         int seed = Enumerable.Range(1, 1000)
             .First(each => new StepGenerator(each).Draw().Take(10).Any(step => step.Words[0] == verb));
         return SoakAsync(seed, "--faults", "none", "--time", "30s");
+    }
+
+    [Fact]
+    [Trait("Tier", "Full")]
+    public Task The_operators_user_has_the_permissions_of_every_action()
+    {
+        CancellationToken token = TestContext.Current.CancellationToken;
+        StepGenerator draw = new(1);
+        Step[] steps = [.. draw.Draw().Take(7), .. OperatorAction.All.SelectMany(each => Step.Parse(each.Draw(draw)))];
+        return ProductionCluster.RunAsync(RunAllAsync, token);
+
+        async Task RunAllAsync(ProductionCluster profile)
+        {
+            SoakOperator soak = new(profile, 1, TimeSpan.Zero);
+            await soak.PrepareAsync(token);
+
+            string? violation = await soak.RunOnceAsync(steps, token);
+
+            Assert.True(violation is null, violation);
+        }
     }
 
     private static async Task SoakAsync(int seed, params string[] options)
