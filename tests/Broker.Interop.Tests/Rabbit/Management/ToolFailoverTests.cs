@@ -55,9 +55,10 @@ public sealed class ToolFailoverTests : IAsyncLifetime
                 await scheduler.ScheduleSend(new("queue:orders"), Delay, new OrderPlaced(10 + i), Token);
             }
 
-            await UntilAsync("the delayed messages", async () =>
-                (int?)(await _servers[0].SendAsync("GET v1/queues/orders_delay.delayed")).Body!["backlog"] >= 20
-                || !handled.IsEmpty);
+            await using var client = BrokerClient.Create(ClientOptions.For(_cluster.Bootstrap));
+            await UntilAsync("the delayed messages", async () => !handled.IsEmpty
+                || (await client.Queues.DescribeAsync("orders_delay.delayed", Token)).Partitions.Sum(at => at.Backlog)
+                    >= 20);
             Assert.Empty(handled);
             await KillLeaderAsync("orders_delay.delayed");
 
