@@ -8,6 +8,9 @@ public sealed class ChaosPageTests : Procedure
     private const string Page = "docs/operate/chaos.md";
     private const string Passed = "No anomaly";
 
+    /// <summary>A run is inconclusive if its end cuts short the only injection of one of the four faults.</summary>
+    private const string EachFault = "--time 45s";
+
     [Fact]
     [Runs("README.md", "Chaos-test failover")]
     public async Task The_three_commands_of_the_readme_pass()
@@ -22,7 +25,7 @@ public sealed class ChaosPageTests : Procedure
 
         Expect(
             await ExampleAsync(
-                "Chaos-test failover", "chaos run", "chaos run --time 15s", "chaos verify", "chaos verify --time 5s",
+                "Chaos-test failover", "chaos run", $"chaos run {EachFault}", "chaos verify", "chaos verify --time 5s",
                 "chaos exec", "chaos exec --time 15s --faults kill --id json:id"),
             Passed, Passed, Passed);
     }
@@ -33,7 +36,7 @@ public sealed class ChaosPageTests : Procedure
     {
         await RunAsync("mkdir -p /etc/broker; cp cluster-configs/three-hosts.json /etc/broker/broker.json");
 
-        Expect(await ExampleAsync("Test local brokers", "=3000", "=3000 --time 15s", "10m", "20s"), Passed, Passed);
+        Expect(await ExampleAsync("Test local brokers", "=3000", $"=3000 {EachFault}", "10m", "20s"), Passed, Passed);
     }
 
     [Fact]
