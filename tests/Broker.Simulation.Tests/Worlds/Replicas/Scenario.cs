@@ -66,6 +66,8 @@ internal sealed class Scenario : IDisposable
 
     public void Store(int count)
     {
+        // Proposals are not retried, and a leader that has committed nothing yet may still lose a parallel election.
+        Until(() => LeaderStatus is { IsLeaderReady: true });
         int wanted = World.Clients.Acknowledged + count;
         Propose(count);
         Until(() => World.Clients.Acknowledged >= wanted);
