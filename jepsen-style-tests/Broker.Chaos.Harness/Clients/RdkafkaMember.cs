@@ -21,12 +21,18 @@ internal sealed class RdkafkaMember : IGroupMember
     /// </summary>
     private IConsumerGroupMetadata? _group;
 
+    /// <summary>
+    /// Closing can still deliver an assignment. librdkafka may then have no group metadata, and Confluent.Kafka passes
+    /// that null pointer back to it, which ends the process.
+    /// </summary>
+    private volatile bool _isEnding;
+
     public RdkafkaMember(ConsumerConfig settings, IEnumerable<string> topics)
     {
         // The library calls these while it is polled, on the thread that polls.
         _consumer = new ConsumerBuilder<Ignore, byte[]>(settings)
             .SetLogHandler(RdkafkaLog.Ignore)
-            .SetPartitionsAssignedHandler((consumer, _) => _group = consumer.ConsumerGroupMetadata)
+            .SetPartitionsAssignedHandler((consumer, _) => _group = _isEnding ? null : consumer.ConsumerGroupMetadata)
             .SetPartitionsRevokedHandler((_, revoked) => GiveUp(revoked))
             .SetPartitionsLostHandler((_, lost) => GiveUp(lost))
             .Build();
@@ -68,6 +74,7 @@ internal sealed class RdkafkaMember : IGroupMember
 
     public async ValueTask DisposeAsync()
     {
+        _isEnding = true;
         try
         {
             await Task.Run(End).WaitAsync(EndLimit);
@@ -79,7 +86,11 @@ internal sealed class RdkafkaMember : IGroupMember
     }
 
     // Only closing it says goodbye to the group.
-    public async ValueTask DieAsync() => await Task.Run(_consumer.Dispose);
+    public async ValueTask DieAsync()
+    {
+        _isEnding = true;
+        await Task.Run(_consumer.Dispose);
+    }
 
     private IReadOnlyList<ReadRecord> Poll(TimeSpan wait)
     {
