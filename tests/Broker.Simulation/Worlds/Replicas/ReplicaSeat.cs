@@ -163,7 +163,7 @@ internal sealed class ReplicaSeat : Machine
         return NewDisk(queue);
     }
 
-    public static string DirectoryOf(GroupRecord group) => $"{Root}/groups/{group.Name}";
+    private static string DirectoryOf(GroupRecord group) => $"{Root}/groups/{group.Name}";
 
     private void MakeDirectories()
     {
