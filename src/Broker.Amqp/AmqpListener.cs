@@ -129,9 +129,14 @@ internal sealed class AmqpListener(IClientListener listener, ExtensionHost host)
         var connection = new ConnectionHost(transport, services);
         _connections[connection] = true;
         await Task.Delay(delay, services.Time);
-        connection.Start();
+
+        // Listed before it starts, so that a client always finds its own open connection.
         using (_clients.Open.Add(new ListedConnection(connection)))
+        {
+            connection.Start();
             await connection.Completion;
+        }
+
         _connections.TryRemove(connection, out _);
         _clients.Counts.Leave(socket.RemoteAddress);
     }
