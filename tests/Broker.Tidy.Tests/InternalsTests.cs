@@ -27,6 +27,7 @@ public sealed class InternalsTests
         ("Broker.Protocol", "broker", "shares size limits, and the admin operations that only the CLI calls"),
         ("Broker.Protocol", "Broker.Tiering", "rewrites restored batches as a copied topic does"),
         ("Broker.Protocol", "Broker.HttpApi", "returns its buffers to the pool by the same rule"),
+        ("Broker.Storage", "Broker.MetadataQuorum", "replaces its files atomically in the same way"),
         ("Broker.Storage", "Broker.Replication", "reaches the broker's shared tick"),
         ("Broker.Storage", "Broker.Server", "fills a read from the store of a transient queue, and provides the tick"),
         ("Broker.Storage", "Broker.Tiering", "reads a retired site's logs without changing them"),

@@ -21,17 +21,7 @@ internal static class SealedFile
         BinaryPrimitives.WriteUInt32LittleEndian(bytes.AsSpan(8), Crc32C.Compute(content));
         BinaryPrimitives.WriteInt32LittleEndian(bytes.AsSpan(12), content.Length);
         content.CopyTo(bytes.AsSpan(HeaderSize));
-
-        string draft = path + ".new";
-        using (IFile file = files.Open(draft, FileMode.OpenOrCreate))
-        {
-            file.SetLength(0);
-            file.Write(bytes, 0);
-            file.FlushWithMetadata();
-        }
-
-        files.Rename(draft, path);
-        files.FlushDirectory(Path.GetDirectoryName(path)!);
+        DurableFile.Replace(files, path, bytes);
     }
 
     /// <summary>Null if there is no such file.</summary>

@@ -8,7 +8,6 @@ namespace Broker.MetadataQuorum;
 internal sealed class SnapshotStore(IFileSystem files, string directory)
 {
     private const string Prefix = "snapshot-";
-    private const string DraftSuffix = ".new";
     private const int HeaderSize = 2 * sizeof(long);
 
     public void Save(SnapshotEntry snapshot)
@@ -69,7 +68,7 @@ internal sealed class SnapshotStore(IFileSystem files, string directory)
     {
         foreach (string name in files.ListFiles(directory).Where(name =>
             name.StartsWith(Prefix, StringComparison.Ordinal)
-            && name.EndsWith(DraftSuffix, StringComparison.Ordinal)))
+            && name.EndsWith(DurableFile.DraftSuffix, StringComparison.Ordinal)))
         {
             files.DeleteFile(Path.Combine(directory, name));
         }

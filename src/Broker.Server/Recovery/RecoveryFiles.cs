@@ -75,16 +75,7 @@ internal sealed class RecoveryFiles(IFileSystem files, string root, string folde
         BinaryPrimitives.WriteUInt32LittleEndian(header.AsSpan(sizeof(int)), Crc32C.Compute(content));
         files.CreateDirectory(_directory);
         files.FlushDirectory(root);
-        string draft = PathOf(name) + ".new";
-        using (IFile file = files.Open(draft, FileMode.OpenOrCreate))
-        {
-            file.SetLength(0);
-            file.Write([header, content], 0);
-            file.FlushWithMetadata();
-        }
-
-        files.Rename(draft, PathOf(name));
-        files.FlushDirectory(_directory);
+        DurableFile.Replace(files, PathOf(name), header, content);
     }
 
     public void Delete(string name)

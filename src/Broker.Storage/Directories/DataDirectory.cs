@@ -319,20 +319,8 @@ public sealed class DataDirectory : IJournalDirectory, IDisposable
         return identity;
     }
 
-    private static void Write(IFileSystem files, string root, DirectoryIdentity identity)
-    {
-        string fresh = MetaPath(root) + ".new";
-        byte[] bytes = identity.Encode();
-        using (IFile file = files.Open(fresh, FileMode.OpenOrCreate))
-        {
-            file.SetLength(0);
-            file.Write(bytes, 0);
-            file.FlushWithMetadata();
-        }
-
-        files.Rename(fresh, MetaPath(root));
-        files.FlushDirectory(root);
-    }
+    private static void Write(IFileSystem files, string root, DirectoryIdentity identity) =>
+        DurableFile.Replace(files, MetaPath(root), identity.Encode());
 
     private static byte[] ReadAll(IFileSystem files, string path)
     {

@@ -38,15 +38,8 @@ internal sealed class CheckpointFile(IFileSystem fileSystem, string directory)
         state.CopyTo(bytes.AsSpan(HeaderSize));
         BinaryPrimitives.WriteUInt32LittleEndian(bytes.AsSpan(8), Crc32C.Compute(bytes.AsSpan(12)));
 
-        string fresh = FilePath + ".new";
-        using (IFile file = fileSystem.Open(fresh, FileMode.OpenOrCreate))
-        {
-            file.SetLength(0);
-            file.Write(bytes, 0);
-            file.FlushWithMetadata();
-        }
-
-        fileSystem.Rename(fresh, FilePath);
+        DurableFile.WriteDraft(fileSystem, FilePath, bytes);
+        fileSystem.Rename(FilePath + DurableFile.DraftSuffix, FilePath);
         if (IsLossAccepted())
             fileSystem.DeleteFile(LossAcceptedPath);
         fileSystem.FlushDirectory(directory);

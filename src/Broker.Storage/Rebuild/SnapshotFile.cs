@@ -23,26 +23,11 @@ internal sealed class SnapshotFile(LogResources resources, LogFiles files, Stage
 
     private string FilePath => Path.Combine(files.Directory, Name);
 
-    private string FreshPath => FilePath + ".new";
-
     /// <summary>Takes the disk space that <see cref="Write"/> needs. It has no effect on the log.</summary>
     public void Prepare(LogBase begin)
     {
         _prepared = null;
-        using IFile file = _fileSystem.Open(FreshPath, FileMode.OpenOrCreate);
-        file.SetLength(0);
-        try
-        {
-            file.Write(begin.ToBytes(), 0);
-        }
-        catch (StorageFullException)
-        {
-            // A part of it would hold the disk's last free bytes.
-            file.SetLength(0);
-            throw;
-        }
-
-        file.FlushWithMetadata();
+        DurableFile.WriteDraft(_fileSystem, FilePath, begin.ToBytes());
         _prepared = begin;
     }
 
@@ -55,7 +40,7 @@ internal sealed class SnapshotFile(LogResources resources, LogFiles files, Stage
         if (!ReferenceEquals(_prepared, begin))
             Prepare(begin);
         _prepared = null;
-        _fileSystem.Rename(FreshPath, FilePath);
+        _fileSystem.Rename(FilePath + DurableFile.DraftSuffix, FilePath);
         files.FlushDirectory();
     }
 

@@ -145,6 +145,25 @@ public sealed class PartitionLogTests : IDisposable
     }
 
     [Fact]
+    public void A_checkpoint_that_does_not_fit_holds_no_disk_space_and_keeps_the_old_one()
+    {
+        var disk = new SimulatedFileSystem(new Random(3));
+        disk.CreateDirectory("/data");
+        using var bench = new LogBench(disk, "/data");
+        bench.Append(EntryKind.Data, 1, 100);
+        bench.Append(EntryKind.Data, 1, 100);
+        bench.Round();
+        bench.Log.WriteCheckpoint(new LogIndex(1), new Term(1), [1]);
+        disk.Capacity = disk.UsedBytes + 10_000;
+
+        Assert.Throws<StorageFullException>(
+            () => bench.Log.WriteCheckpoint(new LogIndex(2), new Term(1), new byte[20_000]));
+
+        Assert.Equal(10_000, disk.AvailableBytes("/data"));
+        Assert.Equal(new LogIndex(1), bench.Log.ReadCheckpoint()?.Index);
+    }
+
+    [Fact]
     public void Segments_that_hold_nothing_that_is_served_are_retained_no_longer()
     {
         using var bench = new LogBench(_files, _root, LogOptions.Default with { SegmentBytes = 10_000 });

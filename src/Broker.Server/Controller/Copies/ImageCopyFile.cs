@@ -80,15 +80,7 @@ internal sealed class ImageCopyFile(IFileSystem files, string root)
     {
         _end = 0;
         byte[] payload = ImageCodec.Encode(image);
-        using (IFile file = files.Open(_path + ".new", FileMode.OpenOrCreate))
-        {
-            file.SetLength(0);
-            file.Write([header.Encode(), .. FrameOf(image.Index, payload)], 0);
-            file.FlushWithMetadata();
-        }
-
-        files.Rename(_path + ".new", _path);
-        files.FlushDirectory(root);
+        DurableFile.Replace(files, _path, [header.Encode(), .. FrameOf(image.Index, payload)]);
         _end = ImageCopyHeader.Size + FrameHeaderSize + payload.Length;
         (_limit, _index) = (_end + Math.Max(MinEntryBytes, payload.Length), image.Index);
     }
@@ -98,8 +90,8 @@ internal sealed class ImageCopyFile(IFileSystem files, string root)
     {
         try
         {
-            if (files.FileExists(_path + ".new"))
-                files.DeleteFile(_path + ".new");
+            if (files.FileExists(_path + DurableFile.DraftSuffix))
+                files.DeleteFile(_path + DurableFile.DraftSuffix);
             if (files.FileExists(_path))
             {
                 using IFile file = files.Open(_path, FileMode.Open);
