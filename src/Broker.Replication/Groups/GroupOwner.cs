@@ -369,7 +369,6 @@ internal sealed partial class GroupOwner
             if (item.Item is EntryBatch)
                 MarkUsed();
             _room.Heard(item.Message.From, item.SenderIsFull);
-            _inSync.Heard(item.Message.From);
             LogChange change = _core.Receive(item.Message);
             if (change.TruncateFrom is { } from)
                 _proposals.Pending.Truncated(from);

@@ -10,10 +10,8 @@ namespace Broker.Replication;
 /// </summary>
 internal sealed class InSyncReplicas(RaftCore core, int lagTicks, int levelTicks)
 {
-    private readonly List<BrokerId> _gone = [];
-
-    /// <summary>Those of <see cref="_gone"/> that have a new session, but whose replica has not responded.</summary>
-    private ImmutableArray<BrokerId> _returning = [];
+    /// <summary>The peers whose process has exited. The index is null until they have a new session.</summary>
+    private readonly List<(BrokerId Peer, LogIndex? RejoinsAt)> _absent = [];
     private LogIndex _counted;
 
     /// <summary>Ascending, the leader included; empty when this replica does not lead.</summary>
@@ -24,29 +22,18 @@ internal sealed class InSyncReplicas(RaftCore core, int lagTicks, int levelTicks
     /// </summary>
     public int Count { get; private set; }
 
-    public void Gone(BrokerId peer)
-    {
-        _returning = _returning.Remove(peer);
-        if (!_gone.Contains(peer))
-            _gone.Add(peer);
-    }
+    public void Gone(BrokerId peer) => SetAbsence(peer, rejoinsAt: null);
 
-    /// <summary>A new session has started. Its broker may still have to open the replica.</summary>
+    /// <summary>
+    /// A new session has started. The replica rejoins when it has what is committed now. Its lag proves nothing,
+    /// because the core's clock stops during hibernation.
+    /// </summary>
     public void Back(BrokerId peer)
     {
         if (core.Role != RaftRole.Leader)
-            _gone.Remove(peer);
-        else if (_gone.Contains(peer) && !_returning.Contains(peer))
-            _returning = _returning.Add(peer);
-    }
-
-    public void Heard(BrokerId peer)
-    {
-        if (!_returning.Contains(peer))
-            return;
-
-        _returning = _returning.Remove(peer);
-        _gone.Remove(peer);
+            Forget(peer);
+        else if (IsAbsent(peer))
+            SetAbsence(peer, LogIndex.Max(core.CommitIndex, new LogIndex(1)));
     }
 
     /// <summary>
@@ -67,10 +54,17 @@ internal sealed class InSyncReplicas(RaftCore core, int lagTicks, int levelTicks
     {
         if (core.Role != RaftRole.Leader)
         {
+            _absent.RemoveAll(static each => each.RejoinsAt is not null);
             bool had = Brokers.Length > 0;
             Brokers = [];
             Count = 0;
             return had;
+        }
+
+        for (int i = _absent.Count - 1; i >= 0; i--)
+        {
+            if (_absent[i] is (var peer, { } index) && core.Progress(peer) is { } progress && progress.Match >= index)
+                _absent.RemoveAt(i);
         }
 
         int at = 0;
@@ -98,7 +92,26 @@ internal sealed class InSyncReplicas(RaftCore core, int lagTicks, int levelTicks
         if (voter == core.Self)
             return true;
 
-        return !_gone.Contains(voter) && core.Progress(voter) is { } progress
+        return !IsAbsent(voter) && core.Progress(voter) is { } progress
             && core.Now - progress.CaughtUpAt <= lagTicks;
     }
+
+    private bool IsAbsent(BrokerId peer)
+    {
+        foreach ((BrokerId each, _) in _absent)
+        {
+            if (each == peer)
+                return true;
+        }
+
+        return false;
+    }
+
+    private void SetAbsence(BrokerId peer, LogIndex? rejoinsAt)
+    {
+        Forget(peer);
+        _absent.Add((peer, rejoinsAt));
+    }
+
+    private void Forget(BrokerId peer) => _absent.RemoveAll(each => each.Peer == peer);
 }

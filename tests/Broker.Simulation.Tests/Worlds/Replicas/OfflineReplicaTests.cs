@@ -1,5 +1,6 @@
 using Broker.Model;
 using Broker.Replication;
+using Broker.Simulation.Network;
 using Broker.Simulation.Worlds.Replicas;
 using Xunit;
 
@@ -52,6 +53,25 @@ public sealed class OfflineReplicaTests
         scenario.Until(() => scenario.Leader!.IsAsleep(scenario.Group));
         Assert.Null(offline.Find(scenario.Group));
         AssertCatchesUp(scenario, offline);
+    }
+
+    [Fact]
+    public void A_restarted_replica_rejoins_the_ISR_only_with_what_was_committed_without_it()
+    {
+        using Scenario scenario = Hibernating();
+        ReplicaSeat offline = scenario.Followers.First();
+        offline.Kill();
+        StoreAndSleepWithout(scenario, offline);
+        scenario.Store(100);
+        scenario.For(60_000);
+        LogIndex committed = scenario.Leader!.Find(scenario.Group)!.CommitIndex;
+
+        scenario.World.Network.Inbound[offline.Id] = new SlowHost(scenario.World.Queue, bytesPerSecond: 20_000);
+        offline.Start();
+        scenario.Until(() => scenario.LeaderStatus!.InSync.Contains(offline.Id), Limit);
+
+        Assert.True(offline.Find(scenario.Group)!.Log.FlushedIndex >= committed);
+        scenario.EndsWell();
     }
 
     [Fact]
