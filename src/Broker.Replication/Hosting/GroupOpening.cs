@@ -119,7 +119,7 @@ internal sealed class GroupOpening(GroupContext context, ReplicaHostEnvironment 
         return spec.IsRelaxed;
     }
 
-    // The parent is flushed with the first write round, so the groups of a new topic share that flush.
+    // The parent is flushed before the replica starts, and the groups of a new topic share that flush.
     private void MakeDirectory(string path, WriteLane lane)
     {
         IFileSystem files = environment.Storage.FileSystem;

@@ -232,6 +232,10 @@ public sealed class ReplicaHost : IPeerObserver, IAsyncDisposable
         GroupOwner owner = await (spec.HasDirectory && _openers is { Length: > 0 } openers
             ? openers[place % openers.Length].RunAsync(Open)
             : lane.RunAsync(Open));
+
+        // A vote without a directory looks like a lost log. This job follows the other openings, which share its flush.
+        if (!spec.HasDirectory)
+            await lane.RunAsync(FlushDirectories);
         var begun = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         loop.Post(ReplicaEvent.Command(owner, _ =>
         {
@@ -246,6 +250,12 @@ public sealed class ReplicaHost : IPeerObserver, IAsyncDisposable
         }));
         await begun.Task;
         return owner.Replica;
+
+        bool FlushDirectories()
+        {
+            lane.FlushDirectories();
+            return true;
+        }
 
         GroupOwner Open()
         {

@@ -1,6 +1,7 @@
 using Broker.Model;
 using Broker.Replication;
 using Broker.Simulation.Invariants;
+using Broker.Simulation.Worlds;
 using Broker.Simulation.Worlds.Replicas;
 using Xunit;
 
@@ -61,6 +62,21 @@ public sealed class DurabilityLessonTests
         scenario.Until(() => !leader.IsUp);
 
         scenario.EndsWell();
+    });
+
+    // A vote without a directory looks like a lost log, for which the replica would abstain after a power loss.
+    [Fact]
+    public void Lesson_15_a_new_replicas_directory_is_durable_before_it_can_vote() => Searches.Run(3, seed =>
+    {
+        var world = new ReplicaWorld(
+            seed, WorldOptions.Default with { HasNemesis = false, HasClients = false, Brokers = 3, Groups = 1 });
+        (ReplicaSeat seat, GroupRecord group) = (world.Seats[0], world.Groups[0]);
+        world.StartAll();
+
+        Assert.True(world.RunUntil(TimeSpan.FromSeconds(10), () => seat.Find(group) is not null));
+
+        Assert.True(seat.Disk.Durable().DirectoryExists(ReplicaSeat.DirectoryOf(group)));
+        world.End();
     });
 
     [Fact]

@@ -104,6 +104,9 @@ public sealed class RebuildTests
     {
         using var scenario = new Scenario(seed);
         ReplicaSeat full = scenario.Followers.First();
+
+        // Until the other follower's first heartbeat, the leader would refuse records, and these are not retried.
+        scenario.For(500);
         full.Disk.Capacity = full.Disk.UsedBytes;
 
         Shorten(scenario);

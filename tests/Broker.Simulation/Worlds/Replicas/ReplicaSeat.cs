@@ -163,7 +163,7 @@ internal sealed class ReplicaSeat : Machine
         return NewDisk(queue);
     }
 
-    private static string DirectoryOf(GroupRecord group) => $"{Root}/groups/{group.Name}";
+    public static string DirectoryOf(GroupRecord group) => $"{Root}/groups/{group.Name}";
 
     private void MakeDirectories()
     {
