@@ -25,8 +25,8 @@ internal sealed class InSyncReplicas(RaftCore core, int lagTicks, int levelTicks
     public void Gone(BrokerId peer) => SetAbsence(peer, rejoinsAt: null);
 
     /// <summary>
-    /// A new session has started. The replica rejoins when it has what is committed now. Its lag proves nothing,
-    /// because the core's clock stops during hibernation.
+    /// A new session has started. The replica rejoins when its match index reaches the current commit index. Its lag
+    /// cannot decide that, because the core's clock stops during hibernation.
     /// </summary>
     public void Back(BrokerId peer)
     {

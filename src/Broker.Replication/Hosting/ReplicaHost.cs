@@ -253,8 +253,16 @@ public sealed class ReplicaHost : IPeerObserver, IAsyncDisposable
 
         bool FlushDirectories()
         {
-            lane.FlushDirectories();
-            return true;
+            try
+            {
+                lane.FlushDirectories();
+                return true;
+            }
+            catch (StorageException)
+            {
+                owner.Log.Log.Dispose();
+                throw;
+            }
         }
 
         GroupOwner Open()

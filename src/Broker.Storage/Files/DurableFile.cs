@@ -6,7 +6,7 @@ internal static class DurableFile
     public const string DraftSuffix = ".new";
 
     /// <summary>DISK. Durable on return.</summary>
-    /// <exception cref="StorageFullException">The old file stays, and the attempt holds no disk space.</exception>
+    /// <exception cref="StorageFullException">The old file stays.</exception>
     public static void Replace(IFileSystem files, string path, params ReadOnlyMemory<byte>[] content)
     {
         WriteDraft(files, path, content);
