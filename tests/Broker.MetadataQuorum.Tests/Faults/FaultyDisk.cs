@@ -110,7 +110,7 @@ internal sealed class FaultyDisk(Action step) : IFileSystem, IDisposable
         }
 
         public void Write(IReadOnlyList<ReadOnlyMemory<byte>> pieces, long position) =>
-            throw new NotSupportedException();
+            Write(pieces.SelectMany(piece => piece.ToArray()).ToArray(), position);
 
         public void SetLength(long length) => inner.SetLength(length);
 
