@@ -26,16 +26,16 @@ public sealed class ReplicaDurabilityTests
     }
 
     [Fact]
-    public void A_checkpoint_between_a_commit_and_its_application_restores_the_right_state()
+    public void A_checkpoint_between_a_commit_and_its_application_restores_the_right_state() => Searches.Run(12, seed =>
     {
-        using var scenario = new Scenario(seed: 1);
+        using var scenario = new Scenario(seed);
         scenario.Store(5);
         ReplicaSeat leader = scenario.Leader!;
         Replica replica = leader.Find(scenario.Group)!;
         replica.RequestCheckpoint();
         scenario.For(500);
 
-        // A request follows every event, so one shares a round of the loop with the event that commits the entry.
+        // A request follows every event, so on some seeds one shares a loop round with the commit of the entry.
         scenario.Propose(1);
         scenario.Until(() =>
         {
@@ -46,5 +46,5 @@ public sealed class ReplicaDurabilityTests
         leader.Kill();
 
         scenario.EndsWell();
-    }
+    });
 }
