@@ -63,7 +63,7 @@ public sealed class ReplicationDefaultTests
         await client.Queues.CreateAsync("jobs", new(), Token);
         Assert.Equal(3, await ReplicasAsync(cluster, client, "jobs"));
         Assert.Equal(3, await ReplicasAsync(cluster, client, "jobs.dlq"));
-        await UntilAsync(() => cluster[3].Node.IsReady, "broker 3 has caught up");
+        await UntilAsync(() => cluster[3].Node.IsCaughtUp, "broker 3 has caught up");
         await cluster[2].StopAsync();
         Assert.Equal(1, (await producer.SendAsync("auto", "key", "without broker 2", token: Token)).Offset.Value);
         Assert.Equal(3, await CreateAsync(cluster, client, "one-down"));
