@@ -10,8 +10,8 @@ namespace Broker.Replication;
 /// </summary>
 internal sealed class InSyncReplicas(RaftCore core, int lagTicks, int levelTicks)
 {
-    /// <summary>The peers whose process has exited. The index is null until they have a new session.</summary>
-    private readonly List<(BrokerId Peer, LogIndex? RejoinsAt)> _absent = [];
+    /// <summary>The peers whose process has exited. The index to rejoin is null until they have a session.</summary>
+    private readonly Dictionary<BrokerId, LogIndex?> _absent = [];
     private LogIndex _counted;
 
     /// <summary>Ascending, the leader included; empty when this replica does not lead.</summary>
@@ -22,7 +22,7 @@ internal sealed class InSyncReplicas(RaftCore core, int lagTicks, int levelTicks
     /// </summary>
     public int Count { get; private set; }
 
-    public void Gone(BrokerId peer) => SetAbsence(peer, rejoinsAt: null);
+    public void Gone(BrokerId peer) => _absent[peer] = null;
 
     /// <summary>
     /// A new session has started. The replica rejoins when its match index reaches the current commit index. Its lag
@@ -31,9 +31,9 @@ internal sealed class InSyncReplicas(RaftCore core, int lagTicks, int levelTicks
     public void Back(BrokerId peer)
     {
         if (core.Role != RaftRole.Leader)
-            Forget(peer);
-        else if (IsAbsent(peer))
-            SetAbsence(peer, LogIndex.Max(core.CommitIndex, new LogIndex(1)));
+            _absent.Remove(peer);
+        else if (_absent.ContainsKey(peer))
+            _absent[peer] = LogIndex.Max(core.CommitIndex, new LogIndex(1));
     }
 
     /// <summary>
@@ -52,19 +52,18 @@ internal sealed class InSyncReplicas(RaftCore core, int lagTicks, int levelTicks
     /// <summary>Recomputes the ISR. Returns whether it or the configuration changed.</summary>
     public bool Refresh()
     {
+        foreach ((BrokerId peer, LogIndex? rejoinsAt) in _absent)
+        {
+            if (rejoinsAt is { } index && (core.Role != RaftRole.Leader || core.Progress(peer)?.Match >= index))
+                _absent.Remove(peer);
+        }
+
         if (core.Role != RaftRole.Leader)
         {
-            _absent.RemoveAll(static each => each.RejoinsAt is not null);
             bool had = Brokers.Length > 0;
             Brokers = [];
             Count = 0;
             return had;
-        }
-
-        for (int i = _absent.Count - 1; i >= 0; i--)
-        {
-            if (_absent[i] is (var peer, { } index) && core.Progress(peer) is { } progress && progress.Match >= index)
-                _absent.RemoveAt(i);
         }
 
         int at = 0;
@@ -92,26 +91,7 @@ internal sealed class InSyncReplicas(RaftCore core, int lagTicks, int levelTicks
         if (voter == core.Self)
             return true;
 
-        return !IsAbsent(voter) && core.Progress(voter) is { } progress
+        return !_absent.ContainsKey(voter) && core.Progress(voter) is { } progress
             && core.Now - progress.CaughtUpAt <= lagTicks;
     }
-
-    private bool IsAbsent(BrokerId peer)
-    {
-        foreach ((BrokerId each, _) in _absent)
-        {
-            if (each == peer)
-                return true;
-        }
-
-        return false;
-    }
-
-    private void SetAbsence(BrokerId peer, LogIndex? rejoinsAt)
-    {
-        Forget(peer);
-        _absent.Add((peer, rejoinsAt));
-    }
-
-    private void Forget(BrokerId peer) => _absent.RemoveAll(each => each.Peer == peer);
 }
