@@ -113,7 +113,8 @@ internal sealed class ClusterView(
         Term epoch = LeaderOf(topic, partition).Epoch;
         if (image.Replicas.Length > 3 && FormerLeaders.Contains(image.Leader, id, epoch))
             epoch = epoch.Next();
-        return [.. others.OrderBy(each => each != image.Leader).Select(each => new LeaderView(each, epoch))];
+        return [.. others.OrderBy(CanBeReached).ThenBy(each => each != image.Leader)
+            .Select(each => new LeaderView(each, epoch))];
     }
 
     public bool IsAlive(BrokerId broker) => liveness.Of(broker).IsAlive;

@@ -55,8 +55,9 @@ public interface IClusterView
     bool IsUnreachable(BrokerId broker) => false;
 
     /// <summary>
-    /// The other replicas, if one of them may lead the partition on the far side of a network partition, the last known
-    /// leader first. Empty unless the partition is offline and this broker would not learn of a leader.
+    /// The other replicas, if one of them may lead the partition on the far side of a network partition. Those that
+    /// this broker cannot reach come first, beginning with the last known leader. Empty unless the partition is offline
+    /// and this broker would not learn of a leader.
     /// </summary>
     IReadOnlyList<LeaderView> PossibleLeaders(TopicImage topic, int partition) => [];
 

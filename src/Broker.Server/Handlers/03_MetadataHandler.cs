@@ -26,6 +26,8 @@ internal sealed class MetadataHandler(
 {
     private const short FirstWithNullNames = 12;
 
+    private readonly RetainedBrokers _retained = new(cluster);
+
     /// <summary>Null unless the broker has a <c>site.name</c>.</summary>
     public string? Site { get; init; }
 
@@ -43,7 +45,7 @@ internal sealed class MetadataHandler(
             ? null
             : [.. request.Topics.Select(topic => TopicRef.Of(topic.Name, topic.TopicId, IsById(topic))).Distinct()];
         BrokerId[] unlisted = UnlistedBrokers.Find(cluster, context.Session.Software, context.Version);
-        HashSet<BrokerId> named = [.. UnlistedBrokers.KeepListed(cluster, unlisted)];
+        HashSet<BrokerId> named = [.. _retained.Of(unlisted)];
         if (wanted is [] && unlisted.Length > named.Count)
             await Task.Delay(UnlistedBrokers.Delay, time);
 

@@ -39,7 +39,7 @@ internal sealed class CoordinatorService(
                 return new(ErrorCode.CoordinatorNotAvailable, reason) { NeedsOtherBroker = needsOtherBroker };
 
             int index = KeyPartitions.Of(key, topic.Partitions.Count);
-            if (search?.Next(cluster.PossibleLeaders(topic, index), time) is { Leader: var next }
+            if (search?.Next(PossibleCoordinators(topic, index), time) is { Leader: var next }
                 && finder.TryFindAddress(next, call.Listener, out NodeAddress candidate))
             {
                 return new(ErrorCode.None, null) { Node = next, Address = candidate.Address };
@@ -51,6 +51,18 @@ internal sealed class CoordinatorService(
             return new(
                 ErrorCode.CoordinatorNotAvailable, $"Partition {index} of {topic.Name} has no leader at the moment.");
         }
+    }
+
+    // The other side of a split may have moved the replicas to any of its brokers. A former replica cannot redirect the
+    // client, because NOT_COORDINATOR names no successor.
+    private LeaderView[] PossibleCoordinators(TopicImage topic, int index)
+    {
+        if (cluster.PossibleLeaders(topic, index) is not [var first, ..] replicas)
+            return [];
+
+        IReadOnlyList<BrokerId> beyond = cluster.BeyondSplit;
+        return [.. replicas.Union(beyond.Select(broker => first with { Leader = broker }))
+            .OrderByDescending(each => beyond.Contains(each.Leader))];
     }
 }
 

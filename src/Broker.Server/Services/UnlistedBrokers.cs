@@ -1,4 +1,3 @@
-using Broker.Metadata;
 using Broker.Model;
 using Broker.Server.Controller;
 
@@ -30,23 +29,6 @@ internal static class UnlistedBrokers
             .Where(each => !cluster.WasAliveLately(each.Id) && cluster.MayBeRunning(each)).Select(each => each.Id),
     ];
 
-    /// <summary>
-    /// Each removal can deadlock librdkafka, and helps only if the host may be lost while other brokers work (decision
-    /// 0004). Brokers are fenced, disconnected and unfenced one at a time, so the list would change at each step.
-    /// </summary>
-    public static IEnumerable<BrokerId> KeepListed(IClusterView cluster, BrokerId[] unlisted) =>
-        unlisted.Length == 0 || IsAlone(cluster)
-        || (unlisted.Length > 1 && cluster.Image.Brokers.Keys.Count(cluster.WasAliveLately) <= 1)
-            ? unlisted
-            : unlisted.Where(broker => !cluster.IsUnreachable(broker));
-
     public static bool IsLibrdkafka(string software) => software.Contains("rdkafka", StringComparison.Ordinal)
         || software.StartsWith("confluent-kafka", StringComparison.Ordinal);
-
-    private static bool IsAlone(IClusterView cluster)
-    {
-        BrokerRegistration[] others = [.. cluster.Image.Brokers.Values.Where(each => each.Id != cluster.Self)];
-        return others.Count(cluster.MayBeRunning) > 1
-            && others.All(each => !cluster.IsAlive(each.Id) || cluster.IsUnreachable(each.Id));
-    }
 }

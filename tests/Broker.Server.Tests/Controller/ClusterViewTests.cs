@@ -198,6 +198,21 @@ public sealed class ClusterViewTests
             _view.PossibleLeaders(wide, 0));
     }
 
+    [Fact]
+    public void The_replicas_beyond_a_split_are_offered_before_a_former_leader_on_this_side()
+    {
+        BrokerId fourth = new(4);
+        AddTopic("far", [Leader, Second, fourth]);
+        _own = null;
+        _reach.IsCutOff = true;
+        _group.Commit(new BrokerFenced(Second, ProcessOf(Second)));
+        _group.Commit(new BrokerFenced(fourth, ProcessOf(fourth)));
+
+        Assert.Equal(
+            [Second, fourth, Leader],
+            _view.PossibleLeaders(_view.Image.FindTopic("far")!, 0).Select(each => each.Leader));
+    }
+
     private static ProcessIncarnation ProcessOf(BrokerId broker) => new(new Guid(broker.Value, 2, 2, new byte[8]));
 
     private static PeerIdentity PeerOf(BrokerId broker) => new(ClusterId.Empty, broker, default, ProcessOf(broker));

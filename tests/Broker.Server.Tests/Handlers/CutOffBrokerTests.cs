@@ -1,4 +1,6 @@
+using System.Collections.Immutable;
 using Broker.Metadata;
+using Broker.Model;
 using Broker.Protocol;
 using Broker.Protocol.Messages;
 using Broker.Server.Handlers.Dispatch;
@@ -131,6 +133,36 @@ public sealed class CutOffBrokerTests : IDisposable
     }
 
     [Theory]
+    [InlineData(new[] { 3, 4, 5 }, 5)]
+    [InlineData(new[] { 4, 5 }, 5)]
+    [InlineData(new[] { 1, 2, 4 }, 3)]
+    [InlineData(new[] { 1, 2, 4, 5 }, 3)] // Half of the replicas cannot elect a leader.
+    [InlineData(new[] { 4 }, 3)]
+    public async Task Librdkafka_keeps_unreachable_brokers_that_may_lead_beyond_a_split(int[] replicas, int listed)
+    {
+        FakeCluster cluster = _bench.Cluster;
+        foreach (int broker in (int[])[4, 5])
+        {
+            cluster.Register(broker);
+            cluster.Forget(broker);
+            cluster.Unreachable.Add(new(broker));
+        }
+
+        _bench.Session.Software = "librdkafka 2.16.0";
+        cluster.AddTopic("near", 1);
+        var request = new MetadataRequest { Topics = [new() { Name = "near" }] };
+        Assert.Equal(3, (await _bench.AskAsync(request, 12)).Brokers.Count);
+
+        cluster.Apply(new TopicCreated(
+            new(Guid.NewGuid()), "far", [[.. replicas.Select(id => new BrokerId(id))]],
+            ImmutableSortedDictionary<string, string>.Empty));
+        Assert.Equal(listed, (await _bench.AskAsync(request, 12)).Brokers.Count);
+
+        cluster.Kill(5);
+        Assert.Equal(3, (await _bench.AskAsync(request, 12)).Brokers.Count);
+    }
+
+    [Theory]
     [InlineData(false)]
     [InlineData(true)]
     public async Task A_producer_that_cannot_get_an_id_is_disconnected(bool isCutOff)
@@ -157,5 +189,25 @@ public sealed class CutOffBrokerTests : IDisposable
         FindCoordinatorResponse response = await _bench.AskAsync(request, 3);
 
         Assert.Equal((ErrorCode.CoordinatorNotAvailable, isCutOff), (response.ErrorCode, _bench.Session.IsOver));
+    }
+
+    [Theory]
+    [InlineData(0, "__consumer_offsets", new[] { 2, 3, 4 }, new[] { 1, 2, 3, 4, 1 })]
+    [InlineData(1, "__transaction_state", new[] { 2, 3, 4 }, new[] { 1, 2, 3, 4, 1 })]
+    [InlineData(0, "__consumer_offsets", new[] { 2, 3 }, new[] { 1, 2, 3, 1, 2 })]
+    [InlineData(0, "__consumer_offsets", new[] { 4 }, new[] { 1, 1, 1, 1, 1 })]
+    public async Task A_coordinator_beyond_a_split_is_also_sought_on_brokers_to_which_it_can_have_moved(
+        sbyte type, string topic, int[] beyond, int[] offered)
+    {
+        _bench.Cluster.Register(4);
+        _bench.Cluster.AddTopic(topic, 1);
+        _bench.Cluster.BeyondSplit = [.. beyond.Select(id => new BrokerId(id))];
+        FindCoordinatorRequest request = new() { Key = "first", KeyType = type };
+
+        foreach (int expected in offered)
+        {
+            Assert.Equal(expected, (await _bench.AskAsync(request, 3)).NodeId.Value);
+            _time.Advance(TimeSpan.FromSeconds(3));
+        }
     }
 }

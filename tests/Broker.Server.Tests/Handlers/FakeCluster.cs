@@ -20,17 +20,7 @@ internal sealed class FakeCluster : IClusterView
     {
         Apply(new ClusterCreated(new ClusterId(new Guid("11111111-2222-4333-8444-555555555555")), level));
         for (int id = 1; id <= 3; id++)
-        {
-            Apply(new BrokerRegistered(
-                new BrokerId(id),
-                new Incarnation(new Guid(id, 1, 1, new byte[8])),
-                new ProcessIncarnation(new Guid(id, 2, 2, new byte[8])),
-                new HostAndPort($"peer-{id}", 9192),
-                [new BrokerListener("client", new HostAndPort($"broker-{id}", 9092))],
-                $"rack-{id}",
-                FeatureLevel.Oldest,
-                FeatureLevel.Newest));
-        }
+            Register(id);
     }
 
     public BrokerId Self => new(1);
@@ -60,6 +50,16 @@ internal sealed class FakeCluster : IClusterView
     }
 
     public void Apply(MetadataRecord record) => Image = Image.Apply([record], Image.Index + 1);
+
+    public void Register(int id) => Apply(new BrokerRegistered(
+        new BrokerId(id),
+        new Incarnation(new Guid(id, 1, 1, new byte[8])),
+        new ProcessIncarnation(new Guid(id, 2, 2, new byte[8])),
+        new HostAndPort($"peer-{id}", 9192),
+        [new BrokerListener("client", new HostAndPort($"broker-{id}", 9092))],
+        $"rack-{id}",
+        FeatureLevel.Oldest,
+        FeatureLevel.Newest));
 
     public void Kill(int broker) => _dead.Add(new BrokerId(broker));
 
@@ -93,6 +93,12 @@ internal sealed class FakeCluster : IClusterView
     public bool MayMissChanges { get; set; }
 
     public IReadOnlyList<BrokerId> BeyondSplit { get; set; } = [];
+
+    public IReadOnlyList<LeaderView> PossibleLeaders(TopicImage topic, int partition) =>
+    [
+        .. topic.Partitions[partition].Replicas.Intersect(BeyondSplit)
+            .Select(each => new LeaderView(each, topic.Partitions[partition].Term)),
+    ];
 
     public HashSet<BrokerId> Unreachable { get; } = [];
 

@@ -1,0 +1,43 @@
+using Broker.Metadata;
+using Broker.Model;
+using Broker.Server.Controller;
+
+namespace Broker.Server.Services;
+
+/// <summary>
+/// Chooses the <see cref="UnlistedBrokers"/> that librdkafka is still given. Each removal can deadlock it, and helps
+/// only if the host may be lost while other brokers do its work (decision 0004). Thread-safe.
+/// </summary>
+internal sealed class RetainedBrokers(IClusterView cluster)
+{
+    private volatile Scan? _scan;
+
+    /// <summary>Brokers are fenced and unfenced one at a time, and the list should not change at each step.</summary>
+    public IEnumerable<BrokerId> Of(BrokerId[] unlisted) => unlisted.Length == 0 || IsAlone()
+        || (unlisted.Length > 1 && (cluster.Image.Brokers.Keys.Count(cluster.WasAliveLately) <= 1 || MayLead(unlisted)))
+            ? unlisted
+            : unlisted.Where(broker => !cluster.IsUnreachable(broker));
+
+    private bool IsAlone()
+    {
+        BrokerRegistration[] others = [.. cluster.Image.Brokers.Values.Where(each => each.Id != cluster.Self)];
+        return others.Count(cluster.MayBeRunning) > 1
+            && others.All(each => !cluster.IsAlive(each.Id) || cluster.IsUnreachable(each.Id));
+    }
+
+    /// <summary>Whether these brokers are the majority of a replicated partition, beyond a split.</summary>
+    private bool MayLead(BrokerId[] brokers)
+    {
+        ClusterImage image = cluster.Image;
+        if (_scan is { } last && last.Index == image.Index && last.Brokers.SequenceEqual(brokers))
+            return last.MayLead;
+
+        Func<BrokerId, bool> isAmong = brokers.ToHashSet().Contains;
+        bool mayLead = image.Topics.Values.Any(topic => topic.Partitions.Any(
+            each => each.Replicas.Length > 1 && 2 * each.Replicas.Count(isAmong) > each.Replicas.Length));
+        _scan = new Scan(image.Index, brokers, mayLead);
+        return mayLead;
+    }
+
+    private sealed record Scan(long Index, BrokerId[] Brokers, bool MayLead);
+}
