@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Broker.Chaos.Clients;
 using Confluent.Kafka;
 using TopicPartition = Broker.Model.TopicPartition;
@@ -7,6 +8,8 @@ namespace Broker.Chaos.Harness.Clients;
 internal sealed class RdkafkaReader : IRecordReader
 {
     private const int MostAtOnce = 500;
+
+    private static readonly TimeSpan RetryBackoff = TimeSpan.FromMilliseconds(250);
 
     private readonly IConsumer<Ignore, byte[]> _consumer;
 
@@ -48,7 +51,7 @@ internal sealed class RdkafkaReader : IRecordReader
         foreach ((TopicPartition partition, long at) in from)
         {
             Confluent.Kafka.TopicPartition named = new(partition.Topic, partition.Partition);
-            WatermarkOffsets? ends = at < 0 ? _consumer.QueryWatermarkOffsets(named, patience) : null;
+            WatermarkOffsets? ends = at < 0 ? QueryEnds(named, patience) : null;
             positions.Add(new TopicPartitionOffset(named, at switch
             {
                 Position.Beginning => ends!.Low,
@@ -58,6 +61,24 @@ internal sealed class RdkafkaReader : IRecordReader
         }
 
         _consumer.Assign(positions);
+    }
+
+    // The library sends this query to one broker only, and leaves the retry at the next leader to the application.
+    private WatermarkOffsets QueryEnds(Confluent.Kafka.TopicPartition partition, TimeSpan timeout)
+    {
+        long started = Stopwatch.GetTimestamp();
+        while (true)
+        {
+            try
+            {
+                return _consumer.QueryWatermarkOffsets(partition, timeout);
+            }
+            catch (KafkaException failure) when (Stopwatch.GetElapsedTime(started) < timeout
+                && failure.Error.Code is ErrorCode.NotLeaderForPartition or ErrorCode.LeaderNotAvailable)
+            {
+                Thread.Sleep(RetryBackoff);
+            }
+        }
     }
 
     private IReadOnlyList<ReadRecord> Poll(TimeSpan wait)

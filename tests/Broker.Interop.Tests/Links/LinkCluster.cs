@@ -96,6 +96,11 @@ internal sealed class LinkCluster : IAsyncDisposable
     public IEnumerable<int> ConnectedTo(int partition) =>
         Partitions.Where(other => other == partition || ReachOf(other).Overlaps(ReachOf(partition)));
 
+    /// <summary>Whether the broker's side lacks the metadata quorum, but is large enough to stay ready.</summary>
+    public bool ServesWithoutQuorum(int broker) =>
+        new LinkGraph(Size, Pattern.Broken, down: []).ReachOf([broker]) is var side
+        && 2 * side.Count >= Size && !side.Overlaps(Pattern.ReachOf(Voters, Size));
+
     /// <summary>Health's errors, and the warnings that the new cluster did not have.</summary>
     public async Task<string[]> FindProblemsAsync()
     {

@@ -88,7 +88,7 @@ internal sealed class LinkTrial(LinkCluster cluster, IReadOnlyList<SteadyClients
         DateTime healed = DateTime.UtcNow;
         await cluster.Filter.HealAsync();
         await CheckAsync("healing", HealAsync);
-        await Task.WhenAll(_new.Select(clients => clients.DisposeAsync().AsTask()));
+        await CheckAsync("closing", () => Task.WhenAll(_new.Select(clients => clients.DisposeAsync().AsTask())));
         await CheckAsync("records", () => cluster.Ledger.VerifyAsync(cluster.Libraries[0]));
 
         ITestOutputHelper output = TestContext.Current.TestOutputHelper!;
@@ -174,13 +174,18 @@ internal sealed class LinkTrial(LinkCluster cluster, IReadOnlyList<SteadyClients
             new() { RequestTimeout = TimeSpan.FromSeconds(10) }));
         await CreateAsync("the SDK", () => cluster.Client.Admin.CreateTopicAsync(
             topic, new() { Partitions = 1, ReplicationFactor = 1 }, Token));
-        await Outcome.UntilAsync("exactly the brokers that have current metadata are ready", async () =>
+        await Outcome.UntilAsync("only the brokers that should serve are ready", async () =>
         {
             Node[] ready = await cluster.Brokers.Nodes.ToAsyncEnumerable()
                 .Where(async (node, _) => await cluster.Brokers.IsReadyAsync(node)).ToArrayAsync(Token);
-            return ready.Length == 0
-                ? "no broker is ready"
-                : Join(await Task.WhenAll(ready.Select(node => FindStaleAsync(node, topic))));
+            Node[] current = [.. ready.Where(node => !cluster.ServesWithoutQuorum(node.Id))];
+            return Join(
+            [
+                current.Length == 0 ? "no broker that reaches the metadata quorum is ready" : null,
+                .. cluster.Brokers.Nodes.Except(ready).Where(node => cluster.ServesWithoutQuorum(node.Id))
+                    .Select(node => $"broker {node.Id} is not ready, although its side has half of the brokers"),
+                .. await Task.WhenAll(current.Select(node => FindStaleAsync(node, topic))),
+            ]);
         });
 
         Task CreateAsync(string name, Func<Task> create) => Outcome.UntilAsync($"{name} creates a topic", async () =>

@@ -70,6 +70,7 @@ internal static class JobCatalog
         new("dropped-packets", "Links.DroppedPacketTests.") { Parts = 4 },
         new("blocked-dials", "Links.BlockedDialTests.") { Parts = 4 },
         new("random-links", "Links.RandomLinkTests.") { SearchSeconds = 240 },
+        new("split", "Links.SplitClusterTests."),
         new("distant", "Links.DistantClusterTests."),
         new("amqp", "AmqpTests. Rabbit.") { GateOn = "src/Broker.Amqp/" },
         new("rabbit-management", "Rabbit.Management."),
