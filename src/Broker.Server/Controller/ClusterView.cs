@@ -96,7 +96,7 @@ internal sealed class ClusterView(
         PartitionImage image = topic.Partitions[partition];
         var id = new PartitionId(topic.Id, partition);
         bool isCutOff = liveness.Own.IsCutOff;
-        if ((!isCutOff && MayElect(image)) || !IsOffline(topic, partition)
+        if ((!isCutOff && ReachesMost(image.Original) && ReachesMost(image.Target)) || !IsOffline(topic, partition)
             || (ownReplica(id) is { } own && MayStillLead(own.Leader)))
         {
             return [];
@@ -167,12 +167,15 @@ internal sealed class ClusterView(
             && !partition.InSync.Contains(self));
 
     // During a reassignment, the image does not show which replicas are voters.
-    private bool MayElect(PartitionImage partition)
+    private bool MayElect(PartitionImage partition) =>
+        partition.Reassignment is not null || ReachesMost(partition.Replicas);
+
+    private bool ReachesMost(ImmutableArray<BrokerId> replicas)
     {
         int reachable = 0;
-        foreach (BrokerId replica in partition.Replicas)
+        foreach (BrokerId replica in replicas)
             reachable += CanBeReached(replica) ? 1 : 0;
-        return partition.Reassignment is not null || reachable > partition.Replicas.Length / 2;
+        return reachable > replicas.Length / 2;
     }
 
     private bool CanBeReached(BrokerId broker) => broker == self || liveness.Of(broker).State > PeerState.Silent;

@@ -45,7 +45,7 @@ internal sealed class MetadataHandler(
             ? null
             : [.. request.Topics.Select(topic => TopicRef.Of(topic.Name, topic.TopicId, IsById(topic))).Distinct()];
         BrokerId[] unlisted = UnlistedBrokers.Find(cluster, context.Session.Software, context.Version);
-        HashSet<BrokerId> named = [.. _retained.Of(unlisted)];
+        HashSet<BrokerId> named = [.. _retained.Of(unlisted, context.Session.DroppedBrokers)];
         if (wanted is [] && unlisted.Length > named.Count)
             await Task.Delay(UnlistedBrokers.Delay, time);
 
@@ -102,6 +102,7 @@ internal sealed class MetadataHandler(
         if (cluster.BeyondSplit is [_, ..] unreachable)
             PointBeyondSplit(request, response, unreachable, named);
         FillBrokers(response, context.Listener, named);
+        context.Session.DroppedBrokers.OnResponse(unlisted, named);
         return true;
     }
 

@@ -7,6 +7,7 @@ using Broker.Server.Handlers.Dispatch;
 using Broker.Server.Handlers.Transactions;
 using Broker.Server.Monitoring.Connections;
 using Broker.Server.Network.Frames;
+using Broker.Server.Services;
 
 namespace Broker.Server.Handlers;
 
@@ -46,6 +47,8 @@ internal sealed class ApiVersionsHandler : ApiHandler
             bool isSdk = context.Session.IsOfSdk;
             Fill(answer, _apis.Where(api => isSdk || api.Key < ApiKey.Admin));
             FillFeatures(answer, _cluster.Image);
+            if (UnlistedBrokers.IsLibrdkafka(context.Session.Software ?? ""))
+                context.Session.DroppedBrokers.OnConnect(UnlistedBrokers.Find(_cluster));
         }
         else if (answer.ErrorCode == ErrorCode.UnsupportedVersion)
         {

@@ -63,6 +63,8 @@ public sealed class ClientSession : IDisposable
 
     internal MetadataRefresh MetadataRefresh { get; } = new();
 
+    internal DroppedBrokers DroppedBrokers { get; } = new();
+
     internal MisroutedPartitions Misrouted { get; } = new();
 
     /// <summary>Null on a listener without SASL.</summary>

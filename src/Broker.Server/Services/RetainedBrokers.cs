@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Broker.Metadata;
 using Broker.Model;
 using Broker.Server.Controller;
@@ -13,10 +14,17 @@ internal sealed class RetainedBrokers(IClusterView cluster)
     private volatile Scan? _scan;
 
     /// <summary>Brokers are fenced and unfenced one at a time, and the list should not change at each step.</summary>
-    public IEnumerable<BrokerId> Of(BrokerId[] unlisted) => unlisted.Length == 0 || IsAlone()
-        || (unlisted.Length > 1 && (cluster.Image.Brokers.Keys.Count(cluster.WasAliveLately) <= 1 || MayLead(unlisted)))
-            ? unlisted
-            : unlisted.Where(broker => !cluster.IsUnreachable(broker));
+    public IEnumerable<BrokerId> Of(BrokerId[] unlisted, DroppedBrokers dropped)
+    {
+        if (unlisted.Length == 0 || IsAlone()
+            || (unlisted.Length > 1 && cluster.Image.Brokers.Keys.Count(cluster.WasAliveLately) <= 1))
+        {
+            return unlisted;
+        }
+
+        bool mayLead = unlisted.Length > 1 && MayLead(unlisted);
+        return unlisted.Where(broker => !cluster.IsUnreachable(broker) || (mayLead && dropped.Contains(broker)));
+    }
 
     private bool IsAlone()
     {
@@ -33,10 +41,13 @@ internal sealed class RetainedBrokers(IClusterView cluster)
             return last.MayLead;
 
         Func<BrokerId, bool> isAmong = brokers.ToHashSet().Contains;
-        bool mayLead = image.Topics.Values.Any(topic => topic.Partitions.Any(
-            each => each.Replicas.Length > 1 && 2 * each.Replicas.Count(isAmong) > each.Replicas.Length));
+        bool mayLead = image.Topics.Values.Any(
+            topic => topic.Partitions.Any(each => AreMostOf(each.Original) || AreMostOf(each.Target)));
         _scan = new Scan(image.Index, brokers, mayLead);
         return mayLead;
+
+        bool AreMostOf(ImmutableArray<BrokerId> replicas) =>
+            replicas.Length > 1 && 2 * replicas.Count(isAmong) > replicas.Length;
     }
 
     private sealed record Scan(long Index, BrokerId[] Brokers, bool MayLead);

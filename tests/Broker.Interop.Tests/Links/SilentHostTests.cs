@@ -34,10 +34,52 @@ public sealed class SilentHostTests : IDisposable
         return Sandboxed.RunAsync(RunAsync);
     }
 
+    // The lost hosts are the majority of another partition, so they look like the other side of a split.
+    [Fact]
+    [Trait("Tier", "Full")]
+    public Task Librdkafka_resumes_writing_after_two_of_five_hosts_die_silently()
+    {
+        StockClients.RequireAll();
+        return Sandboxed.RunAsync(async folder =>
+        {
+            await using NamespaceNetwork network = await NamespaceNetwork.CreateAsync(5);
+            await using NodeCluster cluster = new(folder, 5, network, [Tree.Executable]);
+            await cluster.StartAsync(Token);
+            await using BrokerClient client = BrokerClient.Create(cluster.Connection);
+            await PlaceAsync(client, "far", [3, 4, 5]);
+            await PlaceAsync(client, "wide", [4, 1, 2], [5, 2, 3], [1, 2, 3]);
+            _clients["rdkafka"] = new SteadyScript(
+                "rdkafka", [.. NewLibrdkafka, "librdkafka", cluster.Bootstrap, "rdkafka", "{}", "wide:3"], 3,
+                operation => operation.StartsWith("write", StringComparison.Ordinal));
+            await Outcome.UntilAsync("the producer works", () => Task.FromResult(FindStalled(0)));
+
+            int[] victims = [4, 5];
+            await Task.WhenAll(victims.Select(victim => network.DropAsync(victim, percent: 100)));
+            await Task.WhenAll(victims.Select(victim => cluster[victim].KillAsync()));
+            await UntilResumedAsync();
+
+            foreach (int victim in victims)
+                Assert.True(await network.StopDroppingAsync(victim) > 0, "no packet was dropped");
+        });
+    }
+
     public void Dispose()
     {
         foreach (SteadyScript client in _clients.Values)
             client.Dispose();
+    }
+
+    private static async Task PlaceAsync(BrokerClient client, string topic, params int[][] replicas)
+    {
+        await client.Admin.CreateTopicAsync(topic, new() { Partitions = replicas.Length }, Token);
+        foreach ((int partition, int[] brokers) in replicas.Index())
+            await client.Admin.ReassignAsync(topic, partition, [.. brokers.Select(id => new BrokerId(id))], Token);
+        await Outcome.UntilAsync($"{topic} has its replicas and leaders", async () =>
+            (await client.Admin.DescribeTopicAsync(topic, Token)).Partitions.All(each =>
+                each.Replicas.Select(id => id.Value).SequenceEqual(replicas[each.Index])
+                && each.Leader == each.Replicas[0])
+                ? null
+                : "they are still moving");
     }
 
     private static string PublishedSettings(string library)

@@ -213,6 +213,23 @@ public sealed class ClusterViewTests
             _view.PossibleLeaders(_view.Image.FindTopic("far")!, 0).Select(each => each.Leader));
     }
 
+    [Fact]
+    public void A_partition_that_is_being_reassigned_may_be_led_beyond_a_split()
+    {
+        BrokerId fourth = new(4);
+        AddTopic("far", [Leader, Second, fourth]);
+        TopicId far = _view.Image.FindTopic("far")!.Id;
+        _group.Commit(new PartitionsReassigned([new(far, 0, [Leader, Self, fourth])]));
+        _own = null;
+        _group.Commit(new BrokerFenced(Leader, ProcessOf(Leader)));
+        Assert.Empty(_view.PossibleLeaders(_view.Image.FindTopic(far)!, 0));
+
+        _group.Commit(new BrokerFenced(fourth, ProcessOf(fourth)));
+        Assert.Equal(
+            [Leader, fourth, Second],
+            _view.PossibleLeaders(_view.Image.FindTopic(far)!, 0).Select(each => each.Leader));
+    }
+
     private static ProcessIncarnation ProcessOf(BrokerId broker) => new(new Guid(broker.Value, 2, 2, new byte[8]));
 
     private static PeerIdentity PeerOf(BrokerId broker) => new(ClusterId.Empty, broker, default, ProcessOf(broker));

@@ -163,6 +163,33 @@ public sealed class CutOffBrokerTests : IDisposable
     }
 
     [Theory]
+    [InlineData(true, new[] { 3, 5, 5 })]
+    [InlineData(false, new[] { 5, 5, 5 })]
+    public async Task A_running_client_first_drops_such_brokers_because_it_may_be_waiting_for_lost_hosts(
+        bool isRunning, int[] listed)
+    {
+        FakeCluster cluster = _bench.Cluster;
+        cluster.Register(4);
+        cluster.Register(5);
+        cluster.Apply(new TopicCreated(
+            new(Guid.NewGuid()), "far", [[new(3), new(4), new(5)]], ImmutableSortedDictionary<string, string>.Empty));
+        cluster.AddTopic("near", 1);
+        var request = new MetadataRequest { Topics = [new() { Name = "near" }] };
+        ApiVersionsRequest connect = new() { ClientSoftwareName = "librdkafka", ClientSoftwareVersion = "2.16.0" };
+        if (isRunning)
+            await _bench.AskAsync(connect, 3);
+
+        cluster.Forget(4);
+        cluster.Forget(5);
+        cluster.Unreachable.UnionWith([new(4), new(5)]);
+        if (!isRunning)
+            await _bench.AskAsync(connect, 3);
+
+        foreach (int expected in listed)
+            Assert.Equal(expected, (await _bench.AskAsync(request, 12)).Brokers.Count);
+    }
+
+    [Theory]
     [InlineData(false)]
     [InlineData(true)]
     public async Task A_producer_that_cannot_get_an_id_is_disconnected(bool isCutOff)
@@ -195,7 +222,7 @@ public sealed class CutOffBrokerTests : IDisposable
     [InlineData(0, "__consumer_offsets", new[] { 2, 3, 4 }, new[] { 1, 2, 3, 4, 1 })]
     [InlineData(1, "__transaction_state", new[] { 2, 3, 4 }, new[] { 1, 2, 3, 4, 1 })]
     [InlineData(0, "__consumer_offsets", new[] { 2, 3 }, new[] { 1, 2, 3, 1, 2 })]
-    [InlineData(0, "__consumer_offsets", new[] { 4 }, new[] { 1, 1, 1, 1, 1 })]
+    [InlineData(0, "__consumer_offsets", new[] { 3, 4 }, new[] { 1, 3, 4, 2, 1 })]
     public async Task A_coordinator_beyond_a_split_is_also_sought_on_brokers_to_which_it_can_have_moved(
         sbyte type, string topic, int[] beyond, int[] offered)
     {

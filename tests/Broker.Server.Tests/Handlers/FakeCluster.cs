@@ -96,7 +96,7 @@ internal sealed class FakeCluster : IClusterView
 
     public IReadOnlyList<LeaderView> PossibleLeaders(TopicImage topic, int partition) =>
     [
-        .. topic.Partitions[partition].Replicas.Intersect(BeyondSplit)
+        .. topic.Partitions[partition].Replicas.Where(each => each != Self && BeyondSplit.Count > 0)
             .Select(each => new LeaderView(each, topic.Partitions[partition].Term)),
     ];
 
