@@ -96,6 +96,15 @@ public sealed class AdministrationTests(SharedCluster shared) : ClusterTest(shar
         while ((await Client.Admin.ListReassignmentsAsync(Token)).Any(move => move.Topic == Topic))
             await Task.Delay(10, Token);
 
+        // The write needed only a majority, and the leader does not transfer to a replica that is still starting.
+        BrokerDescription leader =
+            (await Client.Admin.DescribeClusterAsync(Token)).Brokers.Single(broker => broker.Id == before.Leader);
+        while (!(await Client.Replicas.DescribeAsync(leader, [First], Token))[First].Followers
+            .All(follower => follower.EndOffset == 1))
+        {
+            await Task.Delay(10, Token);
+        }
+
         await Client.Partitions.ElectPreferredLeadersAsync([First], Token);
 
         while ((await Client.Admin.DescribePartitionAsync(First, Token)).Leader != replicas[0])

@@ -53,8 +53,19 @@ public sealed class ZoneTests
             warning.Condition == "leader_racks_unmet"
             && warning.Cause.Contains("topic 't' (names rack 'x'", StringComparison.Ordinal)));
 
-        await UntilAsync(client, partition => partition.InSync.Count == 3);
-        await client.Partitions.ElectPreferredLeadersAsync(token: Token);
+        // A new topic's ISR also has the replicas that are still starting, and these cannot lead yet.
+        await UntilAsync(async () =>
+        {
+            try
+            {
+                await client.Partitions.ElectPreferredLeadersAsync(token: Token);
+                return true;
+            }
+            catch (RequestException refusal) when (refusal.Code == Protocol.ErrorCode.PreferredLeaderNotAvailable)
+            {
+                return false;
+            }
+        });
         await UntilAsync(client, partition => ZoneOf(partition.Leader) == "b" && partition.InSync.Count == 3);
         await client.Balancer.SetMaintenanceAsync(new BrokerId(2), true, Token);
         await UntilAsync(client, partition => ZoneOf(partition.Leader) == "c");
