@@ -102,7 +102,7 @@ internal sealed class MetadataHandler(
         if (cluster.BeyondSplit is [_, ..] unreachable)
             PointBeyondSplit(request, response, unreachable, named);
         FillBrokers(response, context.Listener, named);
-        context.Session.DroppedBrokers.OnResponse(unlisted, named);
+        context.Session.DroppedBrokers.OnResponse(unlisted, named, cluster.Image);
         return true;
     }
 

@@ -48,7 +48,7 @@ internal sealed class ApiVersionsHandler : ApiHandler
             Fill(answer, _apis.Where(api => isSdk || api.Key < ApiKey.Admin));
             FillFeatures(answer, _cluster.Image);
             if (UnlistedBrokers.IsLibrdkafka(context.Session.Software ?? ""))
-                context.Session.DroppedBrokers.OnConnect(UnlistedBrokers.Find(_cluster));
+                context.Session.DroppedBrokers.OnConnect(UnlistedBrokers.Find(_cluster), _cluster.Image);
         }
         else if (answer.ErrorCode == ErrorCode.UnsupportedVersion)
         {

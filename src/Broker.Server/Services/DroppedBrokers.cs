@@ -1,3 +1,4 @@
+using Broker.Metadata;
 using Broker.Model;
 
 namespace Broker.Server.Services;
@@ -8,13 +9,13 @@ namespace Broker.Server.Services;
 /// </summary>
 internal sealed class DroppedBrokers
 {
-    private volatile BrokerId[] _brokers = [];
+    private volatile Outages _outages = Outages.None;
 
-    public bool Contains(BrokerId broker) => _brokers.Contains(broker);
+    public bool Contains(BrokerId broker, ClusterImage image) => _outages.Contains(broker, image);
 
-    public void OnConnect(BrokerId[] unlisted) => _brokers = unlisted;
+    public void OnConnect(BrokerId[] unlisted, ClusterImage image) => _outages = new Outages(unlisted, image);
 
     /// <param name="named">The brokers that the response lists even if they are not alive.</param>
-    public void OnResponse(BrokerId[] unlisted, IReadOnlySet<BrokerId> named) =>
-        _brokers = [.. unlisted.Where(broker => Contains(broker) || !named.Contains(broker))];
+    public void OnResponse(BrokerId[] unlisted, IReadOnlySet<BrokerId> named, ClusterImage image) =>
+        _outages = new Outages(unlisted.Where(broker => Contains(broker, image) || !named.Contains(broker)), image);
 }

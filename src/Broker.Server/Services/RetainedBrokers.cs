@@ -13,6 +13,9 @@ internal sealed class RetainedBrokers(IClusterView cluster)
 {
     private volatile Scan? _scan;
 
+    /// <summary>They stay listed until each is back, because the links of a split do not all recover at once.</summary>
+    private volatile Outages _beyondSplit = Outages.None;
+
     /// <summary>Brokers are fenced and unfenced one at a time, and the list should not change at each step.</summary>
     public IEnumerable<BrokerId> Of(BrokerId[] unlisted, DroppedBrokers dropped)
     {
@@ -22,8 +25,11 @@ internal sealed class RetainedBrokers(IClusterView cluster)
             return unlisted;
         }
 
-        bool mayLead = unlisted.Length > 1 && MayLead(unlisted);
-        return unlisted.Where(broker => !cluster.IsUnreachable(broker) || (mayLead && dropped.Contains(broker)));
+        ClusterImage image = cluster.Image;
+        if (unlisted.Length > 1 && MayLead(unlisted, image))
+            _beyondSplit = new Outages(unlisted, image);
+        return unlisted.Where(broker => !cluster.IsUnreachable(broker)
+            || (_beyondSplit.Contains(broker, image) && dropped.Contains(broker, image)));
     }
 
     private bool IsAlone()
@@ -34,9 +40,8 @@ internal sealed class RetainedBrokers(IClusterView cluster)
     }
 
     /// <summary>Whether these brokers are the majority of a replicated partition, beyond a split.</summary>
-    private bool MayLead(BrokerId[] brokers)
+    private bool MayLead(BrokerId[] brokers, ClusterImage image)
     {
-        ClusterImage image = cluster.Image;
         if (_scan is { } last && last.Index == image.Index && last.Brokers.SequenceEqual(brokers))
             return last.MayLead;
 

@@ -158,8 +158,9 @@ public sealed class CutOffBrokerTests : IDisposable
             ImmutableSortedDictionary<string, string>.Empty));
         Assert.Equal(listed, (await _bench.AskAsync(request, 12)).Brokers.Count);
 
+        // Broker 4 stays listed, as it must while the links of a split recover one by one.
         cluster.Kill(5);
-        Assert.Equal(3, (await _bench.AskAsync(request, 12)).Brokers.Count);
+        Assert.Equal(listed == 5 ? 4 : 3, (await _bench.AskAsync(request, 12)).Brokers.Count);
     }
 
     [Theory]
@@ -186,6 +187,12 @@ public sealed class CutOffBrokerTests : IDisposable
             await _bench.AskAsync(connect, 3);
 
         foreach (int expected in listed)
+            Assert.Equal(expected, (await _bench.AskAsync(request, 12)).Brokers.Count);
+
+        // Both return and are lost again, without a Metadata request in between.
+        cluster.Register(4);
+        cluster.Register(5);
+        foreach (int expected in (int[])[3, 5])
             Assert.Equal(expected, (await _bench.AskAsync(request, 12)).Brokers.Count);
     }
 
