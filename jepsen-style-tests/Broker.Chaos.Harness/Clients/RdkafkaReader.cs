@@ -67,15 +67,19 @@ internal sealed class RdkafkaReader : IRecordReader
     private WatermarkOffsets QueryEnds(Confluent.Kafka.TopicPartition partition, TimeSpan timeout)
     {
         long started = Stopwatch.GetTimestamp();
+        TimeSpan remaining = timeout;
         while (true)
         {
             try
             {
-                return _consumer.QueryWatermarkOffsets(partition, timeout);
+                return _consumer.QueryWatermarkOffsets(partition, remaining);
             }
-            catch (KafkaException failure) when (Stopwatch.GetElapsedTime(started) < timeout
-                && failure.Error.Code is ErrorCode.NotLeaderForPartition or ErrorCode.LeaderNotAvailable)
+            catch (KafkaException failure)
+                when (failure.Error.Code is ErrorCode.NotLeaderForPartition or ErrorCode.LeaderNotAvailable)
             {
+                remaining = timeout - Stopwatch.GetElapsedTime(started) - RetryBackoff;
+                if (remaining <= TimeSpan.Zero)
+                    throw;
                 Thread.Sleep(RetryBackoff);
             }
         }

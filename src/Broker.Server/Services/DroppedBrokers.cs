@@ -17,5 +17,7 @@ internal sealed class DroppedBrokers
 
     /// <param name="named">The brokers that the response lists even if they are not alive.</param>
     public void OnResponse(BrokerId[] unlisted, IReadOnlySet<BrokerId> named, ClusterImage image) =>
-        _outages = new Outages(unlisted.Where(broker => Contains(broker, image) || !named.Contains(broker)), image);
+        _outages = unlisted.Length == 0
+            ? Outages.None
+            : new Outages(unlisted.Where(broker => Contains(broker, image) || !named.Contains(broker)), image);
 }

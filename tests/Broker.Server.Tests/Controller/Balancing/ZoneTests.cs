@@ -53,6 +53,8 @@ public sealed class ZoneTests
             warning.Condition == "leader_racks_unmet"
             && warning.Cause.Contains("topic 't' (names rack 'x'", StringComparison.Ordinal)));
 
+        await UntilAsync(client, partition => partition.InSync.Count == 3);
+
         // A new topic's ISR also has the replicas that are still starting, and these cannot lead yet.
         await UntilAsync(async () =>
         {
