@@ -93,6 +93,10 @@ internal sealed class PeerDialer(PeerMeshContext context)
 
         if (context.Refusals.IsNews(welcome.From.Process, refusal))
             context.Log.RefusedBy(target, address, refusal);
-        throw new PeerConnectionException(PeerConnectionError.Protocol, $"{address} refused: {refusal}");
+        throw new PeerConnectionException(PeerConnectionError.Protocol, $"{address} refused: {refusal}")
+        {
+            // A listener hides its incarnation from a dialer that fails authentication.
+            RefusedBy = isTrusted && !welcome.From.Incarnation.IsEmpty ? welcome.From : null,
+        };
     }
 }

@@ -7,4 +7,7 @@ public sealed class PeerConnectionException(PeerConnectionError error, string me
     : Exception(message, cause)
 {
     public PeerConnectionError Error { get; } = error;
+
+    /// <summary>The broker that refused the connection, if authentication succeeded; otherwise null.</summary>
+    public PeerIdentity? RefusedBy { get; init; }
 }

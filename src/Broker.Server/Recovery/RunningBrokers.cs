@@ -11,7 +11,7 @@ namespace Broker.Server.Recovery;
 /// <summary>Finds the brokers of an image that still run on the data directories they registered with.</summary>
 internal static class RunningBrokers
 {
-    /// <exception cref="RefusedByClusterException">A process at a broker's address rejects the handshake.</exception>
+    /// <exception cref="RefusedByClusterException">A process at a broker's address cannot be identified.</exception>
     public static async Task<IReadOnlyList<BrokerId>> FindAsync(
         ClusterImage image, BrokerOptions options, BrokerEnvironment environment, CancellationToken cancellation)
     {
@@ -67,6 +67,11 @@ internal static class RunningBrokers
         {
             (PeerIdentity peer, Stream stream) = await mesh.OpenStreamAsync(address, token);
             await stream.DisposeAsync();
+            return peer;
+        }
+        catch (PeerConnectionException e) when (e.RefusedBy is { } peer)
+        {
+            // For example, it is still starting, or it is a survivor that waits for this one.
             return peer;
         }
         catch (PeerConnectionException e) when (e.Error == PeerConnectionError.Protocol && !mayBeUnknown)

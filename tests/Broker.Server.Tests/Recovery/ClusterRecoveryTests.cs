@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using Broker.Metadata;
 using Broker.Model;
+using Broker.Replication;
 using Broker.Server.Controller.Copies;
 using Broker.Server.Recovery;
 using Broker.Server.Tests.Node;
@@ -114,7 +115,7 @@ public sealed class ClusterRecoveryTests
 
         await AcceptAsync(lagging, 2, 3);
         await AcceptAsync(lagging, 2, 1);
-        lagging.Start();
+        await StartUntilWaitingAsync(cluster, lagging);
         await AcceptAsync(recent, 1, 2);
         await RunAsync(recent, lagging);
 
@@ -122,6 +123,52 @@ public sealed class ClusterRecoveryTests
         await AssertRecordsAsync(cluster, "abc");
         await cluster.UntilInSyncAsync(Topic, 2);
         Assert.NotNull(lagging.Current!.Cluster!.Image.FindTopic("later"));
+    }
+
+    [Theory]
+    [InlineData("--peer.secret=right-0123456789abcdef")]
+    [InlineData("--peer.secret=right-0123456789abcdef", "--peer.secret.migration=true")]
+    public async Task A_secured_survivor_that_already_waits_does_not_block_the_next(params string[] settings)
+    {
+        await using NodeCluster cluster = await NodeCluster.StartAsync(3, settings);
+        await KillAsync(cluster.Nodes);
+        await AcceptAsync(cluster.Nodes[0], 1, 2);
+        await StartUntilWaitingAsync(cluster, cluster.Nodes[0]);
+
+        await AcceptAsync(cluster.Nodes[1], 1, 2);
+        await AcceptAsync(cluster.Nodes[1], 1, 2);
+
+        await RunAsync(cluster.Nodes[0], cluster.Nodes[1]);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_broker_that_is_still_starting_blocks_a_recovery_only_if_it_has_its_data(bool hasData)
+    {
+        await using NodeCluster cluster = await StartAsync(3);
+        (NodeUnderTest survivor, NodeUnderTest other) = (cluster.Nodes[0], cluster.Nodes[1]);
+        ClusterImage image = other.Current!.Cluster!.Image;
+        await NodeCluster.UntilAsync(
+            () => survivor.Current!.Cluster!.Image.Index >= image.Index, "the survivor knows the other broker");
+        await survivor.StopAsync();
+        await KillAsync(cluster.Nodes);
+
+        // The peer port of a broker that has not opened its metadata log yet.
+        var random = new Random(1);
+        Incarnation disk = hasData ? image.Brokers[other.Id].Incarnation : Incarnation.New(random);
+        await using var starting = new PeerMesh(
+            new(image.ClusterId, other.Id, disk, ProcessIncarnation.New(random)),
+            PeerMeshOptions.Default,
+            new(new TcpPeerNetwork(), TimeProvider.System, random, NullLoggerFactory.Instance));
+        starting.Start(other.Options.PeerBind);
+
+        Exception? refusal = await Record.ExceptionAsync(() => AcceptAsync(survivor, 1));
+
+        if (hasData)
+            Assert.Contains("still running with their data: 2.", refusal?.Message);
+        else
+            Assert.Null(refusal);
     }
 
     [Fact]
@@ -206,14 +253,16 @@ public sealed class ClusterRecoveryTests
         Assert.Equal(before, Fingerprint(node));
     }
 
-    [Fact]
-    public async Task A_wrong_peer_secret_does_not_make_running_brokers_seem_lost()
+    [Theory]
+    [InlineData("wrong-0123456789abcdef")]
+    [InlineData(null)]
+    public async Task A_wrong_peer_secret_does_not_make_running_brokers_seem_lost(string? secret)
     {
         await using NodeCluster cluster = await NodeCluster.StartAsync(3, "--peer.secret=right-0123456789abcdef");
         NodeUnderTest node = cluster.Nodes[0];
         await node.KillAsync();
         using var recovery = ClusterRecovery.Open(
-            node.Options with { Security = new() { PeerSecrets = ["wrong-0123456789abcdef"] } },
+            node.Options with { Security = new() { PeerSecrets = secret is null ? [] : [secret] } },
             BrokerEnvironment.Real(TimeProvider.System, new Random(1), NullLoggerFactory.Instance),
             [node.Id]);
 
@@ -319,6 +368,13 @@ public sealed class ClusterRecoveryTests
             node.Start();
         await NodeCluster.UntilAsync(() => nodes.All(node => node.Current!.IsReady || !node.IsUp), "brokers are ready");
         Assert.All(nodes, node => Assert.Null(node.Failure));
+    }
+
+    private static Task StartUntilWaitingAsync(NodeCluster cluster, NodeUnderTest survivor)
+    {
+        const int RecoveryIsWaiting = 2700;
+        survivor.Start();
+        return NodeCluster.UntilAsync(() => cluster.Log.Count(RecoveryIsWaiting) > 0, "it waits for the others");
     }
 
     private static Task KillAsync(IEnumerable<NodeUnderTest> nodes) =>
