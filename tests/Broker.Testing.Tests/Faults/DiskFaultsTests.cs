@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Broker.Client;
 using Broker.Storage;
 using Xunit;
@@ -121,15 +122,19 @@ public sealed class DiskFaultsTests
         Dictionary<string, string?> configs = new() { ["broker.durability"] = "relaxed" };
         await cluster.CreateTopicAsync("relaxed", new TopicSettings { Configs = configs }, Token);
         await WriteAsync(cluster, "a");
+
+        // A replica flushes the entry of an election, and with it any record that it receives at the same time.
+        await WriteAsync(cluster, "first", "relaxed");
+        await UntilAllStoreAsync(cluster, "first");
         await WriteAsync(cluster, "unflushed", "relaxed");
-        Assert.Equal(["unflushed"], await ReadAsync(cluster, "relaxed"));
+        Assert.Equal(["first", "unflushed"], await ReadAsync(cluster, "relaxed"));
 
         await cluster.CutPowerAsync();
         await cluster.HealAsync(Token);
         await WriteAsync(cluster, "later", "relaxed");
 
         Assert.Equal(["a"], await ReadAsync(cluster));
-        Assert.Equal(["later"], await ReadAsync(cluster, "relaxed"));
+        Assert.Equal(["later"], (await ReadAsync(cluster, "relaxed")).Where(value => value != "first"));
     }
 
     [Theory]
@@ -160,5 +165,19 @@ public sealed class DiskFaultsTests
         Assert.Equal(keepsData, Directory.Exists(cluster[1].Options.DataDirectory));
         if (data is not null)
             Directory.Delete(data, recursive: true);
+    }
+
+    private static async Task UntilAllStoreAsync(TestCluster cluster, string value)
+    {
+        long began = Stopwatch.GetTimestamp();
+        while (!cluster.Brokers.All(Stores))
+        {
+            Assert.True(Stopwatch.GetElapsedTime(began) < TimeSpan.FromMinutes(1), $"A broker lacks '{value}'.");
+            await Task.Delay(10, Token);
+        }
+
+        bool Stores(TestBroker broker) => Directory
+            .GetFiles(Path.Combine(broker.Options.DataDirectory, "topics"), "*.log", SearchOption.AllDirectories)
+            .Any(path => File.ReadAllText(path).Contains(value, StringComparison.Ordinal));
     }
 }
