@@ -106,18 +106,22 @@ public sealed class DataDirectory : IJournalDirectory, IDisposable
 
     /// <summary>Checks, without locking or writing, that the directory is this broker's or can become so.</summary>
     /// <exception cref="DataDirectoryException">It is not, or it has lost topics/.</exception>
-    public static void Verify(IFileSystem files, string path, BrokerId broker)
+    public static void Verify(IFileSystem files, string path, BrokerId broker) => PeekCluster(files, path, broker);
+
+    /// <summary>Like <see cref="Verify"/>, and returns the directory's cluster id; empty if it has none.</summary>
+    /// <exception cref="DataDirectoryException">It is not this broker's, or it has lost topics/.</exception>
+    public static ClusterId PeekCluster(IFileSystem files, string path, BrokerId broker)
     {
         string root = Path.GetFullPath(path);
-        if (files.FileExists(MetaPath(root)))
-        {
-            Read(files, MetaPath(root), broker);
-            MissingLogs.Verify(files, root);
-        }
-        else
+        if (!files.FileExists(MetaPath(root)))
         {
             RequireNoTopics(files, root);
+            return ClusterId.Empty;
         }
+
+        DirectoryIdentity identity = Read(files, MetaPath(root), broker);
+        MissingLogs.Verify(files, root);
+        return identity.Cluster;
     }
 
     /// <summary>Records the broker's cluster id; durable on return.</summary>

@@ -21,7 +21,7 @@ internal sealed class Retirement(SiteLog log, SiteDirectory directory, TimeProvi
     /// <summary>Returns why the directory is kept; null if it was erased.</summary>
     public async Task<string?> StepAsync(SiteRecord? record, CancellationToken stop)
     {
-        ClusterId cluster = _cluster ??= directory.ReadCluster();
+        ClusterId cluster = _cluster ??= directory.PeekCluster();
         if (record is { CanBeUndone: true } && record.Replaces(cluster))
         {
             await UndoIfDueAsync(record, stop);

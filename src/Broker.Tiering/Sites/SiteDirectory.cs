@@ -47,6 +47,9 @@ internal sealed class SiteDirectory(BrokerOptions options, BrokerEnvironment env
         return directory.Cluster;
     }
 
+    /// <summary>Takes no lock, so that it cannot make a concurrent <c>broker site rejoin</c> fail.</summary>
+    public ClusterId PeekCluster() => DataDirectory.PeekCluster(_files, Root, options.Id);
+
     public void Save(SiteRecord record) => Site.Write(RecordName, record.Encode());
 
     public void Retire(SiteRecord by) => Site.Write(RecoveryFiles.Retired, by.Encode());

@@ -52,6 +52,26 @@ public sealed class FailoverTests
     }
 
     [Fact]
+    public async Task A_retired_broker_does_not_compete_with_rejoin_for_the_lock()
+    {
+        await using TwoSites sites = await TwoSites.StartAsync(1);
+        await WriteAsync(sites, sites.A, "a");
+        await sites.UntilReadyAsync("b");
+        await TwoSites.KillAsync(sites.A);
+        await sites.FailOverAsync("b", 0);
+        sites.A[0].Start();
+        await UntilProblemAsync(sites, "it has retired");
+        await TwoSites.KillAsync(sites.A);
+
+        using var files = new PosixFileSystem();
+        using IDisposable? held = files.TryLock(Path.Combine(sites.A[0].Options.DataDirectory, "lock"));
+        Assert.NotNull(held);
+        sites.A[0].Start();
+
+        await UntilProblemAsync(sites, "it has retired");
+    }
+
+    [Fact]
     public async Task Rescue_returns_the_records_that_a_point_of_another_history_has_replaced()
     {
         await using TwoSites sites = await TwoSites.StartAsync(1);
