@@ -62,6 +62,11 @@ public sealed class DeletionTests
         await using TestCluster cluster = await TestCluster.StartAsync(ShortSegments);
         await cluster.ProposeAsync(0, 100);
         TestBroker leader = await cluster.LeaderAsync();
+        await Eventually.BecomesTrue(
+            async () => await leader.ReplicaOf(TestCluster.Group()).ViewAsync(Token) is { } view
+                && view.FlushedIndex == view.LastIndex
+                && view.Followers.All(follower => follower.Progress.Match == view.LastIndex),
+            "no replica holds segments back");
 
         DeletionAnswer answer = await DeleteAsync(leader, before: null);
         Assert.Equal(leader.ReplicaOf(TestCluster.Group()).HighWatermark, answer.LogStart);
