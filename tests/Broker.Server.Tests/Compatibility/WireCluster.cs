@@ -65,8 +65,9 @@ public sealed class WireCluster : IAsyncLifetime
     {
         await NodeCluster.UntilAsync(
             () => Nodes.Nodes.All(node =>
-                node.Current!.Cluster!.Image.FindTopic(topic)?.Partitions[0].InSync.Length == 3),
-            $"every broker knows the leader of {topic}");
+                node.Current!.Cluster!.Image.FindTopic(topic) is { Partitions: [{ InSync.Length: 3 }, ..] } found
+                && node.Current.SettingsOf(new PartitionId(found.Id, 0)) is not null),
+            $"every broker has started its replica of {topic}");
         KafkaClient leader = await KafkaClient.ConnectAsync((await Nodes.UntilLedAsync(topic)).Address);
         var end = new ListOffsetsRequest
         {
