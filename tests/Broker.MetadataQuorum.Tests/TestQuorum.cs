@@ -92,9 +92,10 @@ internal sealed class TestQuorum : IAsyncDisposable
         return leader!;
     }
 
-    /// <summary>Commits through whoever leads (of some), as often as leadership moves meanwhile.</summary>
+    /// <summary>Commits through the leader, and retries after an election. Returns an index that covers it.</summary>
     public async Task<long> CommitAsync(MetadataRecord record, params int[] among)
     {
+        bool mayBeCommitted = false;
         while (true)
         {
             TestBroker leader = await LeaderAsync(among);
@@ -102,7 +103,12 @@ internal sealed class TestQuorum : IAsyncDisposable
                 leader.Quorum.Leadership.Term, [record], Token);
             if (outcome.Status == ProposeStatus.Committed)
                 return outcome.Index;
+
+            // The record conflicts with its own earlier attempt.
+            if (outcome.Status == ProposeStatus.Conflict && mayBeCommitted)
+                return leader.Quorum.Image.Index;
             Assert.NotEqual(ProposeStatus.Conflict, outcome.Status);
+            mayBeCommitted |= outcome.Status == ProposeStatus.Unknown;
         }
     }
 
