@@ -15,6 +15,7 @@ namespace Broker.Tiering.Tests.Sites;
 /// <summary>A host of a site. Like <c>broker serve</c>, it starts a new broker whenever its role changes.</summary>
 internal sealed class SiteBroker(BrokerOptions options)
 {
+    private readonly OperationCanceledException _kill = new();
     private CancellationTokenSource _stop = new();
     private Task _running = Task.CompletedTask;
 
@@ -49,7 +50,7 @@ internal sealed class SiteBroker(BrokerOptions options)
         if (_running.IsCompleted)
             return;
         Faults.IsDown = true;
-        Node!.Abort(new OperationCanceledException());
+        Node!.Abort(_kill);
         await _stop.CancelAsync();
         await _running;
         Faults.IsDown = false;
@@ -69,6 +70,11 @@ internal sealed class SiteBroker(BrokerOptions options)
             try
             {
                 await Task.Run(() => node.RunAsync(stop), CancellationToken.None);
+            }
+            catch (Exception ended) when (ended == _kill)
+            {
+                // The broker can end before KillAsync has cancelled the token.
+                return;
             }
             catch (Exception ended) when (stop.IsCancellationRequested || SiteChangedException.IsCauseOf(ended))
             {
