@@ -117,10 +117,21 @@ public sealed class ClusterRecovery : IDisposable
     /// <param name="prepare">May add replicas, unless the recovery <see cref="HasBegun"/>.</param>
     internal async Task AcceptAsync(Func<Task> prepare, CancellationToken cancellation)
     {
-        // In a repetition, the other survivors may already be waiting for this one.
+        // The survivors of this same recovery may already be waiting for this one.
+        var others = (await RunningBrokers.FindAsync(_image, _options, _environment, cancellation))
+            .Where(peer => peer.Cluster != _request.Cluster)
+            .ToLookup(peer => peer.Cluster.Supersedes(_image.ClusterId), peer => peer.Broker);
+        if (others[true].ToArray() is [_, ..] recovered)
+        {
+            throw new RefusedByClusterException(
+                "Nothing was changed, because these brokers were started with another list of survivors: "
+                + $"{string.Join(", ", recovered)}. If they are still waiting, use their --survivors list, or stop "
+                + "them and repeat the command with one list on all. If they already serve clients, move this data "
+                + "directory away and start this broker with an empty one.");
+        }
+
         bool isRepeated = _pending?.Cluster == _request.Cluster;
-        if ((await RunningBrokers.FindAsync(_image, _options, _environment, cancellation))
-            .Except(isRepeated ? _request.Survivors : []).ToArray() is [_, ..] running)
+        if (others[false].Except(isRepeated ? _request.Survivors : []).ToArray() is [_, ..] running)
         {
             throw new RefusedByClusterException(
                 "Nothing was changed, because these brokers are still running with their data: "

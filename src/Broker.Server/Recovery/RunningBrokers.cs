@@ -11,8 +11,9 @@ namespace Broker.Server.Recovery;
 /// <summary>Finds the brokers of an image that still run on the data directories they registered with.</summary>
 internal static class RunningBrokers
 {
+    /// <returns>Ascending. A survivor that has been started presents the cluster id of its recovery.</returns>
     /// <exception cref="RefusedByClusterException">A process at a broker's address cannot be identified.</exception>
-    public static async Task<IReadOnlyList<BrokerId>> FindAsync(
+    public static async Task<PeerIdentity[]> FindAsync(
         ClusterImage image, BrokerOptions options, BrokerEnvironment environment, CancellationToken cancellation)
     {
         Random random = environment.Random;
@@ -45,18 +46,18 @@ internal static class RunningBrokers
             .Where(peer => peer.Id != options.Id)
             .Select(peer => ProbeAsync(mesh, peer.Address, mayBeUnknown, cancellation))];
         await Waiting.AllAsync(probes);
-        SortedSet<BrokerId> running = [];
+        SortedList<BrokerId, PeerIdentity> running = [];
         foreach (Task<PeerIdentity?> probe in probes)
         {
             // An empty replacement may already have the cluster's id, but it has another incarnation.
-            if (await probe is { } peer && peer.Cluster == image.ClusterId
+            if (await probe is { } peer && (peer.Cluster == image.ClusterId || peer.Cluster.Supersedes(image.ClusterId))
                 && image.Brokers.GetValueOrDefault(peer.Broker)?.Incarnation == peer.Incarnation)
             {
-                running.Add(peer.Broker);
+                running[peer.Broker] = peer;
             }
         }
 
-        return [.. running];
+        return [.. running.Values];
     }
 
     /// <param name="mayBeUnknown">Without a shared key, an empty replacement rejects a broker that is no voter.</param>

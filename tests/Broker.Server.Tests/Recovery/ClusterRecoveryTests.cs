@@ -142,6 +142,28 @@ public sealed class ClusterRecoveryTests
     }
 
     [Theory]
+    [InlineData(new[] { 1, 2 }, new[] { 2 })]
+    [InlineData(new[] { 1, 2, 3 }, new[] { 1, 2 })]
+    [InlineData(new[] { 1 }, new[] { 2 })]
+    [InlineData(new[] { 1 }, new[] { 1, 2 })]
+    public async Task A_running_survivor_blocks_a_recovery_with_another_list(int[] first, int[] second)
+    {
+        await using NodeCluster cluster = await StartAsync(3);
+        (NodeUnderTest running, NodeUnderTest next) = (cluster.Nodes[0], cluster.Nodes[1]);
+        await ProduceAsync(cluster, "a");
+        await next.StopAsync();
+        await KillAsync(cluster.Nodes);
+        await AcceptAsync(running, first);
+        await (first.Length > 1 ? StartUntilWaitingAsync(cluster, running) : RunAsync(running));
+        string[] before = Fingerprint(next);
+
+        var refused = await Assert.ThrowsAsync<RefusedByClusterException>(() => AcceptAsync(next, second));
+
+        Assert.Contains("with another list of survivors: 1.", refused.Message);
+        Assert.Equal(before, Fingerprint(next));
+    }
+
+    [Theory]
     [InlineData(true)]
     [InlineData(false)]
     public async Task A_broker_that_is_still_starting_blocks_a_recovery_only_if_it_has_its_data(bool hasData)
