@@ -59,11 +59,11 @@ internal sealed record StandbySite(string Name, IReadOnlyList<HostReport> Hosts)
     private HostReport Newest => Hosts.MinBy(each => each.Age)!;
 
     /// <summary>All sites except the given one that have reported, by name.</summary>
-    public static StandbySite[] Among(IEnumerable<HostReport> reports, string? except) =>
+    public static StandbySite[] Among(IReadOnlyList<HostReport> reports, string? except) =>
     [
         .. from report in reports
            where report.Role != HostRole.Leader && report.Site != except
-           group report by report.Site into site
+           group VoidIfOutdated(report, reports) by report.Site into site
            select new StandbySite(site.Key, [.. site]),
     ];
 
@@ -74,6 +74,13 @@ internal sealed record StandbySite(string Name, IReadOnlyList<HostReport> Hosts)
 
     /// <summary>Why a running host is not ready; null if it is.</summary>
     public string? ProblemOf(HostReport host) => host.Problem ?? FindUntestedLink(host);
+
+    // After quick moves, a report from before the site's promotion is still current, but its host has retired.
+    private static HostReport VoidIfOutdated(HostReport host, IReadOnlyList<HostReport> all) =>
+        host is { IsCurrent: true, Role: HostRole.Standby }
+        && all.Any(each => each.Role == HostRole.Leader && each.Site == host.Site && each.Age < host.Age)
+            ? host with { Role = HostRole.Retired, Problem = "it has not reported since its site was active" }
+            : host;
 
     private static bool Misses(HostReport from, HostReport to) => from.Broker != to.Broker
         && from.Profile is { PeerAddress.Length: > 0 } tester && to.Profile is { PeerAddress.Length: > 0 }
