@@ -75,13 +75,19 @@ public sealed class DataDirectory : IJournalDirectory, IDisposable
 
     /// <summary>Locks the directory and reads its identity, or initializes it for this broker if it is empty.</summary>
     /// <exception cref="DataDirectoryException">It is locked, is not this broker's, or has lost topics/.</exception>
-    public static DataDirectory Open(IFileSystem files, string path, BrokerId broker, Random random)
+    public static DataDirectory Open(IFileSystem files, string path, BrokerId broker, Random random) =>
+        TryOpen(files, path, broker, random) ?? throw new DataDirectoryException(
+            $"Data directory {Path.GetFullPath(path)} is in use by another broker process; stop that one, or give "
+            + "this one another data.dir.");
+
+    /// <summary>Like <see cref="Open"/>, but returns null if the directory is locked.</summary>
+    /// <exception cref="DataDirectoryException">It is not this broker's, or it has lost topics/.</exception>
+    public static DataDirectory? TryOpen(IFileSystem files, string path, BrokerId broker, Random random)
     {
         string root = Path.GetFullPath(path);
         KeptDirectories.Make(files, root);
-        IDisposable held = files.TryLock(Path.Combine(root, "lock")) ?? throw new DataDirectoryException(
-            $"Data directory {root} is in use by another broker process; stop that one, or give this one another "
-            + "data.dir.");
+        if (files.TryLock(Path.Combine(root, "lock")) is not { } held)
+            return null;
         try
         {
             string meta = MetaPath(root);

@@ -74,6 +74,21 @@ internal sealed class SiteDirectory(BrokerOptions options, BrokerEnvironment env
     public void Erase()
     {
         using DataDirectory directory = Open();
+        Erase(directory);
+    }
+
+    /// <summary>Erases a retired directory. Returns false if it is locked, or is no longer retired.</summary>
+    public bool TryEraseRetired()
+    {
+        using DataDirectory? directory = DataDirectory.TryOpen(_files, Root, options.Id, environment.Random);
+        if (directory is null || !IsRetired)
+            return false;
+        Erase(directory);
+        return true;
+    }
+
+    private void Erase(DataDirectory directory)
+    {
         foreach (PartitionId id in directory.Partitions())
             directory.DeletePartition(id);
         foreach (string name in (string[])["metadata", "votes", "journal", "recovery", SpillFiles.DirectoryName])

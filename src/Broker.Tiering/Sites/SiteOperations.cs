@@ -2,6 +2,7 @@ using Broker.Metadata;
 using Broker.Model;
 using Broker.Server;
 using Broker.Server.Configuration;
+using Broker.Storage;
 using Broker.Tiering.Backups;
 using Broker.Tiering.Restoring;
 using Broker.Tiering.Stores;
@@ -34,7 +35,7 @@ internal sealed class SiteOperations(IObjectStore store, TimeProvider time, Rand
     /// <summary>Gets each record that an operation passes.</summary>
     public Action<SiteRecord>? Progress { get; init; }
 
-    /// <summary>Gets the problems of the hosts that are being promoted, once each.</summary>
+    /// <summary>Gets what an operation waits for, such as the problems of promoted hosts, once each.</summary>
     public Action<string>? Waiting { get; init; }
 
     public async Task<SiteSurvey> SurveyAsync(CancellationToken cancellation)
@@ -184,27 +185,42 @@ internal sealed class SiteOperations(IObjectStore store, TimeProvider time, Rand
         BrokerOptions options, BrokerEnvironment environment, bool erases, CancellationToken cancellation)
     {
         var directory = new SiteDirectory(options, environment);
-        (SiteRecord? latest, bool isExact) = await _log.LatestAfterLossAsync(cancellation);
-        if (latest is not null && isExact && directory.IsNeededBy(latest))
-            return false;
-        if (!directory.IsRetired)
+        (long began, bool isReported) = (time.GetTimestamp(), false);
+        while (true)
         {
-            if (directory.IsStaged || !environment.Files.FileExists(Path.Combine(directory.Root, "meta.json")))
+            (SiteRecord? latest, bool isExact) = await _log.LatestAfterLossAsync(cancellation);
+            if (latest is not null && isExact && directory.IsNeededBy(latest))
                 return false;
+            if (!directory.IsRetired)
+            {
+                ClusterId cluster =
+                    directory.IsStaged || !environment.Files.FileExists(Path.Combine(directory.Root, "meta.json"))
+                        ? ClusterId.Empty
+                        : directory.Record?.Cluster ?? directory.PeekCluster();
+                if (cluster.IsEmpty)
+                    return false;
+                if (await _log.FindEndAsync(cluster, cancellation, skipsUnreadable: true) is null)
+                    throw new BackupException($"{directory.Root} belongs to cluster {cluster}, which has not retired.");
+                if (erases)
+                    directory.Retire(latest!);
+            }
 
-            // A running broker locks its directory.
-            ClusterId cluster = directory.Record?.Cluster ?? directory.ReadCluster();
-            if (cluster.IsEmpty)
-                return false;
-            if (await _log.FindEndAsync(cluster, cancellation, skipsUnreadable: true) is null)
-                throw new BackupException($"{directory.Root} belongs to cluster {cluster}, which has not retired.");
-            if (erases)
-                directory.Retire(latest!);
+            if (!erases || directory.TryEraseRetired())
+                return true;
+
+            // A running broker holds the lock while it closes its logs, or erases them itself.
+            if (time.GetElapsedTime(began) > RequestTimeout)
+            {
+                throw new DataDirectoryException(
+                    $"Data directory {directory.Root} is still in use by its broker. Stop that broker, and repeat "
+                    + "this command.");
+            }
+
+            if (!isReported)
+                Waiting?.Invoke($"the broker to release {directory.Root}");
+            isReported = true;
+            await Task.Delay(SiteLog.FastPollInterval, time, cancellation);
         }
-
-        if (erases)
-            directory.Erase();
-        return true;
     }
 
     /// <summary>Null if another record has come first.</summary>

@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using Broker.Client;
+using Broker.Server;
 using Broker.Storage;
 using Broker.Tiering.Backups;
 using Broker.Tiering.Sites;
@@ -69,6 +70,39 @@ public sealed class FailoverTests
         sites.A[0].Start();
 
         await UntilProblemAsync(sites, "it has retired");
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Rejoin_waits_for_a_retired_broker_that_holds_the_lock(bool isErasedMeanwhile)
+    {
+        await using TwoSites sites = await TwoSites.StartAsync(1);
+        await WriteAsync(sites, sites.A, "a");
+        await sites.UntilReadyAsync("b");
+        await TwoSites.KillAsync(sites.A);
+        await sites.FailOverAsync("b", 0);
+        sites.A[0].Start();
+        await UntilProblemAsync(sites, "it has retired");
+        await TwoSites.KillAsync(sites.A);
+        BrokerEnvironment environment = SiteBroker.NewEnvironment();
+        var directory = new SiteDirectory(sites.A[0].Options, environment);
+        using IDisposable held = environment.Files.TryLock(Path.Combine(directory.Root, "lock"))!;
+        var operations = new SiteOperations(sites.Files.Archive.Store, TimeProvider.System, new Random())
+        {
+            Waiting = _ =>
+            {
+                held.Dispose();
+                if (isErasedMeanwhile)
+                    directory.Erase();
+            },
+        };
+
+        bool erased = await operations.RejoinAsync(sites.A[0].Options, environment, erases: true, Token);
+
+        Assert.Equal(!isErasedMeanwhile, erased);
+        Assert.False(directory.IsRetired);
+        Assert.Empty(Directory.GetFileSystemEntries(Path.Combine(directory.Root, "topics")));
     }
 
     [Fact]
