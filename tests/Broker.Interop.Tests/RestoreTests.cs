@@ -38,7 +38,7 @@ public sealed class RestoreTests : IDisposable
 
             DateTimeOffset written = DateTimeOffset.UtcNow;
             await Deadline.UntilAsync("a backup point", Limit, async () =>
-                (await BrokerAsync(lost, 1, "backup", "list"))["point"] is { } point
+                await FindPointAsync(lost) is { } point
                 && (DateTimeOffset)point["time"]! > written
                 && point["carriedPartitions"] is not JsonArray { Count: > 0 });
 
@@ -68,8 +68,7 @@ public sealed class RestoreTests : IDisposable
         // The lost cluster may have assigned the next ids after its last backup.
         Assert.True(await RegisterAsync(restored, "after", "double") > schemaId + 1);
         await Deadline.UntilAsync("a backup of the restored cluster", Limit, async () =>
-            (string?)(await BrokerAsync(restored, 1, "backup", "list"))["point"]!["cluster"]
-                == (string?)results[0]["cluster"]);
+            (string?)(await FindPointAsync(restored))!["cluster"] == (string?)results[0]["cluster"]);
     }
 
     [Fact]
@@ -99,7 +98,7 @@ public sealed class RestoreTests : IDisposable
             cluster.Bootstrap, _folder);
         DateTimeOffset written = DateTimeOffset.UtcNow;
         await Deadline.UntilAsync("a backup point", Limit, async () =>
-            (DateTimeOffset)(await BrokerAsync(cluster, 1, "backup", "list"))["point"]!["time"]! > written);
+            (DateTimeOffset?)(await FindPointAsync(cluster))?["time"] > written);
         await cluster.RunAsync("topic", "delete", "orders");
 
         // Without the objects of one record, the restore stops halfway until its leader is dead.
@@ -140,6 +139,18 @@ public sealed class RestoreTests : IDisposable
     private static async Task<JsonNode> BrokerAsync(ProcessCluster cluster, int id, params string[] command) =>
         JsonNode.Parse(await ChildProcess.RunAsync(
             Tree.Executable, [.. command, "--config", $"{cluster.DataOf(id)}.json", "--format", "json"], "", Limit))!;
+
+    private static async Task<JsonNode?> FindPointAsync(ProcessCluster cluster)
+    {
+        try
+        {
+            return (await BrokerAsync(cluster, 1, "backup", "list"))["point"];
+        }
+        catch (StockClientException early) when (early.Message.Contains("no backup point"))
+        {
+            return null;
+        }
+    }
 
     private static Task<string> ShellAsync(string script, params string[] arguments) =>
         ChildProcess.RunAsync("sh", ["-c", script, "sh", .. arguments], "", Limit);
