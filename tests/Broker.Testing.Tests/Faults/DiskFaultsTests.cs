@@ -134,7 +134,7 @@ public sealed class DiskFaultsTests
         await WriteAsync(cluster, "later", "relaxed");
 
         Assert.Equal(["a"], await ReadAsync(cluster));
-        Assert.Equal(["later"], (await ReadAsync(cluster, "relaxed")).Where(value => value != "first"));
+        Assert.Matches("^(first,)?later$", string.Join(',', await ReadAsync(cluster, "relaxed")));
     }
 
     [Theory]
