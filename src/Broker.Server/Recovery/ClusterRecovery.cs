@@ -124,10 +124,10 @@ public sealed class ClusterRecovery : IDisposable
         if (others[true].ToArray() is [_, ..] recovered)
         {
             throw new RefusedByClusterException(
-                "Nothing was changed, because these brokers were started with another list of survivors: "
-                + $"{string.Join(", ", recovered)}. If they are still waiting, use their --survivors list, or stop "
-                + "them and repeat the command with one list on all. If they already serve clients, move this data "
-                + "directory away and start this broker with an empty one.");
+                "Nothing was changed, because these brokers belong to another recovery of this cluster: "
+                + $"{string.Join(", ", recovered)}. If they wait for this broker, use their --survivors list. "
+                + "Otherwise keep this data directory, which may have records that they lack, and see "
+                + "`broker runbook recoveries-differ`.");
         }
 
         bool isRepeated = _pending?.Cluster == _request.Cluster;

@@ -159,7 +159,7 @@ public sealed class ClusterRecoveryTests
 
         var refused = await Assert.ThrowsAsync<RefusedByClusterException>(() => AcceptAsync(next, second));
 
-        Assert.Contains("with another list of survivors: 1.", refused.Message);
+        Assert.Contains("belong to another recovery of this cluster: 1.", refused.Message);
         Assert.Equal(before, Fingerprint(next));
     }
 
