@@ -50,6 +50,13 @@ internal sealed class SiteDirectory(BrokerOptions options, BrokerEnvironment env
     /// <summary>Takes no lock, so that it cannot make a concurrent <c>broker site rejoin</c> fail.</summary>
     public ClusterId PeekCluster() => DataDirectory.PeekCluster(_files, Root, options.Id);
 
+    /// <summary>Takes no lock. The result changes whenever the directory retires, is erased or is promoted.</summary>
+    /// <returns>The cluster is empty for a retired, staged or new directory.</returns>
+    public (bool IsRetired, long? RetiredBy, ClusterId Cluster) PeekState() =>
+        IsRetired ? (true, RetiredBy?.Number, ClusterId.Empty)
+        : IsStaged || !_files.FileExists(Path.Combine(Root, "meta.json")) ? (false, null, ClusterId.Empty)
+        : (false, null, Record?.Cluster ?? PeekCluster());
+
     public void Save(SiteRecord record) => Site.Write(RecordName, record.Encode());
 
     public void Retire(SiteRecord by) => Site.Write(RecoveryFiles.Retired, by.Encode());

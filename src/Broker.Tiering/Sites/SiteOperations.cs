@@ -188,24 +188,24 @@ internal sealed class SiteOperations(IObjectStore store, TimeProvider time, Rand
         (long began, bool isReported) = (time.GetTimestamp(), false);
         while (true)
         {
+            var state = directory.PeekState();
+            (bool isRetired, _, ClusterId cluster) = state;
             (SiteRecord? latest, bool isExact) = await _log.LatestAfterLossAsync(cancellation);
             if (latest is not null && isExact && directory.IsNeededBy(latest))
                 return false;
-            if (!directory.IsRetired)
-            {
-                ClusterId cluster =
-                    directory.IsStaged || !environment.Files.FileExists(Path.Combine(directory.Root, "meta.json"))
-                        ? ClusterId.Empty
-                        : directory.Record?.Cluster ?? directory.PeekCluster();
-                if (cluster.IsEmpty)
-                    return false;
-                if (await _log.FindEndAsync(cluster, cancellation, skipsUnreadable: true) is null)
-                    throw new BackupException($"{directory.Root} belongs to cluster {cluster}, which has not retired.");
-                if (erases)
-                    directory.Retire(latest!);
-            }
+            if (!isRetired && cluster.IsEmpty)
+                return false;
+            if (!isRetired && await _log.FindEndAsync(cluster, cancellation, skipsUnreadable: true) is null)
+                throw new BackupException($"{directory.Root} belongs to cluster {cluster}, which has not retired.");
+            if (!erases)
+                return true;
 
-            if (!erases || directory.TryEraseRetired())
+            // During a slow store request, a running broker may have given the directory to another cluster.
+            if (directory.PeekState() != state)
+                continue;
+            if (!isRetired)
+                directory.Retire(latest!);
+            if (directory.TryEraseRetired())
                 return true;
 
             // A running broker holds the lock while it closes its logs, or erases them itself.

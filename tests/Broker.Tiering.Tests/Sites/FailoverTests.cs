@@ -106,6 +106,40 @@ public sealed class FailoverTests
     }
 
     [Fact]
+    public async Task Rejoin_keeps_a_directory_that_was_reused_during_its_store_requests()
+    {
+        await using TwoSites sites = await TwoSites.StartAsync(1);
+        await WriteAsync(sites, sites.A, "a");
+        await sites.UntilReadyAsync("b");
+        await TwoSites.KillAsync(sites.A);
+        await sites.FailOverAsync("b", 0);
+        await TwoSites.KillAsync(sites.B);
+        BrokerEnvironment environment = SiteBroker.NewEnvironment();
+        var directory = new SiteDirectory(sites.A[0].Options, environment);
+        int reads = 0;
+        Assert.True(await RejoinAsync(erases: false, _ => reads++));
+
+        bool erased = await RejoinAsync(erases: true, _ =>
+        {
+            if (--reads != 0)
+                return;
+            directory.Erase();
+            directory.ReadCluster();
+        });
+
+        Assert.False(erased);
+        Assert.False(directory.IsRetired);
+        Assert.True(File.Exists(Path.Combine(directory.Root, "meta.json")));
+
+        Task<bool> RejoinAsync(bool erases, Action<int> onRead)
+        {
+            var store = new WatchedStore(sites.Files.Archive.Store) { OnRead = onRead };
+            return new SiteOperations(store, TimeProvider.System, new Random())
+                .RejoinAsync(sites.A[0].Options, environment, erases, Token);
+        }
+    }
+
+    [Fact]
     public async Task Rescue_returns_the_records_that_a_point_of_another_history_has_replaced()
     {
         await using TwoSites sites = await TwoSites.StartAsync(1);
