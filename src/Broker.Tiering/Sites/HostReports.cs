@@ -11,6 +11,8 @@ internal sealed class HostReports(IObjectStore store)
     /// <summary>The report of a host that was removed is deleted after this time.</summary>
     private static readonly TimeSpan Retention = TimeSpan.FromDays(7);
 
+    private volatile string? _ownKey;
+
     /// <summary>The active site, whose unreadable reports are skipped even if they are current.</summary>
     public string? Active { get; init; }
 
@@ -18,6 +20,7 @@ internal sealed class HostReports(IObjectStore store)
     {
         string key = report.Role == HostRole.Leader ? LeaderKey(report.Site) : $"{Prefix}{report.Site}/{report.Broker}";
         (await store.PutAsync(key, report.Encode(), cancellation)).ThrowIfFailed();
+        _ownKey = key;
     }
 
     /// <summary>Null if it is missing or corrupt. Its age is not set.</summary>
@@ -46,14 +49,23 @@ internal sealed class HostReports(IObjectStore store)
         List<HostReport> reports = [];
         foreach (ObjectInfo each in objects)
         {
-            TimeSpan age = (now ??= objects.Max(all => all.Modified)) - each.Modified;
+            TimeSpan age = (now ??= EstimateNow(objects)) - each.Modified;
+            bool isPostdated = age < TimeSpan.Zero;
             if (age > Retention)
                 await store.DeleteAsync(each.Key, cancellation);
             else if (await FindListedAsync(each, age, cancellation) is { } report)
-                reports.Add(report with { Age = age > TimeSpan.Zero ? age : TimeSpan.Zero });
+                reports.Add(report with { Age = isPostdated ? TimeSpan.Zero : age, IsPostdated = isPostdated });
         }
 
         return [.. reports.OrderBy(each => each.Site, StringComparer.Ordinal).ThenBy(each => each.Broker)];
+    }
+
+    // One report from before the store's clock was set back must not make all running hosts seem stopped.
+    private DateTimeOffset EstimateNow(List<ObjectInfo> objects)
+    {
+        int own = objects.FindIndex(each => each.Key == _ownKey);
+        return objects.Where(each => own < 0 || each.Modified - objects[own].Modified < HostReport.MaxAge)
+            .Max(each => each.Modified);
     }
 
     private static string LeaderKey(string site) => $"{Prefix}{site}/leader";

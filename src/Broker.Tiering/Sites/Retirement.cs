@@ -8,7 +8,7 @@ namespace Broker.Tiering.Sites;
 /// Decides what becomes of a retired data directory: it serves again if its switch is undone, is erased once nothing in
 /// it can be needed, and is otherwise kept for a rescue. One call at a time.
 /// </summary>
-internal sealed class Retirement(SiteLog log, SiteDirectory directory, TimeProvider time)
+internal sealed class Retirement(SiteLog log, HostReports reports, SiteDirectory directory, TimeProvider time)
 {
     /// <summary>A new site that has not formed its cluster in this time, and restores nothing, never will.</summary>
     public static readonly TimeSpan PromotionTimeout = TimeSpan.FromMinutes(2);
@@ -58,7 +58,7 @@ internal sealed class Retirement(SiteLog log, SiteDirectory directory, TimeProvi
     {
         try
         {
-            return (await new HostReports(log.Store).ReadAllAsync(null, stop))
+            return (await reports.ReadAllAsync(null, stop))
                 .Exists(each => each is { IsCurrent: true, Problem: Standby.Promoting } && each.Site == site);
         }
         catch (StoreException)

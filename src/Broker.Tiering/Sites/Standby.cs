@@ -33,7 +33,7 @@ internal sealed partial class Standby(
     private readonly HostReports _reports = new(log.Store);
     private readonly BackupArchive _archive = new(log.Store);
     private readonly HostReport _own = HostReport.Of(options, HostRole.Standby);
-    private readonly StandbyChecks _checks = new(options, host.Probe, new(log.Store), host.Environment.Time);
+    private readonly StandbyChecks _checks = new(options, host.Probe, host.Environment.Time);
     private volatile SiteRecord? _record;
     private volatile StandbyFeed? _feed;
     private volatile string? _problem = "reading the site log";
@@ -59,7 +59,7 @@ internal sealed partial class Standby(
     {
         Register();
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(stop);
-        Task[] background = [ReportAsync(ending.Token), _checks.RunAsync(ending.Token)];
+        Task[] background = [ReportAsync(ending.Token), _checks.RunAsync(_reports, ending.Token)];
         try
         {
             for (string? logged = null; !await TryStepAsync(stop);)
@@ -133,7 +133,7 @@ internal sealed partial class Standby(
             _isRetired = true;
             if (record is not null && directory.TryReinstate(record))
                 return true;
-            if (await (_retirement ??= new(log, directory, _time)).StepAsync(record, stop) is { } kept)
+            if (await (_retirement ??= new(log, _reports, directory, _time)).StepAsync(record, stop) is { } kept)
             {
                 _problem = kept;
                 return false;

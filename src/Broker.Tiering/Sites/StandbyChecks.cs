@@ -9,7 +9,7 @@ namespace Broker.Tiering.Sites;
 /// Tests a standby host's links to the other hosts of its site, its listeners and its certificates. It has its own
 /// loop, because a test may take longer than a report stays current. The properties are thread-safe.
 /// </summary>
-internal sealed class StandbyChecks(BrokerOptions options, HostProbe probe, HostReports reports, TimeProvider time)
+internal sealed class StandbyChecks(BrokerOptions options, HostProbe probe, TimeProvider time)
 {
     private static readonly TimeSpan RetryInterval = TimeSpan.FromMilliseconds(500);
 
@@ -37,14 +37,14 @@ internal sealed class StandbyChecks(BrokerOptions options, HostProbe probe, Host
         .Where(each => each.Kind == "dates" || active?.CertificateDefects.Contains(each.Kind) == false)
         .Select(each => each.Text).FirstOrDefault();
 
-    public async Task RunAsync(CancellationToken stop)
+    public async Task RunAsync(HostReports reports, CancellationToken stop)
     {
         for (int failures = 0; ;)
         {
             bool isComplete = false;
             try
             {
-                isComplete = probe.Address is not null && await TestAsync(stop);
+                isComplete = probe.Address is not null && await TestAsync(reports, stop);
             }
             catch (IOException)
             {
@@ -57,7 +57,7 @@ internal sealed class StandbyChecks(BrokerOptions options, HostProbe probe, Host
     }
 
     /// <summary>True if every broker of the site was reached.</summary>
-    private async Task<bool> TestAsync(CancellationToken stop)
+    private async Task<bool> TestAsync(HostReports reports, CancellationToken stop)
     {
         HostReport[] others = [.. (await reports.ReadSiteAsync(options.Site.Name!, stop))
             .Where(each => each.Role != HostRole.Leader && each.Broker != options.Id && each.Profile is not null)];

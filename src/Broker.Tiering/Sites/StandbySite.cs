@@ -78,7 +78,8 @@ internal sealed record StandbySite(string Name, IReadOnlyList<HostReport> Hosts)
     // After quick moves, a report from before the site's promotion is still current, but its host has retired.
     private static HostReport VoidIfOutdated(HostReport host, IReadOnlyList<HostReport> all) =>
         host is { IsCurrent: true, Role: HostRole.Standby }
-        && all.Any(each => each.Role == HostRole.Leader && each.Site == host.Site && each.Age < host.Age)
+        && all.Any(each =>
+            each is { Role: HostRole.Leader, IsPostdated: false } && each.Site == host.Site && each.Age < host.Age)
             ? host with { Role = HostRole.Retired, Problem = "it has not reported since its site was active" }
             : host;
 

@@ -33,6 +33,37 @@ public sealed class SwitchTests
         await load.StopAndVerifyAsync();
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_report_from_before_the_stores_clock_was_set_back_blocks_no_move(bool isFailover)
+    {
+        await using TwoSites sites = await TwoSites.StartAsync(2);
+        await sites.SwitchAsync("b");
+        await sites.UntilReadyAsync("a");
+        string reports = sites.Files.PathOf(BackupSite.Bucket, "sites", "hosts", "a");
+        File.SetLastWriteTimeUtc(Path.Combine(reports, "leader"), DateTime.UtcNow.AddDays(1));
+
+        // New processes must test their links again.
+        await TwoSites.KillAsync(sites.A);
+        Array.ForEach(sites.A, host => File.Delete(Path.Combine(reports, $"{host.Options.Id}")));
+        Array.ForEach(sites.A, host => host.Start());
+        await sites.UntilReadyAsync("a");
+
+        if (isFailover)
+        {
+            await TwoSites.KillAsync(sites.B);
+            await sites.Operations.FailOverAsync(new("a", null, Force: false, AcceptsLoss: false, 0), Token);
+        }
+        else
+        {
+            await sites.Operations.SwitchAsync("a", Token);
+        }
+
+        await sites.UntilServingAsync(sites.A);
+        Assert.Equal("a", (await sites.Operations.SurveyAsync(Token)).Record.Site);
+    }
+
     [Fact]
     public async Task A_switch_keeps_the_records_that_only_the_leader_has_acknowledged()
     {
