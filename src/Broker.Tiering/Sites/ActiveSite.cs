@@ -68,6 +68,7 @@ internal sealed partial class ActiveSite
     public void Start()
     {
         _follower.Identify(_host.Watch.Image, _host.Mesh);
+        _follower.Observe(() => new(_host.Watch.Image.Brokers, _host.Replicas.Truncations));
         _calls.Serve();
         _host.Health.AddOwn("site_log_unavailable", Severity.Warning, () => _follower.Problem);
         _host.Health.Add(
@@ -156,7 +157,6 @@ internal sealed partial class ActiveSite
     {
         while (true)
         {
-            _calls.Observe();
             SiteRecord? record = _follower.Record;
             TimeSpan left = SiteFollower.ClosingTimeout - _follower.ClosedFor;
             try

@@ -31,6 +31,8 @@ internal sealed partial class SiteFollower(
     private volatile SiteRecord? _record = directory.Record;
     private volatile string? _error;
     private volatile bool _hasPolled;
+    private volatile Func<SwitchBaseline> _readState = () => SwitchBaseline.AtStart;
+    private volatile SwitchBaseline? _baseline;
     private bool _hasStarted;
     private long? _closedAt;
     private Task _closure = Task.CompletedTask;
@@ -44,6 +46,12 @@ internal sealed partial class SiteFollower(
 
     /// <summary>Whether the last poll has read the store, which has no record or the broker's own.</summary>
     public bool IsConfirmed => _hasPolled && _error is null;
+
+    /// <summary>
+    /// The state from before the last poll that found no switch; null if there was none. A later state would not do,
+    /// because the broker reads a request only some time after it was written.
+    /// </summary>
+    public SwitchBaseline? Baseline => _baseline;
 
     public string? Problem => Silence > WarningDelay
         ? $"this broker would not learn of a failover: {_error ?? "the store does not respond"}"
@@ -82,6 +90,9 @@ internal sealed partial class SiteFollower(
         lock (_gate)
             (_closure, _hasStarted) = (CloseIfDueAsync(), true);
     }
+
+    /// <summary>Sets the source of <see cref="Baseline"/>.</summary>
+    public void Observe(Func<SwitchBaseline> readState) => _readState = readState;
 
     /// <summary>Call it once the broker has joined its cluster, before it opens a replica.</summary>
     /// <exception cref="RefusedByClusterException">It has formed another cluster than the site's.</exception>
@@ -216,6 +227,7 @@ internal sealed partial class SiteFollower(
         while (true)
         {
             (long began, SiteRecord? known, string? logged) = (_time.GetTimestamp(), _record, _error);
+            SwitchBaseline before = _readState();
             try
             {
                 SiteRecord? latest = await log.LatestAsync(known, stop);
@@ -226,6 +238,8 @@ internal sealed partial class SiteFollower(
                     : $"{log.Store.Url} lacks this cluster's site log. Check remote.storage.url and any mount, and "
                         + "that only one site has created a cluster. If the store was replaced, stop all brokers, and "
                         + "delete site/record in their data directories";
+                if (_error is null && latest is not { IsSwitching: true })
+                    _baseline = before;
             }
             catch (IOException failure)
             {

@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using Broker.Metadata;
 using Broker.Model;
 using Broker.Replication;
@@ -39,7 +38,6 @@ internal sealed class SwitchCalls(StorageHost host, SiteFollower follower)
 
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(8);
 
-    private volatile Baseline? _before;
     private volatile bool _isCommitted;
     private volatile bool _hasOpenedReplicas;
 
@@ -50,14 +48,6 @@ internal sealed class SwitchCalls(StorageHost host, SiteFollower follower)
         await Task.Yield();
         return await ApplyAsync(record);
     });
-
-    /// <summary>Call it often, so that the state just before a switch is known.</summary>
-    public void Observe()
-    {
-        var now = new Baseline(host.Watch.Image.Brokers, host.Replicas.Truncations);
-        if (follower.Record is not { IsSwitching: true })
-            _before = now;
-    }
 
     public void ReplicasOpened() => _hasOpenedReplicas = true;
 
@@ -86,11 +76,17 @@ internal sealed class SwitchCalls(StorageHost host, SiteFollower follower)
     public string FindDoubt(IReadOnlyDictionary<BrokerId, SwitchResponse> votes)
     {
         ClusterImage image = host.Watch.Image;
-        IEnumerable<BrokerId> stopped = _before is not { } before ? [host.Context.Options.Id]
-            : from broker in before.Brokers.Values
-              where broker.IsAlive && (!votes.ContainsKey(broker.Id)
-                  || image.Brokers.GetValueOrDefault(broker.Id)?.Process != broker.Process)
-              select broker.Id;
+        var before = (follower.Baseline ?? SwitchBaseline.AtStart).Brokers;
+
+        // A broker without a vote must have been down all along. A vote is its own proof, or has another doubt.
+        IEnumerable<BrokerId> stopped =
+            from broker in before.Keys.Union(image.Brokers.Keys)
+            let then = before.GetValueOrDefault(broker)
+            let isSame = then?.Process == (image.Brokers.GetValueOrDefault(broker) ?? then)?.Process
+            where votes.TryGetValue(broker, out SwitchResponse vote)
+                ? vote != SwitchResponse.Done && !isSame
+                : !isSame || then!.IsAlive
+            select broker;
         return stopped.Select(broker => $"broker {broker} stopped or restarted during the switch")
             .Concat(votes.Where(each => each.Value != SwitchResponse.Done)
                 .Select(each => $"broker {each.Key} had records that were not replicated"))
@@ -104,7 +100,7 @@ internal sealed class SwitchCalls(StorageHost host, SiteFollower follower)
     {
         if (record.Vote == ClosingVote.Prepared)
         {
-            bool isProven = _isCommitted && _before?.Truncations == host.Replicas.Truncations;
+            bool isProven = _isCommitted && follower.Baseline?.Truncations == host.Replicas.Truncations;
             return follower.TryPrepare(record.Number) ? $"{record.Number}{(isProven ? "" : UnprovenSuffix)}" : "";
         }
 
@@ -132,6 +128,4 @@ internal sealed class SwitchCalls(StorageHost host, SiteFollower follower)
         _isCommitted = ends.Count == 0;
         return !ends.Exists(each => each.Replica.Status.IsLeader);
     }
-
-    private sealed record Baseline(ImmutableSortedDictionary<BrokerId, BrokerRegistration> Brokers, long Truncations);
 }

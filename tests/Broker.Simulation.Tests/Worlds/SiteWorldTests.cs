@@ -32,6 +32,21 @@ public sealed class SiteWorldTests
         });
     }
 
+    [Theory]
+    [InlineData(false, "not replicated")]
+    [InlineData(true, "stopped or restarted")]
+    public void A_switch_is_not_called_lossless_if_the_loss_came_before_its_request_was_read(bool crashes, string doubt)
+    {
+        Assert.Contains(Enumerable.Range(1, 30), seed =>
+        {
+            var world = new SiteWorld(seed, null) { OnlyMove = at => at.SwitchWhoseRequestIsReadLate(crashes) };
+            if (world.East.Ids.Length == 1 || world.Lease > TimeSpan.Zero)
+                return false;
+            Assert.Null(world.Run());
+            return world.History.Records.Exists(each => $"{each.Record.Takeover?.Doubt}".Contains(doubt));
+        });
+    }
+
     [Fact]
     [Trait("Tier", "Full")]
     public void One_site_is_writable_and_every_loss_is_reported_after_every_kind_of_move()

@@ -44,6 +44,22 @@ internal sealed class SiteMoves(SiteWorld world)
         AwaitEnd();
     }
 
+    /// <summary>A switch in which a leader loses its acks=1 records before any broker has read the request.</summary>
+    /// <param name="crashes">False if the leader is only replaced.</param>
+    public void SwitchWhoseRequestIsReadLate(bool crashes)
+    {
+        _faults.At(SitePhase.Requested, 0, _ =>
+        {
+            _faults.StoreOutage(world.Active.Hosts.Select(host => host.Store), 10 * TimeSpan.TicksPerSecond);
+            if (crashes)
+                _faults.LoseLeader(crashChance: 1);
+            else
+                _faults.ReplaceLeader(cutsStore: false);
+        });
+        _operator.Finish(_operator.Switch(world.Other(world.Active)));
+        AwaitEnd();
+    }
+
     public void ReturnWithoutFaults()
     {
         world.Cover(SiteCase.SwitchWithoutFaults);

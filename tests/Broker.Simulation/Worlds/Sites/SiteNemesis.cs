@@ -63,7 +63,7 @@ internal sealed class SiteNemesis
     }
 
     /// <summary>Isolates a partition's leader, which then alone has its acks=1 records. It may also crash.</summary>
-    public void LoseLeader()
+    public void LoseLeader(double crashChance = 0.6)
     {
         Site site = _world.Active;
         if (AnyLeader() is not { } id)
@@ -71,7 +71,7 @@ internal sealed class SiteNemesis
 
         Lasts(MachineFaultTime);
         site.Faults.Isolate(site.Host(id));
-        if (_queue.Chance(0.6))
+        if (_queue.Chance(crashChance))
             Later(site.Faults.Some(600), () => Crash(site.Host(id)));
     }
 
@@ -191,7 +191,7 @@ internal sealed class SiteNemesis
             () => Crash(host),
             () => Crash(host),
             machines.CrashAll,
-            LoseLeader,
+            () => LoseLeader(),
             () => Pause(host),
             () => machines.HangDisk(host),
             () => machines.Isolate(host),
