@@ -40,7 +40,7 @@ internal sealed record HostReport(
     /// <summary>By the store's clock. Not stored.</summary>
     public TimeSpan Age { get; init; }
 
-    /// <summary>Dated in the future, as after the store's clock was set back. Its age is zero. Not stored.</summary>
+    /// <summary>Dated in the future, as after the store's clock was set back. Its age is unknown. Not stored.</summary>
     public bool IsPostdated { get; init; }
 
     public bool IsCurrent => Age < MaxAge;

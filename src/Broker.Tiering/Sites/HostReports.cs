@@ -11,6 +11,9 @@ internal sealed class HostReports(IObjectStore store)
     /// <summary>The report of a host that was removed is deleted after this time.</summary>
     private static readonly TimeSpan Retention = TimeSpan.FromDays(7);
 
+    /// <summary>Hosts go on reporting between the reading of the store's clock and the listing.</summary>
+    private static readonly TimeSpan MaxListingDelay = TimeSpan.FromMinutes(1);
+
     private volatile string? _ownKey;
 
     /// <summary>The active site, whose unreadable reports are skipped even if they are current.</summary>
@@ -50,11 +53,11 @@ internal sealed class HostReports(IObjectStore store)
         foreach (ObjectInfo each in objects)
         {
             TimeSpan age = (now ??= EstimateNow(objects)) - each.Modified;
-            bool isPostdated = age < TimeSpan.Zero;
+            bool isPostdated = age < -MaxListingDelay;
             if (age > Retention)
                 await store.DeleteAsync(each.Key, cancellation);
             else if (await FindListedAsync(each, age, cancellation) is { } report)
-                reports.Add(report with { Age = isPostdated ? TimeSpan.Zero : age, IsPostdated = isPostdated });
+                reports.Add(report with { Age = age.Ticks < 0 ? TimeSpan.Zero : age, IsPostdated = isPostdated });
         }
 
         return [.. reports.OrderBy(each => each.Site, StringComparer.Ordinal).ThenBy(each => each.Broker)];

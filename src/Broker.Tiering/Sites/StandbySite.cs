@@ -75,9 +75,11 @@ internal sealed record StandbySite(string Name, IReadOnlyList<HostReport> Hosts)
     /// <summary>Why a running host is not ready; null if it is.</summary>
     public string? ProblemOf(HostReport host) => host.Problem ?? FindUntestedLink(host);
 
+    // A running host would have replaced a postdated report.
     // After quick moves, a report from before the site's promotion is still current, but its host has retired.
     private static HostReport VoidIfOutdated(HostReport host, IReadOnlyList<HostReport> all) =>
-        host is { IsCurrent: true, Role: HostRole.Standby }
+        host.IsPostdated ? host with { Age = HostReport.MaxAge }
+        : host is { IsCurrent: true, Role: HostRole.Standby }
         && all.Any(each =>
             each is { Role: HostRole.Leader, IsPostdated: false } && each.Site == host.Site && each.Age < host.Age)
             ? host with { Role = HostRole.Retired, Problem = "it has not reported since its site was active" }
@@ -97,6 +99,8 @@ internal sealed record StandbySite(string Name, IReadOnlyList<HostReport> Hosts)
     private string? ProblemOf(BrokerId broker) => HostOf(broker) switch
     {
         null => $"broker {broker} of site '{Name}' has never reported; start it",
+        { IsPostdated: true } =>
+            $"broker {broker} of site '{Name}' has not reported since the store's clock was set back; start it",
         { IsCurrent: false } silent =>
             $"broker {broker} of site '{Name}' has not reported for {(long)silent.Age.TotalSeconds} s; start it",
         var host when ProblemOf(host) is { } problem =>

@@ -64,6 +64,27 @@ public sealed class SwitchTests
         Assert.Equal("a", (await sites.Operations.SurveyAsync(Token)).Record.Site);
     }
 
+    [Theory]
+    [InlineData(2, false)]
+    [InlineData(3600, true)]
+    public async Task A_standby_has_stopped_if_its_report_is_far_in_the_future(int seconds, bool hasStopped)
+    {
+        await using TwoSites sites = await TwoSites.StartAsync(1);
+        await sites.UntilReadyAsync("b");
+        await TwoSites.KillAsync(sites.B);
+
+        // A report that is written during the survey is slightly newer than the survey's time.
+        DateTime now = DateTime.UtcNow;
+        File.SetLastWriteTimeUtc(
+            sites.Files.PathOf(BackupSite.Bucket, "sites", "hosts", "b", $"{sites.B[0].Options.Id}"),
+            now.AddSeconds(seconds));
+        List<HostReport> reports = await new HostReports(sites.Files.Archive.Store).ReadAllAsync(now, Token);
+
+        StandbySite standby = Assert.Single(StandbySite.Among(reports, "a"));
+        Assert.Equal((hasStopped, !hasStopped), (standby.Hosts[0].IsPostdated, standby.Hosts[0].IsCurrent));
+        Assert.Equal(hasStopped, $"{standby.FailoverProblem}".Contains("clock was set back"));
+    }
+
     [Fact]
     public async Task A_switch_keeps_the_records_that_only_the_leader_has_acknowledged()
     {
