@@ -120,7 +120,7 @@ internal sealed partial class ActiveSite
 
     // The store's own clock dates the reports. Writing the leader's again would exceed Google's rate for one name.
     private async Task<StandbySite[]> ReadStandbysAsync(CancellationToken stop) => StandbySite.Among(
-        await _reports.ReadAllAsync(await StoreClock.NowAsync(_log.Store, _random, stop), stop), _own.Site);
+        await _reports.ReadByClockAsync(() => StoreClock.NowAsync(_log.Store, _random, stop), stop), _own.Site);
 
     private async Task ReportAsync(CancellationToken stop)
     {

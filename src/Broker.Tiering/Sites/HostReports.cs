@@ -11,9 +11,6 @@ internal sealed class HostReports(IObjectStore store)
     /// <summary>The report of a host that was removed is deleted after this time.</summary>
     private static readonly TimeSpan Retention = TimeSpan.FromDays(7);
 
-    /// <summary>Hosts go on reporting between the reading of the store's clock and the listing.</summary>
-    private static readonly TimeSpan MaxListingDelay = TimeSpan.FromMinutes(1);
-
     private volatile string? _ownKey;
 
     /// <summary>The active site, whose unreadable reports are skipped even if they are current.</summary>
@@ -42,6 +39,15 @@ internal sealed class HostReports(IObjectStore store)
     public Task<List<HostReport>> ReadAllAsync(DateTimeOffset? now, CancellationToken cancellation) =>
         ReadAsync(Prefix, now, cancellation);
 
+    /// <summary>The reports with their ages by the store's clock.</summary>
+    public async Task<List<HostReport>> ReadByClockAsync(
+        Func<Task<DateTimeOffset>> readClock, CancellationToken cancellation)
+    {
+        // Hosts go on reporting while a listing is delayed, which makes their reports seem postdated.
+        List<HostReport> reports = await ReadAllAsync(await readClock(), cancellation);
+        return reports.Exists(each => each.IsPostdated) ? await ReadAllAsync(await readClock(), cancellation) : reports;
+    }
+
     /// <summary>The reports of one site, with their ages since the newest of them.</summary>
     public Task<List<HostReport>> ReadSiteAsync(string site, CancellationToken cancellation) =>
         ReadAsync($"{Prefix}{site}/", null, cancellation);
@@ -53,7 +59,7 @@ internal sealed class HostReports(IObjectStore store)
         foreach (ObjectInfo each in objects)
         {
             TimeSpan age = (now ??= EstimateNow(objects)) - each.Modified;
-            bool isPostdated = age < -MaxListingDelay;
+            bool isPostdated = age < -HostReport.MaxAge;
             if (age > Retention)
                 await store.DeleteAsync(each.Key, cancellation);
             else if (await FindListedAsync(each, age, cancellation) is { } report)

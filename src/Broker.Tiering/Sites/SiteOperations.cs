@@ -344,7 +344,7 @@ internal sealed class SiteOperations(IObjectStore store, TimeProvider time, Rand
 
     private async Task<List<HostReport>> ReadReportsAsync(SiteRecord record, CancellationToken cancellation) =>
         await new HostReports(store) { Active = record.Site }
-            .ReadAllAsync(await StoreClock.NowAsync(store, random, cancellation), cancellation);
+            .ReadByClockAsync(() => StoreClock.NowAsync(store, random, cancellation), cancellation);
 
     private async Task<SiteRecord> LatestAsync(SiteRecord? known, CancellationToken cancellation) =>
         await _log.LatestAsync(known, cancellation) ?? throw NoSites();

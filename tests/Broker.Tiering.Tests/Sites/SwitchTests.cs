@@ -65,20 +65,24 @@ public sealed class SwitchTests
     }
 
     [Theory]
-    [InlineData(2, false)]
-    [InlineData(3600, true)]
-    public async Task A_standby_has_stopped_if_its_report_is_far_in_the_future(int seconds, bool hasStopped)
+    [InlineData(2, 0, false)]
+    [InlineData(30, 0, true)]
+    [InlineData(3600, 0, true)]
+    [InlineData(90, 91, false)]
+    public async Task A_standby_has_stopped_if_its_report_is_in_the_future(int seconds, int delay, bool hasStopped)
     {
         await using TwoSites sites = await TwoSites.StartAsync(1);
         await sites.UntilReadyAsync("b");
         await TwoSites.KillAsync(sites.B);
 
-        // A report that is written during the survey is slightly newer than the survey's time.
+        // A report that is written during the survey is newer than the first reading of the clock.
         DateTime now = DateTime.UtcNow;
+        int readings = 0;
         File.SetLastWriteTimeUtc(
             sites.Files.PathOf(BackupSite.Bucket, "sites", "hosts", "b", $"{sites.B[0].Options.Id}"),
             now.AddSeconds(seconds));
-        List<HostReport> reports = await new HostReports(sites.Files.Archive.Store).ReadAllAsync(now, Token);
+        List<HostReport> reports = await new HostReports(sites.Files.Archive.Store)
+            .ReadByClockAsync(() => Task.FromResult<DateTimeOffset>(now.AddSeconds(delay * readings++)), Token);
 
         StandbySite standby = Assert.Single(StandbySite.Among(reports, "a"));
         Assert.Equal((hasStopped, !hasStopped), (standby.Hosts[0].IsPostdated, standby.Hosts[0].IsCurrent));
