@@ -61,6 +61,9 @@ public sealed class MetadataQuorum
     /// <inheritdoc/>
     public string? Obstacle => _foundation.Obstacle ?? _monitor.Obstacle;
 
+    /// <summary>A leader without a majority steps down within one election timeout. The second is a margin.</summary>
+    public TimeSpan LeaderOverlap => 2 * (_seat.Voter?.Links.LongestElectionTimeout ?? _options.LongestElectionTimeout);
+
     public ClusterImage Image => _feed.Image;
 
     /// <summary>True if this broker has a vote.</summary>

@@ -31,13 +31,15 @@ public static class BrokerConfigPlanner
 
         return (Require(image) ?? LeaderRacks.ValidateDefault(image, after)) is { } refusal
             ? refusal
-            : Plan.Of([.. marked.Records, new BrokerConfigsChanged(wish.Broker, after)]);
+            : Plan.Of([.. marked.Records, .. KeptValues.Configure(image, wish.Broker, after)]);
     }
 
     private static ImmutableSortedDictionary<string, string> Apply(
         BrokerConfigWish wish, ImmutableSortedDictionary<string, string> before)
     {
-        ImmutableSortedDictionary<string, string> configs = wish.ReplacesAll ? before.Clear() : before;
+        // The committed values are not the caller's to replace, unless the request names them.
+        ImmutableSortedDictionary<string, string> configs =
+            wish.ReplacesAll ? before.RemoveRange(before.Keys.Where(key => key != KeptValues.Config)) : before;
         foreach (ConfigChange change in wish.Changes)
         {
             configs = change is { Operation: ConfigOperation.Set, Value: { } value }

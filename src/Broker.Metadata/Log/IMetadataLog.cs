@@ -20,6 +20,9 @@ public interface IMetadataLog
     /// </summary>
     string? Obstacle => null;
 
+    /// <summary>How long after its successor's election a leader that is cut off may still act as one.</summary>
+    TimeSpan LeaderOverlap => TimeSpan.FromSeconds(1);
+
     /// <summary>The image after the last entry applied here.</summary>
     ClusterImage Image { get; }
 

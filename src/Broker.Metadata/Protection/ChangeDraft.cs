@@ -34,9 +34,10 @@ internal sealed class ChangeDraft(ClusterImage origin)
     /// <param name="broker">It need not be registered. <see cref="BrokerId.None"/> stands for all.</param>
     public MetadataRecord[] Configure(BrokerId broker, IEnumerable<KeyValuePair<string, string?>> changes)
     {
-        ConfigMap configs = Set(Image.ConfigsOf(broker), changes);
-        Image = Image with { BrokerConfigs = Image.BrokerConfigs.SetItem(broker, configs) };
-        return [new BrokerConfigsChanged(broker, configs)];
+        BrokerConfigsChanged[] records = KeptValues.Configure(Image, broker, Set(Image.ConfigsOf(broker), changes));
+        foreach (BrokerConfigsChanged record in records)
+            Image = Image with { BrokerConfigs = Image.BrokerConfigs.SetItem(record.Broker, record.Configs) };
+        return [.. records];
     }
 
     public MetadataRecord[] DeleteTopic(string name) =>

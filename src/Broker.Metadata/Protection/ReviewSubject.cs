@@ -39,9 +39,7 @@ internal readonly record struct ReviewSubject(SubjectKind Kind, string Name = ""
             : [Named(topic.Name)],
         GroupConfigsChanged changed => [Named(changed.Group)],
         QueueOverrides set => image.FindTopic(set.Queue) is { } topic ? [Named(topic.Name)] : [],
-
-        // The broker's file may have been the last one that kept more.
-        BrokerConfigsChanged or BrokerUnregistered => [new(SubjectKind.Defaults)],
+        BrokerConfigsChanged => [new(SubjectKind.Defaults)],
         QueueDeclaration queue => [Of(queue)],
         ExchangeDeclaration exchange => [new(SubjectKind.Alternate, exchange.Name, exchange.VirtualHost)],
         PolicyDeclaration policy =>
@@ -65,8 +63,11 @@ internal readonly record struct ReviewSubject(SubjectKind Kind, string Name = ""
         DeclarationRemoved { Declaration: PolicyDeclaration or VirtualHostDeclaration } => [],
 
         // These report what has happened, so they cannot be refused. A transient queue ends with its broker, and a
-        // static setting applies once every broker has it.
+        // static setting can only raise one of the KeptValues.
         BrokerRegistered or BrokerFenced or BrokerUnfenced or StaticSettingsReported or LeadershipReported => [],
+
+        // The same entry commits the values that only this broker requested.
+        BrokerUnregistered => [],
 
         // These change neither a rule nor a route. A move copies a replica before it deletes one.
         ClusterCreated or FeatureLevelRaised or ReplicationDefaultSet or SingleReplicaCreated or PartitionsAdded

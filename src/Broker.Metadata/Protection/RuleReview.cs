@@ -1,15 +1,15 @@
 using Broker.Metadata.Exchanges;
-using Broker.Model;
 
 namespace Broker.Metadata;
 
-/// <summary>The part of a <see cref="MetadataReview"/> that compares rules, as any broker would resolve them.</summary>
+/// <summary>The part of a <see cref="MetadataReview"/> that compares rules.</summary>
 internal sealed class RuleReview(ClusterImage before, ClusterImage after, ReviewContext context, RouteReview routes)
 {
     private const string Extension = "log.retention.extension.ms";
 
-    /// <summary>The defaults before and after. Brokers that have the same ones share an entry.</summary>
-    private (RuleDefaults Before, RuleDefaults After)[] Defaults => field ??= ReadDefaults();
+    private RuleDefaults OldDefaults => field ??= context.DefaultsOf(before);
+
+    private RuleDefaults NewDefaults => field ??= context.DefaultsOf(after);
 
     /// <summary>What a topic, replicated queue or share group loses.</summary>
     public IEnumerable<Loss> LossesOf(string name)
@@ -24,7 +24,7 @@ internal sealed class RuleReview(ClusterImage before, ClusterImage after, Review
             return [];
         bool isOfPolicy = declared is not null && declared.Applied != after.Topology.FindQueue(declared.Id)?.Applied;
         return
-            from loss in Defaults.SelectMany(each => Compare(name, each.Before, each.After))
+            from loss in Compare(name, OldDefaults, NewDefaults)
                 .DistinctBy(each => (each.Config, each.Config == QueueConfigs.Overflow ? each.Description : ""))
             let cause = isOfPolicy ? "policies" : loss.Config
             select loss with
@@ -49,13 +49,10 @@ internal sealed class RuleReview(ClusterImage before, ClusterImage after, Review
     public Refusal? RefuseDefaults()
     {
         const string Remedy = ". It inherits this default; to keep the old value, set it on the topic or queue";
-        (RuleDefaults Before, RuleDefaults After)[] changed =
-            before.Protections.IsEmpty ? [] : Array.FindAll(Defaults, each => !each.Before.HasSameValuesAs(each.After));
-        return (
-            from defaults in changed
+        return before.Protections.IsEmpty || OldDefaults.HasSameValuesAs(NewDefaults) ? null : (
             from name in before.Topics.Keys
             where after.FindTopic(name) is not null && ProtectedNames.Covering(before, name).Any()
-            from loss in Compare(name, defaults.Before, defaults.After)
+            from loss in Compare(name, OldDefaults, NewDefaults)
             select Refuse(name, loss, loss.Config == Extension
                 ? $"{Extension}, which keeps its old records, cannot be lowered"
                 : $"its {loss.Config} cannot change in this way: {loss.Description}{Remedy}"))
@@ -168,24 +165,5 @@ internal sealed class RuleReview(ClusterImage before, ClusterImage after, Review
             : DataLoss.Between(kept, last.SettingsOf(to))
                 .Where(loss => loss.Config is TopicConfigTable.RetentionMs or TopicConfigTable.RetentionBytes
                     or TopicConfigTable.CleanupPolicy);
-    }
-
-    private (RuleDefaults, RuleDefaults)[] ReadDefaults()
-    {
-        List<(RuleDefaults Before, RuleDefaults After)> all = [];
-        BrokerId[] brokers =
-        [
-            .. before.BrokerConfigs.Keys.Union(after.BrokerConfigs.Keys).Prepend(BrokerId.None).Distinct()
-                .Where(id => after.Brokers.ContainsKey(id) || !before.Brokers.ContainsKey(id)),
-        ];
-        RuleDefaults[] earlier = Array.ConvertAll(brokers, id => context.DefaultsOf(before, id));
-        RuleDefaults[] later = Array.ConvertAll(brokers, id => context.DefaultsOf(after, id));
-        foreach ((RuleDefaults first, RuleDefaults last) in earlier.Zip(later))
-        {
-            if (!all.Exists(each => each.Before.HasSameValuesAs(first) && each.After.HasSameValuesAs(last)))
-                all.Add((first, last));
-        }
-
-        return [.. all];
     }
 }

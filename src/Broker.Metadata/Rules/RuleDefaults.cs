@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 
 namespace Broker.Metadata;
 
-/// <summary>What one broker's static and dynamic settings contribute to the rules of topics and queues.</summary>
+/// <summary>What the cluster's static and dynamic settings contribute to the rules of topics and queues.</summary>
 /// <param name="Topic">By topic config name.</param>
 /// <param name="RetentionExtension">Added to every retention time.</param>
 internal sealed record RuleDefaults(

@@ -28,6 +28,13 @@ internal sealed record BackupOptions
 
     public TimeSpan RetentionExtension { get; init; }
 
+    /// <summary>The hourly and daily points to keep. A chosen number of points is a bound, so it adds none.</summary>
+    public (int Hours, int Days) HistoryIn(ClusterImage image)
+    {
+        (int hours, int days) = image.KeepsBackupHistory && RetainedPoints == DefaultRetainedPoints ? (24, 7) : (0, 0);
+        return (RetainedHours < 0 ? hours : RetainedHours, RetainedDays < 0 ? days : RetainedDays);
+    }
+
     /// <summary>With the effective verification rate. Downloads may be billed, so an older cluster opts in.</summary>
     public BackupOptions At(ClusterImage image) =>
         VerifyBytesPerSecond >= 0 ? this : this with { VerifyBytesPerSecond = image.KeepsBackupHistory ? 1 << 20 : 0 };

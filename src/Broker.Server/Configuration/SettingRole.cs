@@ -36,7 +36,7 @@ internal sealed class SettingRole
     public static SettingRole MustAgreeOnEffect(Func<BrokerOptions, string> describe) =>
         new((options, _) => describe(options)) { IsEffect = true };
 
-    /// <summary>Every broker applies the value that keeps more, and health reports a difference.</summary>
+    /// <summary>The cluster has one value, which a file can only raise. Health reports a difference.</summary>
     public static SettingRole CanDiscard(Func<BrokerOptions, object?> read, DiscardRule rule) =>
         new((options, _) => read(options)) { Discards = rule };
 

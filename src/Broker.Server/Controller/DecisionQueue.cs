@@ -28,6 +28,9 @@ internal sealed class DecisionQueue(BrokerId self, IMetadataLog log, RecordRevie
 
     public bool Leads => log.Leadership.Leader == self;
 
+    /// <summary>Completes every decision before its review.</summary>
+    public SettingsKeeper? Keeper { private get; init; }
+
     public Task<ControllerReply> DecideAsync(Func<ClusterImage, Decision> decide, CancellationToken cancellation) =>
         DecideAsync(DecisionKind.Exclusive, decide, cancellation);
 
@@ -35,7 +38,7 @@ internal sealed class DecisionQueue(BrokerId self, IMetadataLog log, RecordRevie
     public async Task<ControllerReply> DecideAsync(
         DecisionKind kind, Func<ClusterImage, Decision> decide, CancellationToken cancellation)
     {
-        var own = new LinkedListNode<Request>(new(kind, image => decide(image).Reviewed(image, review)));
+        var own = new LinkedListNode<Request>(new(kind, image => Reviewed(image, decide(image))));
         lock (_gate)
             _waiting.AddLast(own);
         try
@@ -60,6 +63,9 @@ internal sealed class DecisionQueue(BrokerId self, IMetadataLog log, RecordRevie
             _turn.Leave();
         }
     }
+
+    private Decision Reviewed(ClusterImage image, Decision decision) =>
+        (Keeper?.Complete(image, decision) ?? decision).Reviewed(image, review);
 
     private bool TryTake(LinkedListNode<Request> node)
     {

@@ -25,6 +25,7 @@ internal sealed class ImageLease(BrokerId self, MetadataWatch watch, IPeerSender
 
     private long _renewedAt = Never;
     private volatile KnownBrokers _membership = new(null, [], time.GetTimestamp());
+    private volatile KnownLeader _leader = new(MetadataLeadership.None, time.GetTimestamp());
 
     /// <summary>Raised with the timestamp from which the lease counts, at any feature level.</summary>
     public event Action<long>? Renewed;
@@ -48,9 +49,11 @@ internal sealed class ImageLease(BrokerId self, MetadataWatch watch, IPeerSender
         Renewed?.Invoke(sentAt);
     }
 
-    /// <summary>Call it after every change of the image, in order.</summary>
-    public void ObserveBrokers()
+    /// <summary>Call it after every change of the image or of the metadata leader, in order.</summary>
+    public void Observe()
     {
+        if (watch.Leadership is var leadership && leadership != _leader.Leadership)
+            _leader = new(leadership, time.GetTimestamp());
         ClusterImage image = watch.Image;
         if (!ReferenceEquals(image.Brokers, _membership.Source))
             _membership = new(image.Brokers, [.. image.Brokers.Keys.Where(image.IsAlive)], time.GetTimestamp());
@@ -80,6 +83,7 @@ internal sealed class ImageLease(BrokerId self, MetadataWatch watch, IPeerSender
 
         long began = time.GetTimestamp();
         KnownBrokers brokers = _membership;
+        long elected = _leader is var known && known.Leadership == watch.Leadership ? known.Since : began;
         await Waiting.AllAsync(Others.Select(OutlastAsync));
 
         async Task OutlastAsync(BrokerId peer)
@@ -89,7 +93,15 @@ internal sealed class ImageLease(BrokerId self, MetadataWatch watch, IPeerSender
 
             // A firewall's reset looks like an exit, and gets a broker fenced while its lease still holds.
             bool isFenced = !brokers.Unfenced.Contains(peer) && !IsAlive(peer);
-            if (Duration - time.GetElapsedTime(isFenced ? brokers.Since : began) is { Ticks: > 0 } left)
+            await UntilExpiredAsync(isFenced ? brokers.Since : began, Duration);
+
+            // A deposed metadata leader renews the leases on its side until it steps down.
+            await UntilExpiredAsync(elected, watch.LeaderOverlap + Duration);
+        }
+
+        async Task UntilExpiredAsync(long since, TimeSpan duration)
+        {
+            if (duration - time.GetElapsedTime(since) is { Ticks: > 0 } left)
                 await Task.Delay(left, time, cancellation);
         }
     }
@@ -109,4 +121,6 @@ internal sealed class ImageLease(BrokerId self, MetadataWatch watch, IPeerSender
     }
 
     private sealed record KnownBrokers(object? Source, BrokerId[] Unfenced, long Since);
+
+    private sealed record KnownLeader(MetadataLeadership Leadership, long Since);
 }

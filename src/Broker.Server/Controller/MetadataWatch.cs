@@ -48,6 +48,9 @@ internal sealed class MetadataWatch(IMetadataLog log, TimeProvider time) : IMeta
 
     public MetadataLeadership Leadership => log.Leadership;
 
+    /// <inheritdoc cref="IMetadataLog.LeaderOverlap"/>
+    public TimeSpan LeaderOverlap => log.LeaderOverlap;
+
     public void Begin() => log.Subscribe(this);
 
     /// <summary>

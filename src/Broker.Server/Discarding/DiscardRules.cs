@@ -11,9 +11,6 @@ internal sealed class DiscardRules(ClusterImage image, LiveOptions live, Discard
 
     public BrokerOptions Options { get; } = live.At(image);
 
-    /// <summary>For settings that depend on each other, so that no single value keeps the most.</summary>
-    public IEnumerable<BrokerOptions> OptionsOfEachBroker => live.OfEachBroker(image);
-
     public DiscardLog Log => log;
 
     /// <summary>The effective value and the source of broker settings.</summary>

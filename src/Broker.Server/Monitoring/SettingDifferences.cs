@@ -8,7 +8,7 @@ using Broker.Server.Health;
 
 namespace Broker.Server.Monitoring;
 
-/// <summary>Warns about settings that differ between brokers, unless they are local.</summary>
+/// <summary>Warns about settings that differ between brokers or from the cluster's, unless they are local.</summary>
 /// <param name="voters">The number of metadata voters.</param>
 internal sealed class SettingDifferences(IClusterView cluster, LiveOptions options, Func<int> voters)
 {
@@ -25,71 +25,36 @@ internal sealed class SettingDifferences(IClusterView cluster, LiveOptions optio
     {
         ClusterImage image = cluster.Image;
         IReadOnlyDictionary<BrokerId, StaticValues> brokers = options.ValuesByBroker(image);
+        var requests = brokers.ToDictionary(at => at.Key, at => KeptSettings.RequestedBy(at.Key, at.Value, image));
+        StaticValues kept = options.KeptAt(image);
         string[] differences =
         [
-            .. from setting in StaticValues.Compared
+            .. from setting in StaticValues.Discarding
+               let byValue = brokers.Keys.ToLookup(id => requests[id][setting])
+               where byValue.Any(each => each.Key != kept[setting])
+               select Describe(setting, byValue, $"the cluster keeps {Show(setting, kept[setting])}"),
+            .. from setting in StaticValues.Compared.Except(StaticValues.Discarding)
                let byValue = brokers.Where(each => each.Value.HasEffects || !setting.Role.IsEffect)
                    .ToLookup(each => ValueOf(setting, each.Value, image), each => each.Key)
                where byValue.Count > 1 && DynamicSettings.ValueIn(image, BrokerId.None, setting.Key) is null
-               select Describe(setting, byValue),
+               select Describe(setting, byValue, "each uses its own"),
         ];
         if (differences is [])
-        {
-            return DescribeMissingConfigs(image)
-                ?? DescribeInherited(image, StaticValues.KeepingMost([.. brokers.Values]));
-        }
+            return null;
 
         BrokerId[] stopped = [.. brokers.Keys.Where(id => id != cluster.Self && !cluster.IsAlive(id))];
-        return $"the brokers were started with different settings: {string.Join(", ", differences)}. "
+        return $"some brokers have other settings than the rest of the cluster: {string.Join(", ", differences)}. "
             + "Correct the configuration of the brokers that are wrong, and restart them."
+            + (!KeptSettings.Unrequested(image).Any() ? "" : " To discard data by the brokers' lower values instead, "
+                + $"run `broker cluster config --delete-config {KeptValues.Config}`.")
             + (stopped is [] ? "" : " A stopped broker counts until it restarts with other settings or is "
                 + $"unregistered: {NamesOf(stopped)}.");
     }
 
-    // A leader's deletion applies to every replica, so a broker without the config undoes it, such as a new broker.
-    private string? DescribeMissingConfigs(ClusterImage image)
-    {
-        BrokerOptions common = LiveOptions.WithDynamic(options.StaticAt(image), image.ConfigsOf(BrokerId.None));
-        string[] missing =
-        [
-            .. from setting in StaticValues.Discarding
-               let brokers = image.Brokers.Keys.Order()
-                   .ToLookup(id => DynamicSettings.ValueIn(image, id, setting.Key) is not null)
-               where brokers[false].Any()
-               let value = setting.ValueIn(common)
-               let most = brokers[true]
-                   .Select(id => setting.ValueIn(LiveOptions.WithDynamic(common, image.ConfigsOf(id))))
-                   .Aggregate(value, setting.Role.Discards!.KeepingMore)
-               where most != value
-               select $"{setting.Key} ({Show(setting, value)} on {NamesOf([.. brokers[false]])}, "
-                   + $"instead of {Show(setting, most)})",
-        ];
-        return missing is [] ? null
-            : "some brokers lack a dynamic config by which others keep more data, and delete by their own value when "
-                + $"they lead: {string.Join(", ", missing)}. Set it for all brokers with "
-                + "`broker cluster config --config KEY=VALUE`.";
-    }
-
-    private static string? DescribeInherited(ClusterImage image, StaticValues own)
-    {
-        StaticValues agreed = own.KeepingAlso(InheritedSettings.In(image));
-        string[] inForce =
-        [
-            .. from setting in own.KeepingLessThan(agreed)
-               where DynamicSettings.ValueIn(image, BrokerId.None, setting.Key) is null
-               select $"{setting.Key} ({Show(setting, agreed[setting])}, not {Show(setting, own[setting])})",
-        ];
-        return inForce is [] ? null
-            : "settings of the cluster that this one replaced still apply, because they keep more data: "
-                + $"{string.Join(", ", inForce)}. Add them to the configuration of the brokers. To use the brokers' "
-                + $"own values instead, run `broker cluster config --delete-config {InheritedSettings.Key}`.";
-    }
-
-    private static string Describe(SettingDeclaration setting, ILookup<string, BrokerId> byValue)
+    private static string Describe(SettingDeclaration setting, ILookup<string, BrokerId> byValue, string effect)
     {
         IEnumerable<string> values = byValue.Select((each, index) =>
             $"{Show(setting, each.Key) ?? (index == 0 ? "one value" : "another value")} on {NamesOf([.. each])}");
-        string effect = setting.Role.Discards is null ? "each uses its own" : "the value that keeps more applies";
         return $"{setting.Key} ({string.Join("; ", values)}; {effect})";
     }
 

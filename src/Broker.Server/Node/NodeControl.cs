@@ -60,7 +60,10 @@ internal sealed class NodeControl
             LiveOptions.DefaultsOf,
             (image, queue, topic) => DeadLetterOwner.MayProtect(queue, topic, image, authorizer));
         var decisions =
-            new DecisionQueue(identity.Broker, log, (image, records) => MetadataReview.Refuse(image, records, Reviews));
+            new DecisionQueue(identity.Broker, log, (image, records) => MetadataReview.Refuse(image, records, Reviews))
+            {
+                Keeper = new(LiveOptions),
+            };
         Budgets = new StateBudgets(options.Resources.HeapBytes, options.BudgetBytes);
         Watch.Changed += () => Budgets.Configure(LiveOptions.At(Watch.Image).BudgetBytes);
         Watch.Changed += () => Budgets.Attribute(Watch.Image.Access.Acls);
@@ -92,7 +95,7 @@ internal sealed class NodeControl
         };
         var producerIds = new ProducerIdBlock(Route, () => allocation, timings.Failover) { Reserve = ReservedIds };
         var lease = new ImageLease(identity.Broker, Watch, peers.Mesh, time);
-        Watch.Changed += lease.ObserveBrokers;
+        Watch.Changed += lease.Observe;
         peers.Mesh.Serve(ImageLease.Call, (_, index, token) => lease.RespondAsync(index, token));
         Client = new ControllerClient(Route, Watch, producerIds, timings, time) { Lease = lease };
         Settling = new LeaderSettling(identity.Broker, peers.HasSession, peers.SignOfLifeAsync, time);

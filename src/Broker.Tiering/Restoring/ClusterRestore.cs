@@ -330,7 +330,7 @@ internal sealed class ClusterRestore
 
         throw new BackupException(
             $"Broker {_options.Id} would delete data that the old cluster and broker {first.Broker} keep. Set "
-            + $"{InheritedSettings.Format(missing)} in its configuration, or add --accept-data-loss.");
+            + $"{KeptValues.Format(missing)} in its configuration, or add --accept-data-loss.");
     }
 
     // They do not stop the restore: the manifest keeps listing such an object, so it can still be put back.

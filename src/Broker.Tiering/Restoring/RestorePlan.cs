@@ -72,11 +72,12 @@ internal sealed class RestorePlan
     /// <summary>Null unless the point is so old that retention would delete much of it at once.</summary>
     public TimeSpan? RetentionExtension { get; }
 
-    /// <summary>The new cluster's <see cref="InheritedSettings"/>; null if it has none.</summary>
-    public string? Inherited => Image.ConfigsOf(BrokerId.None).GetValueOrDefault(InheritedSettings.Key);
+    /// <summary>The values that the new cluster keeps although its files ask for less; null for none.</summary>
+    public string? Inherited =>
+        KeptValues.Format(RestoredRules.Inherited(Original, Record)) is [_, ..] values ? values : null;
 
     /// <summary>False for a backup without static settings, whose rules the restore cannot keep.</summary>
-    public bool KnowsOldSettings => RestoredRules.AgreedIn(Original) is not null;
+    public bool KnowsOldSettings => !Original.StaticSettings.IsEmpty;
 
     public StoredMetadata Metadata => new(Image, (long)Record.Generation * TermFloor, Record.Voters);
 

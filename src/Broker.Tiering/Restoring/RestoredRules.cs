@@ -11,52 +11,37 @@ namespace Broker.Tiering.Restoring;
 
 /// <summary>
 /// Reviews the change of rules that a restore is: static settings and the configs of single brokers end with the old
-/// brokers. A restore cannot refuse, so the new cluster inherits every value that keeps more. Pure.
+/// brokers. A restore cannot refuse, so the new cluster inherits every value that keeps more. Every host derives the
+/// configs by itself, and may run release 1.4.0, so the result must equal that release's. Pure.
 /// </summary>
 internal static class RestoredRules
 {
-    /// <summary>The static values by which a cluster discards data; null if its metadata lacks them.</summary>
-    public static StaticValues? AgreedIn(ClusterImage image) => image.StaticSettings.IsEmpty ? null
-        : StaticValues.KeepingMost([.. image.StaticSettings.Values.Select(each => new StaticValues(each))])
-            .KeepingAlso(InheritedSettings.In(image));
-
     /// <summary>The options by which a cluster discards data; null if its metadata lacks its static settings.</summary>
-    public static BrokerOptions? OptionsIn(ClusterImage image) => AgreedIn(image) is { } agreed
-        ? EffectiveIn(image, agreed, image.Brokers.Keys).ApplyTo(SettingBinding.Defaults)
-        : null;
+    public static BrokerOptions? OptionsIn(ClusterImage image) =>
+        KeptSettings.In(image)?.ApplyTo(SettingBinding.Defaults);
 
     /// <summary>The values of the old cluster that some of the new brokers would not keep by themselves.</summary>
-    public static IEnumerable<(string Key, string Value)> Inherited(ClusterImage old, RestoreRecord record)
-    {
-        if (old.StaticSettings.IsEmpty || record.Hosts.IsEmpty)
-            return InheritedSettings.In(old).Select(each => (each.Key, each.Value));
-        StaticValues agreed = StaticValues
-            .KeepingMost([.. old.StaticSettings.Values.Select(each => Resolve(new(each), old))])
-            .KeepingAlso(InheritedSettings.In(old));
-
-        // A copy has backups of its own.
-        return from setting in StaticValues.Discarding
-               where record.Hosts.Any(host => Resolve(host.Settings, old).KeepingLessThan(agreed).Contains(setting))
-                   && (record.Source.Length == 0 || !setting.Key.StartsWith("backup.", StringComparison.Ordinal))
-               select (setting.Key, agreed[setting]);
-    }
+    public static IEnumerable<(string Key, string Value)> Inherited(ClusterImage old, RestoreRecord record) =>
+        BeyondFiles(old, record).Where(each => DynamicSettings.ValueIn(old, BrokerId.None, each.Key) is null);
 
     /// <summary>The dynamic broker configs of the new cluster.</summary>
     /// <param name="returning">The configs that single brokers had when the cluster was last at this site.</param>
     public static BrokerConfigs ConfigsAfter(ClusterImage old, RestoreRecord record, BrokerConfigs returning)
     {
-        ImmutableSortedDictionary<string, string> shared = old.ConfigsOf(BrokerId.None).Remove(InheritedSettings.Key);
-        if (InheritedSettings.Format(Inherited(old, record)) is [_, ..] inherited)
-            shared = shared.Add(InheritedSettings.Key, inherited);
+        ImmutableSortedDictionary<string, string> shared =
+            KeptValues.With(old.ConfigsOf(BrokerId.None), BeyondFiles(old, record));
         BrokerConfigs configs = returning.RemoveRange(returning.Keys.Except(record.Brokers));
         ClusterImage next = old with { BrokerConfigs = shared.IsEmpty ? configs : configs.Add(BrokerId.None, shared) };
-        if (AgreedIn(old) is not { } agreed || record.Hosts.IsEmpty)
+        if (old.StaticSettings.IsEmpty || record.Hosts.IsEmpty)
             return next.BrokerConfigs;
 
-        // A config of one broker overrides a cluster-wide one, so only the same kind of config can keep its effect.
+        // Only a config of one broker can keep more than a cluster-wide one.
+        StaticValues agreed = StaticValues
+            .KeepingMost([.. old.StaticSettings.Values.Select(each => new StaticValues(each))])
+            .KeepingAlso(KeptValues.In(old));
         StaticValues kept = EffectiveIn(old, agreed, old.Brokers.Keys);
         StaticValues own = StaticValues.KeepingMost([.. record.Hosts.Select(each => each.Settings)])
-            .KeepingAlso(InheritedSettings.In(next));
+            .KeepingAlso(KeptValues.In(next));
         StaticValues baseline = EffectiveIn(next, own, [BrokerId.None]);
         StaticValues best = EffectiveIn(next, own, record.Brokers);
         foreach (BrokerId broker in record.Brokers)
@@ -77,6 +62,21 @@ internal static class RestoredRules
         }
 
         return shared.IsEmpty ? configs : configs.Add(BrokerId.None, shared);
+    }
+
+    private static IEnumerable<(string Key, string Value)> BeyondFiles(ClusterImage old, RestoreRecord record)
+    {
+        if (old.StaticSettings.IsEmpty || record.Hosts.IsEmpty)
+            return KeptValues.In(old).Select(each => (each.Key, each.Value));
+        StaticValues agreed = StaticValues
+            .KeepingMost([.. old.StaticSettings.Values.Select(each => Resolve(new(each), old))])
+            .KeepingAlso(KeptValues.In(old));
+
+        // A copy has backups of its own.
+        return from setting in StaticValues.Discarding
+               where record.Hosts.Any(host => Resolve(host.Settings, old).KeepingLessThan(agreed).Contains(setting))
+                   && (record.Source.Length == 0 || !setting.Key.StartsWith("backup.", StringComparison.Ordinal))
+               select (setting.Key, agreed[setting]);
     }
 
     // The meaning of -1 depends on backup.retained.points, so only the resulting numbers can be compared.

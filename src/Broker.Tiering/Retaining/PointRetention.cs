@@ -14,29 +14,15 @@ internal sealed record PointRetention(int Newest, int Hours = 0, int Days = 0)
     /// <summary>The points from which topics are being restored.</summary>
     public ImmutableArray<long> InUse { get; init; } = [];
 
-    /// <summary>Keeps every point that the settings of any broker would keep.</summary>
-    public static PointRetention Of(DiscardRules rules) => rules.OptionsOfEachBroker
-        .Select(options => Of(options.Backup, rules.Image))
-        .Aggregate((one, other) => one with
-        {
-            Newest = Math.Max(one.Newest, other.Newest),
-            Hours = Math.Max(one.Hours, other.Hours),
-            Days = Math.Max(one.Days, other.Days),
-        });
+    public static PointRetention Of(DiscardRules rules) => Of(rules.Options.Backup, rules.Image);
 
-    // An operator who has chosen the number of points relies on that bound.
     public static PointRetention Of(BackupOptions options, ClusterImage image)
     {
         if (image.Level < FeatureLevel.VerifiedBackups)
             return new(options.RetainedPoints);
 
-        (int hours, int days) =
-            image.KeepsBackupHistory
-                && options.RetainedPoints == BackupOptions.DefaultRetainedPoints ? (24, 7) : (0, 0);
-        return new(
-            options.RetainedPoints,
-            options.RetainedHours < 0 ? hours : options.RetainedHours,
-            options.RetainedDays < 0 ? days : options.RetainedDays)
+        (int hours, int days) = options.HistoryIn(image);
+        return new(options.RetainedPoints, hours, days)
         {
             InUse = [.. image.TopicRestores.Values.Select(restore => restore.Point)],
         };

@@ -30,7 +30,7 @@ internal sealed record SiteReview(StandbySite Standby, ClusterImage Image, HostR
     };
 
     /// <summary>The settings that the cluster would inherit, because the standby's own keep less data.</summary>
-    public string Inherited => InheritedSettings.Format(RestoredRules.Inherited(
+    public string Inherited => KeptValues.Format(RestoredRules.Inherited(
         Image, new RestoreRecord(0, default, default, "", null, [], []).WithHosts(Standby.Profiles, Image)));
 
     /// <summary>Why the standby would delete data; null if it would not. Only where nothing can be inherited.</summary>

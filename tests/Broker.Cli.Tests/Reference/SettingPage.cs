@@ -68,9 +68,10 @@ internal static class SettingPage
         [feature level](../operate/upgrading.md#feature-levels) {FeatureLevel.BrokerConfigs}, or the level shown. Other
         settings need a restart. 1.0.0 brokers ignore a dynamic `producer.id.expiration.ms`.
 
-        If brokers differ in a setting that *can discard data*, all of them use the value that keeps more. Health
-        [reports](../operate/runbooks.md#settings-differ) that, and a difference in a setting on which *brokers must
-        agree*. The other settings are local to a broker.
+        A setting that *can discard data* has one value in the cluster. Any broker can raise it, but
+        [only a command lowers it](../operate/deletion.md#lower-a-default). Health
+        [reports](../operate/runbooks.md#settings-differ) a broker that differs in such a setting, or in one on which
+        *brokers must agree*. The other settings are local to a broker.
         """,
         .. from setting in All
            group setting by SubjectOf(setting) into subject

@@ -158,23 +158,10 @@ internal sealed class ChangeReviewer(
     /// <summary>A setting's own <see cref="DiscardRule"/> also covers offsets, backups and later topics.</summary>
     private IEnumerable<DiscardedData> LossesOfDefaults(ClusterImage before, ClusterImage after, ProposedChange change)
     {
-        BrokerOptions own = options.StaticAt(before) with { Id = ProposedRecords.BrokerOf(change) };
-        return from key in change.Configs!.Keys
-               let setting = DynamicSettings.Find(key)
-               from description in key == InheritedSettings.Key
-                   ? LossesOfInherited()
-                   : [setting?.DescribeLoss(ValueOf(setting, before), ValueOf(setting, after))]
-               where description is not null
-               select new DiscardedData(description, key);
-
-        IEnumerable<string?> LossesOfInherited()
-        {
-            (StaticValues old, StaticValues now) =
-                (StaticValues.Of(options.At(before)), StaticValues.Of(options.At(after)));
-            return now.KeepingLessThan(old).Select(each => each.Role.Discards!.Loss(old[each], now[each]));
-        }
-
-        string? ValueOf(DynamicSetting setting, ClusterImage image) =>
-            ConfigSynonym.Of(setting.Definition, own, image).Select(at => at.ValueFor(setting.Key)).FirstOrDefault();
+        (StaticValues old, StaticValues now) = (options.KeptAt(before), options.KeptAt(after));
+        return from setting in now.KeepingLessThan(old)
+               let config = change.Configs!.ContainsKey(setting.Key) ? setting.Key : KeptValues.Config
+               where change.Configs!.ContainsKey(config)
+               select new DiscardedData(setting.Role.Discards!.Loss(old[setting], now[setting])!, config);
     }
 }

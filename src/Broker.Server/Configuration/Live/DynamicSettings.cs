@@ -32,7 +32,7 @@ public static class DynamicSettings
     internal static readonly IReadOnlyList<DynamicSetting> MetadataOnly =
     [
         DynamicSetting.StoredOnly(TopicDefaultSetting.Racks, DynamicScope.ClusterWide(FeatureLevel.LeaderRacks)),
-        DynamicSetting.StoredOnly(InheritedSettings.Setting, DynamicScope.ClusterWide(FeatureLevel.ReviewedMoves)),
+        DynamicSetting.StoredOnly(KeptSettings.Setting, DynamicScope.ClusterWide(FeatureLevel.ReviewedMoves)),
         CordonConfig.Setting,
         .. Throttles,
     ];

@@ -6,8 +6,8 @@ namespace Broker.Server.Configuration.Live;
 
 /// <summary>
 /// A broker's effective options. Per-broker dynamic configs override cluster-wide ones, which override the static
-/// configuration. Of a static setting that can discard data, the value that keeps the most among the registered
-/// brokers and the <see cref="InheritedSettings"/> applies. Any thread.
+/// configuration. A setting that can discard data has the cluster's value instead: see <see cref="KeptSettings"/>.
+/// Any thread.
 /// </summary>
 public sealed class LiveOptions(BrokerOptions own)
 {
@@ -25,7 +25,7 @@ public sealed class LiveOptions(BrokerOptions own)
     /// <summary>The effective options at this image. Cheap: they are recomputed only if a setting changed.</summary>
     public BrokerOptions At(ClusterImage image) => Read(image).Options;
 
-    /// <summary>The agreed static configuration, without dynamic configs. All its values count as given.</summary>
+    /// <summary>The static configuration, with the cluster's values of the settings that can discard data.</summary>
     internal BrokerOptions StaticAt(ClusterImage image) => Read(image).Static;
 
     /// <summary>
@@ -37,12 +37,8 @@ public sealed class LiveOptions(BrokerOptions own)
     /// <summary>The known static values of this broker and the other registered ones, ordered by broker.</summary>
     internal IReadOnlyDictionary<BrokerId, StaticValues> ValuesByBroker(ClusterImage image) => Read(image).ByBroker;
 
-    /// <summary>The effective options with each broker's values that can discard, for settings that interact.</summary>
-    internal IEnumerable<BrokerOptions> OfEachBroker(ClusterImage image) =>
-        from ofBroker in ValuesByBroker(image).Values
-        let inheriting = ofBroker.KeepingAlso(InheritedSettings.In(image))
-        from values in inheriting.DiscardsLike(ofBroker) ? [ofBroker] : (StaticValues[])[ofBroker, inheriting]
-        select WithDynamic(values.ApplyTo(own), image, own.Id);
+    /// <summary>The cluster's values of the settings that can discard data.</summary>
+    internal StaticValues KeptAt(ClusterImage image) => Read(image).Kept;
 
     /// <summary>This broker's options, with another broker's dynamic configs and static minimum ISR size.</summary>
     internal BrokerOptions MinInSyncAs(ClusterImage image, BrokerId broker)
@@ -52,14 +48,10 @@ public sealed class LiveOptions(BrokerOptions own)
         return WithDynamic(setting.With(own, values[setting]), image, broker);
     }
 
-    /// <summary>What a broker's settings contribute to the rules at this image.</summary>
-    /// <param name="broker"><see cref="BrokerId.None"/> stands for one without dynamic configs of its own.</param>
-    internal RuleDefaults DefaultsOf(ClusterImage image, BrokerId broker)
+    /// <summary>What the settings contribute to the rules at this image.</summary>
+    internal RuleDefaults DefaultsOf(ClusterImage image)
     {
-        Reading reading = Read(image);
-        BrokerOptions options = image.ConfigsOf(own.Id).IsEmpty && broker == BrokerId.None
-            ? reading.Options
-            : WithDynamic(reading.Static, image, broker);
+        BrokerOptions options = At(image);
         return new(
             options.Topics.Configs.Values, options.Groups.Share.Defaults, options.Groups.Share.Bounds,
             options.Backup.RetentionExtension);
@@ -73,28 +65,31 @@ public sealed class LiveOptions(BrokerOptions own)
     /// <summary>The effective value of a setting and its source, for a log line.</summary>
     internal string Explain(string key, ClusterImage image)
     {
-        if (DynamicSettings.ValueIn(image, own.Id, key) is { } ofBroker)
-            return $"{key}={ofBroker} (dynamic config of broker {own.Id})";
-        if (DynamicSettings.ValueIn(image, BrokerId.None, key) is { } ofAll)
-            return $"{key}={ofAll} (dynamic config of all brokers)";
-
         SettingDeclaration? setting = Settings.Find(key);
-        if (setting?.Role.Discards is not { } rule)
+        if (setting?.Role.Discards is { } rule)
         {
-            return SettingAlias.NamesOf(key).FirstOrDefault(Described.Given.ContainsKey) is { } name
-                ? $"{name}={SecretFilter.HideInUrl(Described.Given[name])} (static setting of broker {own.Id})"
-                : $"{key}={setting?.Definition.Default} (default)";
+            Reading reading = Read(image);
+            return $"{setting.Key}={rule.Show(reading.Kept[setting])} ({SourceOf(setting, reading, image)})";
         }
 
-        Reading reading = Read(image);
-        string value = reading.Agreed[setting];
-        if (InheritedSettings.In(image).GetValueOrDefault(setting.Key) == value)
-            return $"{setting.Key}={rule.Show(value)} ({InheritedSettings.Key})";
-        string source = value == StaticValues.DefaultOf(setting) ? "default" : reading.ByBroker
-            .Where(each => each.Value[setting] == value).OrderBy(each => each.Key != own.Id)
-            .Select(each => $"static setting of broker {each.Key}").FirstOrDefault("static settings of all brokers");
-        return $"{setting.Key}={rule.Show(value)} ({source})";
+        return DynamicSettings.ValueIn(image, own.Id, key) is { } ofBroker
+                ? $"{key}={ofBroker} (dynamic config of broker {own.Id})"
+            : DynamicSettings.ValueIn(image, BrokerId.None, key) is { } ofAll
+                ? $"{key}={ofAll} (dynamic config of all brokers)"
+            : SettingAlias.NamesOf(key).FirstOrDefault(Described.Given.ContainsKey) is { } name
+                ? $"{name}={SecretFilter.HideInUrl(Described.Given[name])} (static setting of broker {own.Id})"
+            : $"{key}={setting?.Definition.Default} (default)";
     }
+
+    private string SourceOf(SettingDeclaration setting, Reading reading, ClusterImage image) => (
+        from each in reading.ByBroker
+        where KeptSettings.RequestedBy(each.Key, each.Value, image)[setting] == reading.Kept[setting]
+        orderby each.Key != own.Id
+        select DynamicSettings.ValueIn(image, each.Key, setting.Key) is not null
+                ? $"dynamic config of broker {each.Key}"
+            : DynamicSettings.ValueIn(image, BrokerId.None, setting.Key) is not null ? "dynamic config of all brokers"
+            : each.Value[setting] == StaticValues.DefaultOf(setting) ? "default"
+            : $"static setting of broker {each.Key}").FirstOrDefault("kept by the cluster");
 
     private Reading Read(ClusterImage image)
     {
@@ -124,12 +119,12 @@ public sealed class LiveOptions(BrokerOptions own)
                 unknown.Add(broker.Id);
         }
 
-        var agreed = StaticValues.KeepingMost(byBroker.Values).KeepingAlso(InheritedSettings.In(image));
-        if (last is not null && last.Sources.Configs == sources.Configs && last.Agreed.DiscardsLike(agreed))
+        StaticValues kept = KeptSettings.Resolve(
+            byBroker.Select(each => KeptSettings.RequestedBy(each.Key, each.Value, image)), image);
+        if (last is not null && last.Sources.Configs == sources.Configs && last.Kept.DiscardsLike(kept))
             return last with { Sources = sources, ByBroker = byBroker, Unknown = unknown };
-        BrokerOptions options = agreed.ApplyTo(own);
-        BrokerOptions given = ReferenceEquals(options, own) ? Described : StaticValues.AsGiven(options);
-        return new(sources, byBroker, unknown, agreed, given, WithDynamic(options, image, own.Id));
+        BrokerOptions options = kept.ApplyTo(WithDynamic(own, image, own.Id));
+        return new(sources, byBroker, unknown, kept, StaticValues.AsGiven(kept.ApplyTo(own)), options);
     }
 
     internal static BrokerOptions WithDynamic(BrokerOptions start, ClusterImage image, BrokerId broker) =>
@@ -154,7 +149,7 @@ public sealed class LiveOptions(BrokerOptions own)
         Sources Sources,
         IReadOnlyDictionary<BrokerId, StaticValues> ByBroker,
         IReadOnlyList<BrokerId> Unknown,
-        StaticValues Agreed,
+        StaticValues Kept,
         BrokerOptions Static,
         BrokerOptions Options);
 }

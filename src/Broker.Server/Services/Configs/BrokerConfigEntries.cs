@@ -19,6 +19,7 @@ internal static class BrokerConfigEntries
     /// <summary>Only the configs that are set for all brokers.</summary>
     public static IEnumerable<ConfigEntry> OfCluster(ClusterImage image)
     {
+        image = AsDescribed(image);
         foreach (SettingDefinition setting in DefinitionsIn(image, BrokerId.None))
         {
             if (image.ConfigsOf(BrokerId.None).TryGetValue(setting.Key, out string? value))
@@ -27,13 +28,16 @@ internal static class BrokerConfigEntries
     }
 
     /// <param name="internalReplicas">The default replication factor of the internal topics: min(3, voters).</param>
-    public static IEnumerable<ConfigEntry> OfBroker(BrokerOptions own, ClusterImage image, int internalReplicas) =>
-        DefinitionsIn(image, own.Id)
+    public static IEnumerable<ConfigEntry> OfBroker(BrokerOptions own, ClusterImage image, int internalReplicas)
+    {
+        image = AsDescribed(image);
+        return DefinitionsIn(image, own.Id)
             .Select(setting => Entry(setting, SynonymsOf(setting, own, image, internalReplicas)))
             .Where(entry => entry.Synonyms.Count > 0)
             .Prepend(Draining(own.Id, image))
             .Concat(Derived(own, image))
             .DistinctBy(entry => entry.Name);
+    }
 
     public static ConfigEntry Draining(BrokerId broker, ClusterImage image)
     {
@@ -42,6 +46,13 @@ internal static class BrokerConfigEntries
             synonyms.Insert(0, new(DrainingConfig.Name, "true", ConfigSynonym.OnBroker));
         return new(DrainingConfig.Name, TopicConfigType.Boolean, DrainingConfig.Documentation, synonyms, false);
     }
+
+    /// <summary>Of the committed values, only those that no other config or file explains are described.</summary>
+    private static ClusterImage AsDescribed(ClusterImage image) => image with
+    {
+        BrokerConfigs = image.BrokerConfigs.SetItem(
+            BrokerId.None, KeptValues.With(image.ConfigsOf(BrokerId.None), KeptSettings.Unrequested(image))),
+    };
 
     /// <summary>Throttles, listeners' limits and configs without effect are described only while set.</summary>
     private static IEnumerable<SettingDefinition> DefinitionsIn(ClusterImage image, BrokerId broker) =>

@@ -41,8 +41,8 @@ public sealed class AgreedSettingsTests
     [InlineData("group.share.max.delivery.count.limit", "9", "10", "10")]
     [InlineData("backup.enable", "false", "true", "true")]
     [InlineData("backup.retained.points", "9", "10", "10")]
-    [InlineData("backup.retained.hours", "0", "-1", "-1")]
-    [InlineData("backup.retained.days", "7", "-1", "7")]
+    [InlineData("backup.retained.hours", "0", "-1", "24")]
+    [InlineData("backup.retained.days", "9", "-1", "9")]
     [InlineData("legacy.amqp.keep.backlog", "false", "true", "true")]
     [InlineData("legacy.queue.delete.group.only", "false", "true", "true")]
     public void Both_brokers_use_the_value_that_keeps_more(string key, string one, string other, string agreed)
@@ -73,7 +73,7 @@ public sealed class AgreedSettingsTests
     {
         LiveOptions live = Pair(own, peer);
         Assert.Null(Warning(live));
-        Assert.Same(live.Own, live.At(_cluster.Image));
+        AssertUsesOwn(live);
         Assert.Same(live.Own, live.Described);
     }
 
@@ -84,7 +84,7 @@ public sealed class AgreedSettingsTests
             "--super.users=User:ann",
             "--super.users=User:bob --min.insync.replicas=2 --listener.security.protocol.map=client:SASL_PLAINTEXT");
 
-        Assert.Same(live.Own, live.At(_cluster.Image));
+        AssertUsesOwn(live);
         Assert.Contains("super.users (one value on broker 1; another value on broker 2;", Warning(live));
         Assert.Contains("min.insync.replicas (1 on broker 1; 2 on broker 2; each uses its own)", Warning(live));
         Assert.Contains("(no login on broker 1; login required on broker 2;", Warning(live));
@@ -103,18 +103,37 @@ public sealed class AgreedSettingsTests
     }
 
     [Theory]
-    [InlineData(5, "log.retention.ms (5 on brokers 1, 3, instead of 7)")]
-    [InlineData(7, null)]
-    [InlineData(9, null)]
-    public void Brokers_that_lack_a_dynamic_config_that_keeps_more_are_reported(int configured, string? expected)
+    [InlineData(5, 7)]
+    [InlineData(9, 9)]
+    public void A_config_of_one_broker_can_raise_the_value_but_not_lower_it(int configured, int kept)
     {
         LiveOptions live = Pair($"--{Retention}={configured}", $"--{Retention}={configured}");
 
         _cluster.Apply(Dynamic(Second, Retention));
 
-        Assert.Equal(expected, Warning(live)?.Split(": ")[1].Split(". Set")[0]);
+        Assert.Equal(kept, live.At(_cluster.Image).Topics.RetentionTime.TotalMilliseconds);
+        Assert.Contains($"({configured} on broker 1; 7 on broker 2; the cluster keeps {kept})", Warning(live));
         _cluster.Apply(Dynamic(BrokerId.None, Retention));
         Assert.Null(Warning(live));
+    }
+
+    [Fact]
+    public void A_committed_cleanup_policy_applies_only_if_the_files_have_it_too()
+    {
+        LiveOptions live = Pair("--log.cleanup.policy=compact", "--log.cleanup.policy=compact");
+        Commit(_cluster, "log.cleanup.policy=delete");
+        Assert.Equal("", live.KeptAt(_cluster.Image)[Settings.Find("log.cleanup.policy")!]);
+    }
+
+    [Fact]
+    public void Only_committed_values_that_no_broker_requests_are_described()
+    {
+        Report(_cluster, "--log.retention.bytes=9");
+        Commit(_cluster, "log.retention.bytes=9;log.retention.ms=604800000");
+        Assert.Empty(BrokerConfigEntries.OfCluster(_cluster.Image));
+
+        Commit(_cluster, "log.retention.bytes=9;log.retention.ms=-1");
+        Assert.Equal("log.retention.ms=-1", BrokerConfigEntries.OfCluster(_cluster.Image).Single().Synonyms[0].Value);
     }
 
     [Fact]
@@ -138,28 +157,19 @@ public sealed class AgreedSettingsTests
         Assert.Equal($"{Retention}=7 (dynamic config of all brokers)", live.Explain(Retention, _cluster.Image));
         _cluster.Apply(Dynamic(live.Own.Id, Retention));
         Assert.Equal($"{Retention}=7 (dynamic config of broker 1)", live.Explain(Retention, _cluster.Image));
+        Commit(_cluster, "offsets.retention.minutes=99999");
+        Assert.EndsWith("=99999 (kept by the cluster)", live.Explain("offsets.retention.minutes", _cluster.Image));
     }
 
     [Fact]
-    public void The_options_of_each_broker_have_its_values_and_the_dynamic_configs()
+    public void The_cluster_keeps_every_backup_point_that_any_broker_would_keep()
     {
         LiveOptions live = Pair("--backup.retained.points=500", "--backup.retained.hours=3");
-        _cluster.Apply(Dynamic(BrokerId.None, "backup.retained.days"));
-        Assert.Equal(
-            [(500, -1, 7), (120, 3, 7)],
-            live.OfEachBroker(_cluster.Image).Select(each => each.Backup)
-                .Select(each => (each.RetainedPoints, each.RetainedHours, each.RetainedDays)));
-    }
+        BackupOptions kept = live.At(_cluster.Image).Backup;
+        Assert.Equal((500, 3, 7), (kept.RetainedPoints, kept.RetainedHours, kept.RetainedDays));
 
-    [Fact]
-    public void The_options_of_each_broker_include_the_inherited_settings()
-    {
-        LiveOptions live = Pair("--backup.retained.points=5", "--backup.retained.points=5");
-        var configs = _cluster.Image.ConfigsOf(BrokerId.None).Add(InheritedSettings.Key, "backup.retained.points=1000");
-
-        _cluster.Apply(new BrokerConfigsChanged(BrokerId.None, configs));
-
-        Assert.Equal(1000, live.OfEachBroker(_cluster.Image).Max(each => each.Backup.RetainedPoints));
+        Commit(_cluster, "backup.retained.points=1000");
+        Assert.Equal(1000, live.At(_cluster.Image).Backup.RetainedPoints);
     }
 
     [Fact]
@@ -216,6 +226,20 @@ public sealed class AgreedSettingsTests
     }
 
     [Fact]
+    public void A_topic_is_not_described_with_a_dynamic_config_that_keeps_less_than_the_cluster()
+    {
+        LiveOptions live = Pair("", $"--{Retention}=-1");
+        _cluster.Apply(Dynamic(live.Own.Id, Retention));
+        Assert.Equal("-1", Described());
+        _cluster.Apply(Dynamic(BrokerId.None, Retention));
+        Assert.Equal("7", Described());
+
+        string? Described() => TopicConfigEntry
+            .All(new Dictionary<string, string>(), live.StaticAt(_cluster.Image), _cluster.Image)
+            .Single(each => each.Definition.Name == "retention.ms").Value;
+    }
+
+    [Fact]
     public void A_protection_refuses_a_dynamic_config_below_the_agreed_value()
     {
         LiveOptions live = Pair($"--{Retention}=5", $"--{Retention}=-1");
@@ -233,6 +257,9 @@ public sealed class AgreedSettingsTests
     private static BrokerConfigsChanged Dynamic(BrokerId broker, string key) =>
         new(broker, ClusterImage.Empty.ConfigsOf(broker).Add(key, "7"));
 
+    private static void Commit(FakeCluster cluster, string values) => cluster.Apply(new BrokerConfigsChanged(
+        BrokerId.None, cluster.Image.ConfigsOf(BrokerId.None).SetItem(KeptValues.Config, values)));
+
     private static void Report(FakeCluster cluster, string arguments) => cluster.Apply(
         StaticSettingsReported.IfChanged(cluster.Image, Second, StaticValues.Of(Load(arguments)).NonDefault)!);
 
@@ -241,6 +268,10 @@ public sealed class AgreedSettingsTests
         Report(_cluster, peer);
         return new(Load(own));
     }
+
+    private void AssertUsesOwn(LiveOptions live) => Assert.Equal(
+        live.Own with { Backup = live.Own.Backup with { RetainedHours = 24, RetainedDays = 7 } },
+        live.At(_cluster.Image));
 
     private string? Warning(LiveOptions live) => new SettingDifferences(_cluster, live, () => 3).Describe();
 }

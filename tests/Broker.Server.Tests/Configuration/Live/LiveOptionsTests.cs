@@ -22,7 +22,7 @@ public sealed class LiveOptionsTests
     [Fact]
     public void A_brokers_own_value_goes_before_that_of_all_and_that_before_its_configuration()
     {
-        Assert.Same(_own, _options.At(_cluster.Image));
+        Assert.Equal(5000, Now);
         Set(BrokerId.None, "6000");
         Assert.Equal(6000, Now);
         Set(_own.Id, "7000");

@@ -37,6 +37,26 @@ public sealed class RuleChangeTests
         }
     }
 
+    [Fact]
+    public void A_new_metadata_leaders_first_change_outlasts_the_leases_of_the_deposed_one()
+    {
+        // The deposed leader's heartbeats are half a second apart, so one of the delays puts one after the change.
+        foreach (int delay in (int[])[0, 100, 200, 300, 400])
+        {
+            using var cluster = new Cluster(isVictimController: true);
+            var world = cluster.World.World;
+            world.RunFor(TimeSpan.FromMilliseconds(delay));
+            cluster.Inject("cut");
+            world.Metadata.Depose();
+            world.RunFor(TimeSpan.FromMilliseconds(20));
+            Assert.Equal(cluster.Victim, world.Seat(cluster.Victim).Cluster!.Controller);
+
+            cluster.Change("topic");
+
+            Assert.False(cluster.VictimHasLease, $"{delay} ms");
+        }
+    }
+
     [Theory]
     [InlineData("none")]
     [InlineData("kill")]
@@ -74,12 +94,12 @@ public sealed class RuleChangeTests
         private readonly BrokerId _entry;
         private int _value = 30_000;
 
-        public Cluster()
+        public Cluster(bool isVictimController = false)
         {
             World.Create(Name, isQueue: false);
             BrokerId controller = World.World.Seats[0].Cluster!.Controller;
             BrokerId[] others = [.. World.World.Seats.Select(seat => seat.Id).Where(id => id != controller)];
-            (_entry, Victim) = (others[0], others[1]);
+            (_entry, Victim) = (others[0], isVictimController ? controller : others[1]);
             World.World.RunFor(TimeSpan.FromSeconds(3));
         }
 

@@ -17,7 +17,7 @@ public sealed class SettingAgreementTests
     [Theory]
     [InlineData(12)]
     [InlineData(13)]
-    public void A_broker_that_keeps_more_counts_while_it_is_down_and_until_it_is_unregistered(int level)
+    public void A_broker_that_keeps_more_counts_while_it_is_down(int level)
     {
         using var cluster = new Cluster(level, [], [], [], [Forever]);
         cluster.End(4);
@@ -25,27 +25,74 @@ public sealed class SettingAgreementTests
         cluster.AssertKept();
         Assert.Contains($"{Retention} (1000 on brokers 1, 2, 3; -1 on broker 4;", Assert.Single(cluster.Warnings));
         Assert.EndsWith("unregistered: broker 4.", cluster.Warnings[0]);
+    }
 
-        cluster.Change(each => each.UnregisterBrokerAsync(new(4), RoutedWorld.Caller.Timeout, default));
+    [Fact]
+    public void The_value_of_a_broker_that_is_unregistered_stays_until_a_command_lowers_it()
+    {
+        using var cluster = new Cluster(13, [], [], [], [Forever]);
+        cluster.End(4);
+        cluster.Write();
+        cluster.Change(Unregister);
+        cluster.AssertKept();
+
+        cluster.Configure(BrokerId.None, "inherited.settings", null);
         cluster.AssertDeleted();
         Assert.Empty(cluster.Warnings);
     }
 
-    [Theory]
-    [InlineData(12)]
-    [InlineData(13)]
-    public void A_rolling_restart_lowers_a_value_with_its_last_broker(int level)
+    [Fact]
+    public void A_rolling_restart_from_files_without_the_line_lowers_nothing()
     {
-        using var cluster = new Cluster(level, [Forever], [Forever], [Forever]);
+        using var cluster = new Cluster(13, [Forever], [Forever], [Forever]);
         Assert.Empty(cluster.Warnings);
-        cluster.Restart(1);
-        cluster.Restart(2);
         cluster.Write();
+        foreach (int broker in Enumerable.Range(1, 3))
+            cluster.Restart(broker);
+
+        cluster.AssertKept();
+        Assert.Contains(
+            $"{Retention} (1000 on brokers 1, 2, 3; the cluster keeps -1)", Assert.Single(cluster.Warnings));
+        Assert.EndsWith("--delete-config inherited.settings`.", cluster.Warnings[0]);
+
+        // Tools delete configs that are not set, and replace all configs to change one.
+        cluster.Configure(BrokerId.None, Retention, null);
+        cluster.Configure(BrokerId.None, "message.max.bytes", "500000", replacesAll: true);
         cluster.AssertKept();
 
-        cluster.Restart(3);
+        cluster.Configure(BrokerId.None, Retention, "1000");
         cluster.AssertDeleted();
         Assert.Empty(cluster.Warnings);
+    }
+
+    [Fact]
+    public void A_config_of_one_broker_applies_on_all_until_it_is_deleted()
+    {
+        using var cluster = new Cluster(13, [], [], [], []);
+        cluster.Configure(new(4), Retention, "-1");
+        cluster.Write();
+        cluster.AssertKept();
+        Assert.Contains("(1000 on brokers 1, 2, 3; -1 on broker 4; the cluster keeps -1)", cluster.Warnings.Single());
+
+        cluster.Configure(new(4), Retention, null);
+        cluster.AssertDeleted();
+    }
+
+    [Fact]
+    public void A_broker_whose_config_keeps_more_than_that_of_all_brokers_is_not_unregistered()
+    {
+        using var cluster = new Cluster(13, [], [], [], []);
+        cluster.Configure(BrokerId.None, Retention, "1000");
+        cluster.Configure(new(4), Retention, "-1");
+        cluster.End(4);
+        cluster.Write();
+
+        Assert.Contains("would change from -1 to 1000", cluster.Try(Unregister).Refusal!.Message);
+        cluster.AssertKept();
+
+        cluster.Configure(BrokerId.None, Retention, "-1");
+        cluster.Change(Unregister);
+        cluster.AssertKept();
     }
 
     [Fact]
@@ -68,19 +115,16 @@ public sealed class SettingAgreementTests
     public void A_dynamic_config_overrides_the_agreed_value_while_it_is_set(int level)
     {
         using var cluster = new Cluster(level, [], [], [Forever]);
-        Configure(new(Retention, ConfigOperation.Set, "1000"));
+        cluster.Configure(BrokerId.None, Retention, "1000");
         cluster.Write();
         cluster.AssertDeleted();
         Assert.Empty(cluster.Warnings);
 
         // It reads the static values of the others while the dynamic config hides them.
         cluster.Restart(1);
-        Configure(new(Retention, ConfigOperation.Delete, null));
+        cluster.Configure(BrokerId.None, Retention, null);
         cluster.Write();
         cluster.AssertKept();
-
-        void Configure(ConfigChange change) => cluster.Change(each => each.AlterBrokerConfigsAsync(
-            new(BrokerId.None, false, [change], null), false, RoutedWorld.Caller.Timeout, default));
     }
 
     [Theory]
@@ -94,6 +138,9 @@ public sealed class SettingAgreementTests
         Assert.Contains("authorizer.class.name (empty on broker 1; StandardAuthorizer on brokers 2, 3;", warning);
         Assert.Equal(-1, cluster.World.Seats[0].Node!.Host!.Options.Topics.RetentionTime.TotalMilliseconds);
     }
+
+    private static Task<(ControllerFault, Refusal?)> Unregister(IController controller) =>
+        controller.UnregisterBrokerAsync(new(4), RoutedWorld.Caller.Timeout, default);
 
     private sealed class Cluster : IDisposable
     {
@@ -153,9 +200,19 @@ public sealed class SettingAgreementTests
             UntilKnown();
         }
 
-        public void Change(Func<IController, Task<(ControllerFault, Refusal?)>> change) => Assert.Equal(
-            (ControllerFault.None, null),
-            _routed.Run(First, () => change(World.Seat(First).Node!.Services!.Controller)));
+        public void Configure(BrokerId broker, string key, string? value, bool replacesAll = false)
+        {
+            ConfigChange change = new(key, value is null ? ConfigOperation.Delete : ConfigOperation.Set, value);
+            Change(each => each.AlterBrokerConfigsAsync(
+                new(broker, replacesAll, [change], null), false, RoutedWorld.Caller.Timeout, default));
+        }
+
+        public void Change(Func<IController, Task<(ControllerFault, Refusal?)>> change) =>
+            Assert.Equal((ControllerFault.None, null), Try(change));
+
+        public (ControllerFault Fault, Refusal? Refusal) Try(
+            Func<IController, Task<(ControllerFault, Refusal?)>> change) =>
+            _routed.Run(First, () => change(World.Seat(First).Node!.Services!.Controller));
 
         public void Dispose() => _routed.Dispose();
 
@@ -166,7 +223,10 @@ public sealed class SettingAgreementTests
         private void AssertRetention(long milliseconds, int records)
         {
             World.RunFor(TimeSpan.FromSeconds(15));
-            Assert.All(Running, seat => Assert.Equal(milliseconds, seat.SettingsOf(new(_topic!.Id, 0))!.RetentionMs));
+            PartitionId partition = new(_topic!.Id, 0);
+            Assert.All(
+                World.ReplicasOf(partition),
+                id => Assert.Equal(milliseconds, World.Seat(id).SettingsOf(partition)!.RetentionMs));
             Assert.Equal(records, _routed.ReadAll(First, _topic!).Count);
         }
     }

@@ -119,6 +119,17 @@ internal sealed class RuleScenario : IDisposable
         Wait(5);
     }
 
+    /// <summary>Gives the only broker whose file keeps the data the file of the others.</summary>
+    public void RestartWithoutLine(int keeper)
+    {
+        BrokerSeat seat = World.Seat(new(keeper));
+        seat.Stop();
+        Routed.Until(() => !seat.IsUp);
+        seat.Settings = [$"{_rule.Setting}={_rule.Deletes}"];
+        seat.Start();
+        Heal();
+    }
+
     public void Set(string value) => Alter(_rule.Scope, _rule.Key, value);
 
     /// <summary>Adds data through its leader.</summary>

@@ -115,23 +115,16 @@ public sealed class StaleRuleTests
         Assert.Empty(run.Lines);
     }
 
-    [Fact]
-    public void The_last_broker_whose_file_keeps_a_protected_topic_is_not_unregistered()
+    [Theory]
+    [MemberData(nameof(Settings))]
+    public void A_file_that_loses_its_line_deletes_nothing(string name)
     {
-        var rule = RuleCase.Named("time");
+        var rule = RuleCase.Named(name);
         using var run = new RuleScenario(rule, 4, [4, 2], keeper: 5);
-        BrokerId first = new(1), keeper = new(5);
-        run.Routed.Finish(run.Routed.Start(first, ProtectionOperations.Add, new(new(RuleScenario.Name))));
-        run.World.Seat(keeper).Kill();
+        run.Write();
+        run.RestartWithoutLine(keeper: 5);
         run.Wait(rule.Seconds);
-        Assert.Contains("is protected, so its retention.ms", Unregister());
-
-        run.Set(rule.Keeps);
-        Assert.Null(Unregister());
-        Assert.DoesNotContain(keeper, run.World.Metadata.Image.Brokers.Keys);
-
-        string? Unregister() => run.Routed.Run(first, () => run.World.Seat(first).Node!.Services!.Controller
-            .UnregisterBrokerAsync(keeper, TimeSpan.FromSeconds(10), default)).Refusal?.Message;
+        KeptAllAndDeletesOnceLowered(run, rule);
     }
 
     [Fact]
@@ -163,6 +156,8 @@ public sealed class StaleRuleTests
 
         run.Wait(rule.Seconds + 20);
         run.Heal();
+        if (keeper is { } broker && random.Next(2) == 0)
+            run.RestartWithoutLine(broker);
         run.Wait(rule.Seconds);
         KeptAllAndDeletesOnceLowered(run, rule);
     });
