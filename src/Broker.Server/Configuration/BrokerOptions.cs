@@ -141,6 +141,9 @@ public sealed record BrokerOptions
     /// <summary>The defaults that were lowered to fit <see cref="Resources"/>, by key.</summary>
     internal IReadOnlyDictionary<string, string>? Derived { get; init; }
 
+    /// <summary>The cluster's values that keep more data than this broker requests, by key. For descriptions.</summary>
+    internal IReadOnlyDictionary<string, string>? Raised { get; init; }
+
     public AuthorizationOptions Authorization { get; init; } = new();
 
     internal SecurityOptions Security { get; init; } = new();

@@ -34,7 +34,9 @@ public sealed class UnequalSiteTests
         var options = sites.B[0].Node!.Host!.Options;
         Assert.Equal("-1", options.Topics.Configs.Values["retention.ms"]);
         Assert.Equal(sites.A[0].Options.Offsets.Retention, options.Offsets.Retention);
-        Assert.Contains("log.retention.ms (-1, not 604800000)", Warnings(sites.B[0]));
+        Assert.Contains(
+            $"log.retention.ms (604800000 on broker {sites.B[0].Options.Id}; the cluster keeps -1)",
+            Warnings(sites.B[0]));
         var refused = await Assert.ThrowsAsync<RequestException>(() => DropAsync(client));
         Assert.Contains("ledger", refused.Message);
 
@@ -68,7 +70,7 @@ public sealed class UnequalSiteTests
     [Fact]
     public async Task A_move_to_a_smaller_site_and_back_leaves_the_cluster_as_it_was()
     {
-        await using var sites = new TwoSites((3, ["log.cleanup.policy=compact"]), (1, []));
+        await using var sites = new TwoSites((3, ["log.cleaner.delete.retention.ms=999999999"]), (1, []));
         await sites.StartAsync();
         await using BrokerClient client = sites.Connect();
         await client.Admin.CreateTopicAsync(
@@ -91,7 +93,7 @@ public sealed class UnequalSiteTests
         await sites.SwitchAsync("b");
         await using (var producer = client.CreateProducer<string, string>())
             await producer.SendAsync(new("safe", "key", ""), Token);
-        Assert.Equal("compact", sites.B[0].Node!.Host!.Options.Topics.Configs.Values["cleanup.policy"]);
+        Assert.Equal("999999999", sites.B[0].Node!.Host!.Options.Topics.Configs.Values["delete.retention.ms"]);
         Assert.Equal("-1", sites.B[0].Node!.Host!.Options.Topics.Configs.Values["retention.ms"]);
         await sites.SwitchAsync("a");
 

@@ -25,7 +25,7 @@ public sealed class LiveOptions(BrokerOptions own)
     /// <summary>The effective options at this image. Cheap: they are recomputed only if a setting changed.</summary>
     public BrokerOptions At(ClusterImage image) => Read(image).Options;
 
-    /// <summary>The static configuration, with the cluster's values of the settings that can discard data.</summary>
+    /// <summary><see cref="Described"/>, with the values by which the cluster keeps more than this broker.</summary>
     internal BrokerOptions StaticAt(ClusterImage image) => Read(image).Static;
 
     /// <summary>
@@ -124,7 +124,12 @@ public sealed class LiveOptions(BrokerOptions own)
         if (last is not null && last.Sources.Configs == sources.Configs && last.Kept.DiscardsLike(kept))
             return last with { Sources = sources, ByBroker = byBroker, Unknown = unknown };
         BrokerOptions options = kept.ApplyTo(WithDynamic(own, image, own.Id));
-        return new(sources, byBroker, unknown, kept, StaticValues.AsGiven(kept.ApplyTo(own)), options);
+        StaticValues requested = KeptSettings.RequestedBy(own.Id, OwnValues, image);
+        SettingDeclaration[] raised = Array.FindAll(StaticValues.Discarding, each => kept[each] != requested[each]);
+        BrokerOptions withRaised = raised.Aggregate(
+            Described with { Raised = raised.ToDictionary(each => each.Key, each => kept[each]) },
+            (changed, each) => each.With(changed, kept[each]));
+        return new(sources, byBroker, unknown, kept, withRaised, options);
     }
 
     internal static BrokerOptions WithDynamic(BrokerOptions start, ClusterImage image, BrokerId broker) =>

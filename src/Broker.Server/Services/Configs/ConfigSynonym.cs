@@ -23,6 +23,9 @@ internal readonly record struct ConfigSynonym(string Name, string? Value, sbyte 
     {
         bool isSecret = setting.Type == TopicConfigType.Password;
         string key = (setting as SettingAlias)?.Target ?? setting.Key;
+        if (own.Raised?.GetValueOrDefault(key) is { } kept)
+            yield return new ConfigSynonym(key, kept, InConfiguration);
+
         (IReadOnlyDictionary<string, string>, sbyte)[] scopes =
         [
             (image.ConfigsOf(own.Id), OnBroker),
@@ -41,14 +44,6 @@ internal readonly record struct ConfigSynonym(string Name, string? Value, sbyte 
             yield return new ConfigSynonym(setting.Key, isSecret ? null : value, Default);
         }
     }
-
-    /// <summary>Like <see cref="Of"/>, without leading dynamic configs that keep less than the cluster does.</summary>
-    /// <param name="own">The static configuration, with the cluster's values of the settings that can discard.</param>
-    public static IEnumerable<ConfigSynonym> InCluster(
-        SettingDefinition setting, BrokerOptions own, ClusterImage image) => Of(setting, own, image).SkipWhile(
-            synonym => synonym.Source is OnBroker or OnAllBrokers
-                && Settings.Find(setting.Key) is { Role.Discards: not null } declared
-                && declared.ValueIn(declared.With(own, synonym.Value!)) != declared.ValueIn(own));
 
     /// <summary>The value in the unit of the named config, of which this is a synonym.</summary>
     public string? ValueFor(string config) => Name == config ? Value : SettingAlias.Convert(Value, Name, config);

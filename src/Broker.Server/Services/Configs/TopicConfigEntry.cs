@@ -30,7 +30,7 @@ internal readonly record struct TopicConfigEntry(
         {
             string name = definition.Name;
             IEnumerable<ConfigSynonym> synonyms = defaults.Find(name) is { } setting
-                ? ConfigSynonym.InCluster(setting, own, image)
+                ? ConfigSynonym.Of(setting, own, image)
                 : [new ConfigSynonym(name, definition.Default, ConfigSynonym.Default)];
             if (configs.TryGetValue(name, out string? onTopic))
                 synonyms = synonyms.Prepend(new ConfigSynonym(name, onTopic, ConfigSynonym.OnTopic));

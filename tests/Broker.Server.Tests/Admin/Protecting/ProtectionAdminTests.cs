@@ -35,6 +35,10 @@ public sealed class ProtectionAdminTests
         await WriteAsync(client, "red.log", "red.jobs");
         await SetDefaultAsync(client, "", "60000", Extension);
 
+        // These discard nothing while broker 2 asks for more.
+        await SetDefaultAsync(client, "1", "1");
+        await SetDefaultAsync(client, "3", "1");
+
         Func<Task>[] destructive =
         [
             () => client.Admin.DeleteTopicAsync("red.log", Token),
