@@ -29,9 +29,10 @@ public static class BrokerConfigPlanner
         if (after.SequenceEqual(before))
             return marked;
 
+        string[] named = [.. wish.Changes.Select(change => change.Name)];
         return (Require(image) ?? LeaderRacks.ValidateDefault(image, after)) is { } refusal
             ? refusal
-            : Plan.Of([.. marked.Records, .. KeptValues.Configure(image, wish.Broker, after)]);
+            : Plan.Of([.. marked.Records, .. KeptValues.Configure(image, wish.Broker, after, named)]);
     }
 
     private static ImmutableSortedDictionary<string, string> Apply(

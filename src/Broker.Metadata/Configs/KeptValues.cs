@@ -29,11 +29,12 @@ internal static class KeptValues
         Format(values) is [_, ..] text ? configs.SetItem(Config, text) : configs.Remove(Config);
 
     /// <summary>
-    /// The records that give one broker, or all, these configs. They drop the committed value of each setting whose
-    /// config changes, and nothing else lowers one. Tools also delete configs that are not set, which is no change.
+    /// The records that give one broker, or all, these configs. They drop the committed value of each setting that
+    /// the request names and changes, and nothing else lowers one. Tools also delete configs that are not set, and
+    /// replace all configs to change one.
     /// </summary>
     public static BrokerConfigsChanged[] Configure(
-        ClusterImage image, BrokerId broker, ImmutableSortedDictionary<string, string> configs)
+        ClusterImage image, BrokerId broker, ImmutableSortedDictionary<string, string> configs, string[] named)
     {
         ImmutableSortedDictionary<string, string> before = image.ConfigsOf(broker);
         ImmutableSortedDictionary<string, string> shared =
@@ -42,7 +43,8 @@ internal static class KeptValues
         (string, string)[] staying =
         [
             .. from each in kept
-               where before.GetValueOrDefault(each.Key) == configs.GetValueOrDefault(each.Key)
+               where !named.Contains(each.Key)
+                   || before.GetValueOrDefault(each.Key) == configs.GetValueOrDefault(each.Key)
                select (each.Key, each.Value),
         ];
         return staying.Length == kept.Count ? [new(broker, configs)]

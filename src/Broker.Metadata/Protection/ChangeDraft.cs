@@ -34,7 +34,8 @@ internal sealed class ChangeDraft(ClusterImage origin)
     /// <param name="broker">It need not be registered. <see cref="BrokerId.None"/> stands for all.</param>
     public MetadataRecord[] Configure(BrokerId broker, IEnumerable<KeyValuePair<string, string?>> changes)
     {
-        BrokerConfigsChanged[] records = KeptValues.Configure(Image, broker, Set(Image.ConfigsOf(broker), changes));
+        BrokerConfigsChanged[] records = KeptValues.Configure(
+            Image, broker, Set(Image.ConfigsOf(broker), changes), [.. changes.Select(each => each.Key)]);
         foreach (BrokerConfigsChanged record in records)
             Image = Image with { BrokerConfigs = Image.BrokerConfigs.SetItem(record.Broker, record.Configs) };
         return [.. records];

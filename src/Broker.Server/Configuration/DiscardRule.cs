@@ -16,6 +16,9 @@ internal sealed record DiscardRule(Func<string, string, string> KeepingMore, Fun
     /// <summary>A canonical value as messages show it.</summary>
     public Func<string, string> Show { get; private init; } = text => text;
 
+    /// <summary>Returns the cluster's value from the committed one and the one that the brokers request.</summary>
+    public Func<string, string, string> Raise { get; private init; } = KeepingMore;
+
     /// <summary>A larger value keeps more, and a negative one means no limit.</summary>
     public static DiscardRule Limit(string loss) => Ranked(text => DataLoss.Limit(text), loss);
 
@@ -25,7 +28,12 @@ internal sealed record DiscardRule(Func<string, string, string> KeepingMore, Fun
     /// <summary>A list of cleanup policies, each of which discards.</summary>
     public static DiscardRule PoliciesOf(string config) => new(
         (one, other) => SettingRole.SetOf(ConfigValues.Items(one).Intersect(ConfigValues.Items(other))),
-        LossOf(config));
+        LossOf(config))
+    {
+        // Files with the default must not end a cluster's compaction, as those of a standby site would.
+        Raise = (committed, requested) => (committed, requested) is ("compact", "delete") ? committed
+            : SettingRole.SetOf(ConfigValues.Items(committed).Intersect(ConfigValues.Items(requested))),
+    };
 
     /// <summary>A count, where -1 means 0 or <paramref name="automatic"/>, depending on the cluster.</summary>
     public static DiscardRule Count(int automatic, string loss)

@@ -12,7 +12,7 @@ namespace Broker.Tiering.Restoring;
 /// <summary>
 /// Reviews the change of rules that a restore is: static settings and the configs of single brokers end with the old
 /// brokers. A restore cannot refuse, so the new cluster inherits every value that keeps more. Every host derives the
-/// configs by itself, and may run release 1.4.0, so the result must equal that release's. Pure.
+/// configs by itself, and may run release 1.4.0, so for that release's backups the result must not change. Pure.
 /// </summary>
 internal static class RestoredRules
 {
@@ -28,8 +28,14 @@ internal static class RestoredRules
     /// <param name="returning">The configs that single brokers had when the cluster was last at this site.</param>
     public static BrokerConfigs ConfigsAfter(ClusterImage old, RestoreRecord record, BrokerConfigs returning)
     {
-        ImmutableSortedDictionary<string, string> shared =
-            KeptValues.With(old.ConfigsOf(BrokerId.None), BeyondFiles(old, record));
+        // Only a controller of 2.0.0 or later commits all values, and a standby site is upgraded first.
+        IReadOnlyDictionary<string, string> stored = KeptValues.In(old);
+        IEnumerable<(string Key, string Value)> committed =
+            from setting in StaticValues.Discarding
+            where StaticValues.Discarding.All(each => stored.ContainsKey(each.Key)) && IsInherited(setting, record)
+            select (setting.Key, stored[setting.Key]);
+        ImmutableSortedDictionary<string, string> shared = KeptValues.With(
+            old.ConfigsOf(BrokerId.None), BeyondFiles(old, record).UnionBy(committed, each => each.Key));
         BrokerConfigs configs = returning.RemoveRange(returning.Keys.Except(record.Brokers));
         ClusterImage next = old with { BrokerConfigs = shared.IsEmpty ? configs : configs.Add(BrokerId.None, shared) };
         if (old.StaticSettings.IsEmpty || record.Hosts.IsEmpty)
@@ -72,12 +78,15 @@ internal static class RestoredRules
             .KeepingMost([.. old.StaticSettings.Values.Select(each => Resolve(new(each), old))])
             .KeepingAlso(KeptValues.In(old));
 
-        // A copy has backups of its own.
         return from setting in StaticValues.Discarding
                where record.Hosts.Any(host => Resolve(host.Settings, old).KeepingLessThan(agreed).Contains(setting))
-                   && (record.Source.Length == 0 || !setting.Key.StartsWith("backup.", StringComparison.Ordinal))
+                   && IsInherited(setting, record)
                select (setting.Key, agreed[setting]);
     }
+
+    // A copy has backups of its own.
+    private static bool IsInherited(SettingDeclaration setting, RestoreRecord record) =>
+        record.Source.Length == 0 || !setting.Key.StartsWith("backup.", StringComparison.Ordinal);
 
     // The meaning of -1 depends on backup.retained.points, so only the resulting numbers can be compared.
     private static StaticValues Resolve(StaticValues values, ClusterImage image)

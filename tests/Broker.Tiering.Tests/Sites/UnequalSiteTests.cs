@@ -70,7 +70,7 @@ public sealed class UnequalSiteTests
     [Fact]
     public async Task A_move_to_a_smaller_site_and_back_leaves_the_cluster_as_it_was()
     {
-        await using var sites = new TwoSites((3, ["log.cleaner.delete.retention.ms=999999999"]), (1, []));
+        await using var sites = new TwoSites((3, ["log.cleanup.policy=compact"]), (1, []));
         await sites.StartAsync();
         await using BrokerClient client = sites.Connect();
         await client.Admin.CreateTopicAsync(
@@ -93,7 +93,7 @@ public sealed class UnequalSiteTests
         await sites.SwitchAsync("b");
         await using (var producer = client.CreateProducer<string, string>())
             await producer.SendAsync(new("safe", "key", ""), Token);
-        Assert.Equal("999999999", sites.B[0].Node!.Host!.Options.Topics.Configs.Values["delete.retention.ms"]);
+        Assert.Equal("compact", sites.B[0].Node!.Host!.Options.Topics.Configs.Values["cleanup.policy"]);
         Assert.Equal("-1", sites.B[0].Node!.Host!.Options.Topics.Configs.Values["retention.ms"]);
         await sites.SwitchAsync("a");
 
@@ -124,6 +124,8 @@ public sealed class UnequalSiteTests
         ClusterRestore second = await site.PlanAsync("new", 2, 2, new() { Force = true });
 
         Assert.Equal("log.retention.ms=999999999999", first.Plan.Inherited);
+        Assert.Contains(
+            "log.cleaner.min.compaction.lag.ms=999999999999", first.Plan.Image.ConfigsOf(BrokerId.None)[Inherited]);
         var refused = await Assert.ThrowsAsync<BackupException>(() => second.RunAsync(_ => { }, null, Token));
         Assert.Contains("Set log.cleaner.min.compaction.lag.ms=999999999999 in its", refused.Message);
     }

@@ -43,7 +43,7 @@ internal static class KeptSettings
         var requested = StaticValues.KeepingMost([.. requests]);
         var values = new Dictionary<string, string>(requested.NonDefault);
         foreach ((SettingDeclaration setting, string value) in Committed(image))
-            values[setting.Key] = setting.Role.Discards!.KeepingMore(value, requested[setting]);
+            values[setting.Key] = setting.Role.Discards!.Raise(value, requested[setting]);
         return new(values);
     }
 
@@ -54,7 +54,7 @@ internal static class KeptSettings
             image.StaticSettings.IsEmpty ? null : StaticValues.KeepingMost([.. StoredRequests(image)]);
         return from each in Committed(image)
                let most = requested?[each.Setting]
-               where most is null || each.Setting.Role.Discards!.KeepingMore(each.Value, most) != most
+               where most is null || each.Setting.Role.Discards!.Raise(each.Value, most) != most
                select (each.Setting.Key, each.Value);
     }
 

@@ -119,8 +119,13 @@ public sealed class LiveOptions(BrokerOptions own)
                 unknown.Add(broker.Id);
         }
 
+        // The file of this broker's previous process counts until this one has registered.
         StaticValues kept = KeptSettings.Resolve(
-            byBroker.Select(each => KeptSettings.RequestedBy(each.Key, each.Value, image)), image);
+            byBroker.Select(each => KeptSettings.RequestedBy(each.Key, each.Value, image))
+                .Concat(image.StaticSettings.TryGetValue(own.Id, out var previous)
+                    ? [KeptSettings.RequestedBy(own.Id, new(previous), image)]
+                    : []),
+            image);
         if (last is not null && last.Sources.Configs == sources.Configs && last.Kept.DiscardsLike(kept))
             return last with { Sources = sources, ByBroker = byBroker, Unknown = unknown };
         BrokerOptions options = kept.ApplyTo(WithDynamic(own, image, own.Id));

@@ -2,6 +2,8 @@ using Broker.Metadata;
 using Broker.Model;
 using Broker.Server.Configuration;
 using Broker.Server.Configuration.Live;
+using Broker.Server.Controller;
+using Broker.Server.Controller.Messages;
 using Broker.Server.Monitoring;
 using Broker.Server.Security;
 using Broker.Server.Services.Configs;
@@ -117,12 +119,31 @@ public sealed class AgreedSettingsTests
         Assert.Null(Warning(live));
     }
 
-    [Fact]
-    public void A_committed_cleanup_policy_applies_only_if_the_files_have_it_too()
+    [Theory]
+    [InlineData("delete", "compact", "")]
+    [InlineData("compact", "delete", "compact")]
+    [InlineData("compact", "compact,delete", "compact")]
+    public void Files_can_end_deletion_but_not_compaction(string committed, string files, string kept)
     {
-        LiveOptions live = Pair("--log.cleanup.policy=compact", "--log.cleanup.policy=compact");
-        Commit(_cluster, "log.cleanup.policy=delete");
-        Assert.Equal("", live.KeptAt(_cluster.Image)[Settings.Find("log.cleanup.policy")!]);
+        LiveOptions live = Pair($"--log.cleanup.policy={files}", $"--log.cleanup.policy={files}");
+        Commit(_cluster, $"log.cleanup.policy={committed}");
+        Assert.Equal(kept, live.KeptAt(_cluster.Image)[Settings.Find("log.cleanup.policy")!]);
+    }
+
+    [Fact]
+    public void A_single_broker_of_the_last_release_keeps_its_value_when_it_is_upgraded_without_the_line()
+    {
+        LiveOptions live = new(Load(""));
+        _cluster.Apply(Reported($"--{Retention}=-1"));
+        Decision registration = new([Reported("")], new(ControllerStatus.Done));
+
+        ClusterImage image = _cluster.Image;
+        image = image.Apply(new SettingsKeeper(live).Complete(image, registration).Records, image.Index + 1);
+
+        Assert.Equal(-1, live.At(image).Topics.RetentionTime.TotalMilliseconds);
+
+        StaticSettingsReported Reported(string arguments) => StaticSettingsReported.IfChanged(
+            _cluster.Image, live.Own.Id, StaticValues.Of(Load(arguments)).NonDefault)!;
     }
 
     [Fact]

@@ -66,6 +66,16 @@ public sealed class SettingAgreementTests
     }
 
     [Fact]
+    public void A_request_that_replaces_all_configs_does_not_lower_one_that_it_omits()
+    {
+        using var cluster = new Cluster(13, [], [], []);
+        cluster.Configure(BrokerId.None, Retention, "-1");
+        cluster.Write();
+        cluster.Configure(BrokerId.None, "message.max.bytes", "500000", replacesAll: true);
+        cluster.AssertKept();
+    }
+
+    [Fact]
     public void A_config_of_one_broker_applies_on_all_until_it_is_deleted()
     {
         using var cluster = new Cluster(13, [], [], [], []);
