@@ -1,4 +1,4 @@
-# Build from the repository root: docker build -f cluster-configs/docker/Dockerfile -t broker:1.4.0 .
+# Build from the repository root: docker build -f cluster-configs/docker/Dockerfile -t broker:2.0.0 .
 # `scripts/package --only image` builds a smaller image, and reads USER, VOLUME, EXPOSE, ENTRYPOINT and CMD from here.
 FROM mcr.microsoft.com/dotnet/sdk:10.0 AS build
 RUN apt-get update && apt-get install -y --no-install-recommends binutils gcc libc6-dev zlib1g-dev

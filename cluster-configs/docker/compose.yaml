@@ -2,7 +2,7 @@
 name: broker
 
 x-broker: &broker
-  # With BROKER_IMAGE=broker:1.4.0, runs that image instead of building one.
+  # With BROKER_IMAGE=broker:2.0.0, runs that image instead of building one.
   image: ${BROKER_IMAGE:-}
   build:
     context: ../..

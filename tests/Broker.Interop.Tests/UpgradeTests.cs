@@ -24,7 +24,11 @@ public sealed class UpgradeTests
 
     [Fact]
     public Task The_last_release_is_upgraded_with_queues_subscriptions_schemas_tiering_and_a_backup_in_use() =>
-        UpgradeWithFeaturesAsync("1.3.0");
+        UpgradeWithFeaturesAsync("1.4.0");
+
+    [Fact]
+    [Trait("Tier", "Full")]
+    public Task Release_1_3_is_upgraded_with_the_features_that_it_has_in_use() => UpgradeWithFeaturesAsync("1.3.0");
 
     [Fact]
     [Trait("Tier", "Full")]

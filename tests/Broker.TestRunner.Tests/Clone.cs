@@ -22,8 +22,7 @@ internal sealed class Clone : IDisposable
                 eval "$step() { echo $step >>.build/steps; }"
             done
             """);
-        foreach (string check in new[] { "lint", "check-api" })
-            Write($"scripts/{check}", "#!/bin/sh");
+        Write("scripts/lint", "#!/bin/sh");
         Write(".gitignore", ".build/\nbin/");
         Write("src/Broker.A/Broker.A.csproj", "");
         Write("src/Broker.B/Broker.B.csproj", """<ProjectReference Include="../Broker.A/Broker.A.csproj" />""");

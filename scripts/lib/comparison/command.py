@@ -82,7 +82,7 @@ def add_arguments(parser: argparse.ArgumentParser) -> list[argparse.Action]:
         add("--time-limit", type=positive(float), default=math.inf, metavar="SECONDS",
             help="start no further round that would end later"),
         add("--current", type=executable, metavar="FILE", help="default: $BROKER_EXECUTABLE, or a new native build"),
-        add("--baseline", type=executable, metavar="FILE", help="default: a native build of release 1.3.0"),
+        add("--baseline", type=executable, metavar="FILE", help="default: a native build of release 1.4.0"),
         add("--driver", type=executable, metavar="FILE", help="a prebuilt tests/Broker.Benchmarks"),
         add("--rabbitmq", type=Path, metavar="DIR",
             help=f"a conda environment with {programs.RABBITMQ}; default: installed with micromamba"),

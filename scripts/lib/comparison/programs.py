@@ -7,7 +7,7 @@ from pathlib import Path
 
 from brokers import ROOT, ClusterError
 
-BASELINE = "98b1aeda"  # Release 1.3.0.
+BASELINE = "e4081672"  # Release 1.4.0.
 RABBITMQ = "rabbitmq-server=4.2.5"
 
 

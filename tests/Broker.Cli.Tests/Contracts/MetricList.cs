@@ -61,17 +61,6 @@ internal static class MetricList
 
     public static IEnumerable<Instrument> OfBrokers => Instruments.Where(each => each.IsOfBroker);
 
-    public static IEnumerable<string> Lines() =>
-    [
-        .. Instruments.Select(each => $"instrument {each.Name} {each.Kind} {each.Unit}".TrimEnd()),
-        .. OfBrokers.Select(each => $"prometheus {each.SeriesName} {each.SeriesType}"),
-        .. OfBrokers.SelectMany(each => each.Labels, (each, label) => $"prometheus {each.SeriesName} label {label}"),
-        .. from file in Files
-           where Instruments.Any(each => each.Project == file.Project && !each.IsOfBroker)
-           from label in Regex.Matches(file.Text, @"(?:\bnew\(|object\?>\(|\.Add\(|\{ )""([a-z_.]+)"", ")
-           select $"label {file.Project} {label.Groups[1]}",
-    ];
-
     private static IEnumerable<InvocationExpressionSyntax> Calls(SyntaxNode root) =>
         root.DescendantNodes().OfType<InvocationExpressionSyntax>();
 

@@ -35,7 +35,7 @@ public sealed class ReferencePageTests(CliFixture cli)
     {
         string path = Path.Combine(Checkout.Root, "docs", "reference", page);
         string expected = $"<!-- Generated from the code by {Remedy}. Do not edit. -->\n\n{content}\n";
-        if (Contract.IsRecording)
+        if (Environment.GetEnvironmentVariable("BROKER_RECORD_CONTRACTS") == "1")
             File.WriteAllText(path, expected);
 
         string actual = File.ReadAllText(path);

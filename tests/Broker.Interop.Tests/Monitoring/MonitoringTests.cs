@@ -239,7 +239,6 @@ public sealed class MonitoringTests : IDisposable
         Assert.Empty(served.Except(documented));
         Assert.Empty(documented.Except(served));
 
-        // ContractTests pins the names and labels of the page.
         string all = Uri.EscapeDataString("{__name__=~'broker_.+'}");
         ILookup<string, string> labels = (
             from series in (await prometheus.GetAsync($"series?match[]={all}")).AsArray()

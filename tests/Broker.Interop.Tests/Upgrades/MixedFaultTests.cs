@@ -24,7 +24,7 @@ public sealed class MixedFaultTests
     [InlineData(2)]
     public async Task Hibernating_groups_and_the_metadata_fail_over_between_releases(int upgraded)
     {
-        string old = await UpgradeTests.ExecutableOfAsync("1.3.0");
+        string old = await UpgradeTests.ExecutableOfAsync("1.4.0");
         await using ProcessCluster cluster = await ProcessCluster.StartAsync(
             executable: old, configure: settings => settings["leader.rebalance.delay.ms"] = 1000);
         await cluster.RunAsync("topic", "create", Topic, "-p", $"{Partitions}", "-r", "3");

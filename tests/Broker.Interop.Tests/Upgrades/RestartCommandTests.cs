@@ -4,12 +4,12 @@ using Xunit;
 
 namespace Broker.Interop.Tests.Upgrades;
 
-/// <summary>The last release reports no start time, by which <c>broker deploy restart</c> confirms a restart.</summary>
+/// <summary>Release 1.3.0 reports no start time, by which <c>broker deploy restart</c> confirms a restart.</summary>
 [Trait("Tier", "Full")]
 public sealed class RestartCommandTests
 {
     [Fact]
-    public async Task It_upgrades_the_last_release_one_broker_at_a_time()
+    public async Task It_upgrades_release_1_3_one_broker_at_a_time()
     {
         await using ProcessCluster cluster =
             await ProcessCluster.StartAsync(executable: await UpgradeTests.ExecutableOfAsync("1.3.0"));

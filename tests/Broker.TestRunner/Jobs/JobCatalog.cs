@@ -33,7 +33,7 @@ internal static class JobCatalog
 
     private static readonly Entry[] Interop =
     [
-        Default("upgrade", "UpgradeTests.") with { IsAlwaysInGate = true, Needs = [Steps.Release("1.3.0")] },
+        Default("upgrade", "UpgradeTests.") with { IsAlwaysInGate = true, Needs = [Steps.Release("1.4.0")] },
         // The .NET tool is the JIT build, so one cluster runs on that.
         Default("jit", "Installation.PortableIoTests.") with { IsAlwaysInGate = true, IsRepeat = true, UsesJit = true },
         // The matrix and the silent host test run all stock clients at once.
@@ -53,7 +53,8 @@ internal static class JobCatalog
         Manual("cluster", "Manual.ClusterPageTests. Manual.AccessPageTests. Manual.MigrationPageTests."),
         Manual("chaos", "Manual.ChaosPageTests."),
         Manual("guides", "Manual."),
-        new("upgrade-faults", "Upgrades.MixedFaultTests. Upgrades.RestartCommandTests.")
+        new("upgrade-faults", "Upgrades.MixedFaultTests.") { Needs = [Steps.Release("1.4.0")] },
+        new("upgrade-1.3", "UpgradeTests.Release_1_3 Upgrades.RestartCommandTests.")
         {
             Needs = [Steps.Release("1.3.0")],
         },
@@ -202,10 +203,6 @@ internal static class JobCatalog
                 "src/Broker.Protocol/", "src/Broker.Aspire.Hosting/",
             ],
         },
-        Released("client", "Client Testing"),
-        Released("hosting", "Client.Hosting Client.SchemaRegistry Client.EntityFrameworkCore"),
-        Released("http", "HttpApi Aspire"),
-        Released("cli", "Cli"),
     ];
 
     public static List<Job> Create(IReadOnlyList<Suite> suites) =>
@@ -224,14 +221,5 @@ internal static class JobCatalog
     private static Entry Deploy(string name, string prefixes) => new($"deploy-{name}", prefixes)
     {
         Reads = ["README.md", "docs/operate/deployment.md", "docs/operate/security.md", "cluster-configs/"],
-    };
-
-    /// <summary>The last release's own tests of these suites.</summary>
-    private static Job Released(string name, string suites) => new($"released-{name}")
-    {
-        Command = $"scripts/released-tests --no-build {suites}",
-        Needs = [Steps.Precompile],
-        Reads = ["docs/develop/", "docs/operate/setup-files.md", "tests/Broker.Cli.Tests/"],
-        Covers = ["tests/released/", .. suites.Split(' ').Select(each => $"src/Broker.{each}")],
     };
 }

@@ -14,7 +14,6 @@ internal sealed class Plan
         // Only the order of using directives. The Tidy suite checks the other style rules, in a fraction of the time.
         ("style", "dotnet format style scripts/lib/lint/Imports.csproj --verify-no-changes --diagnostics IMPORTS"),
         ("lint", "scripts/lint"),
-        ("api", "scripts/check-api"),
     ];
 
     private readonly Checkout _checkout;

@@ -15,7 +15,7 @@ internal static class TestcontainersRecipe
             exec broker dev --bind 0.0.0.0 --data /var/lib/broker/data --advertise "$address"
             """;
         int[] kafka = [9092, 9093, 9094];
-        await using IContainer container = new ContainerBuilder("broker:1.4.0")
+        await using IContainer container = new ContainerBuilder("broker:2.0.0")
             .WithEntrypoint("sh", "-c").WithCommand(Script.ReplaceLineEndings("\n"))
             .WithPortBinding(9092, true).WithPortBinding(9093, true).WithPortBinding(9094, true)
             .WithPortBinding(5672, true)
