@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Text.RegularExpressions;
 
 namespace Broker.HttpApi.Tests;
@@ -26,38 +25,6 @@ public sealed class ManualTests
         script = script.Replace(address, $"{cluster.Api.Http.BaseAddress}".TrimEnd('/'))
             .Replace("ca.crt", cluster.Cluster.Security?.Authority.CertificateFile);
 
-        string output = await RunAsync(script, cluster.Cluster.Security?.Admin.Password);
-
-        Assert.Equal(Regex.Count(script, "\"remedy\""), Regex.Count(output, "\"remedy\""));
-        IEnumerable<string> shown =
-            Regex.Matches(script, "(?m)^# (.*)").SelectMany(m => m.Groups[1].Value.Split("..."));
-        foreach (string text in shown)
-        {
-            Assert.True(output.Contains(text), $"Expected {text} in {output}");
-            output = output[(output.IndexOf(text, StringComparison.Ordinal) + text.Length)..];
-        }
-    }
-
-    private static async Task<string> RunAsync(string script, string? password)
-    {
-        // The live tail never ends by itself, so it is closed after its first event.
-        const string Curl = """
-            curl() {
-                [ "$1" = -N ] || { command curl -sS -m 90 "$@"; return; }
-                exec 3< <(exec curl -sS -m 90 "$@")
-                head -n 3 <&3
-                kill $!
-            }
-
-            """;
-        using Process shell = Process.Start(new ProcessStartInfo("bash", ["-euc", Curl + script])
-        {
-            RedirectStandardOutput = true,
-            Environment = { ["ADMIN_PASSWORD"] = password, ["no_proxy"] = "127.0.0.1" },
-        })!;
-        string output = await shell.StandardOutput.ReadToEndAsync(Token);
-        await shell.WaitForExitAsync(Token);
-        Assert.True(shell.ExitCode == 0, output);
-        return output;
+        await CurlExamples.CheckAsync(script, cluster.Cluster.Security?.Admin.Password, Token);
     }
 }

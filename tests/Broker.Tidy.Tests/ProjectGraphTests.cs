@@ -58,6 +58,7 @@ public sealed class ProjectGraphTests
         [
             "Broker.Simulation.Tests", "Broker.Interop.Tests", "Broker.Tidy.Tests", "Broker.Benchmarks",
             "Broker.Mutants", "Broker.Samples.Tests", "Broker.Browser.Tests", "Broker.Aspire.Tests",
+            "Broker.Documented.Tests",
 
             // No suites: the simulator itself, which scripts/simulate runs, and the programs of scripts/record-fixtures
             // and scripts/compare-kafka.

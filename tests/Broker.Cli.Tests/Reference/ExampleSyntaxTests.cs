@@ -1,4 +1,3 @@
-using System.CommandLine;
 using Broker.Interop.Tests.Manual;
 using Xunit;
 
@@ -10,24 +9,8 @@ public sealed class ExampleSyntaxTests
     [Fact]
     public void Every_command_of_the_manual_parses()
     {
-        RootCommand root = CommandTree.Create();
-        (string Id, string[] Arguments)[] commands =
-        [
-            .. from block in CodeBlock.All()
-               where block.Language == CodeBlock.Shell
-               from arguments in ShellCommands.Find(block.Text)
-               select (block.Id, arguments.Where(each => each != "$@").ToArray()),
-        ];
-        TestContext.Current.TestOutputHelper!.WriteLine($"{commands.Length} commands");
+        string[] problems = [.. CommandSyntax.ErrorsIn(CodeBlock.All())];
 
-        string[] problems =
-        [
-            .. from command in commands
-               from error in ErrorsOf(root, command.Arguments)
-               select $"{command.Id}: broker {string.Join(' ', command.Arguments)}: {error}",
-        ];
-
-        Assert.NotEmpty(commands);
         Assert.True(problems.Length == 0, string.Join('\n', problems));
     }
 
@@ -36,7 +19,8 @@ public sealed class ExampleSyntaxTests
     [InlineData("topic create --typo")]
     [InlineData("topic create orders --partitions many")]
     [InlineData("site switch --yes")]
-    public void A_mistake_is_reported(string line) => Assert.NotEmpty(ErrorsOf(CommandTree.Create(), line.Split(' ')));
+    public void A_mistake_is_reported(string line) =>
+        Assert.NotEmpty(CommandSyntax.ErrorsOf(CommandTree.Create(), line.Split(' ')));
 
     [Theory]
     [InlineData("echo 'a | broker b' | scripts/broker c 'd e' >f 2>&1 # broker g", "c,d e")]
@@ -49,19 +33,4 @@ public sealed class ExampleSyntaxTests
     [InlineData("sudo systemctl start broker; sudo install dist/broker /usr/bin; helm install broker chart", "")]
     public void Commands_are_found_wherever_a_shell_runs_them(string script, string expected) =>
         Assert.Equal(expected, string.Join(' ', ShellCommands.Find(script).Select(each => string.Join(',', each))));
-
-    private static IEnumerable<string> ErrorsOf(RootCommand root, string[] arguments)
-    {
-        ParseResult parsed = root.Parse(arguments);
-        try
-        {
-            if (parsed.Errors.Count == 0)
-                CommandLineChecks.Validate(parsed, arguments);
-            return parsed.Errors.Select(error => error.Message);
-        }
-        catch (UsageException e)
-        {
-            return [e.Message];
-        }
-    }
 }
