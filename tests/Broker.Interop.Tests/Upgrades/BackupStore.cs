@@ -21,13 +21,16 @@ internal sealed class BackupStore : IDisposable
     }
 
     /// <summary>Waits for a point that includes everything that has been acknowledged so far.</summary>
-    public async Task WaitForPointAsync()
+    public static async Task<long> WaitForPointAsync(string folder)
     {
         // The next point may have been cut already.
-        long point = LatestPoint() + 2;
-        await Deadline.UntilAsync($"backup point {point}", Round.Limit, () => Task.FromResult(LatestPoint() >= point));
-        _points.Add(point);
+        long point = LatestPoint(folder) + 2;
+        await Deadline.UntilAsync(
+            $"backup point {point}", Round.Limit, () => Task.FromResult(LatestPoint(folder) >= point));
+        return point;
     }
+
+    public async Task WaitForPointAsync() => _points.Add(await WaitForPointAsync(_folder));
 
     /// <summary>Restores the latest point into a cluster that has never run, and starts it.</summary>
     public async Task RestoreAsync(ProcessCluster cluster)
@@ -55,9 +58,9 @@ internal sealed class BackupStore : IDisposable
             Tree.Executable, [.. command, "--config", $"{cluster.DataOf(id)}.json", "--format", "json"]))!;
 
     // Polling with `broker backup list` would start a process each time.
-    private long LatestPoint()
+    private static long LatestPoint(string folder)
     {
-        string points = Path.Combine(_folder, "backup", "points");
+        string points = Path.Combine(folder, "backup", "points");
         string[] files = Directory.Exists(points) ? Directory.GetFiles(points) : [];
         return files.Select(file => long.TryParse(Path.GetFileName(file), out long number) ? number : 0)
             .DefaultIfEmpty().Max();

@@ -27,6 +27,7 @@ internal static class JobCatalog
         ["Simulation"] = $"{Server} src/Broker.Tiering/ tests/Broker.Simulation/",
         [Suite.Mutants] = $"{Server} src/Broker.Tiering/",
         ["Samples"] = "docs/samples/",
+        ["Documented"] = "src/ CHANGELOG.md docs/reference/",
         ["TestRunner"] = "tests/Broker.TestRunner/",
         ["Tidy"] = "",
     };
@@ -34,6 +35,7 @@ internal static class JobCatalog
     private static readonly Entry[] Interop =
     [
         Default("upgrade", "UpgradeTests.") with { IsAlwaysInGate = true, Needs = [Steps.Release("1.4.0")] },
+        Default("stored-data", "StoredData.") with { IsAlwaysInGate = true },
         // The .NET tool is the JIT build, so one cluster runs on that.
         Default("jit", "Installation.PortableIoTests.") with { IsAlwaysInGate = true, IsRepeat = true, UsesJit = true },
         // The matrix and the silent host test run all stock clients at once.
@@ -142,10 +144,10 @@ internal static class JobCatalog
         ["Chaos"] = Chaos,
         ["Cli"] =
         [
-            // These compare all of the product with its contracts and with the manual.
+            // These compare all of the product with the manual.
             Default(
-                "contracts",
-                "Contracts. Reference. VersionTests. Setup.Files. Commands.Serving.RunbookTests. Deployment. "
+                "manual",
+                "Reference. VersionTests. Setup.Files. Commands.Serving.RunbookTests. Deployment. "
                 + "Commands.Cluster.RunbookCommandTests.") with
             {
                 GateOn = "src/ docs/ cluster-configs/ README.md CHANGELOG.md",

@@ -20,7 +20,7 @@ internal sealed class TestItems(Checkout checkout, Options options, Func<string,
     [
         Executable, Distribution, SearchSeconds, "BROKER_LINK_PATTERNS", "BROKER_INTERLEAVING_SEED",
         "BROKER_LARGE_HISTORY", "BROKER_FUZZ_COUNT", "BROKER_FUZZ_SEED", "BROKER_RECORD_CONTRACTS", SearchSeed,
-        "BROKER_SCREENSHOTS", "BROKER_MUTANTS",
+        "BROKER_SCREENSHOTS", "BROKER_MUTANTS", "BROKER_RECORD_RELEASE",
     ];
 
     private readonly Dictionary<string, string[]> _listings = [];
