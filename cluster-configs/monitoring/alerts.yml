@@ -401,13 +401,6 @@ groups:
           summary: "A team has reached a limit; see broker team list"
           description: See team_limit_reached in docs/operate/runbooks.md.
 
-      - alert: TeamMessagesDropped
-        expr: broker_health_condition{condition="team_messages_dropped"} > 0
-        labels: {severity: warning}
-        annotations:
-          summary: "A full team is missing messages from another team's exchange; see broker team list"
-          description: See team_messages_dropped in docs/operate/runbooks.md.
-
       - alert: QueueSaturated
         expr: broker_queue_saturated > 0
         for: 5m

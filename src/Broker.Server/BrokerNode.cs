@@ -559,7 +559,7 @@ public sealed class BrokerNode
         ResourceAdmins resources = NodeAdmin.Create(services, router, consumers, parts.Peers.Mesh, replicas);
         TopologyService topology = AdminTable.Start(services, control, router, consumers, parts, Reports, work);
         Lazy<MessageFlow> flow =
-            NodeFlow.Prepare(services, parts, control, replicas.Queues, router, consumers, topology, _environment);
+            NodeFlow.Prepare(services, parts, replicas.Queues, router, consumers, topology, _environment);
         AdminTable.AddMessages(services, router, resources.Queues, parts.Peers.Mesh, replicas.Queues, flow);
         AdminTable.Open(services, topology, flow, consumers);
         (Services, Timeouts) = (services, new(services, replicas, consumers.Stalls));

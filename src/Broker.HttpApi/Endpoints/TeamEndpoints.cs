@@ -60,8 +60,7 @@ internal static class TeamEndpoints
 
     private static TeamInfo InfoOf(TeamStatus team) => new(
         team.Limits.Prefix, team.Topics, team.Partitions, team.Limits.MaxPartitions, team.Bytes, team.Limits.MaxBytes,
-        team.Limits.MinReplicationFactor, team.TopicsBelowMinReplicationFactor, team.Limits.AllowRestore,
-        team.DroppedMessages);
+        team.Limits.MinReplicationFactor, team.TopicsBelowMinReplicationFactor, team.Limits.AllowRestore);
 }
 
 internal sealed record NewTeamLimits(
@@ -79,5 +78,4 @@ internal sealed record TeamInfo(
     long? MaxBytes,
     int? MinReplicationFactor,
     int TopicsBelowMinReplicationFactor,
-    bool AllowRestore,
-    [property: Description("From other teams' exchanges, while it was at its byte limit.")] long DroppedMessages);
+    bool AllowRestore);

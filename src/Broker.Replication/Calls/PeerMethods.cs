@@ -57,7 +57,8 @@ public static class PeerMethods
     public static readonly PeerMethod StateBudgets = new(190);
     public static readonly PeerMethod BudgetOwners = new(191);
     public static readonly PeerMethod TeamSizes = new(192);
-    public static readonly PeerMethod TeamDrops = new(193);
+
+    // 193 is retired: release 1.4.0 sends it.
     public static readonly PeerMethod FormerLeader = new(195);
     public static readonly PeerMethod Backup = new(196);
     public static readonly PeerMethod RepairBackup = new(175);

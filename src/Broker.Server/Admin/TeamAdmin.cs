@@ -29,12 +29,8 @@ internal sealed class TeamAdmin(
         ];
         if (visible is [])
             return new([]);
-        Task<Dictionary<string, long>> collecting = usage.CollectDropsAsync();
         await usage.RefreshAsync();
-        Dictionary<string, long> drops = await collecting;
-        return new(Array.ConvertAll(
-            usage.Describe(visible),
-            team => team with { DroppedMessages = drops.GetValueOrDefault(team.Limits.Prefix) }));
+        return new(usage.Describe(visible));
     }
 
     public async Task<TeamStatus> SetAsync(CallContext call, SetTeamRequest request)

@@ -15,15 +15,15 @@ internal static class NodeFlow
     /// the dead-letter exchanges, and only if it leads a queue that has one.
     /// </summary>
     public static Lazy<MessageFlow> Prepare(
-        NodeServices services, NodeParts parts, NodeControl control, NodeQueues shares, Router router,
-        ConsumerRegistry consumers, TopologyService topology, BrokerEnvironment environment)
+        NodeServices services, NodeParts parts, NodeQueues shares, Router router, ConsumerRegistry consumers,
+        TopologyService topology, BrokerEnvironment environment)
     {
         FlowMonitor monitor =
             new(services.ExchangeTraffic, services.Time, services.Loggers.CreateLogger("Broker.Groups"));
         MemoryBudget unwritten = HeapShare.AmqpUnwritten.NewBudget(services.Options.Resources);
         monitor.Register(parts.Health, parts.Metrics.Meter, shares.Transient, unwritten);
         Lazy<DeadLetterRouter> deadLetters = new(() =>
-            new(router, topology, NewDirectory(), NewFullTeams(), monitor, shares.Discards, environment.Refine));
+            new(router, topology, NewDirectory(), monitor, shares.Discards, environment.Refine));
         shares.DeadLetters.Exchanges = new(() => deadLetters.Value);
         return new(Start);
 
@@ -35,7 +35,7 @@ internal static class NodeFlow
             parts.Log.Subscribe(watch);
             topology.Remover.AwaitLetters = shares.Transient.AwaitLettersAsync;
             parts.Log.Subscribe(topology.Remover);
-            return new(router, queues, shares.Transient, watch, deadLetters.Value, monitor, NewFullTeams(), unwritten)
+            return new(router, queues, shares.Transient, watch, deadLetters.Value, monitor, unwritten)
             {
                 LargeMessages = HeapShare.AmqpLargeMessages.NewBudget(services.Options.Resources),
                 States = shares.States,
@@ -44,7 +44,5 @@ internal static class NodeFlow
 
         QueueDirectory NewDirectory() =>
             new(router.Leaders, consumers, topology, services.ConfigAlteration, services.Admin);
-
-        FullTeams NewFullTeams() => new(services.Cluster, control.Teams.Bytes, services.Authorizer, services.Time);
     }
 }

@@ -1,6 +1,5 @@
 using Broker.Amqp.Rabbit;
 using Broker.Client;
-using Broker.Client.Health;
 using Broker.Protocol.Admin.Protecting;
 using static Broker.Amqp.Tests.Rabbit.RawClient;
 
@@ -14,7 +13,7 @@ public sealed class NeighbourTests(AmqpCluster cluster) : IClassFixture<AmqpClus
     private BrokerClient Admin => cluster.Client;
 
     [Fact]
-    public async Task A_full_team_misses_the_messages_of_another_teams_exchange_and_still_holds_up_its_own()
+    public async Task A_full_team_refuses_the_messages_of_another_teams_exchange_until_it_is_unbound_or_has_space()
     {
         using RawClient client = await ConnectAsync(cluster.PortOf(1));
         await client.CallAsync(Method.ConfirmSelect, NoBits);
@@ -29,15 +28,14 @@ public sealed class NeighbourTests(AmqpCluster cluster) : IClassFixture<AmqpClus
         await Admin.Exchanges.BindAsync(new("audit.events", "audit.work"), token: Token);
         await Admin.Teams.SetAsync(new("audit.") { MaxBytes = 0 }, Token);
 
-        Assert.Equal(Method.BasicAck, await PublishAsync("orders.events", ""));
+        Assert.Equal(Method.BasicNack, await PublishAsync("orders.events", ""));
         Assert.Equal(Method.BasicNack, await PublishAsync("audit.events", ""));
         Assert.Equal(Method.BasicNack, await PublishAsync("", "audit.work"));
-        Assert.Equal(1, (await client.DeclareAsync("orders.work")).Messages);
-        Assert.Equal([1, 0], (await Admin.Teams.ListAsync(Token)).Select(team => team.DroppedMessages));
-        Assert.Contains(
-            (await ClusterHealthCheck.RunAsync(Admin, Token)).Warnings,
-            each => each.Condition == "team_messages_dropped" && each.Cause.Contains("'audit.'"));
 
+        await Admin.Exchanges.UnbindAsync(new("orders.events", "audit.work"), token: Token);
+        Assert.Equal(Method.BasicAck, await PublishAsync("orders.events", ""));
+
+        await Admin.Exchanges.BindAsync(new("orders.events", "audit.work"), token: Token);
         await Admin.Teams.SetAsync(new("audit."), Token);
         Assert.Equal(Method.BasicAck, await PublishAsync("orders.events", ""));
         Assert.Equal(1, (await client.DeclareAsync("audit.work")).Messages);

@@ -66,7 +66,6 @@ public sealed class PeerCallBytesTests
         Writes(BudgetMonitor.LevelsCall, [new(BudgetLevel.Full), new(BudgetLevel.Exhausted)], default);
         Writes(BudgetMonitor.OwnersCall, [new(BudgetLevel.Full, 2, 3, owners)], default);
         Writes(TeamUsage.Call, new(Uuid, 1, Measures: true), new(Uuid, 1, [new(Partition, 2, 3)]));
-        Writes(TeamUsage.DropsCall, default, new() { ["red."] = 1 });
         Writes(ClockSync.Call, default, new(DateTimeOffset.UnixEpoch, null));
     }
 

@@ -25,7 +25,6 @@ internal sealed class ListTeamsCommand : ClientCommand
         ["maxPartitions"] = team.Limits.MaxPartitions,
         ["bytes"] = team.Bytes,
         ["maxBytes"] = team.Limits.MaxBytes,
-        ["droppedMessages"] = team.DroppedMessages,
         ["minReplicationFactor"] = team.Limits.MinReplicationFactor,
         ["topicsBelowMinReplicationFactor"] = team.TopicsBelowMinReplicationFactor,
         ["allowRestore"] = team.Limits.AllowRestore,
@@ -38,8 +37,7 @@ internal sealed class ListTeamsCommand : ClientCommand
             team.Limits.Prefix,
             $"{team.Topics}",
             Usage(team.Partitions, team.Limits.MaxPartitions, count => $"{count}"),
-            Usage(team.Bytes, team.Limits.MaxBytes, Size)
-                + (team.DroppedMessages is > 0 and var dropped ? $", {dropped} message(s) dropped" : ""),
+            Usage(team.Bytes, team.Limits.MaxBytes, Size),
             (team.Limits.MinReplicationFactor is { } min ? $"{min}" : "-")
                 + (team.TopicsBelowMinReplicationFactor is > 0 and var below ? $" ({below} below)" : ""),
             team.Limits.AllowRestore ? "yes" : "no",

@@ -5,11 +5,4 @@ namespace Broker.Protocol.Admin.Teams;
 /// <param name="Bytes">As last measured, which the brokers do about once a second.</param>
 /// <param name="TopicsBelowMinReplicationFactor">Such topics are older than the minimum.</param>
 public sealed record TeamStatus(
-    TeamLimits Limits, int Topics, int Partitions, long Bytes, int TopicsBelowMinReplicationFactor)
-{
-    /// <summary>
-    /// The messages from other teams' exchanges that its queues did not get while it was at its byte limit. Each
-    /// broker counts from its start.
-    /// </summary>
-    public long DroppedMessages { get; init; }
-}
+    TeamLimits Limits, int Topics, int Partitions, long Bytes, int TopicsBelowMinReplicationFactor);

@@ -69,7 +69,7 @@ internal sealed class MessagePublisher(
         TopologySession session = await (message.Exchange == ""
             ? topology.OpenAsync(call, request.VirtualHost)
             : topology.OpenForAdminAsync(call, request.VirtualHost));
-        RouteTarget[] targets = flow.Value.Route(session, message, headers, isFinal: false);
+        RouteTarget[] targets = flow.Value.Route(session, message, headers);
         if (publishes)
         {
             CallContext brief = call with { Timeout = call.Timeout / 4 };

@@ -68,11 +68,8 @@ internal sealed class ChannelPublisher(MessageConnection connection, IChannelSin
     }
 
     /// <inheritdoc cref="MessageFlow.Route"/>
-    public RouteTarget[] Route(PendingMessage pending, bool isFinal = true) =>
-        connection.Flow.Route(connection.Topology, pending.Message, pending.Headers, isFinal);
-
-    public MessageOrigin OriginOf(PendingMessage pending) =>
-        new(connection.Topology.Caller, connection.Topology.VirtualHost, pending.Message.Exchange);
+    public RouteTarget[] Route(PendingMessage pending) =>
+        connection.Flow.Route(connection.Topology, pending.Message, pending.Headers);
 
     /// <param name="targets">Those that do not have the message yet.</param>
     /// <param name="copies">The number of all its targets.</param>

@@ -20,8 +20,8 @@ namespace Broker.Server.Exchanges.Messaging;
 
 /// <summary>Publishes dead letters through their queue's dead-letter exchange, at least once. Thread-safe.</summary>
 internal sealed class DeadLetterRouter(
-    Router router, TopologyService topology, QueueDirectory queues, FullTeams fullTeams, FlowMonitor monitor,
-    DiscardGate discards, Func<IncomingRecord, BasicProperties, BasicProperties>? refine) : ILetterRouter
+    Router router, TopologyService topology, QueueDirectory queues, FlowMonitor monitor, DiscardGate discards,
+    Func<IncomingRecord, BasicProperties, BasicProperties>? refine) : ILetterRouter
 {
     private const int MaxBytesInFlight = 2 << 20;
 
@@ -230,10 +230,7 @@ internal sealed class DeadLetterRouter(
             else if (Topology.FindExchange(queue.VirtualHost, exchange) is null && !queue.HoldsDelays)
                 monitor.ReportLoss("a queue's dead-letter exchange does not exist; declare it", queue.Topic);
 
-            // A dead letter waits for a full team unless another target keeps it.
-            MessageOrigin origin = new(DeadLetterOwner.Decode(queue.DeadLetterCreator), queue.VirtualHost, exchange);
             targets = Array.FindAll(targets, each => !written.Contains(each.Id));
-            targets = written is [] ? targets : fullTeams.Exclude(targets, origin);
             letter.Destinations = [.. targets.Where(each => !IsCycle(each)).Select(QueueDirectory.DestinationOf)];
             letter.Copies = written.Length + letter.Destinations.Length;
         }

@@ -62,7 +62,7 @@ internal sealed class MessageChannel
         {
             PendingMessage pending =
                 _publisher.Prepare(message, mandatory, _replies is { IsActive: true } ? _replies.Queue.Name : null);
-            RouteTarget[] targets = _publisher.Route(pending, isFinal: _transaction is null);
+            RouteTarget[] targets = _publisher.Route(pending);
             if (_transaction is null)
                 _publisher.Send(pending, targets, targets.Length);
             else

@@ -24,7 +24,6 @@ internal sealed record MessageFlow(
     QueueWatch Watch,
     DeadLetterRouter DeadLetters,
     FlowMonitor Monitor,
-    FullTeams FullTeams,
     MemoryBudget Unwritten)
 {
     private readonly ConditionalWeakTable<QueueDeclaration, Resolved> _rules = [];
@@ -52,12 +51,10 @@ internal sealed record MessageFlow(
 
     /// <summary>Authorizes a message. A direct reply's target has a declaration that is not stored.</summary>
     /// <param name="headers">For routing, so including <c>BCC</c>.</param>
-    /// <param name="isFinal">False if the message is going to be routed again.</param>
-    public RouteTarget[] Route(TopologySession topology, BasicMessage message, FieldTable headers, bool isFinal)
+    public RouteTarget[] Route(TopologySession topology, BasicMessage message, FieldTable headers)
     {
         (string exchange, string key, _, _) = message;
-        MessageOrigin origin = new(topology.Caller, topology.VirtualHost, exchange);
-        RouteTarget[] targets = FullTeams.Exclude(topology.Route(exchange, key, headers, message), origin, isFinal);
+        RouteTarget[] targets = topology.Route(exchange, key, headers, message);
         if (exchange != "" || ReplyAddress.Resolve(topology.VirtualHost, key) is not { } reply)
             return targets;
         QueueDeclaration queue = new("", key) { Id = reply.Id, Topic = reply.Name, Owner = reply.Owner!.Value };

@@ -141,13 +141,6 @@ internal sealed class Outbox(ChannelPublisher owner, MessageConnection connectio
         if (connection.Flow.Queues.IsGone(target, error))
             return false;
 
-        // A mandatory message must not be confirmed without a copy.
-        if (message is not { IsMandatory: true, Confirm: not null }
-            && connection.Flow.FullTeams.TryDrop(target.Name, error, owner.OriginOf(message)))
-        {
-            return false;
-        }
-
         bool isExpected = error.IsLengthLimit && Rules is { OfRefused: > Overflow.Reject };
         bool isConfirmed = message.Confirm is not null;
         if (!isExpected && !isConfirmed && !IsPermanent(error) && owner.MayRetry)

@@ -20,15 +20,6 @@ internal sealed class TeamMonitor(IClusterView cluster, TeamUsage usage)
         meter.Counters(
             "broker.team.refused.batches", null, "Batches refused at a team's limit on stored bytes.",
             () => meter.By("team", cluster.Image.Teams.Values.Select(team => (team.Prefix, usage.RefusalsOf(team)))));
-        meter.Counters(
-            "broker.team.dropped.messages", null, "Messages from other teams' exchanges that a full team did not get.",
-            () => meter.By(
-                "team", cluster.Image.Teams.Values.Select(team => (team.Prefix, usage.Bytes.Of(team).Drops))));
-        Add(
-            "team_messages_dropped",
-            $"full team(s) missed messages from other teams' exchanges in the last 10 minutes. {Remedy}",
-            () => cluster.Image.Teams.Values.Where(usage.HasDroppedRecently).Select(
-                team => new Affected(Affected.Team, team.Prefix, Note: $"{usage.Bytes.Of(team).Drops} missed")));
         Add(
             "team_limit_reached", $"team(s) have reached a limit, and cannot grow. {Remedy}",
             () => Find(team => Use(team, 1)));

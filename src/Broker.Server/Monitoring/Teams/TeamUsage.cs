@@ -23,14 +23,6 @@ internal sealed partial class TeamUsage : IDisposable
         RequiredLevel = FeatureLevel.Teams,
     };
 
-    /// <summary>Returns a broker's <see cref="TeamCounter.Drops"/> by prefix.</summary>
-    public static readonly PeerCall<NoBody, Dictionary<string, long>> DropsCall = new(
-        PeerMethods.TeamDrops, PeerCodec.Empty, PeerCodec.Json(SizeJson.Default.DictionaryStringInt64))
-    {
-        RequiredLevel = FeatureLevel.Protections,
-    };
-
-    private static readonly TimeSpan DropWarningTime = TimeSpan.FromMinutes(10);
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(2);
 
@@ -55,7 +47,6 @@ internal sealed partial class TeamUsage : IDisposable
         Bytes = new TeamBytes(() => cluster.Image);
         _table = new SizeTable(Bytes, id => SizeOf(findLocal(id)));
         mesh.Serve(Call, Report);
-        mesh.Serve(DropsCall, (_, _) => LocalDrops());
     }
 
     public TeamBytes Bytes { get; }
@@ -100,24 +91,6 @@ internal sealed partial class TeamUsage : IDisposable
 
     public long RefusalsOf(Team team) => Bytes.Of(team).Refusals;
 
-    public bool HasDroppedRecently(Team team) =>
-        Bytes.Of(team) is { Drops: > 0 } counter && _time.GetElapsedTime(counter.DroppedAt) < DropWarningTime;
-
-    /// <summary>The dropped messages of each team that has any, on all reachable brokers.</summary>
-    public async Task<Dictionary<string, long>> CollectDropsAsync()
-    {
-        Dictionary<string, long> all = LocalDrops();
-        var calls = _cluster.Image.Brokers.Keys.Where(peer => peer != _cluster.Self && _cluster.IsAlive(peer))
-            .Select(async peer => await _mesh.SendAsync(peer, DropsCall, default, CallTimeout, CancellationToken.None));
-        foreach (var call in calls.ToArray())
-        {
-            foreach ((string prefix, long drops) in (await call).Value ?? [])
-                all[prefix] = all.GetValueOrDefault(prefix) + drops;
-        }
-
-        return all;
-    }
-
     public void Dispose()
     {
         lock (_timerGate)
@@ -131,9 +104,6 @@ internal sealed partial class TeamUsage : IDisposable
             status.IsLeaderReady ? status.Term.Value : -1,
             partition.Replica.BytesFrom(partition.Replica.LogStart))
         : null;
-
-    private Dictionary<string, long> LocalDrops() => _cluster.Image.Teams.Values
-        .Select(team => (team.Prefix, Bytes.Of(team).Drops)).Where(each => each.Drops > 0).ToDictionary();
 
     private void Arm(TimeSpan delay)
     {
@@ -163,7 +133,6 @@ internal sealed partial class TeamUsage : IDisposable
         lock (_gate)
         {
             _table.Measure(image = _cluster.Image);
-            Bytes.NoteFullTeams();
             foreach (BrokerId removed in _received.Keys.Except(image.Brokers.Keys).ToArray())
                 _received.Remove(removed);
         }
@@ -213,6 +182,5 @@ internal sealed partial class TeamUsage : IDisposable
     }
 
     [JsonSerializable(typeof(SizeRequest))]
-    [JsonSerializable(typeof(Dictionary<string, long>))]
     private sealed partial class SizeJson : JsonSerializerContext;
 }

@@ -33,10 +33,6 @@ internal sealed class TeamGate(Partition partition, PartitionResources resources
     /// <summary>Whether one of the topic's teams uses 80% or more of its limit. Any thread.</summary>
     public bool IsNearLimit => Array.Exists(Current, static each => each.Used.Bytes >= each.Team.MaxBytes * 0.8);
 
-    /// <summary>Whether an error's message is a refusal at this team's limit.</summary>
-    public static bool IsRefusalOf(Team team, string message) =>
-        message.Contains(RefusalOf(team), StringComparison.Ordinal);
-
     /// <summary>Classifies a client's validated batch, and reads it only at a limit. Any thread.</summary>
     public WriteKind KindOf(ReadOnlyMemory<byte> batch, in BatchRules rules) =>
         partition.Settings.Compacts && Array.Exists(Current, static each => each.Used.Bytes >= each.Team.MaxBytes)
@@ -64,7 +60,7 @@ internal sealed class TeamGate(Partition partition, PartitionResources resources
             if (!isExempt && used.Bytes is var stored && stored >= team.MaxBytes)
             {
                 used.CountRefusal();
-                return $"{RefusalOf(team)} {stored} bytes, and its limit is {team.MaxBytes}. Delete topics "
+                return $"Team '{team.Prefix}' stores {stored} bytes, and its limit is {team.MaxBytes}. Delete topics "
                     + "or records, lower their retention, or raise the limit with "
                     + $"'broker team set {team.Prefix} --max-bytes'.";
             }
@@ -76,8 +72,6 @@ internal sealed class TeamGate(Partition partition, PartitionResources resources
             (_tombstoneBytesLeft, _redriveBytesLeft) = (null, null);
         return null;
     }
-
-    private static string RefusalOf(Team team) => $"Team '{team.Prefix}' stores";
 
     private static bool Spend(ref long? remaining, long allowance, int bytes)
     {

@@ -14,7 +14,7 @@ import { badge, button, card, meter, muted, needs, toast } from "../ui/widgets.j
 /**
  * @typedef {{ prefix: string, topics: number, partitions: number, maxPartitions: ?number, bytes: number,
  *     maxBytes: ?number, minReplicationFactor: ?number, topicsBelowMinReplicationFactor: number,
- *     allowRestore: boolean, droppedMessages: number }} Team
+ *     allowRestore: boolean }} Team
  */
 
 const RESTORERS = { administrators: "Administrators", team: "The team too" };
@@ -33,10 +33,7 @@ const COLUMNS = [
     ["Prefix", team => team.prefix],
     ["Topics", team => count(team.topics), "number"],
     ["Partitions", team => usage(team.partitions, team.maxPartitions, count, `Partitions of ${team.prefix}`)],
-    ["Stored", team => [
-        usage(team.bytes, team.maxBytes, bytes, `Stored bytes of ${team.prefix}`),
-        team.droppedMessages > 0 && badge(`${plural(team.droppedMessages, "message")} dropped`, "warn"),
-    ]],
+    ["Stored", team => usage(team.bytes, team.maxBytes, bytes, `Stored bytes of ${team.prefix}`)],
     ["Minimum replicas", ({ minReplicationFactor, topicsBelowMinReplicationFactor: below }) =>
         [`${count(minReplicationFactor)} `, below > 0 && badge(`${plural(below, "topic")} below`, "warn")]],
     ["May restore", team => team.allowRestore ? "Yes" : muted("No")],
