@@ -81,7 +81,8 @@ internal static class RestoredDeclarations
             FieldTable policy = Strip(old.Policy);
             if (current.Topology.PoliciesOf(queue.VirtualHost).Any())
                 policy = policy.With(PolicyRules.ExemptArgument, FieldValue.Of(true));
-            return queue with { IsAutoDelete = false, Arguments = Strip(old.Arguments), Policy = policy };
+            queue = queue with { IsAutoDelete = false, Arguments = Strip(old.Arguments), Policy = policy };
+            return KeepDeliveryLimit(old, queue, applied: null, notes);
         }
 
         AppliedPolicies? applied = current.Topology.SelectPolicies(queue);
@@ -90,12 +91,26 @@ internal static class RestoredDeclarations
         try
         {
             new TopologyAccess(authorizer).RequireDeadLetters(call, current, queue);
-            return queue;
+            return KeepDeliveryLimit(old, queue, applied, notes);
         }
         catch (ReplyException denial)
         {
             throw new AdminException(denial.KafkaCode, denial.Message);
         }
+    }
+
+    /// <summary>Gives a queue the limit of its old policy, if no current policy has one.</summary>
+    /// <param name="applied">The policies that the restored queue gets.</param>
+    private static QueueDeclaration KeepDeliveryLimit(
+        QueueDeclaration old, QueueDeclaration queue, AppliedPolicies? applied, List<string> notes)
+    {
+        const string Argument = RuleResolver.DeliveryLimit;
+        QueueArguments now = (queue with { Applied = applied }).Settings;
+        if (!now[Argument].IsMissing || now.MaxDeliveries >= old.Settings.MaxDeliveries)
+            return queue;
+
+        notes.Add($"{queue.Topic} keeps {Argument}={old.Settings[Argument].AsInteger}, which a policy gave it.");
+        return queue with { Policy = queue.Policy.With(Argument, old.Settings[Argument]) };
     }
 
     private static FieldTable Strip(FieldTable arguments) =>

@@ -327,6 +327,15 @@ internal sealed class TopicRestorer(
         // A queue that is its own dead-letter topic would discard its failed jobs.
         if (letters == name)
             configs[ShareConfigTable.DeadLetterTopic] = letters = QueueConfigs.DeadLetterTopicOf(name);
+        // A declared queue has its limit from its arguments and policies, unless a config overrides them.
+        if (draft.Point.Image.Topology.FindQueue(source.Id) is null
+            || configs.ContainsKey(ShareConfigTable.DeliveryCountLimit))
+        {
+            int limit = OptionsAt(draft.Point).Groups.Share.For(source.Name, draft.Point.Image).DeliveryCountLimit;
+            RestoredDeliveryLimit.Keep(
+                name, limit, configs, existing, options.At(cluster.Image).Groups.Share, letters != "", draft.Notes);
+        }
+
         bool isConfigured = configs.ContainsKey(ShareConfigTable.DeadLetterTopic);
         if (letters != "" && isConfigured)
         {
@@ -428,13 +437,14 @@ internal sealed class TopicRestorer(
 
     /// <summary>By topic config. A lowered default may be the very reason for the restore.</summary>
     private IEnumerable<(string Key, string Value)> DefaultsThatKeptMore(FoundPoint point, TopicConfigDefaults now) =>
-        from earlier in (point.Rules
-                ?? LiveOptions.WithDynamic(options.StaticAt(cluster.Image), point.Image, cluster.Self))
-            .Topics.Configs.Values
+        from earlier in OptionsAt(point).Topics.Configs.Values
         let rule = Settings.Find(now.Find(earlier.Key)!.Key)?.Role.Discards
         let current = now.Values[earlier.Key]
         where earlier.Value != current && rule is not null && rule.KeepingMore(earlier.Value, current) != current
         select (earlier.Key, earlier.Value);
+
+    private BrokerOptions OptionsAt(FoundPoint point) =>
+        point.Rules ?? LiveOptions.WithDynamic(options.StaticAt(cluster.Image), point.Image, cluster.Self);
 
     private sealed record Draft(FoundPoint Point)
     {

@@ -2,6 +2,7 @@ using Broker.Model;
 using Broker.Model.Acls;
 using Broker.Protocol.Admin.Restoring;
 using Broker.Server.Routing;
+using Broker.Simulation.Tests.Worlds.Channels;
 using Broker.Simulation.Worlds.Clusters;
 using Tiers;
 using Xunit;
@@ -39,6 +40,24 @@ public sealed class TopicRestoreTests
 
         letters = world.Run(entry, async () => await worker.ResolveAsync(letters.Name, AclOperation.Read)).Value!;
         Assert.Equal(["old", "new"], world.ReadAll(entry, letters).Select(ValueOf));
+    }
+
+    [Theory]
+    [InlineData("q")]
+    [InlineData("copy")]
+    public void A_restored_queue_keeps_the_delivery_limit_of_a_deleted_policy(string name)
+    {
+        using var world = new RoutedWorld(isTiered: true, backup: new() { Interval = TimeSpan.FromSeconds(2) });
+        ChannelClient client = new(world, 0);
+        client.Declare("q", isDurable: true, ("x-queue-type", "quorum"));
+        client.SetPolicy("^q$", "'delivery-limit': 500");
+        world.World.RunFor(TimeSpan.FromSeconds(8));
+        client.Run(() => client.Connection.DeleteQueueAsync("q", false, false));
+        client.SetPolicy("^q$", null);
+
+        world.Finish(world.Start(client.Id, RestoreOperations.Start, new TopicRestoreRequest("q") { NewName = name }));
+
+        Assert.Equal(501, client.Find(name)!.Settings.MaxDeliveries);
     }
 
     [Fact]
