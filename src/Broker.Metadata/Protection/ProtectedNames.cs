@@ -93,8 +93,9 @@ internal sealed record ProtectedNames(ImmutableSortedSet<string> Names, Immutabl
             yield return new(declared, IsPrefix: false);
         }
 
+        // The letters outlive an expired queue, so it does not matter which topic has the queue's name now.
         if (DeadLetterTopics.IsDefaultName(topic) && topic[..^QueueConfigs.DeadLetterSuffix.Length] is var queue
-            && all.Names.Contains(queue) && image.FindTopic(queue) is not { Settings.IsQueue: false })
+            && all.Names.Contains(queue))
         {
             yield return new(queue, IsPrefix: false);
         }

@@ -31,6 +31,15 @@ public sealed class ProtectedNamesTests
         Assert.Equal(protection, ProtectedNames.Covering(image, topic).FirstOrDefault()?.Name);
     }
 
+    [Fact]
+    public void Dead_letters_stay_protected_when_a_plain_topic_takes_the_name_of_their_queue()
+    {
+        ClusterImage image = Cluster.Of("a").Then(new ProtectionChanged("jobs", false))
+            .Then(new TopicCreated(Cluster.Topic(1), "jobs", [Cluster.Ids(1)], ClusterImage.Empty.ConfigsOfGroup("")));
+
+        Assert.NotNull(ProtectedNames.RefuseDeletion(image, "jobs.dlq"));
+    }
+
     [Theory]
     [InlineData(FeatureLevel.Protections - 1, "orders", "feature level")]
     [InlineData(FeatureLevel.Protections, "orders.*", "without a wildcard")]
