@@ -38,6 +38,13 @@ internal static class DelayQueues
                 + "the queues that are bound to the exchange.")
             : null;
 
+    /// <summary>Why only its exchange may write to a topic; null for any other topic.</summary>
+    public static string? RefuseWrites(ClusterImage image, TopicImage topic) =>
+        topic.Settings.IsQueue && image.Topology.FindQueue(topic.Id) is { HoldsDelays: true }
+            ? $"'{topic.Name}' holds the waiting messages of a delayed exchange, and would never deliver a record that "
+                + "is written to it directly. Publish to the exchange."
+            : null;
+
     public static string NameOf(string exchange) => Prefix + (Encoding.UTF8.GetByteCount(exchange) <= MaxPlainBytes
         ? exchange
         : Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(exchange))));

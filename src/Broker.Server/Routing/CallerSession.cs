@@ -1,4 +1,5 @@
 using Broker.Metadata;
+using Broker.Metadata.Exchanges;
 using Broker.Model.Acls;
 using Broker.Protocol;
 using Broker.Replication;
@@ -70,15 +71,20 @@ internal sealed class CallerSession(Router router, CallerAccess access, IHeldRec
                 await Leaders.Cluster.BarrierAsync(CatchUpTimeout, CancellationToken.None);
         }
 
-        return Image.FindTopic(name) is { } topic
-            ? new Routed<Destination>(
-                new(name, topic.Id, topic.Partitions.Count, topic.Settings.IsQueue)
-                {
-                    HoldsDelays = Image.Topology.FindQueue(topic.Id) is { HoldsDelays: true },
-                },
-                null)
-            : Leaders.Cluster.IsInMinority ? RouteError.CutOff
-            : new RouteError(ErrorCode.UnknownTopicOrPartition, $"Topic '{name}' does not exist.");
+        if (Image.FindTopic(name) is not { } topic)
+        {
+            return Leaders.Cluster.IsInMinority
+                ? RouteError.CutOff
+                : new RouteError(ErrorCode.UnknownTopicOrPartition, $"Topic '{name}' does not exist.");
+        }
+
+        string? delays = DelayQueues.RefuseWrites(Image, topic);
+        if (delays is not null && operation == AclOperation.Write)
+            return new RouteError(ErrorCode.InvalidTopicException, delays);
+
+        return new Routed<Destination>(
+            new(name, topic.Id, topic.Partitions.Count, topic.Settings.IsQueue) { HoldsDelays = delays is not null },
+            null);
     }
 
     public async ValueTask<Routed<Destination>> ResolveQueueAsync(string name, AclOperation operation)

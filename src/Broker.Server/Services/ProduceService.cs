@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using Broker.Metadata;
+using Broker.Metadata.Exchanges;
 using Broker.Model;
 using Broker.Model.Acls;
 using Broker.Protocol;
@@ -19,7 +20,8 @@ internal sealed class ProduceService(PartitionFinder finder, Authorizer authoriz
     public event Action<string, ProduceBatch, TimeSpan>? Appended;
 
     /// <summary>Authorizes a write and finds its partition.</summary>
-    public Target Open(in CallContext call, TopicRef wanted, int index, string? transactionalId)
+    /// <param name="isRouted">The write comes from a broker, which has resolved its destination.</param>
+    public Target Open(in CallContext call, TopicRef wanted, int index, string? transactionalId, bool isRouted = false)
     {
         if (transactionalId is not null
             && authorizer.Denial(call, AclOperation.Write, Resource.TransactionalId(transactionalId)) is { } denial)
@@ -32,6 +34,8 @@ internal sealed class ProduceService(PartitionFinder finder, Authorizer authoriz
             return new Target(error);
         if (InternalTopics.IsInternal(topic.Name))
             return new Target(ErrorCode.InvalidTopicException, "Clients cannot write to an internal topic.");
+        if (!isRouted && DelayQueues.RefuseWrites(finder.Image, topic) is { } delays)
+            return new Target(ErrorCode.InvalidTopicException, delays);
 
         return new Target(finder.Find(topic, index, out IPartition? partition), null, topic.Name, partition);
     }

@@ -64,6 +64,18 @@ public sealed class DelayQueueTests(AmqpCluster cluster) : IClassFixture<AmqpClu
         Assert.Equal("amqp:not-found", receiver.Error.Condition);
     }
 
+    [Fact]
+    public async Task Its_topic_refuses_a_Kafka_producer()
+    {
+        await DeclareAsync("direct");
+        await using var producer = cluster.Client.CreateProducer<string, string>();
+
+        var refusal = await Assert.ThrowsAnyAsync<Exception>(
+            async () => await producer.SendAsync("direct.delayed", "k", "v", Token));
+
+        Assert.Contains("Publish to the exchange", refusal.Message);
+    }
+
     private async Task<string> DeclareAsync(string exchange)
     {
         Dictionary<string, JsonElement> arguments = new() { ["x-delayed-type"] = JsonElement.Parse("\"fanout\"") };

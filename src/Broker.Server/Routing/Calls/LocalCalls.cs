@@ -67,7 +67,8 @@ internal sealed partial class LocalCalls(
     private async ValueTask<AppendResult> ProduceAsync(ProduceCall call)
     {
         string? id = call.Transaction?.Id;
-        ProduceService.Target target = produces.Open(call.Caller, new TopicRef(null, call.Topic), call.Partition, id);
+        ProduceService.Target target =
+            produces.Open(call.Caller, new TopicRef(null, call.Topic), call.Partition, id, isRouted: true);
         if (target.Partition is null)
             return new(call.Partition, target.Error, target.Message);
 
