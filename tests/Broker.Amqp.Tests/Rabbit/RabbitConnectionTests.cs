@@ -52,6 +52,26 @@ public sealed class RabbitConnectionTests(AmqpCluster cluster) : IClassFixture<A
     }
 
     [Fact]
+    public async Task Headers_beyond_a_consumers_frame_close_its_channel_and_the_message_stays_whole()
+    {
+        using RawClient client = await ConnectAsync(Port), small = await ConnectAsync(Port, frameMax: 4096);
+        byte[] properties = Encode((short)0x2000, new Table { ["large"] = new string('x', 5000) });
+        await client.DeclareAsync("wide", arguments: new() { ["x-queue-type"] = "quorum", ["x-delivery-limit"] = 0 });
+        await client.PublishAsync("", "wide", [1]);
+        await client.PublishAsync("", "wide", [2], properties);
+        Assert.Equal(2, (await client.DeclareAsync("wide", bits: 1)).Messages);
+
+        await small.ConsumeAsync("wide");
+        Reply refusal = await small.CallAsync(Method.BasicAck, (await small.ReadAsync()).Tag, NoBits);
+
+        Assert.Equal((Method.ChannelClose, 406), (refusal.Method, refusal.Code));
+        Assert.Contains("raise frame_max", refusal.Text);
+        await small.OpenChannelAsync(2);
+        Assert.Equal($"ChannelClose 406 {Method.BasicGet}", $"{await small.GetAsync("wide")}");
+        Assert.Equal(properties, (await client.GetAsync("wide")).Properties);
+    }
+
+    [Fact]
     public async Task A_return_precedes_its_confirm()
     {
         using RawClient client = await ConnectAsync(Port);

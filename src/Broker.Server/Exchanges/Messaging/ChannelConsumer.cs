@@ -38,6 +38,7 @@ internal sealed class ChannelConsumer(
     private Task? _finishing;
     private BasicMessage? _encoded;
     private GetResult? _got;
+    private ReplyException? _oversized;
     private int _unacknowledged;
     private bool _isGetting;
     private bool _isMuted;
@@ -110,7 +111,7 @@ internal sealed class ChannelConsumer(
         {
             _isGetting = true;
             await _consumer.TakeOneAsync(GetWait);
-            return _got;
+            return _oversized is null ? _got : throw _oversized;
         }
         catch (MessagingException failure)
         {
@@ -138,6 +139,7 @@ internal sealed class ChannelConsumer(
     public void OnSettled()
     {
         Count(-1);
+        FailIfOversized();
         FinishIfIdle();
     }
 
@@ -182,16 +184,19 @@ internal sealed class ChannelConsumer(
             var properties = BasicProperties.Parse(_encoded.Properties);
             FieldTable headers =
                 (properties.Headers ?? default).With("x-delivery-count", FieldValue.Of((long)failures));
-            _encoded = _encoded with { Properties = (properties with { Headers = headers }).ToBytes() };
+            ReadOnlyMemory<byte> counted = (properties with { Headers = headers }).ToBytes();
+            if (counted.Length <= connection.MaxPropertyBytes)
+                _encoded = _encoded with { Properties = counted };
         }
 
-        if (_encoded.Properties.Length > connection.MaxPropertyBytes)
-            _encoded = _encoded.Shorten(connection.MaxPropertyBytes);
         return _encoded.Properties.Length + _encoded.Body.Length;
     }
 
     ValueTask<SendResult> IDeliverySink.SendAsync(Delivery delivery)
     {
+        if (_encoded!.Properties.Length > connection.MaxPropertyBytes)
+            return new(RefuseOversized(delivery));
+
         ulong number = deliveries.NextTag();
         if (!noAck)
         {
@@ -200,9 +205,9 @@ internal sealed class ChannelConsumer(
         }
 
         if (tag is null)
-            _got = new(number, delivery.Failures > 0, _encoded!, 0);
+            _got = new(number, delivery.Failures > 0, _encoded, 0);
         else
-            sink.Deliver(tag, number, delivery.Failures > 0, _encoded!);
+            sink.Deliver(tag, number, delivery.Failures > 0, _encoded);
         return new(SendResult.Sent);
     }
 
@@ -257,6 +262,29 @@ internal sealed class ChannelConsumer(
         {
             Flow.Watch.Remove(_recheck.Set, _destination);
         }
+    }
+
+    /// <summary>Properties cannot span frames, so the message stays for a consumer that can take it whole.</summary>
+    private SendResult RefuseOversized(Delivery delivery)
+    {
+        _oversized = new(
+            ReplyCode.PreconditionFailed,
+            $"a message's properties have {_encoded!.Properties.Length} bytes, and frame_max allows "
+            + $"{connection.MaxPropertyBytes}; raise frame_max, or take it with 'broker queue consume' from {queue}");
+
+        // The attempt counts only if the delivery limit leads to a full copy of the message.
+        if (Flow.RulesOf(queue) is not { DeadLetterTopic: not null, CopiesDeadLetters: true })
+            _consumer.Settle(delivery, Settlement.Return);
+        Stop();
+        FailIfOversized();
+        return SendResult.Refused;
+    }
+
+    /// <summary>A closed channel would requeue the earlier deliveries, so the client settles them first.</summary>
+    private void FailIfOversized()
+    {
+        if (_oversized is not null && tag is not null && _unacknowledged == 0)
+            Fail(_oversized);
     }
 
     private void OnQueueGone()

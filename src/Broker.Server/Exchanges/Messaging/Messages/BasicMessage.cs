@@ -22,24 +22,4 @@ internal sealed record BasicMessage(
             ? Encoding.ASCII.GetBytes($"{all.Timestamp}")
             : all[property == "message_id" ? BasicField.MessageId : BasicField.CorrelationId] ?? default;
     }
-
-    /// <summary>
-    /// Leaves out the largest headers, and counts them in <c>x-omitted-headers</c>. Properties cannot span frames, and
-    /// a client that disconnects at an oversized one would get the message again for ever.
-    /// </summary>
-    public BasicMessage Shorten(int maxPropertyBytes)
-    {
-        const int FieldOverhead = 6, MarkBytes = 32;
-        var properties = BasicProperties.Parse(Properties);
-        FieldTable headers = properties.Headers ?? default;
-        long free = maxPropertyBytes - MarkBytes - (Properties.Length - headers.Encoded.Length);
-        List<(string, FieldValue)> kept =
-        [
-            .. headers.Fields.Where(each => FieldText.IsName(each.Name)).OrderBy(each => each.Value.Payload.Length)
-                .TakeWhile(each =>
-                    (free -= FieldOverhead + Encoding.UTF8.GetByteCount(each.Name) + each.Value.Payload.Length) >= 0),
-        ];
-        kept.Add(("x-omitted-headers", FieldValue.Of(headers.Fields.Count() - kept.Count)));
-        return this with { Properties = (properties with { Headers = FieldTable.Of(kept) }).ToBytes() };
-    }
 }

@@ -84,13 +84,6 @@ public sealed class BasicRecordTests
         Assert.Equal(!isHarmless, DeathHistory.IsCycle(headers, "q"));
     }
 
-    [Fact]
-    public void Headers_that_fit_no_frame_are_left_out_and_counted()
-    {
-        BasicMessage read = Read([new("large", new byte[5000]), new("small", [(byte)'s'])]).Shorten(4076);
-        Assert.Equal("small=s, x-omitted-headers=1", $"{BasicProperties.Parse(read.Properties).Headers}");
-    }
-
     [Theory]
     [InlineData("")]
     [InlineData("-1")]
