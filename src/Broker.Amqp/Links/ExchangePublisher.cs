@@ -27,6 +27,9 @@ internal sealed class ExchangePublisher(Connection connection) : IChannelSink
     private ulong _confirmed;
     private bool _isRunning;
 
+    /// <summary>The message of the next confirm has no copy.</summary>
+    private bool _isReturned;
+
     bool IChannelSink.IsWritable => true;
 
     /// <summary>The caller limits the messages that are not reported yet.</summary>
@@ -46,6 +49,7 @@ internal sealed class ExchangePublisher(Connection connection) : IChannelSink
 
     void IChannelSink.Confirm(ulong sequence, bool multiple, bool isAccepted)
     {
+        (bool isReturned, _isReturned) = (_isReturned, false);
         for (ulong each = multiple ? _confirmed + 1 : sequence; each <= sequence; each++)
         {
             if (!_unconfirmed.Remove(each, out (RoutedArrival Sent, int Copies) message))
@@ -53,7 +57,7 @@ internal sealed class ExchangePublisher(Connection connection) : IChannelSink
             (RoutedArrival sent, int copies) = message;
             if (!isAccepted)
                 sent.Link.OnRefused(sent, RefusalOf(copies));
-            else if (copies == 0)
+            else if (isReturned)
                 sent.Link.OnUnroutable(sent);
             else
                 sent.Link.OnStored(sent);
@@ -63,10 +67,7 @@ internal sealed class ExchangePublisher(Connection connection) : IChannelSink
             _confirmed = sequence;
     }
 
-    void IChannelSink.Return(BasicMessage message)
-    {
-        // Its confirm follows, and finds that it has no copy.
-    }
+    void IChannelSink.Return(BasicMessage message) => _isReturned = true;
 
     void IChannelSink.OnFailed(ReplyException error)
     {

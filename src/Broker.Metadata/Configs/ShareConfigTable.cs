@@ -44,8 +44,11 @@ public static class ShareConfigTable
     [
         Flag(DeadLetterCopy, true, "Whether a dead letter contains the original record as well as its origin.")
             .Discards,
-        Choice(DeadLetterLoopAction, ["discard", "hold"], "What happens to a record that was dead-lettered 16 times.")
-            .Discards,
+        Choice(
+            DeadLetterLoopAction,
+            ["hold", "discard"],
+            "What happens to a record that was dead-lettered 16 times: it is kept, in its queue's NAME.dlq or as a "
+            + "pending dead letter, or it is discarded.").Discards,
         Custom(
             DeadLetterTopic,
             TopicConfigType.String,

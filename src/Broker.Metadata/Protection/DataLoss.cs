@@ -75,7 +75,7 @@ internal static class DataLoss
 
         if (before.CopiesDeadLetters && !after.CopiesDeadLetters)
             yield return new("dead letters no longer contain their jobs", DeadLetterCopy);
-        if (before.HoldsLoopingLetters && !after.HoldsLoopingLetters)
+        if (!before.DiscardsLoopingLetters && after.DiscardsLoopingLetters)
             yield return new($"jobs that keep failing {Dropped}", DeadLetterLoopAction);
         if (before.OffsetReset != ShareOffsetReset.Latest && after.OffsetReset != ShareOffsetReset.Earliest
             && (before.OffsetReset, before.OffsetResetDuration) != (after.OffsetReset, after.OffsetResetDuration))

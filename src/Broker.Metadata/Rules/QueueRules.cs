@@ -103,8 +103,8 @@ internal sealed record QueueRules
 
     public bool CopiesDeadLetters { get; init; } = true;
 
-    /// <summary>A dead letter at the hop limit stays pending, instead of being discarded.</summary>
-    public bool HoldsLoopingLetters { get; init; }
+    /// <summary>A dead letter at the hop limit is discarded, instead of being kept.</summary>
+    public bool DiscardsLoopingLetters { get; init; }
 
     /// <summary>Empty for the default exchange. A <see cref="DeadLetterTopic"/> takes precedence.</summary>
     public string? DeadLetterExchange { get; init; }

@@ -121,7 +121,7 @@ internal sealed class RuleResolver
             RetryBackoff = backoff,
             MaxRetryBackoff = maxBackoff > backoff ? maxBackoff : backoff,
             DeadLetterTopic = DeadLetterTopicName is { Length: > 0 } topic ? topic : null,
-            HoldsLoopingLetters = Text(DeadLetterLoopAction) == "hold",
+            DiscardsLoopingLetters = Text(DeadLetterLoopAction) == "discard",
             CopiesDeadLetters = Text(DeadLetterCopy) != "false",
             Ordering = Enum.TryParse(Text(Ordering), true, out ShareOrdering order) ? order : default,
             IndexesRemoteRecords = Text(RemoteIndexEnable) == "true",

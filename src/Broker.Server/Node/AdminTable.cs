@@ -116,8 +116,8 @@ internal static class AdminTable
         QueueContents contents = new(cluster, services.ShareStates!, groups, router);
         DeletionCheck check = new(cluster, contents, router.Subscriptions, groups, authorizer, services.Time);
         QueueDeleter deleter = new(
-            cluster, changes, check, router.Subscriptions, groups, new(router.Requests, router.Leaders), topics,
-            () => services.Options.Legacy, services.ProtectionGuard, authorizer, audit);
+            cluster, changes, check, contents, router.Subscriptions, groups, new(router.Requests, router.Leaders),
+            topics, () => services.Options.Legacy, services.ProtectionGuard, authorizer, audit);
         QueueCreator creator = new(
             cluster, changes, deleter, groups, router.Subscriptions, topics, services.ConfigAlteration,
             services.LiveOptions, authorizer, audit);
@@ -164,7 +164,7 @@ internal static class AdminTable
         QueueChanges changes = new(cluster, control.Client, services.LiveOptions, services.Ids, services.Audit);
         ReplicatedQueues replicated = new(
             log, access, changes, deleter, new(router.Requests), router.Subscriptions, services.TopicService,
-            consumers, services.LiveOptions, time);
+            consumers, services.ShareStates!, services.LiveOptions, time);
         QueueRemover cleanup =
             new(log, replicated, CallContext.OfBroker(cluster.Self, work.Stopping), parts.Identity.Process, time);
         cleanup.Register(services.Health);

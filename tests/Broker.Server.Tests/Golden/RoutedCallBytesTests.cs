@@ -62,6 +62,16 @@ public sealed class RoutedCallBytesTests : IDisposable
             }));
     }
 
+    [Theory]
+    [InlineData(true, false)]
+    [InlineData(false, true)]
+    public void The_end_of_a_transient_queue_carries_its_conditions(bool ifUnused, bool ifEmpty)
+    {
+        EndQueueCall sent = new(Caller, Topic, At, ifUnused, ifEmpty) { Owner = new(1) };
+        var read = Assert.IsType<EndQueueCall>(Read(Write(sent)));
+        Assert.Equal((ifUnused, ifEmpty), (read.IfUnused, read.IfEmpty));
+    }
+
     [Fact]
     public void A_transient_queue_sends_a_batch_and_a_range_for_each_message_in_any_order()
     {

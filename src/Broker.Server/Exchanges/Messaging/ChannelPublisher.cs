@@ -86,6 +86,7 @@ internal sealed class ChannelPublisher(MessageConnection connection, IChannelSin
             return;
         }
 
+        message.Targets = copies;
         (message.CopiesLeft, message.Confirm) = (targets.Length, Confirms ? _unconfirmed.AddLast(++_sequence) : null);
         connection.Window.Add(message.Size + (PendingMessage.CopyCost * (long)targets.Length));
         if (message.IsLarge)
@@ -116,11 +117,18 @@ internal sealed class ChannelPublisher(MessageConnection connection, IChannelSin
             bytes += message.Size;
             if (message.IsLarge)
                 connection.LargeMessages.Add(-message.Size);
+            message.IsRefused |= message.Targets == 0 && _isClosing;
+            if (message is { Targets: 0, IsRefused: false })
+            {
+                ConfirmOldest();
+                sink.Return(message.Message);
+            }
+
             if (message.IsRefused)
                 Monitor.Count(_hasLeft ? FlowEvent.Abandoned : FlowEvent.Refused);
             if (message.Confirm is not { } confirm || _isClosed)
                 continue;
-            if (!message.IsRefused && confirm == _unconfirmed.First)
+            if (message is { IsRefused: false, Targets: > 0 } && confirm == _unconfirmed.First)
             {
                 (last, oldest) = (confirm.Value, oldest + 1);
             }

@@ -76,7 +76,7 @@ internal sealed class ChannelTransaction(MessageConnection connection, ChannelPu
             publisher.Send(message, Array.FindAll(targets, each => each.Topic is null), targets.Length);
         await publisher.WhenEmpty().WithinAsync(connection.Client.Caller.Timeout, connection.Client.Time, default);
         ReplyException.ThrowIfInvalid(routed.Exists(each => each.Message is { IsRefused: true } or { CopiesLeft: > 0 })
-            ? "partial tx completion: a transient queue is full or unavailable"
+            ? "partial tx completion: a transient queue is full, unavailable or deleted"
             : null);
         if (work.SendCount + outcomes.Count > 1)
             await Waiting.AllAsync(written.Values.Where(each => each.Topic.IsQueue).Select(AwaitMarkerAsync));

@@ -106,7 +106,7 @@ internal sealed class DeadLetterRouter(
 
         OutgoingRecord RecordOf(Letter letter) => stamps
             ? DelayedMessage.Stamp(letter.Record!, new(letter.Queue.Id.Value, letter.Offset, letter.End))
-            : BasicRecord.For(to, letter.Record!, letter.Key, letter.Headers);
+            : BasicRecord.For(to, letter.Record!, letter.Key, letter.Headers, letter.IsMandatory);
 
         // If the target is deleted, the next routing decides about the letter. Only a reply address is no route.
         LetterRefusal? RefusalOf(Letter letter, ProduceResult result) =>
@@ -206,7 +206,8 @@ internal sealed class DeadLetterRouter(
         var properties = BasicProperties.Parse(message.Properties);
         OutgoingRecord record = BasicRecord.Write(message, properties, signer) with { Key = dead.Key };
         FieldTable headers = (routed ?? properties.Headers!.Value).With("BCC", message.HiddenKeys);
-        return new(offset, queue, message, headers, record);
+        bool isMandatory = queue.HoldsDelays && HeaderOf(dead, DelayedMessage.MandatoryHeader) is not null;
+        return new(offset, queue, message, headers, record) { IsMandatory = isMandatory };
     }
 
     private long RemainingMsOf(IncomingRecord delayed) =>
@@ -223,9 +224,9 @@ internal sealed class DeadLetterRouter(
         try
         {
             RouteTarget[] targets = topology.RouteDeadLetter(queue, letter.Key, letter.Headers, letter.Message);
-            if (targets.Length == 0 && KeepsUnrouted(queue))
+            if (targets.Length == 0 && (KeepsUnrouted(queue) || (written is [] && NeedsRoute(queue, letter))))
                 letter.Error = $"Exchange '{exchange}' routes '{letter.Key}' to no queue. Bind one.";
-            else if (written is [] && targets.All(IsCycle) && KeepsUnrouted(queue))
+            else if (written is [] && targets is not [] && targets.All(IsCycle) && KeepsCycle(queue, letter, targets))
                 letter.Error = $"Exchange '{exchange}' routes '{letter.Key}' only in a cycle. Bind another queue.";
             else if (Topology.FindExchange(queue.VirtualHost, exchange) is null && !queue.HoldsDelays)
                 monitor.ReportLoss("a queue's dead-letter exchange does not exist; declare it", queue.Topic);
@@ -243,6 +244,13 @@ internal sealed class DeadLetterRouter(
             target.Queue is not null && !queue.HoldsDelays && DeathHistory.IsCycle(letter.Headers, target.Queue.Name);
     }
 
+    /// <summary>A queue may be deleted, as if it were empty, while its messages wait for a delay elsewhere.</summary>
+    private static bool NeedsRoute(QueueDeclaration queue, Letter letter) =>
+        queue.HoldsDelays ? letter.IsMandatory : !queue.IsTransient && DeathHistory.IsDueRetry(letter.Headers);
+
+    private bool KeepsCycle(QueueDeclaration queue, Letter letter, RouteTarget[] targets) => KeepsUnrouted(queue)
+        || !(queue.IsTransient || DeathHistory.IsGivenUp(letter.Headers, targets.Any(each => each.Id != queue.Id)));
+
     private bool KeepsUnrouted(QueueDeclaration queue) =>
         RuleResolver.For(Image, queue).KeepsUnrouted || ProtectedNames.KeepsUnrouted(Image, queue);
 
@@ -254,6 +262,9 @@ internal sealed class DeadLetterRouter(
     {
         /// <inheritdoc cref="ExchangeLetters.End"/>
         public long End { get; init; }
+
+        /// <summary>A delayed message that can no longer be returned to its publisher.</summary>
+        public bool IsMandatory { get; init; }
 
         public Destination[] Destinations { get; set; } = [];
 

@@ -100,12 +100,33 @@ internal sealed class MessageConnection(
     {
         QueueDeclaration? queue =
             await Serial.Outside(async () => await topology.TryFindQueueAsync(name, AclOperation.Delete));
-        if (queue is null || await CountAsync(flow.Queues.DestinationOf(queue), awaitsPending: true) is not { } counts)
+        if (queue is null)
             return 0;
-        ReplyException.ThrowIfInvalid(ifEmpty && counts.Messages > 0 ? $"{queue} not empty" : null);
-        ReplyException.ThrowIfInvalid(ifUnused && counts.Consumers > 0 ? $"{queue} in use" : null);
-        await Serial.Outside(() => topology.DeleteQueueAsync(queue, ifEmpty));
+
+        // The first check keeps a refused deletion from pausing the publishers, and writes the due dead letters.
+        Destination destination = flow.Queues.DestinationOf(queue);
+        if (await CountAsync(destination, awaitsPending: true) is not { } counts)
+            return 0;
+
+        Check(counts);
+        await Serial.Outside(DeleteAsync);
         return counts.Messages;
+
+        async Task DeleteAsync()
+        {
+            if (queue.IsTransient)
+                counts = await flow.Queues.EndAsync(Authorized.Caller, queue, ifUnused, ifEmpty) ?? counts;
+            await topology.DeleteQueueAsync(queue, ifEmpty, RecountAsync);
+        }
+
+        async Task RecountAsync() =>
+            Check(counts = await flow.Queues.CountAsync(Authorized.Caller, destination) ?? default);
+
+        void Check(QueueCounts current)
+        {
+            ReplyException.ThrowIfInvalid(ifEmpty && current.Messages > 0 ? $"{queue} not empty" : null);
+            ReplyException.ThrowIfInvalid(ifUnused && current.Consumers > 0 ? $"{queue} in use" : null);
+        }
     }
 
     public async Task<long> PurgeAsync(string name)

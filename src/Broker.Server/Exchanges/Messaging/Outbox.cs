@@ -139,7 +139,10 @@ internal sealed class Outbox(ChannelPublisher owner, MessageConnection connectio
     private bool Repeats(PendingMessage message, RouteError error)
     {
         if (connection.Flow.Queues.IsGone(target, error))
+        {
+            OnTargetDeleted(message, error);
             return false;
+        }
 
         bool isExpected = error.IsLengthLimit && Rules is { OfRefused: > Overflow.Reject };
         bool isConfirmed = message.Confirm is not null;
@@ -149,6 +152,21 @@ internal sealed class Outbox(ChannelPublisher owner, MessageConnection connectio
         if (error.Code == ErrorCode.MessageTooLarge || !(isExpected || isConfirmed))
             owner.Fail(ReplyException.Of(error.Code, $"cannot write to '{target.Name}': {error.Message}"), target.Name);
         return false;
+    }
+
+    /// <summary>
+    /// A message that has lost all its targets is returned if it is mandatory, and otherwise refused. One that has
+    /// another target counts as published after the deletion.
+    /// </summary>
+    private void OnTargetDeleted(PendingMessage message, RouteError error)
+    {
+        // A direct reply is routed without a look at its requester, so one that has left is not a race.
+        if ((target.Name == TopologyNames.DirectReplyTo && !message.IsMandatory) || --message.Targets > 0)
+            return;
+
+        // A return would state that no consumer has received the message.
+        message.IsRefused = !message.IsMandatory || (error.MayHaveSucceeded && message.Confirm is not null);
+        owner.LastRefusal = error;
     }
 
     private async Task<ProduceResult[]> WriteWithinAsync(List<OutgoingRecord> records, long max, bool isConfirmed)

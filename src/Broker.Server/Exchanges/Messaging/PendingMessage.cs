@@ -31,7 +31,11 @@ internal sealed class PendingMessage(BasicMessage message, FieldTable headers, O
 
     public int CopiesLeft { get; set; }
 
+    /// <summary>The number of its targets, without those that were deleted before they had stored it.</summary>
+    public int Targets { get; set; }
+
     public bool IsRefused { get; set; }
 
-    public OutgoingRecord RecordFor(Destination target) => BasicRecord.For(target, record, message.RoutingKey, headers);
+    public OutgoingRecord RecordFor(Destination target) =>
+        BasicRecord.For(target, record, message.RoutingKey, headers, isMandatory);
 }

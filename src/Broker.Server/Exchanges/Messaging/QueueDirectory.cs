@@ -70,6 +70,27 @@ internal sealed class QueueDirectory(
         return [.. parts.Cast<QueueResult>().Select(part => part.Counts)];
     }
 
+    /// <summary>
+    /// Makes a transient queue refuse messages and consumers until it is deleted. Returns what it had then, or null if
+    /// it is gone or its owner runs release 1.4.0.
+    /// </summary>
+    /// <exception cref="ReplyException">A condition does not hold, or the queue is unavailable.</exception>
+    public async Task<QueueCounts?> EndAsync(CallContext call, QueueDeclaration queue, bool ifUnused, bool ifEmpty)
+    {
+        EndQueueCall end = new(call, queue.Id, ReadPosition.All(1), ifUnused, ifEmpty) { Owner = queue.Owner };
+        PartResult result = (await leaders.RetryAsync(end))[0];
+        return result.Failure switch
+        {
+            null => ((QueueResult)result).Counts,
+            { Code: ErrorCode.PolicyViolation } => throw new ReplyException(
+                ReplyCode.PreconditionFailed, $"{queue} not empty"),
+            { Code: ErrorCode.NonEmptyGroup } => throw new ReplyException(
+                ReplyCode.PreconditionFailed, $"{queue} in use"),
+            var error when error.Code == ErrorCode.UnsupportedVersion || IsGone(DestinationOf(queue), error) => null,
+            var error => throw Unavailable(DestinationOf(queue), error),
+        };
+    }
+
     /// <summary>Spares the messages that consumers hold. Returns how many it removed.</summary>
     public async Task<long> PurgeAsync(CallContext call, Destination queue)
     {

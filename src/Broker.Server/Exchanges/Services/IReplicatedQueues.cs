@@ -9,8 +9,9 @@ internal interface IReplicatedQueues
     /// <summary>Chooses and authorizes the topic's name, and commits the topic with the declaration.</summary>
     Task CreateAsync(CallContext call, QueueDeclaration queue, bool validateOnly);
 
-    /// <param name="ifEmpty">Fences the queue, and refuses if it has an unfinished message.</param>
-    Task DeleteAsync(CallContext call, QueueDeclaration queue, bool ifEmpty);
+    /// <param name="ifEmpty">Refuses if the queue has an unfinished message.</param>
+    /// <param name="confirm">Runs when the queue takes no more messages, and throws to keep it.</param>
+    Task DeleteAsync(CallContext call, QueueDeclaration queue, bool ifEmpty, Func<Task>? confirm);
 
     /// <summary>Deletes a queue that no broker has seen in use since a timestamp, or else lets it expire.</summary>
     Task AutoDeleteAsync(CallContext self, QueueDeclaration queue, long since);

@@ -55,9 +55,11 @@ internal sealed class QueueDeclarer(
         throw new ReplyException(ReplyCode.InternalError, $"{wanted} keeps being created and deleted; try again");
     }
 
-    public Task DeleteAsync(CallContext call, QueueDeclaration queue, bool ifEmpty) => queue.IsTransient
-        ? log.ChangeAsync(call, new DeclarationRemoved(queue))
-        : replicated.DeleteAsync(call, queue, ifEmpty);
+    /// <inheritdoc cref="IReplicatedQueues.DeleteAsync"/>
+    public Task DeleteAsync(CallContext call, QueueDeclaration queue, bool ifEmpty, Func<Task>? confirm = null) =>
+        queue.IsTransient
+            ? log.ChangeAsync(call, new DeclarationRemoved(queue))
+            : replicated.DeleteAsync(call, queue, ifEmpty, confirm);
 
     public void Touch(QueueDeclaration queue)
     {

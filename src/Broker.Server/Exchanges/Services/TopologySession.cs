@@ -175,13 +175,12 @@ internal sealed class TopologySession(
     public void Authorize(QueueDeclaration queue, AclOperation operation) =>
         access.RequireQueue(caller, operation, queue);
 
-    /// <param name="ifEmpty">
-    /// Fences a replicated queue, and keeps it if it has a message. The caller checks a transient one.
-    /// </param>
-    public Task DeleteQueueAsync(QueueDeclaration queue, bool ifEmpty)
+    /// <summary>Only its owner can check a transient queue, so the caller first ends such a queue there.</summary>
+    /// <inheritdoc cref="IReplicatedQueues.DeleteAsync"/>
+    public Task DeleteQueueAsync(QueueDeclaration queue, bool ifEmpty, Func<Task>? confirm = null)
     {
         Authorize(queue, AclOperation.Delete);
-        return queues.DeleteAsync(caller, queue, ifEmpty);
+        return queues.DeleteAsync(caller, queue, ifEmpty, confirm);
     }
 
     public Task<bool> BindAsync(

@@ -19,6 +19,10 @@ internal sealed class QueueContents(IClusterView cluster, ShareStates states, Qu
     public async Task FenceAsync(CallContext call, TopicImage topic, QueueDeletion deletion) =>
         Require(topic, await states.FenceAsync(deletion.Index, IdsOf(topic), call.Timeout, call.Cancellation));
 
+    /// <summary>For a forced deletion, which must also succeed if a partition has no leader.</summary>
+    public Task TryFenceAsync(CallContext call, TopicImage topic, QueueDeletion deletion) =>
+        states.FenceAsync(deletion.Index, IdsOf(topic), AbandonedDeletions.Limit / 5, call.Cancellation);
+
     /// <summary>The waiting ones. An upper bound if the topic has other records too.</summary>
     public async Task<long> CountDeadLettersAsync(CallContext call, string group, TopicImage topic)
     {

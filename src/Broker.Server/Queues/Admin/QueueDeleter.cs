@@ -30,6 +30,7 @@ internal sealed class QueueDeleter(
     IClusterView cluster,
     QueueChanges changes,
     DeletionCheck check,
+    QueueContents contents,
     ShareSubscriptions subscriptions,
     QueueRequests groups,
     GroupRequests offsets,
@@ -63,9 +64,10 @@ internal sealed class QueueDeleter(
     }
 
     /// <summary>The caller has authorized Delete on the group.</summary>
-    /// <param name="confirm">For an expiry. Runs just before step 4, and throws to keep the queue.</param>
+    /// <param name="confirm">Runs just before step 4, when the queue takes no more jobs, and throws to keep it.</param>
+    /// <param name="isExpiry">The queue's own rules delete it, which a protection allows.</param>
     public async Task<DeleteQueueResponse> DeleteQueueAsync(
-        CallContext call, TopicImage queue, bool force, Func<Task>? confirm = null)
+        CallContext call, TopicImage queue, bool force, Func<Task>? confirm = null, bool isExpiry = false)
     {
         (string name, ClusterImage image) = (queue.Name, cluster.Image);
         DeadLetterScan? letters = check.BeginScan(call, image, queue, force);
@@ -74,7 +76,7 @@ internal sealed class QueueDeleter(
             AdminException.ThrowIfFailed(topics.Denial(call, AclOperation.Delete, topic.Name));
 
         // Once it has begun, the controller cannot distinguish this deletion from an expiry.
-        if (confirm is null)
+        if (!isExpiry)
             AdminException.ThrowIfFailed(await protection.CheckDeletionAsync(call, "DeleteQueue", queue));
 
         // Checked before the fences too, so that a refused deletion does not pause a busy queue's producers.
@@ -213,6 +215,8 @@ internal sealed class QueueDeleter(
         {
             try
             {
+                if (force)
+                    await contents.TryFenceAsync(call, queue, deletion);
                 await check.RequireUnusedAsync(call, queue, letters, force, deletion);
                 if (confirm is not null)
                     await confirm();

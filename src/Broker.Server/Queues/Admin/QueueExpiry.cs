@@ -62,6 +62,25 @@ internal sealed partial class QueueExpiry(
         return await create();
     }
 
+    /// <summary>The state of each partition of a queue that is about to delete itself.</summary>
+    /// <exception cref="AdminException">A partition is unavailable, or has dead letters to write first.</exception>
+    public static async Task<ShareStateResult[]> DescribeEndingAsync(
+        CallContext self, ShareStates states, TopicImage queue)
+    {
+        ShareStateResult[] found =
+            await states.DescribeAsync(queue.Name, QueueContents.IdsOf(queue), self.Timeout, self.Cancellation);
+        foreach ((int index, ShareStateResult result) in found.Index())
+        {
+            AdminException.ThrowIfFailed($"{queue.Name}-{index}", result.Error);
+            if (result.DeadLetterError is { } cause)
+                throw new AdminException(ErrorCode.PolicyViolation, $"It has pending dead letters. {cause}");
+        }
+
+        return Array.Exists(found, each => each.PendingDeadLetters > 0)
+            ? throw new AdminException(ErrorCode.NonEmptyGroup, null)
+            : found;
+    }
+
     public async Task RunAsync(CancellationToken stop)
     {
         CallContext self = CallContext.OfBroker(cluster.Self, stop) with { Timeout = StepTimeout };
@@ -148,7 +167,7 @@ internal sealed partial class QueueExpiry(
         string rule = JobDiscards.Explain(new(cluster.Image, queue.Name), RuleResolver.Expiry, queue.ExpiryMs);
         try
         {
-            await deleter.DeleteQueueAsync(self, await ConfirmAsync(), force: true, confirm: ConfirmAgainAsync);
+            await deleter.DeleteQueueAsync(self, await ConfirmAsync(), force: true, ConfirmAgainAsync, isExpiry: true);
             audit.Changed(self, "ExpireQueue", $"{Resource.Topic(queue.Name)}", $"jobs={jobs}");
             LogExpired(logger, queue.Name, jobs, queue.ExpiryMs);
             deletions.Add(queue.Name, DiscardReason.UnusedQueue, jobs, rule);
@@ -178,10 +197,7 @@ internal sealed partial class QueueExpiry(
                 throw new AdminException(ErrorCode.NonEmptyGroup, null);
             }
 
-            ShareStateResult[] found =
-                await states.DescribeAsync(queue.Name, QueueContents.IdsOf(topic), self.Timeout, self.Cancellation);
-            foreach ((int index, ShareStateResult result) in found.Index())
-                AdminException.ThrowIfFailed($"{queue.Name}-{index}", result.Error);
+            ShareStateResult[] found = await DescribeEndingAsync(self, states, topic);
             uses.Touch(queue.Name, found.Min(each => each.IdleMs));
             jobs = found.Sum(each => Math.Max(0, each.Backlog));
             return IsDue(queue) ? topic : throw new AdminException(ErrorCode.NonEmptyGroup, null);

@@ -19,8 +19,8 @@ namespace Broker.Server.Queues.Admin;
 /// </summary>
 internal sealed class ReplicatedQueues(
     TopologyLog log, TopologyAccess access, QueueChanges changes, QueueDeleter deleter, QueueRequests groups,
-    ShareSubscriptions subscriptions, TopicService topics, ConsumerRegistry consumers, LiveOptions options,
-    TimeProvider time) : IReplicatedQueues
+    ShareSubscriptions subscriptions, TopicService topics, ConsumerRegistry consumers, ShareStates states,
+    LiveOptions options, TimeProvider time) : IReplicatedQueues
 {
     /// <summary>RabbitMQ's limit of 16 MiB for a body, and the properties.</summary>
     private const int MaxMessageBytes = 17 << 20;
@@ -50,13 +50,13 @@ internal sealed class ReplicatedQueues(
         ReplyException.ThrowIfInvalid($"all topic names for {queue} are taken; choose another name");
     }
 
-    public async Task DeleteAsync(CallContext call, QueueDeclaration queue, bool ifEmpty)
+    public async Task DeleteAsync(CallContext call, QueueDeclaration queue, bool ifEmpty, Func<Task>? confirm)
     {
         access.Require(call, AclOperation.Delete, Resource.Group(queue.Topic));
         try
         {
             if (log.Image.FindTopic(queue.Id) is { } topic)
-                await deleter.DeleteQueueAsync(call, topic, force: !ifEmpty);
+                await deleter.DeleteQueueAsync(call, topic, force: !ifEmpty, confirm);
         }
         catch (AdminException failure) when (log.Image.FindTopic(queue.Id) is not null)
         {
@@ -87,7 +87,7 @@ internal sealed class ReplicatedQueues(
                     self, QueueChanges.Configure(topic, new() { [QueueConfigs.UnusedExpiryMs] = AbandonedExpiryMs }));
             }
 
-            await deleter.DeleteQueueAsync(self, topic, force: true, RequireUnusedAsync);
+            await deleter.DeleteQueueAsync(self, topic, force: true, RequireUnusedAsync, isExpiry: true);
             await log.PublishAsync(self);
         }
         catch (AdminException failure)
@@ -103,6 +103,8 @@ internal sealed class ReplicatedQueues(
             double requiredMs = Math.Max(1, time.GetElapsedTime(since).TotalMilliseconds - UseToleranceMs);
             if (((await consumers.IdleMsAsync([queue.Topic], self.Cancellation))?[0] ?? 0) < requiredMs)
                 throw new AdminException(ErrorCode.NonEmptyGroup, null);
+
+            await QueueExpiry.DescribeEndingAsync(self, states, topic);
         }
     }
 

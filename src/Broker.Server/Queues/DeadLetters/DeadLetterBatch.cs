@@ -32,18 +32,20 @@ internal sealed class DeadLetterBatch(TopicPartition origin, string group, Range
     /// <summary>Expired records that it does not match are left out: the group never wanted them.</summary>
     public RecordClassifier? Selection { get; init; }
 
-    /// <summary>False for a dead-letter exchange, which detects cycles itself.</summary>
-    public bool LimitsHops { get; init; } = true;
+    /// <summary>Applies to the records that were dead-lettered <see cref="HopLimit"/> times.</summary>
+    public LoopAction AtHopLimit { get; init; } = LoopAction.Hold;
 
-    /// <summary>A record at <see cref="MaxHops"/> stays pending, instead of being lost.</summary>
-    public bool HoldsLooping { get; init; }
+    public int HopLimit { get; init; } = MaxHops;
 
-    /// <summary>The records that were left out for that reason.</summary>
+    /// <summary>Whether its letters are diverted. A batch has one target, so it ends where that changes.</summary>
+    public bool IsDiverted { get; private set; }
+
+    /// <summary>The records that were left out, and stay pending at the hop limit.</summary>
     public OffsetSet Held { get; } = new();
 
     public int Count => _letters.Count;
 
-    /// <summary>The records that were left out because they reached <see cref="MaxHops"/>.</summary>
+    /// <summary>The number of records that were discarded at the hop limit.</summary>
     public int Looping { get; private set; }
 
     /// <summary>The records that were left out for that reason, or whose dead letters have only their origin.</summary>
@@ -177,17 +179,23 @@ internal sealed class DeadLetterBatch(TopicPartition origin, string group, Range
                 headers.Add(new Header(copied, value));
         }
 
-        if (hops >= MaxHops && LimitsHops)
+        LoopAction action = hops >= HopLimit ? AtHopLimit : LoopAction.Write;
+        if (action is LoopAction.Hold or LoopAction.Discard)
         {
-            if (HoldsLooping)
+            if (action == LoopAction.Hold)
                 Held.Add(offset, offset + 1);
             else
                 Lost.Set(offset, offset + 1, true);
-            (Looping, End) = (Looping + (HoldsLooping ? 0 : 1), offset + 1);
+            (Looping, End) = (Looping + (action == LoopAction.Hold ? 0 : 1), offset + 1);
             return true;
         }
 
-        headers.AddRange(OriginOf(offset, timestamp, hops + 1));
+        if (_letters.Count == 0)
+            IsDiverted = action == LoopAction.Divert;
+        else if (IsDiverted != (action == LoopAction.Divert))
+            return false;
+
+        headers.AddRange(OriginOf(offset, timestamp, hops + 1L));
         if (!copies)
             return TryAdd(new(offset, null, null, [.. headers, Text(QueueHeaders.DeadLetterOmitted, "disabled")]));
         if (large is not null)

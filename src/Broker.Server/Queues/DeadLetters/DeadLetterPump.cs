@@ -174,7 +174,7 @@ internal sealed class DeadLetterPump(SharePartition share, QueueResources resour
         (string? name, TopicImage? topic, RecordClassifier? selector) = (null, null, null);
         if (!config.UsesDeadLetterExchange)
         {
-            if ((name = config.DeadLetterTopic) is null || name == share.Topic)
+            if ((name = config.DeadLetterTopic) is null || (name == share.Topic && !share.IsQueue))
                 return await DiscardAsync(selection, name);
 
             // With a selector, there may be nothing to write.
@@ -192,6 +192,8 @@ internal sealed class DeadLetterPump(SharePartition share, QueueResources resour
             return read.Error;
         else if (read.Bytes is not { } bytes)
             Place(selection, batch, []);
+        else if (batch.IsDiverted)
+            await DivertAsync(selection, batch, bytes, Reader.FindLoopEnd(image)!);
         else if (name is not null)
             return await WriteAsync(selection, batch, bytes, name, topic);
         else
@@ -237,6 +239,17 @@ internal sealed class DeadLetterPump(SharePartition share, QueueResources resour
         return error;
     }
 
+    /// <summary>A refusal holds up only these letters, because the others have another target.</summary>
+    private async Task DivertAsync(LetterSelection selection, DeadLetterBatch batch, byte[] bytes, TopicImage topic)
+    {
+        if (!_hasLoggedLoop)
+            QueueLog.DeadLettersDiverted(resources.Logger, share.Store.Id, topic.Name, share.Group);
+        _hasLoggedLoop = true;
+
+        if (await WriteAsync(selection, batch, bytes, topic.Name, topic) is { } error)
+            SetAside(selection, batch.End, $"Offset {selection.First} is in a loop of dead letters. {error}");
+    }
+
     /// <summary>Gives each letter of a batch its lanes, and finishes those that need none.</summary>
     private void Place(LetterSelection selection, DeadLetterBatch batch, IReadOnlyList<RoutedLetter> routed)
     {
@@ -254,7 +267,7 @@ internal sealed class DeadLetterPump(SharePartition share, QueueResources resour
             done.Remove(run.First, run.End);
             _lanes.SetAside(
                 run.First, run.End,
-                $"Offset {run.First} was dead-lettered {DeadLetterBatch.MaxHops} times. To end the loop, set "
+                $"Offset {run.First} is in a loop of dead letters. To end the loop, set "
                 + $"{ShareConfigTable.DeadLetterTopic} to a topic that ends in .dlq and is no queue.");
         }
 
@@ -262,7 +275,7 @@ internal sealed class DeadLetterPump(SharePartition share, QueueResources resour
         Finish(selection.Below(batch.End), done, batch.Looping, batch.Lost);
     }
 
-    /// <summary>For letters that cannot be read now, so that the later ones go first.</summary>
+    /// <summary>For letters that cannot be read or written now, so that the later ones go first.</summary>
     private void SetAside(LetterSelection selection, long end, string cause)
     {
         OffsetSet unreadable = selection.Below(end);

@@ -1,4 +1,5 @@
 using Broker.Metadata;
+using Broker.Metadata.Exchanges;
 using Broker.Model;
 using Broker.Protocol.Records;
 using Broker.Server.Partitions;
@@ -52,6 +53,8 @@ internal sealed class DeadLetterSender(HostedPartitions partitions, Authorizer a
     /// <summary>Returns why the group may not copy records between these topics, or null.</summary>
     public string? Denial(string group, string source, string target, ClusterImage image)
     {
+        if (image.FindTopic(target) is { } topic && DelayQueues.RefuseWrites(image, topic) is { } delays)
+            return delays;
         if (!authorizer.IsEnabled || DeadLetterOwner.IsExempt(group, source, target, image, authorizer))
             return null;
 
@@ -65,6 +68,12 @@ internal sealed class DeadLetterSender(HostedPartitions partitions, Authorizer a
                     + $"{DeadLetterOwner.Takeover(group, target)}."
             : $"No user has set the dead-letter topic; {DeadLetterOwner.Takeover(group, target)}.";
     }
+
+    /// <summary>Whether a queue's jobs may go to its NAME.dlq, although no user has named that topic.</summary>
+    public bool MayDivert(string queue, string target, ClusterImage image) =>
+        !authorizer.IsEnabled || authorizer.HaveSameAcls(queue, target)
+        || (DeadLetterOwner.Of(queue, image) is var owner && DeadLetterOwner.Permissions([queue], target)
+            .All(each => authorizer.Allows(owner, each.Operation, Resource.Topic(each.Topic))));
 
     /// <summary>Returns null once the batch is durable, or else the reason.</summary>
     public async Task<string?> SendAsync(TopicImage topic, int index, byte[] batch) =>

@@ -24,8 +24,8 @@ internal sealed class LetterReader(SharePartition share, QueueResources resource
         {
             Errors = errors,
             Selection = selector,
-            LimitsHops = config.DeadLetterTopic is { } target && !(config.HoldsLoopingLetters && EndsLoop(target)),
-            HoldsLooping = config.HoldsLoopingLetters,
+            AtHopLimit = LoopActionOf(image, config),
+            HopLimit = config.DeadLetterTopic == share.Topic ? 0 : DeadLetterBatch.MaxHops,
         };
         byte[]? bytes;
         using (var read = new LogSlices())
@@ -70,6 +70,13 @@ internal sealed class LetterReader(SharePartition share, QueueResources resource
             ? new(config, new(Selector.Parse(text), typed))
             : null;
 
+    /// <summary>The queue's NAME.dlq, if it ends a loop, and the user who set the loop up may write to it.</summary>
+    public TopicImage? FindLoopEnd(ClusterImage image) =>
+        share.IsQueue && image.FindTopic(QueueConfigs.DeadLetterTopicOf(share.Group)) is { } own
+        && EndsLoop(own.Name) && resources.DeadLetters.MayDivert(share.Group, own.Name, image)
+            ? own
+            : null;
+
     /// <summary>Returns null once the config is known to be current, or else the reason.</summary>
     public async ValueTask<string?> AwaitRulesAsync()
     {
@@ -80,6 +87,13 @@ internal sealed class LetterReader(SharePartition share, QueueResources resource
             ? null
             : $"Discarding is paused, because {obstacle}.";
     }
+
+    private LoopAction LoopActionOf(ClusterImage image, QueueRules config) =>
+        config.DeadLetterTopic is not { } target ? LoopAction.Write
+        : config.DiscardsLoopingLetters ? LoopAction.Discard
+        : EndsLoop(target) ? LoopAction.Write
+        : FindLoopEnd(image) is null ? LoopAction.Hold
+        : LoopAction.Divert;
 
     /// <summary>The own group of such a topic keeps the letters that fail again.</summary>
     private bool EndsLoop(string topic) => DeadLetterTopics.IsDefaultName(topic)

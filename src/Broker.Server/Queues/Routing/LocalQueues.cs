@@ -37,10 +37,11 @@ internal sealed class LocalQueues(
             CountCall count => await CountAsync(count, queue),
             DetachCall detach => new([.. call.Partitions.Select(each => Detach(detach, each.Partition, queue))]),
             PurgeCall when queue is not null => new([await PurgeAsync(queue)]),
+            EndQueueCall end when queue is not null => new([await EndAsync(end, queue)]),
             TransientAppendCall append => new([await AppendAsync(append, queue!)]),
             _ => RoutedResult.Of(call, ErrorCode.UnsupportedVersion),
         };
-        if (queue is not ({ IsUnused: true } or { Share.IsClosed: true }) || call is AppendCall)
+        if (queue is not ({ IsUnused: true } or { Share.IsClosed: true }) || call is AppendCall or EndQueueCall)
             return result;
 
         // The caller may declare the name again at once.
@@ -90,8 +91,17 @@ internal sealed class LocalQueues(
         if (await transient.AdmitAsync(queue, call.Batch.Length, call.Caller.Timeout) is { } refusal)
             return new(0, refusal.Code, refusal.Message);
         (SharedBuffer buffer, int start, int length, _) = call.Batch;
-        List<int> refused = await queue.AppendAsync(buffer.Memory.Slice(start, length));
-        return new(0, ErrorCode.None) { Ranges = refused.ConvertAll(index => new AcquiredRange(index, index, 0)) };
+        return await queue.AppendAsync(buffer.Memory.Slice(start, length)) is { } refused
+            ? new(0, ErrorCode.None) { Ranges = refused.ConvertAll(index => new AcquiredRange(index, index, 0)) }
+            : new(0, ErrorCode.UnknownTopicOrPartition, Deleted);
+    }
+
+    private async ValueTask<QueueResult> EndAsync(EndQueueCall call, TransientQueue queue)
+    {
+        (ErrorCode refusal, long messages) = await queue.EndAsync(call.IfUnused, call.IfEmpty);
+        if (refusal == ErrorCode.None)
+            transient.DeleteIfAbandoned(queue, call.Caller.Timeout);
+        return new(0, refusal) { Counts = new(messages, 0, 0) };
     }
 
     /// <param name="unlocks">Only creates the group's state, and unlocks the records that it acquired.</param>

@@ -28,6 +28,8 @@ internal static class TransientWire
         Get = 4,
         Settle = 5,
         Detach = 6,
+        End = 10,
+        EndIfUnused = 11,
     }
 
     public static bool Carries(RoutedCall call) => call is { Owner: not null } and not AppendCall;
@@ -45,6 +47,8 @@ internal static class TransientWire
                 (Operation.Settle, new(Holder: call.Holder, Acknowledgements: [.. Singly(call.Acknowledgements)])),
             DetachCall call => (Operation.Detach, new(Holder: call.Holder)),
             CountCall call => (Operation.Count, new(Group: "", ReadCommitted: call.AwaitsPending)),
+            EndQueueCall call =>
+                (call.IfUnused ? Operation.EndIfUnused : Operation.End, new(Group: "", ReadCommitted: call.IfEmpty)),
             _ => (Operation.Purge, new CallFields(Group: "")),
         };
         return ([new(0, (long)operation)], fields);
@@ -57,6 +61,8 @@ internal static class TransientWire
         {
             Operation.Count => new CountCall(caller, queue, only, "", AwaitsPending: fields.ReadCommitted),
             Operation.Purge => new PurgeCall(caller, queue, only),
+            Operation.End or Operation.EndIfUnused => new EndQueueCall(
+                caller, queue, only, IfUnused: operation == Operation.EndIfUnused, IfEmpty: fields.ReadCommitted),
             Operation.Settle => new AcknowledgeCall(
                 caller, queue, only, "", fields.Holder, [.. fields.Acknowledgements.OrderBy(each => each.First)]),
             Operation.Detach => new DetachCall(caller, queue, only, "", fields.Holder),

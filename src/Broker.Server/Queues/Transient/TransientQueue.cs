@@ -1,5 +1,6 @@
 using Broker.Metadata;
 using Broker.Metadata.Exchanges.Policies;
+using Broker.Protocol;
 using Broker.Protocol.Records;
 using Broker.Replication;
 using Broker.Server.Discarding;
@@ -19,6 +20,7 @@ internal sealed class TransientQueue : Deadline
     /// <summary>The time that a consumer has to attach again after its lane has ended.</summary>
     private const int ReturnMs = 5000;
     private const int MaxTimerMs = 3_600_000;
+    private const int LetterCheckMs = 250;
 
     private readonly Lock _gate = new();
     private readonly QueueResources _resources;
@@ -49,8 +51,10 @@ internal sealed class TransientQueue : Deadline
     /// <summary>False for the queue of a direct reply-to consumer, which is not in the metadata.</summary>
     public bool IsDeclared { get; init; }
 
-    /// <summary>It takes no new consumer, and is being deleted.</summary>
+    /// <summary>It takes no new message or consumer, and is being deleted.</summary>
     public bool IsUnused => _isUnused;
+
+    public bool HasPendingLetters => Share.Describe().PendingDeadLetters > 0;
 
     public Task Closed => _closed.Task;
 
@@ -59,8 +63,8 @@ internal sealed class TransientQueue : Deadline
 
     private QueueRules Rules => Store.Rules;
 
-    /// <returns>The positions of the records that the length limit refused.</returns>
-    public async ValueTask<List<int>> AppendAsync(ReadOnlyMemory<byte> batches)
+    /// <returns>The positions of the records that the length limit refused; null if the queue has ended.</returns>
+    public async ValueTask<List<int>?> AppendAsync(ReadOnlyMemory<byte> batches)
     {
         if (Rules.OfRefused == Overflow.DropOldest)
             return Append(batches, default, credit: 0, [], []);
@@ -95,6 +99,29 @@ internal sealed class TransientQueue : Deadline
         return true;
     }
 
+    /// <summary>For a client's deletion. Returns why it is refused, or else the final count of messages.</summary>
+    public async ValueTask<(ErrorCode Refusal, long Messages)> EndAsync(bool ifUnused, bool ifEmpty)
+    {
+        while (true)
+        {
+            long end = Store.EndOf(readCommitted: false);
+            long messages = (await BacklogTrimmer.CountAsync(Share)).Records;
+            lock (_gate)
+            {
+                long added = Store.EndOf(readCommitted: false) - end;
+                if (!_isUnused && ifEmpty && (messages + added > 0 || HasPendingLetters))
+                    return (ErrorCode.PolicyViolation, 0);
+                if (!_isUnused && ifUnused && Share.Consumers.Count() > 0)
+                    return (ErrorCode.NonEmptyGroup, 0);
+
+                // The count may have missed a concurrent append. The next one cannot.
+                _isUnused = true;
+                if (added == 0)
+                    return (ErrorCode.None, messages);
+            }
+        }
+    }
+
     /// <summary>Restarts the wait for its expiry. Call it also after a consumer has left.</summary>
     /// <param name="awaitsReturn">Only a consumer's lane has ended, so the queue does not delete itself yet.</param>
     public void Touch(bool awaitsReturn = false)
@@ -127,6 +154,8 @@ internal sealed class TransientQueue : Deadline
             if (endsAt is null || _isUnused || Share.IsClosed || Share.Consumers.Count() > 0)
                 return;
             long waitMs = Math.Min(Math.Max(endsAt.Value, _awaitedUntil) - Share.Uptime, MaxTimerMs);
+            if (waitMs <= 0 && HasPendingLetters)
+                waitMs = LetterCheckMs;
             _resources.Deadlines.Remove(this);
             if (waitMs > 0)
             {
@@ -150,7 +179,7 @@ internal sealed class TransientQueue : Deadline
     /// <summary>Stores the records as one batch with this broker's time, from which their TTL counts.</summary>
     /// <param name="ids">By position, if the queue deduplicates.</param>
     /// <param name="known">The queue will drop the records with these ids, so the limits do not apply.</param>
-    private List<int> Append(
+    private List<int>? Append(
         ReadOnlyMemory<byte> batches, (long Records, long Bytes) waiting, long credit, UInt128[] ids,
         HashSet<UInt128> known)
     {
@@ -181,11 +210,18 @@ internal sealed class TransientQueue : Deadline
             }
         }
 
-        if (builder.RecordCount > 0)
+        if (builder.RecordCount == 0)
+            return refused;
+
+        byte[] built = builder.Build().ToArray();
+        lock (_gate)
         {
-            Store.Append(builder.Build().ToArray(), builder.RecordCount);
-            Share.OnAppended();
+            if (_isUnused || Share.IsClosed)
+                return null;
+            Store.Append(built, builder.RecordCount);
         }
+
+        Share.OnAppended();
 
         return refused;
     }

@@ -92,8 +92,25 @@ internal sealed class TransientQueues(ProcessIncarnation process, SpillFiles fil
         TransientQueue? queue;
         lock (_gate)
             queue = _queues.GetValueOrDefault(id);
-        if (queue is not null)
-            await BacklogTrimmer.SendDueLettersAsync(queue.Share, timeout: null);
+        if (queue is null)
+            return;
+
+        // An exclusive queue ends with its connection, so only an unused one can wait for a blocked target.
+        await BacklogTrimmer.SendDueLettersAsync(queue.Share, timeout: null);
+        while (queue is { IsUnused: true, HasPendingLetters: true })
+            await queue.Closed.WithinAsync(RetryDelay, resources.Deadlines.Time, CancellationToken.None);
+    }
+
+    /// <summary>Completes the deletion of a queue that a client has ended, unless its broker does in time.</summary>
+    public void DeleteIfAbandoned(TransientQueue queue, TimeSpan timeout)
+    {
+        _ = WaitAsync();
+
+        async Task WaitAsync()
+        {
+            if (!await queue.Closed.WithinAsync(timeout, resources.Deadlines.Time, CancellationToken.None))
+                await DeleteAsync(queue);
+        }
     }
 
     /// <summary>Frees the queues that the metadata no longer has, and applies the policies of the others.</summary>

@@ -19,7 +19,15 @@ internal sealed record DetachCall(
 internal sealed record PurgeCall(CallContext Caller, TopicId Topic, ReadPosition[] Partitions)
     : RoutedCall(CallKind.Transient, Caller, Topic, Partitions);
 
-/// <summary>The result of a count, of a purge, and of an append to a transient queue.</summary>
+/// <summary>
+/// Checks and counts a transient queue, and in the same step closes it to messages and consumers. It fails with
+/// POLICY_VIOLATION if the queue is not empty, and with NON_EMPTY_GROUP if it is in use.
+/// </summary>
+internal sealed record EndQueueCall(
+    CallContext Caller, TopicId Topic, ReadPosition[] Partitions, bool IfUnused, bool IfEmpty)
+    : RoutedCall(CallKind.Transient, Caller, Topic, Partitions);
+
+/// <summary>The result of a count, and of a purge, an end or an append of a transient queue.</summary>
 internal sealed record QueueResult(int Index, ErrorCode Error, string? Message = null)
     : PollResult(Index, Error, Message)
 {

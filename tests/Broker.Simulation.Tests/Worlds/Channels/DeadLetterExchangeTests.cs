@@ -26,4 +26,71 @@ public sealed class DeadLetterExchangeTests
 
         Assert.Equal(expected, client.Drain("dead"));
     }
+
+    [Theory]
+    [InlineData("x-message-ttl", 10)]
+    [InlineData("x-delivery-limit", 0)]
+    public void A_job_that_would_return_in_a_cycle_waits_for_another_queue(string rule, int limit)
+    {
+        using var world = new RoutedWorld();
+        ChannelClient client = OpenRetryLoop(world, (rule, limit));
+        if (rule == "x-delivery-limit")
+        {
+            Assert.NotNull(client.Get("work"));
+            client.Do(channel => channel.Recover());
+        }
+
+        world.World.RunFor(TimeSpan.FromSeconds(10));
+        Assert.True(client.Warns("dead_letters_blocked"));
+
+        client.Declare("parked", isDurable: true);
+        client.BindFanout("parked");
+        client.Consume("parked");
+        client.Expect("job");
+    }
+
+    [Fact]
+    public void A_retry_waits_for_its_queue_if_that_was_deleted_as_empty()
+    {
+        using var world = new RoutedWorld();
+        ChannelClient client = OpenRetryLoop(world, ("x-delivery-limit", 5));
+        Assert.NotNull(client.Get("work"));
+        client.Do(channel => channel.Nack(1, multiple: false, requeue: false));
+
+        Assert.Equal(0, client.Run(() => client.Connection.DeleteQueueAsync("work", false, ifEmpty: true)));
+        world.World.RunFor(TimeSpan.FromSeconds(10));
+
+        client.Declare("work", isDurable: true);
+        client.BindFanout("work");
+        client.Consume("work");
+        client.Expect("job");
+    }
+
+    [Theory]
+    [InlineData("x-message-ttl", 10)]
+    [InlineData("x-max-length", 0)]
+    public void A_limit_still_discards_a_message_that_only_returns_to_its_own_queue(string rule, int limit)
+    {
+        using var world = new RoutedWorld();
+        ChannelClient client = new(world, 0);
+        client.Declare("q", isDurable: true, (rule, limit), ("x-dead-letter-exchange", ""));
+
+        client.Send("q", "a");
+        world.World.RunFor(TimeSpan.FromSeconds(10));
+
+        Assert.Equal(0, client.Run(() => client.Connection.DeleteQueueAsync("q", false, ifEmpty: true)));
+    }
+
+    /// <summary>"work" has one job, and dead-letters to "later", which returns it after two seconds.</summary>
+    private static ChannelClient OpenRetryLoop(RoutedWorld world, (string, object) rule)
+    {
+        ChannelClient client = new(world, 0);
+        client.Declare("later", isDurable: true, ("x-message-ttl", 2000), ("x-dead-letter-exchange", "amq.fanout"));
+        client.Declare(
+            "work", isDurable: true, ("x-queue-type", "quorum"), rule, ("x-dead-letter-exchange", ""),
+            ("x-dead-letter-routing-key", "later"));
+        client.BindFanout("work");
+        client.Send("work", "job");
+        return client;
+    }
 }

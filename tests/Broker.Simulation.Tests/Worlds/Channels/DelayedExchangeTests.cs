@@ -35,6 +35,24 @@ public sealed class DelayedExchangeTests
     }
 
     [Fact]
+    public void Only_a_mandatory_message_waits_for_a_route_when_it_is_due()
+    {
+        using var world = new RoutedWorld();
+        ChannelClient client = Open(world, binds: false);
+        client.Send("k", "kept", Delayed(100), "later");
+        client.Wait(async channel =>
+            await channel.PublishAsync(ChannelClient.Message("later", "k", "dropped", Delayed(100)), mandatory: false));
+        world.World.RunFor(TimeSpan.FromSeconds(10));
+        Assert.True(client.Warns("dead_letters_blocked"));
+
+        Bind(world, client);
+        client.Consume("q");
+
+        client.Expect("kept");
+        Assert.Equal("x-delay=-100", $"{ChannelClient.PropertiesOf(client.Received[0]).Headers}");
+    }
+
+    [Fact]
     public void A_long_delay_does_not_retain_the_later_records()
     {
         using var world = new RoutedWorld(brokers: 1);

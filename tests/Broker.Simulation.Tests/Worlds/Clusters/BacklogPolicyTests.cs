@@ -215,23 +215,59 @@ public sealed class BacklogPolicyTests
         Assert.Equal([first], Values(world.Receive(world.Open(), count: 1, seconds: 10)));
     }
 
-    [Theory]
-    [InlineData("discard", "queue_discards", "")]
-    [InlineData("hold", "dead_letters_blocked", "looping rejected")]
-    public void A_job_at_the_hop_limit_can_wait_until_its_loop_is_ended(string action, string warning, string kept)
+    [Fact]
+    public void A_job_at_the_hop_limit_goes_to_its_own_dead_letter_topic_and_can_be_redriven()
     {
-        using var world = new QueueWorld(1, $"errors.deadletterqueue.loop.action={action}");
-        Destination other = world.Brokers.Create("other");
-        Configure(world, ConfigResource.Group, "jobs", ShareConfigTable.DeadLetterTopic, other.Name);
-        world.Send("first broker-dlq-hops=15", "looping broker-dlq-hops=16", "last");
-        world.Brokers.Work(world.Entry, world.Queue, Settlement.Reject);
-        Assert.Equal(["first", "last"], world.Brokers.ReadAll(world.Entry, other).Select(ValueOf));
-        Assert.True(world.Warns(warning));
+        using var world = new QueueWorld();
+        FailAtHopLimit(world);
+        Assert.Equal(["looping rejected"], Letters(world));
 
-        Configure(world, ConfigResource.Group, "jobs", ShareConfigTable.DeadLetterTopic, "jobs.dlq");
-        world.Wait(5);
+        RedriveStepRequest request = new("jobs", "jobs.dlq");
+        RoutedWorld brokers = world.Brokers;
+        while (brokers.Finish(brokers.Start(world.Entry, QueueOperations.Redrive, request)).Cursor is { } at)
+            request = request with { Cursor = at };
 
-        Assert.Equal(kept, string.Concat(Letters(world)));
+        IncomingRecord job = Assert.Single(world.Receive(world.Open(), seconds: 10).Records);
+        Assert.Equal(("looping", null), (ValueOf(job), QueueWorld.HeaderOf(job, QueueHeaders.DeadLetterHops)));
+    }
+
+    [Fact]
+    public void A_job_at_the_hop_limit_is_discarded_only_on_request()
+    {
+        using var world = new QueueWorld(1, "errors.deadletterqueue.loop.action=discard");
+
+        FailAtHopLimit(world);
+
+        Assert.Empty(Letters(world));
+        Assert.True(world.Warns("queue_discards"));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_job_at_the_hop_limit_waits_while_its_own_dead_letter_topic_cannot_take_it(bool isMissing)
+    {
+        using var world = new QueueWorld();
+        if (isMissing)
+        {
+            world.Brokers.Run(
+                world.Entry, () => ServicesOf(world).TopicService.DeleteAsync(Caller, [new("jobs.dlq", default)]));
+        }
+        else
+        {
+            Configure(world, ConfigResource.Topic, "jobs.dlq", TopicConfigTable.CleanupPolicy, "compact");
+        }
+
+        FailAtHopLimit(world);
+        Assert.True(world.Warns("dead_letters_blocked"));
+
+        if (isMissing)
+            world.Brokers.Create("jobs.dlq", isQueue: false);
+        else
+            Configure(world, ConfigResource.Topic, "jobs.dlq", TopicConfigTable.CleanupPolicy, "delete");
+        world.Wait(10);
+
+        Assert.Equal(["looping rejected"], Letters(world));
         Assert.False(world.Warns("dead_letters_blocked"));
     }
 
@@ -264,6 +300,17 @@ public sealed class BacklogPolicyTests
             world.Entry, () => ServicesOf(world).ConfigAlteration.AlterAsync(Caller, [change], validateOnly: false));
         Assert.Equal(expected, results[0].Item1);
         world.Wait(1);
+    }
+
+    /// <summary>Rejects three jobs into another queue. Only "looping" has reached the limit.</summary>
+    private static void FailAtHopLimit(QueueWorld world)
+    {
+        Destination other = world.Brokers.Create("other");
+        Configure(world, ConfigResource.Group, "jobs", ShareConfigTable.DeadLetterTopic, other.Name);
+        world.Send("first broker-dlq-hops=15", "looping broker-dlq-hops=16", "last");
+        world.Brokers.Work(world.Entry, world.Queue, Settlement.Reject);
+        world.Wait(5);
+        Assert.Equal(["first", "last"], world.Brokers.ReadAll(world.Entry, other).Select(ValueOf));
     }
 
     private static List<string> Letters(QueueWorld world) => world.DeadLetters()

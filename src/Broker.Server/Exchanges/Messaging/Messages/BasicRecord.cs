@@ -91,8 +91,9 @@ internal static class BasicRecord
 
     /// <summary>A topic is partitioned by routing key, so the messages of one key keep their order.</summary>
     public static OutgoingRecord For(
-        Destination target, OutgoingRecord record, string routingKey, FieldTable headers = default) =>
-        target.HoldsDelays && DelayQueues.DelayOf(headers) is { } delay ? DelayedMessage.Wrap(record, delay)
+        Destination target, OutgoingRecord record, string routingKey, FieldTable headers = default,
+        bool isMandatory = false) =>
+        target.HoldsDelays && DelayQueues.DelayOf(headers) is { } delay ? DelayedMessage.Wrap(record, delay, isMandatory)
         : target.IsQueue || routingKey == "" ? record
         : record with { Key = Encoding.UTF8.GetBytes(routingKey) };
 

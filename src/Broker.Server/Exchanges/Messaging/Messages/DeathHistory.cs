@@ -11,6 +11,9 @@ namespace Broker.Server.Exchanges.Messaging.Messages;
 internal static class DeathHistory
 {
     private const string Header = "x-death";
+    private const string Expired = "expired";
+    private const string Overflow = "maxlen";
+    private const string DeliveryLimit = "delivery_limit";
     private const string LastQueue = "x-last-death-queue";
 
     /// <summary>RabbitMQ before 3.13 wrote only this one, and such messages can be migrated.</summary>
@@ -26,8 +29,8 @@ internal static class DeathHistory
         (FieldValue name, FieldValue exchange) = (FieldValue.Of(queue.Name), FieldValue.Of(message.Exchange));
         var reason = FieldValue.Of(cause switch
         {
-            ExchangeLetters.Overflow => "maxlen",
-            ExchangeLetters.DeliveryLimit => "delivery_limit",
+            ExchangeLetters.Overflow => Overflow,
+            ExchangeLetters.DeliveryLimit => DeliveryLimit,
             _ => cause,
         });
 
@@ -58,6 +61,17 @@ internal static class DeathHistory
     public static bool IsCycle(FieldTable headers, string queue) => DeathsIn(headers)
         .TakeWhile(each => each["reason"].AsText != ExchangeLetters.Rejected)
         .Any(each => each["queue"].AsText == queue);
+
+    /// <summary>Whether a message has waited out a delay after a consumer had failed it.</summary>
+    public static bool IsDueRetry(FieldTable headers) =>
+        DeathsIn(headers).Take(2).Select(each => each["reason"].AsText).ToArray()
+            is [Expired, ExchangeLetters.Rejected or DeliveryLimit];
+
+    /// <summary>Whether a TTL or a length limit has removed a message, so that its queue's rules give it up.</summary>
+    /// <param name="isDelay">The queue leads to another one, so its TTL is a delay.</param>
+    public static bool IsGivenUp(FieldTable headers, bool isDelay) =>
+        DeathsIn(headers).FirstOrDefault()["reason"].AsText is var reason
+        && (reason == Overflow || (reason == Expired && !isDelay));
 
     /// <summary>Such a history makes no later dead letter part of a cycle.</summary>
     public static bool EndsWithRejection(FieldTable headers) =>

@@ -14,15 +14,19 @@ internal static class DelayedMessage
     /// <summary>The milliseconds from the record's timestamp until the message is due.</summary>
     public const string DelayHeader = "amqp.delay-ms";
 
+    /// <summary>Marks a message that waits for a binding if it has no route when it is due.</summary>
+    public const string MandatoryHeader = "amqp.mandatory";
+
     /// <summary>After this time a message is appended again, so that it does not retain the later records.</summary>
     public const long MaxStayMs = 3_600_000;
 
     /// <summary>Only the envelope is kept, so the message's own expiration starts when it is routed.</summary>
-    public static OutgoingRecord Wrap(OutgoingRecord record, long delayMs) => record with
+    public static OutgoingRecord Wrap(OutgoingRecord record, long delayMs, bool isMandatory) => record with
     {
         Headers =
         [
             Number(DelayHeader, delayMs), Number(QueueHeaders.TimeToLive, Math.Min(delayMs, MaxStayMs)),
+            .. isMandatory ? [Number(MandatoryHeader, 1)] : Array.Empty<KeyValuePair<string, byte[]?>>(),
             record.Headers![^1],
         ],
     };
