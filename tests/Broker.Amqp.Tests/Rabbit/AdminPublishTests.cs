@@ -53,7 +53,7 @@ public sealed class AdminPublishTests(AmqpCluster cluster) : IClassFixture<AmqpC
     }
 
     [Fact]
-    public async Task The_route_leaves_out_a_full_team_and_includes_a_direct_reply()
+    public async Task A_full_team_refuses_a_message_of_another_teams_exchange()
     {
         foreach (string team in (string[])["red.", "blue."])
             await cluster.Client.Teams.SetAsync(new(team), Token);
@@ -62,9 +62,16 @@ public sealed class AdminPublishTests(AmqpCluster cluster) : IClassFixture<AmqpC
         await Exchanges.BindAsync(new("red.events", "blue.work"), token: Token);
         Assert.Equal(1, (await Exchanges.PublishAsync(new("red.events"), token: Token)).Count);
         await cluster.Client.Teams.SetAsync(new("blue.") { MaxBytes = 0 }, Token);
-        await AmqpCluster.UntilAsync(async () =>
-            (await Exchanges.PublishAsync(new("red.events"), validateOnly: true, Token)).Count == 0);
 
+        var refusal = await Assert.ThrowsAnyAsync<RequestException>(
+            () => Exchanges.PublishAsync(new("red.events"), token: Token));
+
+        Assert.Contains("Team 'blue.' stores", refusal.Message);
+    }
+
+    [Fact]
+    public async Task The_route_includes_a_direct_reply()
+    {
         using RawClient client = await ConnectAsync(cluster.PortOf(2));
         await client.DeclareAsync("requests");
         await client.ConsumeAsync("amq.rabbitmq.reply-to", NoAck);

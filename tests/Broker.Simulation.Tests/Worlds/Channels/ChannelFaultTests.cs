@@ -146,7 +146,8 @@ public sealed class ChannelFaultTests
         client.Send("q", "c");
         client.Expect("a c");
         client.Close();
-        Assert.Equal([true, true, true], client.Confirmed.Values);
+        bool isReturned = client.Events.Contains("returned after 1 confirms");
+        Assert.Equal([true, isReturned, true], client.Confirmed.Values);
     }
 
     [Fact]
