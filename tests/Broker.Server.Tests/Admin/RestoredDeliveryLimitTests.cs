@@ -1,5 +1,6 @@
 using Broker.Metadata;
 using Broker.Server.Admin.Restoring;
+using Broker.Server.Configuration;
 using Broker.Server.Services;
 using Xunit;
 
@@ -28,7 +29,8 @@ public sealed class RestoredDeliveryLimitTests
     {
         Dictionary<string, string?> configs = [];
         Dictionary<string, string> existing = ofGroup is null ? [] : new() { [Key] = ofGroup };
-        RestoredDeliveryLimit.Keep("jobs", limit, configs, existing, new(), hasDeadLetters, []);
+        ShareGroupOptions current = new() { Bounds = [new(Key, 1, 100)] };
+        RestoredDeliveryLimit.Keep("jobs", limit, configs, existing, current, hasDeadLetters, []);
         return configs.GetValueOrDefault(Key);
     }
 }

@@ -93,7 +93,8 @@ internal static class BasicRecord
     public static OutgoingRecord For(
         Destination target, OutgoingRecord record, string routingKey, FieldTable headers = default,
         bool isMandatory = false) =>
-        target.HoldsDelays && DelayQueues.DelayOf(headers) is { } delay ? DelayedMessage.Wrap(record, delay, isMandatory)
+        target.HoldsDelays && DelayQueues.DelayOf(headers) is { } delay
+            ? DelayedMessage.Wrap(record, delay, isMandatory)
         : target.IsQueue || routingKey == "" ? record
         : record with { Key = Encoding.UTF8.GetBytes(routingKey) };
 
