@@ -109,7 +109,9 @@ internal sealed class TransientQueue : Deadline
             lock (_gate)
             {
                 long added = Store.EndOf(readCommitted: false) - end;
-                if (!_isUnused && ifEmpty && (messages + added > 0 || HasPendingLetters))
+
+                // The backlog includes pending dead letters, and messages on their way to a consumer.
+                if (!_isUnused && ifEmpty && Share.Describe().Backlog > 0)
                     return (ErrorCode.PolicyViolation, 0);
                 if (!_isUnused && ifUnused && Share.Consumers.Count() > 0)
                     return (ErrorCode.NonEmptyGroup, 0);

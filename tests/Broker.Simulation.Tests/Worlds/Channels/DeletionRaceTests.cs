@@ -63,6 +63,21 @@ public sealed class DeletionRaceTests : IDisposable
     }
 
     [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_queue_with_an_unacknowledged_message_is_not_empty(bool isDurable)
+    {
+        _owner.Declare("q", isDurable);
+        _owner.Send("q", "a");
+        Assert.NotNull(_owner.Get("q"));
+
+        var refusal = Assert.Throws<ReplyException>(
+            () => _cleaner.Run(() => _cleaner.Connection.DeleteQueueAsync("q", ifUnused: false, ifEmpty: true)));
+
+        Assert.EndsWith("not empty", refusal.Message);
+    }
+
+    [Theory]
     [InlineData(true, false, true)]
     [InlineData(false, false, false)]
     [InlineData(true, true, true)]
