@@ -1,8 +1,8 @@
 using System.CommandLine;
 using Broker.Chaos.Harness.Operators;
 using Broker.Chaos.Harness.Operators.Rules;
-using Broker.Chaos.Harness.Operators.Rules.Steps;
 using Broker.Chaos.Harness.Production;
+using Broker.Chaos.Network;
 using Broker.Client;
 using Broker.Model.Acls;
 
@@ -26,7 +26,7 @@ internal sealed class RulesCommand : Command
         {
             try
             {
-                return [.. result.Tokens.Select(each => RuleSteps.Parse(each.Value))];
+                return [.. result.Tokens.Select(each => RuleSearch.Parse(each.Value))];
             }
             catch (FormatException wrong)
             {
@@ -57,7 +57,7 @@ internal sealed class RulesCommand : Command
         int first = parsed.GetValue(_seed);
         (int Seed, Step[] Steps)[] sequences = parsed.GetValue(_steps) is [_, ..] given
             ? [.. given.Select(steps => (first, steps))]
-            : [.. Enumerable.Range(first, parsed.GetValue(_seeds)).Select(n => (n, new RuleGenerator(n).Draw()))];
+            : [.. Enumerable.Range(first, parsed.GetValue(_seeds)).Select(n => (n, RuleSearch.Draw(n)))];
         (Tally tally, int violations) = (new(), 0);
         await ProductionCluster.RunAsync(
             async profile =>
@@ -74,21 +74,22 @@ internal sealed class RulesCommand : Command
                 }
             },
             token,
-            node => node.Executable = parsed.GetValue(_release) is { } file ? [file.FullName] : node.Executable);
+            node => node.Executable = parsed.GetValue(_release) is { } file ? [file.FullName] : node.Executable,
+            network: await ProxyNetwork.CreateAsync(ProductionCluster.Brokers));
         Console.WriteLine(tally);
         return violations == 0 ? 0 : 1;
     }
 
     private async Task<string?> SearchAsync(RuleTransport transport, int seed, Step[] steps, int maxRuns, Tally tally)
     {
-        RuleOperator run = NewOperator();
-        if (await run.RunAsync(steps) is not { } violation)
-            return null;
+        SequenceResult result = await RunAsync(steps);
+        return result.Violation is null ? null : await RuleSearch.ShrinkAsync(
+            steps, result, async shorter => (await RunAsync(shorter)).Violation, maxRuns,
+            $"scripts/chaos {Name} --seed {seed}");
 
-        Shrinker shrinker = new(steps[..run.Started], violation, shorter => NewOperator().RunAsync(shorter));
-        await shrinker.ShrinkAsync(maxRuns);
-        return shrinker.Report($"scripts/chaos {Name} --seed {seed}");
-
-        RuleOperator NewOperator() => new(transport, $"rules{++_hosts}", seed, tally);
+        // Overlapping steps share their model, so they must continue one at a time.
+        Task<SequenceResult> RunAsync(Step[] sequence) => Task.Factory.StartNew(
+            () => RuleSearch.RunAsync(transport, $"rules{++_hosts}", seed, sequence, tally), CancellationToken.None,
+            TaskCreationOptions.None, new ConcurrentExclusiveSchedulerPair().ExclusiveScheduler).Unwrap();
     }
 }

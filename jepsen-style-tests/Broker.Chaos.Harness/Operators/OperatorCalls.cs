@@ -82,13 +82,32 @@ internal sealed class OperatorCalls(IOperatorTransport transport, int lane, Tall
         return JsonSerializer.Deserialize(response.Body.Span, operation.Response)!;
     }
 
-    /// <summary>All unfinished jobs of a queue or dead-letter topic, read in small pages.</summary>
-    public async Task<List<PeekedJob>> PeekAsync(string name)
+    /// <summary>All unfinished jobs of a queue or dead-letter topic, by default read in small pages.</summary>
+    public async Task<List<PeekedJob>> PeekAsync(string name, int pageSize = 7)
     {
         List<PeekedJob> jobs = [];
         for (PeekJobsResponse? page = null; page is not { Next: null }; jobs.AddRange(page.Jobs))
-            page = await RunAsync(QueueOperations.Peek, new(name, Limit: 7, page?.Next));
+            page = await RunAsync(QueueOperations.Peek, new(name, pageSize, page?.Next));
         return jobs;
+    }
+
+    /// <summary>The leader of a topic's first partition, or none.</summary>
+    public async Task<BrokerId> FindLeaderAsync(string topic)
+    {
+        MetadataResponse metadata = await SendAsync(
+            new MetadataRequest { Topics = [new() { Name = topic }], AllowAutoTopicCreation = false }, 12);
+        CheckPartition(metadata.Topics[0].ErrorCode);
+        return metadata.Topics[0].Partitions[0].LeaderId;
+    }
+
+    /// <summary>Writes a batch to a topic's first partition, with <c>acks=all</c>.</summary>
+    public async Task<ProduceResponse> ProduceAsync(string topic, byte[] batch)
+    {
+        ProduceRequest request = new() { Acks = -1, TimeoutMs = TimeoutMs };
+        request.TopicData.Add(new() { Name = topic, PartitionData = { new() { Records = batch } } });
+        ProduceResponse response = await SendAsync(request, 12, await FindLeaderAsync(topic));
+        CheckPartition(response.Responses[0].PartitionResponses[0].ErrorCode);
+        return response;
     }
 
     /// <summary>Polls for the effect of a policy, and fails with a retry if it has none within ten seconds.</summary>

@@ -41,13 +41,15 @@ internal sealed class ProductionCluster : IAsyncDisposable
     /// <param name="sites">With 2, the second site is a standby that <see cref="Sites"/> starts.</param>
     public ProductionCluster(string folder, INetwork network, int sites = 1)
     {
-        (Folder, Store) = (folder, new(folder));
+        (Folder, Network, Store) = (folder, network, new(folder));
         Cluster = new(folder, Brokers, network, [Tree.Broker], settings: BaseSettings, isSecure: true, sites: sites);
         foreach (Node node in Cluster.All)
             node.Wrap(["env", $"DOTNET_GCHeapHardLimit={MemoryLimit / 4 * 3:X}"]);
     }
 
     public string Folder { get; }
+
+    public INetwork Network { get; }
 
     public NodeCluster Cluster { get; }
 
@@ -61,15 +63,17 @@ internal sealed class ProductionCluster : IAsyncDisposable
 
     /// <summary>Runs a test on a new cluster on loopback.</summary>
     /// <param name="configure">Prepares each broker before its first start.</param>
+    /// <param name="network">Replaces plain loopback, and is disposed with the cluster.</param>
     /// <exception cref="ClusterException">The test failed, or a broker exited. The logs are kept.</exception>
     public static async Task RunAsync(
-        Func<ProductionCluster, Task> test, CancellationToken token, Action<Node>? configure = null, int sites = 1)
+        Func<ProductionCluster, Task> test, CancellationToken token, Action<Node>? configure = null, int sites = 1,
+        INetwork? network = null)
     {
         string folder = Directory.CreateTempSubdirectory("production-").FullName;
         try
         {
-            await using LoopbackNetwork network = new();
-            await using ProductionCluster profile = new(folder, network, sites);
+            await using INetwork links = network ?? new LoopbackNetwork();
+            await using ProductionCluster profile = new(folder, links, sites);
             foreach (Node node in profile.Cluster.All)
                 configure?.Invoke(node);
             await profile.StartAsync(release: null, [], token);

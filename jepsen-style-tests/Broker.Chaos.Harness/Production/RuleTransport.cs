@@ -2,14 +2,13 @@ using System.Globalization;
 using System.Text;
 using System.Text.Json.Nodes;
 using Broker.Chaos.Clusters;
-using Broker.Chaos.Harness.Clients;
 using Broker.Chaos.Harness.Operators;
 using Broker.Chaos.Harness.Operators.Rules;
 using Broker.Chaos.Harness.Soak;
+using Broker.Chaos.Network;
 using Broker.Client;
+using Broker.Model;
 using Broker.Model.Acls;
-using RabbitMQ.Client;
-using RabbitMQ.Client.Exceptions;
 
 namespace Broker.Chaos.Harness.Production;
 
@@ -19,30 +18,52 @@ internal sealed class RuleTransport(ProductionCluster profile) : IRuleTransport,
     private const string Metric = "broker_deleted_total";
 
     private readonly List<SocketTransport> _logins = [new(profile, profile.Connection)];
-    private (string Host, SingleChannel Connection, IChannel Channel)? _amqp;
+    private int _channels;
 
     public IOperatorTransport Kafka => _logins[0];
 
-    public async Task<List<QueuedMessage>?> TakeAsync(string host, string queue, int maxMessages, Settling outcome)
+    public Task<IRuleChannel> OpenChannelAsync(string host) => RabbitRuleChannel.OpenAsync(
+        new(profile.Cluster[1 + (_channels++ % Kafka.Brokers.Count)].Addresses.Amqp, profile.Connection, host));
+
+    public async Task<bool> InjectAsync(InjectedFault fault, BrokerId broker, TimeSpan duration)
     {
-        IChannel channel = await OpenAsync(host);
-        List<QueuedMessage> taken = [];
+        Node node = profile.Cluster[broker.Value];
+        bool hasEffect = node.IsRunning;
+        switch (fault)
+        {
+            case InjectedFault.Kill or InjectedFault.Stop:
+                await (fault == InjectedFault.Kill ? node.KillAsync() : node.StopAsync());
+                await Task.Delay(duration);
+                await node.StartAsync();
+                break;
+            case InjectedFault.Pause:
+                node.Pause();
+                await Task.Delay(duration);
+                node.Resume();
+                break;
+            case InjectedFault.Partition:
+                hasEffect = await IsolateAsync(node, duration);
+                break;
+            default:
+                // Metadata shares its connections with replication, so only the simulator can delay it alone.
+                return false;
+        }
+
+        foreach (Node each in profile.Cluster.Nodes)
+            await profile.Cluster.WaitReadyAsync(each, CancellationToken.None);
+        return hasEffect;
+    }
+
+    public async Task<BrokerId> FindMetadataLeaderAsync()
+    {
+        await using BrokerClient client = BrokerClient.Create(profile.Connection);
         try
         {
-            while (taken.Count < maxMessages && await channel.BasicGetAsync(queue, autoAck: false) is { } message)
-                taken.Add(QueuedMessage.Parse(message.Body.Span, message.RoutingKey));
-            if (outcome == Settling.Ack)
-                await channel.BasicAckAsync(0, multiple: true);
-            else
-                await channel.BasicNackAsync(0, multiple: true, requeue: outcome == Settling.Requeue);
-
-            // The broker responds to this only after it has applied the outcomes.
-            await channel.QueueDeclarePassiveAsync(queue);
-            return taken;
+            return (await client.Quorum.DescribeAsync()).Leader;
         }
-        catch (OperationInterruptedException missing) when (missing.ShutdownReason?.ReplyCode == Constants.NotFound)
+        catch (Exception failure) when (failure is UnreachableException or RequestException)
         {
-            return null;
+            throw new RetryException(failure.Message);
         }
     }
 
@@ -85,19 +106,23 @@ internal sealed class RuleTransport(ProductionCluster profile) : IRuleTransport,
 
     public async ValueTask DisposeAsync()
     {
-        await (_amqp?.Connection.DisposeAsync() ?? default);
         foreach (SocketTransport login in _logins)
             await login.DisposeAsync();
     }
 
-    private async Task<IChannel> OpenAsync(string host)
+    /// <summary>Returns whether any traffic was dropped.</summary>
+    private async Task<bool> IsolateAsync(Node node, TimeSpan duration)
     {
-        if (_amqp is { Channel.IsOpen: true } open && open.Host == host)
-            return open.Channel;
-
-        await (_amqp?.Connection.DisposeAsync() ?? default);
-        SingleChannel connection = new(profile.Cluster[1].Addresses.Amqp, profile.Connection, host);
-        _amqp = (host, connection, await connection.OpenAsync(confirms: false, CancellationToken.None));
-        return _amqp.Value.Channel;
+        Link[] links =
+        [
+            .. profile.Cluster.Nodes.Where(other => other != node)
+                .SelectMany(other => new Link[] { new(node.Id, other.Id), new(other.Id, node.Id) }),
+        ];
+        LinkCounts before = await profile.Network.CountAsync(links, LinkFault.Drop);
+        await profile.Network.CutAsync(links);
+        await Task.Delay(duration);
+        LinkCounts after = await profile.Network.CountAsync(links, LinkFault.Drop);
+        await profile.Network.CutAsync([]);
+        return after != before;
     }
 }

@@ -1,6 +1,6 @@
 using System.Globalization;
 using Broker.Chaos.Harness.Operators;
-using Broker.Chaos.Harness.Operators.Rules.Steps;
+using Broker.Chaos.Harness.Operators.Rules;
 using Broker.Simulation.Worlds.Clusters;
 
 namespace Broker.Simulation.Running;
@@ -22,7 +22,8 @@ public sealed record SimulationOptions
                        draining: brokers are decommissioned; raft, raft-members, raft-sleep, raft-relaxed: the
                        consensus core alone, with members that change, with groups that sleep, with relaxed ones;
                        raft-torn: with torn log tails; operator: random admin operations; rules: random changes of
-                       the rules and routes of AMQP queues; sites: switches and failovers between two sites
+                       the rules and routes of AMQP queues, on even seeds with faults and overlapping steps; sites:
+                       switches and failovers between two sites
           --steps      with --world operator or rules: run this sequence instead of the seed's, and do not shrink it
           --trace      print every event
           --seeds N    run N seeds, starting at SEED
@@ -98,7 +99,7 @@ public sealed record SimulationOptions
             {
                 [{ Name: "operator" } kind] when Step.Parse(steps) is var parsed =>
                     kind with { Run = (seed, lines) => OperatorWorld.Replay(seed, parsed, new(), lines) },
-                [{ Name: RuleWorld.Name } kind] when RuleSteps.Parse(steps) is var parsed =>
+                [{ Name: RuleWorld.Name } kind] when RuleSearch.Parse(steps) is var parsed =>
                     kind with { Run = (seed, lines) => RuleWorld.Replay(seed, parsed, new(), lines) },
                 _ => throw new FormatException("--steps needs --world operator or --world rules"),
             };

@@ -23,6 +23,8 @@ internal sealed class CopyLedger(Tally tally)
     /// <summary>The copies that left without a dead letter, each with its possible reasons.</summary>
     public List<MessageCopy> Discarded { get; } = [];
 
+    public PublishedMessage this[int id] => _messages[id];
+
     public PublishedMessage Publish(string key, DateTimeOffset now, long? delayMs, bool isRepeat, string[] queues)
     {
         foreach (string queue in queues)
@@ -30,8 +32,6 @@ internal sealed class CopyLedger(Tally tally)
         _messages.Add(new(_messages.Count, key, now, delayMs, isRepeat));
         return _messages[^1];
     }
-
-    public string KeyOf(int id) => _messages[id].Key;
 
     public MessageCopy Confirm(PublishedMessage message, string queue, DateTimeOffset now)
     {

@@ -1,13 +1,24 @@
 using System.Text.Json.Nodes;
+using Broker.Model;
 using Broker.Model.Acls;
+using Broker.Protocol;
 
 namespace Broker.Chaos.Harness.Operators.Rules;
 
-internal enum Settling
+internal enum InjectedFault
 {
-    Ack,
-    Reject,
-    Requeue,
+    /// <summary>SIGKILL or a power loss, and a restart.</summary>
+    Kill,
+
+    /// <summary>A controlled shutdown, which transfers the broker's leaderships, and a restart.</summary>
+    Stop,
+    Pause,
+
+    /// <summary>The broker reaches its clients, but no other broker.</summary>
+    Partition,
+
+    /// <summary>The broker receives metadata late.</summary>
+    Lag,
 }
 
 /// <summary>What the search of queue rules needs besides Kafka's protocol.</summary>
@@ -15,8 +26,15 @@ internal interface IRuleTransport
 {
     IOperatorTransport Kafka { get; }
 
-    /// <summary>Gets messages over AMQP 0-9-1, and then settles all of them. Null if there is no such queue.</summary>
-    Task<List<QueuedMessage>?> TakeAsync(string host, string queue, int maxMessages, Settling outcome);
+    /// <summary>Connects to any broker.</summary>
+    /// <exception cref="RetryException">That broker is unavailable.</exception>
+    Task<IRuleChannel> OpenChannelAsync(string host);
+
+    /// <summary>Completes when the fault has ended and all brokers are ready. Returns whether it took effect.</summary>
+    Task<bool> InjectAsync(InjectedFault fault, BrokerId broker, TimeSpan duration);
+
+    /// <exception cref="RetryException">The leader is unknown.</exception>
+    Task<BrokerId> FindMetadataLeaderAsync();
 
     /// <summary>The metric of deletions by reason, summed over all brokers. Null if they do not have it.</summary>
     Task<IReadOnlyDictionary<string, long>?> CountDeletedAsync();
@@ -26,4 +44,28 @@ internal interface IRuleTransport
 
     /// <summary>Creates a user with only these ACLs, and connects as that user. Null without logins.</summary>
     Task<IOperatorTransport?> AddUserAsync(string name, IReadOnlyList<AclBinding> acls);
+
+    /// <summary>Gets messages, and then settles all of them. Null if there is no such queue.</summary>
+    /// <param name="delivered">Receives each message before it is settled.</param>
+    async Task<List<QueuedMessage>?> TakeAsync(
+        string host, string queue, int maxMessages, Settling outcome, Action<QueuedMessage>? delivered = null)
+    {
+        await using IRuleChannel channel = await OpenChannelAsync(host);
+        List<QueuedMessage> taken = [];
+        try
+        {
+            while (taken.Count < maxMessages && await channel.GetAsync(queue) is { } message)
+            {
+                taken.Add(message);
+                delivered?.Invoke(message);
+            }
+
+            await channel.SettleAsync(queue, outcome);
+            return taken;
+        }
+        catch (RefusalException missing) when (missing.Code == ErrorCode.UnknownTopicOrPartition)
+        {
+            return null;
+        }
+    }
 }

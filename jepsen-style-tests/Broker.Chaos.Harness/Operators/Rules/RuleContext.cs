@@ -1,4 +1,5 @@
 using Broker.Protocol;
+using Broker.Protocol.Admin.Exchanges;
 using Broker.Protocol.Admin.Protecting;
 
 namespace Broker.Chaos.Harness.Operators.Rules;
@@ -41,6 +42,8 @@ internal sealed class RuleContext(IRuleTransport transport, OperatorCalls calls,
     public void Report(string kind, string detail) => WrongReport ??= new(kind, detail);
 
     public Task PauseAsync(TimeSpan time) => Task.Delay(time, transport.Kafka.Time);
+
+    public Task DeclareHostAsync() => RetryAsync(() => calls.RunAsync(ExchangeOperations.DeclareHost, new(new(host))));
 
     /// <summary>Repeats a check until it finds no violation, and throws the last one after a timeout.</summary>
     public async Task UntilAsync(Func<Task<ViolationException?>> check)

@@ -16,13 +16,7 @@ internal sealed class RuleOperator
     private readonly RuleContext _context;
     private readonly RuleViewReader _reader;
 
-    public RuleOperator(IRuleTransport transport, string host, int seed, Tally tally)
-    {
-        IOperatorTransport kafka = transport.Kafka;
-        OperatorCalls calls = new(kafka, lane: 0, tally) { Entry = kafka.Brokers[seed % kafka.Brokers.Count] };
-        _context = new(transport, calls, host, tally);
-        _reader = new(transport, calls, host, _context.Ledger);
-    }
+    public RuleOperator(RuleContext context) => (_context, _reader) = (context, new(context));
 
     /// <summary>The number of steps that have begun.</summary>
     public int Started { get; private set; }
@@ -33,8 +27,7 @@ internal sealed class RuleOperator
         try
         {
             var counted = await _context.Transport.CountDeletedAsync();
-            OperatorCalls calls = _context.Calls;
-            await _context.RetryAsync(() => calls.RunAsync(ExchangeOperations.DeclareHost, new(new(_context.Host))));
+            await _context.DeclareHostAsync();
             _context.View = await _context.RetryAsync(_reader.ReadAsync);
             await RunAsync(new Step($"queue {RuleView.Sink}"));
             foreach (Step step in steps)

@@ -14,7 +14,7 @@ namespace Broker.Chaos.Harness.Operators.Rules;
 internal sealed class RuleSources(
     QueueView queue, IReadOnlyList<PolicyDefinition> policies, IReadOnlyDictionary<string, string?> configs)
 {
-    private const long QuorumDeliveryLimit = 20;
+    public const long QuorumDeliveryLimit = 20;
 
     private bool IsQuorum => $"{Own("queue-type").FirstOrDefault()}" == "quorum";
 

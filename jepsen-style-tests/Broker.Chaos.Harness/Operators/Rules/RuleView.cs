@@ -42,6 +42,9 @@ internal sealed record RuleView(
     /// <summary>All routing keys. They are names of queues, so the default exchange routes them too.</summary>
     public static string[] Keys { get; } = ["a", "b"];
 
+    /// <summary>The messages in each topic <c>NAME.dlq</c> that exists, by its queue's name.</summary>
+    public Dictionary<string, int[]> Parked { get; } = [];
+
     public QueueView? this[string name] => Array.Find(Queues, each => each.Name == name);
 
     public ExchangeDefinition? FindExchange(string name) => Topology.Exchanges.FirstOrDefault(e => e.Name == name);
@@ -57,7 +60,9 @@ internal sealed record RuleView(
     /// <summary>The queues that get a dead letter or a due message of this queue.</summary>
     public string[] Forward(QueueView source, string key) => source.Exchange is { } exchange
         ? Route(exchange, source.Rules.Text(DisplayedRules.RoutingKey) ?? key)
-        : source.Rules.Text(DisplayedRules.Topic) is { } topic && topic == this[Sink]?.Definition.Topic ? [Sink] : [];
+        : source.Rules.Text(DisplayedRules.Topic) is { } topic
+            ? [.. Queues.Where(each => each.Definition.Topic == topic).Select(each => each.Name)]
+            : [];
 
     private List<string> Route(string name, string key, HashSet<string> visited)
     {

@@ -11,7 +11,7 @@ using Broker.Simulation.Running;
 
 namespace Broker.Simulation.Worlds.Clusters;
 
-/// <summary>The random operator for queue rules on three simulated brokers, without faults.</summary>
+/// <summary>The random operator for queue rules on three simulated brokers. Its steps inject the faults.</summary>
 internal sealed class RuleWorld : IRuleTransport, IOperatorTransport
 {
     public const string Name = "rules";
@@ -23,14 +23,14 @@ internal sealed class RuleWorld : IRuleTransport, IOperatorTransport
 
     private readonly ClusterWorld _world;
     private readonly KafkaClient _client;
-    private readonly RuleOperator _operator;
+    private readonly RuleFaults _faults;
 
-    private RuleWorld(int seed, Tally tally, TextWriter? lines)
+    private RuleWorld(int seed, TextWriter? lines)
     {
         _world = new ClusterWorld(seed, Options, lines);
         _client = _world.Workload.Add("operator");
         Brokers = [.. _world.Seats.Select(seat => seat.Id)];
-        _operator = new RuleOperator(this, "shop", seed, tally);
+        _faults = new RuleFaults(_world, _client.Time);
     }
 
     public IOperatorTransport Kafka => this;
@@ -42,34 +42,34 @@ internal sealed class RuleWorld : IRuleTransport, IOperatorTransport
     /// <summary>Runs the sequence of a seed. If it fails, shrinks it, unless the run is traced.</summary>
     public static WorldOutcome Search(int seed, Tally tally, TextWriter? lines = null)
     {
-        Step[] steps = new RuleGenerator(seed).Draw();
-        var world = new RuleWorld(seed, tally, lines);
-        WorldOutcome outcome = world.Run(steps);
-        if (outcome.Finding is null)
-            return outcome;
+        Step[] steps = RuleSearch.Draw(seed);
+        (SequenceResult result, string story) = new RuleWorld(seed, lines).Run(steps, tally);
+        if (result.Violation is null)
+            return new(null, story);
 
-        var shrinker = new Shrinker(
-            steps[..world._operator.Started], outcome.Finding,
-            shorter => Task.FromResult(Replay(seed, shorter, new()).Finding));
-        shrinker.ShrinkAsync(lines is null ? MaxShrinkRuns : 0).GetAwaiter().GetResult();
-        return outcome with { Finding = shrinker.Report($"scripts/simulate --world {Name} {seed}") };
+        Task<string> report = RuleSearch.ShrinkAsync(
+            steps, result, shorter => Task.FromResult(Replay(seed, shorter, new()).Finding),
+            lines is null ? MaxShrinkRuns : 0, $"scripts/simulate --world {Name} {seed}");
+        return new(report.GetAwaiter().GetResult(), story);
     }
 
-    public static WorldOutcome Replay(int seed, Step[] steps, Tally tally, TextWriter? lines = null) =>
-        new RuleWorld(seed, tally, lines).Run(steps);
+    public static WorldOutcome Replay(int seed, Step[] steps, Tally tally, TextWriter? lines = null)
+    {
+        (SequenceResult result, string story) = new RuleWorld(seed, lines).Run(steps, tally);
+        return new(result.Violation, story);
+    }
 
     public Task<TResponse?> SendAsync<TResponse>(
         int lane, BrokerId broker, IRequestFor<TResponse> request, short version)
         where TResponse : class, IResponse, new() => _client.TryAskAsync(broker, request, version);
 
-    public async Task<List<QueuedMessage>?> TakeAsync(string host, string queue, int maxMessages, Settling outcome)
-    {
-        BrokerSeat seat = _world.Seat(_client.AnyBroker());
-        TaskCompletionSource<Task<List<QueuedMessage>?>> started = new();
-        _world.Queue.After(1, seat.Life, "take", () =>
-            started.SetResult(ChannelTaker.TakeAsync(seat.Node!.Host!, host, queue, maxMessages, outcome)));
-        return await await started.Task;
-    }
+    public Task<IRuleChannel> OpenChannelAsync(string host) =>
+        SimulatedChannel.OpenAsync(_client, _world.Seat(_client.AnyBroker()), host);
+
+    public Task<bool> InjectAsync(InjectedFault fault, BrokerId broker, TimeSpan duration) =>
+        _faults.InjectAsync(fault, _world.Seat(broker), duration);
+
+    public Task<BrokerId> FindMetadataLeaderAsync() => Task.FromResult(_world.MetadataLeader);
 
     public Task<IReadOnlyDictionary<string, long>?> CountDeletedAsync() =>
         Task.FromResult<IReadOnlyDictionary<string, long>?>(DiscardReason.All.ToDictionary(
@@ -86,22 +86,24 @@ internal sealed class RuleWorld : IRuleTransport, IOperatorTransport
 
     public Task DeleteSubjectsAsync(string prefix) => Task.CompletedTask;
 
-    public void InjectFault(BrokerId broker) => throw new NotSupportedException("This scenario has no faults.");
+    public void InjectFault(BrokerId broker) => throw new NotSupportedException("Steps name their faults.");
 
     public void Log(string line) => _client.Note(line);
 
-    private WorldOutcome Run(Step[] steps)
+    private (SequenceResult Result, string Story) Run(Step[] steps, Tally tally)
     {
         try
         {
-            string? finding = null;
+            SequenceResult result = new(null, steps.Length);
             _world.StartAll();
             _world.RunUntil(Options.Recovery, _world.AllReady);
-            Task running = _client.Begin(async () => finding = await _operator.RunAsync(steps));
+            Task running =
+                _client.Begin(async () => result = await RuleSearch.RunAsync(this, "shop", _world.Seed, steps, tally));
             while (!running.IsCompleted && _world.Findings.First is null)
                 _world.RunFor(TimeSpan.FromMilliseconds(100));
-            return new(
-                finding ?? _world.Findings.First, $"{_world.Queue.Trace.Hash:x16} {_world.Queue.Executed} events: ");
+            return (
+                result with { Violation = result.Violation ?? _world.Findings.First },
+                $"{_world.Queue.Trace.Hash:x16} {_world.Queue.Executed} events: ");
         }
         finally
         {

@@ -2,7 +2,6 @@ using System.Text.Json.Nodes;
 using Broker.Model.Acls;
 using Broker.Protocol.Admin;
 using Broker.Protocol.Admin.Protecting;
-using Broker.Protocol.Messages;
 
 namespace Broker.Chaos.Harness.Operators.Rules.Steps;
 
@@ -26,7 +25,7 @@ internal static class NeighbourSteps
 
         int id = (int)registered["id"]!;
         await context.RetryAsync(() => context.Calls.RunAsync(QueueOperations.Create, new(topic, Partitions: 1)));
-        await context.RetryAsync(() => ProduceAsync(context, topic, id));
+        await context.RetryAsync(() => context.Calls.ProduceAsync(topic, MessageFormat.Write([0], id, context.Now)));
         if (step.Has("protected"))
             await context.RetryAsync(() => context.Calls.RunAsync(ProtectionOperations.Add, new(new(topic))));
         await CallAsync(HttpMethod.Delete, subject);
@@ -89,18 +88,4 @@ internal static class NeighbourSteps
 
     private static string NewName(RuleContext context, Step step) =>
         $"{context.Host}-{step.Name}{context.Now.ToUnixTimeMilliseconds()}";
-
-    private static async Task<ProduceResponse> ProduceAsync(RuleContext context, string topic, int schema)
-    {
-        MetadataResponse metadata =
-            await context.Calls.SendAsync(new MetadataRequest { Topics = [new() { Name = topic }] }, 12);
-        OperatorCalls.CheckPartition(metadata.Topics[0].ErrorCode);
-        ProduceRequest request = new() { Acks = -1, TimeoutMs = OperatorCalls.TimeoutMs };
-        byte[] batch = MessageFormat.Write([0], schema, context.Now);
-        request.TopicData.Add(new() { Name = topic, PartitionData = { new() { Records = batch } } });
-        ProduceResponse response =
-            await context.Calls.SendAsync(request, 12, metadata.Topics[0].Partitions[0].LeaderId);
-        OperatorCalls.CheckPartition(response.Responses[0].PartitionResponses[0].ErrorCode);
-        return response;
-    }
 }

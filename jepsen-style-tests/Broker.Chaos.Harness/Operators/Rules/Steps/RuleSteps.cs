@@ -32,7 +32,7 @@ internal static class RuleSteps
     /// <exception cref="FormatException">A step has an unknown verb, or no name.</exception>
     public static Step[] Parse(string sequence) => Step.Parse(sequence, [.. All.Keys]);
 
-    public static bool IsExchange(string name) => name is "x" or "y" or "missing";
+    public static bool IsExchange(string name) => name is "x" or "y" or "z" or "missing";
 
     public static long? NumberOf(this Step step, string option) =>
         step.ValueOf(option) is { } text ? long.Parse(text, CultureInfo.InvariantCulture) : null;

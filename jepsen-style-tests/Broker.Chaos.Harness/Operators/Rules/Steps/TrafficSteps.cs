@@ -60,12 +60,15 @@ internal static class TrafficSteps
         if (context.View[step.Name] is not { } queue)
             return false;
 
-        Settling outcome = step.Has("reject") ? Settling.Reject : step.Has("requeue") ? Settling.Requeue : Settling.Ack;
+        Settling outcome = OutcomeOf(step);
         List<QueuedMessage> taken =
             await context.Transport.TakeAsync(context.Host, step.Name, Batch - 1, outcome) ?? [];
         taken.ForEach(each => context.Ledger.Settle(queue, each.Id, outcome));
         return taken is not [];
     }
+
+    public static Settling OutcomeOf(Step step) =>
+        step.Has("reject") ? Settling.Reject : step.Has("requeue") ? Settling.Requeue : Settling.Ack;
 
     /// <summary><c>wait NAME [ms=MS]</c>. By default, it outlasts the short TTLs and delays.</summary>
     public static async Task<bool> WaitAsync(RuleContext context, Step step)
