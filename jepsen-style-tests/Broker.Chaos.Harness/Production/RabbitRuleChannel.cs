@@ -28,7 +28,7 @@ internal sealed class RabbitRuleChannel(SingleChannel connection, IChannel chann
         }
     }
 
-    public Task<bool> PublishAsync(string exchange, PublishedMessage message, bool isMandatory) =>
+    public Task<bool> PublishAsync(string exchange, PublishedMessage message) =>
         CallAsync(async token =>
         {
             BasicProperties properties = new() { Persistent = true };
@@ -37,7 +37,7 @@ internal sealed class RabbitRuleChannel(SingleChannel connection, IChannel chann
             try
             {
                 await channel.BasicPublishAsync(
-                    exchange, message.Key, isMandatory, properties, QueuedMessage.BodyOf(message.Id), token);
+                    exchange, message.Key, message.IsMandatory, properties, QueuedMessage.BodyOf(message.Id), token);
                 return true;
             }
             catch (PublishException)

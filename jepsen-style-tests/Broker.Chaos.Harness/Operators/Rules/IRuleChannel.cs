@@ -14,7 +14,7 @@ internal enum Settling
 internal interface IRuleChannel : IAsyncDisposable
 {
     /// <summary>Returns whether the message was confirmed, and not returned.</summary>
-    Task<bool> PublishAsync(string exchange, PublishedMessage message, bool isMandatory);
+    Task<bool> PublishAsync(string exchange, PublishedMessage message);
 
     /// <summary>Null if the queue has no ready message.</summary>
     Task<QueuedMessage?> GetAsync(string queue);

@@ -6,6 +6,9 @@ namespace Broker.Chaos.Harness.Operators.Rules;
 /// <param name="IsRepeat">An earlier message has its message id.</param>
 internal sealed record PublishedMessage(int Id, string Key, DateTimeOffset At, long? DelayMs, bool IsRepeat)
 {
+    /// <summary>It must be stored even if a race has removed its route.</summary>
+    public bool IsMandatory { get; set; }
+
     /// <summary>In all queues together.</summary>
     public int Requeues { get; set; }
 }

@@ -20,9 +20,12 @@ internal sealed record QueueView(QueueDefinition Definition, List<QueuedMessage>
 
     public bool Forwards => Exchange is not null || HasDeadLetterTopic;
 
-    /// <summary>Dead letters also wait for a dead-letter topic that does not exist.</summary>
+    /// <summary>
+    /// Dead letters also wait for a dead-letter topic that does not exist. A delayed message waits if it is mandatory,
+    /// as those of the admin operation are.
+    /// </summary>
     public bool KeepsUnrouted =>
-        !HoldsDelays && (IsProtected || HasDeadLetterTopic || Rules.Text(DisplayedRules.Strategy) == "at-least-once");
+        HoldsDelays || IsProtected || HasDeadLetterTopic || Rules.Text(DisplayedRules.Strategy) == "at-least-once";
 
     public bool Has(int id) => Messages.Exists(each => each.Id == id);
 }

@@ -52,7 +52,7 @@ internal sealed class SimulatedChannel : IRuleChannel, IChannelSink
         return channel;
     }
 
-    public async Task<bool> PublishAsync(string exchange, PublishedMessage message, bool isMandatory)
+    public async Task<bool> PublishAsync(string exchange, PublishedMessage message)
     {
         BasicProperties properties = new()
         {
@@ -63,7 +63,7 @@ internal sealed class SimulatedChannel : IRuleChannel, IChannelSink
         await CallAsync(async () =>
         {
             _published.Add((message.Id, outcome));
-            await _channel!.PublishAsync(content, isMandatory);
+            await _channel!.PublishAsync(content, message.IsMandatory);
             return true;
         });
         return await ReceiveAsync(outcome.Task);

@@ -74,7 +74,7 @@ internal sealed class ConfirmLedger(CopyLedger messages, MessagePaths paths, Tal
         if (round.InAll(confirm.Route) is [_, ..] certain)
             return certain.Select(queue => new Promise(confirm.Message, [new(queue)], origin));
         Place[] possible = [.. round.Views.SelectMany(confirm.Route).Distinct().Select(queue => new Place(queue))];
-        return confirm.IsMandatory && !round.HasUnseenRoutes ? [new(confirm.Message, possible, origin)] : [];
+        return confirm.Message.IsMandatory && !round.HasUnseenRoutes ? [new(confirm.Message, possible, origin)] : [];
     }
 
     /// <summary>A message that has certainly left its queue is promised to each of the queue's targets.</summary>

@@ -118,7 +118,8 @@ internal sealed class MessagePaths
                 string[] targets = place.Target is null ? route : [.. route.Intersect([place.Target])];
                 bool mayCycle = isUnread && source is { Exchange: not null, HoldsDelays: false }
                     && targets.Any(_cycleEnds.Contains);
-                bool waits = route is [] && source is { Forwards: true, KeepsUnrouted: true };
+                bool waits = route is [] && source is { Forwards: true, KeepsUnrouted: true }
+                    && (message.IsMandatory || !source.HoldsDelays);
                 fates.IsExcused |= mayCycle || (targets is [] && !waits);
                 if (targets.Any(target => CopyOf(message, target).Causes.Count > 0))
                     _looping.Add(message.Id);

@@ -40,13 +40,14 @@ internal static class MessageSteps
         async Task<bool> SendAsync(IRuleChannel open)
         {
             PublishedMessage message = NewMessage(context, key, delay);
-            bool isConfirmed = await context.TryAsync(() => open.PublishAsync(exchange, message, step.Has("mandatory")));
+            message.IsMandatory = step.Has("mandatory");
+            bool isConfirmed = await context.TryAsync(() => open.PublishAsync(exchange, message));
             context.Log($"message {message.Id} {(isConfirmed ? "is" : "is not")} confirmed");
             context.Overlaps.AddTraffic(Overlaps.Publishes, message.At);
             rules.Tally.Add(isConfirmed ? Tally.Acknowledged : Refused);
             rules.Tally.Add(RefusedByTeam, !isConfirmed && Route(rules.View).Any(context.Paths.Limited.Contains) ? 1 : 0);
             if (isConfirmed)
-                context.Round.Confirms.Add(new(message, step, Route, step.Has("mandatory")));
+                context.Round.Confirms.Add(new(message, step, Route));
             return isConfirmed;
         }
 
@@ -65,6 +66,7 @@ internal static class MessageSteps
             return false;
 
         PublishedMessage message = NewMessage(context, "a", delay: 0);
+        message.IsMandatory = true;
         using RecordBatchBuilder batch = new();
         batch.Append(message.At.ToUnixTimeMilliseconds(), null, QueuedMessage.BodyOf(message.Id));
         byte[] records = batch.Build().ToArray();
@@ -72,7 +74,7 @@ internal static class MessageSteps
         if (await context.TryAsync(() => rules.Calls.ProduceAsync(topic, records)) is null)
             return false;
 
-        context.Round.Confirms.Add(new(message, step, _ => [queue.Name], IsMandatory: true));
+        context.Round.Confirms.Add(new(message, step, _ => [queue.Name]));
         return true;
     }
 

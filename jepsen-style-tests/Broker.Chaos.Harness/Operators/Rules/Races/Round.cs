@@ -2,8 +2,7 @@ namespace Broker.Chaos.Harness.Operators.Rules.Races;
 
 /// <summary>A message that was confirmed and not returned, or a record that was acknowledged.</summary>
 /// <param name="Route">The queues that get it if the broker routes it by a view.</param>
-/// <param name="IsMandatory">It must be stored even if a race has removed its route.</param>
-internal sealed record Confirm(PublishedMessage Message, Step Step, Func<RuleView, string[]> Route, bool IsMandatory);
+internal sealed record Confirm(PublishedMessage Message, Step Step, Func<RuleView, string[]> Route);
 
 /// <summary>
 /// What the steps between two audits have done. They overlap, so the model assumes no order among them: each of their
