@@ -1,5 +1,7 @@
+using Broker.Chaos.Harness.Operators.Rules;
 using Broker.Raft.Tests.Worlds;
 using Broker.Simulation.Running;
+using Broker.Simulation.Worlds.Clusters;
 
 namespace Broker.Mutants;
 
@@ -13,6 +15,8 @@ internal static class Scenarios
 
     private static readonly WorldKind[] All =
     [
+        // This entry comes first and wins. It does not shrink its failures, which would take a minute for each.
+        new(RuleWorld.Name, (seed, _) => RuleWorld.Replay(seed, RuleSearch.Draw(seed), new())),
         .. WorldKind.All,
         new("raft-torn", (seed, _) => new(SeedRun.Try(WorldSetup.DrawTorn(seed)), "")),
     ];

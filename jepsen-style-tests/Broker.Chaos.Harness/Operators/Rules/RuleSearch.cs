@@ -43,7 +43,7 @@ internal static class RuleSearch
         return new(await rules.RunAsync(steps), rules.Started);
     }
 
-    /// <summary>Shrinks a sequence that has failed, and returns its violation with the command that replays it.</summary>
+    /// <summary>Shrinks a failed sequence, and returns its violation with the command that replays it.</summary>
     /// <param name="run">Runs a sequence on new resources, and returns its violation or null.</param>
     public static async Task<string> ShrinkAsync(
         Step[] steps, SequenceResult failure, Func<Step[], Task<string?>> run, int maxRuns, string command)

@@ -10,6 +10,8 @@ internal sealed record QueueView(QueueDefinition Definition, List<QueuedMessage>
 
     public DisplayedRules Rules { get; } = new(Definition.Settings ?? []);
 
+    public bool IsTransient => Definition.Topic is null;
+
     public bool HoldsDelays => Definition.DelayedExchange is not null;
 
     /// <summary>Where its dead letters go, or its delayed messages once they are due. A topic comes first.</summary>

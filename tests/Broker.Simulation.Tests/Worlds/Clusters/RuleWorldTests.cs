@@ -1,5 +1,6 @@
 using Broker.Chaos.Harness.Operators;
 using Broker.Chaos.Harness.Operators.Rules;
+using Broker.Chaos.Harness.Operators.Rules.Races;
 using Broker.Chaos.Harness.Operators.Rules.Steps;
 using Broker.Simulation.Running;
 using Broker.Simulation.Worlds.Clusters;
@@ -12,24 +13,49 @@ namespace Broker.Simulation.Tests.Worlds.Clusters;
 public sealed class RuleWorldTests
 {
     [Fact]
-    public void Every_message_that_disappears_is_explained() => RunSequences([1, 2, 3]);
+    public void Every_message_that_disappears_is_explained() => RunSequences([1, 3, 5]);
+
+    [Fact]
+    public void A_confirmed_message_survives_faults_and_overlapping_steps() => AssertReached(
+        RunSequences(Enumerable.Range(1, 8).Select(n => 2 * n)),
+        [
+            ConfirmLedger.Found, ConfirmLedger.Covered, MessageSteps.RefusedByTeam, MessageSteps.LongLoops,
+            FaultSteps.LeaderChanges, Overlaps.NameOf(Overlaps.Publishes, FaultSteps.Verb),
+            Overlaps.NameOf(Overlaps.Publishes, "delete-queue"),
+        ]);
 
     [Fact]
     [Trait("Tier", "Full")]
     public void Every_message_that_disappears_is_explained_and_every_step_has_an_effect()
     {
         // The fixed seeds alone reach every minimum.
-        Tally tally = RunSequences(Search.Seeds(40));
+        Tally tally = RunSequences(Search.Seeds(200));
 
         // The registry and logins are not simulated.
         TestContext.Current.TestOutputHelper!.WriteLine($"{tally}");
-        Assert.All(
+        AssertReached(
+            tally,
             RuleSteps.All.Keys.Except(["delete-schema", "claim-topic"]).Concat(
             [
                 CopyLedger.Explained, CopyLedger.Forwarded, RuleOperator.Counted, RuleContext.Predicted,
                 RuleContext.Prevented,
-            ]),
-            name => Assert.True(tally[name] > 0, $"no {name}: {tally}"));
+            ]));
+
+        string[] races =
+        [
+            FaultSteps.Verb, "delete-queue", RemovalSteps.IfEmpty, RaceOperator.Expiry, "unbind", "policy", "config",
+            "limit-team", "lift-team",
+        ];
+        AssertReached(
+            tally,
+            [
+                .. RaceSteps.All.Keys, .. Enum.GetValues<InjectedFault>().Select(FaultSteps.NameOf),
+                .. races.Select(during => Overlaps.NameOf(Overlaps.Publishes, during)),
+                .. races.Select(during => Overlaps.NameOf(Overlaps.DeadLetters, during)),
+                FaultSteps.LeaderChanges, FaultSteps.MetadataLeaderChanges, ConfirmLedger.Found, ConfirmLedger.Excused,
+                ConfirmLedger.Covered, ConfirmLedger.Waited, MessageSteps.Refused, MessageSteps.RefusedByTeam,
+                MessageSteps.DelayWrites, MessageSteps.LongLoops,
+            ]);
     }
 
     [Theory]
@@ -50,8 +76,23 @@ public sealed class RuleWorldTests
         + "config a dead-letter-topic=sink")]
     [InlineData("queue a; policy q deduplication-window=1200000 max-length-bytes=200 overflow=reject-publish-dlx; "
         + "publish a repeat; publish a repeat")]
+    [InlineData("with races; queue a; delete-queue a if-empty; "
+        + "publish a mandatory count=20 every=10 at=20 +overlap")]
+    [InlineData("with races; queue a; exchange x; bind x to=a; publish a; limit-team a; wait a; publish x")]
+    [InlineData("with races; queue a; queue b message-ttl=200; config a dead-letter-topic=b; "
+        + "config b dead-letter-topic=a; publish a; retry a")]
+    [InlineData("with races; queue a quorum expires=4000 dead-letter-exchange=z dead-letter-strategy=at-least-once; "
+        + "publish a; take a reject; wait a ms=8000")]
+    [InlineData("with races; queue a; exchange y delayed; bind y; produce y")]
     public void A_sequence_that_once_broke_the_law_keeps_it(string steps) =>
         Assert.Null(SimulationOptions.Parse(["--world", "rules", "--steps", steps]).Worlds[0].Run(1, null).Finding);
+
+    [Fact]
+    public void An_unknown_fault_is_a_usage_error() => Assert.Contains(
+        "fault kill", Assert.Throws<FormatException>(() => RuleSearch.Parse("with races; fault crash")).Message);
+
+    private static void AssertReached(Tally tally, IEnumerable<string> names) =>
+        Assert.All(names, name => Assert.True(tally[name] > 0, $"no {name}: {tally}"));
 
     private static Tally RunSequences(IEnumerable<int> seeds)
     {

@@ -11,14 +11,16 @@ internal static class FaultSteps
     public const string LeaderChanges = "faults that changed a queue's leader";
     public const string MetadataLeaderChanges = "faults that changed the metadata leader";
 
+    private static readonly Dictionary<string, InjectedFault> Kinds =
+        Enum.GetValues<InjectedFault>().ToDictionary(NameOf);
+
     /// <summary>The name in the tally of the faults that took effect.</summary>
     public static string NameOf(InjectedFault fault) => $"{Verb} {fault.ToString().ToLowerInvariant()}";
 
     /// <exception cref="FormatException">The step names no fault.</exception>
-    public static InjectedFault KindOf(Step step) =>
-        Enum.GetValues<InjectedFault>().Cast<InjectedFault?>().FirstOrDefault(f => NameOf(f!.Value) == $"{Verb} {step.Name}")
-        ?? throw new FormatException(
-            $"'{step}' names no fault; use one of {string.Join(", ", Enum.GetValues<InjectedFault>().Select(NameOf))}");
+    public static InjectedFault KindOf(Step step) => Kinds.TryGetValue($"{Verb} {step.Name}", out InjectedFault fault)
+        ? fault
+        : throw new FormatException($"'{step}' names no fault; use one of {string.Join(", ", Kinds.Keys)}");
 
     /// <summary>
     /// <c>fault KIND [of=QUEUE|metadata] [ms=MS]</c> strikes the leader of a queue or of the metadata, or any broker.

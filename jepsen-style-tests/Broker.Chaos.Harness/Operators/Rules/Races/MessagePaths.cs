@@ -107,7 +107,7 @@ internal sealed class MessagePaths
     private List<Place> Forward(PublishedMessage message, Place place, Round round, Fates fates)
     {
         // A deletion by name takes the pending dead letters along, and counts only ready messages. An expiry must wait.
-        fates.IsExcused |= round.Removed.ContainsKey(place.Queue)
+        fates.IsExcused |= (round.Deleted.Contains(place.Queue) && round.Removed.ContainsKey(place.Queue))
             || (round.HasUnseenRoutes && round.Expired.Any(each => each != place.Queue));
         bool isUnread = !CopyOf(message, place.Queue).Causes.SetEquals([MessageCopy.Rejected]);
         List<Place> next = [];

@@ -45,9 +45,10 @@ internal static class MessageSteps
             context.Log($"message {message.Id} {(isConfirmed ? "is" : "is not")} confirmed");
             context.Overlaps.AddTraffic(Overlaps.Publishes, message.At);
             rules.Tally.Add(isConfirmed ? Tally.Acknowledged : Refused);
-            rules.Tally.Add(RefusedByTeam, !isConfirmed && Route(rules.View).Any(context.Paths.Limited.Contains) ? 1 : 0);
             if (isConfirmed)
                 context.Round.Confirms.Add(new(message, step, Route));
+            else if (Route(rules.View).Any(context.Paths.Limited.Contains))
+                rules.Tally.Add(RefusedByTeam);
             return isConfirmed;
         }
 
@@ -82,7 +83,7 @@ internal static class MessageSteps
     public static async Task<bool> TakeAsync(RaceContext context, Step step) =>
         await TakeAsync(context, step.Name, step.Has("all") ? All : Batch, TrafficSteps.OutcomeOf(step)) is not [];
 
-    /// <summary><c>retry QUEUE [times=N]</c> rejects the queue's messages whenever a retry loop brings them back.</summary>
+    /// <summary><c>retry QUEUE [times=N]</c> rejects messages whenever a retry loop brings them back.</summary>
     public static async Task<bool> RetryAsync(RaceContext context, Step step)
     {
         List<int> rejected = [];
@@ -107,11 +108,12 @@ internal static class MessageSteps
     private static async Task<List<int>> TakeAsync(RaceContext context, string queue, int max, Settling outcome)
     {
         (RuleContext rules, Round round, List<int> ids) = (context.Rules, context.Round, []);
-        DateTimeOffset began = rules.Now;
+        DateTimeOffset lastDelivery = default;
         List<QueuedMessage>? taken = await context.TryAsync(() => rules.Transport.TakeAsync(
             rules.Host, queue, max, outcome, message =>
             {
                 ids.Add(message.Id);
+                lastDelivery = rules.Now;
                 context.Paths.Settle(rules.Ledger[message.Id], queue, outcome);
             }));
         context.Log($"{outcome} in {queue}: {string.Join(' ', ids)}");
@@ -125,7 +127,7 @@ internal static class MessageSteps
         }
 
         if (outcome == Settling.Reject && ids is not [] && rules.View[queue] is { Forwards: true })
-            context.Overlaps.AddTraffic(Overlaps.DeadLetters, began);
+            context.Overlaps.AddTraffic(Overlaps.DeadLetters, lastDelivery);
         return ids;
     }
 }

@@ -1,6 +1,6 @@
 namespace Broker.Chaos.Harness.Operators.Rules.Races;
 
-/// <summary>What the steps of a sequence with races share. They overlap, but must run on one thread at a time.</summary>
+/// <summary>What the steps of a sequence with races share. They must run on one thread at a time.</summary>
 internal sealed class RaceContext
 {
     public RaceContext(RuleContext rules, int seed)

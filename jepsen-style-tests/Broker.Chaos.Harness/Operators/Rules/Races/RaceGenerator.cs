@@ -12,7 +12,7 @@ internal sealed class RaceGenerator(int seed)
 
     private readonly StepGenerator _draw = new(seed);
 
-    /// <summary>A third of the seeds have no faults. Every count is then known, and the model is at its strictest.</summary>
+    /// <summary>A third of the seeds have no faults. Every count is then known, so the model is strictest.</summary>
     private readonly double _faults = seed % 3 * 0.25;
 
     public static string[] Queues { get; } = ["a", "b", "c"];
@@ -62,17 +62,32 @@ internal sealed class RaceGenerator(int seed)
     private string Declare(string queue, string rules) =>
         $"queue {queue} {rules}; {string.Join("; ", Exchanges.Select(x => _draw.Maybe(0.55, $"bind {x} to={queue}")))}";
 
-    /// <summary>Most queues have no rule that discards, so that a loss has no excuse.</summary>
+    /// <summary>Few queues have a rule that discards. A fault would excuse any loss of a transient queue.</summary>
     private string Rules() => _draw.OneOf(
-        "", "", "quorum", $"{Exchange}=z", $"quorum {Exchange}=z {Strategy}=at-least-once",
-        $"{Length}=5 {Overflow}=reject-publish", $"{Ttl}=1500 {Exchange}=z", $"quorum {DeliveryLimit}=1 {Exchange}=z");
+        _faults > 0 ? "" : "transient", _faults > 0 ? "" : $"transient {Exchange}=z", "", "quorum",
+        $"{Exchange}=z", $"quorum {Exchange}=z {Strategy}=at-least-once", $"{Length}=5 {Overflow}=reject-publish",
+        $"{Ttl}=1500 {Exchange}=z", $"quorum {DeliveryLimit}=1 {Exchange}=z");
+
+    /// <summary>Sends a queue's dead letters to another queue, directly or through an exchange.</summary>
+    private string Route(string from, string exchange, string to) => _draw.OneOf(
+        $"config {from} {Topic}={to}",
+        $"config {from} {Topic}=; policy {from} match={from} priority=1 {Exchange}={exchange}; "
+            + $"unbind {exchange} to={from}; bind {exchange} to={to}");
 
     private string Delete()
     {
         (string queue, bool ifEmpty) = (Queue(), _draw.OneOf(true, true, false));
         string deletion = $"delete-queue {queue} {(ifEmpty ? RemovalSteps.IfEmpty : "")} {At()}";
         string declaration = Declare(queue, Rules());
-        return $"{(ifEmpty ? $"take {queue} all" : Publish(queue))}; " + _draw.OneOf(
+        string setup = ifEmpty ? $"take {queue} all" : Publish(queue);
+        if (_draw.OneOf(true, false, false))
+        {
+            string source = Other(queue);
+            setup = Together(setup, Route(source, "z", queue), $"publish {source}");
+            deletion += $"; take {source} reject {At()}";
+        }
+
+        return $"{setup}; " + _draw.OneOf(
             Race(queue, deletion, declaration), $"{Race(queue, deletion)}; {Together(declaration)}");
     }
 
@@ -107,17 +122,11 @@ internal sealed class RaceGenerator(int seed)
     {
         string work = Queue();
         string later = Other(work);
-        string there = _draw.OneOf($"config {work} {Topic}={later}", Through(work, "z", later));
-        string back = _draw.OneOf($"config {later} {Topic}={work}", Through(later, "x", work));
         string setup = Together(
-            $"take {work} all", $"queue {work}", $"queue {later}", there, back, $"config {later} {Ttl}=200",
-            _draw.Maybe(0.5, $"dlq {work}; dlq {later}"));
+            $"take {work} all", $"queue {work}", $"queue {later}", Route(work, "z", later), Route(later, "x", work),
+            $"config {later} {Ttl}=200", _draw.Maybe(0.5, $"dlq {work}; dlq {later}"));
         return $"{setup}; publish {work} count=2; {Race(work, $"retry {work} times={_draw.OneOf(10, 18, 24)}")}; "
             + _draw.Maybe(0.7, $"config {later} {Ttl}=0");
-
-        string Through(string from, string exchange, string to) =>
-            $"config {from} {Topic}=; policy {from} match={from} priority=1 {Exchange}={exchange}; "
-            + $"unbind {exchange} to={from}; bind {exchange} to={to}";
     }
 
     /// <summary>A queue expires while messages arrive, and perhaps while its dead letters have no target.</summary>
@@ -126,7 +135,7 @@ internal sealed class RaceGenerator(int seed)
         string queue = Queue();
         string rules = $"quorum {Expires}=4000 {Exchange}={_draw.OneOf("z", "missing")} {Strategy}=at-least-once";
         return $"{Together($"delete-queue {queue}", Declare(queue, rules))}; publish {queue}; take {queue} reject; "
-            + $"{Race(Other(queue), $"publish {queue} mandatory count=14 every=500")}; "
+            + $"{Race(Other(queue), $"publish {queue} mandatory count=40 every=170")}; "
             + Together(Declare(queue, Rules()));
     }
 

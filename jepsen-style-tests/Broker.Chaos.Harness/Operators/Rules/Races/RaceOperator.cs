@@ -53,7 +53,7 @@ internal sealed class RaceOperator(RuleContext rules, int seed)
         _context.Log($"round: {round}");
         DateTimeOffset began = rules.Now;
 
-        // Changes follow each other, so that a view shows every state of the rules. Faults do, so that a majority lives.
+        // Faults run one at a time to keep a majority, and changes so that a view shows every state of the rules.
         Task[] lanes =
         [
             RunLaneAsync(steps.Where(each => each.Verb == FaultSteps.Verb), began),
@@ -82,8 +82,12 @@ internal sealed class RaceOperator(RuleContext rules, int seed)
             _context.Round = new(rules.View, steps);
             return pending;
         });
-        if (round.Expired.Count > 0 && !Array.Exists(steps, each => each.Verb == "delete-queue"))
+        if (round.Confirms.SelectMany(each => each.Route(round.Views[0]))
+            .Any(queue => round.Expired.Contains(queue) && !round.Deleted.Contains(queue)))
+        {
             _context.Overlaps.AddEvent(Expiry, began);
+        }
+
         _context.Overlaps.EndRound();
     }
 
@@ -120,7 +124,7 @@ internal sealed class RaceOperator(RuleContext rules, int seed)
         }
     }
 
-    /// <summary>Gives every dead letter a route, and consumes all queues until each promised copy has arrived.</summary>
+    /// <summary>Gives every dead letter a route, and consumes until each promised copy has arrived.</summary>
     private async Task DrainAsync()
     {
         foreach (string queue in _context.Paths.Limited.ToArray())
@@ -146,5 +150,9 @@ internal sealed class RaceOperator(RuleContext rules, int seed)
     private IEnumerable<string> RoutesFor(QueueView source) => source.Exchange is { Length: > 0 } exchange
         ? [$"exchange {exchange}", $"bind {exchange} to={RuleView.Sink}"]
         : MessagePaths.CertainTargets(rules.View, source.Name).Any() ? [$"dlq {source.Name}"]
-        : [.. RaceGenerator.Queues.Select(queue => $"queue {queue}")];
+        : [.. RaceGenerator.Queues.Select(DeclareTarget)];
+
+    /// <summary>A transient queue cannot be a dead-letter topic.</summary>
+    private string DeclareTarget(string queue) =>
+        rules.View[queue] is { IsTransient: true } ? $"delete-queue {queue}" : $"queue {queue}";
 }

@@ -8,7 +8,7 @@ internal static class RemovalSteps
     /// <summary><c>delete-queue QUEUE [if-empty]</c>. With the option, it may remove no confirmed message.</summary>
     public static Task<bool> DeleteQueueAsync(RaceContext context, Step step)
     {
-        context.Round.NoteDeletion(step.Name);
+        context.Round.Deleted.Add(step.Name);
         return RemoveAsync(context, step, channel => channel.DeleteQueueAsync(step.Name, step.Has(IfEmpty)));
     }
 
@@ -20,7 +20,7 @@ internal static class RemovalSteps
     {
         if (context.Rules.View.DelayQueueOf(step.Name) is { } delays)
         {
-            context.Round.NoteDeletion(delays.Name);
+            context.Round.Deleted.Add(delays.Name);
             context.Round.NoteRemoval(delays.Name, count: null);
         }
 

@@ -12,7 +12,6 @@ internal sealed record Confirm(PublishedMessage Message, Step Step, Func<RuleVie
 internal sealed class Round(RuleView before, Step[] steps)
 {
     private readonly List<RuleView> _views = [before];
-    private readonly HashSet<string> _deleted = [];
 
     public Step[] Steps => steps;
 
@@ -32,6 +31,9 @@ internal sealed class Round(RuleView before, Step[] steps)
     /// <summary>The messages that consumers got from each queue. A deletion does not count those they hold.</summary>
     public Dictionary<string, int> Delivered { get; } = [];
 
+    /// <summary>The queues whose deletion was requested.</summary>
+    public HashSet<string> Deleted { get; } = [];
+
     /// <summary>The queues that may have expired.</summary>
     public HashSet<string> Expired { get; } = [];
 
@@ -39,9 +41,6 @@ internal sealed class Round(RuleView before, Step[] steps)
 
     /// <summary>A queue can then have had a binding that no view shows.</summary>
     public bool HasUnseenRoutes => Expired.Count > 0 && Array.Exists(steps, each => each.Verb is "queue" or "bind");
-
-    /// <summary>Explains a queue's absence from the next view.</summary>
-    public void NoteDeletion(string queue) => _deleted.Add(queue);
 
     /// <param name="count">Null if no response has reported it.</param>
     public void NoteRemoval(string queue, long? count) =>
@@ -52,10 +51,17 @@ internal sealed class Round(RuleView before, Step[] steps)
     {
         foreach (QueueView gone in _views[^1].Queues.Where(each => view[each.Name] is null))
         {
+            // A transient queue ends with its broker, which is like a deletion without a count.
+            if (gone.IsTransient && HasFault)
+            {
+                Deleted.Add(gone.Name);
+                NoteRemoval(gone.Name, count: null);
+            }
+
             // A new expiry counts from the last use, so it can delete the queue before it is displayed.
             if (gone.Rules.Limit(DisplayedRules.Expires) is not null || Array.Exists(steps, SetsExpiry))
                 Expired.Add(gone.Name);
-            else if (!_deleted.Contains(gone.Name))
+            else if (!Deleted.Contains(gone.Name))
                 throw new ViolationException("Lost", $"queue {gone.Name} with the rules {gone.Rules} is gone");
         }
 
