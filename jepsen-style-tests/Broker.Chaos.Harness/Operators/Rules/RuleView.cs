@@ -10,6 +10,8 @@ internal sealed record QueueView(QueueDefinition Definition, List<QueuedMessage>
 
     public DisplayedRules Rules { get; } = new(Definition.Settings ?? []);
 
+    public bool IsTransient => Definition.Topic is null;
+
     public bool HoldsDelays => Definition.DelayedExchange is not null;
 
     /// <summary>Where its dead letters go, or its delayed messages once they are due. A topic comes first.</summary>
@@ -20,9 +22,12 @@ internal sealed record QueueView(QueueDefinition Definition, List<QueuedMessage>
 
     public bool Forwards => Exchange is not null || HasDeadLetterTopic;
 
-    /// <summary>Dead letters also wait for a dead-letter topic that does not exist.</summary>
+    /// <summary>
+    /// Dead letters also wait for a dead-letter topic that does not exist. A delayed message waits if it is mandatory,
+    /// as those of the admin operation are.
+    /// </summary>
     public bool KeepsUnrouted =>
-        !HoldsDelays && (IsProtected || HasDeadLetterTopic || Rules.Text(DisplayedRules.Strategy) == "at-least-once");
+        HoldsDelays || IsProtected || HasDeadLetterTopic || Rules.Text(DisplayedRules.Strategy) == "at-least-once";
 
     public bool Has(int id) => Messages.Exists(each => each.Id == id);
 }
@@ -42,6 +47,9 @@ internal sealed record RuleView(
     /// <summary>All routing keys. They are names of queues, so the default exchange routes them too.</summary>
     public static string[] Keys { get; } = ["a", "b"];
 
+    /// <summary>The messages in each topic <c>NAME.dlq</c> that exists, by its queue's name.</summary>
+    public Dictionary<string, int[]> Parked { get; } = [];
+
     public QueueView? this[string name] => Array.Find(Queues, each => each.Name == name);
 
     public ExchangeDefinition? FindExchange(string name) => Topology.Exchanges.FirstOrDefault(e => e.Name == name);
@@ -57,7 +65,9 @@ internal sealed record RuleView(
     /// <summary>The queues that get a dead letter or a due message of this queue.</summary>
     public string[] Forward(QueueView source, string key) => source.Exchange is { } exchange
         ? Route(exchange, source.Rules.Text(DisplayedRules.RoutingKey) ?? key)
-        : source.Rules.Text(DisplayedRules.Topic) is { } topic && topic == this[Sink]?.Definition.Topic ? [Sink] : [];
+        : source.Rules.Text(DisplayedRules.Topic) is { } topic
+            ? [.. Queues.Where(each => each.Definition.Topic == topic).Select(each => each.Name)]
+            : [];
 
     private List<string> Route(string name, string key, HashSet<string> visited)
     {
