@@ -6,17 +6,15 @@ namespace Broker.Server.Discarding;
 
 /// <summary>
 /// The one source of the rules by which this broker deletes data (decision 0140). It returns none while they may be
-/// stale, or while another broker's static settings are unknown. Thread-safe.
+/// stale, or while another broker's static settings are unknown. A full disk is no exception. Thread-safe.
 /// </summary>
 /// <param name="isImageCurrent">
 /// Whether the image has every change of a rule that has returned to its client. Called before the image is read.
 /// </param>
-/// <param name="isDiskFilling">Whether this broker's disk, or that of another replica, is about to fill.</param>
 internal sealed class DiscardGate(
     Func<ClusterImage> image,
     LiveOptions options,
     Func<bool> isImageCurrent,
-    Func<PartitionId, bool> isDiskFilling,
     DiscardLog log,
     TimeProvider time)
 {
@@ -24,8 +22,6 @@ internal sealed class DiscardGate(
 
     /// <summary>Outlasts an election of the metadata leader.</summary>
     private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(5);
-
-    private int _wasForced;
 
     public DiscardLog Log => log;
 
@@ -45,17 +41,14 @@ internal sealed class DiscardGate(
     public DiscardRules? Rules() => IsOpen ? new(image(), options, log) : null;
 
     /// <summary>Null if the topic is deleted, and during a pause. The rules of a running copy delete nothing.</summary>
-    public PartitionRules? RulesOf(PartitionId id)
-    {
-        bool isOpen = IsOpen;
-        return (isOpen || IsForced(id)) && image() is var current && current.FindTopic(id.Topic) is { } topic
-            ? new(new(current, options, log), topic, id.Index, time) { IsLastKnown = !isOpen }
+    public PartitionRules? RulesOf(PartitionId id) =>
+        IsOpen && image() is var current && current.FindTopic(id.Topic) is { } topic
+            ? new(new(current, options, log), topic, id.Index, time)
             : null;
-    }
 
     /// <summary>Whether the rules that the caller reads from the image after this call may delete data.</summary>
     /// <remarks>A copy of another cluster's topic deletes only what its source has deleted.</remarks>
-    public bool Allows(PartitionId id) => (IsOpen || IsForced(id)) && image().RunningCopyOf(id.Topic) is null;
+    public bool Allows(PartitionId id) => IsOpen && image().RunningCopyOf(id.Topic) is null;
 
     /// <summary>Waits for the end of a short pause, which a caller with unfinished work should outlast.</summary>
     /// <param name="id">Null for state that belongs to no topic.</param>
@@ -64,19 +57,5 @@ internal sealed class DiscardGate(
         long began = time.GetTimestamp();
         while (!(id is { } partition ? Allows(partition) : IsOpen) && time.GetElapsedTime(began) < MaxWait)
             await Task.Delay(PollInterval, time, cancellation);
-    }
-
-    /// <summary>Whether a lack of disk space has overridden the pause since the last call.</summary>
-    public bool TakeWasForced() => Interlocked.Exchange(ref _wasForced, 0) == 1;
-
-    // With a metadata leader, the pause ends soon: an unknown broker responds, or is fenced.
-    private bool IsForced(PartitionId id)
-    {
-        ClusterImage known = image();
-        bool isForced = isDiskFilling(id) && !isImageCurrent() && known.FindTopic(id.Topic) is { } topic
-            && !ProtectedNames.Covering(known, topic.Name).Any();
-        if (isForced)
-            Volatile.Write(ref _wasForced, 1);
-        return isForced;
     }
 }

@@ -7,18 +7,12 @@ namespace Broker.Server.Discarding;
 /// <summary>A partition's rules that the <see cref="DiscardGate"/> has just confirmed. Do not keep them.</summary>
 internal sealed class PartitionRules(DiscardRules broker, TopicImage topic, int index, TimeProvider time)
 {
-    /// <summary>Follows a rule that was applied during a pause.</summary>
-    public const string LastKnownNote = "; last known rule, applied because a disk is nearly full";
-
     public DiscardRules Broker => broker;
 
     /// <summary>From the image. A running partition's own copy lags until the reconciler has updated it.</summary>
     public TopicSettings Settings { get; } = broker.Image.RunningCopyOf(topic.Id) is null
         ? broker.Options.Topics.Configs.SettingsOf(topic)
         : KeepingAll(broker.Options.Topics.Configs.SettingsOf(topic));
-
-    /// <summary>The rules may be stale, and apply only because a disk is about to fill.</summary>
-    public bool IsLastKnown { get; init; }
 
     /// <summary>Retention deletes the records before this time, in Unix milliseconds; -1 for no limit.</summary>
     public long OlderThan => Settings is { Deletes: true, RetentionMs: >= 0 }
@@ -42,7 +36,7 @@ internal sealed class PartitionRules(DiscardRules broker, TopicImage topic, int 
 
     /// <inheritdoc cref="DiscardLog.Add"/>
     public void Report(DiscardReason reason, long count, string rule, Offset? before = null) =>
-        broker.Log.Add($"{topic.Name}-{index}", reason, count, IsLastKnown ? rule + LastKnownNote : rule, before);
+        broker.Log.Add($"{topic.Name}-{index}", reason, count, rule, before);
 
     /// <summary>Reports that retention has moved the log start.</summary>
     /// <param name="expiredBelow">The records below it were too old. The size limit deleted the others.</param>

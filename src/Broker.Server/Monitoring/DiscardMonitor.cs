@@ -13,7 +13,6 @@ internal sealed partial class DiscardMonitor(DiscardGate gate, TimeProvider time
     private static readonly TimeSpan MinPause = TimeSpan.FromSeconds(4);
 
     private long _openAt = time.GetTimestamp();
-    private bool _wasForced;
     private volatile string? _warning;
 
     public void Register(HealthConditions health, BrokerMeter meter)
@@ -27,18 +26,16 @@ internal sealed partial class DiscardMonitor(DiscardGate gate, TimeProvider time
     /// <summary>Call it periodically. One caller at a time.</summary>
     public void Review()
     {
-        _wasForced |= gate.TakeWasForced();
         if (gate.Obstacle is not { } obstacle)
         {
             if (_warning is not null)
                 LogResumed(logger);
-            (_openAt, _wasForced, _warning) = (time.GetTimestamp(), false, null);
+            (_openAt, _warning) = (time.GetTimestamp(), null);
         }
         else if (time.GetElapsedTime(_openAt) >= MinPause)
         {
-            string warning = $"retention, compaction and expiry are paused, because {obstacle}" + (_wasForced
-                ? ". A disk became nearly full, so unprotected topics on it have resumed by their last known rules"
-                : "");
+            string warning = $"retention, compaction and expiry are paused, because {obstacle}. Until then, a "
+                + "disk that fills up refuses writes";
             if (warning != _warning)
                 LogPaused(logger, warning);
             _warning = warning;

@@ -1,5 +1,3 @@
-using Broker.Model;
-using Broker.Replication;
 using Broker.Server.Controller;
 using Broker.Server.Discarding;
 using Broker.Server.Monitoring;
@@ -11,27 +9,21 @@ namespace Broker.Server.Node;
 /// <summary>Composes the <see cref="DiscardGate"/>, and keeps it up to date.</summary>
 internal sealed class NodeDiscards
 {
-    /// <summary>Leaves compaction the space that it needs for its copies.</summary>
-    private const double NearlyFull = 0.95;
-
     private readonly ConfirmedImage _image;
     private readonly DiscardMonitor _monitor;
     private readonly TimeProvider _time;
 
-    public NodeDiscards(NodeParts parts, NodeControl control, ReplicaHost host, BrokerEnvironment environment)
+    public NodeDiscards(NodeParts parts, NodeControl control, BrokerEnvironment environment)
     {
         _time = environment.Time;
         ILogger logger = environment.Loggers.CreateLogger(DiscardLog.Category);
         _image = new ConfirmedImage(control.Watch.BarrierAsync, _time);
         control.Client.Lease!.Renewed += _image.Extend;
         Gate = new DiscardGate(
-            () => control.Watch.Image, control.LiveOptions, () => _image.IsCurrent, IsDiskFilling,
-            new DiscardLog(_time, logger), _time);
+            () => control.Watch.Image, control.LiveOptions, () => _image.IsCurrent, new DiscardLog(_time, logger),
+            _time);
         _monitor = new DiscardMonitor(Gate, _time, logger);
         _monitor.Register(parts.Health, parts.Metrics.Meter);
-
-        bool IsDiskFilling(PartitionId id) => parts.Storage.Usage.Logs.Used >= NearlyFull
-            || parts.Storage.Resources.Reserve.IsShort || host.Find(id) is { HasFullMember: true };
     }
 
     public DiscardGate Gate { get; }

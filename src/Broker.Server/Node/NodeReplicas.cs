@@ -54,7 +54,7 @@ internal sealed class NodeReplicas : IAsyncDisposable
         _decompression = new DiskReads(environment.Scheduler, options.Threads.Decompression, "decompress");
         _host = NewHost(parts, options, environment, fatal);
         ILogger logger = environment.Loggers.CreateLogger("Broker.Partitions");
-        Discards = new NodeDiscards(parts, control, _host, environment);
+        Discards = new NodeDiscards(parts, control, environment);
         Partitions = new HostedPartitions(NewPartitionResources(parts, control, options), control.StatusChanged);
         Groups = new GroupCoordinators(control.View, new GroupResources
         {

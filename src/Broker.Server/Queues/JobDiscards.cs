@@ -44,10 +44,7 @@ internal sealed class JobDiscards(SharePartition share, DeliveryMachine machine,
             if (counts[kind] == 0)
                 continue;
             (DiscardReason reason, string rule) = CauseOf(kind);
-            bool isForced = kind is not (DeliveryEvent.Purged or DeliveryEvent.Deduplicated) && share.IsReplicated
-                && resources.Discards.RulesOf(share.Store.Id) is { IsLastKnown: true };
-            resources.Discards.Log.Add(
-                Subject, reason, counts[kind], rule + (isForced ? PartitionRules.LastKnownNote : ""));
+            resources.Discards.Log.Add(Subject, reason, counts[kind], rule);
         }
     }
 

@@ -164,11 +164,8 @@ internal sealed class ManifestWriter(
     /// <summary>Deletes the evicted records, but no unfinished jobs. Without any, gives up all objects.</summary>
     public async Task RetireAsync(CancellationToken cancellation)
     {
-        if (shared.Discards.RulesOf(Id) is not
-            { Settings: { IsTiered: false, DeletesOnDisable: true }, IsLastKnown: false } rules)
-        {
+        if (shared.Discards.RulesOf(Id) is not { Settings: { IsTiered: false, DeletesOnDisable: true } } rules)
             return;
-        }
 
         Offset start = partition.Replica.LocalStart;
         if (partition.HasEvicted)

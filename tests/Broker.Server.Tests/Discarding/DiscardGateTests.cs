@@ -19,12 +19,10 @@ public sealed class DiscardGateTests
     private readonly DiscardGate _gate;
     private readonly TopicImage _topic;
     private bool _isCurrent = true;
-    private bool _isDiskFull;
 
     public DiscardGateTests()
     {
-        _gate = new(
-            () => _cluster.Image, _options, () => _isCurrent, _ => _isDiskFull, new(_time, NullLogger.Instance), _time);
+        _gate = new(() => _cluster.Image, _options, () => _isCurrent, new(_time, NullLogger.Instance), _time);
         _topic = _cluster.AddTopic("t", 1, ("cleanup.policy", "compact,delete"), ("retention.bytes", "5000"));
         Learn(2);
     }
@@ -34,7 +32,6 @@ public sealed class DiscardGateTests
     [Fact]
     public void Nothing_is_deleted_until_the_settings_of_all_running_brokers_are_known()
     {
-        _isDiskFull = true;
         Assert.Null(_gate.Rules());
         Assert.Null(_gate.RulesOf(Id));
         Assert.Contains("broker(s) 3 are unknown", _gate.Obstacle);

@@ -8,5 +8,5 @@ namespace Broker.Server.Tests.Discarding;
 internal static class OpenGate
 {
     public static DiscardGate Of(BrokerOptions options, TimeProvider time) => new(
-        () => ClusterImage.Empty, new(options), () => true, _ => false, new(time, NullLogger.Instance), time);
+        () => ClusterImage.Empty, new(options), () => true, new(time, NullLogger.Instance), time);
 }

@@ -1,6 +1,5 @@
 using Broker.Model;
 using Broker.Protocol.Admin.Protecting;
-using Broker.Server.Discarding;
 using Broker.Simulation.Worlds.Clusters;
 using Xunit;
 
@@ -66,32 +65,6 @@ public sealed class StaleRuleTests
         run.Write();
         run.Wait(rule.Seconds);
         KeptAllAndDeletesOnceLowered(run, rule);
-    }
-
-    [Theory]
-    [InlineData("time", false)]
-    [InlineData("time", true)]
-    [InlineData("overflow", false)]
-    public void A_nearly_full_disk_resumes_only_unprotected_topics(string name, bool isProtected)
-    {
-        var rule = RuleCase.Named(name);
-        using var run = new RuleScenario(rule, 4, [4, 5]);
-        if (isProtected)
-            run.Routed.Finish(run.Routed.Start(new(1), ProtectionOperations.Add, new(new(RuleScenario.Name))));
-        run.Split();
-        run.Wait(2);
-        run.Write();
-        run.Wait(rule.Seconds);
-        Assert.Empty(run.Lines);
-
-        BrokerSeat leader = run.World.Seat(run.Leader);
-        leader.Disk.OthersBytes = 960 << 20;
-        leader.Disk.Capacity = 1000 << 20;
-        run.Wait(rule.Seconds);
-
-        Assert.Equal(isProtected, run.Count() == run.Written);
-        Assert.Contains("unprotected topics on it have resumed", run.Pause);
-        Assert.Equal(!isProtected, run.Lines.Any(line => line.Contains(PartitionRules.LastKnownNote)));
     }
 
     [Theory]
