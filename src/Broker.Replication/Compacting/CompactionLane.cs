@@ -142,8 +142,6 @@ internal sealed class CompactionLane : IDisposable
 
             _record.Count(step);
             _schedule.Spent(Math.Max(step.BytesRead + step.BytesWritten, LeastCost));
-            if (step.BytesWritten > 0 && !TryTakeSpace(pass, step.BytesWritten))
-                throw new StorageFullException("not enough disk space for the compacted segment");
         }
         catch (StorageException failure) when (failure is not FlushFailedException)
         {
@@ -160,10 +158,6 @@ internal sealed class CompactionLane : IDisposable
         }
     }
 
-    private bool TryTakeSpace(CompactionPass pass, long bytes) => pass.IsTrim || pass.Replica.Log.IsCoordinator
-        ? _services.Reserve.TryTakeForProgress(bytes, freesSpace: true)
-        : _services.Reserve.TryTake(bytes, fromReserve: false);
-
     private void End(CompactionPass pass)
     {
         if (pass.Work.IsStuck)
@@ -171,9 +165,13 @@ internal sealed class CompactionLane : IDisposable
         TimeSpan took = _services.Time.GetElapsedTime(_begun);
         _log.Compacted(pass.Replica.Id, pass.Work.MappedTo, pass.BytesRead, pass.BytesWritten, took);
         _record.Ended(failed: pass.Work.IsStuck);
-        if (!pass.IsTrim)
+        if (pass.Policy is { } policy)
+        {
             _backlog.Compacted(pass.Replica.Id, pass.Work.MappedTo);
-        Leave(pass);
+            pass.Replica.TombstonesExpireAt = policy.NextExpiry;
+        }
+
+        Leave(pass, hasFailed: pass.Work.IsStuck);
     }
 
     private void Leave(CompactionPass pass, bool hasFailed = false)

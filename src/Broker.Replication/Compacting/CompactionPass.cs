@@ -16,8 +16,8 @@ internal sealed class CompactionPass(Replica replica, LogCompaction work, ICompa
 
     public LogCompaction Work => work;
 
-    /// <summary>The pass only removes records before the log start.</summary>
-    public bool IsTrim => policy is null;
+    /// <summary>Null if the pass only removes records before the log start.</summary>
+    public ICompactionPolicy? Policy => policy;
 
     /// <summary>Whether a segment swap is in flight. The pass signals its loop when the swap ends.</summary>
     public bool IsWaiting => _isWaiting;

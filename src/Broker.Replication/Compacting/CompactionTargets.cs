@@ -7,6 +7,9 @@ namespace Broker.Replication;
 internal sealed class CompactionTargets(
     Func<IReadOnlyList<Replica>> replicas, ICompactedLogs logs, CleanPoints points, LogResources storage)
 {
+    /// <summary>Each seal takes flushes and a little space, and a few may be enough to end the shortage.</summary>
+    private const int MaxSealsPerSweep = 16;
+
     /// <summary>
     /// How many passes may run at once. Each needs space for a segment, and together they must not fill the disk.
     /// </summary>
@@ -28,17 +31,19 @@ internal sealed class CompactionTargets(
 
     /// <summary>
     /// Compaction needs a closed segment that a checkpoint covers. Writes normally trigger both the roll and the
-    /// checkpoint; this method triggers them for idle logs.
+    /// checkpoint; this method triggers them for idle logs. A full disk may be unable to store the leader's entry that
+    /// rolls a log, so it closes the largest active segments by itself.
     /// </summary>
     /// <returns>Whether a log can be trimmed as soon as its checkpoint is written.</returns>
     public bool PrepareIdleLogs()
     {
         bool trimsSoon = false;
+        List<(Replica Replica, long Bytes)> sealable = [];
         foreach (Replica replica in replicas())
         {
             try
             {
-                CompactionTerms? terms = TermsOf(replica);
+                CompactionTerms? terms = logs.TermsOf(replica.Id);
                 bool trims = NeedsTrim(replica);
                 if ((trims || terms is not null) && replica.Log.HasUncoveredSegment(replica.CommitIndex))
                 {
@@ -51,6 +56,9 @@ internal sealed class CompactionTargets(
                 {
                     replica.Tell(owner => owner.RollAgedSegments());
                 }
+
+                if (terms is not null && storage.Reserve.IsShort && replica.Log.SealableBytes is > 0 and long bytes)
+                    sealable.Add((replica, bytes));
             }
             catch (Exception failure) when (replica.CanIsolate(failure))
             {
@@ -58,6 +66,8 @@ internal sealed class CompactionTargets(
             }
         }
 
+        foreach ((Replica replica, _) in sealable.OrderByDescending(each => each.Bytes).Take(MaxSealsPerSweep))
+            _ = SealAsync(replica.Owner);
         return trimsSoon;
     }
 
@@ -67,7 +77,7 @@ internal sealed class CompactionTargets(
     public Replica? Dirtiest(IReadOnlySet<PartitionId> but)
     {
         Replica? dirtiest = null;
-        double most = 0;
+        double most = -1;
         foreach (Replica replica in replicas())
         {
             if (but.Contains(replica.Id) || replica.Pin is { IsOverdue: true })
@@ -76,11 +86,11 @@ internal sealed class CompactionTargets(
             {
                 if (NeedsTrim(replica))
                     return replica;
-                if (TermsOf(replica) is not { } terms)
+                if (logs.TermsOf(replica.Id) is not { } terms)
                     continue;
-                double ratio = replica.Log.NeedOfCompaction(replica.CommitIndex, terms.OlderThan, terms.Before).Ratio;
-                if (ratio > most && IsDue(replica, terms, ratio))
-                    (dirtiest, most) = (replica, ratio);
+                CompactionNeed need = replica.Log.NeedOfCompaction(replica.CommitIndex, terms.OlderThan, terms.Before);
+                if (need.Ratio > most && IsDue(replica, terms, need))
+                    (dirtiest, most) = (replica, need.Ratio);
             }
             catch (Exception failure) when (replica.CanIsolate(failure))
             {
@@ -102,7 +112,7 @@ internal sealed class CompactionTargets(
                 if (logs.TermsOf(replica.Id) is not { } terms)
                     continue;
                 CompactionNeed need = replica.Log.NeedOfCompaction(replica.CommitIndex, terms.OlderThan, terms.Before);
-                if (need.DirtyBytes > 0 && IsDue(replica, terms, need.Ratio))
+                if (need.DirtyBytes > 0 && IsDue(replica, terms, need))
                     due.Add((replica.Id, need));
             }
             catch (Exception failure) when (replica.CanIsolate(failure))
@@ -114,8 +124,9 @@ internal sealed class CompactionTargets(
         return due;
     }
 
+    // A replica that waits for a snapshot holds the clean point back itself, and no other replica needs its entries.
     public Task<LogIndex> CleanPointOfAsync(Replica replica, CancellationToken token) =>
-        points.FindAsync(replica, token);
+        replica.BlockedSnapshotBytes is null ? points.FindAsync(replica, token) : Task.FromResult(replica.CommitIndex);
 
     /// <summary>
     /// Returns null if there is too little work below the clean point, or the topic is no longer compacted.
@@ -125,22 +136,38 @@ internal sealed class CompactionTargets(
         LogIndex notAbove = LogIndex.Min(cleanPoint, replica.CommitIndex);
         if (NeedsTrim(replica) && replica.Log.BeginTrim(notAbove) is { } trim)
             return new CompactionPass(replica, trim, null, wake);
-        if (TermsOf(replica) is not { } terms)
+        if (logs.TermsOf(replica.Id) is not { } terms)
             return null;
         CompactionNeed need = replica.Log.NeedOfCompaction(notAbove, terms.OlderThan, terms.Before);
-        if (need.DirtyBytes == 0 || !IsDue(replica, terms, need.Ratio))
+        if (!IsDue(replica, terms, need))
             return null;
 
         ICompactionPolicy policy = terms.NewPolicy(need);
-        if (replica.Log.BeginCompaction(policy, notAbove, terms.OlderThan, terms.Before) is { } work)
+        bool repeats = need.DirtyBytes == 0;
+        if (replica.Log.BeginCompaction(policy, notAbove, terms.OlderThan, terms.Before, repeats) is { } work)
             return new CompactionPass(replica, work, policy, wake);
         policy.Dispose();
         return null;
     }
 
-    // On a full disk, the reserve is only for the passes that are certain to return it.
-    private CompactionTerms? TermsOf(Replica replica) =>
-        storage.Reserve.IsShort && !replica.Log.IsCoordinator ? null : logs.TermsOf(replica.Id);
+    private static async Task SealAsync(GroupOwner owner)
+    {
+        try
+        {
+            await owner.Lane.RunAsync(() =>
+            {
+                if (!owner.IsClosed && !owner.HasFailed)
+                    owner.Log.Log.SealActiveSegment();
+                return true;
+            });
+        }
+        catch (Exception failure)
+        {
+            // The next sweep tries again after an I/O error. The write lane itself reports a failed flush.
+            if (GroupOwner.IsUnexpected(failure))
+                owner.Fail(failure);
+        }
+    }
 
     private bool NeedsTrim(Replica replica)
     {
@@ -155,6 +182,14 @@ internal sealed class CompactionTargets(
         }
     }
 
-    private static bool IsDue(Replica replica, CompactionTerms terms, double ratio) =>
-        ratio >= terms.LeastRatio || replica.Log.HasDirtyRecordsSince(terms.OverdueBefore, active: false);
+    private bool IsDue(Replica replica, CompactionTerms terms, CompactionNeed need)
+    {
+        DiskReserve reserve = storage.Reserve;
+        if (need.DirtyBytes == 0)
+            return reserve.IsShort && need.CleanBytes > 0 && terms.Now > replica.TombstonesExpireAt;
+
+        // A full disk takes any gain. Coordinators keep writing, so they wait until the gain doubles their space.
+        return (reserve.IsShort && (!replica.Log.IsCoordinator || need.DirtyBytes >= reserve.RoomForProgress))
+            || need.Ratio >= terms.LeastRatio || replica.Log.HasDirtyRecordsSince(terms.OverdueBefore, active: false);
+    }
 }

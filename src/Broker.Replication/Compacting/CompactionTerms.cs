@@ -13,4 +13,7 @@ public sealed record CompactionTerms(
 {
     /// <summary>Records written before this time (Unix milliseconds) are compacted whatever the dirty ratio.</summary>
     public long OverdueBefore { get; init; } = long.MinValue;
+
+    /// <summary>The time by which the policy decides whether a tombstone has expired, in Unix milliseconds.</summary>
+    public long Now { get; init; }
 }

@@ -16,7 +16,11 @@ internal sealed class LogStarts(GroupOwner owner, RaftCore core, GroupContext co
     /// <summary>How long a stalled member delays deletion and compaction while the group is out of space.</summary>
     private static readonly TimeSpan FullDiskDelay = TimeSpan.FromSeconds(5);
 
+    /// <summary>How much longer a member with a full disk delays compaction. Coordinators cannot wait.</summary>
+    private static readonly TimeSpan OwnCompactionDelay = TimeSpan.FromSeconds(30);
+
     private bool _isFetching;
+    private Dictionary<BrokerId, long>? _awaitedSince;
 
     private bool IsUrgent => context.Reserve.IsKept && owner.Room.RefusesRecords;
 
@@ -29,8 +33,7 @@ internal sealed class LogStarts(GroupOwner owner, RaftCore core, GroupContext co
     /// entries.
     /// </summary>
     public LogIndex CleanPoint => core.IsLeaderReady && !owner.Unflushed.IsRelaxed
-        ? LogIndex.Min(
-            IsUrgent ? HeldUpTo(out _) : LowestMatch(static progress => progress.HeardAt, out _), owner.Log.Applied)
+        ? LogIndex.Min(LowestMatch(LastSignOfCatchingUp, out _), owner.Log.Applied)
         : LogIndex.Zero;
 
     /// <inheritdoc cref="GroupLog.ReportLogStart"/>
@@ -119,6 +122,22 @@ internal sealed class LogStarts(GroupOwner owner, RaftCore core, GroupContext co
         if (holder != BrokerId.None && holder != owner.Replica.LogStartHolder)
             context.Log.LogStartHeld(owner.Id, holder, heldAt, wanted!.Value.FirstIndex);
         owner.Replica.PublishLogStartHolder(holder);
+    }
+
+    /// <summary>
+    /// A member that fetches a snapshot does not advance, so it holds compaction back for as long as it responds. One
+    /// with a full disk would do that for good. It gets some time to compact its own log and catch up, because a
+    /// snapshot might not fit. That time counts from when compaction first waits for it, as after a pause in deletion.
+    /// </summary>
+    private long LastSignOfCatchingUp(ReplicaProgress progress)
+    {
+        if (!owner.Room.IsKnownFull(progress.Peer))
+            return IsUrgent ? progress.AdvancedAt : progress.HeardAt;
+
+        _awaitedSince ??= [];
+        if (!_awaitedSince.TryGetValue(progress.Peer, out long since) || since < progress.AdvancedAt)
+            _awaitedSince[progress.Peer] = since = core.Now;
+        return owner.Log.Log.IsCoordinator ? progress.AdvancedAt : since + context.Options.InTicks(OwnCompactionDelay);
     }
 
     private LogIndex HeldUpTo(out BrokerId holder) => LowestMatch(static progress => progress.AdvancedAt, out holder);

@@ -38,8 +38,10 @@ internal sealed class GroupDiskSpace(
     /// </summary>
     public bool AdmitsProgress => reserve.IsKept && !reserve.IsExhausted && (reserve.IsShort || !_refusedWrite);
 
-    /// <summary>Entries are waiting for disk space.</summary>
-    public bool IsBlocked => _refusedWrite && reserve.IsShort;
+    /// <summary>Entries or a snapshot are waiting for disk space.</summary>
+    public bool IsBlocked => (_refusedWrite && reserve.IsShort) || RefusesSnapshot;
+
+    public bool RefusesSnapshot => core.Now < _snapshotRefusedUntil;
 
     /// <summary>Any thread, approximate.</summary>
     public bool HasFullMember { get; private set; }
@@ -85,7 +87,7 @@ internal sealed class GroupDiskSpace(
     private bool Judge()
     {
         bool was = IsFull;
-        IsFull = _refusedWrite || core.Now < _snapshotRefusedUntil || reserve.IsShort;
+        IsFull = _refusedWrite || RefusesSnapshot || reserve.IsShort;
         CheckFollowers();
         bool mustNotLead = IsFull
             && (core.Role == RaftRole.Leader ? SomebodyElseCould() : !leaderless.IsLong);

@@ -98,6 +98,9 @@ internal sealed partial class GroupOwner
 
     public GroupDiskSpace Room => _room;
 
+    /// <summary>Any thread, approximate.</summary>
+    public long? BlockedSnapshotBytes => _room.RefusesSnapshot ? _beginningAnew.Shortage?.Bytes : null;
+
     public LogStarts LogStarts { get; }
 
     public LostState LostState { get; }
@@ -277,14 +280,15 @@ internal sealed partial class GroupOwner
 
     public void BaseCame(in FetchedSnapshot received)
     {
-        if (_stopped)
-            return;
+        if (!_stopped)
+            _beginningAnew.Came(received);
+    }
 
-        // Only the end of staging shows whether the disk has space.
-        int fullTicks = received.IsDiskFull ? _beginningAnew.RefusalTicks : 0;
-        if ((received.IsWhole || received.IsDiskFull) && _room.ReportSnapshot(fullTicks))
+    /// <inheritdoc cref="GroupDiskSpace.ReportSnapshot"/>
+    public void ReportSnapshot(int fullTicks)
+    {
+        if (_room.ReportSnapshot(fullTicks))
             RoomChanged();
-        _beginningAnew.Came(received);
     }
 
     public LogIndex CleanPoint() => _stopped ? LogIndex.Zero : LogStarts.CleanPoint;

@@ -51,7 +51,13 @@ public sealed class Replica
     /// <summary>This replica, or a follower while it leads, is out of disk space.</summary>
     public bool HasFullMember => _owner is { Room.HasFullMember: true };
 
+    /// <summary>The size of the snapshot that this replica needs and has no disk space for; otherwise null.</summary>
+    public long? BlockedSnapshotBytes => _owner?.BlockedSnapshotBytes;
+
     internal ProposalQuota Quota { get; }
+
+    /// <summary>The last pass's <see cref="ICompactionPolicy.NextExpiry"/>; 0 until a pass has ended.</summary>
+    internal long TombstonesExpireAt { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
 
     /// <summary>Set by <see cref="LogPin"/>.</summary>
     internal LogPin? Pin { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }

@@ -67,6 +67,10 @@ internal static partial class ReplicationLog
     [LoggerMessage(3117, LogLevel.Warning, "{Partition}: failed to store the leader's snapshot: {Reason}")]
     public static partial void BaseRefused(this ILogger log, PartitionId partition, string reason);
 
+    [LoggerMessage(3132, LogLevel.Warning,
+        "{Partition}: the leader's snapshot needs {Bytes} bytes of free disk space. The replica waits for that space")]
+    public static partial void SnapshotDoesNotFit(this ILogger log, PartitionId partition, long bytes);
+
     [LoggerMessage(3122, LogLevel.Warning,
         "{Partition}: power was lost with relaxed durability. Acknowledged records after entry {Index}, offset "
         + "{Offset}, may be missing, so the replica abstains until it has caught up. If a majority lost power, an "

@@ -8,7 +8,8 @@ namespace Broker.Replication;
 // was wiped or corrupt, or was offline for longer than the retention.
 // 1. The leader repeatedly notifies the replica that it needs a snapshot (Ready.BeginAnew).
 // 2. The replica requests the leader's log start and applied state. A few groups do this at a time.
-// 3. If the log is compacted, it fetches the compacted segments in chunks, which the leader's CatchUpLane reads.
+// 3. If the log is compacted and the disk has space, it fetches the compacted segments in chunks, which the leader's
+//    CatchUpLane reads.
 // 4. It writes the snapshot beside its log, stops acknowledging entries, and commits the file (SnapshotInstaller).
 // 5. The broker reopens it, as after corruption, and its log starts after the snapshot.
 // 6. It catches up like any lagging follower: from disk, throttled, on the bulk lane (CatchUpLane).
@@ -92,7 +93,7 @@ internal sealed class Rebuilds
     /// <summary>Stages a snapshot and its compacted segments, and posts the result to the owner exactly once.</summary>
     public async Task FetchAsync(GroupOwner owner, BrokerId from, LogBase begin)
     {
-        (bool isWhole, bool isDiskFull) = (false, false);
+        (bool isWhole, SnapshotShortage? shortage) = (false, null);
         try
         {
             isWhole = (begin.Segments.IsEmpty || await FetchInTurnAsync(owner, from, begin))
@@ -104,7 +105,7 @@ internal sealed class Rebuilds
         }
         catch (StorageFullException)
         {
-            isDiskFull = true;
+            shortage = await GiveUpAsync(owner, begin);
         }
         catch (StorageException failure) when (failure is not FlushFailedException)
         {
@@ -115,12 +116,40 @@ internal sealed class Rebuilds
             owner.Fail(failure);
         }
 
-        // After a failure, the fetched chunks are kept for the retry that the leader soon triggers.
-        var received = new FetchedSnapshot(isWhole ? begin : null, from, isWhole, isDiskFull);
+        // After other failures, the fetched chunks are kept for the retry that the leader soon triggers.
+        var received = new FetchedSnapshot(isWhole ? begin : null, from, isWhole, shortage);
         owner.Replica.Tell(told => told.BaseCame(received));
     }
 
+    /// <summary>The disk space for the replica's snapshot; 0 if it cannot be measured.</summary>
+    public static async Task<long> MeasureRoomAsync(GroupOwner owner, bool dropsStaged = false)
+    {
+        try
+        {
+            return await owner.Lane.RunAsync(() =>
+            {
+                if (dropsStaged && !owner.IsClosed)
+                    owner.Log.Log.UnstageAll();
+                return owner.Log.Log.MeasureRoomForStaging();
+            });
+        }
+        catch (Exception failure)
+        {
+            if (GroupOwner.IsUnexpected(failure))
+                owner.Fail(failure);
+            return 0;
+        }
+    }
+
     public void End() => _ended.Cancel();
+
+    // A write can fail although the file system reports space, as under a quota. Then only more space is a change.
+    private static async Task<SnapshotShortage> GiveUpAsync(GroupOwner owner, LogBase begin)
+    {
+        long bytes = begin.Segments.Sum(segment => segment.Length);
+        long room = await MeasureRoomAsync(owner, dropsStaged: true);
+        return new(bytes + begin.Checkpoint.State.Length, Math.Max(bytes, room == long.MaxValue ? room : room + 1));
+    }
 
     private async Task<bool> FetchInTurnAsync(GroupOwner owner, BrokerId from, LogBase begin)
     {
@@ -137,6 +166,9 @@ internal sealed class Rebuilds
 
     private async Task<bool> FetchAllAsync(GroupOwner owner, BrokerId from, LogBase begin)
     {
+        if (!await owner.Lane.RunAsync(() => owner.IsClosed || owner.Log.Log.TryBeginStaging(begin)))
+            throw new StorageFullException("not enough disk space for the snapshot");
+
         foreach (BaseSegment segment in begin.Segments)
         {
             long have = await owner.Lane.RunAsync(() => owner.IsClosed ? 0 : owner.Log.Log.StagedBytes(segment));

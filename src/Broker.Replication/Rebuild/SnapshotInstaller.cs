@@ -13,13 +13,24 @@ namespace Broker.Replication;
 /// </summary>
 internal sealed class SnapshotInstaller(GroupOwner owner, RaftCore core, GroupContext context)
 {
-    private bool _isUnderWay;
+    /// <summary>The leader's snapshot can shrink, so one that did not fit is listed again after this long.</summary>
+    private static readonly TimeSpan MaxBackoff = TimeSpan.FromSeconds(30);
 
-    /// <summary>The tick before which a snapshot that did not fit is not requested again.</summary>
+    private bool _isUnderWay;
+    private bool _isMeasuring;
+    private int _backoffTicks;
+
+    /// <summary>The tick before which a snapshot that did not fit is requested again only if space appears.</summary>
     private long _retryAt;
 
-    /// <summary>How long a refused snapshot counts. It spans several retries, which stop without a leader.</summary>
-    public int RefusalTicks => 5 * RetryTicks;
+    private long _measureAt;
+    private volatile SnapshotShortage? _shortage;
+
+    /// <summary>Any thread. Set if the last attempt ended for lack of disk space.</summary>
+    public SnapshotShortage? Shortage => _shortage;
+
+    /// <summary>How long a refused snapshot counts after the leader last asked for it.</summary>
+    private int RefusalTicks => 5 * RetryTicks;
 
     private int RetryTicks => 2 * context.Options.Raft.ElectionTicks;
 
@@ -30,8 +41,19 @@ internal sealed class SnapshotInstaller(GroupOwner owner, RaftCore core, GroupCo
 
     public void Ask()
     {
-        if (_isUnderWay || core.Now < _retryAt)
+        if (_isUnderWay)
             return;
+
+        if (_shortage is { } shortage)
+        {
+            owner.ReportSnapshot(RefusalTicks);
+            if (core.Now < _retryAt)
+            {
+                if (!_isMeasuring && core.Now >= _measureAt)
+                    _ = MeasureAsync(shortage);
+                return;
+            }
+        }
 
         _isUnderWay = true;
         _ = context.Rebuilds.AskAsync(owner, core.Leader);
@@ -39,8 +61,10 @@ internal sealed class SnapshotInstaller(GroupOwner owner, RaftCore core, GroupCo
 
     public void Came(in FetchedSnapshot received)
     {
-        if (received.IsDiskFull)
-            _retryAt = core.Now + RetryTicks;
+        if (received.Shortage is { } shortage)
+            BackOff(shortage);
+        else if (received.IsWhole || received.Base is null)
+            EndShortage();
         if (received.Base is not { } begin || (!IsNeeded(begin) && !IsMissing(begin.Checkpoint)))
         {
             _isUnderWay = false;
@@ -73,6 +97,34 @@ internal sealed class SnapshotInstaller(GroupOwner owner, RaftCore core, GroupCo
 
         _isUnderWay = true;
         Store(state);
+    }
+
+    private void BackOff(SnapshotShortage shortage)
+    {
+        if (_shortage is null)
+            context.Log.SnapshotDoesNotFit(owner.Id, shortage.Bytes);
+        _shortage = shortage;
+        _backoffTicks = Math.Max(RetryTicks, Math.Min(2 * _backoffTicks, context.Options.InTicks(MaxBackoff)));
+        (_retryAt, _measureAt) = (core.Now + _backoffTicks, core.Now + RetryTicks);
+        owner.ReportSnapshot(RefusalTicks);
+    }
+
+    private void EndShortage()
+    {
+        _shortage = null;
+        owner.ReportSnapshot(0);
+    }
+
+    private async Task MeasureAsync(SnapshotShortage shortage)
+    {
+        _isMeasuring = true;
+        long room = await Rebuilds.MeasureRoomAsync(owner);
+        owner.Replica.Tell(_ =>
+        {
+            (_isMeasuring, _measureAt) = (false, core.Now + RetryTicks);
+            if (room >= shortage.WantedRoom)
+                EndShortage();
+        });
     }
 
     private void Store(LogCheckpoint state) =>

@@ -35,6 +35,7 @@ internal sealed class CompactedLogs(
             need => new GatedCompaction(PolicyFor(partition, rules, need, now), id, rules, gate))
         {
             OverdueBefore = now - settings.MaxCompactionLagMs,
+            Now = now,
         };
     }
 

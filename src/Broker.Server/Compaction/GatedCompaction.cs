@@ -16,6 +16,8 @@ internal sealed class GatedCompaction(ICompactionPolicy inner, PartitionId id, P
     private PartitionRules _confirmed = rules;
     private long _removed;
 
+    public long NextExpiry => inner.NextExpiry;
+
     public bool TryMap(in LogEntry entry) => inner.TryMap(entry);
 
     public CompactionVerdict Clean(in LogEntry entry, bool isLast)

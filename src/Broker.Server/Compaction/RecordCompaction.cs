@@ -51,6 +51,9 @@ internal sealed class RecordCompaction : ICompactionPolicy, IDisposable
     /// <summary>The number of records removed for having no key. They predate the topic's compaction policy.</summary>
     public long Keyless { get; private set; }
 
+    /// <summary>The earliest delete horizon of the kept tombstones that has not passed yet.</summary>
+    public long NextExpiry { get; private set; } = long.MaxValue;
+
     public bool TryMap(in LogEntry entry)
     {
         RecordBatchHeader header = RecordBatchHeader.Read(entry.Payload.Span);
@@ -188,6 +191,8 @@ internal sealed class RecordCompaction : ICompactionPolicy, IDisposable
             _cleaner.Keep(_reader, record);
         }
 
+        if (hasMarks && !isOver)
+            NextExpiry = Math.Min(NextExpiry, hasHorizon ? _reader.Header.BaseTimestamp : _horizon);
         return hasMarks && !hasHorizon;
     }
 

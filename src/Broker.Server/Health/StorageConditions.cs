@@ -13,11 +13,10 @@ internal static class StorageConditions
 
     public static void Register(HealthConditions health, ReplicaHost host, DiskReserve reserve)
     {
-        health.AddOwn("disk_full", Severity.Failure, () =>
-            reserve.IsShort ? $"The disk is full, so new records are refused. {FreeSpace}"
-            : host.Replicas.Any(replica => replica.Status.IsStorageFull)
-                ? "The disk is full or refuses writes. Free disk space, and check the broker's log."
-                : null);
+        health.Add(
+            "disk_full", Severity.Failure, () => DescribeFullDisk(host, reserve),
+            (image, _) => Affected.Partitions(
+                image, host.Replicas.Where(each => each.BlockedSnapshotBytes is not null).Select(each => each.Id)));
         health.AddOwn("disk_reserve_exhausted", Severity.Failure, () => reserve.IsExhausted
             ? $"The disk reserve is used up, so consumers cannot join, commit or acknowledge. {FreeSpace}"
             : null);
@@ -31,6 +30,19 @@ internal static class StorageConditions
                     + "replicas. If no copy exists, run `broker topic accept-state-loss`."
                 : null,
             (image, _) => Affected.Partitions(image, host.Replicas.Where(IsWaiting).Select(replica => replica.Id)));
+    }
+
+    private static string? DescribeFullDisk(ReplicaHost host, DiskReserve reserve)
+    {
+        long[] snapshots = [.. host.Replicas.Select(replica => replica.BlockedSnapshotBytes).OfType<long>()];
+        string waiting = snapshots is [] ? ""
+            : $"{snapshots.Length} replica(s) cannot catch up until the disk has {ByteText.Of(snapshots.Sum())} free "
+                + "for their leaders' snapshots. ";
+        return reserve.IsShort ? $"The disk is full, so new records are refused. {waiting}{FreeSpace}"
+            : snapshots is not [] ? waiting + FreeSpace
+            : host.Replicas.Any(replica => replica.Status.IsStorageFull)
+                ? "The disk is full or refuses writes. Free disk space, and check the broker's log."
+                : null;
     }
 
     private static string? DescribeBacklog(TimeSpan age) => age < MaxCompactionDelay

@@ -20,5 +20,8 @@ public sealed class CompactedSegment
     /// <summary>The adjacent segments that it replaces, in log order.</summary>
     internal IReadOnlyList<Segment> Sources { get; }
 
+    /// <summary>Set for a split: the file is a copy of the end of its one source, which is cut to this.</summary>
+    internal Segment? Head { get; init; }
+
     internal string UnfinishedPath => Segment.Path + Unfinished;
 }

@@ -8,6 +8,12 @@ namespace Broker.Storage;
 public interface ICompactionPolicy : IDisposable
 {
     /// <summary>
+    /// The time after which another pass could drop something that this one has kept, without any new entry. In Unix
+    /// milliseconds.
+    /// </summary>
+    long NextExpiry => long.MaxValue;
+
+    /// <summary>
     /// Adds a data entry's keys to the key map. If they do not fit, it must add none of them and return false; the pass
     /// then ends before this entry.
     /// </summary>

@@ -11,6 +11,7 @@ internal sealed class SegmentRewriter : IDisposable
     private const int PieceSize = 1 << 20;
 
     private readonly LogFiles _files;
+    private readonly DiskReserve _reserve;
     private readonly IReadOnlyList<Segment> _sources;
     private readonly Segment _segment;
     private readonly CompactedSegment _result;
@@ -24,11 +25,23 @@ internal sealed class SegmentRewriter : IDisposable
     /// <summary>The pending hole. It never spans terms, so that a scan of the file finds the start of each.</summary>
     private (LogIndex First, LogIndex Last, Term Term, Offset Offset, long Span)? _hole;
 
-    public SegmentRewriter(LogFiles files, IReadOnlyList<Segment> sources, LogIndex cleanTo)
+    private SegmentRewriter(LogFiles files, DiskReserve reserve, CompactedSegment result)
+    {
+        (_files, _reserve, _result) = (files, reserve, result);
+        (_segment, _sources) = (result.Segment, result.Sources);
+        _segment.Index = _index;
+        foreach (Segment source in _sources)
+            _segment.Times.Merge(source.Times);
+        _end = _segment.Beginning;
+        _file = files.CreateApart(result.UnfinishedPath);
+    }
+
+    public long Written => _end.Position;
+
+    public static SegmentRewriter ForCompaction(
+        LogFiles files, DiskReserve reserve, IReadOnlyList<Segment> sources, LogIndex cleanTo)
     {
         Segment first = sources[0], last = sources[^1];
-        _files = files;
-        _sources = sources;
         long touched = sources.Max(static source => source.Header.Cleaned?.LastCleaned.Value ?? 0);
         SegmentHeader header = first.Header with
         {
@@ -37,15 +50,26 @@ internal sealed class SegmentRewriter : IDisposable
                 1 + sources.Max(static source => source.Header.Generation),
                 last.LastIndex, last.NextOffset, 0, -1, cleanTo, LogIndex.Max(cleanTo, new LogIndex(touched))),
         };
-        _segment = new Segment(files.Directory, header) { Index = _index };
-        foreach (Segment source in sources)
-            _segment.Times.Merge(source.Times);
-        _result = new CompactedSegment(_segment, sources);
-        _end = _segment.Beginning;
-        _file = files.CreateApart(_result.UnfinishedPath);
+        return new(files, reserve, new CompactedSegment(new Segment(files.Directory, header), sources));
     }
 
-    public long Written => _end.Position;
+    /// <summary>For the entries of a segment that follow its head. The caller must keep all of them.</summary>
+    /// <param name="rolled">The header that the next segment would have got, had the log rolled after the head.</param>
+    public static SegmentRewriter ForSplit(
+        LogFiles files, DiskReserve reserve, Segment source, Segment head, SegmentHeader rolled)
+    {
+        SegmentHeader header = rolled with
+        {
+            LogStartIndex = source.Header.LogStartIndex,
+            LogStartOffset = source.Header.LogStartOffset,
+
+            // After a restart, this bounds the time of the head's last append, from which retention may count.
+            CreatedAt = Math.Max(source.Header.CreatedAt, source.Times.LastAppend),
+            Cleaned = source.Header.Cleaned is { } range ? range with { Length = 0 } : null,
+        };
+        var tail = new Segment(files.Directory, header);
+        return new(files, reserve, new CompactedSegment(tail, [source]) { Head = head });
+    }
 
     public void Keep(in LogEntry entry)
     {
@@ -131,7 +155,7 @@ internal sealed class SegmentRewriter : IDisposable
             WritePiece();
         if (entry.Length > PieceSize)
         {
-            _file.Write(entry.Frame.Span, _end.Position);
+            Write(entry.Frame.Span, _end.Position);
         }
         else
         {
@@ -147,7 +171,14 @@ internal sealed class SegmentRewriter : IDisposable
     private void WritePiece()
     {
         if (_filled > 0)
-            _file.Write(_piece.Span[.._filled], _end.Position - _filled);
+            Write(_piece.Span[.._filled], _end.Position - _filled);
         _filled = 0;
+    }
+
+    private void Write(ReadOnlySpan<byte> bytes, long position)
+    {
+        if (!_reserve.TryTakeForRewrite(bytes.Length))
+            throw new StorageFullException("not enough disk space for the compacted segment");
+        _file.Write(bytes, position);
     }
 }

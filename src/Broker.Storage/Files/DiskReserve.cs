@@ -6,7 +6,7 @@ namespace Broker.Storage;
 //   - The reserve is preallocated in a file of written bytes, because other processes may fill the disk. When less
 //     than a slice (an eighth) is free, the file releases a slice. It grows back when there is enough space again.
 // Records in flight, consumers' progress and segment rewrites may each use a fixed share of the reserve (decision
-// 0033). The last quarter is only for the essential writes.
+// 0033). The last eighth is only for the essential writes.
 
 /// <summary>Disk space that records may not use. Thread-safe; members that block are marked DISK.</summary>
 public sealed class DiskReserve : IDisposable
@@ -183,9 +183,52 @@ public sealed class DiskReserve : IDisposable
         }
     }
 
-    /// <summary>DISK. Whether so many bytes of consumers' progress, or of a compacted file, may be written.</summary>
+    /// <summary>DISK. Whether so many bytes of consumers' progress may be written.</summary>
     /// <param name="freesSpace">The write is needed to delete or compact records, and may go deeper.</param>
-    public bool TryTakeForProgress(long bytes, bool freesSpace)
+    public bool TryTakeForProgress(long bytes, bool freesSpace) =>
+        TryTakeAbove((2 * Slice) + (freesSpace ? 0 : Slice / 2), bytes);
+
+    /// <summary>
+    /// DISK. Whether so many bytes of a file that replaces segments may be written. No other limited write goes as
+    /// deep, so a rewrite always has a slice.
+    /// </summary>
+    internal bool TryTakeForRewrite(long bytes) => TryTakeAbove(Slice, bytes);
+
+    /// <summary>
+    /// DISK. How large a file that replaces segments should be at most. It leaves consumers their share if it can.
+    /// Unlimited without a reserve.
+    /// </summary>
+    internal long MeasureRoomForRewrite()
+    {
+        lock (_gate)
+        {
+            if (_file is null)
+                return long.MaxValue;
+            Measure();
+            return Math.Max(0, Math.Max(Left - (_size / 2), (Left - Slice) / 2));
+        }
+    }
+
+    /// <summary>DISK. The bytes of records, or of progress, that may be written before any is refused.</summary>
+    internal long MeasureRoom(bool forProgress)
+    {
+        lock (_gate)
+        {
+            if (_file is null)
+                return RoomForRecords;
+            Measure();
+            Judge();
+            return forProgress ? RoomForProgress : Math.Max(0, RoomForRecords - Slice);
+        }
+    }
+
+    public void Dispose()
+    {
+        lock (_gate)
+            _file?.Dispose();
+    }
+
+    private bool TryTakeAbove(long floor, long bytes)
     {
         lock (_gate)
         {
@@ -199,17 +242,11 @@ public sealed class DiskReserve : IDisposable
                 return true;
 
             Measure();
-            bool fits = Left - bytes >= (2 * Slice) + (freesSpace ? 0 : Slice / 2);
+            bool fits = Left - bytes >= floor;
             GiveUpFor(fits ? bytes + Slice : Slice);
             Judge();
             return fits;
         }
-    }
-
-    public void Dispose()
-    {
-        lock (_gate)
-            _file?.Dispose();
     }
 
     private void Measure() =>
@@ -241,6 +278,9 @@ public sealed class DiskReserve : IDisposable
         while (_free < wanted && _file!.Length > 0)
         {
             _file.SetLength(Math.Max(0, _file.Length - Slice));
+
+            // Otherwise a power loss could give the file back space that other files have taken.
+            _file.FlushWithMetadata();
             Measure();
         }
     }

@@ -24,6 +24,9 @@ internal sealed class LogFiles
 
     public string Directory { get; }
 
+    /// <summary>Held to overwrite a live segment's header, and to compare it with the one in memory.</summary>
+    public Lock HeaderGate { get; } = new();
+
     public FileLease Lease(string path, FileMode mode = FileMode.Open) => _open.Lease(path, mode);
 
     /// <summary>

@@ -104,10 +104,9 @@ internal sealed class LogRetention(LogFiles files, LogState state, RecordTimes t
             first.KnownStart = (start, at < 0 ? 0 : index[at].Position);
 
             // Control entries survive a rewrite, and must not cause another.
-            if (at <= 0 || index[at].Position < least || index[at].Index <= first.Header.Cleaned?.CleanTo + 1)
-                return null;
-
-            return !reserve.IsKept || first.Length - index[at].Position <= reserve.RoomForProgress ? first : null;
+            return at <= 0 || index[at].Position < least || index[at].Index <= first.Header.Cleaned?.CleanTo + 1
+                ? null
+                : first;
         }
     }
 

@@ -67,6 +67,9 @@ internal sealed class LogState(TailCacheBudget budget)
 
     public Offset SendableOffset => Offset.Max(FirstOffset, _cleanedEndOffset);
 
+    /// <summary>The first index of the last segment whose rewrite ran out of space. Only passes use it.</summary>
+    public LogIndex LastUnfitRewrite { get; set; }
+
     public LogDamage? Damage { get; set; }
 
     /// <summary>Once set, the directory may be deleted or belong to another log, so read errors mean nothing.</summary>

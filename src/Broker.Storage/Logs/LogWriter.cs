@@ -19,7 +19,7 @@ internal sealed class LogWriter
     private int _indexWritten;
     private readonly CacheTrim _trim;
     private bool _isDirty;
-    private bool _isDirectoryDirty;
+    private volatile bool _isDirectoryDirty;
     private bool _mustCut;
     private bool _usesJournal;
 
@@ -40,6 +40,9 @@ internal sealed class LogWriter
     public bool AllowsDirectWrites { get; set; }
 
     public SpaceCheck Room { get; }
+
+    /// <summary>Any thread, under the log's gate. Whether the active segment's header and name are flushed.</summary>
+    public bool IsActiveSegmentDurable => !_isDirectoryDirty;
 
     private long SegmentBytes => Math.Min(Options.SegmentBytes, Room.MaxSegmentBytes);
 
@@ -133,6 +136,15 @@ internal sealed class LogWriter
         {
             return _state.Active;
         }
+    }
+
+    /// <summary>Rolls between two rounds, and makes the new segment durable.</summary>
+    public void Seal()
+    {
+        CutUnfinished();
+        TryRoll();
+        SecureBeginning();
+        LetGo();
     }
 
     /// <summary>

@@ -57,19 +57,33 @@ public sealed partial class PartitionLog
     /// <summary>
     /// Any thread. Begins a pass over what <see cref="NeedOfCompaction"/> counts; null if nothing is dirty.
     /// </summary>
+    /// <param name="repeats">Also begins if nothing is dirty, to drop what has expired since the last pass.</param>
     public LogCompaction? BeginCompaction(
-        ICompactionPolicy policy, LogIndex notAbove, long olderThan, Offset? before = null)
+        ICompactionPolicy policy, LogIndex notAbove, long olderThan, Offset? before = null, bool repeats = false)
     {
         lock (_state.Gate)
         {
             Segment[] segments = [.. Compactable(notAbove, olderThan, before)];
             LogIndex mapped = MappedTo();
-            if (segments.Length == 0 || segments[^1].LastIndex <= mapped)
+            if (segments.Length == 0 || segments[^1].LastIndex < (repeats ? mapped : mapped + 1))
                 return null;
             LogIndex from = LogIndex.Max(mapped + 1, _state.FirstIndex);
             return new LogCompaction(
                 _files, _state, OnDamage, policy, segments, from,
-                Math.Min(_writer.Options.SegmentBytes, _resources.MaxSegmentBytes));
+                Math.Min(_writer.Options.SegmentBytes, _resources.MaxSegmentBytes), _resources.Reserve);
+        }
+    }
+
+    /// <summary>
+    /// DISK. Closes the active segment durably and without a new entry, so that a full disk can compact it. Does
+    /// nothing if the disk has no space for another segment.
+    /// </summary>
+    public void SealActiveSegment()
+    {
+        if (Locked(static state => state is { IsClosed: false, PendingCut: null, Damage: null })
+            && _resources.Reserve.TryTakeForProgress(SpaceCheck.NewSegmentBytes, freesSpace: true))
+        {
+            _writer.Seal();
         }
     }
 
@@ -86,7 +100,8 @@ public sealed partial class PartitionLog
         lock (_state.Gate)
         {
             return Compactable(notAbove, long.MaxValue, null).FirstOrDefault() != first ? null : new LogCompaction(
-                _files, _state, OnDamage, new DeletedPrefix(_state.LogStartOffset), [first], first.FirstIndex, 0);
+                _files, _state, OnDamage, new DeletedPrefix(_state.LogStartOffset), [first], first.FirstIndex, 0,
+                _resources.Reserve);
         }
     }
 
@@ -106,12 +121,18 @@ public sealed partial class PartitionLog
             return false;
         }
 
+        if (ready.Head is { } head)
+        {
+            AdoptSplit(ready, head);
+            return true;
+        }
+
         SegmentIndex index = ready.Segment.Index!;
         _files.Finish(ready);
         lock (_state.Gate)
         {
-            int at = PlaceOf(ready);
             Segment[] segments = _state.Segments;
+            int at = Array.IndexOf(segments, ready.Sources[0]);
             _state.Segments = [.. segments[..at], ready.Segment, .. segments[(at + ready.Sources.Count)..]];
             _state.NoteCleaned();
             _state.DropCleaned();
@@ -122,14 +143,57 @@ public sealed partial class PartitionLog
         return true;
     }
 
+    private void AdoptSplit(CompactedSegment ready, Segment head)
+    {
+        Segment[] segments = _state.Segments;
+        int at = Array.IndexOf(segments, ready.Sources[0]);
+        Segment tail = ready.Segment, next = segments[at + 1];
+        SegmentHeader nextHeader = next.Header with
+        {
+            PreviousFirstIndex = tail.FirstIndex,
+            PreviousLength = tail.Length,
+            PreviousMaxTimestamp = tail.MaxTimestamp,
+        };
+
+        // The journal identifies a segment by its header, so a replay would skip the next segment's entries.
+        _writer.Journal.Discard();
+        var split = new SplitFile(_resources.FileSystem, _files);
+        split.Write(head.Header, tail.Header, nextHeader);
+        try
+        {
+            _files.Finish(ready);
+            _files.Forget([tail]);
+            lock (_state.Gate)
+            {
+                _state.Segments = [.. segments[..at], head, tail, .. segments[(at + 1)..]];
+                _state.NoteCleaned();
+            }
+
+            split.Complete(head, next, nextHeader);
+        }
+        catch (StorageException failure) when (failure is not FlushFailedException)
+        {
+            // Only recovery can complete the split, and nothing may be written to the log before that.
+            throw new FlushFailedException($"could not complete the split of {head.Path}: {failure.Message}", failure);
+        }
+
+        // An index file is valid only for one header.
+        foreach (Segment changed in new[] { head, tail, next })
+        {
+            if (changed.Index is { } index)
+                _files.TryRewriteIndex(changed, index);
+        }
+    }
+
     /// <summary>Under the gate.</summary>
     private IEnumerable<Segment> Compactable(LogIndex notAbove, long olderThan, Offset? before)
     {
         if (_state.IsClosed || _state.Damage is not null || _state.PendingCut is not null)
             yield break;
 
-        // A later entry must be flushed, so that the next segment is durable and none of these can become the last.
-        notAbove = LogIndex.Min(notAbove, LogIndex.Min(_state.Flushed - 1, CoveredIndex));
+        // The next segment must be durable, so that none of these can become the last. A flushed entry proves that.
+        LogIndex flushed = _writer.IsActiveSegmentDurable ? _state.Flushed : _state.Flushed - 1;
+        notAbove = LogIndex.Min(notAbove, LogIndex.Min(flushed, CoveredIndex));
         Segment[] segments = _state.Segments;
         for (int i = 0; i < segments.Length - 1 && segments[i].LastIndex <= notAbove; i++)
         {

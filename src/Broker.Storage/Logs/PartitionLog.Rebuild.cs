@@ -41,6 +41,15 @@ public sealed partial class PartitionLog
     /// </summary>
     public ReadOnlyMemory<byte>? ReadPiece(BaseSegment segment, long position) => _pieces.Read(segment, position);
 
+    /// <summary>DISK. Call before a snapshot's segments are fetched. False if the disk has no space for them.</summary>
+    public bool TryBeginStaging(LogBase begin) => _staged.Begin(begin.Segments, SizeInBytes) <= MeasureRoomForStaging();
+
+    /// <summary>DISK. The bytes that the segments of the last snapshot may take now.</summary>
+    public long MeasureRoomForStaging() => _staged.MeasureRoom(IsCoordinator);
+
+    /// <summary>DISK. Frees the space of a snapshot that does not fit, which other logs may need.</summary>
+    public void UnstageAll() => _staged.DropAllBut([]);
+
     /// <summary>DISK. How many bytes of a snapshot's segment have been received.</summary>
     public long StagedBytes(BaseSegment segment) => _staged.LengthOf(segment);
 

@@ -11,6 +11,20 @@ public sealed partial class PartitionLog
     /// <summary>DISK. The offset after the last record that was written to a file.</summary>
     public Offset WrittenOffset => _state.Active?.NextOffset ?? Offset.Zero;
 
+    /// <summary>
+    /// Any thread. The size of the active segment if <see cref="SealActiveSegment"/> could free space, otherwise 0. A
+    /// coordinator's log keeps getting records on a full disk, and rolls by itself below this size.
+    /// </summary>
+    public long SealableBytes
+    {
+        get
+        {
+            long least = IsCoordinator ? _resources.Reserve.CoordinatorSegmentBytes : 2 * SpaceCheck.NewSegmentBytes;
+            lock (_state.Gate)
+                return _state.Active is { IsEmpty: false } active && active.Length > least ? active.Length : 0;
+        }
+    }
+
     /// <summary>Any thread. Whether a closed segment up to this index is not yet covered by a checkpoint.</summary>
     public bool HasUncoveredSegment(LogIndex committed)
     {

@@ -51,6 +51,8 @@ public sealed partial class PartitionLog : IDisposable
         _staged = new StagedSegments(resources, _files);
         _base = new SnapshotFile(resources, _files, _staged);
         IReadOnlyList<string> names = resources.FileSystem.ListFiles(directory);
+        if (names.Contains(SplitFile.Name))
+            new SplitFile(resources.FileSystem, _files).Recover();
         bool isSnapshot = false;
         if (names.Contains(SnapshotFile.Name))
         {

@@ -3,6 +3,9 @@ namespace Broker.Storage;
 /// <summary>Decides which of a log's entries may be written when the disk runs short.</summary>
 internal sealed class SpaceCheck(LogResources resources, LogState state)
 {
+    /// <summary>The disk blocks that a roll takes: one for the new segment, and one for the old one's index.</summary>
+    public const long NewSegmentBytes = 8 << 10;
+
     private const long MinCoordinatorSegmentBytes = 1 << 20;
 
     private bool _mayUseReserve;

@@ -14,6 +14,21 @@ internal sealed class StagedSegments(LogResources resources, LogFiles files)
 
     private readonly IFileSystem _fileSystem = resources.FileSystem;
 
+    /// <summary>The snapshot is smaller than the log that it replaces, so it counts as a rewrite.</summary>
+    private bool _freesSpace;
+
+    /// <summary>Prepares for a snapshot's segments, and drops all others. Returns the bytes that are missing.</summary>
+    public long Begin(ImmutableArray<BaseSegment> segments, long logBytes)
+    {
+        DropAllBut([.. segments.Where(segment => LengthOf(segment) > 0)]);
+        _freesSpace = resources.Reserve.IsKept && segments.Sum(segment => segment.Length) < logBytes;
+        return segments.Sum(segment => segment.Length - LengthOf(segment));
+    }
+
+    /// <summary>The bytes that may be staged for the last snapshot that was begun.</summary>
+    public long MeasureRoom(bool mayUseReserve) =>
+        _freesSpace ? resources.Reserve.MeasureRoomForRewrite() : resources.Reserve.MeasureRoom(mayUseReserve);
+
     public long LengthOf(BaseSegment segment)
     {
         string path = PathOf(segment);
@@ -27,8 +42,8 @@ internal sealed class StagedSegments(LogResources resources, LogFiles files)
     {
         if (piece.IsEmpty || position + piece.Length > segment.Length || (position > 0 && !IsWhole(piece.Span)))
             return false;
-        bool fits = mayUseReserve
-            ? resources.Reserve.TryTakeForProgress(piece.Length, freesSpace: false)
+        bool fits = _freesSpace ? resources.Reserve.TryTakeForRewrite(piece.Length)
+            : mayUseReserve ? resources.Reserve.TryTakeForProgress(piece.Length, freesSpace: false)
             : resources.Reserve.TryTake(piece.Length, fromReserve: false);
         if (!fits)
             throw SpaceCheck.Full(files.Directory);
@@ -73,13 +88,17 @@ internal sealed class StagedSegments(LogResources resources, LogFiles files)
                 throw new StorageException($"{PathOf(segment)} was not received completely");
         }
 
+        DropAllBut(segments);
+        files.FlushDirectory();
+    }
+
+    public void DropAllBut(ImmutableArray<BaseSegment> segments)
+    {
         foreach (string name in _fileSystem.ListFiles(files.Directory))
         {
             if (name.EndsWith(Suffix, StringComparison.Ordinal) && !segments.Any(one => StagedName(one) == name))
                 _fileSystem.DeleteFile(Path.Combine(files.Directory, name));
         }
-
-        files.FlushDirectory();
     }
 
     public bool Has(BaseSegment segment) => _fileSystem.FileExists(PathOf(segment));

@@ -105,11 +105,14 @@ internal sealed class LogScrub(LogFiles files, LogState state, Action<LogDamage>
     private static string WhatIs(FrameCursor cursor) =>
         cursor.Problem.Length > 0 ? cursor.Problem : $"the file ends before entry {cursor.NextIndex}";
 
-    private static string? HeaderProblem(IFile file, Segment segment)
+    private string? HeaderProblem(IFile file, Segment segment)
     {
-        if (SegmentHeader.Read(file, out string problem) is not { } header)
-            return problem;
-        return header.Checksum == segment.Header.Checksum ? null : "the header belongs to another segment";
+        lock (files.HeaderGate)
+        {
+            if (SegmentHeader.Read(file, out string problem) is not { } header)
+                return problem;
+            return header.Checksum == segment.Header.Checksum ? null : "the header belongs to another segment";
+        }
     }
 
     /// <summary>

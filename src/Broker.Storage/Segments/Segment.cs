@@ -27,7 +27,8 @@ internal sealed class Segment
 
     public string IndexPath => System.IO.Path.ChangeExtension(Path, IndexSuffix);
 
-    public SegmentHeader Header { get; private set; }
+    /// <summary>It changes only if a compacted segment is truncated, or the segment before is split.</summary>
+    public SegmentHeader Header { get; set; }
 
     public LogIndex FirstIndex => Header.FirstIndex;
 
@@ -73,6 +74,18 @@ internal sealed class Segment
         if (Index is not { } index)
             return KnownStart.Offset > offset ? 0 : KnownStart.Position;
         return index.FloorByOffset(offset) is >= 0 and int floor ? index[floor].Position : 0;
+    }
+
+    /// <summary>The segment that this file becomes when it is truncated at a point of its index.</summary>
+    public Segment HeadBefore(SegmentIndex index, int point)
+    {
+        var head = new Segment(System.IO.Path.GetDirectoryName(Path)!, Header) { Index = new SegmentIndex() };
+        for (int at = 0; at < point; at++)
+            head.Index.Add(index[at]);
+        head.Times.Merge(Times);
+        head.MoveEndTo(index[point]);
+        head.RestateEnd();
+        return head;
     }
 
     public void MoveEndTo(in IndexRecord end)

@@ -107,10 +107,10 @@ internal sealed record SegmentHeader
             : null;
 
     /// <summary>Reads a header, or returns null and describes the problem.</summary>
-    public static SegmentHeader? Read(IFile file, out string problem)
+    public static SegmentHeader? Read(IFile file, out string problem, long position = 0)
     {
         byte[] bytes = new byte[FixedSize];
-        if (file.Read(bytes, 0) < FixedSize)
+        if (file.Read(bytes, position) < FixedSize)
             return Refuse("the header is truncated", out problem);
         if (BinaryPrimitives.ReadUInt32LittleEndian(bytes) != Magic)
             return Refuse("the segment's magic number is wrong", out problem);
@@ -119,7 +119,7 @@ internal sealed record SegmentHeader
         if (size is < FixedSize or > MaxSize)
             return Refuse("the header's length is invalid", out problem);
         Array.Resize(ref bytes, size);
-        if (file.Read(bytes.AsSpan(FixedSize), FixedSize) < size - FixedSize)
+        if (file.Read(bytes.AsSpan(FixedSize), position + FixedSize) < size - FixedSize)
             return Refuse("the header is truncated", out problem);
         uint checksum = BinaryPrimitives.ReadUInt32LittleEndian(bytes.AsSpan(CrcAt));
         if (!FormatVersion.IsWhole(version, checksum, bytes.AsSpan(CrcAt + 4), "a segment", CleanedVersion))

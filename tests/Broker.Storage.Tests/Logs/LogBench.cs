@@ -18,7 +18,7 @@ internal sealed class LogBench : IDisposable
 
     public LogBench(
         IFileSystem files, string root, LogOptions? options = null, long tailBytes = 1 << 20, bool isJournaled = false,
-        bool tracksFreeSpace = false)
+        bool tracksFreeSpace = false, long reserveBytes = 0)
     {
         _root = root;
         Files = files;
@@ -43,7 +43,7 @@ internal sealed class LogBench : IDisposable
             Journal = Journal,
             Time = new FakeTimeProvider(),
             Logger = NullLogger.Instance,
-            Reserve = tracksFreeSpace ? DiskReserve.Open(files, root, 0) : DiskReserve.None,
+            Reserve = tracksFreeSpace ? DiskReserve.Open(files, root, reserveBytes) : DiskReserve.None,
         };
         Planner = new FlushPlanner(files, root);
         if (isJournaled)
