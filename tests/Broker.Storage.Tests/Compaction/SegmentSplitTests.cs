@@ -138,7 +138,7 @@ public sealed class SegmentSplitTests
         Assert.Equal(
             Enumerable.Range(1, Entries / 2).Select(half => (2L * half, 2 * half, Payload)),
             bench.Log.Replay(new LogIndex(1)).Where(entry => entry.Index.Value % 2 == 0)
-                .Select(entry => (entry.Index.Value, bench.Log.TermOf(entry.Index)!.Value.Value, entry.Payload.Length)));
+                .Select(each => (each.Index.Value, bench.Log.TermOf(each.Index)!.Value.Value, each.Payload.Length)));
         Assert.Equal(new Offset(99), bench.Log.FindByTimestamp(100, Offset.Zero, new Offset(Entries))?.Offset);
         for (var place = new ScrubPlace(); !place.IsAtEnd;)
             Assert.Null(bench.Log.Scrub(place, 1 << 20).Damage);
