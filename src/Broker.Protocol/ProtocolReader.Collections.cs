@@ -18,6 +18,7 @@ public ref partial struct ProtocolReader
         // Numbers take no more memory than wire. Strings and structs do.
         if (leastSize < sizeof(int) && (_elementsLeft -= count) < 0)
             Fail("too many elements");
+        Items += count;
         return count;
     }
 

@@ -40,6 +40,9 @@ public ref partial struct ProtocolReader
     /// <summary>How many more strings and structs in arrays the frame may hold.</summary>
     public readonly int ElementsLeft => _elementsLeft;
 
+    /// <summary>The items of all arrays so far, including numbers.</summary>
+    internal int Items { readonly get; private set; }
+
     public readonly int Remaining => _end - _position;
 
     /// <summary>Kafka itself lets bytes behind a message pass; whoever wants to know calls this.</summary>

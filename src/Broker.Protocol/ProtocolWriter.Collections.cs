@@ -81,6 +81,12 @@ public sealed partial class ProtocolWriter
     internal void WriteList<T>(RecycledList<T> list, short version, bool flexible)
         where T : class, IMessagePart, new()
     {
+        if (list.Encoded is { } encoded)
+        {
+            WriteEncoded(encoded, flexible);
+            return;
+        }
+
         WriteCount(list.Count, flexible);
         foreach (T item in list)
             item.Write(this, version);
@@ -113,6 +119,14 @@ public sealed partial class ProtocolWriter
         WriteUnsignedVarint(checked((uint)value.Length));
         foreach (ReadOnlyMemory<byte> segment in value.Segments)
             segment.Span.CopyTo(Take(segment.Length));
+    }
+
+    private void WriteEncoded(EncodedParts parts, bool flexible)
+    {
+        WriteCount(parts.Count, flexible);
+        foreach (ArraySegment<byte> piece in parts.Pieces)
+            Splice(piece);
+        _sharedBytes += parts.Length - parts.NewBytes - ((parts.Pieces.Length + 1L) * SegmentBytes);
     }
 
     private void WriteByteLength(int length, bool flexible)

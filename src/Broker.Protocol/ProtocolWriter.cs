@@ -14,6 +14,9 @@ public sealed partial class ProtocolWriter : IDisposable
     /// <summary>Byte fields up to this size are copied: cheaper than one more segment to pin and to gather.</summary>
     public const int CopyUpTo = 4096;
 
+    /// <summary>The memory for one entry of <see cref="Segments"/>, whose capacity doubles.</summary>
+    internal const int SegmentBytes = 32;
+
     private const int FirstChunk = 2048;
 
     /// <summary>
@@ -29,8 +32,14 @@ public sealed partial class ProtocolWriter : IDisposable
     private int _position;
     private long _lengthBefore;
 
+    /// <summary>The memory that <see cref="EncodedParts"/> save.</summary>
+    private long _sharedBytes;
+
     /// <summary>Bytes written so far.</summary>
     public long Length => _lengthBefore + _position - _segmentStart;
+
+    /// <summary>The memory for what was written, in which bytes that several lists share count once.</summary>
+    internal long HeldBytes => Length - _sharedBytes;
 
     /// <summary>All that was written, in order.</summary>
     public IReadOnlyList<ReadOnlyMemory<byte>> Segments
@@ -81,6 +90,7 @@ public sealed partial class ProtocolWriter : IDisposable
         _segmentStart = 0;
         _position = 0;
         _lengthBefore = 0;
+        _sharedBytes = 0;
     }
 
     public void Dispose()

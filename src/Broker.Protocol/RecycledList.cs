@@ -15,6 +15,9 @@ public sealed class RecycledList<T> : IReadOnlyList<T>
 
     public int Count { get; private set; }
 
+    /// <summary>If set, it is written in place of the items.</summary>
+    internal EncodedParts? Encoded { get; set; }
+
     public T this[int index] =>
         (uint)index < (uint)Count ? _items[index]! : throw new ArgumentOutOfRangeException(nameof(index));
 
@@ -37,7 +40,7 @@ public sealed class RecycledList<T> : IReadOnlyList<T>
     {
         if (_items.Length > MaxKept)
             Array.Resize(ref _items, MaxKept);
-        Count = 0;
+        (Count, Encoded) = (0, null);
     }
 
     public Enumerator GetEnumerator() => new(this);

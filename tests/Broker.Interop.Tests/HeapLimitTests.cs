@@ -40,4 +40,40 @@ public sealed class HeapLimitTests
         Assert.Contains("budget_nearly_used", await cluster.RunAsync("cluster", "health", "--watch"));
         Assert.All(cluster.Brokers, broker => Assert.DoesNotMatch("(?i)out ?of ?memory", broker.Printed));
     }
+
+    [Fact]
+    public async Task Many_clients_list_everything_at_once_beside_clients_that_do_not_read()
+    {
+        const int Topics = 3000, Clients = 32;
+        await using ProcessCluster cluster = await CreateAsync(settings => settings["http.api.enable"] = true);
+        await StartAsync(cluster);
+        BrokerProcess target = cluster.Broker(1);
+        using var flood = new ListingFlood(target, Topics);
+        using var http = new HttpClient { BaseAddress = new Uri($"http://{target.Http}") };
+        await flood.CreateTopicsAsync();
+        for (int i = 0; i < 4; i++)
+            await flood.StallAsync();
+
+        await Task.WhenAll(
+            AllAsync(() => flood.DescribeConfigsAsync(repeatsOneTopic: false), Topics * 5000),
+            AllAsync(() => flood.DescribeConfigsAsync(repeatsOneTopic: true), Topics * 5000),
+            AllAsync(flood.ListTopicsAsync, Topics * 40));
+
+        // The first two routes wait for listings of the other brokers.
+        await Task.WhenAll(
+            AllAsync(() => GetAsync("/api/v1/groups"), 1),
+            AllAsync(() => GetAsync("/api/v1/topics?limit=1000&usage=true"), 100_000),
+            AllAsync(() => GetAsync("/metrics"), 10_000));
+
+        flood.Dispose();
+        await Deadline.UntilAsync("all memory to be released", TimeSpan.FromMinutes(1), async () =>
+            (await BrokerMetrics.ByBudgetAsync(target, Token))["memory_used_bytes listings"] == 0);
+        Assert.All(cluster.Brokers, broker => Assert.DoesNotMatch("(?i)out ?of ?memory", broker.Printed));
+
+        async Task<int> GetAsync(string path) => (await http.GetByteArrayAsync(path, Token)).Length;
+
+        static async Task AllAsync(Func<Task<int>> request, int minBytes) => Assert.All(
+            await Task.WhenAll(Enumerable.Range(0, Clients).Select(_ => request())),
+            bytes => Assert.InRange(bytes, minBytes, int.MaxValue));
+    }
 }

@@ -16,9 +16,6 @@ internal sealed partial class ManagementCall(ApiCall call, Dictionary<string, st
     /// <summary>Tools print a body as it is, so quotes are not escaped.</summary>
     public static readonly JsonWriterOptions Writing = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 
-    /// <summary>Of a listed exchange, queue or binding.</summary>
-    private const int BytesPerDefinition = 512;
-
     public ApiCall Api => call;
 
     /// <summary>Null if the route covers all virtual hosts.</summary>
@@ -82,7 +79,6 @@ internal sealed partial class ManagementCall(ApiCall call, Dictionary<string, st
     private async Task<TopologyDefinitions> ListAsync(ListDefinitionsRequest request)
     {
         TopologyDefinitions all = await call.RunAsync(ExchangeOperations.List, request);
-        call.Reserve((long)BytesPerDefinition * (all.Exchanges.Count + all.Queues.Count + all.Bindings.Count));
         if (Host is not null && request.Queue is null && all.VirtualHosts is [])
             throw ManagementErrors.NotFound();
         return all with

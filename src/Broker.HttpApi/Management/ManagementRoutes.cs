@@ -12,26 +12,27 @@ namespace Broker.HttpApi.Management;
 /// </summary>
 internal static class ManagementRoutes
 {
-    private static readonly (string Method, string[] Pattern, Func<ManagementCall, Task> Run)[] All =
+    private static readonly Route[] All =
     [
         .. from route in ClusterRoutes.All.Concat(HostRoutes.All).Concat(ExchangeRoutes.All).Concat(QueueRoutes.All)
                .Concat(BindingRoutes.All).Concat(PolicyRoutes.All).Concat(DefinitionRoutes.All)
            from path in route.Paths.Split(' ')
-           select (route.Method, path.Split('/'), route.Run),
+           select new Route(route.Method, path.Split('/'), route.Run),
     ];
+
+    public static IEnumerable<string> Names => All.Select(NameOf);
 
     public static bool Covers(PathString path) => path.StartsWithSegments("/api", StringComparison.OrdinalIgnoreCase)
         && !path.StartsWithSegments(ApiRoutes.Prefix, StringComparison.OrdinalIgnoreCase);
 
+    /// <summary>The method and the pattern of the request's route; null if it has none.</summary>
+    public static string? NameOf(HttpContext http) =>
+        Match(PathOf(http)).Where(each => each.Method == MethodOf(http)).Select(NameOf).FirstOrDefault();
+
     public static async Task RunAsync(HttpContext http)
     {
-        string target = http.Features.GetRequiredFeature<IHttpRequestFeature>().RawTarget.Split('?')[0];
-        string[] path =
-            [.. target.Split('/', StringSplitOptions.RemoveEmptyEntries).Skip(1).Select(Uri.UnescapeDataString)];
-
-        // Flower does not encode the default virtual host, so 'queues//' lists all queues, as it does on RabbitMQ.
-        var routes = Array.FindAll(All, route => route.Pattern.Length == path.Length
-            && route.Pattern.Zip(path).All(each => each.First[0] == ':' || each.First == each.Second));
+        string[] path = PathOf(http);
+        Route[] routes = Match(path);
         if (routes is [])
         {
             throw new ProblemException(
@@ -40,8 +41,7 @@ internal static class ManagementRoutes
                 + $"policies, definitions and health checks. Its own API is under {ApiRoutes.Prefix}.");
         }
 
-        string method = HttpMethods.IsHead(http.Request.Method) ? HttpMethods.Get : http.Request.Method;
-        if (Array.Find(routes, each => each.Method == method) is not (not null, var pattern, var run))
+        if (Array.Find(routes, each => each.Method == MethodOf(http)) is not (_, var pattern, var run))
         {
             http.Response.Headers.Allow = string.Join(", ", routes.Select(each => each.Method));
             http.Response.StatusCode = StatusCodes.Status405MethodNotAllowed;
@@ -61,6 +61,23 @@ internal static class ManagementRoutes
             throw ManagementErrors.Of(401, "not_authorised", refusal.Message);
         }
     }
+
+    private static string NameOf(Route route) => $"{route.Method} {string.Join('/', route.Pattern)}";
+
+    private static string MethodOf(HttpContext http) =>
+        HttpMethods.IsHead(http.Request.Method) ? HttpMethods.Get : http.Request.Method;
+
+    private static string[] PathOf(HttpContext http)
+    {
+        string target = http.Features.GetRequiredFeature<IHttpRequestFeature>().RawTarget.Split('?')[0];
+        return [.. target.Split('/', StringSplitOptions.RemoveEmptyEntries).Skip(1).Select(Uri.UnescapeDataString)];
+    }
+
+    // Flower does not encode the default virtual host, so 'queues//' lists all queues, as it does on RabbitMQ.
+    private static Route[] Match(string[] path) => Array.FindAll(All, route => route.Pattern.Length == path.Length
+        && route.Pattern.Zip(path).All(each => each.First[0] == ':' || each.First == each.Second));
+
+    private sealed record Route(string Method, string[] Pattern, Func<ManagementCall, Task> Run);
 }
 
 /// <param name="Paths">Separated by spaces. A segment that starts with a colon is a parameter.</param>

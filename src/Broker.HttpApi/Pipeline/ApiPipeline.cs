@@ -7,6 +7,7 @@ using Broker.Server.Configuration;
 using Broker.Server.Http;
 using Broker.Server.Security;
 using Broker.Server.Services;
+using Broker.Server.Services.Listings;
 using Microsoft.AspNetCore.Authorization;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Http;
@@ -25,6 +26,8 @@ internal sealed partial class ApiPipeline(HttpApiHost host) : IAsyncDisposable
     private readonly BrowserGuard _guard = new(new AllowedHosts(host.Node().Options, host.Bind.Host));
     private readonly RequestAdmission _admission = new(new(
         host.Node().Options.HttpApi, host.Node().Options.Resources, host.Node().Options.Connections.MaxConnections));
+    private readonly ListingMemory _listings =
+        new(HeapShare.Listings.BytesOf(host.Node().Options.Resources), TimeProvider.System);
     private readonly ILogger _logger = host.Loggers.CreateLogger(LogCategory);
     private readonly ClientPool _clients = new();
 
@@ -88,9 +91,35 @@ internal sealed partial class ApiPipeline(HttpApiHost host) : IAsyncDisposable
             http.RequestAborted);
         var call = new ApiCall(http, node, context, _clients, _admission);
         http.Features.Set(call);
+        await (RouteListings.IsListing(http, IsManagement(http)) ? ListAsync(call, next) : ServeAsync(call, next));
+    }
+
+    // A listing waits for its memory before it takes a turn, so that it keeps no other request waiting.
+    private async Task ListAsync(ApiCall call, RequestDelegate next)
+    {
+        // From then on the listing accounts for the response, and a slow reader must not hold the memory for records.
+        call.Http.Response.OnStarting(() =>
+        {
+            call.ReleaseMemory();
+            return Task.CompletedTask;
+        });
+        try
+        {
+            await HttpListing.RunAsync(
+                call.Http, _listings, call.Services.ListingSizes.OfOperation, () => ServeAsync(call, next));
+        }
+        catch (ListingRefusedException refusal)
+        {
+            throw ProblemException.Overloaded(refusal.Message);
+        }
+    }
+
+    private async Task ServeAsync(ApiCall call, RequestDelegate next)
+    {
+        HttpContext http = call.Http;
         ConnectionUse connection = http.Features.GetRequiredFeature<ConnectionUse>();
         await _admission.EnterAsync(http.RequestAborted);
-        var listed = ListedConnection.Begin(http, call.Services, context);
+        var listed = ListedConnection.Begin(http, call.Services, call.Context);
         try
         {
             connection.IsBusy = true;

@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Globalization;
+using System.Runtime.CompilerServices;
 using System.Text;
 using System.Text.Encodings.Web;
 using System.Text.Json;
@@ -63,8 +64,16 @@ internal sealed class RestCall(HttpContext http, MemoryBudget memory) : IDisposa
         : value < 0 ? null
         : value;
 
-    public IEnumerable<T> Page<T>(IEnumerable<T> all) =>
-        all.Skip(Count("offset") ?? 0).Take(Count("limit") ?? int.MaxValue);
+    /// <summary>Charges a list until it is sent. Long lists leave half of the budget to other requests.</summary>
+    public IEnumerable<T> Page<T>(T[] all)
+    {
+        long bytes = all.LongLength * Unsafe.SizeOf<T>();
+        if (bytes >= StepBytes && memory.Used >= memory.Capacity / 2)
+            throw new RegistryException(Overloaded, "Other requests are using the memory for lists. Retry shortly.");
+        memory.Reserve(bytes);
+        _reserved += bytes;
+        return all.Skip(Count("offset") ?? 0).Take(Count("limit") ?? int.MaxValue);
+    }
 
     public async Task<T> ReadAsync<T>(Func<JsonElement, T> read)
     {

@@ -42,7 +42,7 @@ internal sealed class RestRoutes(RestCall call, CallContext caller, RegistryServ
         ("GET", ["schemas", "ids", var id]) => () => GetSchemaAsync(id, isRaw: false),
         ("GET", ["schemas", "ids", var id, "schema"]) => () => GetSchemaAsync(id, isRaw: true),
         ("GET", ["schemas", "ids", var id, "subjects"]) => async () =>
-            await RespondAsync(call.Page((await ListUsesAsync(id)).Select(use => use.Subject).Distinct())),
+            await RespondAsync(call.Page([.. (await ListUsesAsync(id)).Select(use => use.Subject).Distinct()])),
         ("GET", ["schemas", "ids", var id, "versions"]) => async () =>
             await call.RespondAsync(call.Page(await ListUsesAsync(id)), ResponseJson.WriteUse),
         ("GET", ["subjects"]) => async () =>

@@ -32,6 +32,10 @@ internal sealed record HeapShare(int Divisor, long MaxBytes, int Shrinks, string
         "decoded requests, and other responses",
         "pipelining stops at half; when it is full, a message over 16 KiB closes its connection");
 
+    public static HeapShare Listings { get; } = new(16, Uncapped, 4,
+        "listings, for each of the Kafka APIs, admin operations, the HTTP API and `/metrics`",
+        "one at a time exceeds it, and the others wait");
+
     public static HeapShare Connections { get; } = new(8, Uncapped, 1,
         "idle client connections, at 16 KiB each", "new connections are closed");
 

@@ -12,6 +12,7 @@ using Broker.Server.Routing.Schemas;
 using Broker.Server.Security;
 using Broker.Server.Services;
 using Broker.Server.Services.Access;
+using Broker.Server.Services.Listings;
 
 namespace Broker.Server.Extensions;
 
@@ -33,6 +34,8 @@ internal sealed class ExtensionHost : ClusterHost
     public required Lazy<MessageFlow> LazyFlow { get; init; }
 
     public required StoredState StoredState { get; init; }
+
+    public required ListingSizes ListingSizes { get; init; }
 
     public required AdminService Admin { get; init; }
 

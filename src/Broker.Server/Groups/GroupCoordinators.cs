@@ -3,6 +3,7 @@ using Broker.Metadata;
 using Broker.Model;
 using Broker.Protocol;
 using Broker.Replication;
+using Broker.Server.Budgets;
 using Broker.Server.Controller;
 using Broker.Server.Coordination;
 using Broker.Server.Groups.Consumer;
@@ -23,6 +24,8 @@ internal sealed class GroupCoordinators(IClusterView cluster, GroupResources res
     private readonly ConcurrentDictionary<PartitionId, GroupCoordinator> _coordinators = new();
 
     public GroupEvents Events => resources.Events;
+
+    public StateBudgets Budgets => resources.Budgets;
 
     public BlockedGroups Blocked { get; } = new(resources.Time);
 

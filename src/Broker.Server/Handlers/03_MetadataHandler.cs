@@ -7,6 +7,7 @@ using Broker.Server.Handlers.Dispatch;
 using Broker.Server.Network;
 using Broker.Server.Security;
 using Broker.Server.Services;
+using Broker.Server.Services.Listings;
 using Broker.Server.Timing;
 
 namespace Broker.Server.Handlers;
@@ -44,6 +45,8 @@ internal sealed class MetadataHandler(
         TopicRef[]? wanted = request.Topics is null || (context.Version == 0 && request.Topics.Count == 0)
             ? null
             : [.. request.Topics.Select(topic => TopicRef.Of(topic.Name, topic.TopicId, IsById(topic))).Distinct()];
+        await exchange.Listing!.AddAsync(
+            0, expected: wanted is null ? context.Buffers.Sizes.Of(Listed.Partitions) : SizeOf(wanted));
         BrokerId[] unlisted = UnlistedBrokers.Find(cluster, context.Session.Software, context.Version);
         HashSet<BrokerId> named = [.. _retained.Of(unlisted, context.Session.DroppedBrokers)];
         if (wanted is [] && unlisted.Length > named.Count)
@@ -108,6 +111,14 @@ internal sealed class MetadataHandler(
 
     private static bool IsById(MetadataRequest.MetadataRequestTopic wish) =>
         wish.Name is null || !wish.TopicId.IsEmpty;
+
+    private long SizeOf(TopicRef[] topics)
+    {
+        long partitions = 0;
+        foreach (TopicRef topic in topics)
+            partitions += topic.In(cluster.Image)?.Partitions.Count ?? 0;
+        return partitions * ListingSizes.PartitionBytes;
+    }
 
     private static bool IsUnknown(DescribedTopic topic) =>
         topic.Error is ErrorCode.UnknownTopicOrPartition or ErrorCode.UnknownTopicId;

@@ -6,6 +6,7 @@ using Broker.Protocol.Messages;
 using Broker.Server.Handlers.Dispatch;
 using Broker.Server.Security;
 using Broker.Server.Services;
+using Broker.Server.Services.Listings;
 
 namespace Broker.Server.Handlers;
 
@@ -36,6 +37,12 @@ internal sealed class AdminHandler(AdminService admin, Authorizer authorizer)
         {
             if (CanNeverFit(context))
                 throw TooLarge();
+            if (ApiListings.IsListing(request.Operation))
+            {
+                exchange.Listing = context.NewListing(context.Buffers.AdminListings);
+                await exchange.Listing.AddAsync(0, expected: context.Buffers.Sizes.OfOperation);
+            }
+
             if (request.Body.Length > AdminLimits.RequestBytes)
                 reserved = await AdmitBulkAsync(call, request, context);
             response.Body = await admin.RunAsync(call, request.Operation, request.Body, request.Payload);
@@ -43,6 +50,10 @@ internal sealed class AdminHandler(AdminService admin, Authorizer authorizer)
         catch (AdminException failure)
         {
             (response.ErrorCode, response.ErrorMessage) = (failure.Code, failure.Message);
+        }
+        catch (ListingRefusedException refusal)
+        {
+            (response.ErrorCode, response.ErrorMessage) = (ErrorCode.RequestTimedOut, refusal.Message);
         }
         finally
         {

@@ -26,12 +26,13 @@ internal sealed class CreateTopicsHandler(TopicService topics, ConfigService con
         TopicWish[] specs = [.. request.Topics.Select(WishOf)];
         ChangeResult[] results = await topics.CreateAsync(call, specs, request.ValidateOnly);
         context.ThrottleMutations(call, results);
+        using var shared = new SharedParts<Config>(context.Version, PartOf);
         for (int i = 0; i < specs.Length; i++)
         {
             CreateTopicsResponse.CreatableTopicResult result = exchange.Response.Topics.Add();
             (result.Name, (result.ErrorCode, result.ErrorMessage)) = (specs[i].Name, results[i]);
             if (results[i].Decision is { Fault: ControllerFault.None or ControllerFault.TimedOut } created)
-                Fill(result, created, configs.OfNewTopic(call, specs[i]));
+                Fill(result, created, configs.OfNewTopic(call, specs[i]), shared);
         }
 
         return true;
@@ -47,7 +48,10 @@ internal sealed class CreateTopicsHandler(TopicService topics, ConfigService con
         [.. topic.Configs.Select(config => KeyValuePair.Create(config.Name, config.Value))]);
 
     private static void Fill(
-        CreateTopicsResponse.CreatableTopicResult result, TopicAnswer created, IEnumerable<TopicConfigEntry>? entries)
+        CreateTopicsResponse.CreatableTopicResult result,
+        TopicAnswer created,
+        IEnumerable<TopicConfigEntry>? entries,
+        SharedParts<Config> shared)
     {
         result.TopicId = created.Id;
         if (entries is null)
@@ -59,13 +63,17 @@ internal sealed class CreateTopicsHandler(TopicService topics, ConfigService con
         result.NumPartitions = created.Partitions;
         result.ReplicationFactor = (short)created.ReplicationFactor;
         result.Configs ??= new();
-        foreach (TopicConfigEntry entry in entries)
-        {
-            CreateTopicsResponse.CreatableTopicConfigs config = result.Configs.Add();
-            config.Name = entry.Definition.Name;
-            config.Value = entry.Value;
-            config.ConfigSource = entry.Source;
-            config.ReadOnly = entry.IsReadOnly;
-        }
+        result.Configs.Encoded = shared.Encode(
+            entries.Select(entry => new Config(entry.Definition.Name, entry.Value, entry.Source, entry.IsReadOnly)));
     }
+
+    private static CreateTopicsResponse.CreatableTopicConfigs PartOf(Config config) => new()
+    {
+        Name = config.Name,
+        Value = config.Value,
+        ConfigSource = config.Source,
+        ReadOnly = config.IsReadOnly,
+    };
+
+    private sealed record Config(string Name, string? Value, sbyte Source, bool IsReadOnly);
 }

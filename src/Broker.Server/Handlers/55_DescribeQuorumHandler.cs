@@ -20,6 +20,9 @@ namespace Broker.Server.Handlers;
 internal sealed class DescribeQuorumHandler(ClusterService admin, PartitionService partitions, IClusterView cluster)
     : MessageHandler<DescribeQuorumRequest, DescribeQuorumResponse>(ApiKey.DescribeQuorum)
 {
+    /// <summary>An estimate for one voter or observer in the response.</summary>
+    private const int MemberBytes = 256;
+
     protected override async ValueTask<bool> AnswerAsync(
         Exchange<DescribeQuorumRequest, DescribeQuorumResponse> exchange, RequestContext context)
     {
@@ -30,6 +33,7 @@ internal sealed class DescribeQuorumHandler(ClusterService admin, PartitionServi
             topic.TopicName = asked.TopicName;
             foreach (DescribeQuorumRequest.PartitionData partition in asked.Partitions)
             {
+                await exchange.Listing!.AddAsync((long)MemberBytes * cluster.Image.Brokers.Count);
                 DescribeQuorumResponse.PartitionData shown = topic.Partitions.Add();
                 shown.PartitionIndex = partition.PartitionIndex;
                 if (asked.TopicName == ClusterService.MetadataTopic)

@@ -5,6 +5,7 @@ using Broker.Replication;
 using Broker.Server.Configuration;
 using Broker.Server.Network;
 using Broker.Server.Security;
+using Broker.Server.Services.Listings;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Hosting;
@@ -80,7 +81,7 @@ internal sealed class HttpServerBuilder
             ? Results.Text("ready\n")
             : NotReady(node?.Invoke())).ExecuteAsync(context));
         if (_hasMetrics)
-            Application.MapPrometheusScrapingEndpoint("/metrics");
+            MapMetrics(node);
         try
         {
             await Application.StartAsync(cancellation);
@@ -102,6 +103,31 @@ internal sealed class HttpServerBuilder
     private static IResult NotReady(BrokerNode? node) => Results.Text(
         node?.NotReadyReason is { } reason ? $"not ready\n{reason}\n" : "not ready\n",
         statusCode: StatusCodes.Status503ServiceUnavailable);
+
+    // Each scrape holds a copy of all series until its client has read them.
+    private void MapMetrics(Func<BrokerNode>? node)
+    {
+        var memory = new ListingMemory(HeapShare.Listings.BytesOf(ResourceLimits.OfProcess()), TimeProvider.System);
+        Application.MapPrometheusScrapingEndpoint("/metrics").Add(endpoint =>
+        {
+            RequestDelegate scrape = endpoint.RequestDelegate!;
+            endpoint.RequestDelegate = http => ScrapeAsync(http, scrape);
+        });
+
+        async Task ScrapeAsync(HttpContext http, RequestDelegate scrape)
+        {
+            try
+            {
+                long bytes = node?.Invoke().Host?.ListingSizes.OfOperation ?? ListingSizes.MinOperationBytes;
+                await HttpListing.RunAsync(http, memory, bytes, () => scrape(http));
+            }
+            catch (ListingRefusedException refusal)
+            {
+                await Results.Text($"{refusal.Message}\n", statusCode: StatusCodes.Status429TooManyRequests)
+                    .ExecuteAsync(http);
+            }
+        }
+    }
 
     private static Socket Bind(HostAndPort bind)
     {

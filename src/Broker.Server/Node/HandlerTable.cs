@@ -48,7 +48,7 @@ internal static class HandlerTable
             handler.Failover = new AdminFailover(services.Cluster);
         return new ApiDispatcher(
             handlers,
-            new MessageBuffers(services.Options.Resources.MessageBytes),
+            new MessageBuffers(services.Options.Resources, services.ListingSizes, services.Time),
             services.ResponseMemory,
             services.Deadlines,
             key => new ApiMetrics(meter, services.Options.Id, key))

@@ -51,6 +51,7 @@ internal sealed class NodeHosts(NodeParts parts, NodeControl control, NodeReplic
             Topology = topology,
             LazyFlow = flow,
             StoredState = control.Budgets.Stored,
+            ListingSizes = services.ListingSizes,
             Admin = services.Admin,
             Authorizer = services.Authorizer,
             Audit = services.Audit,

@@ -109,7 +109,7 @@ internal sealed class NodeMetrics(BrokerOptions options, BrokerEnvironment envir
             "broker.connections.limit", null, "The effective max.connections.",
             () => (parts.Listeners.Clients?.Limits ?? options.Connections).MaxConnections);
         AccessMetrics.Register(_meter, services.QuotaLimiter.Throttling);
-        ObserveMemory(parts, services.ResponseMemory.Budget, dispatcher.Buffers.Memory.Budget);
+        ObserveMemory(parts, services.ResponseMemory.Budget, dispatcher.Buffers);
 
         void Fetched(string topic, long bytes)
         {
@@ -155,7 +155,7 @@ internal sealed class NodeMetrics(BrokerOptions options, BrokerEnvironment envir
     private static int RecordCountOf(ReadOnlySpan<byte> batch) =>
         BinaryPrimitives.ReadInt32BigEndian(batch[RecordBatchLayout.RecordCount..]);
 
-    private void ObserveMemory(NodeParts parts, MemoryBudget responses, MemoryBudget messages)
+    private void ObserveMemory(NodeParts parts, MemoryBudget responses, MessageBuffers buffers)
     {
         TailCacheBudget cache = parts.Storage.Resources.TailCache;
         MemoryBudget readAhead = parts.Storage.Resources.ReadAhead.Budget;
@@ -163,7 +163,9 @@ internal sealed class NodeMetrics(BrokerOptions options, BrokerEnvironment envir
         [
             ("requests", options.Requests.QueuedRequestBytes, () => parts.Listeners.Clients?.RequestMemory.Used ?? 0),
             ("responses", responses.Capacity, () => responses.Used),
-            ("messages", messages.Capacity, () => messages.Used),
+            ("messages", buffers.Memory.Budget.Capacity, () => buffers.Memory.Budget.Used),
+            ("listings", buffers.Listings.Capacity, () => buffers.Listings.Used),
+            ("admin_listings", buffers.AdminListings.Capacity, () => buffers.AdminListings.Used),
             ("tail_cache", cache.Limit, () => cache.Used),
             ("read_ahead", readAhead.Capacity, () => readAhead.Used),
             ("heap", options.Resources.HeapBytes, () => GC.GetTotalMemory(forceFullCollection: false)),

@@ -17,6 +17,7 @@ using Broker.Server.Services;
 using Broker.Server.Services.Access;
 using Broker.Server.Services.Configs;
 using Broker.Server.Services.Fetching;
+using Broker.Server.Services.Listings;
 using Broker.Server.Services.Protecting;
 using Broker.Server.Services.Streams;
 using Broker.Server.Timing;
@@ -90,6 +91,8 @@ internal sealed class NodeServices
     public PartitionFinder Finder => field ??= new(Cluster, Partitions, Authorizer);
 
     public ResponseMemory ResponseMemory => field ??= new(Options.Requests.QueuedResponseBytes);
+
+    public ListingSizes ListingSizes => field ??= new(Cluster, Groups.Budgets);
 
     public ProduceService ProduceService => field ??= new(Finder, Authorizer, Deadlines);
 

@@ -36,4 +36,21 @@ public sealed class RestCallTests
 
         Assert.Equal(othersMiB * MiB, memory.Used);
     }
+
+    [Fact]
+    public void Long_lists_that_are_not_sent_yet_take_half_of_the_budget()
+    {
+        var memory = new MemoryBudget(4 * MiB);
+        string[] subjects = new string[MiB / IntPtr.Size];
+        RestCall[] calls = [.. Enumerable.Range(0, 3).Select(_ => new RestCall(new DefaultHttpContext(), memory))];
+
+        calls[0].Page(subjects);
+        calls[1].Page(subjects);
+
+        Assert.Equal(2 * MiB, memory.Used);
+        Assert.Equal(429, Assert.Throws<RegistryException>(() => calls[2].Page(subjects)).Status);
+        Assert.Equal([1, 2], calls[2].Page([1, 2]));
+        Array.ForEach(calls, call => call.Dispose());
+        Assert.Equal(0, memory.Used);
+    }
 }

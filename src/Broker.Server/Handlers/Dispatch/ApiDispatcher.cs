@@ -5,6 +5,7 @@ using Broker.Server.Network;
 using Broker.Server.Network.Frames;
 using Broker.Server.Services.Access;
 using Broker.Server.Services.Fetching;
+using Broker.Server.Services.Listings;
 using Broker.Server.Timing;
 
 namespace Broker.Server.Handlers.Dispatch;
@@ -42,7 +43,7 @@ public sealed class ApiDispatcher : IRequestDispatcher
 
     internal QuotaLimiter? Quotas { get; init; }
 
-    public bool IsLowOnMemory => _records.IsLow || _buffers.Memory.IsLow;
+    public bool IsLowOnMemory => _records.IsLow || _buffers.IsLow;
 
     public bool AllowsPipelining => !_buffers.Memory.IsLow;
 
@@ -87,6 +88,11 @@ public sealed class ApiDispatcher : IRequestDispatcher
         catch (ProtocolException malformed)
         {
             throw new ClientLostException($"its {handler.Api.Key} request is malformed: {malformed.Message}");
+        }
+        catch (ListingRefusedException refusal)
+        {
+            // Most Kafka responses have no field for an error of the whole request.
+            throw new ClientLostException($"its {handler.Api.Key} request was refused. {refusal.Message}");
         }
     }
 

@@ -1,4 +1,5 @@
 using Broker.Protocol;
+using Broker.Server.Services.Listings;
 
 namespace Broker.Server.Handlers.Dispatch;
 
@@ -14,10 +15,13 @@ internal sealed class Exchange<TRequest, TResponse>
     /// <summary>Owns the buffers that the response refers to. It is disposed once the response is sent.</summary>
     public IDisposable? Kept { get; set; }
 
+    /// <summary>Reserves the memory of a response that is a listing. Null for other responses.</summary>
+    public Listing? Listing { get; set; }
+
     public void Reset()
     {
         Request.Reset();
         Response.Reset();
-        Kept = null;
+        (Kept, Listing) = (null, null);
     }
 }

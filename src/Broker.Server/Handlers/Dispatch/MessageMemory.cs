@@ -5,8 +5,9 @@ using Broker.Storage;
 namespace Broker.Server.Handlers.Dispatch;
 
 /// <summary>
-/// The memory for decoded requests and for responses other than records. Both can be far larger than the request on the
-/// wire. From half the budget on, connections stop pipelining. When it is used up, large messages are shed.
+/// The memory for decoded requests and for responses other than records and listings. Both can be far larger than the
+/// request on the wire. From half the budget on, connections stop pipelining. When it is used up, large messages are
+/// shed.
 /// </summary>
 internal sealed class MessageMemory(long capacity)
 {
@@ -15,6 +16,9 @@ internal sealed class MessageMemory(long capacity)
 
     /// <summary>An estimate for one array element: its request object, handler state and response object.</summary>
     public const int ElementBytes = 512;
+
+    /// <summary>An estimate for the result of one number in a listing's request, such as a partition index.</summary>
+    public const int NumberBytes = 256;
 
     /// <summary>An estimate for the tasks and bookkeeping of one request or response.</summary>
     public const int BaseBytes = 2048;

@@ -5,6 +5,7 @@ using Broker.Server.Network.Frames;
 using Broker.Server.Security;
 using Broker.Server.Services;
 using Broker.Server.Services.Access;
+using Broker.Server.Services.Listings;
 
 namespace Broker.Server.Handlers.Dispatch;
 
@@ -28,6 +29,17 @@ internal readonly record struct RequestContext(
     public QuotaLimiter? Quotas { get; init; }
 
     public CallContext CallWithin(int timeoutMs) => Call with { Timeout = RequestTimeouts.Of(timeoutMs) };
+
+    /// <summary>The caller disposes the result, or passes it to the response.</summary>
+    public Listing NewListing(ListingMemory memory)
+    {
+        (ClientSession session, RequestFrame frame) = (Session, Frame);
+        return new Listing(memory, session.Closed)
+        {
+            RequestBytes = Listing.WaitingBytes + frame.Length,
+            UntilNext = () => session.UntilNextAsync(frame),
+        };
+    }
 
     /// <summary>How long a fetch may wait: not beyond the expiry of its login.</summary>
     public TimeSpan LongPollOf(int maxWaitMs)

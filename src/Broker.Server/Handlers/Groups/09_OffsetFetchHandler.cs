@@ -1,3 +1,4 @@
+using System.Text;
 using Broker.Metadata;
 using Broker.Model;
 using Broker.Protocol;
@@ -6,6 +7,7 @@ using Broker.Server.Controller;
 using Broker.Server.Groups.Classic;
 using Broker.Server.Handlers.Dispatch;
 using Broker.Server.Services;
+using Broker.Server.Services.Listings;
 using Answers = Broker.Server.Handlers.Dispatch.Exchange<
     Broker.Protocol.Messages.OffsetFetchRequest, Broker.Protocol.Messages.OffsetFetchResponse>;
 
@@ -22,21 +24,26 @@ internal sealed class OffsetFetchHandler(OffsetService service, IClusterView clu
 {
     private const short FirstById = 10;
 
+    /// <summary>An estimate for one offset in the response, without its metadata.</summary>
+    private const int OffsetBytes = 128;
+
     protected override async ValueTask<bool> AnswerAsync(Answers exchange, RequestContext context)
     {
-        (OffsetFetchRequest request, OffsetFetchResponse response) = (exchange.Request, exchange.Response);
+        OffsetFetchRequest request = exchange.Request;
         if (context.Version < 8)
         {
             await FillAsync(
-                response,
-                request,
-                Named(request.Topics?.Select(topic => (topic.Name, topic.PartitionIndexes))),
-                context);
+                exchange, Named(request.Topics?.Select(topic => (topic.Name, topic.PartitionIndexes))), context);
             return true;
         }
 
+        HashSet<string> listedWhole = [];
         foreach (OffsetFetchRequest.OffsetFetchRequestGroup group in request.Groups)
-            await FillAsync(response.Groups.Add(), group, request.RequireStable, context);
+        {
+            if (group.Topics is not null || listedWhole.Add(group.GroupId))
+                await FillAsync(exchange, group, context);
+        }
+
 
         return true;
     }
@@ -50,11 +57,24 @@ internal sealed class OffsetFetchHandler(OffsetService service, IClusterView clu
         ? null
         : [.. topics.SelectMany(topic => topic.Indexes.Select(index => new TopicPartition(topic.Topic, index)))];
 
-    private async ValueTask FillAsync(
-        OffsetFetchResponse response, OffsetFetchRequest request, TopicPartition[]? wanted, RequestContext context)
+    private async ValueTask<(ErrorCode Error, IReadOnlyList<GroupOffset> Offsets)> FetchAsync(
+        Answers exchange, string group, TopicPartition[]? wanted, MemberClaim? member, RequestContext context)
     {
+        ListingSizes sizes = context.Buffers.Sizes;
+        if (wanted is null)
+            await exchange.Listing!.AddAsync(0, Math.Min(sizes.Of(Listed.Groups), sizes.Of(Listed.Partitions)));
         (ErrorCode error, IReadOnlyList<GroupOffset> offsets) =
-            await service.FetchAsync(context.Call, request.GroupId, wanted, request.RequireStable);
+            await service.FetchAsync(context.Call, group, wanted, exchange.Request.RequireStable, member);
+        await exchange.Listing!.AddAsync(
+            offsets.Sum(each => (long)OffsetBytes + Encoding.UTF8.GetByteCount(each.Metadata ?? "")));
+        return (error, offsets);
+    }
+
+    private async ValueTask FillAsync(Answers exchange, TopicPartition[]? wanted, RequestContext context)
+    {
+        OffsetFetchResponse response = exchange.Response;
+        (ErrorCode error, IReadOnlyList<GroupOffset> offsets) =
+            await FetchAsync(exchange, exchange.Request.GroupId, wanted, member: null, context);
         response.ErrorCode = error;
         if (context.Version < 2 && error != ErrorCode.None)
             offsets = [.. (wanted ?? []).Select(one => new GroupOffset(one, error))];
@@ -72,11 +92,9 @@ internal sealed class OffsetFetchHandler(OffsetService service, IClusterView clu
     }
 
     private async ValueTask FillAsync(
-        OffsetFetchResponse.OffsetFetchResponseGroup entry,
-        OffsetFetchRequest.OffsetFetchRequestGroup group,
-        bool requireStable,
-        RequestContext context)
+        Answers exchange, OffsetFetchRequest.OffsetFetchRequestGroup group, RequestContext context)
     {
+        OffsetFetchResponse.OffsetFetchResponseGroup entry = exchange.Response.Groups.Add();
         bool byId = context.Version >= FirstById;
         ClusterImage image = cluster.Image;
         TopicPartition[]? wanted = group.Topics is null ? null : Named(
@@ -85,7 +103,7 @@ internal sealed class OffsetFetchHandler(OffsetService service, IClusterView clu
             where name is not null
             select (name, topic.PartitionIndexes));
         (entry.ErrorCode, IReadOnlyList<GroupOffset> offsets) =
-            await service.FetchAsync(context.Call, group.GroupId, wanted, requireStable, ClaimOf(group));
+            await FetchAsync(exchange, group.GroupId, wanted, ClaimOf(group), context);
         entry.GroupId = group.GroupId;
         if (byId && entry.ErrorCode == ErrorCode.None)
             AddUnknownIds(entry, group, image);

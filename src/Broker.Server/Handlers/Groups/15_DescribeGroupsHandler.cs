@@ -20,7 +20,7 @@ internal sealed class DescribeGroupsHandler(GroupService groups, Authorizer auth
 
     protected override ValueTask<bool> AnswerAsync(Answers exchange, RequestContext context)
     {
-        foreach (string id in exchange.Request.Groups)
+        foreach (string id in exchange.Request.Groups.Distinct())
         {
             DescribeGroupsResponse.DescribedGroup entry = exchange.Response.Groups.Add();
             entry.GroupId = id;

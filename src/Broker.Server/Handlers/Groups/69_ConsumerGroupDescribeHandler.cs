@@ -24,7 +24,7 @@ internal sealed class ConsumerGroupDescribeHandler(GroupService groups, ICluster
 
     protected override ValueTask<bool> AnswerAsync(Answers exchange, RequestContext context)
     {
-        foreach (string id in exchange.Request.GroupIds)
+        foreach (string id in exchange.Request.GroupIds.Distinct())
         {
             ConsumerGroupDescribeResponse.DescribedGroup entry = exchange.Response.Groups.Add();
             entry.GroupId = id;

@@ -19,11 +19,12 @@ internal sealed class DescribeProducersHandler(PartitionService partitions)
 {
     protected override async ValueTask<bool> AnswerAsync(Answers exchange, RequestContext context)
     {
+        HashSet<(string Topic, int Index)> described = [];
         foreach (DescribeProducersRequest.TopicRequest wanted in exchange.Request.Topics)
         {
             DescribeProducersResponse.TopicResponse answers = exchange.Response.Topics.Add();
             answers.Name = wanted.Name;
-            foreach (int index in wanted.PartitionIndexes)
+            foreach (int index in wanted.PartitionIndexes.Where(index => described.Add((wanted.Name, index))))
             {
                 PartitionAnswer answer = answers.Partitions.Add();
                 answer.PartitionIndex = index;

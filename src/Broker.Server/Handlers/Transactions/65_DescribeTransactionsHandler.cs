@@ -15,7 +15,7 @@ internal sealed class DescribeTransactionsHandler(TransactionService transaction
 {
     protected override async ValueTask<bool> AnswerAsync(Answers exchange, RequestContext context)
     {
-        foreach (string id in exchange.Request.TransactionalIds)
+        foreach (string id in exchange.Request.TransactionalIds.Distinct())
         {
             DescribeTransactionsResponse.TransactionEntry entry = exchange.Response.TransactionStates.Add();
             (entry.TransactionalId, entry.TransactionState) = (id, "");

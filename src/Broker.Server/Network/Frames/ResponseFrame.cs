@@ -29,7 +29,7 @@ public sealed class ResponseFrame
     public void Hold(SharedBuffer buffer) => _held.Add(buffer);
 
     /// <summary>Takes over the lease that accounts for the response's memory.</summary>
-    public void Hold(IDisposable lease) => _lease = lease;
+    public void Hold(IDisposable lease, long reserved) => (_lease, Reserved) = (lease, reserved);
 
     internal long Reserved { get; private set; }
 

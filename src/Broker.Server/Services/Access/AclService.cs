@@ -98,9 +98,14 @@ internal sealed class AclService(IClusterView cluster, IController controller, A
 
         AclBinding[] all = [.. cluster.Image.Access.Acls];
         ILookup<string, AclBinding> byName = all.ToLookup(acl => acl.ResourceName);
+        HashSet<AclBinding> listed = [];
+        long repeatsLeft = (long)all.Length + filters.Count;
         return [.. filters.Select(filter => IsDefined(filter)
-            ? new AclMatches(default, [.. CandidatesOf(filter).Where(filter.Matches)])
+            ? new AclMatches(default, [.. CandidatesOf(filter).Where(filter.Matches).Where(IsListed)])
             : new AclMatches((ErrorCode.InvalidRequest, "The filter contains an unknown value."), []))];
+
+        // Filters that overlap must not multiply the result. Every ACL is still listed for its first filter.
+        bool IsListed(AclBinding acl) => listed.Add(acl) || repeatsLeft-- > 0;
 
         IEnumerable<AclBinding> CandidatesOf(AclFilter filter) =>
             filter is { ResourceName: { } name, PatternType: not AclPatternType.Match } ? byName[name] : all;

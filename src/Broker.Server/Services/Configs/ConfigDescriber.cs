@@ -1,15 +1,18 @@
 using Broker.Metadata;
+using Broker.Model;
 using Broker.Server.Configuration;
 
 namespace Broker.Server.Services.Configs;
 
 /// <summary>
-/// Describes the topics and groups of one request. They inherit the same defaults, which are resolved once, so a
-/// further resource costs only the configs that it sets. Not thread-safe.
+/// Describes the resources of one request. Topics and groups inherit the same defaults, which are resolved once, so a
+/// further one costs only the configs that it sets. Not thread-safe.
 /// </summary>
 /// <param name="own">The agreed static configuration.</param>
 internal sealed class ConfigDescriber(BrokerOptions own, ClusterImage image)
 {
+    private readonly Dictionary<BrokerId, ConfigEntry[]> _brokers = [];
+
     private ConfigEntry[] TopicDefaults => field ??=
     [
         .. TopicConfigEntry.All(new Dictionary<string, string>(), own, image)
@@ -23,6 +26,13 @@ internal sealed class ConfigDescriber(BrokerOptions own, ClusterImage image)
 
     public IEnumerable<ConfigEntry> OfGroup(string id) => Override(
         GroupConfigEntries.DefaultsOf(id, InheritedByGroups, image), image.ConfigsOfGroup(id), ConfigSynonym.OnGroup);
+
+    /// <summary>Describes a broker once, however often the request names it.</summary>
+    public ConfigEntry[] OfBroker(string name, Func<string, IEnumerable<ConfigEntry>> describe)
+    {
+        _ = BrokerConfigRequest.ReadBroker(name, out BrokerId broker);
+        return _brokers.TryGetValue(broker, out ConfigEntry[]? known) ? known : _brokers[broker] = [.. describe(name)];
+    }
 
     private static IEnumerable<ConfigEntry> Override(
         IEnumerable<ConfigEntry> defaults, IReadOnlyDictionary<string, string> configs, sbyte source) =>

@@ -130,7 +130,7 @@ internal sealed class ConfigService(
             ConfigResource.Topic => describer.OfTopic(resource.ResourceName),
             ConfigResource.Group => describer.OfGroup(resource.ResourceName),
             ConfigResource.BrokerLogger => loggers.Entries,
-            _ => EntriesOfBroker(resource.ResourceName, image),
+            _ => describer.OfBroker(resource.ResourceName, name => EntriesOfBroker(name, image)),
         };
 
     private IEnumerable<ConfigEntry> EntriesOfBroker(string name, ClusterImage image)

@@ -22,6 +22,19 @@ public sealed class AclServiceTests : IDisposable
     public void Dispose() => _bench.Dispose();
 
     [Fact]
+    public async Task Overlapping_filters_delete_every_acl_without_multiplying_the_result()
+    {
+        AclBinding[] acls = [.. Enumerable.Range(0, 100).Select(number => OnTopic(Read, $"topic-{number}"))];
+        await Acls.CreateAsync(Admin, acls);
+
+        AclMatches[] deleted = await Acls.DeleteAsync(Admin, [.. Enumerable.Repeat(new AclFilter(), 100)]);
+
+        Assert.Equal((100, 100), (deleted[0].Acls.Count, deleted[1].Acls.Count));
+        Assert.Equal(300, deleted.Sum(each => each.Acls.Count));
+        Assert.Empty(_bench.Cluster.Image.Access.Acls);
+    }
+
+    [Fact]
     public async Task Invalid_acls_are_rejected_one_by_one()
     {
         AclBinding valid = OnTopic(Read);
