@@ -9,8 +9,8 @@ using Broker.Server.Services.Listings;
 namespace Broker.Server.Handlers.Dispatch;
 
 /// <summary>
-/// A handler that works on decoded messages instead of bytes. If <see cref="ApiListings"/> makes its response a listing,
-/// it runs once the memory for that is reserved.
+/// A handler that works on decoded messages instead of bytes. If <see cref="ApiListings"/> makes its response a
+/// listing, it runs once the memory for that is reserved.
 /// </summary>
 internal abstract class MessageHandler<TRequest, TResponse>(ApiKey key) : ApiHandler(key)
     where TRequest : class, IRequestFor<TResponse>, new()

@@ -12,6 +12,7 @@ internal sealed class Listing(ListingMemory memory, CancellationToken token) : I
 
     private long _added;
     private long _expected;
+    private bool _usesMemory;
 
     /// <summary>The memory that the request holds while it waits.</summary>
     public long RequestBytes { get; init; } = WaitingBytes;
@@ -46,16 +47,21 @@ internal sealed class Listing(ListingMemory memory, CancellationToken token) : I
         long total = _added + _expected;
         if (total <= Math.Max(Reserved, ListingMemory.SmallBytes))
             return ValueTask.CompletedTask;
-        Task turn = Reserved == 0 && UntilNext is not null ? UntilNext() : Task.CompletedTask;
+        Task turn = !_usesMemory && UntilNext is not null ? UntilNext() : Task.CompletedTask;
+        _usesMemory = true;
         return memory.ReserveAsync(this, total, turn, token);
     }
 
     /// <summary>Replaces the estimates with the memory that the encoded response holds.</summary>
-    public void Finish(long bytes) => memory.Finish(this, bytes);
+    public void Finish(long bytes)
+    {
+        _usesMemory = true;
+        memory.Finish(this, bytes);
+    }
 
     public void Dispose()
     {
-        if (Reserved > 0)
+        if (_usesMemory)
             memory.Finish(this, 0);
     }
 }

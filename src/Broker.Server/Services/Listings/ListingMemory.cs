@@ -140,7 +140,9 @@ internal sealed class ListingMemory(long capacity, TimeProvider time)
         for (int i = 0; i < _waiters.Count; i++)
         {
             Waiter waiter = _waiters[i];
-            if (TryReserve(waiter.Listing, waiter.Bytes, isFirst: kept == 0))
+
+            // A request can fail while its listing waits, and must then reserve nothing.
+            if (waiter.Listing.IsFinished || TryReserve(waiter.Listing, waiter.Bytes, isFirst: kept == 0))
                 waiter.Granted.SetResult();
             else
                 _waiters[kept++] = waiter;

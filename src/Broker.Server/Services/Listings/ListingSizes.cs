@@ -7,7 +7,7 @@ namespace Broker.Server.Services.Listings;
 /// <summary>What the size of a response depends on.</summary>
 internal enum Listed
 {
-    /// <summary>Any state of the cluster. This is the default for a response that nothing else is known about.</summary>
+    /// <summary>Any state of the cluster. This is the default for a response that is not classified.</summary>
     Cluster,
 
     /// <summary>It is no listing: its size is fixed, follows from its request, or has a budget of its own.</summary>
@@ -28,7 +28,7 @@ internal sealed class ListingSizes(IClusterView cluster, StateBudgets budgets)
     /// <summary>One listed partition or topic, as objects and encoded.</summary>
     public const int PartitionBytes = 320;
 
-    /// <summary>For an operation or a route, which may also return a page of messages or the brokers' reports.</summary>
+    /// <summary>An operation or a route may also return a page of messages, or the brokers' reports.</summary>
     public const int MinOperationBytes = 2 << 20;
 
     public long OfOperation => Math.Max(Of(Listed.Cluster), MinOperationBytes);
