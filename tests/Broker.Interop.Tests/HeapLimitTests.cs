@@ -1,5 +1,6 @@
 using Broker.Client;
 using Broker.Interop.Tests.Cluster;
+using Broker.Interop.Tests.Upgrades;
 using Broker.Model;
 using Xunit;
 using static Broker.Interop.Tests.Cluster.SmallHeaps;
