@@ -119,14 +119,32 @@ public sealed class AdminClient : IAdminClient
         ThrowIfFailed(result.ErrorCode, failed, result.ErrorMessage);
     }
 
-    /// <summary>Deletes a topic and all its records.</summary>
+    /// <summary>Deletes a topic and all its records. The topic of a queue must have nothing unfinished.</summary>
     /// <exception cref="RequestException">
     /// The request was rejected, and nothing changed. After <see cref="ErrorCode.RequestTimedOut"/>, the result is
     /// unknown.
     /// </exception>
     /// <exception cref="UnreachableException">The connection failed; the topic may have been deleted.</exception>
-    public async Task DeleteTopicAsync(string name, CancellationToken token = default)
+    public Task DeleteTopicAsync(string name, CancellationToken token = default) =>
+        DeleteTopicAsync(name, force: false, token);
+
+    /// <summary>Deletes a topic and all its records.</summary>
+    /// <param name="name">The topic's name.</param>
+    /// <param name="force">
+    /// Without it, the topic of a queue is deleted together with its share group, and only if the queue has no workers,
+    /// no unfinished jobs, and no records that another group has not read. Its dead-letter topic stays in either case.
+    /// </param>
+    /// <param name="token">Cancels the wait; the topic may still be deleted.</param>
+    /// <exception cref="RequestException">
+    /// The request was rejected, and nothing changed. After <see cref="ErrorCode.RequestTimedOut"/>, the result is
+    /// unknown.
+    /// </exception>
+    /// <exception cref="UnreachableException">The connection failed; the topic may have been deleted.</exception>
+    public async Task DeleteTopicAsync(string name, bool force, CancellationToken token)
     {
+        if (!force && await QueueTopicDeletion.TryAsync(Operations, name, token).ConfigureAwait(false))
+            return;
+
         DeleteTopicsRequest request = new() { TimeoutMs = TimeoutMs };
         request.Topics.Add().Name = name;
         request.TopicNames.Add(name);

@@ -19,8 +19,12 @@ public interface IAdminClient
     /// <inheritdoc cref="AdminClient.AddPartitionsAsync"/>
     Task AddPartitionsAsync(string name, int count, CancellationToken token = default);
 
-    /// <inheritdoc cref="AdminClient.DeleteTopicAsync"/>
+    /// <inheritdoc cref="AdminClient.DeleteTopicAsync(string, CancellationToken)"/>
     Task DeleteTopicAsync(string name, CancellationToken token = default);
+
+    /// <inheritdoc cref="AdminClient.DeleteTopicAsync(string, bool, CancellationToken)"/>
+    Task DeleteTopicAsync(string name, bool force, CancellationToken token) =>
+        throw new NotSupportedException($"{GetType().Name} does not implement a forced {nameof(DeleteTopicAsync)}.");
 
     /// <inheritdoc cref="AdminClient.DeleteRecordsAsync"/>
     Task<Offset> DeleteRecordsAsync(TopicPartition partition, Offset? before, CancellationToken token = default);

@@ -555,9 +555,10 @@ public sealed class BrokerNode
         NodeSweeps.Start(services, router, consumers);
         NodeAccess.Start(services, control.Watch, router, work);
         AdminTable.AddDiagnostics(services, _failures.Reports, _snapshots);
-        AdminTable.AddProtections(services, control, router, consumers, replicas.Queues.Readers);
+        var deletions = AdminTable.AddProtections(services, control, router, consumers, replicas.Queues.Readers);
         ResourceAdmins resources = NodeAdmin.Create(services, router, consumers, parts.Peers.Mesh, replicas);
-        TopologyService topology = AdminTable.Start(services, control, router, consumers, parts, Reports, work);
+        TopologyService topology =
+            AdminTable.Start(services, control, router, consumers, deletions, parts, Reports, work);
         Lazy<MessageFlow> flow =
             NodeFlow.Prepare(services, parts, control, replicas.Queues, router, consumers, topology, _environment);
         AdminTable.AddMessages(services, router, resources.Queues, parts.Peers.Mesh, replicas.Queues, flow);

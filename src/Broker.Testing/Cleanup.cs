@@ -30,7 +30,7 @@ internal sealed class Cleanup(TestCluster cluster, BrokerClient client, TestScop
         IReadOnlyList<TopicDescription> topics = await client.Admin.ListTopicsAsync(token).ConfigureAwait(false);
         await ForAllAsync(
             topics.Where(topic => !topic.IsInternal && Covers(topic.Name)),
-            topic => client.Admin.DeleteTopicAsync(topic.Name, token)).ConfigureAwait(false);
+            topic => client.Admin.DeleteTopicAsync(topic.Name, force: true, token)).ConfigureAwait(false);
         Dictionary<string, string?> none = [];
         await ForAllAsync(
             cluster.NewestImage?.GroupConfigs.Keys.Where(Covers) ?? [],

@@ -119,7 +119,7 @@ public sealed class GroupTests(ConsoleFixture fixture) : ConsoleTest(fixture)
         await Button("Delete").ClickAsync();
         await Expect(Dialog).ToContainTextAsync("1 unfinished job");
         await ScreenshotAsync("delete-queue");
-        await Field("Force: discard unfinished jobs and dead letters").CheckAsync();
+        await Field("Force: discard unfinished jobs, dead letters and unread records").CheckAsync();
         await Button("Delete").ClickAsync();
         await Field("Search queues").FillAsync("thumbnails");
         await Expect(Main).ToContainTextAsync("No matches");

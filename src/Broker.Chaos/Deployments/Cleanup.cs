@@ -27,7 +27,7 @@ internal static class Cleanup
         [
             .. names.Groups.Select(name => TryAsync("group", name, client.Groups.DeleteAsync, token)),
             .. names.ShareGroups.Select(name => TryAsync("queue", name, DeleteQueueAsync, token)),
-            .. names.Topics.Select(name => TryAsync("topic", name, client.Admin.DeleteTopicAsync, token)),
+            .. names.Topics.Select(name => TryAsync("topic", name, DeleteTopicAsync, token)),
         ]);
         List<string> left = [.. results.OfType<string>()];
         left.ForEach(progress.Say);
@@ -35,6 +35,9 @@ internal static class Cleanup
         {
             IsError = true,
         };
+
+        Task DeleteTopicAsync(string name, CancellationToken until) =>
+            client.Admin.DeleteTopicAsync(name, force: true, until);
 
         async Task DeleteQueueAsync(string name, CancellationToken until)
         {

@@ -134,7 +134,7 @@ internal sealed class QueueLifecycle(BrokerClient client)
         await client.Configs.ReplaceAsync(ConfigResourceType.Group, name, new ConfigMap(), token).ConfigureAwait(false);
         foreach (string topic in (string[])[DeadLetterTopicOf(name), name])
         {
-            await TryAsync(client.Admin.DeleteTopicAsync(topic, token), ErrorCode.UnknownTopicOrPartition)
+            await TryAsync(client.Admin.DeleteTopicAsync(topic, force: true, token), ErrorCode.UnknownTopicOrPartition)
                 .ConfigureAwait(false);
         }
 

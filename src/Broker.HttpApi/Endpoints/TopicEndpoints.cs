@@ -1,12 +1,17 @@
 using System.ComponentModel;
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using Broker.HttpApi.Errors;
 using Broker.HttpApi.Pipeline;
 using Broker.Metadata;
 using Broker.Model;
 using Broker.Model.Acls;
+using Broker.Protocol;
+using Broker.Protocol.Admin;
+using Broker.Protocol.Admin.Protecting;
 using Broker.Server.Admin;
 using Broker.Server.Security;
+using Broker.Server.Services;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.HttpResults;
@@ -27,7 +32,8 @@ internal static class TopicEndpoints
         topics.MapGet("/topics/{topic}", DescribeAsync).WithName("getTopic").WithSummary("Describe a topic");
         topics.MapPatch("/topics/{topic}", ExpandAsync).Accepts<TopicChange>(JsonBody.MediaType)
             .WithName("addPartitions").WithSummary("Raise the partition count");
-        topics.MapDelete("/topics/{topic}", DeleteAsync).WithName("deleteTopic").WithSummary("Delete a topic");
+        topics.MapDelete("/topics/{topic}", DeleteAsync).WithName("deleteTopic")
+            .WithSummary("Delete a topic; that of a queue with unfinished jobs or unread records needs force");
         topics.MapGet("/topics/{topic}/partitions", ListPartitionsAsync)
             .WithName("listPartitions").WithSummary("List leaders, replicas and offsets");
     }
@@ -69,8 +75,10 @@ internal static class TopicEndpoints
         return await call.ChangeAsync(caller => call.Admin.Topics.AddPartitionsAsync(caller, topic, change.Partitions));
     }
 
-    internal static Task<NoContent> DeleteAsync(ApiCall call, string topic) =>
-        call.ChangeAsync(caller => call.Admin.Topics.DeleteAsync(caller, topic));
+    internal static async Task<NoContent> DeleteAsync(ApiCall call, string topic, bool? force) =>
+        force != true && await TryDeleteQueueAsync(call, topic)
+            ? TypedResults.NoContent()
+            : await call.ChangeAsync(caller => call.Admin.Topics.DeleteAsync(caller, topic));
 
     internal static async Task<Page<PartitionInfo>> ListPartitionsAsync(
         ApiCall call, string topic, string? after, int? limit, string? sort, bool? descending)
@@ -111,6 +119,24 @@ internal static class TopicEndpoints
             Operations = call.OperationsOn(Resource.Topic(topic.Name)),
             Protections = CoveringProtection.Of(call.Services.Cluster.Image, topic.Name),
         };
+    }
+
+    /// <returns>False if the topic is not that of a queue. Nothing is deleted then.</returns>
+    private static async Task<bool> TryDeleteQueueAsync(ApiCall call, string topic)
+    {
+        ProposedChange change = new(ProposedChange.Delete, ProposedChange.Topic, topic) { SkipsUsage = true };
+        try
+        {
+            return (await call.RunAsync(ProtectionOperations.Review, new([change]))).Reviews[0].IsQueue
+                && (await call.RunAsync(QueueOperations.Delete, new(topic) { KeepsDeadLetters = true })).WasQueue;
+        }
+        catch (AdminException e)
+            when (e is { Code: ErrorCode.PolicyViolation or ErrorCode.NonEmptyGroup, IsProtection: false })
+        {
+            throw new ProblemException(
+                409, ErrorText.NameOf(e.Code), $"The topic of queue '{topic}' was not deleted: {e.Message}",
+                "Stop its workers and drain it, or set force=true.");
+        }
     }
 }
 

@@ -38,9 +38,9 @@ internal static class AdminTable
 {
     public static TopologyService Start(
         NodeServices services, NodeControl control, Router router, ConsumerRegistry consumers,
-        NodeParts parts, BrokerReports reports, NodeWork work)
+        DeletionCheck check, NodeParts parts, BrokerReports reports, NodeWork work)
     {
-        QueueDeleter deleter = AddQueues(services, control, router, consumers, parts, work);
+        QueueDeleter deleter = AddQueues(services, control, router, consumers, check, parts, work);
         AddRestores(services, control, router, parts.Extensions, deleter, reports, work);
         StallAdmin stalls = new(services.Cluster, consumers, services.Authorizer, services.Audit);
         services.Admin.Add(QueueOperations.Release, stalls.ReleaseAsync);
@@ -72,18 +72,24 @@ internal static class AdminTable
         services.Admin.Add(HealthOperations.DescribeDiagnostics, diagnostics.DescribeAsync);
     }
 
-    /// <summary>Call before <see cref="Start"/>.</summary>
-    public static void AddProtections(
+    /// <summary>Returns the check that dry runs share with deletions, for <see cref="Start"/>.</summary>
+    public static DeletionCheck AddProtections(
         NodeServices services, NodeControl control, Router router, ConsumerRegistry consumers, ITopicReaders readers)
     {
         ProtectionAdmin protections = new(services.Cluster, control.Client, services.Authorizer, services.Audit);
         services.Admin.Add(ProtectionOperations.List, protections.ListAsync);
         services.Admin.Add(ProtectionOperations.Add, protections.AddAsync);
         services.Admin.Add(ProtectionOperations.Remove, protections.RemoveAsync);
+        QueueRequests groups = new(router.Requests);
+        QueueContents contents = new(services.Cluster, services.ShareStates!, groups, router);
+        DeletionCheck check = new(
+            services.Cluster, contents, new(services.Cluster, readers, contents, router, services.Time),
+            router.Subscriptions, groups, services.Authorizer, services.Time);
         ChangeReviewer reviewer = new(
-            services.Cluster, new(readers, router.Subscriptions, consumers, services.Authorizer),
+            services.Cluster, new(readers, router.Subscriptions, consumers, check, services.Authorizer),
             services.LiveOptions, control.Reviews, services.Authorizer);
         services.Admin.Add(ProtectionOperations.Review, reviewer.ReviewAsync);
+        return check;
     }
 
     /// <summary>Adds the operations on a queue's messages. Call before <see cref="Open"/>.</summary>
@@ -106,15 +112,14 @@ internal static class AdminTable
     }
 
     private static QueueDeleter AddQueues(
-        NodeServices services, NodeControl control, Router router, ConsumerRegistry consumers, NodeParts parts,
-        NodeWork work)
+        NodeServices services, NodeControl control, Router router, ConsumerRegistry consumers, DeletionCheck check,
+        NodeParts parts, NodeWork work)
     {
         (IClusterView cluster, Authorizer authorizer) = (services.Cluster, services.Authorizer);
         (TopicService topics, AuditLog audit) = (services.TopicService, services.Audit);
         QueueRequests groups = new(router.Requests);
         QueueChanges changes = new(cluster, control.Client, services.LiveOptions, services.Ids, audit);
         QueueContents contents = new(cluster, services.ShareStates!, groups, router);
-        DeletionCheck check = new(cluster, contents, router.Subscriptions, groups, authorizer, services.Time);
         QueueDeleter deleter = new(
             cluster, changes, check, router.Subscriptions, groups, new(router.Requests, router.Leaders), topics,
             () => services.Options.Legacy, services.ProtectionGuard, authorizer, audit);

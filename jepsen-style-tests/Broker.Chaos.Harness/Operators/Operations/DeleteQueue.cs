@@ -37,6 +37,7 @@ internal sealed class DeleteQueue() : OperatorAction("delete-queue", weight: 5)
         // The load can add a job and finish it between two views.
         ErrorCode.PolicyViolation => !step.Has("force") && (step.Has(Step.Load)
             || view.In(step.Name).Any(each => each.IsLive)
+            || view.Committed.Keys.Any(read => read.Topic == step.Name || read.Topic == step.DefaultDeadLetters)
             || view.In(step.DefaultDeadLetters).Any(each => each.IsLive && (each.FailedIn ?? step.Name) == step.Name)),
         _ => false,
     };

@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace Broker.Protocol.Admin.Protecting;
 
 /// <summary>The consequences of a <see cref="ProposedChange"/>. It does not say whether the change is valid.</summary>
@@ -8,4 +10,13 @@ namespace Broker.Protocol.Admin.Protecting;
 /// <param name="Owner">For a topic's deletion: the application or tool that generated it, or null.</param>
 public sealed record ChangeReview(
     IReadOnlyList<DiscardedData> Discards, IReadOnlyList<string> Warnings, string? Refusal = null,
-    string? InUse = null, string? Owner = null);
+    string? InUse = null, string? Owner = null)
+{
+    /// <summary>For a deletion: whether the topic is that of a queue.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsQueue { get; init; }
+
+    /// <summary>With <see cref="ProposedChange.ChecksContents"/>: the error of a deletion without force.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? NeedsForce { get; init; }
+}

@@ -46,6 +46,10 @@ public sealed record ProposedChange(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool SkipsUsage { get; init; }
 
+    /// <summary>For the deletion of a topic or queue: also finds <see cref="ChangeReview.NeedsForce"/>.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool ChecksContents { get; init; }
+
     /// <summary>The exchange to create.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public ExchangeDefinition? ExchangeDefinition { get; init; }

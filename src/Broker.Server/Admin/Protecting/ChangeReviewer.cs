@@ -84,8 +84,11 @@ internal sealed class ChangeReviewer(
                     Refusal = ProtectedNames.RefuseDeletion(image, deletion.Name)?.Message ?? refusal,
                 }
                 : new([], [.. WarningOf(change, made)], refusal);
-            IEnumerable<string> lines = Describe(review.LossesOf(made), change);
-            return result with { Discards = [.. lines.Select(each => new DiscardedData(each))] };
+            return result with
+            {
+                Discards = [.. Describe(review.LossesOf(made), change)],
+                IsQueue = TopicDeletionOf(change) is { } own && image.FindTopic(own.Name) is { Settings.IsQueue: true },
+            };
         }
 
         string WithoutHidden(string text) =>
@@ -100,20 +103,26 @@ internal sealed class ChangeReviewer(
 
         ProposedChange? TopicDeletionOf(ProposedChange change) => change switch
         {
-            { Action: Delete, Kind: Topic or Queue } => new(Delete, change.Kind, change.Name),
+            { Action: Delete, Kind: Topic or Queue } =>
+                new(Delete, change.Kind, change.Name) { ChecksContents = change.ChecksContents },
             { Action: Delete, Kind: DeclaredQueue, Host: var host }
                 when image.FindQueue(host ?? TopologyNames.DefaultHost, change.Name) is { IsTransient: false } queue
-                && authorizer.CanSeeTopic(call, queue.Topic) => new(Delete, Queue, queue.Topic),
+                && authorizer.CanSeeTopic(call, queue.Topic) =>
+                new(Delete, Queue, queue.Topic) { ChecksContents = change.ChecksContents },
             _ => null,
         };
 
         // What is deleted comes first, and needs no name. A topic's deletion leaves a queue's dead letters.
-        IEnumerable<string> Describe(IEnumerable<Loss> losses, ProposedChange change) =>
+        IEnumerable<DiscardedData> Describe(IEnumerable<Loss> losses, ProposedChange change) =>
             change.Action != Delete || ProposedRecords.IsOfPolicy(change) || change.Kind == VirtualHost
             || losses.FirstOrDefault() is not { IsOfRoute: false } own
-                ? Loss.Summarize(losses, access.Sees)
-                : Loss.Summarize(losses.Skip(1), access.Sees)
-                    .Prepend(change.Kind == Topic ? DataLoss.OfTopic : own.Description);
+                ? Summarize(losses, change)
+                : Summarize(losses.Skip(1), change)
+                    .Prepend(new(change.Kind == Topic ? DataLoss.OfTopic : own.Description));
+
+        IEnumerable<DiscardedData> Summarize(IEnumerable<Loss> losses, ProposedChange change) =>
+            Loss.Summarize(losses, access.Sees)
+                .Select(each => new DiscardedData(each) { IsSideEffect = change.Action == Delete });
     }
 
     private static AdminException Invalid(string message) => new(ErrorCode.InvalidRequest, message);

@@ -5,16 +5,19 @@ using Broker.Protocol.Admin;
 using Broker.Protocol.Admin.Protecting;
 using Broker.Server.Controller;
 using Broker.Server.Queues;
+using Broker.Server.Queues.Admin;
 using Broker.Server.Queues.Messaging;
 using Broker.Server.Queues.Routing;
 using Broker.Server.Routing;
 using Broker.Server.Security;
+using Broker.Server.Services;
 
 namespace Broker.Server.Admin.Protecting;
 
 /// <summary>Finds what uses, or has generated, the topics and queues of a dry run. The caller authorizes.</summary>
 internal sealed class DeletionReviewer(
-    ITopicReaders readers, ShareSubscriptions subscriptions, ConsumerRegistry consumers, Authorizer authorizer)
+    ITopicReaders readers, ShareSubscriptions subscriptions, ConsumerRegistry consumers, DeletionCheck check,
+    Authorizer authorizer)
 {
     private const int MaxLookups = 32;
     private const int MaxNames = 5;
@@ -50,12 +53,31 @@ internal sealed class DeletionReviewer(
                 warnings = [.. warnings, $"it has the dead letters of {NameOf(call, sender)}"];
             return new([], warnings)
             {
+                NeedsForce = isQueue && change.ChecksContents ? await CheckContentsAsync(call, image, change) : null,
                 InUse = isQueue ? await DescribeConsumersAsync(call, name, hasGroups) : null,
                 Owner = HasHiddenSender(call, image, name) ? "another group, as its dead-letter topic"
                     : isQueue ? null
                     : used?.Generator is { } group ? $"the Kafka Streams application of {NameOf(call, group)}"
                     : GeneratedTopics.OwnerOf(name, mayBeOfStreams: isUnknown),
             };
+        }
+    }
+
+    /// <summary>A topic's deletion leaves the dead letters.</summary>
+    private async Task<string?> CheckContentsAsync(CallContext call, ClusterImage image, ProposedChange change)
+    {
+        AdminException.ThrowIfFailed(authorizer.Denial(call, AclOperation.Delete, Resource.Group(change.Name)));
+        TopicImage queue = image.FindTopic(change.Name)!;
+        DeadLetterScan? letters =
+            change.Kind == ProposedChange.Topic ? null : check.BeginScan(call, image, queue, force: false);
+        try
+        {
+            await check.RequireUnusedAsync(call with { IsAuthorized = true }, queue, letters, force: false);
+            return null;
+        }
+        catch (AdminException e) when (e.Code is ErrorCode.PolicyViolation or ErrorCode.NonEmptyGroup)
+        {
+            return e.Message;
         }
     }
 

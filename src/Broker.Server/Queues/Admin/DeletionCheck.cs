@@ -17,6 +17,7 @@ namespace Broker.Server.Queues.Admin;
 internal sealed class DeletionCheck(
     IClusterView cluster,
     QueueContents contents,
+    UnreadRecords unread,
     ShareSubscriptions subscriptions,
     QueueRequests groups,
     Authorizer authorizer,
@@ -44,7 +45,10 @@ internal sealed class DeletionCheck(
         };
     }
 
-    /// <summary>Throws if the group has members or, without force, unfinished jobs or dead letters.</summary>
+    /// <summary>
+    /// Throws if the group has members or, without force, if there are unfinished jobs, dead letters, or records that
+    /// another group has not read.
+    /// </summary>
     /// <param name="deletion">If it has begun, the topics are fenced first, so that the result stays true.</param>
     public async Task RequireUnusedAsync(
         CallContext call, TopicImage queue, DeadLetterScan? letters, bool force, QueueDeletion? deletion = null)
@@ -111,6 +115,16 @@ internal sealed class DeletionCheck(
             throw Refusal(
                 $"it has {CountText.Of(jobs, "unfinished job")} and {CountText.Of(letters?.Own ?? 0, "dead letter")}; "
                 + "finish them, or discard them");
+        }
+
+        foreach (TopicImage topic in letters is { ReasonToKeep: null } ? [queue, letters.Topic] : new[] { queue })
+        {
+            if (!IsRestoring(topic) && await unread.FindAsync(call, queue.Name, topic) is var (group, count))
+            {
+                throw Refusal(
+                    $"{NameOf(call, group)} has not read {CountText.Of(count, "record")} of '{topic.Name}'; "
+                    + "let it finish, or discard them");
+            }
         }
     }
 

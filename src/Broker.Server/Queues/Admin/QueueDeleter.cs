@@ -48,12 +48,14 @@ internal sealed class QueueDeleter(
             || (legacy().DeletesGroupOnly
                 && !authorizer.Allows(call, AclOperation.DescribeConfigs, Resource.Topic(name))))
         {
-            return await DeleteGroupAsync(call, request);
+            return request.KeepsDeadLetters
+                ? new(await FinishAsync(call, name))
+                : await DeleteGroupAsync(call, request);
         }
 
         try
         {
-            return await DeleteQueueAsync(call, queue, request.Force);
+            return await DeleteQueueAsync(call, queue, request.Force, keepsLetters: request.KeepsDeadLetters);
         }
         catch (AdminException e)
             when (e.Code is ErrorCode.GroupAuthorizationFailed or ErrorCode.TopicAuthorizationFailed)
@@ -65,10 +67,10 @@ internal sealed class QueueDeleter(
     /// <summary>The caller has authorized Delete on the group.</summary>
     /// <param name="confirm">For an expiry. Runs just before step 4, and throws to keep the queue.</param>
     public async Task<DeleteQueueResponse> DeleteQueueAsync(
-        CallContext call, TopicImage queue, bool force, Func<Task>? confirm = null)
+        CallContext call, TopicImage queue, bool force, Func<Task>? confirm = null, bool keepsLetters = false)
     {
         (string name, ClusterImage image) = (queue.Name, cluster.Image);
-        DeadLetterScan? letters = check.BeginScan(call, image, queue, force);
+        DeadLetterScan? letters = keepsLetters ? null : check.BeginScan(call, image, queue, force);
         AdminException.ThrowIfFailed(authorizer.Denial(call, AclOperation.AlterConfigs, Resource.Group(name)));
         foreach (TopicImage topic in TopicsOf(queue, letters))
             AdminException.ThrowIfFailed(topics.Denial(call, AclOperation.Delete, topic.Name));
@@ -91,7 +93,7 @@ internal sealed class QueueDeleter(
                 throw QueueRequests.Failure(error.Code, error.Message);
             var delete = new DeleteTopics(IdsOf(TopicsOf(queue, letters)));
             await changes.CommitAsync(call, changes.ClearConfigs(name), delete);
-            if (letters?.ReasonToKeep is null)
+            if (letters?.ReasonToKeep is null && !keepsLetters)
                 await DeleteDeadLetterGroupAsync(call, name);
         }
 

@@ -101,7 +101,7 @@ export function deleteQueue(id, ownsTopic = false) {
         title: `Delete queue ${id}`,
         fields: () => [
             h("p", {}, `The topics ${id} and ${id}.dlq are deleted too. This cannot be undone.`),
-            checkbox("Force: discard unfinished jobs and dead letters", checked => force = checked),
+            checkbox("Force: discard unfinished jobs, dead letters and unread records", checked => force = checked),
             input("Type its name to confirm", "name"),
         ],
         action: "Delete",

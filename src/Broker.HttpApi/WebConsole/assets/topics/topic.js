@@ -10,7 +10,7 @@ import { partitionGroups } from "../raft/list.js";
 import { clusterOperations } from "../shell/session.js";
 import { configEditor } from "../ui/configs.js";
 import { confirmDeletion, openForm } from "../ui/dialog.js";
-import { numberInput } from "../ui/forms.js";
+import { checkbox, numberInput } from "../ui/forms.js";
 import { PagedList } from "../ui/paging.js";
 import { empty, loaded } from "../ui/states.js";
 import { numeric } from "../ui/table.js";
@@ -42,11 +42,16 @@ export function topicStatus({ leaderless, underReplicated }) {
 }
 
 /** @param {string} name */
-const deleteTopic = name => confirmDeletion("topic", name, "All its records are deleted.", async () => {
-    await send("DELETE", path`/topics/${name}`);
-    toast(`Deleted ${name}`);
-    location.hash = "/topics";
-}, { action: "delete", kind: "topic", name });
+function deleteTopic(name) {
+    let force = false;
+    const submit = async () => {
+        await send("DELETE", path`/topics/${name}` + (force ? "?force=true" : ""));
+        toast(`Deleted ${name}`);
+        location.hash = "/topics";
+    };
+    confirmDeletion("topic", name, "All its records are deleted.", submit, { action: "delete", kind: "topic", name },
+        () => checkbox("Force: if it is a queue, discard unfinished jobs", checked => force = checked));
+}
 
 /** @param {Topic} topic @param {() => Promise<void>} refresh */
 const addPartitions = ({ name, partitionCount }, refresh) => openForm({

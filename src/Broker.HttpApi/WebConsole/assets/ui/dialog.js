@@ -86,11 +86,13 @@ export const openForm = form => openDialog(form.title, close => formView(form, c
 
 /**
  * @param {string} kind @param {string} name @param {string} consequence @param {() => Promise<void>} submit
- * @param {Change} [change]
+ * @param {Change} [change] @param {() => Node} [option] A further field.
  */
-export const confirmDeletion = (kind, name, consequence, submit, change) => openForm({
+export const confirmDeletion = (kind, name, consequence, submit, change, option) => openForm({
     title: `Delete ${kind} ${name}`,
-    fields: () => [h("p", {}, consequence, " This cannot be undone."), input("Type its name to confirm", "name")],
+    fields: () => [
+        h("p", {}, consequence, " This cannot be undone."), option?.(), input("Type its name to confirm", "name"),
+    ],
     action: "Delete",
     confirmed: values => values.name === name,
     change: () => change,

@@ -1,0 +1,78 @@
+using Broker.Metadata;
+using Broker.Protocol;
+using Broker.Server.Controller;
+using Broker.Server.Routing;
+using Broker.Server.Security;
+using Broker.Server.Services;
+
+namespace Broker.Server.Queues.Admin;
+
+/// <summary>
+/// Finds the groups, other than a queue's own, that have not read all records of a topic that is deleted with the
+/// queue. The caller authorizes. Thread-safe.
+/// </summary>
+internal sealed class UnreadRecords(
+    IClusterView cluster, ITopicReaders readers, QueueContents contents, IRouter router, TimeProvider time)
+{
+    private static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(100);
+
+    /// <summary>The first such group, and the offsets that it has left; null if there is none.</summary>
+    public async Task<(string Group, long Count)?> FindAsync(CallContext call, string queue, TopicImage topic)
+    {
+        long[] starts = await contents.FindAsync(call, topic, ReadPosition.Earliest);
+        long[] ends = await contents.FindAsync(call, topic, ReadPosition.Latest);
+        if (starts.SequenceEqual(ends) || cluster.Image.FindTopic(InternalTopics.ConsumerOffsets) is null)
+            return null;
+
+        // The other checks of a deletion cover these groups.
+        string[] own = [queue, topic.Name, Redriver.IdOf(queue)];
+        TopicReaders found = await FindReadersAsync(call, topic);
+        foreach (string group in found.ShareGroups.Except(own).Order(StringComparer.Ordinal))
+        {
+            if (await contents.CountJobsAsync(call, group, topic) is > 0 and long jobs)
+                return (group, jobs);
+        }
+
+        foreach (string group in found.Offsets!.Keys.Except(own).Order(StringComparer.Ordinal))
+        {
+            long unread = 0;
+            foreach ((int index, long committed) in found.Offsets[group].Index())
+            {
+                long from = Math.Max(committed, starts[index]);
+                if (from < ends[index] && await HasRecordsAsync(call, topic, new(index, from), ends[index]))
+                    unread += ends[index] - from;
+            }
+
+            if (unread > 0)
+                return (group, unread);
+        }
+
+        return null;
+    }
+
+    /// <summary>False if only transaction markers follow the position. A consumer need not commit past those.</summary>
+    private async Task<bool> HasRecordsAsync(CallContext call, TopicImage topic, ReadPosition from, long end)
+    {
+        using ICallerSession session = router.Open(call);
+        ReadPosition[] next = [from];
+        FetchOptions one = new(1, TimeSpan.Zero) { SkipsDeleted = true, AllowsLargeRecords = true };
+        FetchResult page = await session.ReadAsync(QueueContents.DestinationOf(topic), next, one, call.Cancellation);
+        return QueueContents.RecordsOf(page).Count > 0 || next[0].Offset < end;
+    }
+
+    /// <summary>Waits for coordinators that are moving or loading, because any of them may have a reader.</summary>
+    private async Task<TopicReaders> FindReadersAsync(CallContext call, TopicImage topic)
+    {
+        for (long began = time.GetTimestamp(); time.GetElapsedTime(began) < call.Timeout / 3;)
+        {
+            var found = await readers.FindAsync(new() { [topic.Name] = topic.Partitions.Count }, call.Cancellation);
+            if (found?[topic.Name] is { Offsets: not null } all)
+                return all;
+            await Task.Delay(RetryPause, time, call.Cancellation);
+        }
+
+        throw new AdminException(
+            ErrorCode.CoordinatorNotAvailable,
+            $"a group coordinator is unavailable, so the readers of '{topic.Name}' are unknown; try again");
+    }
+}
