@@ -2,9 +2,6 @@
 # Two teams on a secured cluster of three brokers. Each manages the topics and queues under its prefix.
 version: 1
 
-# Nothing is applied if the plan discards data, as it may after a mistake or a truncated download.
-noDataLoss: true
-
 cluster:
   configs:
     auto.create.topics.enable: false

@@ -39,13 +39,11 @@ setup:
   file: ""
   # A secret with the users' passwords. Each key is both a variable and a file in passwords/, beside the setup file.
   secret: ""
-  # Also deletes the resources that the file's sections do not list, with their data.
+  # Also deletes the resources that the file's sections do not list. Their losses need acceptDataLoss.
   prune: false
   # Also sets the passwords of existing users.
   rotatePasswords: false
-  # Changes nothing, and fails the release, if the plan discards data. Set it in production.
-  noDataLoss: false
-  # The resources that may lose data even so. Naming one implies noDataLoss.
+  # A plan that discards data changes nothing, and fails the release, unless this list names each loss.
   acceptDataLoss: []
 
 # Credentials for the object store that config's remote.storage.url names.

@@ -3,6 +3,7 @@ using Broker.Cli.Input;
 using Broker.Client;
 using Broker.Client.Security;
 using Broker.Protocol;
+using Broker.Protocol.Admin.Protecting;
 
 namespace Broker.Cli.Commands;
 
@@ -27,6 +28,7 @@ internal abstract class ClientCommand : Command
     private ConnectionProfile? _openProfile;
     private ClientOptions? _connection;
     private Watching? _watching;
+    private (BrokerClient Client, ParseResult Parsed, CancellationToken Token) _run;
 
     protected ClientCommand(string name, string description)
         : base(name, description)
@@ -55,6 +57,42 @@ internal abstract class ClientCommand : Command
     protected abstract Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token);
 
     protected virtual ClientOptions Adjust(ClientOptions options) => options;
+
+    /// <summary>
+    /// Call it before the first change, and return if it is true: the command was a dry run, which is now printed.
+    /// </summary>
+    /// <exception cref="UsageException">The change discards data that the user has not accepted.</exception>
+    protected async Task<bool> StopsAtAsync(Intent intent)
+    {
+        (BrokerClient client, ParseResult parsed, CancellationToken token) = _run;
+        if (!parsed.IsDryRun() && intent.NameOfLoss is null)
+            return false;
+
+        ChangeReview review =
+            intent.Change is { } change ? await ChangeReviews.ReviewAsync(client, change, token) : new([], []);
+        review = review with { Refusal = review.Refusal ?? review.NeedsForce };
+        LossConsent consent = LossConsent.Of(parsed);
+        NamedLoss[] refused =
+        [
+            .. from loss in review.Refusal is null ? review.Discards : []
+               let name = intent.NameOfLoss?.Invoke(loss)
+               where name is not null && !consent.Accepts(name)
+               select new NamedLoss(name, loss.Description),
+        ];
+
+        // A mistake is reported before a loss, which would be no reason to accept.
+        Preflight check = new(client, token);
+        if (review.Refusal is null && (parsed.IsDryRun() || refused is not []))
+            await intent.Validate(check);
+        if (parsed.IsDryRun())
+            ExitCode = DryRun.Print(parsed, intent.Action, check.AddTo(review));
+        consent.Require(refused);
+        return parsed.IsDryRun();
+    }
+
+    /// <inheritdoc cref="StopsAtAsync(Intent)"/>
+    protected Task<bool> StopsAtAsync(string action, Func<Preflight, Task> validate) =>
+        StopsAtAsync(new(action, validate));
 
     /// <summary>Adds <c>--watch</c> with this description, and <c>--fail-fast</c>.</summary>
     protected Watching AddWatch(string description)
@@ -85,6 +123,7 @@ internal abstract class ClientCommand : Command
         ClientOptions options = _connection =
             Adjust(ConnectionOf(parsed)) with { WaitThroughOutage = _watching?.FailsFast(parsed) != true };
         await using BrokerClient client = BrokerClient.Create(options);
+        _run = (client, parsed, token);
         try
         {
             await RunAsync(client, parsed, token);

@@ -13,10 +13,7 @@ internal sealed class InputWarnings(InputFormat? format, string topic)
         format is null or InputFormat.Lines && line.Span.Contains((byte)'\r')
             ? "a carriage return alone does not end a record; if it should, save the input with LF or CR LF line "
                 + "endings"
-        : format is null && JsonRecord.IsExport(line)
-            ? "this is a record in JSON form, but the line itself is being stored. To store its key, value and "
-                + "headers, pass --input json. To store the lines without this warning, pass --input lines"
-        : null;
+            : null;
 
     /// <summary>Warns once, at the first record that names a second topic.</summary>
     public string? Of(InputRecord record)

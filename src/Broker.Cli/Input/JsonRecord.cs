@@ -54,6 +54,9 @@ internal static class JsonRecord
     /// <summary>Whether the line has records as a broker's tools print them, each with its place in a log.</summary>
     public static bool IsExport(ReadOnlyMemory<byte> line)
     {
+        // Every line is checked, so most must be ruled out without parsing.
+        if (line.Span.IndexOf("\"offset\""u8) < 0 || line.Span.IndexOf("\"partition\""u8) < 0)
+            return false;
         try
         {
             using JsonDocument document = JsonDocument.Parse(line, Strict);

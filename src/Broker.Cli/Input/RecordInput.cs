@@ -36,6 +36,9 @@ internal sealed class RecordInput(
     /// <summary>Whether to ignore the partitions named in JSON input.</summary>
     public bool Repartition { get; init; }
 
+    /// <summary>Null to write records of any age.</summary>
+    public RetentionCheck? Retention { get; init; }
+
     /// <summary>The line that is being read, or whose record was just returned.</summary>
     public InputPosition Position { get; private set; }
 
@@ -106,6 +109,13 @@ internal sealed class RecordInput(
 
     private InputRecord[] Parse(ReadOnlyMemory<byte> line)
     {
+        if (format is null && JsonRecord.IsExport(line))
+        {
+            throw new FormatException(
+                "this is an exported record in JSON form. To store its key, value and headers, pass --input json. "
+                + "To store the line itself as a value, pass --input lines");
+        }
+
         bool needsJson = format == InputFormat.Json
             || (template.Value is not null && !EmptyValueIsNull && NullMarker is not []);
 
@@ -127,7 +137,7 @@ internal sealed class RecordInput(
         return Encoding.UTF8.GetBytes(text.ReadToEnd());
     }
 
-    private ValueTask<ProducerRecord> FinishAsync(InputRecord input, CancellationToken token)
+    private async ValueTask<ProducerRecord> FinishAsync(InputRecord input, CancellationToken token)
     {
         ProducerRecord record = input.Record;
         bool isTombstone = IsNullMarker(record.Value) || (EmptyValueIsNull && record.Value is { IsEmpty: true });
@@ -137,7 +147,9 @@ internal sealed class RecordInput(
             Value = isTombstone ? null : record.Value,
             Partition = Repartition ? template.Record.Partition : record.Partition,
         };
-        return converter.EncodeAsync(input with { Record = record }, token);
+        if (record.Timestamp is { } time && Retention is not null)
+            await Retention.RequireKeptAsync(time, token);
+        return await converter.EncodeAsync(input with { Record = record }, token);
     }
 
     private InputRecord Split(ReadOnlyMemory<byte> line)

@@ -26,7 +26,8 @@ internal static class OlderClusterReview
                     new([new(DataLoss.OfTopic)], [], Owner: GeneratedTopics.OwnerOf(topic, mayBeOfStreams: true)),
                 (_, { Action: ProposedChange.Delete, Name: var queue }) =>
                     new([new(DataLoss.OfQueue)], [], InUse: await DescribeConsumersAsync(plan.Cluster, queue)),
-                var (change, proposal) => new([.. Discards(plan, change.Current ?? new(""), proposal.Configs!)], []),
+                var (change, proposal) =>
+                    new([.. Discards(change.Current ?? new(""), proposal.Configs!, plan.NewDefault)], []),
             });
         return reviews;
     }
@@ -35,8 +36,9 @@ internal static class OlderClusterReview
     public static string? LossOf(string key, Func<string, string?> before, Func<string, string?> after) =>
         DataLoss.OfConfig(key, before, after) ?? DynamicSettings.Find(key)?.DescribeLoss(before(key), after(key));
 
-    private static IEnumerable<DiscardedData> Discards(
-        SetupPlan plan, Resource before, IReadOnlyDictionary<string, string?> configs)
+    /// <param name="newDefault">The default of a config, if it changes too.</param>
+    public static IEnumerable<DiscardedData> Discards(
+        Resource before, IReadOnlyDictionary<string, string?> configs, Func<string, string?> newDefault)
     {
         return from key in configs.Keys
                let description = LossOf(key, before.Effective, After)
@@ -44,7 +46,7 @@ internal static class OlderClusterReview
                select new DiscardedData(description, key);
 
         string? After(string key) => configs.GetValueOrDefault(key, before[key])
-            ?? plan.NewDefault(key) ?? before.Inherited.GetValueOrDefault(key);
+            ?? newDefault(key) ?? before.Inherited.GetValueOrDefault(key);
     }
 
     private static async Task<string?> DescribeConsumersAsync(ClusterState cluster, string queue)

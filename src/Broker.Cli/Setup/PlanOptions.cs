@@ -16,11 +16,7 @@ internal sealed record PlanOptions
     /// <summary>Whether an import may leave out what could lose messages, as in a cluster for trials.</summary>
     public bool AcceptsOmissions { get; init; }
 
-    /// <summary>Whether nothing is applied if a change discards data.</summary>
-    public bool RefusesLosses { get; init; }
-
-    /// <summary>The resources whose data may be discarded. Naming any implies <see cref="RefusesLosses"/>.</summary>
-    public string[] AcceptedLosses { get; init; } = [];
+    public LossConsent Consent { get; init; } = LossConsent.None;
 
     /// <summary>The existing users whose passwords to set, or *.</summary>
     public string[] Rotate { get; init; } = [];

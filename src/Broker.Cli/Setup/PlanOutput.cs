@@ -9,10 +9,10 @@ internal static class PlanOutput
 {
     public static IEnumerable<string> Lines(SetupPlan plan) =>
     [
-        .. plan.Changes.SelectMany(Lines),
+        .. plan.Changes.SelectMany(change => Lines(plan, change)),
         .. plan.Notes.Select(note => $"note: {note}"),
         .. plan.RiskyOmissions.Select(problem => $"problem: {problem}"),
-        plan.Changes is [] && plan.HasRefusedLoss
+        plan.Changes is [] && plan.RefusedLosses.Any()
             ? "No changes, but a part of the file is not imported."
             : Summary(plan.Changes),
     ];
@@ -28,6 +28,7 @@ internal static class PlanOutput
     {
         ["drift"] = plan.Changes.Any(change => !change.IsApplied),
         ["discardsData"] = plan.Changes.Any(change => change.Losses.Any()),
+        ["refusedLosses"] = plan.RefusedLosses.ToJson(),
         ["changes"] = plan.Changes.Select(change => new JsonObject
         {
             ["action"] = change.Action.ToString().ToLowerInvariant(),
@@ -43,7 +44,7 @@ internal static class PlanOutput
             ["discardsData"] = change.Losses.Any(),
             ["discards"] = change.Losses.ToJson(),
             ["warnings"] = change.Warnings.ToJson(),
-            ["blocked"] = change.Blocker,
+            ["blocked"] = string.Join("; ", plan.BlockersOf(change)) is [_, ..] blockers ? blockers : null,
             ["applied"] = change.IsApplied,
             ["error"] = change.Error,
         }).ToJson(),
@@ -52,7 +53,7 @@ internal static class PlanOutput
         ["summary"] = Summary(plan.Changes),
     };
 
-    private static IEnumerable<string> Lines(Change change)
+    private static IEnumerable<string> Lines(SetupPlan plan, Change change)
     {
         yield return $"{"+~-"[(int)change.Action]} {change}";
         foreach ((string key, string? from, string? to) in change.Differences)
@@ -73,7 +74,7 @@ internal static class PlanOutput
             yield return $"    DISCARDS DATA: {loss}";
         foreach (string warning in change.Warnings)
             yield return $"    warning: {warning}";
-        if (change.Blocker is { } blocker)
+        foreach (string blocker in plan.BlockersOf(change))
             yield return $"    blocked: {blocker}";
     }
 

@@ -51,9 +51,28 @@ internal static class PlanReview
         foreach ((Change change, ChangeReview review) in await TopologyReview.RunAsync(plan, deletions))
             reviews[change] = review;
         foreach ((Change change, ChangeReview review) in reviews)
-            Add(plan, change, review);
+        {
+            bool hasNoJobs = change.Kind == ResourceKinds.Groups && review.Discards.Count > 0
+                && await IsUnusedAsync(plan.Cluster, change.Name);
+            Add(plan, change, hasNoJobs ? review with { Discards = [] } : review);
+        }
+
         foreach (ResourceKind kind in ResourceKinds.All)
             plan.ChangesOf(kind).RemoveAll(change => reviews.GetValueOrDefault(change)?.Owner is not null);
+    }
+
+    /// <summary>A group's configs can precede the group, as in the first apply to a new cluster.</summary>
+    private static async Task<bool> IsUnusedAsync(ClusterState cluster, string group)
+    {
+        try
+        {
+            await cluster.Client.Queues.DescribeAsync(group, cluster.Token);
+            return false;
+        }
+        catch (RequestException e)
+        {
+            return e.Code == ErrorCode.GroupIdNotFound && !(await cluster.TopicsAsync()).ContainsKey(group);
+        }
     }
 
     private static int SizeOf(ProposedChange proposal) =>
@@ -124,7 +143,10 @@ internal static class PlanReview
             return;
         }
 
-        foreach ((string description, string? config) in review.Discards)
+        // A conversion is requested by its own option, and deletes a record only after a worker has finished it.
+        bool converts = change.Current is null && change.Kind == ResourceKinds.Queues;
+        foreach ((string description, string? config) in
+            review.Discards.Where(each => !converts || each.Config != QueueConfigs.IsQueue))
         {
             if (change.Differences.Find(each => each.Key == config) is { } difference)
                 difference.Loss = description;

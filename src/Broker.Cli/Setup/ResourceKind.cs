@@ -36,6 +36,12 @@ internal abstract class ResourceKind(string section, string noun)
     /// <summary>The name that a prefix must match; null if none can.</summary>
     public virtual string? ScopeName(Resource resource) => resource.Name;
 
+    /// <summary>The <see cref="NamedLoss.Name"/> of a loss, which this config may cause.</summary>
+    public string LossName(Resource resource, string? key) =>
+        this == ResourceKinds.Topics || this == ResourceKinds.Queues ? resource.Name
+        : Configs == ConfigCatalog.Dynamic && key is not null ? key
+        : $"{Section}/{(IsSingle ? "configs" : ScopeName(resource))}";
+
     /// <summary>The resources that an entry with valid fields stands for.</summary>
     public virtual IEnumerable<Resource> Declare(Resource entry, Problems problems) => [entry];
 

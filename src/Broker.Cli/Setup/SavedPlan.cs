@@ -29,7 +29,7 @@ internal sealed partial record SavedPlan(
         if (source == Path.GetFullPath(path))
             throw new UsageException($"--save-plan {path} would overwrite the setup file; choose another name");
         SavedPlan saved = new(
-            CurrentFormat, await plan.Cluster.IdAsync(), await DescribeAsync(plan), SavedOptions.Of(plan.Options),
+            CurrentFormat, await plan.Cluster.IdAsync(), await DescribeAsync(plan), SavedOptions.Of(plan),
             source, text);
         byte[] bytes = JsonSerializer.SerializeToUtf8Bytes(saved, PlanJson.Default.SavedPlan);
         if (bytes.Length > SetupFile.MaxBytes)
@@ -128,15 +128,16 @@ internal sealed partial record SavedPlan(
 }
 
 /// <summary>The <see cref="PlanOptions"/> that come from the command line.</summary>
+/// <param name="AcceptDataLoss">The losses of the reviewed plan.</param>
 internal sealed record SavedOptions(
-    string[] Prefixes, string[] Only, bool Prune, bool ConvertTopics, string[] RotatePasswords, bool NoDataLoss,
-    string[] AcceptDataLoss, bool CreatePolicies)
+    string[] Prefixes, string[] Only, bool Prune, bool ConvertTopics, string[] RotatePasswords, string[] AcceptDataLoss,
+    bool CreatePolicies)
 {
-    public static SavedOptions Of(PlanOptions options) => new(
-        options.Scope.Prefixes, Array.ConvertAll(options.Scope.Only, kind => kind.Section), options.Prune,
-        options.ConvertsTopics, options.Rotate, options.RefusesLosses, options.AcceptedLosses, options.CreatesPolicies);
+    public static SavedOptions Of(SetupPlan plan) => new(
+        plan.Options.Scope.Prefixes, Array.ConvertAll(plan.Options.Scope.Only, kind => kind.Section),
+        plan.Options.Prune, plan.Options.ConvertsTopics, plan.Options.Rotate, [.. plan.LossNames],
+        plan.Options.CreatesPolicies);
 
-    /// <param name="given">Its rules on the loss of data apply too.</param>
     public PlanOptions ApplyTo(PlanOptions given) => given with
     {
         Scope = new(Prefixes, Array.FindAll(ResourceKinds.All, kind => Only.Contains(kind.Section))),
@@ -144,7 +145,6 @@ internal sealed record SavedOptions(
         ConvertsTopics = ConvertTopics,
         CreatesPolicies = CreatePolicies,
         Rotate = RotatePasswords,
-        RefusesLosses = NoDataLoss || given.RefusesLosses,
-        AcceptedLosses = [.. AcceptDataLoss.Union(given.AcceptedLosses)],
+        Consent = given.Consent.With(AcceptDataLoss),
     };
 }

@@ -5,6 +5,7 @@ using Broker.Cli.Setup.Exporting;
 using Broker.Cli.Setup.Files;
 using Broker.Cli.Setup.Kinds;
 using Broker.Client;
+using Broker.Metadata;
 using Broker.Protocol;
 using Broker.Protocol.Admin.Access;
 
@@ -33,6 +34,8 @@ internal sealed class SetupExport(SetupScope scope)
             try
             {
                 var found = (await cluster.ReadAsync(kind)).ToLookup(each => scope.Includes(kind.ScopeName(each)));
+                if (visibility is null && kind == ResourceKinds.Topics)
+                    Array.ForEach([.. found[true]], WriteInheritedRetention);
                 export.Add(kind, (export._isInScope[kind] = found)[true]);
             }
             catch (RequestException e) when (ClusterState.IsUnavailable(e) && scope.Only is [])
@@ -71,6 +74,19 @@ internal sealed class SetupExport(SetupScope scope)
         }
 
         return document;
+    }
+
+    /// <summary>
+    /// Apache Kafka's static settings are no part of an export. A topic that inherits its retention from them gets that
+    /// value as its own config, or it would keep less in a cluster with the default settings.
+    /// </summary>
+    public static void WriteInheritedRetention(Resource topic)
+    {
+        foreach ((string key, string value) in topic.Inherited)
+        {
+            if (TopicConfigTable.Find(key) is { CanDiscard: true } config && value != config.Default)
+                topic[key] ??= ConfigCatalog.Topic.Find(key)?.Type.Parse(value);
+        }
     }
 
     public static Resource WithoutOperational(Resource resource)

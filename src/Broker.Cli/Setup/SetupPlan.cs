@@ -11,13 +11,14 @@ internal sealed class SetupPlan
 {
     private readonly Problems _problems;
     private readonly Dictionary<ResourceKind, List<Change>> _changes = [];
-    private readonly List<(int Line, string Text, bool IsRefused)> _riskyOmissions = [];
+    private readonly List<(int Line, NamedLoss Loss)> _omissions = [];
+    private readonly LossConsent _consent;
 
-    /// <summary>The names that accept what an import leaves out.</summary>
-    private readonly HashSet<string> _omittedLosses = [];
-
-    private SetupPlan(ClusterState cluster, SetupFile file, PlanOptions options) =>
+    private SetupPlan(ClusterState cluster, SetupFile file, PlanOptions options)
+    {
         (Cluster, File, Options, _problems) = (cluster, file, options, new(file.Path));
+        _consent = options.Consent.With(file.Rules.AcceptedLosses);
+    }
 
     public ClusterState Cluster { get; }
 
@@ -27,23 +28,24 @@ internal sealed class SetupPlan
 
     public List<string> Notes { get; } = [];
 
-    /// <summary>What an import leaves out although that could lose messages.</summary>
-    public IEnumerable<string> RiskyOmissions => _riskyOmissions.Select(at => _problems.Locate(at.Line, at.Text));
-
-    /// <summary>Whether one of them keeps the plan from being applied.</summary>
-    public bool HasRefusedOmission => _riskyOmissions.Exists(each => each.IsRefused);
+    /// <summary>What an import leaves out although that could lose messages, unless it is accepted.</summary>
+    public IEnumerable<string> RiskyOmissions => RefusedOmissions.Select(at => _problems.Locate(at.Line, at.Text));
 
     /// <summary>In the order in which they are applied.</summary>
     public Change[] Changes { get; private set; } = [];
 
-    /// <summary>Whether it is not applied if it discards data, except in the resources that are named.</summary>
-    public bool RefusesLosses => Options.RefusesLosses || File.Rules.RefusesLosses
-        || Options.AcceptedLosses.Length + File.Rules.AcceptedLosses.Length > 0;
-
     /// <summary>The broker could not review its exchanges and policies together.</summary>
     public bool IsTopologyReviewedHere { get; set; }
 
-    public bool HasRefusedLoss { get; private set; }
+    /// <summary>The names that accept all that it discards or leaves out.</summary>
+    public IEnumerable<string> LossNames =>
+        Changes.SelectMany(LossesOf).Concat(_omissions.Select(each => each.Loss)).Select(each => each.Name).Distinct();
+
+    /// <summary>Those of <see cref="LossNames"/> that keep it from being applied.</summary>
+    public IEnumerable<string> RefusedLosses => LossNames.Where(name => !_consent.Accepts(name));
+
+    private IEnumerable<(int Line, string Text)> RefusedOmissions =>
+        from each in _omissions where !_consent.Accepts(each.Loss.Name) select (each.Line, each.Loss.Refusal);
 
     /// <summary>Changes nothing. Throws with all mistakes and refusals, each with its line.</summary>
     public static async Task<SetupPlan> CreateAsync(
@@ -84,12 +86,30 @@ internal sealed class SetupPlan
 
     public string Locate(Change change, string text) => _problems.Locate(change.Line, $"{change}: {text}");
 
+    /// <summary>What keeps a valid change from being made, including each loss that is not accepted.</summary>
+    public IEnumerable<string> BlockersOf(Change change) => change.Blocker is { } blocker
+        ? [blocker]
+        : LossesOf(change).Where(each => !_consent.Accepts(each.Name)).Select(each => each.Refusal);
+
+    /// <exception cref="UsageException">Lists all that keeps the plan from being applied.</exception>
+    public void RequireApplicable()
+    {
+        foreach ((int line, string text) in RefusedOmissions)
+            _problems.Add(line, text);
+        foreach (Change change in Changes)
+        {
+            foreach (string blocker in BlockersOf(change))
+                _problems.Add(change.Line, $"{change}: {blocker}");
+        }
+
+        _problems.ThrowIfAny();
+    }
+
     /// <summary>Stops after the first batch with a failure, because later changes may depend on it.</summary>
     /// <returns>Whether all changes were applied.</returns>
     public async Task<bool> ApplyAsync()
     {
-        _riskyOmissions.FindAll(each => each.IsRefused).ForEach(each => _problems.Add(each.Line, each.Text));
-        Refuse(change => change.Blocker);
+        RequireApplicable();
         foreach (Change[] batch in Changes.GroupBy(change => (change.Stage, change.Kind))
             .SelectMany(step => step.Chunk(step.Key.Kind.BatchSize)))
         {
@@ -114,19 +134,10 @@ internal sealed class SetupPlan
     {
         foreach ((int line, string text, string? loss) in import.Omissions.In(Options.Scope))
         {
-            if (loss is not null)
-                _omittedLosses.Add(loss);
-            if (loss is null || Options.AcceptsOmissions || Options.AcceptedLosses.Contains(loss))
-            {
+            if (loss is not null && !Options.AcceptsOmissions)
+                _omissions.Add((line, new(loss, $"{text}, which could lose messages")));
+            if (loss is null || Options.AcceptsOmissions || _consent.Accepts(loss))
                 Notes.Add(_problems.Locate(line, text));
-                continue;
-            }
-
-            // A pipeline that applied such a file with an earlier release must keep working.
-            bool isRefused = RefusesLosses;
-            string remedy = isRefused ? $"; to import the rest, add `--accept-data-loss {loss}`" : "";
-            HasRefusedLoss |= isRefused;
-            _riskyOmissions.Add((line, $"{text}. That could lose messages{remedy}", isRefused));
         }
     }
 
@@ -226,50 +237,15 @@ internal sealed class SetupPlan
                 change.Error ??= $"its {Policy} cannot be reset while the default changes; keep it until the next run";
         }
 
-        Refuse(change => change.Error);
-        foreach (Change change in Options.Prune ? [] : Changes)
-        {
-            if (change.Differences.Find(each => each.Loss is not null && change.Subject[each.Key] is null) is { } reset)
-            {
-                change.Blocker ??=
-                    $"the file omits {reset.Key}, and resetting it discards data; set it, or add --prune";
-            }
-        }
-
-        BlockLosses();
-    }
-
-    private void BlockLosses()
-    {
-        HashSet<string> accepted = [.. Options.AcceptedLosses, .. File.Rules.AcceptedLosses];
-        if (!RefusesLosses)
-            return;
-        Change[] losing = Array.FindAll(Changes, change => change.Losses.Any());
-        foreach (Change change in losing.Where(each => !accepted.Contains(NameOf(each))))
-        {
-            HasRefusedLoss = true;
-            change.Blocker ??= $"it discards data: {change.Losses.First()}. If you intend that, add "
-                + $"`--accept-data-loss {NameOf(change)}`";
-        }
-
-        foreach (string unused in accepted.Except(losing.Select(NameOf)).Except(_omittedLosses))
-            Notes.Add($"the loss of data in '{unused}' is accepted, but the plan has none; remove that name");
-
-        // Only topics and queues have bare names, so that no name accepts two losses.
-        static string NameOf(Change change) =>
-            change.Kind == ResourceKinds.Topics || change.Kind == ResourceKinds.Queues
-                ? change.Name
-                : $"{change.Kind.Section}/{(change.Kind.IsSingle ? "configs" : change.Kind.ScopeName(change.Subject))}";
-    }
-
-    private void Refuse(Func<Change, string?> reasonOf)
-    {
-        foreach (Change change in Changes)
-        {
-            if (reasonOf(change) is { } reason)
-                _problems.Add(change.Line, $"{change}: {reason}");
-        }
-
+        foreach (Change change in Changes.Where(each => each.Error is not null))
+            _problems.Add(change.Line, $"{change}: {change.Error}");
         _problems.ThrowIfAny();
+        foreach (string unused in _consent.Names.Except(LossNames))
+            Notes.Add($"the loss of data in '{unused}' is accepted, but the plan has none; remove that name");
     }
+
+    private static IEnumerable<NamedLoss> LossesOf(Change change) => change.Differences
+        .Select(each => (each.Loss, Key: (string?)each.Key)).Append((change.Loss, null))
+        .Where(each => each.Loss is not null)
+        .Select(each => new NamedLoss(change.Kind.LossName(change.Subject, each.Key), each.Loss!)).Distinct();
 }

@@ -27,6 +27,13 @@ internal sealed class PointPins(BackupArchive archive)
     /// <exception cref="BackupException">The point is gone, or the cluster would ignore the pin.</exception>
     public async Task PinAsync(BackupPoint point, CancellationToken cancellation)
     {
+        await ValidateAsync(point, cancellation);
+        await CopyAsync(point, KeyOf(point.Number), cancellation);
+    }
+
+    /// <summary>Throws if the point cannot be pinned.</summary>
+    public async Task ValidateAsync(BackupPoint point, CancellationToken cancellation)
+    {
         if ((await archive.ReadPointAsync(null, cancellation)).DecodeImage().Level < FeatureLevel.VerifiedBackups)
         {
             throw new BackupException(
@@ -36,8 +43,6 @@ internal sealed class PointPins(BackupArchive archive)
 
         if (await ListAsync(cancellation) is { Count: >= MaxPins } pinned && !pinned.Contains(point.Number))
             throw new BackupException($"{MaxPins} points are pinned already. Unpin one with 'broker backup unpin'.");
-
-        await CopyAsync(point, KeyOf(point.Number), cancellation);
     }
 
     /// <summary>Keeps a point until a restore has ended. Call it before the new topic is created.</summary>

@@ -22,6 +22,22 @@ public sealed class SetupExportTests
 
     private int _configRequests;
 
+    [Theory]
+    [InlineData("retention.ms", "-1", null, "-1")]
+    [InlineData("retention.ms", "2592000000", null, "2592000000")]
+    [InlineData("retention.ms", "604800000", null, null)]
+    [InlineData("retention.ms", "-1", "1000", "1000")]
+    [InlineData("cleanup.policy", "compact", null, "compact")]
+    [InlineData("segment.ms", "1000", null, null)]
+    public void A_topic_of_Kafka_gets_its_inherited_retention(string key, string inherited, string? own, string? result)
+    {
+        Resource topic = new("orders") { [key] = own, Inherited = { [key] = inherited } };
+
+        SetupExport.WriteInheritedRetention(topic);
+
+        Assert.Equal(result, topic[key]);
+    }
+
     [Fact]
     public async Task An_export_from_Kafka_is_valid_and_lists_what_it_leaves_out()
     {

@@ -135,7 +135,7 @@ public sealed class SetupPlanTests
         await client.ApplyAsync(Longer);
 
         Assert.Contains("DISCARDS DATA: records older than 2d", (await client.PlanAsync(Plain)).Text());
-        Assert.Contains("add --prune", await client.RefusalAsync(Plain));
+        Assert.Contains("add --accept-data-loss t", await client.RefusalAsync(Plain));
         Assert.DoesNotContain(
             "DISCARDS", await client.ApplyAsync(Plain + "\ncluster: {configs: {log.retention.ms: 3d}}"));
         Assert.Matches(

@@ -9,7 +9,8 @@ namespace Broker.Cli.Tests.Setup;
 internal static class SetupRuns
 {
     public static readonly PlanOptions Defaults = new() { Variables = name => $"secret-{name}" };
-    public static readonly PlanOptions Pruning = Defaults with { Prune = true };
+    public static readonly PlanOptions Accepting = Defaults with { Consent = LossConsent.All };
+    public static readonly PlanOptions Pruning = Accepting with { Prune = true };
 
     public static CancellationToken Token => TestContext.Current.CancellationToken;
 

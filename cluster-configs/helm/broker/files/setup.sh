@@ -2,7 +2,6 @@
 set -- /etc/broker-setup/setup.yaml --yes
 if [ "$SETUP_PRUNE" = true ]; then set -- "$@" --prune; fi
 if [ "$SETUP_ROTATE" = true ]; then set -- "$@" --rotate-password '*'; fi
-if [ "$SETUP_NO_DATA_LOSS" = true ]; then set -- "$@" --no-data-loss; fi
 while IFS= read -r name; do
     if [ -n "$name" ]; then set -- "$@" "--accept-data-loss=$name"; fi
 done <<EOF

@@ -94,7 +94,6 @@ spec:
             {{- with $job.setup }}
             - { name: SETUP_PRUNE, value: {{ .prune | default false | quote }} }
             - { name: SETUP_ROTATE, value: {{ .rotatePasswords | default false | quote }} }
-            - { name: SETUP_NO_DATA_LOSS, value: {{ .noDataLoss | default false | quote }} }
             - { name: SETUP_ACCEPT_DATA_LOSS, value: {{ .acceptDataLoss | default list | join "\n" | quote }} }
             {{- end }}
             - name: REPLICAS

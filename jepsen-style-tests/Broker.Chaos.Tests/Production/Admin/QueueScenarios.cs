@@ -28,7 +28,7 @@ internal static class QueueScenarios
         await run.CliAsync($"queue redrive {name}", ToRedrive(name));
         await SettleAsync(run, Records, "accept");
         await run.FillAsync();
-        await run.CliAsync($"queue reset {name} --topic {name} --to latest", ToWork(name));
+        await run.CliAsync($"queue reset {name} --topic {name} --to latest --accept-data-loss {name}", ToWork(name));
         await ExpectBacklogAsync(run, 0);
         await run.FillAsync();
         string jobs = await run.CliAsync($"queue peek {name}", ToPeek(name));

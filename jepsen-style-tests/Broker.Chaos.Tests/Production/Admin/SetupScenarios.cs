@@ -30,7 +30,7 @@ internal static class SetupScenarios
             Topic(name, Alter));
         Assert.Contains("1 to change", $"{plan["summary"]}");
         await (run with { Input = "topics: []" })
-            .CliAsync($"apply - --yes --prune --prefix {name}", reads, Topic(name, Delete));
+            .CliAsync($"apply - --yes --prune --prefix {name} --accept-data-loss {name}", reads, Topic(name, Delete));
         await run.ExpectTopicAsync(name, null);
     }
 

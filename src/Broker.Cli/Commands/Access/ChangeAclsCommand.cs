@@ -1,8 +1,8 @@
 using System.CommandLine;
-using Broker.Cli.Commands.Protections;
 using Broker.Cli.Output;
 using Broker.Client;
 using Broker.Model.Acls;
+using Broker.Protocol;
 using Broker.Protocol.Admin.Protecting;
 
 namespace Broker.Cli.Commands.Access;
@@ -35,11 +35,19 @@ internal sealed class ChangeAclsCommand : ClientCommand
             [_principal, _operations, _producer, _consumer, .. _resources.Options, _prefixed, _deny, _host, _roles];
         foreach (Option option in options.Append(_format))
             Options.Add(option);
+        Options.Add(DryRun.Option());
     }
 
     protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
     {
         IReadOnlyList<AclBinding> acls = Read(parsed);
+        if (await StopsAtAsync(
+            $"{(_adds ? "add" : "remove")} the ACLs {string.Join(", ", acls.Select(each => $"'{each}'"))}",
+            check => ValidateAsync(check, client, acls, token)))
+        {
+            return;
+        }
+
         if (_adds)
             await client.Acls.CreateAsync(acls, token);
         IReadOnlyList<AclBinding> changed =
@@ -53,12 +61,28 @@ internal sealed class ChangeAclsCommand : ClientCommand
             ExitCode = 1;
         }
 
-        ProposedChange[] added =
-            [.. acls.Select(acl => new ProposedChange(ProposedChange.Create, ProposedChange.AclEntry, "", Acl: acl))];
         if (_adds)
-            await DryRun.WarnAsync(client, added, token);
+            await ChangeReviews.WarnAsync(client, CreationsOf(acls), token);
         if (changed.Count > 0)
             await DependencyWarnings.PrintDeniedAsync(client, token);
+    }
+
+    private static ProposedChange[] CreationsOf(IEnumerable<AclBinding> acls) =>
+        [.. acls.Select(acl => new ProposedChange(ProposedChange.Create, ProposedChange.AclEntry, "", Acl: acl))];
+
+    private async Task ValidateAsync(
+        Preflight check, BrokerClient client, IReadOnlyList<AclBinding> acls, CancellationToken token)
+    {
+        await check.RequireClusterAsync(AclOperation.Alter);
+        IReadOnlyList<AclBinding> existing = await client.Acls.ListAsync(token: token);
+        foreach (AclBinding acl in _adds ? [] : acls)
+        {
+            Preflight.Require(
+                existing.Any(AclFilter.Of(acl).Matches), ErrorCode.ResourceNotFound, $"there is no ACL '{acl}'");
+        }
+
+        if (_adds)
+            await ChangeReviews.WarnAsync(client, CreationsOf(acls), token);
     }
 
     private List<AclBinding> Read(ParseResult parsed)

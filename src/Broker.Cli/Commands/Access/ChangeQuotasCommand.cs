@@ -30,6 +30,7 @@ internal sealed class ChangeQuotasCommand : ClientCommand
         });
         foreach (Option option in (Option[])[_user, _client, _ip, _format])
             Options.Add(option);
+        Options.Add(DryRun.Option());
     }
 
     protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
@@ -46,6 +47,13 @@ internal sealed class ChangeQuotasCommand : ClientCommand
             (string key, double? limit) = _sets ? Parse(text) : (text, null);
             if (!values.TryAdd(key, limit))
                 throw new UsageException($"{key} is given twice");
+        }
+
+        if (await StopsAtAsync(
+            $"{(_sets ? "set" : "delete")} {string.Join(", ", parsed.GetRequiredValue(_quotas))} for {entity}",
+            check => check.ChangeQuotasAsync(entity, values)))
+        {
+            return;
         }
 
         await client.Quotas.AlterAsync(entity, values, token);

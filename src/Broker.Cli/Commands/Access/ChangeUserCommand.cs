@@ -5,6 +5,8 @@ using Broker.Cli.Output;
 using Broker.Client;
 using Broker.Client.Administration;
 using Broker.Client.Security;
+using Broker.Model.Acls;
+using Broker.Protocol;
 using Broker.Protocol.Security;
 
 namespace Broker.Cli.Commands.Access;
@@ -29,7 +31,7 @@ internal sealed class ChangeUserCommand : ClientCommand
     {
         _sets = sets;
         Arguments.Add(_user);
-        Options.Add(_format);
+        Options.AddAll(_format, DryRun.Option());
         if (sets)
             Options.Add(_iterations);
     }
@@ -43,6 +45,13 @@ internal sealed class ChangeUserCommand : ClientCommand
         // Before the deletion, because a user may delete itself.
         var dependencies = _sets ? [] : await DependencyWarnings.FindAsync(client, $"User:{user}", token);
         bool isBootstrap = !_sets && await IsBootstrapUserAsync(client, user, token);
+        if (await StopsAtAsync(
+            _sets ? $"set the password of '{user}'" : $"delete user '{user}'",
+            check => ValidateAsync(check, client, user, parsed, token)))
+        {
+            return;
+        }
+
         string? password = _sets ? await ReadPasswordAsync(token) : null;
         await (password is not null
             ? client.Users.SetPasswordAsync(user, password, parsed.GetValue(_iterations), token)
@@ -63,6 +72,21 @@ internal sealed class ChangeUserCommand : ClientCommand
         {
             Console.Error.WriteLine($"warning: you log in as this user, so update {profile.PasswordSource}");
         }
+    }
+
+    private async Task ValidateAsync(
+        Preflight check, BrokerClient client, string user, ParseResult parsed, CancellationToken token)
+    {
+        await check.RequireClusterAsync(AclOperation.Alter);
+        bool exists = (await client.Users.ListAsync(token)).Any(each => each.User == user);
+        Preflight.Require(_sets || exists, ErrorCode.ResourceNotFound, $"there is no user '{user}'");
+        Preflight.Require(
+            !_sets || parsed.GetValue(_iterations)
+                is >= ScramMechanism.MinIterations and <= ScramMechanism.MaxIterations,
+            ErrorCode.UnacceptableCredential,
+            $"--iterations must be from {ScramMechanism.MinIterations} to {ScramMechanism.MaxIterations}");
+        if (_sets && exists)
+            check.Warn("the user exists, so its password would be replaced");
     }
 
     private static async Task<bool> IsBootstrapUserAsync(BrokerClient client, string user, CancellationToken token)

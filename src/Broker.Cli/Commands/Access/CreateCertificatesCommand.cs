@@ -36,7 +36,7 @@ internal sealed class CreateCertificatesCommand : Command
         : base("create", "Create a CA, and certificates for brokers and clients")
     {
         Arguments.Add(_directory);
-        Options.AddAll(_brokers, _clients, _days, _renew, _createAuthority, _format);
+        Options.AddAll(_brokers, _clients, _days, _renew, _createAuthority, _format, DryRun.Option());
         SetAction(Run);
     }
 
@@ -93,6 +93,13 @@ internal sealed class CreateCertificatesCommand : Command
             throw new UsageException($"{directory} has no CA (ca.crt and ca.key), and no broker or client would trust "
                 + "a new one. Name the directory that holds the CA, or copy it there. To start a new CA, add "
                 + "--create-ca.");
+        }
+
+        if (parsed.IsDryRun())
+        {
+            string names = string.Join(", ", hasAuthority ? files : files.Prepend("a new CA"));
+            DryRun.Print(parsed, $"write {names} to {directory}");
+            return;
         }
 
         try

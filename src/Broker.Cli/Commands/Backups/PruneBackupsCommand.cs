@@ -20,7 +20,7 @@ internal sealed class PruneBackupsCommand : BucketCommand
     public PruneBackupsCommand()
         : base("prune", "Delete the unpinned points before --point, and the data that only they hold")
     {
-        Options.Add(_yes);
+        Options.AddAll(_yes, DryRun.Option());
         Options.Add(_records);
     }
 
@@ -31,7 +31,7 @@ internal sealed class PruneBackupsCommand : BucketCommand
 
         BackupPoint oldest = await bucket.Archive.ReadPointAsync(bucket.Point, token);
         (long[] points, long[] pinned) = await BackupErasure.PlanAsync(bucket.Archive, oldest, token);
-        bool deletes = parsed.GetValue(_yes);
+        bool deletes = parsed.IsConfirmed(_yes);
         RecordErasure? erasure =
             parsed.GetValue(_records) ? new(bucket.Archive, bucket.Options, bucket.Environment.Time) : null;
         if (erasure is not null && await erasure.CheckPinsAsync(oldest, token) is { } obstacle)

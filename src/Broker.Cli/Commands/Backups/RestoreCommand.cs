@@ -50,7 +50,7 @@ internal sealed class RestoreCommand : BucketCommand
         : base("restore", "Restore a lost cluster from its bucket; run it on each new broker before the first start")
     {
         Options.Add(_brokers);
-        Options.Add(_yes);
+        Options.AddAll(_yes, DryRun.Option());
         Options.Add(_force);
         Options.Add(_ifNeeded);
         Options.Add(_acceptLoss);
@@ -84,7 +84,7 @@ internal sealed class RestoreCommand : BucketCommand
             bucket.Options, bucket.Environment, store, bucket.Archive.Store, request, token);
         if (!bucket.IsJson)
             PrintPlan(restore, self, store.Url);
-        if (parsed.GetValue(_yes))
+        if (parsed.IsConfirmed(_yes))
         {
             try
             {

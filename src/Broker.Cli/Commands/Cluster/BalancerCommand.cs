@@ -3,6 +3,7 @@ using System.Text.Json.Nodes;
 using Broker.Cli.Output;
 using Broker.Client;
 using Broker.Client.Moving;
+using Broker.Model.Acls;
 
 namespace Broker.Cli.Commands.Cluster;
 
@@ -58,11 +59,17 @@ internal sealed class BalancerCommand : Command
             : base(name, description)
         {
             _change = change;
-            Options.Add(_format);
+            Options.AddAll(_format, DryRun.Option());
         }
 
         protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
         {
+            if (await StopsAtAsync($"{Name} the balancer", check => Task.WhenAll(
+                check.RequireClusterAsync(AclOperation.AlterConfigs), client.Balancer.DescribeAsync(token))))
+            {
+                return;
+            }
+
             await _change(client.Balancer, token);
             BalancerOutput.PrintState(await client.Balancer.DescribeAsync(token), parsed.GetValue(_format));
         }
@@ -77,12 +84,18 @@ internal sealed class BalancerCommand : Command
             : base("unpin", "Let the balancer move a topic's manually placed partitions")
         {
             Arguments.Add(_topic);
-            Options.Add(_format);
+            Options.AddAll(_format, DryRun.Option());
         }
 
         protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
         {
             string topic = parsed.GetRequiredValue(_topic);
+            if (await StopsAtAsync($"unpin the partitions of '{topic}'", check => Task.WhenAll(
+                check.RequireClusterAsync(AclOperation.Alter), check.RequireTopicAsync(topic, AclOperation.Describe))))
+            {
+                return;
+            }
+
             await client.Balancer.UnpinAsync(topic, token);
             Console.WriteLine(parsed.GetValue(_format) == OutputFormat.Json
                 ? Json.Line(new JsonObject { ["topic"] = topic, ["pinned"] = false })

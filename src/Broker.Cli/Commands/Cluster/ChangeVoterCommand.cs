@@ -19,12 +19,20 @@ internal sealed class ChangeVoterCommand : ClientCommand
     {
         _change = change;
         Arguments.Add(_broker);
-        Options.Add(_format);
+        Options.AddAll(_format, DryRun.Option());
     }
 
     protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
     {
-        await _change(client.Quorum, new BrokerId(parsed.GetRequiredValue(_broker)), token);
+        BrokerId broker = new(parsed.GetRequiredValue(_broker));
+        if (await StopsAtAsync(
+            $"{Name} voter {broker}",
+            check => Name == "add" ? check.ChangeVotersAsync(broker, null) : check.ChangeVotersAsync(null, broker)))
+        {
+            return;
+        }
+
+        await _change(client.Quorum, broker, token);
         await VoterTable.PrintAsync(client, parsed.GetValue(_format), token);
     }
 }

@@ -2,8 +2,10 @@ using System.CommandLine;
 using System.Text.Json.Nodes;
 using Broker.Cli.Output;
 using Broker.Client;
+using Broker.Client.Administration;
 using Broker.Client.Configs;
 using Broker.Model;
+using Broker.Protocol.Admin.Protecting;
 using Broker.Server.Configuration.Live;
 
 namespace Broker.Cli.Commands.Cluster;
@@ -35,15 +37,25 @@ internal sealed class ConfigCommand : ClientCommand
         Arguments.Add(_broker);
         Options.Add(_configs);
         Options.Add(_deleted);
-        Options.Add(_format);
+        Options.AddAll(_format, DryRun.Option(), LossConsent.Option());
     }
 
     protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
     {
         BrokerId? broker = parsed.GetValue(_broker) is { } id ? new BrokerId(id) : null;
         string[] deleted = [.. (parsed.GetValue(_deleted) ?? []).Distinct()];
-        var configs = CommonOptions.Changes(parsed.GetValue(_configs), deleted).Where(each => each.Value is not null)
-            .ToDictionary();
+        Dictionary<string, string?> all = CommonOptions.Changes(parsed.GetValue(_configs), deleted);
+        Intent intent = new(
+            $"{DryRun.Describe(all)} in {(broker is null ? "all brokers" : $"broker {broker}")}",
+            check => check.ConfigureAsync(ConfigResourceType.Broker, $"{broker}", all))
+        {
+            Change = all.Count == 0 ? null : new(ProposedChange.Configure, ProposedChange.Broker, $"{broker}", all),
+            NameOfLoss = loss => loss.Config ?? all.Keys.First(),
+        };
+        if (await StopsAtAsync(intent))
+            return;
+
+        var configs = all.Where(each => each.Value is not null).ToDictionary();
         string[] changed = [.. configs.Keys, .. deleted];
         if (changed.Length > 0)
             await client.BrokerConfigs.AlterAsync(broker, configs, deleted, token);

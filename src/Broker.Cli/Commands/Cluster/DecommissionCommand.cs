@@ -14,7 +14,8 @@ internal sealed class DecommissionCommand : ClientCommand
 {
     private readonly Argument<int> _broker = new("broker") { Description = "The id of the broker to decommission" };
 
-    private readonly Option<bool> _plan = new("--plan") { Description = "Print the plan and change nothing" };
+    private readonly Option<bool> _plan =
+        new("--plan", "--dry-run") { Description = "Print the plan and change nothing" };
 
     private readonly Watching _watch;
 

@@ -15,7 +15,7 @@ internal sealed class FinalizeCommand : ClientCommand
 
     public FinalizeCommand()
         : base("finalize", "Raise the feature level to the highest that all brokers support; this cannot be undone") =>
-        Options.Add(_format);
+        Options.AddAll(_format, DryRun.Option());
 
     protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
     {
@@ -24,6 +24,13 @@ internal sealed class FinalizeCommand : ClientCommand
             ?? throw new UsageException("the brokers do not support feature levels: upgrade them first");
         string[] older = [.. features.HoldingBack.Select(Told)];
         bool isRaised = features.Level is not { } now || now < level;
+        if (await StopsAtAsync(
+            $"{(isRaised ? "raise the feature level to" : "keep feature level")} {level}",
+            check => check.RaiseFeatureLevelAsync(level)))
+        {
+            return;
+        }
+
         if (isRaised)
             await client.Features.RaiseAsync(level, token);
 

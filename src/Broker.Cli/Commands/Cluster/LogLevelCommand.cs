@@ -33,7 +33,7 @@ internal sealed class LogLevelCommand : ClientCommand
         : base("log-level", "Show the brokers' log levels, or change them until the next restart")
     {
         Arguments.Add(_broker);
-        Options.AddAll(_set, _reset, _format);
+        Options.AddAll(_set, _reset, _format, DryRun.Option());
     }
 
     protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
@@ -49,6 +49,14 @@ internal sealed class LogLevelCommand : ClientCommand
         IEnumerable<BrokerId> brokers = parsed.GetValue(_broker) is { } id
             ? [new BrokerId(id)]
             : (await client.Admin.DescribeClusterAsync(token)).Brokers.Select(broker => broker.Id).Order();
+        if (await StopsAtAsync(
+            $"{DryRun.Describe(changes)} in the loggers of broker {string.Join(", ", brokers)}",
+            check => Task.WhenAll(
+                brokers.Select(each => check.ConfigureAsync(ConfigResourceType.BrokerLogger, $"{each}", changes)))))
+        {
+            return;
+        }
+
         List<(BrokerId Broker, ConfigEntry Logger)> levels = [];
         foreach (BrokerId broker in brokers)
         {

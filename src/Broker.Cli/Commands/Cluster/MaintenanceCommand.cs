@@ -3,6 +3,7 @@ using System.Diagnostics;
 using System.Text.Json.Nodes;
 using Broker.Cli.Output;
 using Broker.Client;
+using Broker.Client.Administration;
 using Broker.Model;
 
 namespace Broker.Cli.Commands.Cluster;
@@ -22,13 +23,21 @@ internal sealed class MaintenanceCommand : ClientCommand
     {
         Arguments.Add(_broker);
         Options.Add(_off);
-        Options.Add(_format);
+        Options.AddAll(_format, DryRun.Option());
     }
 
     protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
     {
         var broker = new BrokerId(parsed.GetRequiredValue(_broker));
         bool isOn = !parsed.GetValue(_off);
+        if (await StopsAtAsync(
+            $"{(isOn ? "start" : "end")} the maintenance of broker {broker}",
+            check => check.ConfigureAsync(
+                ConfigResourceType.Broker, $"{broker}", [new("broker.maintenance", isOn ? "true" : null)])))
+        {
+            return;
+        }
+
         await client.Balancer.SetMaintenanceAsync(broker, isOn, token);
         string[] led = isOn ? await TransferAsync(client, broker, token) : [];
         ExitCode = led.Length > 0 ? 1 : 0;

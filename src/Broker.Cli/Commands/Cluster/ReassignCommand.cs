@@ -4,6 +4,8 @@ using System.Text.Json.Nodes;
 using Broker.Cli.Output;
 using Broker.Client;
 using Broker.Model;
+using Broker.Model.Acls;
+using Broker.Protocol;
 
 namespace Broker.Cli.Commands.Cluster;
 
@@ -36,7 +38,7 @@ internal sealed class ReassignCommand : ClientCommand
         Options.Add(_replicas);
         Options.Add(_cancel);
         Options.Add(_replace);
-        Options.Add(_format);
+        Options.AddAll(_format, DryRun.Option());
     }
 
     protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
@@ -55,6 +57,10 @@ internal sealed class ReassignCommand : ClientCommand
                 $"{topic}/{partition} is already being reassigned to {string.Join(',', TargetOf(before))}, so nothing "
                 + "was changed: wait for it to finish, or use --cancel or --replace");
         }
+
+        string target = replicas is null ? "its original replicas" : string.Join(',', replicas);
+        if (await StopsAtAsync($"reassign {topic}/{partition} to {target}", ValidateAsync))
+            return;
 
         await client.Admin.ReassignAsync(topic, partition, replicas, token);
         if (parsed.GetValue(_format) == OutputFormat.Json)
@@ -75,6 +81,24 @@ internal sealed class ReassignCommand : ClientCommand
             Console.WriteLine($"{topic}/{partition} is reverting to its original replicas");
         else
             Console.WriteLine($"{topic}/{partition} is being reassigned to {string.Join(',', replicas)}");
+
+        async Task ValidateAsync(Preflight check)
+        {
+            await check.RequireClusterAsync(AclOperation.Alter);
+            TopicDescription found = await check.RequireTopicAsync(topic, AclOperation.Describe, partition);
+            Preflight.Require(
+                replicas is not null || before is not null, ErrorCode.NoReassignmentInProgress,
+                "the partition is not being reassigned");
+            Preflight.Require(
+                replicas?.Distinct().Count() == replicas?.Length, ErrorCode.InvalidReplicaAssignment,
+                "a broker is named twice");
+            foreach (BrokerId added in replicas?.Except(found.Partitions[partition].Replicas) ?? [])
+            {
+                Preflight.Require(
+                    await check.IsRunningAsync(added), ErrorCode.InvalidReplicaAssignment,
+                    $"broker {added} is not running");
+            }
+        }
     }
 
     private static IEnumerable<BrokerId> TargetOf(ReassignmentDescription move) => move.Replicas.Except(move.Removing);

@@ -13,7 +13,8 @@ namespace Broker.Cli.Commands.Cluster;
 /// </summary>
 internal sealed class RebalanceCommand : ClientCommand
 {
-    private readonly Option<bool> _plan = new("--plan") { Description = "Print the plan and change nothing" };
+    private readonly Option<bool> _plan =
+        new("--plan", "--dry-run") { Description = "Print the plan and change nothing" };
 
     private readonly Watching _watch;
 

@@ -22,7 +22,7 @@ internal sealed class ReplaceVoterCommand : ClientCommand
     {
         Arguments.Add(_old);
         Arguments.Add(_new);
-        Options.Add(_format);
+        Options.AddAll(_format, DryRun.Option());
     }
 
     protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
@@ -42,7 +42,11 @@ internal sealed class ReplaceVoterCommand : ClientCommand
             throw new UsageException($"broker {old} is not a metadata voter; the voters are {voters}");
         }
 
-        if (quorum.Voters.All(voter => voter.Broker != next))
+        BrokerId? added = quorum.Voters.All(voter => voter.Broker != next) ? next : null;
+        if (await StopsAtAsync($"replace voter {old} with {next}", check => check.ChangeVotersAsync(added, old)))
+            return;
+
+        if (added is not null)
         {
             await client.Quorum.AddVoterAsync(next, token);
         }

@@ -3,6 +3,8 @@ using System.Text.Json.Nodes;
 using Broker.Cli.Output;
 using Broker.Client;
 using Broker.Model;
+using Broker.Model.Acls;
+using Broker.Protocol;
 
 namespace Broker.Cli.Commands.Cluster;
 
@@ -16,12 +18,15 @@ internal sealed class UnregisterCommand : ClientCommand
         : base("unregister", "Remove a stopped broker that has no replicas and is not a metadata voter")
     {
         Arguments.Add(_broker);
-        Options.Add(_format);
+        Options.AddAll(_format, DryRun.Option());
     }
 
     protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
     {
         int id = parsed.GetRequiredValue(_broker);
+        if (await StopsAtAsync($"unregister broker {id}", check => ValidateAsync(check, client, new(id), token)))
+            return;
+
         await client.Admin.UnregisterBrokerAsync(new BrokerId(id), token);
         if (parsed.GetValue(_format) == OutputFormat.Json)
             Json.Print(new JsonObject { ["broker"] = id, ["unregistered"] = true });
@@ -29,5 +34,19 @@ internal sealed class UnregisterCommand : ClientCommand
             Console.WriteLine($"unregistered broker {id}");
         await Console.Error.WriteLineAsync(
             $"note: disable the service of broker {id}. If it starts again, it rejoins the cluster and gets replicas.");
+    }
+
+    private static async Task ValidateAsync(Preflight check, BrokerClient client, BrokerId id, CancellationToken token)
+    {
+        await check.RequireClusterAsync(AclOperation.Alter);
+        var broker = (await client.Balancer.DescribeAsync(token)).Brokers.FirstOrDefault(each => each.Id == id);
+        Preflight.Require(broker is not null, ErrorCode.BrokerIdNotRegistered, $"broker {id} is not registered");
+        Preflight.Require(!await check.IsRunningAsync(id), ErrorCode.InvalidRequest, $"broker {id} is running");
+        Preflight.Require(
+            await client.Balancer.CountReplicasAsync(id, token) is not { Total: > 0 }, ErrorCode.InvalidRequest,
+            $"broker {id} has replicas; decommission it first");
+        Preflight.Require(
+            (await client.Quorum.DescribeAsync(token)).Voters.All(each => each.Broker != id), ErrorCode.InvalidRequest,
+            $"broker {id} is a metadata voter; remove it from the voters first");
     }
 }

@@ -61,6 +61,7 @@ internal sealed class PrepareCommand : Command
         Arguments.Add(_directory);
         Arguments.Add(_hosts);
         Options.AddAll(_racks, _amqp, _registry, _store, _set, _replace, _renew, _days, _profile, _format);
+        Options.Add(DryRun.Option());
         SetAction(Run);
     }
 
@@ -172,6 +173,14 @@ internal sealed class PrepareCommand : Command
             AdminProfile profile = new(name, cluster);
             bool isNew = cluster.Hosts.Count == 0;
             bool hadOneVoter = cluster.Hosts is [{ Voters.Length: 1 }, ..];
+            if (parsed.IsDryRun())
+            {
+                cluster.Plan(change);
+                string hosts = string.Join(", ", cluster.Hosts.Select(host => $"{host.Name} (broker {host.Id})"));
+                DryRun.Print(parsed, $"write the bundles of {hosts} to {path}, and the profile {profile.Location}");
+                return;
+            }
+
             cluster.Apply(change);
             profile.Write();
 

@@ -67,7 +67,7 @@ internal sealed class DevCommand : Command
         Options.Add(_bind);
         Options.Add(_advertise);
         Options.Add(_data);
-        Options.Add(_setup);
+        Options.AddAll(_setup, LossConsent.Option());
         Options.Add(_verbose);
         SetAction((parsed, stop) => RunAsync(parsed, stop));
     }
@@ -90,11 +90,18 @@ internal sealed class DevCommand : Command
             throw new IOException($"{directory} is a file; --data needs a directory.");
         if (directory is null)
             CheckTemporaryDirectory();
+        bool hasData = Directory.Exists(directory) && Directory.EnumerateFileSystemEntries(directory).Any();
         var amqp = new DevAmqp(parsed.GetValue(_amqpPort));
         var dev = new DevCluster(parsed.GetValue(_port), parsed.GetValue(_httpPort), directory, loggers, level)
         {
             Addresses = addresses,
-            Setup = parsed.GetValue(_setup) is { } path ? new DevSetup(path) { Addresses = addresses } : null,
+            Setup = parsed.GetValue(_setup) is { } path
+                ? new DevSetup(path)
+                {
+                    Addresses = addresses,
+                    Consent = hasData ? LossConsent.Of(parsed) : LossConsent.All,
+                }
+                : null,
         };
         var registry = new DevSchemaRegistry(parsed.GetValue(_registryPort), dev.Uses);
         try

@@ -30,6 +30,9 @@ internal sealed class DevSetup(string path)
     /// <summary>The topics whose records must not expire or be compacted.</summary>
     public IReadOnlyList<string?> Retained { get; init; } = [];
 
+    /// <summary>All losses, unless the cluster may have data from an earlier run.</summary>
+    public LossConsent Consent { get; init; } = LossConsent.All;
+
     public DevAddresses Addresses { get; init; } = DevAddresses.Loopback;
 
     public async Task ApplyAsync(TestCluster cluster, CancellationToken token)
@@ -63,7 +66,8 @@ internal sealed class DevSetup(string path)
             }
         }
 
-        SetupPlan plan = await SetupPlan.CreateAsync(client, _file, new() { AcceptsOmissions = true }, token);
+        PlanOptions options = new() { AcceptsOmissions = true, Consent = Consent };
+        SetupPlan plan = await SetupPlan.CreateAsync(client, _file, options, token);
         plan.Notes.AddRange(notes.Distinct());
         foreach (string line in PlanOutput.Lines(plan))
             print(line);

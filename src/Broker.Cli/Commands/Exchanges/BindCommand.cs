@@ -1,7 +1,7 @@
 using System.CommandLine;
-using Broker.Cli.Commands.Protections;
 using Broker.Cli.Output;
 using Broker.Client;
+using Broker.Protocol;
 using Broker.Protocol.Admin.Exchanges;
 using Broker.Protocol.Admin.Protecting;
 
@@ -11,7 +11,6 @@ namespace Broker.Cli.Commands.Exchanges;
 internal sealed class BindCommand : ClientCommand
 {
     private readonly Option<OutputFormat> _format = CommonOptions.Format();
-    private readonly Option<bool> _dryRun = DryRun.Option();
     private readonly Argument<string> _name = DeclarationOptions.Exchange();
     private readonly Option<string> _host = DeclarationOptions.VirtualHost();
     private readonly bool _binds;
@@ -30,9 +29,9 @@ internal sealed class BindCommand : ClientCommand
     {
         _binds = binds;
         Arguments.Add(_name);
-        Options.AddAll([.. _destinations, _key, _arguments, _host, _format]);
+        Options.AddAll([.. _destinations, _key, _arguments, _host, _format, DryRun.Option()]);
         if (!binds)
-            Options.Add(_dryRun);
+            Options.Add(LossConsent.Option());
     }
 
     protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
@@ -42,16 +41,21 @@ internal sealed class BindCommand : ClientCommand
         BindingDefinition binding = new(
             parsed.GetRequiredValue(_name), parsed.GetValue(destination)!, destination.Name.TrimStart('-'),
             parsed.GetValue(_key) ?? "", parsed.GetRequiredValue(_host), parsed.GetTable(_arguments));
-        if (!_binds && parsed.GetValue(_dryRun))
-        {
-            ProposedChange change =
-                new(ProposedChange.Delete, ProposedChange.Binding, binding.Source) { BindingDefinition = binding };
-            ExitCode = await DryRun.PrintAsync(client, change, parsed.GetValue(_format), token);
-            return;
-        }
-
         string subject = $"the binding of '{binding.Source}' to {binding.DestinationType} '{binding.Destination}' "
             + $"with key '{binding.RoutingKey}'";
+        Intent intent = _binds
+            ? new($"create {subject}", _ => client.Exchanges.BindAsync(binding, validateOnly: true, token))
+            : new($"delete {subject}", _ => RequireBindingAsync(client, binding, token))
+            {
+                Change = new(ProposedChange.Delete, ProposedChange.Binding, binding.Source)
+                {
+                    BindingDefinition = binding,
+                },
+                NameOfLoss = loss => loss.IsSideEffect ? LossNameOf(binding) : null,
+            };
+        if (await StopsAtAsync(intent))
+            return;
+
         bool changed = await (_binds
             ? client.Exchanges.BindAsync(binding, token: token)
             : client.Exchanges.UnbindAsync(binding, token));
@@ -60,4 +64,15 @@ internal sealed class BindCommand : ClientCommand
         else
             ExitCode = DeclarationOutput.PrintDeletion(parsed.GetValue(_format), subject, changed);
     }
+
+    private static string LossNameOf(BindingDefinition binding) => NamedLoss.NameOf(
+        "bindings",
+        binding.DestinationType == BindingDefinition.Topic ? VirtualHostDefinition.DefaultName : binding.VirtualHost,
+        binding.Destination);
+
+    /// <summary>Removing a binding needs the same permissions as adding it.</summary>
+    private static async Task RequireBindingAsync(
+        BrokerClient client, BindingDefinition binding, CancellationToken token) => Preflight.Require(
+        !await client.Exchanges.BindAsync(binding, validateOnly: true, token), ErrorCode.ResourceNotFound,
+        "there is no such binding; see 'broker exchange describe'");
 }

@@ -1,6 +1,5 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
-using Broker.Cli.Commands.Protections;
 using Broker.Cli.Output;
 using Broker.Client;
 using Broker.Metadata.Exchanges.Policies;
@@ -15,8 +14,8 @@ internal sealed class ChangePolicyCommand : ClientCommand
     private readonly Argument<string> _name = new("policy") { Description = "The policy's name" };
     private readonly Option<string> _host = DeclarationOptions.VirtualHost();
     private readonly Option<bool> _operator = new("--operator") { Description = "An operator policy" };
-    private readonly Option<bool> _dryRun = DryRun.Option();
-    private readonly Option<bool> _yes = new("--yes") { Description = "Make a change that can discard messages" };
+    // The guides of release 1.4.0 accept this policy's loss with it.
+    private readonly Option<bool> _yes = new("--yes") { Hidden = true };
     private readonly Option<int> _priority = new("--priority") { Description = "The highest matching one applies" };
     private readonly Option<string[]> _definition =
         DeclarationOptions.Table("--set", "A setting, such as dead-letter-exchange=parked");
@@ -36,7 +35,7 @@ internal sealed class ChangePolicyCommand : ClientCommand
         Arguments.Add(_name);
         if (sets)
             Options.AddAll(_pattern, _definition, _applyTo, _priority);
-        Options.AddAll(_host, _operator, _dryRun, _yes, _format);
+        Options.AddAll(_host, _operator, _yes, _format, DryRun.Option(), LossConsent.Option());
     }
 
     protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
@@ -46,8 +45,9 @@ internal sealed class ChangePolicyCommand : ClientCommand
         ChangePoliciesRequest request = _sets ? new([DefinitionOf(name, parsed)], []) : new([], [name]);
         PolicyEffect effect =
             (await client.Exchanges.ChangePoliciesAsync(request with { ValidateOnly = true }, token))[0];
-        bool needsConsent = effect.Discards.Count > 0 && !parsed.GetValue(_yes) && !parsed.GetValue(_dryRun);
-        bool applies = !parsed.GetValue(_dryRun) && !needsConsent;
+        string lossName = NamedLoss.NameOf("policies", name.VirtualHost, name.Name);
+        LossConsent consent = LossConsent.Of(parsed).With(parsed.GetValue(_yes) ? [lossName] : []);
+        bool applies = !parsed.IsDryRun() && (effect.Discards.Count == 0 || consent.Accepts(lossName));
         if (applies)
             await client.Exchanges.ChangePoliciesAsync(request, token);
         HasChangedRules = applies && (_sets || effect.Existed);
@@ -55,12 +55,10 @@ internal sealed class ChangePolicyCommand : ClientCommand
         if (request.Set is [var policy])
             await WarnOfMissingExchangesAsync(client, policy, token);
 
-        string? failure = needsConsent ? "nothing was changed, because this can discard messages; add --yes"
-            : !_sets && !effect.Existed ? $"{name} does not exist; see 'broker policy list'"
-            : null;
-        if (failure is not null)
-            await Console.Error.WriteLineAsync($"broker: {failure}");
-        ExitCode = failure is null ? 0 : 1;
+        consent.Require(effect.Discards.Select(each => new NamedLoss(lossName, each)));
+        ExitCode = _sets || effect.Existed ? 0 : 1;
+        if (ExitCode != 0)
+            await Console.Error.WriteLineAsync($"broker: {name} does not exist; see 'broker policy list'");
     }
 
     /// <summary>It is no error, because an application may declare the exchange later.</summary>

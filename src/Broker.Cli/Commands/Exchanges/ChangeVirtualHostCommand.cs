@@ -1,7 +1,8 @@
 using System.CommandLine;
-using Broker.Cli.Commands.Protections;
 using Broker.Cli.Output;
 using Broker.Client;
+using Broker.Model.Acls;
+using Broker.Protocol;
 using Broker.Protocol.Admin.Protecting;
 
 namespace Broker.Cli.Commands.Exchanges;
@@ -10,7 +11,6 @@ namespace Broker.Cli.Commands.Exchanges;
 internal sealed class ChangeVirtualHostCommand : ClientCommand
 {
     private readonly Option<OutputFormat> _format = CommonOptions.Format();
-    private readonly Option<bool> _dryRun = DryRun.Option();
     private readonly Argument<string> _name = new("vhost") { Description = "The virtual host" };
     private readonly bool _creates;
 
@@ -21,20 +21,20 @@ internal sealed class ChangeVirtualHostCommand : ClientCommand
     {
         _creates = creates;
         Arguments.Add(_name);
-        Options.Add(_format);
-        if (!creates)
-            Options.Add(_dryRun);
+        Options.AddAll(_format, DryRun.Option());
     }
 
     protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
     {
         string name = parsed.GetRequiredValue(_name);
-        if (!_creates && parsed.GetValue(_dryRun))
-        {
-            ProposedChange change = new(ProposedChange.Delete, ProposedChange.VirtualHost, name);
-            ExitCode = await DryRun.PrintAsync(client, change, parsed.GetValue(_format), token);
+        Intent intent = _creates
+            ? new($"create vhost '{name}'", _ => client.Exchanges.DeclareVirtualHostAsync(name, true, token))
+            : new($"delete vhost '{name}'", check => ValidateDeletionAsync(check, client, name, token))
+            {
+                Change = new(ProposedChange.Delete, ProposedChange.VirtualHost, name),
+            };
+        if (await StopsAtAsync(intent))
             return;
-        }
 
         bool changed = await (_creates
             ? client.Exchanges.DeclareVirtualHostAsync(name, token: token)
@@ -44,6 +44,21 @@ internal sealed class ChangeVirtualHostCommand : ClientCommand
         else
             ExitCode = DeclarationOutput.PrintDeletion(parsed.GetValue(_format), $"vhost '{name}'", changed);
         if (_creates && changed)
-            await DryRun.WarnAsync(client, [new(ProposedChange.Create, ProposedChange.VirtualHost, name)], token);
+        {
+            ProposedChange created = new(ProposedChange.Create, ProposedChange.VirtualHost, name);
+            await ChangeReviews.WarnAsync(client, [created], token);
+        }
+    }
+
+    private static async Task ValidateDeletionAsync(
+        Preflight check, BrokerClient client, string name, CancellationToken token)
+    {
+        await check.RequireClusterAsync(AclOperation.Alter);
+        var all = await client.Exchanges.ListAsync(name, token);
+        Preflight.Require(
+            all.VirtualHosts.Any(each => each.Name == name), ErrorCode.ResourceNotFound, "there is no such vhost");
+        Preflight.Require(
+            all.Queues.All(each => each.DelayedExchange is not null), ErrorCode.InvalidRequest,
+            "the vhost has declared queues; delete them first");
     }
 }

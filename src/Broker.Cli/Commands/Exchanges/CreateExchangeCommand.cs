@@ -26,7 +26,7 @@ internal sealed class CreateExchangeCommand : ClientCommand
     {
         _type.AcceptOnlyFromAmong(ExchangeKind.Types);
         Arguments.Add(_name);
-        Options.AddAll(_type, _host, _durable, _autoDelete, _internal, _arguments, _format);
+        Options.AddAll(_type, _host, _durable, _autoDelete, _internal, _arguments, _format, DryRun.Option());
     }
 
     protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
@@ -35,6 +35,13 @@ internal sealed class CreateExchangeCommand : ClientCommand
         ExchangeDefinition exchange = new(
             name, parsed.GetRequiredValue(_type), host, parsed.GetValue(_durable), parsed.GetValue(_autoDelete),
             parsed.GetValue(_internal), parsed.GetTable(_arguments));
+        if (await StopsAtAsync(
+            $"create {TopologyNames.OfExchange(host, name)}, unless it exists",
+            _ => client.Exchanges.DeclareAsync(exchange, validateOnly: true, token)))
+        {
+            return;
+        }
+
         bool isNew = await client.Exchanges.DeclareAsync(exchange, token: token);
         DeclarationOutput.PrintCreation(parsed.GetValue(_format), TopologyNames.OfExchange(host, name), isNew);
     }

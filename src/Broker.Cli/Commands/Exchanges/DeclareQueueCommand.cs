@@ -24,7 +24,7 @@ internal sealed class DeclareQueueCommand : ClientCommand
         : base("declare", "Create a queue as an AMQP 0-9-1 client would, with RabbitMQ's arguments and defaults")
     {
         Arguments.Add(_name);
-        Options.AddAll(_host, _durable, _autoDelete, _arguments, _policy, _format);
+        Options.AddAll(_host, _durable, _autoDelete, _arguments, _policy, _format, DryRun.Option());
     }
 
     protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
@@ -35,6 +35,13 @@ internal sealed class DeclareQueueCommand : ClientCommand
             parsed.GetTable(_policy));
         if (ArgumentTable.CheckPolicy(queue.Policy!.Keys) is { } mistake)
             throw new UsageException(mistake);
+        if (await StopsAtAsync(
+            $"create {TopologyNames.OfQueue(host, name)}, unless it exists",
+            _ => client.Exchanges.DeclareQueueAsync(queue, validateOnly: true, token)))
+        {
+            return;
+        }
+
         bool isNew = await client.Exchanges.DeclareQueueAsync(queue, token: token);
         DeclarationOutput.PrintCreation(parsed.GetValue(_format), TopologyNames.OfQueue(host, name), isNew);
     }

@@ -1,8 +1,8 @@
 using System.CommandLine;
-using Broker.Cli.Commands.Protections;
 using Broker.Cli.Output;
 using Broker.Client;
 using Broker.Metadata.Exchanges;
+using Broker.Protocol;
 using Broker.Protocol.Admin.Protecting;
 
 namespace Broker.Cli.Commands.Exchanges;
@@ -11,7 +11,6 @@ namespace Broker.Cli.Commands.Exchanges;
 internal sealed class DeleteExchangeCommand : ClientCommand
 {
     private readonly Option<OutputFormat> _format = CommonOptions.Format();
-    private readonly Option<bool> _dryRun = DryRun.Option();
     private readonly Argument<string> _name = DeclarationOptions.Exchange();
     private readonly Option<string> _host = DeclarationOptions.VirtualHost();
     private readonly Option<bool> _force = new("--force") { Description = "Delete it with its bindings" };
@@ -20,21 +19,32 @@ internal sealed class DeleteExchangeCommand : ClientCommand
         : base("delete", "Delete an exchange that is not the source of a binding")
     {
         Arguments.Add(_name);
-        Options.AddAll(_host, _force, _dryRun, _format);
+        Options.AddAll(_host, _force, _format, DryRun.Option(), LossConsent.Option());
     }
 
     protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
     {
         (string name, string host) = (parsed.GetRequiredValue(_name), parsed.GetRequiredValue(_host));
-        if (parsed.GetValue(_dryRun))
+        Intent intent = new($"delete {TopologyNames.OfExchange(host, name)}", ValidateAsync)
         {
-            ProposedChange change = new(ProposedChange.Delete, ProposedChange.Exchange, name) { Host = host };
-            ExitCode = await DryRun.PrintAsync(client, change, parsed.GetValue(_format), token);
+            Change = new(ProposedChange.Delete, ProposedChange.Exchange, name) { Host = host },
+            NameOfLoss = loss => loss.IsSideEffect ? NamedLoss.NameOf("exchanges", host, name) : null,
+        };
+        if (await StopsAtAsync(intent))
             return;
-        }
 
         bool existed = await client.Exchanges.DeleteAsync(name, host, parsed.GetValue(_force), token);
         ExitCode =
             DeclarationOutput.PrintDeletion(parsed.GetValue(_format), TopologyNames.OfExchange(host, name), existed);
+
+        async Task ValidateAsync(Preflight check)
+        {
+            var all = await client.Exchanges.ListAsync(host, token);
+            Preflight.Require(
+                all.Exchanges.Any(each => each.Name == name), ErrorCode.ResourceNotFound, "there is no such exchange");
+            Preflight.Require(
+                parsed.GetValue(_force) || all.Bindings.All(each => each.Source != name), ErrorCode.PolicyViolation,
+                "the exchange has bindings; remove them, or force it (--force)");
+        }
     }
 }

@@ -21,7 +21,7 @@ internal sealed class ConfigureGroupCommand : ClientCommand
         : base("configure", "Change and show the configs of a consumer or streams group; it need not exist yet")
     {
         Arguments.Add(_group);
-        Options.AddAll(_configs, _deleted, _format);
+        Options.AddAll(_configs, _deleted, _format, DryRun.Option());
     }
 
     protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
@@ -30,6 +30,13 @@ internal sealed class ConfigureGroupCommand : ClientCommand
         var changes = CommonOptions.Changes(parsed.GetValue(_configs), parsed.GetValue(_deleted));
         if (changes.Keys.FirstOrDefault(name => !IsOfGroup(name)) is { } other)
             throw new UsageException($"{other}: use a consumer. or streams. config, or 'broker queue configure'");
+        if (await StopsAtAsync(
+            $"{DryRun.Describe(changes)} in group '{group}'",
+            check => check.ConfigureAsync(ConfigResourceType.Group, group, changes)))
+        {
+            return;
+        }
+
         if (changes.Count > 0)
             await client.Configs.AlterAsync(ConfigResourceType.Group, group, changes, token);
         HasChangedRules = changes.Count > 0;

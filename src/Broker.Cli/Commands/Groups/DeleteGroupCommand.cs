@@ -15,12 +15,19 @@ internal sealed class DeleteGroupCommand : ClientCommand
         : base("delete", "Delete a group that has no members, with its committed offsets")
     {
         Arguments.Add(_group);
-        Options.Add(_format);
+        Options.AddAll(_format, DryRun.Option());
     }
 
     protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
     {
         string group = parsed.GetRequiredValue(_group);
+        if (await StopsAtAsync(
+            $"delete group '{group}' with its offsets",
+            check => check.RequireEmptyGroupAsync(group)))
+        {
+            return;
+        }
+
         await client.Groups.DeleteAsync(group, token);
         if (parsed.GetValue(_format) == OutputFormat.Json)
             Json.Print(new JsonObject { ["deleted"] = group });

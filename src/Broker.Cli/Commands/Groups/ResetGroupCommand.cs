@@ -5,6 +5,7 @@ using Broker.Cli.Commands.Queues;
 using Broker.Cli.Output;
 using Broker.Client;
 using Broker.Client.Groups;
+using Broker.Model;
 
 namespace Broker.Cli.Commands.Groups;
 
@@ -38,7 +39,7 @@ internal sealed class ResetGroupCommand : ClientCommand
         Options.Add(_topic);
         Options.Add(_to);
         Options.Add(_plan);
-        Options.Add(_format);
+        Options.AddAll(_format, LossConsent.Option());
         if (isQueue)
             Options.Add(_host);
     }
@@ -57,7 +58,13 @@ internal sealed class ResetGroupCommand : ClientCommand
         var planning = _isQueue ? null : client.Groups.PlanResetAsync(group, topic, to, token);
         bool isQueue = planning is null || await GroupTypes.IsShareGroupAsync(client, group, planning, token);
         var resets = await (isQueue ? client.Queues.PlanResetAsync(group, topic, to, token) : planning!);
+
+        // A queue deletes the records before its own group's start.
+        long skipped = isQueue && group == topic ? resets.Sum(each => Math.Max(0, Skipped(each))) : 0;
+        NamedLoss[] losses = skipped == 0 ? [] : [new(group, $"up to {CountText.Of(skipped, "job")} never run")];
         bool isPlan = parsed.GetValue(_plan);
+        if (!isPlan)
+            LossConsent.Of(parsed).Require(losses);
         if (!isPlan && isQueue)
             await client.Queues.ResetAsync(group, resets, token);
         else if (!isPlan)
@@ -69,14 +76,19 @@ internal sealed class ResetGroupCommand : ClientCommand
             {
                 ["group"] = group,
                 ["done"] = !isPlan,
+                ["discards"] = losses.Select(each => each.Description).ToJson(),
                 ["partitions"] = resets.Select(ForMachines).ToJson(),
             });
             return;
         }
 
         TextTable.Print(["TOPIC", "PARTITION", "FROM", "TO"], resets.Select(Row));
+        foreach (NamedLoss loss in losses)
+            Console.WriteLine($"DISCARDS DATA: {loss.Description}");
         Console.WriteLine(isPlan ? $"group '{group}' was not changed" : $"reset the offsets of group '{group}'");
     }
+
+    private static long Skipped(OffsetReset reset) => reset.To.Value - (reset.From ?? reset.To).Value;
 
     private static JsonObject ForMachines(OffsetReset reset) => new()
     {

@@ -28,12 +28,12 @@ internal sealed class CancelCopyCommand : ClientCommand
 
     public CancelCopyCommand()
         : base("cancel", "Delete the copied topics that are not cut over") =>
-        Options.AddAll(_prefixes, _excluded, _keep, _yes, _format);
+        Options.AddAll(_prefixes, _excluded, _keep, _yes, DryRun.Option(), _format);
 
     protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
     {
         TopicSelection selection = new(parsed.GetValue(_prefixes) ?? [], parsed.GetValue(_excluded) ?? []);
-        (bool keeps, bool isConfirmed) = (parsed.GetValue(_keep), parsed.GetValue(_yes));
+        (bool keeps, bool isConfirmed) = (parsed.GetValue(_keep), parsed.IsConfirmed(_yes));
         CopyRequests requests = new(client, token);
         CopyState[] copies =
         [

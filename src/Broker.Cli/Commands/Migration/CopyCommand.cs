@@ -28,7 +28,7 @@ internal sealed class CopyCommand : MigrateCommand
 
     public CopyCommand()
         : base("copy", "Copy topics with their offsets, and follow the source until the cutover") =>
-        Options.AddAll(_throttle, _once, _skipDeleted);
+        Options.AddAll(_throttle, _once, _skipDeleted, DryRun.Option());
 
     protected override async Task RunAsync(ClusterPair clusters, ParseResult parsed)
     {
@@ -37,6 +37,15 @@ internal sealed class CopyCommand : MigrateCommand
         Report("note", (await clusters.DescribeExcludedAsync()).Concat(await clusters.DescribeDeniedAsync()));
         List<string> hidden = await clusters.CheckVisibilityAsync();
         Report("problem", hidden);
+
+        if (parsed.IsDryRun())
+        {
+            Findings findings = await TopicClaims.PreviewAsync(clusters);
+            string names = string.Join(", ", (await clusters.TopicsAsync()).Select(each => each.Name));
+            await StopsAtAsync($"copy these topics: {names}", check => Warn(check, findings));
+            ExitCode = hidden is [] && findings.Problems is [] ? 0 : FoundProblems;
+            return;
+        }
 
         await using BrokerClient fetcher = BrokerClient.Create(SourceConnection);
         using TopicRoster roster = new(clusters);

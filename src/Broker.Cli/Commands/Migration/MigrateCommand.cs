@@ -65,6 +65,13 @@ internal abstract class MigrateCommand : ClientCommand
             Console.WriteLine($"{label}: {line}");
     }
 
+    protected static Task Warn(Preflight check, Findings findings)
+    {
+        foreach (string line in findings.Problems.Concat(findings.Notes))
+            check.Warn(line);
+        return Task.CompletedTask;
+    }
+
     protected bool IsJson(ParseResult parsed) => parsed.GetValue(_format) == OutputFormat.Json;
 
     /// <summary>Validate all options, and then call <see cref="ClusterPair.CheckAsync"/>.</summary>

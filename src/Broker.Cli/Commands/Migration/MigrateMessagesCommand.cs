@@ -23,16 +23,6 @@ internal sealed class MigrateMessagesCommand : ClientCommand
         Description = "The source's management API, http[s]://host:port, to check all of its queues",
     };
 
-    private readonly Option<bool> _acceptLoss = new(TargetQueue.AcceptOption)
-    {
-        Description = "Also move messages that a queue's limit, TTL or expiry could drop",
-    };
-
-    private readonly Option<bool> _noLoss = new(TargetQueue.RefuseOption)
-    {
-        Description = "Leave a queue in the source if a kill or a late consumer could lose a message; needs --from-api",
-    };
-
     private readonly Option<string?> _host = new("--vhost") { Description = "The target's; default: the source's" };
     private readonly Option<string[]> _queues = new("--queue")
     {
@@ -41,20 +31,17 @@ internal sealed class MigrateMessagesCommand : ClientCommand
     };
 
     private readonly Option<bool> _follow = new("--follow") { Description = "Also move later messages, until Ctrl+C" };
-    private readonly Option<bool> _dryRun = new("--dry-run") { Description = "Only count the messages" };
+    private readonly Option<bool> _dryRun = new("--dry-run") { Description = "Only count and check the queues" };
 
     public MigrateMessagesCommand()
         : base("messages", "Move the messages of queues in RabbitMQ or another cluster to those of the same names")
     {
-        Options.AddAll(_from, _api, _host, _queues, _follow, _dryRun, _noLoss, _acceptLoss, _format);
+        Options.AddAll(_from, _api, _host, _queues, _follow, _dryRun, LossConsent.Option(), _format);
+        Options.Add(LossConsent.NoLossOption());
     }
 
     protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
     {
-        if (parsed.GetValue(_noLoss) && parsed.GetValue(_acceptLoss))
-            throw new UsageException($"use either {_noLoss.Name} or {_acceptLoss.Name}");
-        if (parsed.GetValue(_noLoss) && parsed.GetValue(_api) is null)
-            throw new UsageException($"{_noLoss.Name} needs --from-api, because AMQP does not show delivery limits");
         await using RabbitSource source = new(parsed.GetRequiredValue(_from));
         using SourceListing? listing = parsed.GetValue(_api) is { } api ? new(api, source.Address) : null;
         string host = parsed.GetValue(_host) ?? source.Address.VirtualHost;
@@ -74,8 +61,7 @@ internal sealed class MigrateMessagesCommand : ClientCommand
         BacklogMove move = new(source, listing, client, queues, named)
         {
             Follows = parsed.GetValue(_follow),
-            AcceptsLoss = parsed.GetValue(_acceptLoss),
-            RefusesLoss = parsed.GetValue(_noLoss),
+            Consent = LossConsent.Of(parsed),
             Progress = line => Console.Error.WriteLine(line),
         };
         IReadOnlyList<QueueMove> results = await move.RunAsync(parsed.GetValue(_dryRun), token);

@@ -33,7 +33,7 @@ internal sealed class PlanMigrationCommand : MigrateCommand
         : base("plan", "List what will not work, and write the setup files and MirrorMaker's configuration")
     {
         _scan.AcceptOnlyFromAmong("compacted", "all", "none");
-        Options.AddAll(_output, _overwrite, _scan, _recordBytes);
+        Options.AddAll(_output, _overwrite, _scan, _recordBytes, DryRun.Option());
     }
 
     protected override async Task RunAsync(ClusterPair clusters, ParseResult parsed)
@@ -57,6 +57,12 @@ internal sealed class PlanMigrationCommand : MigrateCommand
 
         if (File.Exists(paths[1]) && await File.ReadAllTextAsync(paths[1], clusters.Token) != plan.Files[names[1]])
             plan.Findings.Notes.Add($"{paths[1]} has changed; restart MirrorMaker");
+
+        if (await StopsAtAsync($"write {string.Join(", ", paths)}", check => Warn(check, plan.Findings)))
+        {
+            ExitCode = plan.Findings.Problems is [] ? 0 : FoundProblems;
+            return;
+        }
 
         // A standby may need the earlier files at any moment, so each is replaced whole.
         Directory.CreateDirectory(folder);

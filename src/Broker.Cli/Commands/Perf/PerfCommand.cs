@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Broker.Cli.Output;
 using Broker.Client;
+using Broker.Model.Acls;
 
 namespace Broker.Cli.Commands.Perf;
 
@@ -40,6 +41,7 @@ internal sealed class PerfCommand : ClientCommand
         Option[] options =
             [_count, _duration, .. produce?.All ?? [], .. consume?.All ?? [], _timeout, _interval, _format];
         Options.AddAll(options);
+        Options.Add(DryRun.Option());
     }
 
     public static Command Group() => new("perf", "Measure the throughput and latency of any Kafka cluster")
@@ -63,6 +65,13 @@ internal sealed class PerfCommand : ClientCommand
             _produce?.Read(parsed, minRecordBytes: _consume is null ? 0 : Payloads.StampBytes, timeout),
             _consume?.Read(parsed));
 
+        if (await StopsAtAsync(
+            $"run the load test '{Name}' on topic '{plan.Topic}'",
+            check => ValidateAsync(check, plan)))
+        {
+            return;
+        }
+
         await using PerfRun run = new(client, ConnectionOf(parsed) with { OperationTimeout = timeout }, plan);
         await run.PrepareAsync(token);
         Task running = run.RunAsync(token);
@@ -70,5 +79,20 @@ internal sealed class PerfCommand : ClientCommand
         PerfReport report = new(Name, plan, run, running.Exception?.InnerException, running.IsCanceled);
         report.Print(parsed.GetValue(_format));
         await running;
+    }
+
+    private static async Task ValidateAsync(Preflight check, PerfPlan plan)
+    {
+        if (plan.Produce is not null && await check.FindTopicAsync(plan.Topic) is null)
+        {
+            await check.CreateTopicAsync(plan.Topic, plan.Produce.NewTopic);
+            check.Warn("the topic does not exist, and would be created");
+            return;
+        }
+
+        if (plan.Produce is not null)
+            await check.RequireTopicAsync(plan.Topic, AclOperation.Write);
+        if (plan.Consume is not null)
+            await check.RequireTopicAsync(plan.Topic, AclOperation.Read);
     }
 }

@@ -3,6 +3,8 @@ using System.Text.Json.Nodes;
 using Broker.Cli.Commands.Queues;
 using Broker.Cli.Output;
 using Broker.Client;
+using Broker.Model.Acls;
+using Broker.Protocol;
 using Broker.Protocol.Admin;
 using Broker.Protocol.Admin.Protecting;
 
@@ -24,7 +26,7 @@ internal sealed class ChangeProtectionCommand : ClientCommand
     {
         _adds = adds;
         Arguments.Add(_name);
-        Options.AddAll(_prefixed, _host, _format);
+        Options.AddAll(_prefixed, _host, _format, DryRun.Option());
     }
 
     protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
@@ -34,6 +36,13 @@ internal sealed class ChangeProtectionCommand : ClientCommand
             protection = protection with { Name = await FindAsync(client, protection, parsed.GetValue(_host), token) };
         else if (parsed.GetValue(_host) is not null)
             throw new UsageException("use either --prefixed or --vhost; `broker vhost list` shows each host's prefix");
+        if (await StopsAtAsync(
+            $"{(_adds ? "protect" : "lift the protection of")} {protection}",
+            check => ValidateAsync(check, client, protection, token)))
+        {
+            return;
+        }
+
         (bool changed, int topics, Protection? remaining) = await (_adds
             ? client.Protections.AddAsync(protection, token: token)
             : client.Protections.RemoveAsync(protection, token));
@@ -73,5 +82,21 @@ internal sealed class ChangeProtectionCommand : ClientCommand
         bool keepsName = host is null && (found.Id == given.Name || found.Owner is not null
             || (!_adds && (await client.Protections.ListAsync(token)).Any(each => each.Protection == given)));
         return keepsName ? given.Name : QueueArgument.TopicOf(found);
+    }
+
+    private async Task ValidateAsync(
+        Preflight check, BrokerClient client, Protection protection, CancellationToken token)
+    {
+        if (_adds)
+        {
+            if ((await client.Protections.AddAsync(protection, validateOnly: true, token)).Topics == 0)
+                check.Warn("no topic or queue matches it yet");
+            return;
+        }
+
+        await check.RequireClusterAsync(AclOperation.Alter);
+        Preflight.Require(
+            (await client.Protections.ListAsync(token)).Any(each => each.Protection == protection),
+            ErrorCode.ResourceNotFound, $"{protection} has no protection; see 'broker protection list'");
     }
 }

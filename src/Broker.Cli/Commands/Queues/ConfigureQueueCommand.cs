@@ -1,6 +1,5 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
-using Broker.Cli.Commands.Protections;
 using Broker.Cli.Output;
 using Broker.Client;
 using Broker.Client.Groups;
@@ -19,7 +18,6 @@ internal sealed class ConfigureQueueCommand : ClientCommand
     private readonly Argument<string> _group = QueueArgument.Name();
     private readonly Option<string?> _host = QueueArgument.VirtualHost();
     private readonly Option<OutputFormat> _format = CommonOptions.Format();
-    private readonly Option<bool> _dryRun = DryRun.Option();
     private readonly PolicyOptions _policies = new();
     private readonly Option<string[]> _configs = new("--config", "-c") { Description = "name=value; may be repeated" };
     private readonly Option<string[]> _deleted = new("--delete-config")
@@ -32,7 +30,7 @@ internal sealed class ConfigureQueueCommand : ClientCommand
     {
         Aliases.Add("alter");
         Arguments.Add(_group);
-        Options.AddAll(_host, _configs, _deleted, _dryRun, _format);
+        Options.AddAll(_host, _configs, _deleted, _format, DryRun.Option(), LossConsent.Option());
         Options.AddAll(_policies.All);
     }
 
@@ -42,12 +40,14 @@ internal sealed class ConfigureQueueCommand : ClientCommand
         var all = _policies.AddTo(changes, parsed);
         string group = await QueueArgument.FindReplicatedAsync(
             client, new(parsed.GetRequiredValue(_group), parsed.GetValue(_host)), token);
-        if (parsed.GetValue(_dryRun))
+        Intent intent = new(
+            $"{DryRun.Describe(all)} in queue '{group}'", check => check.ConfigureQueueAsync(group, all))
         {
-            ProposedChange change = new(ProposedChange.Configure, ProposedChange.Queue, group, all);
-            ExitCode = await DryRun.PrintAsync(client, change, parsed.GetValue(_format), token);
+            Change = all.Count == 0 ? null : new(ProposedChange.Configure, ProposedChange.Queue, group, all),
+            NameOfLoss = loss => ChangeReviews.IsSideEffect(loss) ? group : null,
+        };
+        if (await StopsAtAsync(intent))
             return;
-        }
 
         if (all.Count > 0)
             await client.Queues.ConfigureAsync(group, all, token);

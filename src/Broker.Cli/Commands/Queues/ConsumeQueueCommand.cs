@@ -3,6 +3,7 @@ using Broker.Cli.Commands.Records;
 using Broker.Cli.Input;
 using Broker.Cli.Output;
 using Broker.Client;
+using Broker.Model.Acls;
 using Broker.Protocol;
 
 namespace Broker.Cli.Commands.Queues;
@@ -59,7 +60,7 @@ internal sealed class ConsumeQueueCommand : ClientCommand
     {
         Arguments.Add(_topic);
         Options.AddAll(_group, _from, _selector, _ack, _reason, _count, _untilEmpty, _idle, _format, _separator);
-        Options.AddAll(_host, _exclusive, _decoding.Decode, _decoding.LegacyBytes, _registry);
+        Options.AddAll(_host, _exclusive, _decoding.Decode, _decoding.LegacyBytes, _registry, DryRun.Option());
     }
 
     private enum Outcome
@@ -100,6 +101,14 @@ internal sealed class ConsumeQueueCommand : ClientCommand
         RecordConverter? decoder = await _decoding.OpenAsync(parsed, registry, topic, token);
         RecordPrinter printer = new(parsed.GetValue(_format), parsed.GetRequiredValue(_separator), decoder, token);
         int partitions = await CountPartitionsAsync(client, topic, token);
+        if (await StopsAtAsync(
+            $"read '{topic}' in share group '{group}', and {$"{outcome}".ToLowerInvariant()} each record",
+            check => Task.WhenAll(
+                check.RequireTopicAsync(topic, AclOperation.Read), check.RequireGroupAsync(group, AclOperation.Read))))
+        {
+            return;
+        }
+
         if (parsed.GetValue(_from)?.ToString().ToLowerInvariant() is { } from)
             await client.Queues.ConfigureAsync(group, new Dictionary<string, string?> { [OffsetReset] = from }, token);
         else

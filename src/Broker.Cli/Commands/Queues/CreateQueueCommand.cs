@@ -2,7 +2,10 @@ using System.CommandLine;
 using System.Text.Json.Nodes;
 using Broker.Cli.Output;
 using Broker.Client;
+using Broker.Client.Administration;
 using Broker.Client.Queues;
+using Broker.Metadata;
+using Broker.Protocol;
 
 namespace Broker.Cli.Commands.Queues;
 
@@ -41,7 +44,7 @@ internal sealed class CreateQueueCommand : ClientCommand
         : base("create", "Create a queue that keeps each job until it is finished or dead-lettered; safe to repeat")
     {
         Arguments.Add(_name);
-        Options.AddAll(_partitions, _replication, _maxBytes, _configs, _convert, _format);
+        Options.AddAll(_partitions, _replication, _maxBytes, _configs, _convert, _format, DryRun.Option());
         Options.AddAll(_policies.All);
     }
 
@@ -58,11 +61,46 @@ internal sealed class CreateQueueCommand : ClientCommand
         if ((parsed.GetValue(_maxBytes) == "-1" ? -1 : parsed.GetBytes(_maxBytes, 1, maxGiB: 1 << 20)) is { } limit)
             settings = settings with { MaxBytes = limit };
 
+        if (await StopsAtAsync($"create queue '{name}'", check => ValidateAsync(check, client, name, settings, token)))
+            return;
+
         bool isNew = await client.Queues.CreateAsync(name, settings, token);
         HasChangedRules = isNew && settings.ConvertTopic;
         if (parsed.GetValue(_format) == OutputFormat.Json)
             Json.Print(new JsonObject { ["name"] = name, ["created"] = isNew });
         else
             Console.WriteLine(isNew ? $"created queue '{name}'" : $"queue '{name}' already exists; its settings stay");
+    }
+
+    private static async Task ValidateAsync(
+        Preflight check, BrokerClient client, string name, QueueSettings settings, CancellationToken token)
+    {
+        var isOfGroup = settings.Configs.ToLookup(each => Preflight.IsOfShareGroup(each.Key));
+        Dictionary<string, string?> ofTopic = new(isOfGroup[false]) { [QueueConfigs.IsQueue] = "true" };
+        await check.ConfigureAsync(
+            ConfigResourceType.Group, name, isOfGroup[true].Where(at => at.Key != ShareConfigTable.DeadLetterTopic));
+        if (await check.FindTopicAsync(name) is null)
+        {
+            await check.CreateTopicAsync(
+                name,
+                new()
+                {
+                    Partitions = settings.Partitions,
+                    ReplicationFactor = settings.ReplicationFactor,
+                    Configs = ofTopic,
+                });
+        }
+        else if (await client.Queues.ExistsAsync(name, token))
+        {
+            check.Warn("it already exists, so its settings would stay");
+        }
+        else
+        {
+            Preflight.Require(
+                settings.ConvertTopic, ErrorCode.TopicAlreadyExists,
+                "a topic that is not a queue has this name; choose another, or add --convert-topic");
+            await check.ConfigureAsync(ConfigResourceType.Topic, name, ofTopic);
+            check.Warn("the topic of this name is converted, and its records become jobs");
+        }
     }
 }

@@ -1,10 +1,11 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
 using Broker.Cli.Commands.Exchanges;
-using Broker.Cli.Commands.Protections;
 using Broker.Cli.Output;
 using Broker.Client;
 using Broker.Metadata.Exchanges;
+using Broker.Model.Acls;
+using Broker.Protocol;
 using Broker.Protocol.Admin;
 using Broker.Protocol.Admin.Protecting;
 
@@ -15,7 +16,6 @@ internal sealed class DeleteQueueCommand : ClientCommand
 {
     private readonly Argument<string> _group = QueueArgument.Name();
     private readonly Option<OutputFormat> _format = CommonOptions.Format();
-    private readonly Option<bool> _dryRun = DryRun.Option();
     private readonly Option<string?> _topic = new("--topic", "-t")
     {
         Description = "Delete only the group's delivery state for this topic",
@@ -23,7 +23,7 @@ internal sealed class DeleteQueueCommand : ClientCommand
 
     private readonly Option<bool> _force = new("--force")
     {
-        Description = "Delete a queue even if it has unfinished jobs or dead letters",
+        Description = "Also discard unfinished jobs, dead letters, and records that other groups have not read",
     };
 
     private readonly Option<string?> _host = new("--vhost")
@@ -35,15 +35,15 @@ internal sealed class DeleteQueueCommand : ClientCommand
         : base("delete", "Delete an empty queue with its topics, or another share group's state; stop workers first")
     {
         Arguments.Add(_group);
-        Options.AddAll(_topic, _force, _host, _dryRun, _format);
+        Options.AddAll(_topic, _force, _host, _format, DryRun.Option());
     }
 
     protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
     {
         (string group, string? topic) = (parsed.GetRequiredValue(_group), parsed.GetValue(_topic));
         string? host = parsed.GetValue(_host);
-        if (topic is not null && (parsed.GetValue(_dryRun) || host is not null))
-            throw new UsageException($"use either {(parsed.GetValue(_dryRun) ? "--dry-run" : "--vhost")} or --topic");
+        if (topic is not null && host is not null)
+            throw new UsageException("use either --vhost or --topic");
         if (host is null)
         {
             // A transient queue has only its declaration.
@@ -52,14 +52,17 @@ internal sealed class DeleteQueueCommand : ClientCommand
             (group, host) = isDeclaration ? (found.Name!, found.VirtualHost) : (found.Id, null);
         }
 
-        if (parsed.GetValue(_dryRun))
+        ProposedChange change = host is not null
+            ? new(ProposedChange.Delete, ProposedChange.DeclaredQueue, group) { Host = host }
+            : new(ProposedChange.Delete, ProposedChange.Queue, group);
+        Intent intent = new(
+            topic is null ? $"delete queue or share group '{group}'" : $"delete the state of '{topic}' in '{group}'",
+            check => ValidateAsync(check, client, change, parsed, token))
         {
-            ProposedChange change = host is not null
-                ? new(ProposedChange.Delete, ProposedChange.DeclaredQueue, group) { Host = host }
-                : new(ProposedChange.Delete, ProposedChange.Queue, group);
-            ExitCode = await DryRun.PrintAsync(client, change, parsed.GetValue(_format), token);
+            Change = topic is null ? change with { ChecksContents = !parsed.GetValue(_force) } : null,
+        };
+        if (await StopsAtAsync(intent))
             return;
-        }
 
         if (host is not null)
         {
@@ -82,5 +85,24 @@ internal sealed class DeleteQueueCommand : ClientCommand
             Console.WriteLine($"deleted {(topic is null ? "" : $"the state of '{topic}' in ")}share group '{group}'");
         if (result.Note is not null)
             Console.Error.WriteLine(result.Note);
+    }
+
+    private async Task ValidateAsync(
+        Preflight check, BrokerClient client, ProposedChange change, ParseResult parsed, CancellationToken token)
+    {
+        QueueName found = await client.Queues.FindAsync(new(change.Name, change.Host), token);
+        if (found.Owner is not null)
+        {
+            Preflight.Require(
+                parsed.GetValue(_force), ErrorCode.PolicyViolation,
+                "the queue is transient, and may have messages; discard them with --force");
+        }
+        else if (change.Host is null)
+        {
+            await check.RequireEmptyGroupAsync(found.Id);
+        }
+
+        if (found.Owner is null && parsed.GetValue(_topic) is null && await check.FindTopicAsync(found.Id) is not null)
+            await check.RequireTopicAsync(found.Id, AclOperation.Delete);
     }
 }

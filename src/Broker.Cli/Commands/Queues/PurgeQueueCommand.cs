@@ -2,6 +2,9 @@ using System.CommandLine;
 using System.Text.Json.Nodes;
 using Broker.Cli.Output;
 using Broker.Client;
+using Broker.Model.Acls;
+using Broker.Protocol.Admin;
+using Broker.Protocol.Admin.Protecting;
 
 namespace Broker.Cli.Commands.Queues;
 
@@ -25,18 +28,35 @@ internal sealed class PurgeQueueCommand : ClientCommand
         : base("purge", "Discard the waiting and delayed jobs; those that workers hold, and dead letters, stay")
     {
         Arguments.Add(_group);
-        Options.AddAll(_host, _topic, _before, _format);
+        Options.AddAll(_host, _topic, _before, _format, DryRun.Option());
     }
 
     protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
     {
         string group = parsed.GetRequiredValue(_group);
         DateTimeOffset? before = parsed.GetValue(_before) is { } time ? PositionText.ParseTime("--before", time) : null;
-        string id = (await QueueArgument.FindAsync(client, new(group, parsed.GetValue(_host)), token)).Id;
-        long purged = await client.Queues.PurgeAsync(id, parsed.GetValue(_topic), before, token);
+        QueueName queue = await QueueArgument.FindAsync(client, new(group, parsed.GetValue(_host)), token);
+        Intent intent = new($"purge '{group}'{(before is null ? "" : $" before {before:u}")}", ValidateAsync)
+        {
+            Change = queue.Owner is null ? new(ProposedChange.Purge, ProposedChange.Queue, queue.Id) : null,
+        };
+        if (await StopsAtAsync(intent))
+            return;
+
+        long purged = await client.Queues.PurgeAsync(queue.Id, parsed.GetValue(_topic), before, token);
         if (parsed.GetValue(_format) == OutputFormat.Json)
             Json.Print(new JsonObject { ["purged"] = purged });
         else
             Console.WriteLine($"purged {purged} job(s) from '{group}'");
+
+        async Task ValidateAsync(Preflight check)
+        {
+            // A peek finds the same topics, and needs the same permissions on them.
+            await client.Queues.PeekAsync(queue.Id, new() { MaxRecords = 1, Topic = parsed.GetValue(_topic) }, token);
+            if (queue.Owner is null)
+                await check.RequireGroupAsync(queue.Id, AclOperation.Read);
+            else
+                check.Discard("its waiting messages are discarded");
+        }
     }
 }

@@ -21,7 +21,7 @@ internal sealed class ReleaseJobsCommand : ClientCommand
         : base("release", "Take jobs back from stalled consumers, so that other workers get them")
     {
         Arguments.Add(_group);
-        Options.AddAll(_host, _heldFor, _format);
+        Options.AddAll(_host, _heldFor, _format, DryRun.Option());
     }
 
     protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
@@ -29,6 +29,13 @@ internal sealed class ReleaseJobsCommand : ClientCommand
         TimeSpan heldFor = parsed.GetDuration(_heldFor) ?? TimeSpan.FromMinutes(10);
         string group = await QueueArgument.FindReplicatedAsync(
             client, new(parsed.GetRequiredValue(_group), parsed.GetValue(_host)), token);
+        if (await StopsAtAsync(
+            $"release the jobs that consumers of '{group}' have held for {heldFor}",
+            _ => client.Queues.DescribeAsync(group, token)))
+        {
+            return;
+        }
+
         ReleaseJobsResponse result = await client.Queues.ReleaseAsync(group, heldFor, token);
         if (result.Consumers == 0)
             await client.Queues.DescribeAsync(group, token); // Fails for a mistyped name.

@@ -2,6 +2,8 @@ using System.CommandLine;
 using System.Text.Json.Nodes;
 using Broker.Cli.Output;
 using Broker.Client;
+using Broker.Model.Acls;
+using Broker.Protocol;
 
 namespace Broker.Cli.Commands.Queues;
 
@@ -16,17 +18,29 @@ internal sealed class TrimQueueCommand : ClientCommand
         : base("trim", "Delete the finished jobs that other groups have not read yet; unfinished jobs stay")
     {
         Arguments.Add(_queue);
-        Options.AddAll(_host, _format);
+        Options.AddAll(_host, _format, DryRun.Option());
     }
 
     protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
     {
         string queue = await QueueArgument.FindReplicatedAsync(
             client, new(parsed.GetRequiredValue(_queue), parsed.GetValue(_host)), token);
+        if (await StopsAtAsync($"trim queue '{queue}'", ValidateAsync))
+            return;
+
         long deleted = await client.Queues.TrimAsync(queue, token);
         if (parsed.GetValue(_format) == OutputFormat.Json)
             Json.Print(new JsonObject { ["deleted"] = deleted });
         else
             Console.WriteLine($"deleted {deleted} finished job(s) of '{queue}'");
+
+        async Task ValidateAsync(Preflight check)
+        {
+            await check.RequireTopicAsync(queue, AclOperation.Delete);
+            Preflight.Require(
+                await client.Queues.ExistsAsync(queue, token), ErrorCode.UnknownTopicOrPartition,
+                $"no queue is named '{queue}'");
+            check.Discard("the finished jobs that other groups have not read are deleted");
+        }
     }
 }

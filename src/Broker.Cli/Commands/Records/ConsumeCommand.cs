@@ -4,6 +4,7 @@ using Broker.Cli.Input;
 using Broker.Cli.Output;
 using Broker.Client;
 using Broker.Model;
+using Broker.Model.Acls;
 using Broker.Protocol.Admin;
 
 namespace Broker.Cli.Commands.Records;
@@ -57,7 +58,7 @@ internal sealed class ConsumeCommand : ClientCommand
     {
         Arguments.Add(_topic);
         Option[] options = [_from, _last, _count, _untilEnd, _partition, _group, _isolation, _format, _separator];
-        Options.AddAll([.. options, _decoding.Decode, _decoding.LegacyBytes, _registry, _host]);
+        Options.AddAll([.. options, _decoding.Decode, _decoding.LegacyBytes, _registry, _host, DryRun.Option()]);
     }
 
     protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
@@ -69,6 +70,14 @@ internal sealed class ConsumeCommand : ClientCommand
         range = range with { Topic = QueueArgument.TopicOf(found) };
         RecordConverter? decoder = await _decoding.OpenAsync(parsed, registry, range.Topic, token);
         RecordPrinter printer = new(parsed.GetValue(_format), parsed.GetRequiredValue(_separator), decoder, token);
+        string commits = options.GroupId is null ? "" : $", and commit the offsets of group '{options.GroupId}'";
+        if (await StopsAtAsync($"read '{range.Topic}'{commits}", check => Task.WhenAll(
+            check.RequireTopicAsync(range.Topic, AclOperation.Read, range.Partition ?? 0),
+            options.GroupId is { } group ? check.RequireGroupAsync(group, AclOperation.Read) : Task.CompletedTask)))
+        {
+            return;
+        }
+
         await using var consumer = client.CreateConsumer<byte[], byte[]>(options);
         TopicPartition[] partitions = range.Partition is { } only
             ? [new TopicPartition(range.Topic, only)]

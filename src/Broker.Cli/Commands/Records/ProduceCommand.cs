@@ -6,6 +6,7 @@ using Broker.Cli.Input;
 using Broker.Cli.Output;
 using Broker.Client;
 using Broker.Model;
+using Broker.Model.Acls;
 using Broker.Protocol;
 using Broker.Protocol.Compression;
 
@@ -82,6 +83,7 @@ internal sealed class ProduceCommand : ClientCommand
         [
             _files, _input, _separator, _tombstones, _nullMarker, _headers, _partition, _repartition, _acks,
             _compression, _format, .. _job.Options, .. _valueSchema.Options, .. _keySchema.Options, _registry, _host,
+            LossConsent.Option(), DryRun.Option(),
         ];
         Options.AddAll(options);
     }
@@ -98,13 +100,26 @@ internal sealed class ProduceCommand : ClientCommand
         string topic = QueueArgument.TopicOf(await QueueArgument.FindTopicOrQueueAsync(
             client, parsed.GetRequiredValue(_topic), parsed.GetValue(_host), token));
         RecordConverter converter = new(registry, topic);
-        RecordInput input = InputOf(parsed, new(template with { Topic = topic }, key, value), converter);
+        RecordInput input = InputOf(parsed, new(template with { Topic = topic }, key, value), converter, client);
         if (parsed.GetValue(_input) != InputFormat.Json)
         {
             if (key is not null)
                 await converter.Keys.ResolveAsync(key.Choice, token);
             if (value is not null)
                 await converter.Values.ResolveAsync(value.Choice, token);
+        }
+
+        if (parsed.IsDryRun())
+        {
+            (long count, int partition) = await ReadAllAsync(input, token);
+            await StopsAtAsync($"write {CountText.Of(count, "record")} to '{topic}'", async check =>
+            {
+                if (await check.FindTopicAsync(topic) is not null)
+                    await check.RequireTopicAsync(topic, AclOperation.Write, partition);
+                else
+                    check.Warn("the topic does not exist; create it, unless the cluster creates topics automatically");
+            });
+            return;
         }
 
         await using Producer producer = client.CreateProducer(new ProducerOptions
@@ -138,6 +153,22 @@ internal sealed class ProduceCommand : ClientCommand
         }
 
         await Console.Error.WriteLineAsync($"{CountText.Of(run.Acknowledged, "record")} acknowledged");
+    }
+
+    /// <summary>Validates the input. Returns its number of records, and the highest partition that they name.</summary>
+    private static async Task<(long Count, int Partition)> ReadAllAsync(RecordInput input, CancellationToken token)
+    {
+        (long count, int partition) = (0, 0);
+        try
+        {
+            await foreach (ProducerRecord record in input.ReadAsync(token))
+                (count, partition) = (count + 1, Math.Max(partition, record.Partition ?? 0));
+            return (count, partition);
+        }
+        catch (FormatException e)
+        {
+            throw new UsageException($"{input.Position}: {e.Message}");
+        }
     }
 
     // The producer waits up to a minute for a topic, because another program may be about to create it.
@@ -185,13 +216,17 @@ internal sealed class ProduceCommand : ClientCommand
         return _job.Apply(parsed, template);
     }
 
-    private RecordInput InputOf(ParseResult parsed, InputRecord template, RecordConverter converter) =>
+    private RecordInput InputOf(
+        ParseResult parsed, InputRecord template, RecordConverter converter, BrokerClient client) =>
         new(parsed.GetValue(_files) ?? [], parsed.GetValue(_input), template, converter)
         {
             KeySeparator = KeySeparator.Parse(parsed.GetValue(_separator)),
             NullMarker = parsed.GetValue(_nullMarker) is { } marker ? Encoding.UTF8.GetBytes(marker) : null,
             EmptyValueIsNull = parsed.GetValue(_tombstones),
             Repartition = parsed.GetValue(_repartition),
+            Retention = LossConsent.Of(parsed).Accepts(template.Record.Topic)
+                ? null
+                : new(client, template.Record.Topic),
         };
 
     private static void Report(RecordPosition position, OutputFormat format)

@@ -39,7 +39,7 @@ internal sealed class ClaimRemoteStorageCommand : Command
         _config.AddTo(this);
         Options.Add(_cluster);
         Options.Add(_origin);
-        Options.AddAll(_force, _format);
+        Options.AddAll(_force, _format, DryRun.Option());
         SetAction(RunAsync);
     }
 
@@ -63,7 +63,14 @@ internal sealed class ClaimRemoteStorageCommand : Command
             using IObjectStore origin = ObjectStores.Open(options, TimeProvider.System, new Random(), url);
             if (origin.Url == store.Url || (await StoreOwnership.ReadAsync(origin, stop)).OrThrow() is null)
                 throw new UsageException($"--origin needs another prefix that a cluster has used, not {origin.Url}.");
-            (await StoreOwnership.SetOriginAsync(store, origin.Url, stop)).ThrowIfFailed();
+            if (!parsed.IsDryRun())
+                (await StoreOwnership.SetOriginAsync(store, origin.Url, stop)).ThrowIfFailed();
+        }
+
+        if (parsed.IsDryRun())
+        {
+            DryRun.Print(parsed, $"transfer {store.Url} to cluster {cluster}");
+            return;
         }
 
         (await StoreOwnership.TransferAsync(store, cluster, stop)).ThrowIfFailed();

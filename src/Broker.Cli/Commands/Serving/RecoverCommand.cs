@@ -43,7 +43,7 @@ internal sealed class RecoverCommand : Command
     {
         _config.AddTo(this);
         Options.Add(_survivors);
-        Options.Add(_accept);
+        Options.AddAll(_accept, DryRun.Option());
         Options.AddAll(_withoutBackup, _format);
         SetAction(RunAsync);
     }
@@ -61,7 +61,7 @@ internal sealed class RecoverCommand : Command
         if (store is not null)
             await ReadBackupAsync(lost, store, token);
 
-        bool accepted = parsed.GetValue(_accept);
+        bool accepted = parsed.IsConfirmed(_accept);
         if (accepted)
             await lost.AcceptAsync(PrintDownload, token);
 

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Broker.Chaos.Scenarios;
 using Broker.Cli.Output;
 using Broker.Cli.Setup;
 using Broker.Cli.Setup.Files;
@@ -11,9 +12,6 @@ namespace Broker.Cli.Commands.Setup;
 internal sealed class ApplyCommand : ClientCommand
 {
     private const int Drifted = 3;
-
-    private const string LossNote = "this plan discards data. In a pipeline, use --no-data-loss, or review a plan from "
-        + "--save-plan and apply that. `broker protection add` guards a topic against every tool";
 
     private readonly Argument<string> _file = new("file")
     {
@@ -30,7 +28,7 @@ internal sealed class ApplyCommand : ClientCommand
 
     private readonly Option<bool> _prune = new("--prune")
     {
-        Description = "Also delete the resources that the file's sections do not list",
+        Description = "Also delete the resources that the file's sections do not list; each loss must be accepted",
     };
 
     private readonly Option<string[]> _rotate = new("--rotate-password")
@@ -49,20 +47,10 @@ internal sealed class ApplyCommand : ClientCommand
         Description = "Create the policies of RabbitMQ's definitions, although an earlier import copied their values",
     };
 
-    private readonly Option<bool> _noLoss = new("--no-data-loss")
-    {
-        Description = "Change nothing, and exit with 2, if the plan discards data",
-    };
-
-    private readonly Option<string[]> _acceptLoss = new("--accept-data-loss")
-    {
-        Description = "Like --no-data-loss, but this resource may lose data; may be repeated",
-        HelpName = "name",
-    };
-
+    private readonly Option<bool> _noLoss = LossConsent.NoLossOption();
     private readonly Option<string?> _save = new("--save-plan")
     {
-        Description = "Write the plan to a file. Applying that file changes nothing unless the cluster still matches",
+        Description = "Write the plan to a file, which accepts its losses, and applies only while the cluster matches",
         HelpName = "file",
     };
 
@@ -70,7 +58,8 @@ internal sealed class ApplyCommand : ClientCommand
         : base("apply", "Make the cluster match a setup file, such as one from `broker export`; safe to repeat")
     {
         Arguments.Add(_file);
-        Options.AddAll([_yes, _check, .. PlanningOptions, _noLoss, _acceptLoss, _save, _format]);
+        Options.AddAll([_yes, DryRun.Option(), _check, .. PlanningOptions, _noLoss, LossConsent.Option()]);
+        Options.AddAll(_save, _format);
     }
 
     /// <summary>Those that a saved plan already has.</summary>
@@ -96,11 +85,13 @@ internal sealed class ApplyCommand : ClientCommand
     /// <param name="begin">Called before the first change is made.</param>
     private async Task ApplyAsync(BrokerClient client, ParseResult parsed, Action begin, CancellationToken token)
     {
-        (bool applies, bool checks) = (parsed.GetValue(_yes), parsed.GetValue(_check));
+        (bool applies, bool checks) = (parsed.IsConfirmed(_yes), parsed.GetValue(_check));
         if (applies && checks)
             throw new UsageException("--check changes nothing; use either --check or --yes");
         if (parsed.GetValue(_save) is "" or ['-', ..])
             throw new UsageException("--save-plan needs the name of the file to write");
+        if (parsed.IsDryRun() && parsed.GetValue(_save) is not null)
+            throw new UsageException("--dry-run writes no file; use either --dry-run or --save-plan");
         if (applies && parsed.GetValue(_save) is not null)
             throw new UsageException("--save-plan changes nothing; review the plan, then apply its file with --yes");
         PlanOptions options = new()
@@ -110,8 +101,7 @@ internal sealed class ApplyCommand : ClientCommand
             ConvertsTopics = parsed.GetValue(_convert),
             CreatesPolicies = parsed.GetValue(_policies),
             Rotate = parsed.GetValue(_rotate) ?? [],
-            RefusesLosses = parsed.GetValue(_noLoss) || parsed.GetResult(_acceptLoss) is { Implicit: false },
-            AcceptedLosses = parsed.GetValue(_acceptLoss) ?? [],
+            Consent = LossConsent.Of(parsed),
             Caller = Connection switch
             {
                 { Sasl: { Mechanism: not SaslMechanism.OAuthBearer } sasl } => sasl.Username,
@@ -131,7 +121,9 @@ internal sealed class ApplyCommand : ClientCommand
         foreach (string line in isText ? PlanOutput.Lines(plan) : [])
             Console.WriteLine(line);
 
-        string next = parsed.GetValue(_save) is { } saved ? $"`broker apply {saved} --yes`" : "with --yes";
+        string? saved = parsed.GetValue(_save);
+        string next = saved is not null ? $"`broker apply {FaultCommand.Quote(saved)} --yes`"
+            : string.Join(' ', plan.RefusedLosses.Select(LossConsent.OptionFor).Prepend("with --yes"));
         if (applies)
             begin();
         bool failed = applies && !await plan.ApplyAsync();
@@ -140,13 +132,11 @@ internal sealed class ApplyCommand : ClientCommand
             await Console.Error.WriteLineAsync($"broker: {line}");
         if (!isText)
             Json.Print(PlanOutput.ToJson(plan));
-        else if (plan.Changes.Length > 0 && !failed && !plan.HasRefusedLoss)
+        else if (plan.Changes.Length > 0 && !failed)
             Console.WriteLine(applies ? "Applied." : $"Nothing was changed. To apply the plan, run {next}.");
-        if (plan.HasRefusedLoss && !checks)
-        {
-            string cause = plan.HasRefusedOmission ? "could lose messages" : "discards data";
-            throw new UsageException($"the plan {cause}, so it can be neither saved nor applied");
-        }
+        bool failsPreview = (parsed.GetValue(_noLoss) || plan.File.Rules.FailsPreview) && saved is null && !checks;
+        if (parsed.IsDryRun() || (failsPreview && plan.RefusedLosses.Any()))
+            plan.RequireApplicable();
 
         ExitCode = failed ? 1 : checks && plan.Changes.Length > 0 ? Drifted : 0;
     }
@@ -175,10 +165,8 @@ internal sealed class ApplyCommand : ClientCommand
         }
 
         SetupPlan plan = await SetupPlan.CreateAsync(client, SetupFile.Parse(name, text), options, token);
-        if (parsed.GetValue(_save) is { } target && !plan.HasRefusedLoss)
+        if (parsed.GetValue(_save) is { } target)
             await SavedPlan.SaveAsync(plan, text, target);
-        else if (!plan.RefusesLosses && plan.Changes.Any(change => change.Losses.Any()))
-            plan.Notes.Add(LossNote);
         return plan;
 
         bool IsGiven(Option option) => parsed.GetResult(option) is { Implicit: false };

@@ -12,15 +12,24 @@ internal sealed class CancelSwitchCommand : SiteCommand
     private readonly Option<OutputFormat> _format = CommonOptions.Format();
 
     public CancelSwitchCommand()
-        : base("cancel", "Cancel a switch, unless the other site already serves clients") => Options.Add(_format);
+        : base("cancel", "Cancel a switch, unless the other site already serves clients") =>
+        Options.AddAll(_format, DryRun.Option());
 
     protected override async Task<int> RunAsync(ParseResult parsed, Context context, CancellationToken token)
     {
-        SiteRecord record = await context.Sites.CancelAsync("an operator ran 'broker site cancel'", token);
-        if (record.Phase == SitePhase.Promoting)
+        SiteRecord record = parsed.IsDryRun()
+            ? (await context.Sites.SurveyAsync(token)).Record
+            : await context.Sites.CancelAsync("an operator ran 'broker site cancel'", token);
+        if (record is { Phase: SitePhase.Promoting, CanBeUndone: false })
         {
             throw new IOException(
                 $"It is too late: {Describe(record)}. Start its hosts and switch back, or fail over to another site.");
+        }
+
+        if (parsed.IsDryRun())
+        {
+            string action = record.CanBeUndone || record.IsSwitching ? "cancel the switch" : "cancel nothing";
+            return DryRun.Print(parsed, $"{action}: {Describe(record)}");
         }
 
         bool cancelled = record.Note.Length > 0;

@@ -15,12 +15,12 @@ internal sealed class RejoinCommand : SiteCommand
 
     public RejoinCommand()
         : base("rejoin", "Delete a retired broker's data, so that it becomes a standby; run it on each of its hosts") =>
-        Options.AddAll(_yes, _format);
+        Options.AddAll(_yes, DryRun.Option(), _format);
 
     protected override async Task<int> RunAsync(ParseResult parsed, Context context, CancellationToken token)
     {
         var environment = BrokerEnvironment.Real(TimeProvider.System, new Random(), NullLoggerFactory.Instance);
-        (string root, bool erases) = (Path.GetFullPath(context.Options.DataDirectory), parsed.GetValue(_yes));
+        (string root, bool erases) = (Path.GetFullPath(context.Options.DataDirectory), parsed.IsConfirmed(_yes));
         bool isRetired = await context.Sites.RejoinAsync(context.Options, environment, erases, token);
         bool deleted = isRetired && erases;
         if (deleted)

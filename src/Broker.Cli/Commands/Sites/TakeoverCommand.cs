@@ -21,7 +21,7 @@ internal abstract class TakeoverCommand : SiteCommand
     };
 
     protected TakeoverCommand(string name, string description)
-        : base(name, description) => Options.AddAll(_to, _yes, _timeout, _format);
+        : base(name, description) => Options.AddAll(_to, _yes, DryRun.Option(), _timeout, _format);
 
     protected abstract string AuditAction { get; }
 
@@ -44,7 +44,7 @@ internal abstract class TakeoverCommand : SiteCommand
             {
                 Warning = $"this undoes the switch to site '{record.Site}', which has served no client",
             };
-            if (!parsed.GetValue(_yes))
+            if (!parsed.IsConfirmed(_yes))
                 return Print(back, isJson);
             if ((await ChangeAsync(parsed, context, site, timeout.Token)).Cluster == record.Takeover.FromCluster)
             {
@@ -57,12 +57,12 @@ internal abstract class TakeoverCommand : SiteCommand
 
         if (record.Site == site && record.Phase == SitePhase.Active && record.Takeover is null or { IsLossless: true })
             return Print(new(record.Site, site, null, IsDone: true), isJson);
-        if (!parsed.GetValue(_yes) && record.Site != site)
+        if (!parsed.IsConfirmed(_yes) && record.Site != site)
             return Print(await PlanAsync(parsed, context, survey, site, token), isJson);
 
         try
         {
-            if (parsed.GetValue(_yes))
+            if (parsed.IsConfirmed(_yes))
                 record = await ChangeAsync(parsed, context, site, timeout.Token);
         }
         catch (OperationCanceledException) when (timeout.IsCancellationRequested)

@@ -28,7 +28,7 @@ internal sealed class ConfigureSchemaCommand : SchemaCommand
     {
         Arguments.Add(_subject);
         Options.Add(_compatibility);
-        Options.Add(_mode);
+        Options.AddAll(_mode, DryRun.Option());
     }
 
     public static string NameOf(CompatibilityLevel? level) => JsonNamingPolicy.SnakeCaseUpper.ConvertName($"{level}");
@@ -42,6 +42,10 @@ internal sealed class ConfigureSchemaCommand : SchemaCommand
         CompatibilityLevel? level = Choice<CompatibilityLevel>(parsed, _compatibility);
         RegistryMode? mode = Choice<RegistryMode>(parsed, _mode);
         ISchemaRegistryClient registry = await connection.GetAsync(token);
+        var changes = new[] { _compatibility, _mode }.Where(each => parsed.GetValue(each) is not null)
+            .ToDictionary(each => each.Name.TrimStart('-'), each => parsed.GetValue(each));
+        if (await StopsAtAsync($"{DryRun.Describe(changes)} in {subject ?? "the registry"}", ValidateAsync))
+            return;
 
         // A read-only mode refuses the other change, so it starts after it and ends before it.
         bool setsMode = parsed.GetValue(_mode) is not null;
@@ -59,6 +63,14 @@ internal sealed class ConfigureSchemaCommand : SchemaCommand
             Json.Print(new JsonObject { ["subject"] = subject, ["compatibility"] = levelName, ["mode"] = modeName });
         else
             Console.WriteLine($"compatibility {levelName}, mode {modeName}");
+
+        async Task ValidateAsync(Preflight check)
+        {
+            if (changes.Count > 0 && parsed.GetValue(_mode) is null)
+                await RequireWritableAsync(registry, subject, token);
+            else
+                await registry.GetModeAsync(subject, token: token);
+        }
     }
 
     private static T? Choice<T>(ParseResult parsed, Option<string?> option)

@@ -3,6 +3,7 @@ using System.Text.Json.Nodes;
 using Broker.Cli.Input;
 using Broker.Cli.Output;
 using Broker.Client.SchemaRegistry;
+using Broker.Protocol;
 
 namespace Broker.Cli.Commands.Subjects;
 
@@ -21,7 +22,7 @@ internal sealed class DeleteSchemaCommand : SchemaCommand
         : base("delete", "Soft-delete a subject or one version; its schemas can still be read by id")
     {
         Arguments.Add(_subject);
-        Options.AddAll(_version, _permanent, _ifExists);
+        Options.AddAll(_version, _permanent, _ifExists, DryRun.Option());
     }
 
     protected override async Task RunAsync(RegistryConnection connection, ParseResult parsed, CancellationToken token)
@@ -30,6 +31,9 @@ internal sealed class DeleteSchemaCommand : SchemaCommand
         int? version = parsed.GetAtLeast(_version, 1);
         bool isPermanent = parsed.GetValue(_permanent), ifExists = parsed.GetValue(_ifExists);
         ISchemaRegistryClient registry = await connection.GetAsync(token);
+        string versions = version is null ? "all versions" : $"version {version}";
+        if (await StopsAtAsync($"{(isPermanent ? "" : "soft-")}delete {versions} of {subject}", ValidateAsync))
+            return;
 
         // A registry deletes permanently only what is soft-deleted. If it refuses for another reason, such as a
         // protection, the subject must stay usable, so the soft delete is not the first request.
@@ -56,6 +60,26 @@ internal sealed class DeleteSchemaCommand : SchemaCommand
             Console.WriteLine(deleted.Count == 0
                 ? $"{subject}: nothing to delete"
                 : $"{subject}: {how} version{(deleted.Count > 1 ? "s" : "")} {string.Join(", ", deleted)}");
+        }
+
+        async Task ValidateAsync(Preflight check)
+        {
+            if (ifExists && !(await registry.ListSubjectsAsync(subject, isPermanent, token)).Contains(subject))
+                return;
+            await RequireWritableAsync(registry, subject, token);
+            IReadOnlyList<int> all = await registry.ListVersionsAsync(subject, isPermanent, token);
+            Preflight.Require(
+                version is null || ifExists || all.Contains(version.Value), ErrorCode.ResourceNotFound,
+                $"{subject} has no version {version}");
+            foreach (int each in await StoredVersion.ListLiveAsync(registry, subject, token))
+            {
+                Preflight.Require(
+                    each != (version ?? each) || await registry.ListReferencingIdsAsync(subject, each, token) is [],
+                    ErrorCode.PolicyViolation, $"another schema refers to version {each}");
+            }
+
+            if (isPermanent)
+                check.Discard("records that use these schemas can no longer be decoded");
         }
 
         async Task<IReadOnlyList<int>> DeleteAsync(bool permanent, bool mayBeMissing)

@@ -28,7 +28,8 @@ internal sealed class ImportSchemasCommand : SchemaCommand
         Description = "A properties file with the source's schema.registry.url, credentials and TLS settings",
     };
 
-    private readonly Option<bool> _plan = new("--plan") { Description = "Only print the changes and conflicts" };
+    private readonly Option<bool> _plan =
+        new("--plan", "--dry-run") { Description = "Only print the changes and conflicts" };
     private readonly Option<string[]> _subjects = new("--subject")
     {
         Description = "Copy only these subjects and those that they refer to; * matches any text; may be repeated",

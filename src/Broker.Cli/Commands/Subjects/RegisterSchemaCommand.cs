@@ -3,6 +3,7 @@ using System.Text.Json.Nodes;
 using Broker.Cli.Input;
 using Broker.Cli.Output;
 using Broker.Client.SchemaRegistry;
+using Broker.Protocol;
 
 namespace Broker.Cli.Commands.Subjects;
 
@@ -12,14 +13,24 @@ internal sealed class RegisterSchemaCommand : SchemaCommand
     private readonly SchemaFileOptions _files = new();
 
     public RegisterSchemaCommand()
-        : base("register", "Register schema files; a schema that the subject already has keeps its version") =>
+        : base("register", "Register schema files; a schema that the subject already has keeps its version")
+    {
         _files.AddTo(this);
+        Options.Add(DryRun.Option());
+    }
 
     protected override async Task RunAsync(RegistryConnection connection, ParseResult parsed, CancellationToken token)
     {
         SchemaFile[] files = _files.Read(parsed);
         bool normalize = parsed.GetValue(_files.Normalize);
         ISchemaRegistryClient registry = await connection.GetAsync(token);
+        if (await StopsAtAsync(
+            $"register {string.Join(", ", files.Select(each => $"{each.Path} as {each.Subject}"))}",
+            _ => Task.WhenAll(files.Select(each => ValidateAsync(registry, each, normalize, token)))))
+        {
+            return;
+        }
+
         foreach (SchemaFile file in files)
         {
             SchemaDefinition schema;
@@ -38,5 +49,22 @@ internal sealed class RegisterSchemaCommand : SchemaCommand
                 ? Json.Line(new JsonObject { ["subject"] = file.Subject, ["version"] = version, ["id"] = id })
                 : $"{file.Subject}: version {version}, id {id}");
         }
+    }
+
+    private static async Task ValidateAsync(
+        ISchemaRegistryClient registry, SchemaFile file, bool normalize, CancellationToken token)
+    {
+        SchemaDefinition schema = await file.LoadAsync(registry, token);
+        await RequireWritableAsync(registry, file.Subject, token);
+        if (await StoredVersion.ListLiveAsync(registry, file.Subject, token) is []
+            || await registry.FindAsync(file.Subject, schema, normalize, token) is not null)
+        {
+            return;
+        }
+
+        var result = await registry.CheckCompatibilityAsync(file.Subject, schema, null, normalize, token);
+        Preflight.Require(
+            result.IsCompatible, ErrorCode.InvalidRequest,
+            $"{file.Path} is incompatible with {file.Subject}: {string.Join("; ", result.Messages)}");
     }
 }

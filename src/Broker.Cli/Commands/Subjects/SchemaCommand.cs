@@ -2,6 +2,8 @@ using System.CommandLine;
 using Broker.Cli.Input;
 using Broker.Cli.Output;
 using Broker.Client;
+using Broker.Client.SchemaRegistry;
+using Broker.Protocol;
 
 namespace Broker.Cli.Commands.Subjects;
 
@@ -31,6 +33,12 @@ internal abstract class SchemaCommand : ClientCommand
 
     protected static Argument<string?> OptionalSubject(string description) =>
         new("subject") { Description = description, Arity = ArgumentArity.ZeroOrOne };
+
+    protected static async Task RequireWritableAsync(
+        ISchemaRegistryClient registry, string? subject, CancellationToken token) => Preflight.Require(
+        await registry.GetModeAsync(subject, token: token)
+            is not (RegistryMode.ReadOnly or RegistryMode.ReadOnlyOverride),
+        ErrorCode.PolicyViolation, $"{subject ?? "the registry"} is read-only");
 
     protected bool IsJson(ParseResult parsed) => parsed.GetValue(_format) == OutputFormat.Json;
 

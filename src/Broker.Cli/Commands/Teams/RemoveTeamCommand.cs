@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Text.Json.Nodes;
 using Broker.Cli.Output;
 using Broker.Client;
+using Broker.Model.Acls;
 
 namespace Broker.Cli.Commands.Teams;
 
@@ -15,12 +16,15 @@ internal sealed class RemoveTeamCommand : ClientCommand
         : base("remove", "Remove all limits of a team, and keep its topics")
     {
         Arguments.Add(_prefix);
-        Options.Add(_format);
+        Options.AddAll(_format, DryRun.Option());
     }
 
     protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
     {
         string prefix = parsed.GetRequiredValue(_prefix);
+        if (await StopsAtAsync($"remove the limits of team '{prefix}'", ValidateAsync))
+            return;
+
         bool existed = await client.Teams.RemoveAsync(prefix, token);
         if (parsed.GetValue(_format) == OutputFormat.Json)
             Json.Print(new JsonObject { ["prefix"] = prefix, ["removed"] = existed });
@@ -28,5 +32,12 @@ internal sealed class RemoveTeamCommand : ClientCommand
             Console.WriteLine($"Removed the limits of team '{prefix}'.");
         else
             Console.WriteLine($"No team has the prefix '{prefix}'; see 'broker team list'.");
+
+        async Task ValidateAsync(Preflight check)
+        {
+            await check.RequireClusterAsync(AclOperation.Alter);
+            if ((await client.Teams.ListAsync(token)).All(each => each.Limits.Prefix != prefix))
+                check.Warn("no team has this prefix");
+        }
     }
 }

@@ -1,6 +1,5 @@
 using System.CommandLine;
 using System.Globalization;
-using Broker.Cli.Commands.Protections;
 using Broker.Cli.Output;
 using Broker.Client;
 using Broker.Protocol.Admin.Protecting;
@@ -28,6 +27,7 @@ internal sealed class SetTeamCommand : ClientCommand
         Arguments.Add(_prefix);
         foreach (Option option in (Option[])[_partitions, _bytes, _replicas, _restore, _format])
             Options.Add(option);
+        Options.Add(DryRun.Option());
     }
 
     protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
@@ -46,13 +46,20 @@ internal sealed class SetTeamCommand : ClientCommand
             MinReplicationFactor = IsGiven(_replicas) ? replicas : current.MinReplicationFactor,
             AllowRestore = parsed.GetValue(_restore) ?? current.AllowRestore,
         };
+        if (await StopsAtAsync(
+            $"{(existing is null ? "create" : "change the limits of")} team '{prefix}'",
+            _ => client.Teams.ValidateAsync(limits, token)))
+        {
+            return;
+        }
+
         TeamStatus team = await client.Teams.SetAsync(limits, token);
         if (parsed.GetValue(_format) == OutputFormat.Json)
             Json.Print(ListTeamsCommand.JsonOf(team));
         else
             ListTeamsCommand.PrintTable([team]);
         if (existing is null)
-            await DryRun.WarnAsync(client, [new(ProposedChange.Create, ProposedChange.Team, prefix)], token);
+            await ChangeReviews.WarnAsync(client, [new(ProposedChange.Create, ProposedChange.Team, prefix)], token);
 
         bool IsGiven(Option<string?> option) => parsed.GetValue(option) is not null;
 

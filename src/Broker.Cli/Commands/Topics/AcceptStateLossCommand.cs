@@ -3,6 +3,7 @@ using System.Text.Json.Nodes;
 using Broker.Cli.Output;
 using Broker.Client;
 using Broker.Model;
+using Broker.Model.Acls;
 
 namespace Broker.Cli.Commands.Topics;
 
@@ -16,12 +17,15 @@ internal sealed class AcceptStateLossCommand : ClientCommand
         : base("accept-state-loss", "Bring a partition online without the queue and producer state that it has lost")
     {
         Arguments.Add(_partition);
-        Options.Add(_format);
+        Options.AddAll(_format, DryRun.Option());
     }
 
     protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
     {
         (string topic, int index) = PartitionName.Parse(parsed.GetRequiredValue(_partition));
+        if (await StopsAtAsync($"bring {topic}/{index} online without its lost state", ValidateAsync))
+            return;
+
         bool elected = await client.Partitions.AcceptStateLossAsync(new TopicPartition(topic, index), token);
         if (parsed.GetValue(_format) == OutputFormat.Json)
         {
@@ -33,5 +37,13 @@ internal sealed class AcceptStateLossCommand : ClientCommand
             ? $"{topic}/{index} is online. For each queue on it, run "
                 + $"`broker queue reset GROUP --topic {topic} --to earliest`, or waiting jobs may be skipped"
             : $"{topic}/{index} already has a leader; nothing changed");
+
+        async Task ValidateAsync(Preflight check)
+        {
+            await check.RequireClusterAsync(AclOperation.Alter);
+            TopicDescription found = await check.RequireTopicAsync(topic, AclOperation.Describe, index);
+            if (found.Partitions[index].Leader != BrokerId.None)
+                check.Warn("it already has a leader, so nothing would change");
+        }
     }
 }

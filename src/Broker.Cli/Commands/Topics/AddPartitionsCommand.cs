@@ -25,13 +25,20 @@ internal sealed class AddPartitionsCommand : ClientCommand
     {
         Arguments.Add(_topic);
         Options.Add(_total);
-        Options.Add(_format);
+        Options.AddAll(_format, DryRun.Option());
     }
 
     protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
     {
         string name = parsed.GetRequiredValue(_topic);
         int total = parsed.GetAtLeast(_total, 1).GetValueOrDefault();
+        if (await StopsAtAsync(
+            $"grow topic '{name}' to {CountText.Of(total, "partition")}",
+            check => check.AddPartitionsAsync(name, total)))
+        {
+            return;
+        }
+
         await client.Admin.AddPartitionsAsync(name, total, token);
         int? ordered = await FindOrderedPartitionsAsync(client, name, total, token);
         if (parsed.GetValue(_format) == OutputFormat.Json)

@@ -1,8 +1,8 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
-using Broker.Cli.Commands.Protections;
 using Broker.Cli.Output;
 using Broker.Client;
+using Broker.Client.Administration;
 using Broker.Protocol.Admin.Protecting;
 
 namespace Broker.Cli.Commands.Topics;
@@ -22,7 +22,6 @@ internal sealed class AlterTopicCommand : ClientCommand
     };
 
     private readonly Option<OutputFormat> _format = CommonOptions.Format();
-    private readonly Option<bool> _dryRun = DryRun.Option();
 
     public AlterTopicCommand()
         : base("alter", "Set or reset individual topic configs")
@@ -30,7 +29,7 @@ internal sealed class AlterTopicCommand : ClientCommand
         Arguments.Add(_topic);
         Options.Add(_configs);
         Options.Add(_deleted);
-        Options.AddAll(_dryRun, _format);
+        Options.AddAll(_format, DryRun.Option(), LossConsent.Option());
     }
 
     protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
@@ -41,12 +40,15 @@ internal sealed class AlterTopicCommand : ClientCommand
         if (changes.Count == 0)
             throw new UsageException("no change given; use --config name=value or --delete-config name");
 
-        if (parsed.GetValue(_dryRun))
+        Intent intent = new(
+            $"{DryRun.Describe(changes)} in topic '{name}'",
+            check => check.ConfigureAsync(ConfigResourceType.Topic, name, changes))
         {
-            ProposedChange change = new(ProposedChange.Configure, ProposedChange.Topic, name, changes);
-            ExitCode = await DryRun.PrintAsync(client, change, parsed.GetValue(_format), token);
+            Change = new(ProposedChange.Configure, ProposedChange.Topic, name, changes),
+            NameOfLoss = loss => ChangeReviews.IsSideEffect(loss) ? name : null,
+        };
+        if (await StopsAtAsync(intent))
             return;
-        }
 
         var configs = changes.Where(each => each.Value is not null).ToDictionary();
         await client.Admin.AlterTopicConfigsAsync(name, configs, [.. deleted.Distinct()], token);

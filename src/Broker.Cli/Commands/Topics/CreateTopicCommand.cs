@@ -40,7 +40,7 @@ internal sealed class CreateTopicCommand : ClientCommand
         Options.Add(_partitions);
         Options.Add(_replication);
         Options.Add(_configs);
-        Options.AddAll(_ifNotExists, _format);
+        Options.AddAll(_ifNotExists, _format, DryRun.Option());
     }
 
     protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
@@ -56,6 +56,8 @@ internal sealed class CreateTopicCommand : ClientCommand
         TopicId? id;
         try
         {
+            if (await StopsAtAsync($"create topic '{name}'", check => check.CreateTopicAsync(name, settings)))
+                return;
             id = await client.Admin.CreateTopicAsync(name, settings, token);
         }
         catch (RequestException e) when (e.Code == ErrorCode.TopicAlreadyExists && parsed.GetValue(_ifNotExists))

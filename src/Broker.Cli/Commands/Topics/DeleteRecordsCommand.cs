@@ -1,9 +1,9 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
-using Broker.Cli.Commands.Protections;
 using Broker.Cli.Output;
 using Broker.Client;
 using Broker.Model;
+using Broker.Model.Acls;
 using Broker.Protocol;
 using Broker.Protocol.Admin.Protecting;
 
@@ -27,7 +27,7 @@ internal sealed class DeleteRecordsCommand : ClientCommand
     {
         Arguments.Add(_partition);
         Options.Add(_before);
-        Options.Add(_format);
+        Options.AddAll(_format, DryRun.Option());
     }
 
     protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
@@ -38,6 +38,15 @@ internal sealed class DeleteRecordsCommand : ClientCommand
         Offset? before = position == StartPosition.Latest
             ? null
             : (await client.Partitions.ListOffsetsAsync([partition], position, token: token))[partition];
+        Intent intent = new(
+            $"delete the records of {topic}/{index} before {(before is null ? "its end" : $"offset {before}")}",
+            check => ValidateAsync(check, client, partition, before, token))
+        {
+            Change = new(ProposedChange.Purge, ProposedChange.Topic, topic),
+        };
+        if (await StopsAtAsync(intent))
+            return;
+
         Offset start = await DeleteAsync(client, partition, before, token);
         if (parsed.GetValue(_format) == OutputFormat.Json)
             Json.Print(new JsonObject { ["topic"] = topic, ["partition"] = index, ["logStart"] = start.Value });
@@ -56,9 +65,21 @@ internal sealed class DeleteRecordsCommand : ClientCommand
         {
             // The response has no message. Apache Kafka gives this code for a compacted topic.
             ProposedChange purge = new(ProposedChange.Purge, ProposedChange.Topic, partition.Topic);
-            if (await DryRun.TryReviewAsync(client, [purge], token) is [{ Refusal: { } refusal }])
+            if (await ChangeReviews.TryReviewAsync(client, [purge], token) is [{ Refusal: { } refusal }])
                 throw new RequestException(e.Code, "cannot delete records", refusal);
             throw;
         }
+    }
+
+    private static async Task ValidateAsync(
+        Preflight check, BrokerClient client, TopicPartition partition, Offset? before, CancellationToken token)
+    {
+        await check.RequireTopicAsync(partition.Topic, AclOperation.Delete, partition.Partition);
+        (long start, long end) = (await FindAsync(StartPosition.Earliest), await FindAsync(StartPosition.Latest));
+        Preflight.Require(!(before?.Value > end), ErrorCode.OffsetOutOfRange, $"the partition ends at offset {end}");
+        check.Discard($"{CountText.Of(Math.Max(0, (before?.Value ?? end) - start), "record")} from offset {start}");
+
+        async Task<long> FindAsync(StartPosition position) =>
+            (await client.Partitions.ListOffsetsAsync([partition], position, token: token))[partition].Value;
     }
 }

@@ -1,8 +1,8 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
-using Broker.Cli.Commands.Protections;
 using Broker.Cli.Output;
 using Broker.Client;
+using Broker.Model.Acls;
 using Broker.Protocol;
 using Broker.Protocol.Admin.Protecting;
 
@@ -13,31 +13,36 @@ internal sealed class DeleteTopicCommand : ClientCommand
 {
     private readonly Argument<string> _topic = CommonOptions.Topic();
     private readonly Option<bool> _ifExists = new("--if-exists") { Description = "Succeed if the topic is missing" };
-    private readonly Option<bool> _dryRun = DryRun.Option();
+
+    private readonly Option<bool> _force = new("--force")
+    {
+        Description = "Delete the topic of a queue even if it has workers, unfinished jobs or unread records",
+    };
+
     private readonly Option<OutputFormat> _format = CommonOptions.Format();
 
     public DeleteTopicCommand()
         : base("delete", "Delete a topic with all its records")
     {
         Arguments.Add(_topic);
-        Options.AddAll(_ifExists, _dryRun, _format);
+        Options.AddAll(_ifExists, _force, _format, DryRun.Option());
     }
 
     protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
     {
         string name = parsed.GetRequiredValue(_topic);
         OutputFormat format = parsed.GetValue(_format);
-        bool existed = true;
+        (bool existed, bool force) = (true, parsed.GetValue(_force));
         try
         {
-            if (parsed.GetValue(_dryRun))
+            Intent intent = new($"delete topic '{name}'", check => check.RequireTopicAsync(name, AclOperation.Delete))
             {
-                ProposedChange change = new(ProposedChange.Delete, ProposedChange.Topic, name);
-                ExitCode = await DryRun.PrintAsync(client, change, format, token);
+                Change = new(ProposedChange.Delete, ProposedChange.Topic, name) { ChecksContents = !force },
+            };
+            if (await StopsAtAsync(intent))
                 return;
-            }
 
-            await client.Admin.DeleteTopicAsync(name, token);
+            await client.Admin.DeleteTopicAsync(name, force, token);
         }
         catch (RequestException e) when (e.Code == ErrorCode.UnknownTopicOrPartition && parsed.GetValue(_ifExists))
         {

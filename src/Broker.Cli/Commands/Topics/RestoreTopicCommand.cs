@@ -46,7 +46,7 @@ internal sealed class RestoreTopicCommand : ClientCommand
         Arguments.Add(_name);
         foreach (Option option in (Option[])[_time, _point, _as, _groups, _factor, _configs, _yes, _noWait, _format])
             Options.Add(option);
-        Options.Add(_acceptLoss);
+        Options.AddAll(_acceptLoss, DryRun.Option());
     }
 
     protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
@@ -61,7 +61,7 @@ internal sealed class RestoreTopicCommand : ClientCommand
             ReplicationFactor = parsed.GetValue(_factor),
             Configs = CommonOptions.Pairs(parsed.GetValue(_configs) ?? [], _configs.Name),
         };
-        (bool starts, bool isJson) = (parsed.GetValue(_yes), parsed.GetValue(_format) == OutputFormat.Json);
+        (bool starts, bool isJson) = (parsed.IsConfirmed(_yes), parsed.GetValue(_format) == OutputFormat.Json);
         bool waits = starts && !parsed.GetValue(_noWait);
         TopicRestorePlan plan =
             await (starts ? client.Restores.StartAsync(request, token) : client.Restores.PlanAsync(request, token));

@@ -29,13 +29,13 @@ internal sealed class AbortTransactionCommand : ClientCommand
     {
         _target = new TransactionTarget(this, "Abort a hanging transaction in this partition");
         Options.Add(_startOffset);
-        Options.Add(_yes);
+        Options.AddAll(_yes, DryRun.Option());
         Options.Add(_format);
     }
 
     protected override Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
     {
-        (bool aborts, bool isJson) = (parsed.GetValue(_yes), parsed.GetValue(_format) == OutputFormat.Json);
+        (bool aborts, bool isJson) = (parsed.IsConfirmed(_yes), parsed.GetValue(_format) == OutputFormat.Json);
         return (_target.Read(parsed), parsed.GetValue(_startOffset)) switch
         {
             (({ } id, _), null) => AbortAsync(client.Transactions, id, aborts, isJson, token),

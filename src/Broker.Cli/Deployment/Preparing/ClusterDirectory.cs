@@ -73,8 +73,8 @@ internal sealed class ClusterDirectory
 
     public string BundleOf(PreparedHost host) => Path.Combine(_path, host.Name);
 
-    /// <summary>Validates the whole change before it writes anything.</summary>
-    public void Apply(ClusterChange change)
+    /// <summary>Validates the change, and makes it in memory. Returns the hosts that need a certificate.</summary>
+    public PreparedHost[] Plan(ClusterChange change)
     {
         bool isNew = Hosts.Count == 0;
         ClusterLayout.Apply(Hosts, change);
@@ -91,7 +91,14 @@ internal sealed class ClusterDirectory
         string key = Path.Combine(_path, Bundle.AuthorityKey);
         if (!isNew && uncertified.Length > 0 && !File.Exists(key))
             throw new UsageException($"{key} is missing, and is needed to issue certificates. Copy it back.");
+        return uncertified;
+    }
 
+    /// <summary>Validates the whole change before it writes anything.</summary>
+    public void Apply(ClusterChange change)
+    {
+        bool isNew = Hosts.Count == 0;
+        PreparedHost[] uncertified = Plan(change);
         AtomicFile.CreatePrivateDirectory(_path);
         CertificateAuthority? authority = uncertified.Length > 0 ? new(_path, TimeProvider.System) : null;
         authority?.Verify(change.Validity);

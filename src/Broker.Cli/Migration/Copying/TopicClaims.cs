@@ -3,6 +3,7 @@ using Broker.Cli.Setup;
 using Broker.Cli.Setup.Files;
 using Broker.Client;
 using Broker.Client.Administration;
+using Broker.Model;
 using Broker.Protocol;
 using Broker.Protocol.Admin.Copying;
 using Broker.Protocol.Messages;
@@ -59,6 +60,31 @@ internal sealed class TopicClaims(ClusterPair clusters, CopyRequests requests, l
                    IsResumed = earlier.ContainsKey(each.Topic),
                },
         ];
+    }
+
+    /// <summary>Finds what would keep the selected topics from being created or claimed. Changes nothing.</summary>
+    public static async Task<Findings> PreviewAsync(ClusterPair clusters)
+    {
+        TargetSetup setup = await TargetSetup.ReadAsync(clusters, [ResourceKinds.Topics, ResourceKinds.Queues]);
+        Dictionary<string, TopicState> targets = await clusters.Target.TopicsAsync();
+        var copies = await new CopyRequests(clusters.Target.Client, clusters.Token).ListAsync();
+        foreach (TopicState source in await clusters.TopicsAsync())
+        {
+            if (!targets.TryGetValue(source.Name, out TopicState? target) || copies.ContainsKey(source.Name))
+                continue;
+            var ends = await clusters.Target.Client.Partitions.ListOffsetsAsync(
+                Enumerable.Range(0, target.Partitions).Select(index => new TopicPartition(source.Name, index)),
+                StartPosition.Latest, token: clusters.Token);
+            string? problem = ends.Values.Any(end => end.Value > 0) ? "it already has records in the target"
+                : target.Partitions > source.Partitions ? TooManyPartitions(target.Partitions, source.Partitions)
+                : null;
+            if (problem is not null)
+                setup.Findings.Problems.Add($"topic '{source.Name}': {problem}");
+        }
+
+        string missing = setup.ToYaml((_, each) => targets.ContainsKey(each.Name) ? null : each);
+        await SetupPlan.CreateAsync(clusters.Target.Client, SetupFile.Parse("topics", missing), new(), clusters.Token);
+        return setup.Findings;
     }
 
     public static string TooManyPartitions(int target, int source) => $"it has {target} partitions in the target, and "

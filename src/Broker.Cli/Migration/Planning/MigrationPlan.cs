@@ -1,4 +1,6 @@
+using System.Text.Json.Nodes;
 using Broker.Cli.Migration.Groups;
+using Broker.Cli.Output;
 using Broker.Cli.Setup;
 using Broker.Cli.Setup.Files;
 using Broker.Client;
@@ -57,7 +59,7 @@ internal sealed class MigrationPlan(ClusterPair clusters)
             topics.Append(new(""))
                 .Max(each => MirrorPhase.MessageBytesOf(each, contents.GetValueOrDefault(each.Name))));
         Files[FinalFile] = "# Apply this before `broker migrate copy`, or after MirrorMaker has stopped.\n"
-            + setup.ToYaml((_, each) => each);
+            + setup.ToYaml((_, each) => each) + await AcceptResumptionsAsync(setup, contents);
 
         await CheckBrokersAsync();
         await CheckGroupsAsync();
@@ -102,6 +104,27 @@ internal sealed class MigrationPlan(ClusterPair clusters)
         }
 
         return all;
+    }
+
+    /// <summary>
+    /// The final file resumes the source's compaction, TTLs and limits, which the mirror's file suspends. It accepts
+    /// those losses in its last lines, so that a file that is cut off accepts none.
+    /// </summary>
+    private async Task<string> AcceptResumptionsAsync(TargetSetup setup, Dictionary<string, TopicContents> contents)
+    {
+        Dictionary<string, TopicState> existing = await clusters.Target.TopicsAsync();
+        string[] names =
+        [
+            .. from section in setup.Sections
+               from final in section.Value
+               let mirror = MirrorPhase.Of(section.Key, final, contents.GetValueOrDefault(final.Name))
+               where mirror is not null
+                   && (!existing.TryGetValue(final.Name, out TopicState? topic) || MirrorPhase.Includes(topic))
+                   && mirror.Values.Keys.Any(key => mirror[key] != final[key]
+                       && OlderClusterReview.LossOf(key, mirror.Effective, final.Effective) is not null)
+               select section.Key.LossName(final, null),
+        ];
+        return names is [] ? "" : YamlOutput.Of(new JsonObject { [FileRules.AcceptKey] = names.ToJson() });
     }
 
     private void Review(Change change)

@@ -20,9 +20,7 @@ internal sealed class BacklogMove(
 
     public bool Follows { get; init; }
 
-    public bool AcceptsLoss { get; init; }
-
-    public bool RefusesLoss { get; init; }
+    public LossConsent Consent { get; init; } = LossConsent.None;
 
     public required Action<string> Progress { get; init; }
 
@@ -36,11 +34,7 @@ internal sealed class BacklogMove(
         Dictionary<string, ListedQueue> listed = listing is null ? [] : await listing.ReadAsync();
         Dictionary<string, TargetQueue> writers = queues.Values.Where(CanStore).ToDictionary(
             each => each.Name,
-            each => new TargetQueue(client, producer, targets, each)
-            {
-                AcceptsLoss = AcceptsLoss,
-                RefusesLoss = RefusesLoss,
-            });
+            each => new TargetQueue(client, producer, targets, each) { AcceptsLoss = Consent.Accepts(each.Name) });
         List<QueueMove> all =
         [
             .. from name in named is [] ? queues.Keys.Union(listed.Keys) : named
@@ -52,7 +46,11 @@ internal sealed class BacklogMove(
         await ForEachAsync(all, each => each.CountAsync(), CancellationToken.None);
         if (named is [])
             LeaveOut(all, each => !each.Exists, "the source lacks them");
-        if (!onlyCounts)
+        if (onlyCounts)
+        {
+            await ForEachAsync(all, each => each.PreviewAsync(token), token);
+        }
+        else
         {
             await MoveAsync(all, token);
             await ForEachAsync(all, each => each.ConfirmEmptyAsync(), CancellationToken.None);

@@ -9,6 +9,7 @@ namespace Broker.Cli.Migration.RabbitMq;
 //   - after a message that has returned before, a round takes only one;
 //   - a message that is near the limit is replaced with a copy at the end of its queue, whose count starts again.
 // AMQP shows a message's count only by delivering it, so only a queue without a limit is safe from every kill.
+// Any other queue is moved only if the user accepts that.
 
 /// <summary>Moves one queue's messages in rounds. A round starts only after the previous one is stored.</summary>
 /// <param name="target">Null if the target cannot store this queue's messages, which are then only counted.</param>
@@ -25,7 +26,7 @@ internal sealed class QueueMove(RabbitSource source, string name, TargetQueue? t
     private static readonly TimeSpan RetryPause = TimeSpan.FromSeconds(5);
 
     private int _round = 1;
-    private bool? _mayAutoDelete;
+    private string? _difference;
     private bool _hasTaken;
     private long _changed;
     private string? _loss;
@@ -61,6 +62,14 @@ internal sealed class QueueMove(RabbitSource source, string name, TargetQueue? t
         e is RequestException or IOException or FormatException or TimeoutException;
 
     public Task CountAsync() => GuardAsync(CountAsync);
+
+    /// <summary>Finds what would keep the messages in the source, and takes none.</summary>
+    public Task PreviewAsync(CancellationToken token) =>
+        Remaining == 0 || !CanContinue ? Task.CompletedTask : GuardAsync(async queue =>
+        {
+            _difference = await queue.FindDifferenceAsync();
+            await CheckAsync(token, isDryRun: true);
+        });
 
     /// <summary>Moves as many messages as the queue had at its last count, and then counts it again.</summary>
     public async Task MoveAsync(CancellationToken stop)
@@ -151,20 +160,23 @@ internal sealed class QueueMove(RabbitSource source, string name, TargetQueue? t
             : null;
     }
 
-    private async Task<long> CheckAsync(CancellationToken token)
+    private async Task<long> CheckAsync(CancellationToken token, bool isDryRun = false)
     {
-        (long capacity, _shortage) = await target!.CheckAsync(token);
-        if (target.RefusesLoss && ListedLimit is not { Returns: null })
-        {
-            throw new IOException(
-                $"its delivery-limit is {ListedLimit?.Returns?.ToString(CultureInfo.InvariantCulture) ?? "unknown"}, "
-                + "so the source could drop a message if the move were killed; set a policy with delivery-limit -1, "
-                + $"or omit {TargetQueue.RefuseOption}");
-        }
+        (long capacity, _shortage) = await target!.CheckAsync(isDryRun, token);
 
-        return !Limit.Drops(0) || target.AcceptsLoss ? capacity : throw new IOException(
-            "its delivery-limit is 0, so the source would drop a message if the move were killed; "
-            + $"raise the limit, or pass {TargetQueue.AcceptOption}");
+        // Another cluster of this broker has the definitions from which the target's queues were created.
+        bool isUnlimited = ListedLimit is { } listed
+            ? listed.Returns is null
+            : source.IsBroker && !target.HasDeliveryLimit && _difference is not ("x-queue-type" or "x-delivery-limit");
+        if (isUnlimited || target.AcceptsLoss)
+            return capacity;
+        string cause = ListedLimit is null && !(source.IsBroker && target.HasDeliveryLimit)
+            ? "if the queue has a delivery-limit, which only --from-api shows"
+            : string.Create(
+                CultureInfo.InvariantCulture,
+                $"at its delivery-limit of {Limit.Returns}, unless a policy in the source sets delivery-limit to -1");
+        throw new IOException(
+            new NamedLoss(name, $"a kill of this command could make the source drop a message {cause}").Refusal);
     }
 
     /// <summary>That the target would refuse messages is no problem for an empty queue.</summary>
@@ -183,7 +195,8 @@ internal sealed class QueueMove(RabbitSource source, string name, TargetQueue? t
     private async Task DrainAsync(SourceQueue queue, CancellationToken stop)
     {
         // RabbitMQ would delete an auto-delete queue, with its messages, when a consumer is cancelled.
-        bool polls = _mayAutoDelete ??= await queue.MayAutoDeleteAsync() ?? target!.AutoDelete;
+        _difference ??= await queue.FindDifferenceAsync();
+        bool polls = _difference is null ? target!.AutoDelete : _difference is not ("" or ['x', '-', ..]);
         while (Remaining > 0 && !stop.IsCancellationRequested && await CheckAsync(stop) is > 0 and long capacity)
         {
             int count = (int)Math.Min(_round, Math.Min(capacity, Remaining));

@@ -13,6 +13,9 @@ internal sealed class RabbitSource(string url) : IAsyncDisposable
 
     public SourceAddress Address { get; } = new(url);
 
+    /// <summary>Whether it is a cluster of this broker. Known once it is connected.</summary>
+    public bool IsBroker { get; private set; }
+
     public async Task ConnectAsync(IConnectionClient target, CancellationToken token)
     {
         SourceConnection first;
@@ -28,7 +31,8 @@ internal sealed class RabbitSource(string url) : IAsyncDisposable
                 + $"the vhost, the user and {SourceAddress.PasswordVariable}.");
         }
 
-        if (first.Product == "Broker")
+        IsBroker = first.Product == "Broker";
+        if (IsBroker)
             await RequireOtherClusterAsync(target, token);
     }
 

@@ -35,21 +35,20 @@ internal sealed class SourceQueue(SourceConnection connection, string name)
     }
 
     /// <summary>
-    /// AMQP shows a queue's flags only by refusing a declaration that has others, and compares them before the
-    /// arguments. Null if the source does not compare them, because the user may not declare the queue.
+    /// AMQP shows a queue's flags and arguments only by refusing a declaration that has others, and compares the flags
+    /// first. Returns the first in which the queue differs from a plain durable one, or an empty text for none. Null if
+    /// the source does not compare them, because the user may not declare the queue.
     /// </summary>
-    public async Task<bool?> MayAutoDeleteAsync()
+    public async Task<string?> FindDifferenceAsync()
     {
         try
         {
             await DeclareAsync(Durable);
-            return false;
+            return "";
         }
         catch (SourceException e) when (e.KeepsConnection)
         {
-            return e.Message.Split("inequivalent arg '", 2) is [_, var argument]
-                ? !argument.StartsWith("x-", StringComparison.Ordinal)
-                : null;
+            return e.Message.Split("inequivalent arg '", 2) is [_, var argument] ? argument.Split('\'')[0] : null;
         }
     }
 

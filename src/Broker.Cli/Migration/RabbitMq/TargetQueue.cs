@@ -22,15 +22,6 @@ internal readonly record struct Capacity(long Messages, string? Shortage = null)
 /// </summary>
 internal sealed class TargetQueue(BrokerClient client, Producer producer, TargetQueues all, QueueDefinition queue)
 {
-    public const string AcceptOption = "--accept-data-loss";
-    public const string RefuseOption = "--no-data-loss";
-
-    /// <summary>
-    /// Less than this is not enough to start a queue's consumers after the move. A longer lifetime is usually the
-    /// source's too, where the messages would expire sooner.
-    /// </summary>
-    private const long MinLifetimeMs = 10_000;
-
     private readonly TopicPartition _partition = new(queue.Topic!, 0);
     private QueueDefinition _queue = queue;
     private TopicId? _id;
@@ -41,14 +32,17 @@ internal sealed class TargetQueue(BrokerClient client, Producer producer, Target
 
     public required bool AcceptsLoss { get; init; }
 
-    /// <summary>Whether to refuse a rule that drops messages only after a kill, or if consumers start late.</summary>
-    public required bool RefusesLoss { get; init; }
-
     public bool AutoDelete => _queue.AutoDelete;
 
     /// <summary>The source may have a quorum queue even if this is none.</summary>
     public DeliveryLimit LikelyLimit => new(
         (Number("delivery-limit") ?? DeliveryLimit.Default) is >= 0 and long limit ? limit : null, IsExact: false);
+
+    /// <summary>Whether this queue limits deliveries, by a rule or because it is a quorum queue.</summary>
+    public bool HasDeliveryLimit => Number("delivery-limit") is { } limit
+        ? limit >= 0
+        : new[] { _queue.Arguments, _queue.Policy }
+            .Any(each => $"{each?.GetValueOrDefault("x-queue-type")}" == "quorum");
 
     /// <summary>The time after which the queue discards a message that no consumer takes, and the rule.</summary>
     public (long Ms, string Rule)? Lifetime =>
@@ -59,7 +53,7 @@ internal sealed class TargetQueue(BrokerClient client, Producer producer, Target
     private bool DropsOldest => Setting("overflow")?.GetString() is null or "drop-head";
 
     /// <exception cref="IOException">The queue would refuse or discard messages until the operator acts.</exception>
-    public async Task<Capacity> CheckAsync(CancellationToken token)
+    public async Task<Capacity> CheckAsync(bool isDryRun, CancellationToken token)
     {
         _queue = (await all.ListAsync(token)).GetValueOrDefault(_queue.Name) ?? throw Deleted();
         await RequireWritableAsync(token);
@@ -68,7 +62,7 @@ internal sealed class TargetQueue(BrokerClient client, Producer producer, Target
             await RequireLifetimeAsync(token);
 
         // A write does not count as a use of the queue, so its time may be nearly over. A peek restarts it.
-        if (Limit("expires") is not null)
+        if (Limit("expires") is not null && !isDryRun)
             await PeekAsync(new() { MaxRecords = 1 }, token);
 
         // The limit of bytes refuses only AMQP publishers, and so matters here only if it drops messages.
@@ -157,13 +151,12 @@ internal sealed class TargetQueue(BrokerClient client, Producer producer, Target
     private async Task RequireLifetimeAsync(CancellationToken token)
     {
         // A message with a TTL of 0 is dropped unless a consumer takes it at once, and a backlog arrives faster.
-        if (Lifetime is (var ms, var rule) && (ms < MinLifetimeMs || RefusesLoss)
+        if (Lifetime is (var ms, var rule)
             && (ms == 0 || await client.Queues.ListConsumersAsync(_partition.Topic, token) is []))
         {
-            throw new IOException(
-                $"the target queue discards messages after {ms} ms ({rule}); "
-                + $"{(ms == 0 ? "" : "start its consumers first, ")}lift that rule, or "
-                + (RefusesLoss ? $"omit {RefuseOption}" : $"pass {AcceptOption}"));
+            string remedy = ms == 0 ? "you lift that rule" : "you start its consumers first, or lift that rule";
+            throw new IOException(new NamedLoss(
+                _queue.Name, $"the target queue discards messages after {ms} ms ({rule}), unless {remedy}").Refusal);
         }
     }
 

@@ -87,11 +87,6 @@ internal sealed class PolicyKind() : ResourceKind("policies", "policy")
         {
             known[0].Error = e.Message;
         }
-
-        // RabbitMQ's definitions state each policy whole, so they omit nothing.
-        bool mayOmit = !plan.Options.Prune && plan.File.Import is null;
-        foreach (Change change in known.Where(each => mayOmit && each.Loss is not null && OnlyOmits(each)))
-            change.Blocker ??= "the file omits a part of it, and removing that discards data; set it, or add --prune";
     }
 
     public override async Task ApplyAsync(SetupPlan plan, Change[] changes)
@@ -99,14 +94,6 @@ internal sealed class PolicyKind() : ResourceKind("policies", "policy")
         await changes[0].TryAsync(() => SendAsync(plan, InOrder(changes), validateOnly: false));
         Array.ForEach(changes, change => change.Error = changes[0].Error);
     }
-
-    private static bool OnlyOmits(Change change) => change.Action == ChangeAction.Update
-        && change.Differences.TrueForAll(each => each.Key == Definition
-            ? !EntriesOf(each.To).Except(EntriesOf(each.From)).Any()
-            : each.To is null && !change.Subject.Lines.ContainsKey(each.Key));
-
-    private static IEnumerable<(string, string)> EntriesOf(string? definition) =>
-        ArgumentTable.Parse(definition).Select(each => (each.Key, each.Value.GetRawText()));
 
     private static Change[] InOrder(IEnumerable<Change> changes) => [.. changes.OrderBy(each => each.Wanted is null)];
 

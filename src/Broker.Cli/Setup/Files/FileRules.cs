@@ -6,12 +6,12 @@ namespace Broker.Cli.Setup.Files;
 internal sealed class FileRules
 {
     public const string PrefixesKey = "prefixes";
+    public const string AcceptKey = "acceptDataLoss";
 
     /// <summary>The prefix of an export that could not see everything. Earlier releases find no such name.</summary>
     public const string PartialExport = "(partial export)";
 
     private const string NoDataLossKey = "noDataLoss";
-    private const string AcceptKey = "acceptDataLoss";
 
     private static readonly FieldType Prefix = new(
         "the start of a name, without '*'", text => text == "" || text.Contains('*') ? null : text);
@@ -19,13 +19,13 @@ internal sealed class FileRules
     public static Field[] Fields { get; } =
     [
         new(PrefixesKey, FieldType.ListOf(Prefix), "Pruning deletes only resources whose names start with these."),
-        new(NoDataLossKey, FieldType.Flag, "Whether apply changes nothing if the plan discards data."),
-        new(AcceptKey, FieldType.ListOf(FieldType.Text(4096)), "Resources whose data the plan may discard even so."),
+        new(NoDataLossKey, FieldType.Flag, "Whether apply without --yes also fails if a loss is not accepted."),
+        new(AcceptKey, FieldType.ListOf(FieldType.Text(4096)), "Losses to accept, as with --accept-data-loss."),
     ];
 
     public string[] Prefixes { get; private set; } = [];
 
-    public bool RefusesLosses { get; private set; }
+    public bool FailsPreview { get; private set; }
 
     public string[] AcceptedLosses { get; private set; } = [];
 
@@ -55,9 +55,9 @@ internal sealed class FileRules
         else if (member.Key == PrefixesKey)
             Prefixes = [.. Prefixes, .. items!];
         else if (member.Key == AcceptKey)
-            (AcceptedLosses, RefusesLosses) = ([.. AcceptedLosses, .. items!], true);
+            AcceptedLosses = [.. AcceptedLosses, .. items!];
         else
-            RefusesLosses |= FieldType.Flag.Parse(items[0]!) == "true";
+            FailsPreview |= FieldType.Flag.Parse(items[0]!) == "true";
         return true;
     }
 }

@@ -47,11 +47,11 @@ internal sealed class BrokerConfigKind(bool ofAllBrokers)
         foreach ((string name, string value) in configured.Inherited)
             defaults.Inherited[name] = value;
 
-        // Topics that rely on these would silently keep less in a cluster with other settings.
+        // Later topics would silently keep less in a cluster with other settings.
         defaults.Remarks.AddRange(
             from each in configured.Own
             where each.Key.Split('.') is ["log", "retention" or "cleanup", _] && each.Value is not null
-            select $"the static setting {each.Key}={each.Value} is not exported, but topics inherit it");
+            select $"the static setting {each.Key}={each.Value} is not exported, but new topics inherit it");
         return defaults;
     }
 

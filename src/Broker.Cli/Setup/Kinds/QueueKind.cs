@@ -1,5 +1,5 @@
 using System.Collections.Immutable;
-using Broker.Cli.Commands.Protections;
+using Broker.Cli.Commands;
 using Broker.Cli.Setup.Configs;
 using Broker.Cli.Setup.Files;
 using Broker.Client.Queues;
@@ -100,7 +100,7 @@ internal sealed class QueueKind() : ResourceKind("queues", "queue")
         {
             bool isTopic = topics.ContainsKey(change.Name);
             if (isTopic && plan.Options.ConvertsTopics)
-                change.Warnings.Add("the topic of this name is converted, and its records become jobs");
+                ReviewConversion(change);
             else if (isTopic)
                 change.Error = $"it is a topic; convert it with `broker queue create {change.Name} --convert-topic`";
 
@@ -221,6 +221,20 @@ internal sealed class QueueKind() : ResourceKind("queues", "queue")
         }
     }
 
+    /// <summary>The queue's limits apply to the topic's records, which the broker's review does not report.</summary>
+    private void ReviewConversion(Change change)
+    {
+        change.Warnings.Add("the topic of this name is converted, and its records become jobs");
+        foreach (Difference limit in change.Differences.Where(each => each.Key
+            is ShareConfigTable.RecordTtlMs or QueueConfigs.MaxBacklogRecords or QueueConfigs.UnusedExpiryMs))
+        {
+            limit.Loss = OlderClusterReview.LossOf(limit.Key, _ => null, ValueOf);
+        }
+
+        string? ValueOf(string key) =>
+            key == DeadLetters.Config ? DeadLetters.Of(this, change.Subject) : change.Subject[key];
+    }
+
     private static void CheckDeletion(SetupPlan plan, Change change)
     {
         change.Differences.Clear();
@@ -237,7 +251,9 @@ internal sealed class QueueKind() : ResourceKind("queues", "queue")
         ProposedChange[] deletions = Array.ConvertAll(redirected, each =>
             new ProposedChange(ProposedChange.Delete, ProposedChange.Topic, FirstDeadLetterTopic(each, provided)));
         foreach ((Change change, ChangeReview review) in redirected.Zip(
-            redirected is [] ? [] : await DryRun.TryReviewAsync(plan.Cluster.Client, deletions, plan.Cluster.Token)))
+            redirected is []
+                ? []
+                : await ChangeReviews.TryReviewAsync(plan.Cluster.Client, deletions, plan.Cluster.Token)))
         {
             if (review.Refusal is not null)
             {

@@ -51,12 +51,13 @@ public sealed class MigrateMessagesSafetyTests(CliFixture cli) : IAsyncLifetime
     [InlineData("x-max-length-bytes", 35, "drop-head", 3, "max-length-bytes of 35")]
     [InlineData("x-message-ttl", 0, "drop-head", 0, "after 0 ms (message-ttl)")]
     [InlineData("x-message-ttl", 9000, "drop-head", 0, "after 9000 ms (message-ttl)")]
-    [InlineData("x-delivery-limit", 0, "drop-head", 0, "delivery-limit is 0")]
+    [InlineData("x-delivery-limit", 0, "drop-head", 0, "delivery-limit of 0")]
     public async Task Messages_that_could_be_dropped_are_never_taken(
         string argument, int value, string overflow, uint moved, string problem)
     {
         await FillAsync();
-        await DeclareAsync(_to, new() { ["x-queue-type"] = "quorum", [argument] = value, ["x-overflow"] = overflow });
+        string type = argument == "x-delivery-limit" ? "quorum" : "classic";
+        await DeclareAsync(_to, new() { ["x-queue-type"] = type, [argument] = value, ["x-overflow"] = overflow });
 
         foreach (CliResult run in (CliResult[])[await MoveAsync(), await MoveAsync()])
         {
@@ -69,15 +70,15 @@ public sealed class MigrateMessagesSafetyTests(CliFixture cli) : IAsyncLifetime
     }
 
     [Theory]
-    [InlineData("x-message-ttl", 9999, "--accept-data-loss")]
+    [InlineData("x-message-ttl", 9999)]
     [InlineData("x-message-ttl", 120_000)]
     [InlineData("x-expires", 200_000)]
-    public async Task A_lifetime_that_does_not_stop_the_move_is_reported(string name, int ms, params string[] options)
+    public async Task An_accepted_lifetime_is_reported(string name, int ms)
     {
         await FillAsync();
         await DeclareAsync(_to, new() { [name] = ms });
 
-        CliResult run = await MoveAsync(options);
+        CliResult run = await MoveAsync("--accept-data-loss", Queue);
 
         run.Success();
         Assert.Contains($"'jobs' discards its messages after {ms} ms", run.Error);
@@ -86,17 +87,18 @@ public sealed class MigrateMessagesSafetyTests(CliFixture cli) : IAsyncLifetime
 
     [Theory]
     [InlineData("x-expires", "after 200000 ms (expires)")]
-    [InlineData("x-max-length", "set a policy with delivery-limit -1")]
-    public async Task Any_rule_that_could_drop_a_message_is_refused_on_request(string argument, string problem)
+    [InlineData("x-max-length", "sets delivery-limit to -1")]
+    public async Task Any_rule_that_could_drop_a_message_is_refused(string argument, string problem)
     {
-        await FillAsync();
+        await FillAsync("quorum");
         await DeclareAsync(_to, new() { [argument] = 200_000 });
 
-        CliResult run = await MoveAsync("--no-data-loss", "--from-api", $"{_source[1].HttpUrl}");
+        CliResult run = await MoveAsync("--from-api", $"{_source[1].HttpUrl}");
 
         Assert.Equal(3, run.Code);
         Assert.Contains(problem, run.Output);
-        Assert.Equal(2, (await MoveAsync("--no-data-loss")).Code);
+        Assert.Contains("add --accept-data-loss jobs", (await MoveAsync("--accept-data-loss", "other")).Output);
+        Assert.Equal(3, (await MoveAsync("--dry-run", "--no-data-loss")).Code);
         await AssertUntouchedAsync(Count);
     }
 
@@ -130,7 +132,7 @@ public sealed class MigrateMessagesSafetyTests(CliFixture cli) : IAsyncLifetime
         await using RabbitSource source = new($"{_source[1].AmqpUrl}");
         using CancellationTokenSource stop = new();
         TaskCompletionSource retrying = new(TaskCreationOptions.RunContinuationsAsynchronously);
-        BacklogMove move = new(source, null, client, new(client, "/"), []) { Progress = Observe };
+        BacklogMove move = new(source, null, client, new(client, "/"), []) { Progress = Observe, Consent = new(Queue) };
 
         Task<IReadOnlyList<QueueMove>> run = move.RunAsync(onlyCounts: false, stop.Token);
         await Task.WhenAny(run, retrying.Task);
@@ -167,7 +169,7 @@ public sealed class MigrateMessagesSafetyTests(CliFixture cli) : IAsyncLifetime
         await using BrokerClient mover = await BrokerClient.ConnectAsync(
             secure.ClientOptions with { Sasl = new() { Username = "mover", Password = "a-long-password" } }, Token);
         await using RabbitSource source = new($"{_source[1].AmqpUrl}");
-        BacklogMove move = new(source, null, mover, new(mover, "/"), []) { Progress = _ => { } };
+        BacklogMove move = new(source, null, mover, new(mover, "/"), []) { Progress = _ => { }, Consent = new(Queue) };
 
         Assert.Contains("may not write", Assert.Single(await move.RunAsync(onlyCounts: false, Token)).Problem);
         await AssertUntouchedAsync(Count);
@@ -237,9 +239,9 @@ public sealed class MigrateMessagesSafetyTests(CliFixture cli) : IAsyncLifetime
     private static Task<QueueDeclareOk> DeclareAsync(IChannel channel, Dictionary<string, object?>? arguments = null) =>
         channel.QueueDeclareAsync(Queue, true, false, false, arguments, cancellationToken: Token);
 
-    private async Task FillAsync()
+    private async Task FillAsync(string type = "classic")
     {
-        await DeclareAsync(_from, new() { ["x-queue-type"] = "quorum" });
+        await DeclareAsync(_from, type == "classic" ? null : new() { ["x-queue-type"] = type });
         for (int i = 0; i < Count; i++)
             await _from.BasicPublishAsync("", Queue, Encoding.UTF8.GetBytes($"{i,10}"), Token);
     }

@@ -44,7 +44,7 @@ public sealed class ProduceCommandTests(CliFixture cli)
         (await cli.PipeAsync("a\rb\r", "produce", await cli.NewTopicAsync())).Error);
 
     [Fact]
-    public async Task Json_records_that_are_stored_as_lines_cause_one_warning()
+    public async Task Exported_json_is_refused_without_an_input_format()
     {
         (string source, string copy) = (await cli.NewTopicAsync(), await cli.NewTopicAsync());
         (await cli.PipeAsync("a:1\nb:2\n", "produce", source, "-k", ":")).Success();
@@ -52,10 +52,31 @@ public sealed class ProduceCommandTests(CliFixture cli)
 
         CliResult result = await cli.PipeAsync(json, "produce", copy, "--format", "json");
 
-        Assert.Equal(0, result.Code);
-        Assert.Matches("^warning: standard input, line 1: .*pass --input json.*\n2 records ", result.Error);
-        Assert.Equal(json, await ConsumeAsync(copy, "value"));
+        Assert.Equal(2, result.Code);
+        Assert.Matches("^broker: standard input, line 1: .*pass --input json.* 0 records were written", result.Error);
+        Assert.Contains("line 2: ", (await cli.PipeAsync($"\n{json}", "produce", copy, "--dry-run")).Error);
         Assert.Equal("2 records acknowledged\n", (await cli.PipeAsync(json, "produce", copy, "--input=lines")).Error);
+        Assert.Equal(json, await ConsumeAsync(copy, "value"));
+    }
+
+    [Theory]
+    [InlineData("topic create NAME", true)]
+    [InlineData("topic create NAME -c retention.ms=-1", false)]
+    [InlineData("topic create NAME -c cleanup.policy=compact", false)]
+    [InlineData("topic create NAME -c message.timestamp.type=LogAppendTime", false)]
+    [InlineData("topic list", true)]
+    [InlineData("queue create NAME --ttl 1h", false)]
+    [InlineData("queue declare NAME --arg x-message-ttl=60000", true)]
+    public async Task A_record_that_would_be_deleted_at_once_needs_consent(string creation, bool isRefused)
+    {
+        string topic = $"t{Guid.NewGuid():N}";
+        const string Old = """{"key":"k","value":"v","timestamp":1000}""";
+        (await cli.RunAsync(creation.Replace("NAME", topic).Split(' '))).Success();
+
+        CliResult result = await cli.PipeAsync(Old, "produce", topic, "--input=json");
+
+        Assert.Equal((isRefused ? 2 : 0, isRefused), (result.Code, result.Error.Contains($"-data-loss {topic}")));
+        (await cli.PipeAsync(Old, "produce", topic, "--input=json", "--accept-data-loss", topic)).Success();
     }
 
     [Theory]

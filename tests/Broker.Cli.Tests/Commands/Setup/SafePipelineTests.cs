@@ -1,4 +1,8 @@
 using System.Text.Json.Nodes;
+using System.Text.RegularExpressions;
+using Broker.Cli.Setup;
+using Broker.Cli.Tests.Setup;
+using Broker.Client;
 using Broker.Testing;
 using Xunit;
 
@@ -28,16 +32,78 @@ public sealed class SafePipelineTests(CliFixture cli) : IAsyncLifetime
     public async Task A_truncated_file_changes_nothing_unless_its_loss_is_accepted_by_name()
     {
         string truncated = Whole[..^1];
-        Assert.Contains("--no-data-loss", (await RunAsync("apply -", truncated)).Success());
+        Assert.Contains("--accept-data-loss orders.placed", (await RunAsync("apply -", truncated)).Success());
 
+        await RefusedAsync("apply - --yes", truncated, "--accept-data-loss orders.placed");
+        await RefusedAsync("apply - --yes --dry-run", truncated, "--accept-data-loss orders.placed");
+        await RefusedAsync("apply - --yes --prune", Whole, "--accept-data-loss billing.paid");
         await RefusedAsync("apply - --yes --no-data-loss", truncated, "--accept-data-loss orders.placed");
-        await RefusedAsync("apply - --no-data-loss", truncated, "the plan discards data");
+        await RefusedAsync("apply - --no-data-loss", truncated, "it discards data");
         await RefusedAsync("apply - --yes", $"noDataLoss: true\n{truncated}", "it discards data");
         await RefusedAsync("apply - --yes --accept-data-loss billing.paid", truncated, "it discards data");
         await RefusedAsync("apply - --yes --prune", $"{Whole}\nprefixes:", "prefixes must be");
 
         (await RunAsync("apply - --check", Whole)).Success();
         (await RunAsync("apply - --yes", $"acceptDataLoss: [orders.placed]\n{truncated}")).Success();
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task No_cut_of_a_file_discards_data(bool prunes)
+    {
+        const string File = """
+            topics:
+            - name: billing.paid
+              configs: { cleanup.policy: compact, delete.retention.ms: 20d }
+            - name: orders.placed
+              configs:
+                retention.bytes: 10GiB
+                retention.ms: 300d
+            queues:
+            - name: jobs
+              overflow: drop-oldest
+              maxLength: 1000
+              ttl: 12h
+            declaredQueues:
+            - name: mail
+            policies:
+            - name: limit
+              pattern: ^mail
+              definition:
+                max-length: 5000
+            cluster:
+              configs:
+                log.retention.ms: 90d
+            """;
+        await using BrokerClient client = await _cluster.ConnectAsync(SetupRuns.Token);
+        await client.ApplyAsync(File, SetupRuns.Accepting);
+        string whole = await client.ExportAsync();
+        int refused = 0;
+
+        for (int length = 0; length < File.Length; length++)
+        {
+            try
+            {
+                SetupPlan plan = await client.PlanAsync(File[..length], SetupRuns.Defaults with { Prune = prunes });
+                refused += plan.RefusedLosses.Any() ? 1 : 0;
+                await plan.ApplyAsync();
+            }
+            catch (UsageException)
+            {
+                Assert.Equal(whole, await client.ExportAsync());
+                continue;
+            }
+
+            // A cut may create a resource or lift a limit. It must not remove a resource, or set another value.
+            string[] now = [.. (await client.ExportAsync()).Split('\n').Select(line => line.Trim())];
+            string[] before = [.. whole.Split('\n').Select(line => line.Trim())];
+            Assert.DoesNotContain(before.Except(now), line => Regex.IsMatch(line, "name: (?!limit)|retention.ms"));
+            Assert.DoesNotContain(now.Except(before), line => Regex.IsMatch(line, "retention|ttl|[lL]ength|policy"));
+            await client.ApplyAsync(File, SetupRuns.Pruning);
+        }
+
+        Assert.NotEqual(0, refused);
     }
 
     [Fact]
@@ -87,14 +153,15 @@ public sealed class SafePipelineTests(CliFixture cli) : IAsyncLifetime
 
         await RefusedAsync("apply - --yes --prune", "declaredQueues: []", "takes the dead letters");
 
-        (await RunAsync("apply - --yes --prune", "queues: []\ndeclaredQueues: []")).Success();
+        const string Accept = "--accept-data-loss jobs --accept-data-loss declaredQueues/parked";
+        (await RunAsync($"apply - --yes --prune {Accept}", "queues: []\ndeclaredQueues: []")).Success();
     }
 
     [Theory]
     [InlineData("definition: {max-length: 900, dead-letter-exchange: amq.fanout}", true)]
     [InlineData("priority: 9, definition: {max-length: 900}", true)]
-    [InlineData("priority: 0, definition: {max-length: 900, dead-letter-exchange: amq.fanout}", false)]
-    public async Task Omitting_a_part_of_a_policy_discards_nothing_without_pruning(string fields, bool isRefused)
+    [InlineData("priority: 9, definition: {max-length: 999, dead-letter-exchange: amq.fanout}", false)]
+    public async Task Omitting_a_part_of_a_policy_discards_nothing_without_consent(string fields, bool isRefused)
     {
         const string File = "declaredQueues: [{name: q}, {name: dead}]\n"
             + "bindings: [{source: amq.fanout, queue: dead}]\npolicies:\n"
@@ -104,7 +171,7 @@ public sealed class SafePipelineTests(CliFixture cli) : IAsyncLifetime
 
         CliResult result = await RunAsync("apply - --yes", $"{File}{fields}}}");
 
-        Assert.Equal((isRefused, isRefused ? 2 : 0), (result.Error.Contains("omits a part"), result.Code));
+        Assert.Equal((isRefused, isRefused ? 2 : 0), (result.Error.Contains("loss policies/own"), result.Code));
     }
 
     [Fact]
@@ -118,7 +185,7 @@ public sealed class SafePipelineTests(CliFixture cli) : IAsyncLifetime
         Assert.Contains("refused: 'orders.extra'", (await RunAsync("topic delete orders.extra --dry-run")).Output);
         Assert.Contains("is protected", (await RunAsync("topic delete-records orders.extra/0 --before latest")).Error);
         (await RunAsync("protection remove orders. --prefixed")).Success();
-        (await RunAsync("apply - --yes --prune", exported)).Success();
+        (await RunAsync("apply - --yes --prune --accept-data-loss orders.extra", exported)).Success();
 
         string topics = (await RunAsync("topic list")).Success();
         Assert.Contains("billing.paid", topics);

@@ -51,7 +51,7 @@ public sealed class DeclarationKindTests
     {
         await using TestCluster cluster = await TestCluster.StartAsync(1, Token);
         await using BrokerClient client = await cluster.ConnectAsync(Token);
-        await client.ApplyAsync(Shop);
+        await client.ApplyAsync(Shop, Accepting);
         string yaml = await client.ExportAsync();
         await client.Exchanges.DeclareQueueAsync(new("reply", Durable: false, AutoDelete: true), token: Token);
         await client.Exchanges.BindAsync(new("amq.direct", "reply"), token: Token);
@@ -67,7 +67,7 @@ public sealed class DeclarationKindTests
         Assert.Equal("log q", await client.TopicsAsync());
         Assert.Contains("its messages are deleted", await client.ApplyAsync(Nothing, Pruning));
 
-        await client.ApplyAsync(yaml);
+        await client.ApplyAsync(yaml, Accepting);
         Assert.Equal(yaml, await client.ExportAsync());
         Assert.Equal(6, (await client.Exchanges.ListAsync(token: Token)).Bindings.Count);
     }
@@ -77,7 +77,7 @@ public sealed class DeclarationKindTests
     {
         await using TestCluster cluster = await TestCluster.StartAsync(1, Token);
         await using BrokerClient client = await cluster.ConnectAsync(Token);
-        await client.ApplyAsync(Shop);
+        await client.ApplyAsync(Shop, Accepting);
         (string File, string Error)[] cases =
         [
             ("exchanges: [{name: e, type: topic}]", "exists with type direct"),
@@ -111,16 +111,16 @@ public sealed class DeclarationKindTests
         await using BrokerClient client = await cluster.ConnectAsync(Token);
         await client.ApplyAsync("declaredQueues: [{name: q}]");
 
-        string strict = await client.RefusalAsync(Policies, Defaults with { RefusesLosses = true });
+        string strict = await client.RefusalAsync(Policies);
         Assert.Contains("queue 'q'", strict);
-        await client.ApplyAsync(Policies);
+        await client.ApplyAsync(Policies, Accepting);
         Assert.Equal(7_000, await TtlAsync(client, "q"));
         string yaml = await client.ExportAsync();
         Assert.Contains("it needs a pattern", await client.RefusalAsync("policies: [{name: n}]"));
 
         Assert.Contains("2 to delete", await client.ApplyAsync("policies: []", Pruning));
         Assert.Null(await TtlAsync(client, "q"));
-        await client.ApplyAsync(yaml);
+        await client.ApplyAsync(yaml, Accepting);
         Assert.Equal(yaml, await client.ExportAsync());
     }
 
@@ -155,7 +155,7 @@ public sealed class DeclarationKindTests
         await client.ApplyAsync("declaredQueues: [{name: later}]");
         Assert.Equal((7_000, null), (await TtlAsync(client, "new"), await TtlAsync(client, "later")));
 
-        await client.ApplyAsync(Definitions, Defaults with { CreatesPolicies = true });
+        await client.ApplyAsync(Definitions, Accepting with { CreatesPolicies = true });
         Assert.Equal((7_000, 7_000), (await TtlAsync(client, "old"), await TtlAsync(client, "later")));
         Assert.Empty((await client.PlanAsync(Definitions, Pruning with { Scope = new(["p"], []) })).Changes);
     }
@@ -171,7 +171,7 @@ public sealed class DeclarationKindTests
 
         await admin.ApplyAsync("topics: [{name: log}]\nbindings: [{source: amq.topic, topic: log}]");
         string[] accepted = ["rabbitmq/vhosts", "rabbitmq/queues", "rabbitmq/exchanges", "rabbitmq/parameters"];
-        string plan = await admin.ApplyAsync(DefinitionsImportTests.Sample, Pruning with { AcceptedLosses = accepted });
+        string plan = await admin.ApplyAsync(DefinitionsImportTests.Sample, Pruning with { Consent = new(accepted) });
         Assert.Contains("0 to delete", plan);
         Assert.Contains("on the prefix 'prod.' also cover Kafka topics", plan);
 

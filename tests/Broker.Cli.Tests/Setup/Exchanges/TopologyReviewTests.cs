@@ -11,7 +11,6 @@ namespace Broker.Cli.Tests.Setup.Exchanges;
 public sealed class TopologyReviewTests
 {
     private const string Safe = """
-        noDataLoss: true
         exchanges:
           - {name: parked, type: fanout}
           - {name: later, type: x-delayed-message, arguments: {x-delayed-type: fanout}}
@@ -34,7 +33,7 @@ public sealed class TopologyReviewTests
         await client.ApplyAsync(Safe);
         string file = Safe.Replace(text, edited);
 
-        Assert.Contains(loss, await client.RefusalAsync(file, Pruning));
+        Assert.Contains(loss, await client.RefusalAsync(file, Defaults with { Prune = true }));
 
         // The same review runs here if the broker is too old.
         SetupPlan plan = await client.PlanAsync(file, Pruning);

@@ -88,15 +88,15 @@ public sealed class LaterQueueTests
         await using TestCluster cluster = await TestCluster.StartAsync(options, Token);
         await using BrokerClient client = await cluster.ConnectAsync(Token);
 
-        SetupPlan plan = await client.PlanAsync(Definitions, Defaults with { RefusesLosses = true });
-        Assert.True(plan.HasRefusedLoss);
-        Assert.Contains("problem: f.yaml:3: not imported: the default queue type quorum", plan.Text());
-        string refusal = await client.RefusalAsync(Definitions, Defaults with { AcceptedLosses = ["rabbitmq/vhosts"] });
+        SetupPlan plan = await client.PlanAsync(Definitions);
+        Assert.True(plan.RefusedLosses.Any());
+        Assert.Contains("f.yaml:3: it discards data: not imported: the default queue type quorum", plan.Text());
+        string refusal = await client.RefusalAsync(Definitions, Defaults with { Consent = new("rabbitmq/vhosts") });
         Assert.Contains("its lookaround needs feature level 13", refusal);
         Assert.Contains("--accept-data-loss rabbitmq/policies", refusal);
 
         string[] both = ["rabbitmq/vhosts", "rabbitmq/policies"];
-        await client.ApplyAsync(Definitions, Defaults with { AcceptedLosses = both });
+        await client.ApplyAsync(Definitions, Defaults with { Consent = new(both) });
         Assert.Equal("old", await QueuesWithPolicyAsync(client));
         RequestException tooOld = await Assert.ThrowsAnyAsync<RequestException>(
             () => client.Exchanges.SetDefaultQueueTypeAsync("/", "quorum", token: Token));

@@ -1,4 +1,3 @@
-using System.Text.Json.Nodes;
 using Broker.Client;
 using Broker.Testing;
 using Xunit;
@@ -6,7 +5,7 @@ using static Broker.Cli.Tests.Setup.SetupRuns;
 
 namespace Broker.Cli.Tests.Setup.RabbitMq;
 
-/// <summary>A problem stops an import only on request, so that pipelines keep working.</summary>
+/// <summary>A problem stops an import until it is accepted by name.</summary>
 [Trait("Tier", "Default")]
 public sealed class RepeatedImportTests(CliFixture cli) : IDisposable
 {
@@ -20,6 +19,9 @@ public sealed class RepeatedImportTests(CliFixture cli) : IDisposable
         }
         """;
 
+    private static readonly string[] Accept =
+        ["--accept-data-loss", "rabbitmq/queues", "--accept-data-loss", "rabbitmq/parameters"];
+
     private readonly string _file = Path.GetTempFileName();
 
     public void Dispose() => File.Delete(_file);
@@ -27,28 +29,28 @@ public sealed class RepeatedImportTests(CliFixture cli) : IDisposable
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task A_problem_stops_a_first_import_only_on_request(bool stops)
+    public async Task A_problem_stops_a_first_import_unless_it_is_accepted(bool stops)
     {
         await using TestCluster cluster = await TestCluster.StartAsync(1, Token);
         await using BrokerClient client = await cluster.ConnectAsync(Token);
 
-        CliResult run = await ImportAsync(cluster, stops ? ["--no-data-loss"] : []);
+        CliResult run = await ImportAsync(cluster, stops ? Accept[..2] : Accept);
 
         Assert.Equal(stops ? 2 : 0, run.Code);
-        Assert.Matches("problem: .*the type stream is not supported", run.Output);
+        Assert.Matches("note: .*the type stream is not supported", run.Output);
         Assert.Equal(!stops, (await client.TopicsAsync()).Contains("shop.jobs", StringComparison.Ordinal));
     }
 
     [Fact]
-    public async Task A_repeated_import_reports_its_problems_and_stops_only_on_request()
+    public async Task A_repeated_import_reports_its_problems_and_stops_again()
     {
         await using TestCluster cluster = await TestCluster.StartAsync(1, Token);
-        string[] accept = ["--accept-data-loss", "rabbitmq/queues", "--accept-data-loss", "rabbitmq/parameters"];
-        (await ImportAsync(cluster, accept)).Success();
+        (await ImportAsync(cluster, Accept)).Success();
 
-        string json = (await ImportAsync(cluster, "--format", "json")).Success();
+        CliResult again = await ImportAsync(cluster);
 
-        Assert.Equal(2, JsonNode.Parse(json)!["problems"]!.AsArray().Count);
+        Assert.Equal(2, again.Code);
+        Assert.Matches("(?s)--accept-data-loss rabbitmq/queues.*add --accept-data-loss rabbitmq/param", again.Error);
         Assert.Equal(2, (await ImportAsync(cluster, "--no-data-loss")).Code);
     }
 

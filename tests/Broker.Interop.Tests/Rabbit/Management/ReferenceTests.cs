@@ -49,7 +49,11 @@ public sealed class ReferenceTests(ReferenceTests.Servers servers) : IClassFixtu
         string bootstrap = servers.Cluster.Bootstrap;
         await ChildProcess.RunAsync(Tree.Executable, ["apply", "-", "--yes", "-b", bootstrap], definitions);
         await target.OkAsync("PUT policies/shop/d", "{'pattern':'^pol','definition':{'deduplication-window':600000}}");
-        string[] move = ["migrate", "messages", "--from", rabbit.UrlOf("shop"), "-b", bootstrap];
+        string[] move =
+        [
+            "migrate", "messages", "--from", rabbit.UrlOf("shop"), "-b", bootstrap,
+            .. JsonNode.Parse(definitions)!["queues"]!.AsArray().Select(each => $"--accept-data-loss={each!["name"]}"),
+        ];
 
         await using IConnection source = await rabbit.ConnectAsync("shop");
         await using IChannel watch = await source.CreateChannelAsync(null, Token);

@@ -35,10 +35,10 @@ public sealed class BacklogMoveTests(MoveSource source) : IClassFixture<MoveSour
         await using MoveServers servers = await MoveServers.StartAsync(source);
         await servers.DeclareAsync("jobs", MoveServers.Quorum());
         await servers.PublishAsync("jobs", "a");
-        string[] options = [.. servers.WithApi, "--no-data-loss"];
+        string[] options = servers.WithApi;
 
         (int code, string output) = await servers.MoveAsync(options);
-        Assert.True(code == 3 && output.Contains("its delivery-limit is 20", StringComparison.Ordinal), output);
+        Assert.True(code == 3 && output.Contains("its delivery-limit of 20", StringComparison.Ordinal), output);
         await servers.Rabbit.OkAsync(
             $"PUT policies/{servers.Host}/p", "{'pattern':'','definition':{'delivery-limit':-1}}");
         (code, output) = await servers.MoveAsync(options);
@@ -64,7 +64,7 @@ public sealed class BacklogMoveTests(MoveSource source) : IClassFixture<MoveSour
         {
             Dictionary<string, string?> limit = new() { ["max.message.bytes"] = bytes };
             await client.Configs.AlterAsync(ConfigResourceType.Topic, "jobs", limit, Token);
-            Assert.Equal(code, (await servers.MoveAsync()).Code);
+            Assert.Equal(code, (await servers.MoveAsync("--accept-data-loss", "jobs")).Code);
         }
 
         await using IConnection connection = await servers.ConnectToTargetAsync();
@@ -92,13 +92,13 @@ public sealed class BacklogMoveTests(MoveSource source) : IClassFixture<MoveSour
         (int code, string output) = await servers.MoveAsync(servers.WithApi);
 
         Assert.Equal(3, code);
-        Assert.Matches(@"once +0 +0 +1 +its delivery-limit is 0", output);
+        Assert.Matches(@"once +0 +0 +1 +it discards data: .* delivery-limit of 0", output);
         Assert.Matches(@"held +0 +0 +1 +it has unacknowledged", output);
         Assert.Matches(@"unknown +0 +0 +1 +skipped", output);
         Assert.Matches("skipped, because .*: 'empty'", output);
         await servers.Source.BasicRejectAsync(held.DeliveryTag, requeue: true, Token);
         await servers.DeclareInTargetAsync("unknown");
-        (code, output) = await servers.MoveAsync([.. servers.WithApi, "--accept-data-loss"]);
+        (code, output) = await servers.MoveAsync([.. servers.WithApi, "--accept-data-loss", "once"]);
         Assert.True(code == 0, output);
         foreach (string queue in (string[])["once", "held", "unknown"])
             Assert.Equal(["a"], await servers.DrainTargetAsync(queue));
@@ -118,7 +118,8 @@ public sealed class BacklogMoveTests(MoveSource source) : IClassFixture<MoveSour
         foreach (string queue in queues)
             await servers.PublishAsync(queue, bodies);
 
-        (int code, string output) = await servers.MoveAsync();
+        (int code, string output) =
+            await servers.MoveAsync([.. queues.Select(each => $"--accept-data-loss={each}")]);
 
         Assert.True(code == 0, output);
         foreach (string queue in queues)

@@ -107,7 +107,7 @@ internal sealed class MoveServers(ManagedServer rabbit, string host, TestCluster
     /// <summary>Kills a running move once a condition holds, and waits until its messages have returned.</summary>
     public async Task KillMoveAsync(string queue, Func<Task<bool>> isDue)
     {
-        using Process move = Start(["--follow", "--queue", queue]);
+        using Process move = Start(["--follow", "--queue", queue, "--accept-data-loss", queue]);
         Task<string> output = move.StandardOutput.ReadToEndAsync(Token);
         Task<string> errors = move.StandardError.ReadToEndAsync(Token);
         try

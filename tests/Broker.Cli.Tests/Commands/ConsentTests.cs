@@ -1,0 +1,129 @@
+using Broker.Cli.Tests.Setup;
+using Broker.Client;
+using Broker.Testing;
+using Xunit;
+
+namespace Broker.Cli.Tests.Commands;
+
+/// <summary>A command discards data as a side effect only with the option that its refusal prints.</summary>
+[Trait("Tier", "Default")]
+public sealed class ConsentTests(CliFixture cli) : IAsyncLifetime
+{
+    private const string Setup = """
+        topics: [{name: orders, partitions: 1}]
+        queues: [{name: jobs, partitions: 1}]
+        exchanges: [{name: parked, type: fanout}]
+        declaredQueues: [{name: mail, arguments: {x-dead-letter-exchange: parked}}, {name: dead}]
+        bindings: [{source: parked, queue: dead}]
+        """;
+
+    private TestCluster _cluster = null!;
+    private BrokerClient _client = null!;
+
+    private static CancellationToken Token => TestContext.Current.CancellationToken;
+
+    public async ValueTask InitializeAsync()
+    {
+        _cluster = await TestCluster.StartAsync(new TestClusterOptions { Brokers = 1, HttpApi = true }, Token);
+        _client = await _cluster.ConnectAsync(Token);
+        await _client.ApplyAsync(Setup);
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await _client.DisposeAsync();
+        await _cluster.DisposeAsync();
+    }
+
+    [Theory]
+    [InlineData("cluster config -c log.retention.ms=1000", "log.retention.ms")]
+    [InlineData("cluster config 1 -c log.retention.bytes=1000", "log.retention.bytes")]
+    [InlineData("topic alter orders -c cleanup.policy=compact", "orders")]
+    [InlineData("queue configure jobs -c errors.deadletterqueue.topic.name=", "jobs")]
+    [InlineData("policy set short --pattern ^dead --set message-ttl=1", "policies/short")]
+    [InlineData("exchange unbind parked --queue dead", "bindings/dead")]
+    [InlineData("exchange delete parked --force", "exchanges/parked")]
+    public async Task A_loss_is_refused_until_it_is_accepted_by_name(string line, string name)
+    {
+        string before = await _client.ExportAsync();
+
+        foreach (string options in (string[])[" --accept-data-loss other", " --dry-run"])
+        {
+            CliResult refused = await RunAsync(line + options);
+            Assert.Contains($"To accept that, add --accept-data-loss {name}\n", refused.Error);
+            Assert.Equal((2, before), (refused.Code, await _client.ExportAsync()));
+        }
+
+        (await RunAsync($"{line} --accept-data-loss {name}")).Success();
+        Assert.NotEqual(before, await _client.ExportAsync());
+    }
+
+    [Fact]
+    public async Task A_rule_of_deletion_that_is_set_by_name_needs_no_consent()
+    {
+        (await RunAsync("topic alter orders -c retention.ms=1000")).Success();
+        (await RunAsync("queue configure jobs --ttl 1s")).Success();
+        (await RunAsync("topic delete orders")).Success();
+    }
+
+    [Fact]
+    public async Task A_reset_that_skips_jobs_and_a_conversion_with_a_ttl_need_consent()
+    {
+        (await RunAsync("produce jobs", "a\n")).Success();
+        const string Reset = "queue reset jobs -t jobs --to latest", Queue = "queues: [{name: orders, ttl: 1s}]";
+
+        Assert.Contains("--accept-data-loss jobs", (await RunAsync(Reset)).Error);
+        Assert.Contains("--accept-data-loss orders", (await RunAsync("apply - --yes --convert-topics", Queue)).Error);
+
+        Assert.Single((await _client.Queues.PeekAsync("jobs", token: Token)).Jobs);
+        (await RunAsync($"{Reset} --accept-data-loss jobs")).Success();
+    }
+
+    [Fact]
+    public void A_name_is_quoted_for_the_shell()
+    {
+        Assert.Equal("--accept-data-loss 'policies/a b;c'", LossConsent.OptionFor("policies/a b;c"));
+        Assert.Equal("--accept-data-loss=--yes", LossConsent.OptionFor("--yes"));
+    }
+
+    [Fact]
+    public async Task The_topic_of_a_queue_with_unfinished_jobs_needs_force_on_every_interface()
+    {
+        (await RunAsync("produce jobs", "a\n")).Success();
+        using HttpClient http = new() { BaseAddress = _cluster[1].HttpUrl };
+
+        var refusal = await Assert.ThrowsAsync<RequestException>(() => _client.Admin.DeleteTopicAsync("jobs", Token));
+        using HttpResponseMessage response = await http.DeleteAsync("api/v1/topics/jobs", Token);
+
+        Assert.Contains("1 unfinished job", refusal.Message);
+        Assert.Contains("1 unfinished job", (await RunAsync("topic delete jobs")).Error);
+        Assert.Equal(409, (int)response.StatusCode);
+        (await http.DeleteAsync("api/v1/topics/jobs?force=true", Token)).EnsureSuccessStatusCode();
+        (await RunAsync("topic delete mail")).Success();
+        Assert.Equal("dead jobs.dlq orders", await _client.TopicsAsync());
+    }
+
+    [Theory]
+    [InlineData("consume jobs -g audit -n 1")]
+    [InlineData("queue consume jobs -g audit --from earliest -n 1")]
+    public async Task A_queue_that_another_group_has_not_read_needs_force(string read)
+    {
+        (await RunAsync("produce jobs", "a\nb\n")).Success();
+        (await RunAsync(read)).Success();
+        (await RunAsync("queue consume jobs -n 2")).Success();
+
+        foreach (string line in (string[])["queue delete jobs", "topic delete jobs", "queue delete jobs --dry-run"])
+        {
+            CliResult refused = await RunAsync(line);
+            Assert.Contains("group 'audit' has not read 1 record of 'jobs'", refused.Error + refused.Output);
+            Assert.Equal(1, refused.Code);
+        }
+
+        (await RunAsync(read)).Success();
+        (await RunAsync("topic delete jobs")).Success();
+        Assert.Equal("dead jobs.dlq mail orders", await _client.TopicsAsync());
+    }
+
+    private Task<CliResult> RunAsync(string line, string input = "") =>
+        cli.PipeAsync(input, [.. line.Split(' '), "-b", _cluster.BootstrapServers]);
+}
