@@ -34,13 +34,14 @@ internal sealed class BacklogMove(
         Dictionary<string, ListedQueue> listed = listing is null ? [] : await listing.ReadAsync();
         Dictionary<string, TargetQueue> writers = queues.Values.Where(CanStore).ToDictionary(
             each => each.Name,
-            each => new TargetQueue(client, producer, targets, each) { AcceptsLoss = Consent.Accepts(each.Name) });
+            each => new TargetQueue(client, producer, targets, each));
         List<QueueMove> all =
         [
             .. from name in named is [] ? queues.Keys.Union(listed.Keys) : named
                select new QueueMove(source, name, writers.GetValueOrDefault(name), Progress)
                {
                    ListedLimit = listed.GetValueOrDefault(name)?.Limit,
+                   Consent = Consent,
                },
         ];
         await ForEachAsync(all, each => each.CountAsync(), CancellationToken.None);

@@ -38,6 +38,8 @@ internal sealed class QueueMove(RabbitSource source, string name, TargetQueue? t
     /// <summary>As the source's management API has reported it.</summary>
     public DeliveryLimit? ListedLimit { get; init; }
 
+    public LossConsent Consent { get; init; } = LossConsent.None;
+
     public bool IsSkipped => target is null;
 
     public bool Exists { get; private set; } = true;
@@ -163,20 +165,29 @@ internal sealed class QueueMove(RabbitSource source, string name, TargetQueue? t
     private async Task<long> CheckAsync(CancellationToken token, bool isDryRun = false)
     {
         (long capacity, _shortage) = await target!.CheckAsync(isDryRun, token);
+        if (Consent.Accepts(name))
+            return capacity;
+        string?[] losses = [await target.FindExpiryAsync(token), FindDeliveryLimit(target)];
+        return string.Join(", and ", losses.OfType<string>()) is [_, ..] all
+            ? throw new IOException(new NamedLoss(name, all).Refusal)
+            : capacity;
+    }
 
+    /// <summary>Describes the loss that a kill could cause; null if the source has no limit.</summary>
+    private string? FindDeliveryLimit(TargetQueue copy)
+    {
         // Another cluster of this broker has the definitions from which the target's queues were created.
         bool isUnlimited = ListedLimit is { } listed
             ? listed.Returns is null
-            : source.IsBroker && !target.HasDeliveryLimit && _difference is not ("x-queue-type" or "x-delivery-limit");
-        if (isUnlimited || target.AcceptsLoss)
-            return capacity;
-        string cause = ListedLimit is null && !(source.IsBroker && target.HasDeliveryLimit)
+            : source.IsBroker && !copy.HasDeliveryLimit && _difference is not ("x-queue-type" or "x-delivery-limit");
+        if (isUnlimited)
+            return null;
+        string cause = ListedLimit is null && !(source.IsBroker && copy.HasDeliveryLimit)
             ? "if the queue has a delivery-limit, which only --from-api shows"
             : string.Create(
                 CultureInfo.InvariantCulture,
                 $"at its delivery-limit of {Limit.Returns}, unless a policy in the source sets delivery-limit to -1");
-        throw new IOException(
-            new NamedLoss(name, $"a kill of this command could make the source drop a message {cause}").Refusal);
+        return $"a kill of this command could make the source drop a message {cause}";
     }
 
     /// <summary>That the target would refuse messages is no problem for an empty queue.</summary>

@@ -30,8 +30,6 @@ internal sealed class TargetQueue(BrokerClient client, Producer producer, Target
     /// <summary>The backlog when it was last measured, and what this run has written since.</summary>
     private (long Messages, long Bytes, long Largest) _written;
 
-    public required bool AcceptsLoss { get; init; }
-
     public bool AutoDelete => _queue.AutoDelete;
 
     /// <summary>The source may have a quorum queue even if this is none.</summary>
@@ -50,16 +48,12 @@ internal sealed class TargetQueue(BrokerClient client, Producer producer, Target
         : Limit("message-ttl") is { } ttl ? (ttl, "message-ttl")
         : null;
 
-    private bool DropsOldest => Setting("overflow")?.GetString() is null or "drop-head";
-
     /// <exception cref="IOException">The queue would refuse or discard messages until the operator acts.</exception>
     public async Task<Capacity> CheckAsync(bool isDryRun, CancellationToken token)
     {
         _queue = (await all.ListAsync(token)).GetValueOrDefault(_queue.Name) ?? throw Deleted();
         await RequireWritableAsync(token);
         long end = await OffsetAsync(StartPosition.Latest, token);
-        if (!AcceptsLoss)
-            await RequireLifetimeAsync(token);
 
         // A write does not count as a use of the queue, so its time may be nearly over. A peek restarts it.
         if (Limit("expires") is not null && !isDryRun)
@@ -68,8 +62,8 @@ internal sealed class TargetQueue(BrokerClient client, Producer producer, Target
         // The limit of bytes refuses only AMQP publishers, and so matters here only if it drops messages.
         bool bytesDrop = (Setting("max-length-bytes-overflow") ?? Setting("overflow"))?.GetString()
             is null or "drop-head";
-        long? length = AcceptsLoss && DropsOldest ? null : Limit("max-length");
-        long? bytes = bytesDrop && !AcceptsLoss ? Limit("max-length-bytes") : null;
+        long? length = Limit("max-length");
+        long? bytes = bytesDrop ? Limit("max-length-bytes") : null;
         _freeBytes = long.MaxValue;
         if (length is null && bytes is null)
             return new(long.MaxValue);
@@ -93,6 +87,15 @@ internal sealed class TargetQueue(BrokerClient client, Producer producer, Target
         static Capacity Full(string cause) =>
             new(0, $"the target queue {cause}; let its consumers drain it, or lift the limit for the move");
     }
+
+    /// <summary>Describes the rule that would discard messages before a consumer takes them; null for none.</summary>
+    public async Task<string?> FindExpiryAsync(CancellationToken token) =>
+        // A message with a TTL of 0 is dropped unless a consumer takes it at once, and a backlog arrives faster.
+        Lifetime is (var ms, var rule)
+        && (ms == 0 || await client.Queues.ListConsumersAsync(_partition.Topic, token) is [])
+            ? $"the target queue discards messages after {ms} ms ({rule}), unless you "
+                + $"{(ms == 0 ? "" : "start its consumers first, or ")}lift that rule"
+            : null;
 
     /// <summary>Returns the result of each write, in order. It ends early at a message that it cannot send.</summary>
     public async Task<List<Task>> WriteAsync(IEnumerable<SourceMessage> messages)
@@ -146,18 +149,6 @@ internal sealed class TargetQueue(BrokerClient client, Producer producer, Target
             throw Deleted();
         if ((topic.TopicAuthorizedOperations & (1 << (int)AclOperation.Write)) == 0)
             throw new IOException($"this user may not write to topic '{_partition.Topic}'; grant it Write");
-    }
-
-    private async Task RequireLifetimeAsync(CancellationToken token)
-    {
-        // A message with a TTL of 0 is dropped unless a consumer takes it at once, and a backlog arrives faster.
-        if (Lifetime is (var ms, var rule)
-            && (ms == 0 || await client.Queues.ListConsumersAsync(_partition.Topic, token) is []))
-        {
-            string remedy = ms == 0 ? "you lift that rule" : "you start its consumers first, or lift that rule";
-            throw new IOException(new NamedLoss(
-                _queue.Name, $"the target queue discards messages after {ms} ms ({rule}), unless {remedy}").Refusal);
-        }
     }
 
     /// <summary>Reads the backlog, because no request returns a queue's bytes.</summary>
