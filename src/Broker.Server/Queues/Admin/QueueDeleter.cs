@@ -49,12 +49,14 @@ internal sealed class QueueDeleter(
             || (legacy().DeletesGroupOnly
                 && !authorizer.Allows(call, AclOperation.DescribeConfigs, Resource.Topic(name))))
         {
-            return await DeleteGroupAsync(call, request);
+            return request.KeepsDeadLetters
+                ? new(await FinishAsync(call, name))
+                : await DeleteGroupAsync(call, request);
         }
 
         try
         {
-            return await DeleteQueueAsync(call, queue, request.Force);
+            return await DeleteQueueAsync(call, queue, request.Force, keepsLetters: request.KeepsDeadLetters);
         }
         catch (AdminException e)
             when (e.Code is ErrorCode.GroupAuthorizationFailed or ErrorCode.TopicAuthorizationFailed)
@@ -67,10 +69,11 @@ internal sealed class QueueDeleter(
     /// <param name="confirm">Runs just before step 4, when the queue takes no more jobs, and throws to keep it.</param>
     /// <param name="isExpiry">The queue's own rules delete it, which a protection allows.</param>
     public async Task<DeleteQueueResponse> DeleteQueueAsync(
-        CallContext call, TopicImage queue, bool force, Func<Task>? confirm = null, bool isExpiry = false)
+        CallContext call, TopicImage queue, bool force, Func<Task>? confirm = null, bool keepsLetters = false,
+        bool isExpiry = false)
     {
         (string name, ClusterImage image) = (queue.Name, cluster.Image);
-        DeadLetterScan? letters = check.BeginScan(call, image, queue, force);
+        DeadLetterScan? letters = keepsLetters ? null : check.BeginScan(call, image, queue, force);
         AdminException.ThrowIfFailed(authorizer.Denial(call, AclOperation.AlterConfigs, Resource.Group(name)));
         foreach (TopicImage topic in TopicsOf(queue, letters))
             AdminException.ThrowIfFailed(topics.Denial(call, AclOperation.Delete, topic.Name));
@@ -93,7 +96,7 @@ internal sealed class QueueDeleter(
                 throw QueueRequests.Failure(error.Code, error.Message);
             var delete = new DeleteTopics(IdsOf(TopicsOf(queue, letters)));
             await changes.CommitAsync(call, changes.ClearConfigs(name), delete);
-            if (letters?.ReasonToKeep is null)
+            if (letters?.ReasonToKeep is null && !keepsLetters)
                 await DeleteDeadLetterGroupAsync(call, name);
         }
 
