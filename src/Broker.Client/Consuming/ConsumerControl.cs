@@ -209,7 +209,7 @@ internal abstract class ConsumerControl : IConsumerControl, IWorker
             PartitionCursor cursor = State.CursorOf(partition);
             if (!cursor.HasPosition && cursor.Error is { } error)
                 ExceptionDispatchInfo.Throw(error);
-            position = cursor.Position;
+            position = cursor.Unfinished ?? cursor.Position;
             return cursor.HasPosition;
         }
     }

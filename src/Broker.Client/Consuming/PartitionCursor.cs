@@ -59,6 +59,12 @@ internal sealed class PartitionCursor(TopicPartition partition, CursorChanges? c
     /// <summary>The first offset of the running loop iteration; null if that has no record of this partition.</summary>
     public Offset? IterationStart { get; set; }
 
+    /// <summary>The first offset of the iteration in which the last loop ended, until the next loop begins.</summary>
+    public Offset? InterruptedAt { get; set; }
+
+    /// <summary>The first record that the next loop returns again, unless the application stores it first.</summary>
+    public Offset? Unfinished => FirstUnstored(InterruptedAt);
+
     /// <summary>While set, only the application advances <see cref="Stored"/>.</summary>
     public CommitHold? Hold { get; set; }
 
@@ -162,8 +168,8 @@ internal sealed class PartitionCursor(TopicPartition partition, CursorChanges? c
     /// <summary>Returns the running iteration's records again, except for those that are stored.</summary>
     public void RewindIteration()
     {
-        if (HasPosition && IterationStart is { } start && Offset.Max(start, Stored) < Delivered)
-            Rewind(Offset.Max(start, Stored));
+        if (FirstUnstored(IterationStart) is { } first)
+            Rewind(first);
         IterationStart = null;
     }
 
@@ -197,7 +203,7 @@ internal sealed class PartitionCursor(TopicPartition partition, CursorChanges? c
         Stored = Stored >= Delivered ? offset : Offset.Min(Stored, offset);
         Checkpoint = HasUncommitted ? Offset.Min(Checkpoint, offset) : offset;
         (Position, Delivered, PositionEpoch, HasPosition) = (offset, offset, epoch, true);
-        (TopicId, IsRecreationReported, Completed) = (null, false, []);
+        (TopicId, IsRecreationReported, Completed, InterruptedAt) = (null, false, [], null);
 
         // Once reading has continued, a seek may concern a later record than the interrupted one.
         if (Hold is { } hold && (!hold.IsPassed || offset < hold.FirstEnd || offset <= Stored))
@@ -230,4 +236,7 @@ internal sealed class PartitionCursor(TopicPartition partition, CursorChanges? c
         _ = _decoding?.CancelAsync();
         (Pending, _decoding) = (null, null);
     }
+
+    private Offset? FirstUnstored(Offset? from) =>
+        HasPosition && from is { } start && Offset.Max(start, Stored) is var first && first < Delivered ? first : null;
 }

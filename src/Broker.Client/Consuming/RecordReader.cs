@@ -181,6 +181,9 @@ internal sealed class RecordReader<TKey, TValue>(
             state.CursorOf(partition);
         foreach (PartitionCursor cursor in state.Cursors.Values)
         {
+            if (cursor.Unfinished is { } first)
+                cursor.Rewind(first);
+            cursor.InterruptedAt = null;
             cursor.Limit = ends?.GetValueOrDefault(cursor.Partition) ?? PartitionCursor.NoLimit;
             if (cursor.HasPosition)
                 cursor.Hold?.IsPassed = true;
@@ -190,13 +193,14 @@ internal sealed class RecordReader<TKey, TValue>(
         _isReading = true;
     });
 
-    // An iteration that is still open was interrupted: the loop body may have thrown.
+    // An iteration that is still open was interrupted: the loop body may have thrown. Only the next loop rewinds, so
+    // that the application can still store or commit those records.
     private void End() => state.Update(() =>
     {
         foreach (PartitionCursor cursor in _inIteration)
         {
             if (settings.RedeliverInterrupted)
-                cursor.RewindIteration();
+                cursor.InterruptedAt = cursor.IterationStart;
             else if (!settings.AcceptInterrupted && settings.GroupId is not null && cursor.IterationStart is not null)
                 cursor.HoldUnstored();
             cursor.IterationStart = null;

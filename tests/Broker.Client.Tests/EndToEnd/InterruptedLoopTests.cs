@@ -152,6 +152,28 @@ public sealed class InterruptedLoopTests(SharedCluster shared) : ClusterTest(sha
         Assert.Equal(Numbers(4, 1), await TakeAsync(consumer, 1));
     }
 
+    [Theory]
+    [InlineData("commit")]
+    [InlineData("offsets")]
+    [InlineData("transaction")]
+    public async Task A_commit_after_a_break_includes_the_last_record(string kind)
+    {
+        await using var consumer =
+            await SubscribeAsync(InGroup with { RedeliverInterrupted = true, AutoCommit = false });
+        await using var producer = Client.CreateProducer<string, int>(new() { TransactionalId = Topic });
+        await using var transaction =
+            kind == "transaction" ? await producer.BeginTransactionAsync(consumer, Token) : null;
+        await TakeAsync(consumer, 3);
+        Assert.Equal(new Offset(2), await consumer.PositionAsync(First, Token));
+
+        await (transaction?.CommitAsync(Token) ?? (kind == "commit"
+            ? consumer.CommitAsync(Token)
+            : consumer.CommitAsync(new Dictionary<TopicPartition, Offset> { [First] = new(3) }, Token)));
+
+        Assert.Equal(new Offset(3), await consumer.CommittedAsync(First, Token));
+        Assert.Equal(Numbers(3, 1), await TakeAsync(consumer, 1));
+    }
+
     [Fact]
     public async Task A_callback_is_retried_and_its_last_exception_leaves_the_consumer_before_the_record()
     {
