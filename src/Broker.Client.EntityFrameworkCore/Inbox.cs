@@ -61,6 +61,6 @@ internal sealed class Inbox(ClientOptions client) : IInbox
             context.ChangeTracker.Clear();
         }
 
-        Task<bool> IsAppliedAsync() => context.Set<InboxEntry>().AnyAsync(entry => entry.Id == key, token);
+        Task<bool> IsAppliedAsync() => Database.RowsOf<InboxEntry>(context).AnyAsync(entry => entry.Id == key, token);
     }
 }

@@ -24,7 +24,7 @@ internal sealed class InboxCleaner(Database database, InboxOptions options, Time
         int deleted;
         do
         {
-            deleted = await database.RunAsync(context => context.Set<InboxEntry>()
+            deleted = await database.RunAsync(context => Database.RowsOf<InboxEntry>(context)
                 .Where(entry => entry.AppliedAt < before).OrderBy(entry => entry.AppliedAt).Take(BatchSize)
                 .ExecuteDeleteAsync(token)).ConfigureAwait(false);
         }

@@ -166,7 +166,7 @@ internal sealed class Scenario(TestCluster cluster, string topic, string? postgr
         Directory.Delete(_folder, recursive: true);
     }
 
-    private DbContextOptionsBuilder Configure(DbContextOptionsBuilder options) => postgres is null
+    public DbContextOptionsBuilder Configure(DbContextOptionsBuilder options) => postgres is null
         ? options.UseSqlite($"Data Source={Path.Combine(_folder, "notes.db")}")
         : options.UseNpgsql(postgres);
 }

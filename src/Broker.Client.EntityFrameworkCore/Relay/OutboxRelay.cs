@@ -33,6 +33,7 @@ internal sealed class OutboxRelay(
     public override async Task StartAsync(CancellationToken token)
     {
         await database.RequireAsync<OutboxRecord>(nameof(BrokerTables.AddOutbox)).ConfigureAwait(false);
+        await _table.RequireOrderedIdsAsync().ConfigureAwait(false);
         await base.StartAsync(token).ConfigureAwait(false);
     }
 

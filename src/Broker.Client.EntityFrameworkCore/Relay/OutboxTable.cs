@@ -11,6 +11,14 @@ internal sealed record Backlog(DateTimeOffset? Oldest, bool IsFull);
 /// </summary>
 internal sealed class OutboxTable(Database database, OutboxOptions options)
 {
+    /// <summary>Throws unless the database assigns the ids, which order the rows. It saves nothing.</summary>
+    public Task RequireOrderedIdsAsync() => database.RunAsync(context =>
+        context.Add(new OutboxRecord { Topic = "", Headers = [] }).Property(row => row.Id).IsTemporary
+            ? Task.FromResult(true)
+            : throw new InvalidOperationException(
+                $"{database.Name} assigns the ids of broker_outbox itself, which would reorder records; exclude "
+                + $"{nameof(OutboxRecord)} from the code that configures every key, and add a migration"));
+
     public Task<List<OutboxRecord>> ReadAsync(int limit, ICollection<RecordScope> except, CancellationToken token) =>
         database.RunAsync(async context =>
         {
@@ -35,7 +43,7 @@ internal sealed class OutboxTable(Database database, OutboxOptions options)
             .Take(1).ToListAsync(token));
 
     public Task DeleteAsync(List<long> ids, CancellationToken token) =>
-        database.RunAsync(context => WithIds(context.Set<OutboxRecord>(), ids).ExecuteDeleteAsync(token));
+        database.RunAsync(context => WithIds(Database.RowsOf<OutboxRecord>(context), ids).ExecuteDeleteAsync(token));
 
     public Task<Backlog> MeasureAsync(CancellationToken token) => database.RunAsync(async context =>
     {
@@ -53,7 +61,7 @@ internal sealed class OutboxTable(Database database, OutboxOptions options)
     });
 
     private static IQueryable<OutboxRecord> Rows(DbContext context) =>
-        context.Set<OutboxRecord>().AsNoTracking().OrderBy(row => row.Id);
+        Database.RowsOf<OutboxRecord>(context).OrderBy(row => row.Id);
 
     private static IQueryable<OutboxRecord> WithIds(IQueryable<OutboxRecord> rows, List<long> ids) =>
         rows.Where(row => EF.Parameter(ids).Contains(row.Id));

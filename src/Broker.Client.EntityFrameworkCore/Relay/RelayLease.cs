@@ -21,11 +21,11 @@ internal sealed class RelayLease(Database database, TimeSpan duration, TimeProvi
     /// <summary>Acquires or renews the lease if possible. One caller at a time.</summary>
     public async Task RenewAsync(CancellationToken token) => _isHeld = await database.RunAsync(async context =>
     {
-        DbSet<OutboxLease> leases = context.Set<OutboxLease>();
-        OutboxLease? lease = await leases.AsNoTracking().SingleOrDefaultAsync(token).ConfigureAwait(false);
+        IQueryable<OutboxLease> leases = Database.RowsOf<OutboxLease>(context);
+        OutboxLease? lease = await leases.SingleOrDefaultAsync(token).ConfigureAwait(false);
         if (lease is null)
         {
-            lease = leases.Add(new OutboxLease { Id = 1, OutboxId = Guid.NewGuid() }).Entity;
+            lease = context.Add(new OutboxLease { Id = 1, OutboxId = Guid.NewGuid() }).Entity;
             await context.SaveChangesAsync(token).ConfigureAwait(false);
         }
 
@@ -45,7 +45,7 @@ internal sealed class RelayLease(Database database, TimeSpan duration, TimeProvi
     public Task ReleaseAsync(CancellationToken token)
     {
         _isHeld = false;
-        return database.RunAsync(context => context.Set<OutboxLease>().Where(row => row.Owner == _instance)
+        return database.RunAsync(context => Database.RowsOf<OutboxLease>(context).Where(row => row.Owner == _instance)
             .ExecuteUpdateAsync(set => set.SetProperty(row => row.Owner, (Guid?)null), token));
     }
 }

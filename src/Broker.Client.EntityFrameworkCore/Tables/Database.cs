@@ -18,6 +18,10 @@ internal sealed class Database(Type contextType, IServiceScopeFactory scopes)
         }
     }
 
+    /// <summary>All rows of a table. A filter that the application puts on every entity must not hide any.</summary>
+    public static IQueryable<TRow> RowsOf<TRow>(DbContext context)
+        where TRow : class => context.Set<TRow>().IgnoreQueryFilters().AsNoTracking();
+
     /// <summary>Throws unless the context's model has the entity. Does not connect to the database.</summary>
     public Task RequireAsync<TEntity>(string method) => RunAsync(context => Task.FromResult(
         context.Model.FindEntityType(typeof(TEntity)) ?? throw new InvalidOperationException(

@@ -1,31 +1,39 @@
+using System.ComponentModel;
+
 namespace Broker.Client.EntityFrameworkCore.Tables;
 
 /// <summary>A serialized record that waits to be published. Applications' migrations refer to this type name.</summary>
-internal sealed class OutboxRecord
+/// <remarks>Public and virtual only for Entity Framework's proxies and compiled models.</remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
+public class OutboxRecord : IFixedRow
 {
     /// <summary>Assigned by the database in insertion order. A lower id can commit after a higher one.</summary>
-    public long Id { get; set; }
+    public virtual long Id { get; set; }
 
-    public required string Topic { get; set; }
+    /// <summary>The topic to publish to.</summary>
+    public virtual required string Topic { get; set; }
 
-    public int? Partition { get; set; }
+    /// <summary>Null lets the producer choose.</summary>
+    public virtual int? Partition { get; set; }
 
-    public byte[]? Key { get; set; }
+    /// <summary>The serialized key, or null.</summary>
+    public virtual byte[]? Key { get; set; }
 
-    public byte[]? Value { get; set; }
+    /// <summary>The serialized value; null for a tombstone.</summary>
+    public virtual byte[]? Value { get; set; }
 
-    /// <summary>In the format of <see cref="HeaderCodec"/>.</summary>
-    public required byte[] Headers { get; set; }
+    /// <summary>The serialized headers.</summary>
+    public virtual required byte[] Headers { get; set; }
 
     /// <summary>Unix milliseconds. Null is the time of publication, so that waiting uses up no retention.</summary>
-    public long? Timestamp { get; set; }
+    public virtual long? Timestamp { get; set; }
 
     /// <summary>Equal for records that must stay in order.</summary>
-    public long OrderingKey { get; set; }
+    public virtual long OrderingKey { get; set; }
 
     /// <summary>Bytes of key, value and headers. Lets the relay limit a batch before it loads it.</summary>
-    public int Size { get; set; }
+    public virtual int Size { get; set; }
 
     /// <summary>Unix milliseconds.</summary>
-    public long CreatedAt { get; set; }
+    public virtual long CreatedAt { get; set; }
 }
