@@ -23,8 +23,7 @@ public sealed class ConfirmationWarningTests(CliFixture cli)
         Assert.Equal("", await RunAsync(Alter));
         await victim.IsolateAsync();
         string warning = $"broker {victim.Id} has not confirmed the change. It is down, stalled or cut off, and "
-            + "applies the change when it returns. Until then it will delete nothing by the old rules, unless a disk "
-            + "is about to fill.";
+            + "applies the change when it returns. Until then it will delete nothing by the old rules.";
 
         string[] changes =
         [

@@ -42,7 +42,7 @@ internal sealed class ConfirmationCheck(IClusterView cluster, ImageLease lease)
         if (brokers.Except(older).ToArray() is [_, ..] pausing)
         {
             string subject = older is not [] ? Name(pausing) : pausing is [_] ? "it" : "they";
-            text += $" Until then {subject} will delete nothing by the old rules, unless a disk is about to fill.";
+            text += $" Until then {subject} will delete nothing by the old rules.";
         }
 
         return older is []
