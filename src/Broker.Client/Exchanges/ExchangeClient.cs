@@ -110,7 +110,7 @@ public sealed class ExchangeClient : IExchangeClient
         return ChangeAsync(ExchangeOperations.DeclareQueue, new(queue, validateOnly), action, token);
     }
 
-    /// <summary>Deletes a queue and its bindings. One that has messages or is transient needs force.</summary>
+    /// <summary>Deletes a queue and its bindings. One that has messages needs force.</summary>
     public Task<bool> DeleteQueueAsync(
         string name, string virtualHost = "/", bool force = false, CancellationToken token = default) =>
         ChangeAsync(ExchangeOperations.DeleteQueue, new(name, virtualHost, force), $"delete queue '{name}'", token);

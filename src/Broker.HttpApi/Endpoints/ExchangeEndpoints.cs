@@ -40,7 +40,7 @@ internal static class ExchangeEndpoints
         group.MapPost("/declared-queues", DeclareQueueAsync).Accepts<QueueDefinition>(JsonBody.MediaType)
             .WithName("declareQueue").WithSummary("Create a queue with RabbitMQ's arguments and defaults");
         group.MapDelete("/declared-queues/{name}", DeleteQueueAsync).WithName("deleteDeclaredQueue")
-            .WithSummary("Delete a queue; one that is transient or has messages needs force");
+            .WithSummary("Delete a queue; one that has messages needs force");
         group.MapGet("/bindings", ListBindingsAsync).WithName("listBindings").WithSummary("List bindings");
         group.MapPost("/bindings", BindAsync).Accepts<BindingDefinition>(JsonBody.MediaType)
             .WithName("bind").WithSummary("Bind a queue, exchange or topic to an exchange");

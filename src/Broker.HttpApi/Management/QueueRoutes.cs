@@ -58,9 +58,6 @@ internal static class QueueRoutes
                 throw ManagementErrors.Invalid($"{subject} in use");
             if (!force && depth.Ready > 0)
                 throw ManagementErrors.Invalid($"{subject} not empty");
-
-            // Only a replicated queue is checked again behind a fence.
-            force |= queue.Owner is not null;
         }
 
         await call.DeleteAsync(ExchangeOperations.DeleteQueue, new(call.Name, call.Host!, force));

@@ -176,7 +176,7 @@ internal static class AdminTable
             log, services.Authorizer, services.LiveOptions,
             token => services.ExchangeTraffic.SurveyAsync(cluster, parts.Peers.Mesh, token));
         services.Admin.Add(ExchangeOperations.List, listing.ListAsync);
-        new ExchangeAdmin(topology, log, access).AddTo(services.Admin);
+        new ExchangeAdmin(topology, log, access, router.Leaders).AddTo(services.Admin);
         ReplyQueues replies = new(services.Admin, log, services.Authorizer);
         services.Admin.Add(ReplyOperations.Open, replies.OpenAsync);
         services.Admin.Add(ReplyOperations.Close, replies.CloseAsync);

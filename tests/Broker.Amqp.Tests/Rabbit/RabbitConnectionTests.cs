@@ -62,7 +62,9 @@ public sealed class RabbitConnectionTests(AmqpCluster cluster) : IClassFixture<A
         Assert.Equal(2, (await client.DeclareAsync("wide", bits: 1)).Messages);
 
         await small.ConsumeAsync("wide");
-        Reply refusal = await small.CallAsync(Method.BasicAck, (await small.ReadAsync()).Tag, NoBits);
+        Reply first = await small.ReadAsync();
+        Assert.Equal(Method.BasicCancel, (await small.ReadAsync()).Method);
+        Reply refusal = await small.CallAsync(Method.BasicAck, first.Tag, NoBits);
 
         Assert.Equal((Method.ChannelClose, 406), (refusal.Method, refusal.Code));
         Assert.Contains("raise frame_max", refusal.Text);

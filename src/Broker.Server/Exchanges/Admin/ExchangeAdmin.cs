@@ -7,14 +7,17 @@ using Broker.Model.Acls;
 using Broker.Protocol;
 using Broker.Protocol.Admin;
 using Broker.Protocol.Admin.Exchanges;
+using Broker.Server.Exchanges.Messaging;
 using Broker.Server.Exchanges.Services;
+using Broker.Server.Routing.Calls;
 using Broker.Server.Security;
 using Broker.Server.Services;
 
 namespace Broker.Server.Exchanges.Admin;
 
 /// <summary>Runs admin operations through the sessions that AMQP 0-9-1 connections use too. Thread-safe.</summary>
-internal sealed class ExchangeAdmin(TopologyService topology, TopologyLog log, TopologyAccess access)
+internal sealed class ExchangeAdmin(
+    TopologyService topology, TopologyLog log, TopologyAccess access, LeaderCalls leaders)
 {
     /// <summary>Indexed by <see cref="BindingKind"/>.</summary>
     public static readonly ImmutableArray<string> DestinationTypes =
@@ -162,10 +165,16 @@ internal sealed class ExchangeAdmin(TopologyService topology, TopologyLog log, T
         TopologySession session = await topology.OpenForAdminAsync(call, request.VirtualHost);
         if (await session.LookUpAsync(request.Name, AclOperation.Delete) is not { } queue)
             return false;
-        if (queue.IsTransient && !request.Force)
-            throw NeedsForce($"{queue} is transient, and may have messages");
+
         try
         {
+            CallContext authorized = call with { IsAuthorized = true };
+            if (queue.IsTransient && !request.Force
+                && await QueueDirectory.EndAsync(leaders, authorized, queue, ifUnused: false, ifEmpty: true) is null)
+            {
+                throw NeedsForce($"{queue} cannot be checked by its broker, and may have messages");
+            }
+
             await session.DeleteQueueAsync(queue, ifEmpty: !request.Force);
             return true;
         }

@@ -276,6 +276,8 @@ internal sealed class ChannelConsumer(
         if (Flow.RulesOf(queue) is not { DeadLetterTopic: not null, CopiesDeadLetters: true })
             _consumer.Settle(delivery, Settlement.Return);
         Stop();
+        if (tag is not null && _unacknowledged > 0)
+            sink.OnCancelled(tag);
         FailIfOversized();
         return SendResult.Refused;
     }

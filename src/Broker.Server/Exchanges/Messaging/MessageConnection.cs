@@ -115,7 +115,11 @@ internal sealed class MessageConnection(
         async Task DeleteAsync()
         {
             if (queue.IsTransient)
-                counts = await flow.Queues.EndAsync(Authorized.Caller, queue, ifUnused, ifEmpty) ?? counts;
+            {
+                counts = await QueueDirectory.EndAsync(flow.Router.Leaders, Authorized.Caller, queue, ifUnused, ifEmpty)
+                    ?? counts;
+            }
+
             await topology.DeleteQueueAsync(queue, ifEmpty, RecountAsync);
         }
 

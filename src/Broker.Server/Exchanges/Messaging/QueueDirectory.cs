@@ -75,19 +75,19 @@ internal sealed class QueueDirectory(
     /// it is gone or its owner runs release 1.4.0.
     /// </summary>
     /// <exception cref="ReplyException">A condition does not hold, or the queue is unavailable.</exception>
-    public async Task<QueueCounts?> EndAsync(CallContext call, QueueDeclaration queue, bool ifUnused, bool ifEmpty)
+    public static async Task<QueueCounts?> EndAsync(
+        LeaderCalls leaders, CallContext call, QueueDeclaration queue, bool ifUnused, bool ifEmpty)
     {
         EndQueueCall end = new(call, queue.Id, ReadPosition.All(1), ifUnused, ifEmpty) { Owner = queue.Owner };
         PartResult result = (await leaders.RetryAsync(end))[0];
         return result.Failure switch
         {
             null => ((QueueResult)result).Counts,
-            { Code: ErrorCode.PolicyViolation } => throw new ReplyException(
-                ReplyCode.PreconditionFailed, $"{queue} not empty"),
+            { Code: ErrorCode.PolicyViolation } error => throw ReplyException.Of(error.Code, $"{queue} not empty"),
             { Code: ErrorCode.NonEmptyGroup } => throw new ReplyException(
                 ReplyCode.PreconditionFailed, $"{queue} in use"),
-            var error when error.Code == ErrorCode.UnsupportedVersion || IsGone(DestinationOf(queue), error) => null,
-            var error => throw Unavailable(DestinationOf(queue), error),
+            { Code: ErrorCode.UnsupportedVersion or ErrorCode.UnknownTopicOrPartition } => null,
+            var error => throw new ReplyException(ReplyCode.InternalError, $"{queue} is unavailable: {error.Message}"),
         };
     }
 

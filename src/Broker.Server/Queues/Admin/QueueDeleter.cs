@@ -215,8 +215,10 @@ internal sealed class QueueDeleter(
         {
             try
             {
-                if (force)
+                if (force && confirm is null)
                     await contents.TryFenceAsync(call, queue, deletion);
+                else if (force)
+                    await contents.FenceAsync(call, queue, deletion);
                 await check.RequireUnusedAsync(call, queue, letters, force, deletion);
                 if (confirm is not null)
                     await confirm();

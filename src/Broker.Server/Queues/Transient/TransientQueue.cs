@@ -30,6 +30,7 @@ internal sealed class TransientQueue : Deadline
     private long _usedAt;
     private long _awaitedUntil;
     private bool _wasConsumed;
+    private bool _isEndedByClient;
     private volatile bool _isUnused;
 
     /// <param name="unused">Called once, when the queue has expired or lost its last consumer.</param>
@@ -54,14 +55,14 @@ internal sealed class TransientQueue : Deadline
     /// <summary>It takes no new message or consumer, and is being deleted.</summary>
     public bool IsUnused => _isUnused;
 
-    public bool HasPendingLetters => Share.Describe().PendingDeadLetters > 0;
-
     public Task Closed => _closed.Task;
 
     /// <summary>The policies from which its rules were derived.</summary>
     public AppliedPolicies? Policies { get; set; }
 
     private QueueRules Rules => Store.Rules;
+
+    private bool HasPendingLetters => Share.Describe().PendingDeadLetters > 0;
 
     /// <returns>The positions of the records that the length limit refused; null if the queue has ended.</returns>
     public async ValueTask<List<int>?> AppendAsync(ReadOnlyMemory<byte> batches)
@@ -117,11 +118,25 @@ internal sealed class TransientQueue : Deadline
                     return (ErrorCode.NonEmptyGroup, 0);
 
                 // The count may have missed a concurrent append. The next one cannot.
-                _isUnused = true;
+                _isUnused = _isEndedByClient = true;
                 if (added == 0)
                     return (ErrorCode.None, messages);
             }
         }
+    }
+
+    /// <summary>Keeps an unused queue whose last messages have become dead letters that must wait.</summary>
+    public bool TryReopen()
+    {
+        lock (_gate)
+        {
+            if (_isEndedByClient || !HasPendingLetters)
+                return false;
+            _isUnused = false;
+        }
+
+        Expired();
+        return true;
     }
 
     /// <summary>Restarts the wait for its expiry. Call it also after a consumer has left.</summary>

@@ -92,13 +92,8 @@ internal sealed class TransientQueues(ProcessIncarnation process, SpillFiles fil
         TransientQueue? queue;
         lock (_gate)
             queue = _queues.GetValueOrDefault(id);
-        if (queue is null)
-            return;
-
-        // An exclusive queue ends with its connection, so only an unused one can wait for a blocked target.
-        await BacklogTrimmer.SendDueLettersAsync(queue.Share, timeout: null);
-        while (queue is { IsUnused: true, HasPendingLetters: true })
-            await queue.Closed.WithinAsync(RetryDelay, resources.Deadlines.Time, CancellationToken.None);
+        if (queue is not null)
+            await BacklogTrimmer.SendDueLettersAsync(queue.Share, timeout: null);
     }
 
     /// <summary>Completes the deletion of a queue that a client has ended, unless its broker does in time.</summary>
@@ -210,6 +205,10 @@ internal sealed class TransientQueues(ProcessIncarnation process, SpillFiles fil
 
     private async Task DeleteAsync(TransientQueue queue)
     {
+        await BacklogTrimmer.SendDueLettersAsync(queue.Share, timeout: null);
+        if (queue.TryReopen())
+            return;
+
         TopicId id = queue.Store.Id.Topic;
         for (TimeSpan pause = default; !_isClosed && DeclarationOf(id) is { } declared; pause = RetryDelay)
         {

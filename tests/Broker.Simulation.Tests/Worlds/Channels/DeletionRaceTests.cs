@@ -1,6 +1,8 @@
 using Broker.Metadata.Fields;
 using Broker.Protocol.Admin;
+using Broker.Protocol.Admin.Exchanges;
 using Broker.Server.Exchanges.Services;
+using Broker.Server.Services;
 using Broker.Simulation.Tests.Worlds.Clusters;
 using Xunit;
 
@@ -75,6 +77,13 @@ public sealed class DeletionRaceTests : IDisposable
             () => _cleaner.Run(() => _cleaner.Connection.DeleteQueueAsync("q", ifUnused: false, ifEmpty: true)));
 
         Assert.EndsWith("not empty", refusal.Message);
+        Assert.Contains("not empty", Assert.Throws<AdminException>(DeleteAsAdmin).Message);
+        _owner.Do(channel => channel.Ack(1, multiple: false));
+        Assert.Equal((0, 0), _owner.Count("q"));
+        DeleteAsAdmin();
+        Assert.Null(_cleaner.Find("q"));
+
+        void DeleteAsAdmin() => _world.Finish(_world.Start(_cleaner.Id, ExchangeOperations.DeleteQueue, new("q", "/")));
     }
 
     [Theory]
