@@ -24,7 +24,8 @@ internal sealed class DescribeConfigsHandler(ConfigService configs)
     private static readonly EqualityComparer<ConfigEntry> SameEntry = EqualityComparer<ConfigEntry>.Create(
         (left, right) => ReferenceEquals(left, right)
             || (left! with { Synonyms = right!.Synonyms } == right && left.Synonyms.SequenceEqual(right.Synonyms)),
-        entry => HashCode.Combine(entry.Name, entry.Synonyms[0].Value));
+        entry => StringComparer.Ordinal.GetHashCode(entry.Name)
+            ^ StringComparer.Ordinal.GetHashCode(entry.Synonyms[0].Value ?? ""));
 
     protected override async ValueTask<bool> AnswerAsync(Answers exchange, RequestContext context)
     {
