@@ -61,9 +61,10 @@ internal static class ApiListings
         // Its handler decides for each operation.
         ApiKey.Admin => Listed.Nothing,
         ApiKey.Metadata or ApiKey.DescribeConfigs or ApiKey.OffsetFetch or ApiKey.DescribeQuorum
-            or ApiKey.AddPartitionsToTxn or ApiKey.WriteTxnMarkers or ApiKey.AlterReplicaLogDirs => Listed.Parts,
+            or ApiKey.AddPartitionsToTxn or ApiKey.WriteTxnMarkers or ApiKey.AlterReplicaLogDirs
+            or ApiKey.DescribeShareGroupOffsets => Listed.Parts,
         ApiKey.DescribeTopicPartitions or ApiKey.DescribeLogDirs or ApiKey.ListConfigResources or ApiKey.ElectLeaders
-            or ApiKey.ListPartitionReassignments or ApiKey.DescribeShareGroupOffsets => Listed.Partitions,
+            or ApiKey.ListPartitionReassignments => Listed.Partitions,
         ApiKey.ListGroups or ApiKey.DescribeGroups or ApiKey.ConsumerGroupDescribe or ApiKey.ShareGroupDescribe
             or ApiKey.StreamsGroupDescribe => Listed.Groups,
         ApiKey.ListTransactions or ApiKey.DescribeTransactions => Listed.Transactions,

@@ -21,7 +21,7 @@ internal sealed class DescribeShareGroupOffsetsHandler(ShareOffsetService offset
             IEnumerable<TopicPartition>? partitions = wanted.Topics?.SelectMany(
                 topic => topic.Partitions, (topic, index) => new TopicPartition(topic.TopicName, index));
             ShareOffsets result = await offsets.DescribeAsync(context.Call, wanted.GroupId, partitions);
-            await exchange.Listing!.AddAsync((long)result.Partitions.Count * ListingSizes.PartitionBytes / 2);
+            await exchange.Listing!.AddAsync((long)result.Partitions.Count * ListingSizes.PartitionBytes);
             DescribeShareGroupOffsetsResponse.ResponseGroup group = exchange.Response.Groups.Add();
             (group.GroupId, group.ErrorCode, group.ErrorMessage) = (wanted.GroupId, result.Error, result.Message);
             foreach (var parts in result.Partitions.GroupBy(part => (part.Topic, part.TopicId)))
