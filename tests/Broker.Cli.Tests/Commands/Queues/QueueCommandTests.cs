@@ -37,7 +37,7 @@ public sealed class QueueCommandTests(CliFixture cli)
     {
         await RunAsync("queue create keyed --partitions 1");
         await RunAsync("queue create narrow --partitions 4 --max-length 2 --overflow drop-oldest");
-        await RunAsync("queue configure narrow -c errors.deadletterqueue.topic.name=");
+        await RunAsync("queue configure narrow -c errors.deadletterqueue.topic.name= --accept-data-loss narrow");
         (await cli.PipeAsync("k:a\nk:b\nk:c\n", "produce", "keyed", "-k", ":")).Success();
         await RunAsync("queue consume keyed -n 3 --ack reject");
         await RunAsync("consume keyed.dlq --from earliest -n 3");
@@ -56,7 +56,7 @@ public sealed class QueueCommandTests(CliFixture cli)
         CancellationToken token = TestContext.Current.CancellationToken;
         await RunAsync("queue create failing --partitions 1");
         await RunAsync("queue create pending --partitions 1 --max-length 3 --overflow drop-oldest");
-        await RunAsync("queue configure pending -c errors.deadletterqueue.topic.name=");
+        await RunAsync("queue configure pending -c errors.deadletterqueue.topic.name= --accept-data-loss pending");
         (await cli.PipeAsync("a\nb\n", "produce", "failing")).Success();
         await RunAsync("queue consume failing -n 2 --ack reject");
         await RunAsync("consume failing.dlq --from earliest -n 2");
