@@ -74,6 +74,10 @@ public sealed class ImageCodecTests
         Assert.Equal(0xDEFDF707737D26D3UL, ImageHash.Of(ClusterImage.Empty with { Level = 12 }));
 
     [Fact]
+    public void An_image_of_level_13_has_the_hash_that_release_1_4_computes() =>
+        Assert.Equal(0x0FF330BBE048A245UL, ImageHash.Of(ClusterImage.Empty with { Level = 13 }));
+
+    [Fact]
     public void Static_settings_are_in_a_snapshot_and_end_with_the_registration()
     {
         Dictionary<string, string> settings = new() { ["log.retention.ms"] = "-1" };
