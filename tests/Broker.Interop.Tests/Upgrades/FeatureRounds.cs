@@ -35,6 +35,8 @@ internal sealed class FeatureRounds : IDisposable
 
         if (Version.Parse(release) >= new Version(1, 3, 0))
             _uses.AddRange(new SavedPlanUse(oldExecutable), new DelayedExchangeUse(_amqp));
+        if (Version.Parse(release) >= new Version(1, 4, 0))
+            _uses.Add(new OverrideUse(oldExecutable));
     }
 
     private bool HasLevel11 => Version.Parse(_release) >= new Version(1, 2, 0);
