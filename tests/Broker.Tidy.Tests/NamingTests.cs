@@ -57,13 +57,14 @@ public sealed class NamingTests
             .Select(token => token.ValueText)
             .ToHashSet(StringComparer.Ordinal);
 
-        // BenchmarkDotNet derives from the classes that it measures, and the runtime from each proxy.
+        // BenchmarkDotNet derives from the classes that it measures, the runtime from each proxy, and Entity Framework
+        // from the rows of the outbox.
         Report.None(
             from file in Repository.Sources.Where(file => file.Project != "Broker.Benchmarks")
             from type in file.Unit.DescendantNodes().OfType<TypeDeclarationSyntax>()
             where type.IsKind(SyntaxKind.ClassDeclaration) || type.IsKind(SyntaxKind.RecordDeclaration)
             where !type.Modifiers.Any(IsSealedStaticAbstractOrPartial) && !bases.Contains(type.Identifier.ValueText)
-            where $"{type.BaseList?.Types}" != nameof(System.Reflection.DispatchProxy)
+            where $"{type.BaseList?.Types}" is not (nameof(System.Reflection.DispatchProxy) or "IFixedRow")
             select $"{file.At(type)} {type.Identifier.ValueText}",
             "classes are sealed unless a subclass exists");
     }

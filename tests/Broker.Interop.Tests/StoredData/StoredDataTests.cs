@@ -1,4 +1,5 @@
 using System.Text;
+using System.Text.RegularExpressions;
 using Broker.Client;
 using Broker.Interop.Tests.Cluster;
 using Broker.Protocol;
@@ -14,6 +15,12 @@ public sealed class StoredDataTests
 
     public static TheoryData<string> ReleasesWithBackups =>
         [.. Recording.Releases.Where(release => !release.StartsWith("0.", StringComparison.Ordinal))];
+
+    [Fact]
+    public void Every_release_in_the_changelog_is_recorded() => Assert.Equal(
+        Regex.Matches(File.ReadAllText(Path.Combine(Tree.Root, "CHANGELOG.md")), @"(?m)^\| `(\S+)` \| [0-9a-f]{7,} \|")
+            .Select(row => row.Groups[1].Value).Order(StringComparer.Ordinal),
+        Recording.Releases.Order(StringComparer.Ordinal));
 
     [Theory]
     [MemberData(nameof(Releases))]

@@ -35,7 +35,7 @@ public sealed record WorldKind(string Name, Func<int, TextWriter?, WorldOutcome>
         OfClusters("large-hosts", WorldOptions.LargeHosts),
         OfReplicas("replica-large-hosts", WorldOptions.LargeHosts),
         new("operator", (seed, lines) => OperatorWorld.Search(seed, new(), lines)),
-        new(RuleWorld.Name, (seed, lines) => RuleWorld.Search(seed, new(), lines)),
+        new("rules", (seed, lines) => RuleWorld.Search(seed, new(), lines)),
         Of(SiteWorld.Name, (seed, lines) => new SiteWorld(seed, lines)),
         new("raft", (seed, lines) => OfCores(WorldSetup.Draw(seed), lines)),
         new("raft-members", (seed, lines) => OfCores(WorldSetup.DrawMoving(seed), lines)),

@@ -4,7 +4,7 @@ using Broker.Server.Configuration;
 using Broker.Server.Services;
 using Xunit;
 
-namespace Broker.Server.Tests.Admin;
+namespace Broker.Server.Tests.Admin.Restoring;
 
 /// <summary>The brokers have their built-in default of 5 deliveries, and allow up to 100.</summary>
 public sealed class RestoredDeliveryLimitTests

@@ -17,7 +17,7 @@ using Xunit;
 namespace Broker.Server.Tests.Handlers.Dispatch;
 
 /// <summary>The memory of the responses that grow with the cluster, in a heap of 128 MiB.</summary>
-public sealed class ListingTests : IDisposable
+public sealed class ApiListingsTests : IDisposable
 {
     private const int Topics = 2000;
 
@@ -33,7 +33,7 @@ public sealed class ListingTests : IDisposable
     private readonly MessageBuffers _buffers;
     private readonly ApiDispatcher _dispatcher;
 
-    public ListingTests()
+    public ApiListingsTests()
     {
         NodeServices services = _bench.Services;
         _buffers = new MessageBuffers(new ResourceLimits(128 << 20, 1024), services.ListingSizes, services.Time);
