@@ -30,6 +30,9 @@ internal static class MetadataTail
         BrokerProcess[] followers = [.. processes.Brokers.Except([leader])];
         await followers[0].StopAsync();
 
+        // The leader proposes one entry at a time, so the reports of the new partition leaders must be committed first.
+        await Task.Delay(TimeSpan.FromSeconds(3), Token);
+
         var request = new CreateTopicsRequest { TimeoutMs = 60_000 };
         var topic = request.Topics.Add();
         (topic.Name, topic.NumPartitions, topic.ReplicationFactor) = (Topic, 1, 2);
