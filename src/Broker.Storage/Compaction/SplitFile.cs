@@ -51,7 +51,7 @@ internal sealed class SplitFile(IFileSystem fileSystem, LogFiles files)
     /// <summary>Completes or abandons the split that a crash interrupted. Call before the log is recovered.</summary>
     public void Recover()
     {
-        if (Read() is not [var head, var tail, var next] || !IsInPlace(tail))
+        if (ReadPending(fileSystem, files.Directory) is not var (head, next))
         {
             Delete();
             return;
@@ -59,30 +59,40 @@ internal sealed class SplitFile(IFileSystem fileSystem, LogFiles files)
 
         // The previous process may have ended before it flushed the rename.
         files.FlushDirectory();
-        Complete(new Segment(files.Directory, head) { Length = tail.PreviousLength }, new(files.Directory, next), next);
+        Complete(head, next, next.Header);
     }
 
-    private List<SegmentHeader> Read()
+    /// <summary>
+    /// Reads the split file. Returns the head and the next segment as the remaining steps will leave them, or null if
+    /// the log is still unchanged. Changes nothing.
+    /// </summary>
+    public static (Segment Head, Segment Next)? ReadPending(IFileSystem fileSystem, string directory)
     {
-        using IFile file = fileSystem.Open(FilePath, FileMode.Open);
+        using IFile file = fileSystem.Open(Path.Combine(directory, Name), FileMode.Open);
         List<SegmentHeader> headers = [];
         for (long at = 0; SegmentHeader.Read(file, out _, at) is { } header; at += header.Size)
             headers.Add(header);
-        return headers;
+        return headers is [var head, var tail, var next] && IsInPlace(fileSystem, new Segment(directory, tail))
+            ? (new Segment(directory, head) { Length = tail.PreviousLength }, new Segment(directory, next))
+            : null;
     }
 
-    private bool IsInPlace(SegmentHeader tail)
+    /// <summary>False if an older release, which ignores the split file, has replaced the segment.</summary>
+    public static bool Holds(IFile file, Segment segment) =>
+        SegmentHeader.Read(file, out _) is not { } found || found.CreatedAt == segment.Header.CreatedAt;
+
+    private static bool IsInPlace(IFileSystem fileSystem, Segment tail)
     {
-        using IFile? file = files.OpenApart(new Segment(files.Directory, tail).Path);
-        return file is not null && SegmentHeader.Read(file, out _)?.Checksum == tail.Checksum;
+        if (!fileSystem.FileExists(tail.Path))
+            return false;
+        using IFile file = fileSystem.Open(tail.Path, FileMode.Open);
+        return SegmentHeader.Read(file, out _)?.Checksum == tail.Header.Checksum;
     }
 
-    /// <summary>False if an older release, which ignores the split file, has removed or replaced it.</summary>
     private bool IsOnDisk(Segment segment)
     {
         using IFile? file = files.OpenApart(segment.Path);
-        return file is not null
-            && (SegmentHeader.Read(file, out _) is not { } found || found.CreatedAt == segment.Header.CreatedAt);
+        return file is not null && Holds(file, segment);
     }
 
     private void Delete()

@@ -12,6 +12,7 @@ internal sealed class LogWalk : IDisposable
     private readonly ReplicaDirectory _replica;
     private readonly List<string> _names;
     private readonly List<LogProblem> _problems = [];
+    private readonly (Segment Head, Segment Next)? _split;
     private int _next;
     private Segment? _segment;
     private SegmentIndex? _index;
@@ -23,7 +24,10 @@ internal sealed class LogWalk : IDisposable
     {
         _files = files;
         _replica = replica;
-        List<(string Name, SegmentHeader? Header)> headers = [.. files.ListFiles(replica.Path)
+        IReadOnlyList<string> names = files.ListFiles(replica.Path);
+        if (names.Contains(SplitFile.Name))
+            _split = SplitFile.ReadPending(files, replica.Path);
+        List<(string Name, SegmentHeader? Header)> headers = [.. names
             .Where(name => Segment.TryParseName(name, out _))
             .Select(name => (name, ReadHeader(name)))];
         HashSet<string> superseded = SupersededSegments.Among(headers);
@@ -91,15 +95,29 @@ internal sealed class LogWalk : IDisposable
 
     private SegmentHeader? ReadHeader(string name)
     {
-        using IFile file = _files.Open(Path.Combine(_replica.Path, name), FileMode.Open);
+        using IFile file = Open(name);
         return SegmentHeader.Read(file, out _);
+    }
+
+    /// <summary>Shows the segment as it will be after the journal is replayed and a split is completed.</summary>
+    private IFile Open(string name)
+    {
+        string path = Path.Combine(_replica.Path, name);
+        IFile file = _files.Open(path, FileMode.Open);
+        if (_replica.Tail is { } tail && tail.SegmentName == name)
+            file = new ReplayedSegment(file, [.. tail.AppendsFor(file)]);
+        if (_split is not var (head, next))
+            return file;
+        if (path == head.Path && SplitFile.Holds(file, head))
+            return new ReplayedSegment(file, [(0, head.Header.ToBytes())], head.Length);
+        return path == next.Path && SplitFile.Holds(file, next)
+            ? new ReplayedSegment(file, [(0, next.Header.ToBytes())])
+            : file;
     }
 
     private void Enter(string name)
     {
-        _file = _files.Open(Path.Combine(_replica.Path, name), FileMode.Open);
-        if (_replica.Tail is { } tail && tail.SegmentName == name)
-            _file = new ReplayedSegment(_file, tail);
+        _file = Open(name);
         Bytes += _file.Length;
         SegmentHeader? header = SegmentHeader.Read(_file, out string problem);
         if (header is null)

@@ -1,16 +1,19 @@
 namespace Broker.Storage.Inspection;
 
-/// <summary>A read-only view of a segment as it will be after the shared journal is replayed.</summary>
-internal sealed class ReplayedSegment(IFile file, JournaledTail tail) : IFile
+/// <summary>A read-only view of a segment as it will be after recovery has repeated some writes.</summary>
+/// <param name="writes">In the order of their positions.</param>
+/// <param name="maxLength">Where recovery will truncate the file.</param>
+internal sealed class ReplayedSegment(
+    IFile file, (long Position, ReadOnlyMemory<byte> Bytes)[] writes, long maxLength = long.MaxValue) : IFile
 {
-    private readonly (long Position, ReadOnlyMemory<byte> Bytes)[] _appends = [.. tail.AppendsFor(file)];
-
-    public long Length => Math.Max(file.Length, _appends is [.., var last] ? last.Position + last.Bytes.Length : 0);
+    public long Length =>
+        Math.Min(maxLength, Math.Max(file.Length, writes is [.., var last] ? last.Position + last.Bytes.Length : 0));
 
     public int Read(Span<byte> into, long position)
     {
+        into = into[..(int)Math.Clamp(maxLength - position, 0, into.Length)];
         int read = file.Read(into, position);
-        foreach ((long start, ReadOnlyMemory<byte> bytes) in _appends)
+        foreach ((long start, ReadOnlyMemory<byte> bytes) in writes)
         {
             long from = Math.Max(start, position), to = Math.Min(start + bytes.Length, position + into.Length);
             if (from >= to)

@@ -153,7 +153,11 @@ internal sealed class LogWriter
     public void SecureBeginning()
     {
         if (_isDirectoryDirty && _state.Active is { } active)
+        {
             Hold(active).File.FlushWithMetadata();
+            _isDirty = false;
+        }
+
         FlushName();
     }
 

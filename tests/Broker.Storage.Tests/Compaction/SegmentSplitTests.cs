@@ -39,6 +39,7 @@ public sealed class SegmentSplitTests
             catch (DiskCrashedException)
             {
                 (powerFails ? (Action)disk.Restart : disk.RestartProcess)();
+                CheckOffline(disk);
                 bench = Open(disk);
                 Check(bench, disk);
                 Compact(bench);
@@ -89,6 +90,19 @@ public sealed class SegmentSplitTests
         Assert.DoesNotContain(disk.ListFiles("/data/log"), name => name.EndsWith(".new", StringComparison.Ordinal));
     }
 
+    [Fact]
+    public void A_sealed_log_holds_no_file_open()
+    {
+        using LogBench bench = Open(FullDisk(wasCompacted: false));
+        bench.Log.SealActiveSegment();
+        Assert.Equal(0, bench.Log.SealableBytes);
+
+        bench.Resources.OpenFiles.CloseUnused();
+        bench.Resources.OpenFiles.CloseUnused();
+
+        Assert.Equal(0, bench.Resources.OpenFiles.Count);
+    }
+
     /// <summary>Two segments. Each entry has its own term, so that a header takes several sectors.</summary>
     private static SimulatedFileSystem FullDisk(bool wasCompacted)
     {
@@ -130,6 +144,18 @@ public sealed class SegmentSplitTests
             bench.Log.BeginCompaction(new KeepEvery(keepsEvery), new(Entries), long.MaxValue, repeats: true)!;
         while (pass.TryStep(out CompactionStep step))
             Assert.True(step.Ready is null || bench.Log.Adopt(step.Ready));
+    }
+
+    /// <summary>Before recovery, the offline readers find each kept entry once, and no corruption.</summary>
+    private static void CheckOffline(SimulatedFileSystem disk)
+    {
+        int operations = disk.Operations;
+        Assert.DoesNotContain(
+            LogVerify.Run(disk, ["/data/log"]).Replicas.SelectMany(replica => replica.Problems), each => each.IsError);
+        Assert.Equal(
+            Enumerable.Range(1, Entries / 2).Select(half => 2L * half),
+            LogDump.Read(disk, "/data/log").Select(each => each.Entry?.Index ?? 1).Where(index => index % 2 == 0));
+        Assert.Equal(operations, disk.Operations);
     }
 
     private static void Check(LogBench bench, SimulatedFileSystem disk)
