@@ -6,7 +6,7 @@ namespace Broker.Replication;
 
 /// <summary>
 /// A compaction thread, which runs one throttled pass at a time. States: idle → fetching a clean point → compacting a
-/// log → idle.
+/// log → idle. On a full disk, it suspends a pass between two segments to compact the coordinators' logs.
 /// </summary>
 internal sealed class CompactionLane : IDisposable
 {
@@ -16,6 +16,7 @@ internal sealed class CompactionLane : IDisposable
     private const long LeastCost = 4 << 10;
 
     private readonly CompactionTargets _targets;
+    private readonly CompactionTargets _coordinators;
     private readonly CompactionRecord _record;
     private readonly LaneServices _services;
     private readonly ILogger _log;
@@ -32,6 +33,10 @@ internal sealed class CompactionLane : IDisposable
     private Replica? _chosen;
     private CompactionPass? _pass;
     private long _begun;
+    private (CompactionPass Pass, long Begun)? _suspended;
+
+    /// <summary>Whether the pass is of an ordinary log, and has advanced since it began or resumed.</summary>
+    private bool _maySuspend;
 
     public CompactionLane(
         int number,
@@ -44,6 +49,7 @@ internal sealed class CompactionLane : IDisposable
         ILogger log)
     {
         (_targets, _schedule, _backlog, _interval) = (targets, schedule, backlog, options.CompactionInterval);
+        _coordinators = targets.OfCoordinators();
         _isOnlyLane = options.CompactionThreads == 1;
         _record = services.Metrics.Compaction;
         _services = services;
@@ -76,7 +82,7 @@ internal sealed class CompactionLane : IDisposable
         if (_pass is { } pass)
         {
             TimeSpan delay = pass.IsWaiting ? Timeout.InfiniteTimeSpan : _schedule.ThrottleDelay;
-            if (delay == TimeSpan.Zero)
+            if (delay == TimeSpan.Zero && !TrySuspend(pass))
                 Advance(pass);
             return delay;
         }
@@ -91,8 +97,39 @@ internal sealed class CompactionLane : IDisposable
         return TimeSpan.Zero;
     }
 
+    private bool TrySuspend(CompactionPass pass)
+    {
+        if (!_maySuspend || !pass.Work.IsBetweenSegments || !TryChooseCoordinator(suspendsPass: true))
+            return false;
+        (_suspended, _pass, _maySuspend) = ((pass, _begun), null, false);
+        return true;
+    }
+
+    private bool TryChooseCoordinator(bool suspendsPass)
+    {
+        if (!_services.Reserve.IsShort)
+            return false;
+        Replica? due = null;
+        _schedule.TryAssignCoordinator(
+            suspendsPass, () => _coordinators.PrepareIdleLogs(),
+            skipped => (due = _coordinators.Dirtiest(skipped))?.Id);
+        if (due is null)
+            return false;
+        _chosen = due;
+        _ = AskAsync(due);
+        return true;
+    }
+
     private TimeSpan Choose()
     {
+        if (TryChooseCoordinator(suspendsPass: _suspended is not null))
+            return TimeSpan.Zero;
+        if (_suspended is var (pass, begun))
+        {
+            (_chosen, _pass, _begun, _suspended) = (pass.Replica, pass, begun, null);
+            return TimeSpan.Zero;
+        }
+
         PartitionId? assigned = _schedule.TryAssign(
             _isOnlyLane ? 1 : _targets.MaxPasses, _services.Reserve.IsShort, _targets.PrepareIdleLogs,
             skipped => (_chosen = _targets.Dirtiest(skipped))?.Id, out TimeSpan delay);
@@ -132,6 +169,7 @@ internal sealed class CompactionLane : IDisposable
 
     private void Advance(CompactionPass pass)
     {
+        _maySuspend = !pass.Replica.Log.IsCoordinator;
         try
         {
             if (!pass.TryStep(out CompactionStep step))
@@ -176,7 +214,7 @@ internal sealed class CompactionLane : IDisposable
 
     private void Leave(CompactionPass pass, bool hasFailed = false)
     {
-        _pass = null;
+        (_pass, _maySuspend) = (null, false);
         try
         {
             pass.Dispose();

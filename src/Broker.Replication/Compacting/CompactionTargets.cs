@@ -29,6 +29,10 @@ internal sealed class CompactionTargets(
         }
     }
 
+    /// <summary>The same, but only for the logs of coordinators.</summary>
+    public CompactionTargets OfCoordinators() =>
+        new(() => [.. replicas().Where(static replica => replica.Log.IsCoordinator)], logs, points, storage);
+
     /// <summary>
     /// Compaction needs a closed segment that a checkpoint covers. Writes normally trigger both the roll and the
     /// checkpoint; this method triggers them for idle logs. A full disk may be unable to store the leader's entry that

@@ -53,6 +53,9 @@ public sealed class LogCompaction : IDisposable
     /// <summary>The first entry's keys did not fit: this log cannot be compacted without a larger key map.</summary>
     public bool IsStuck { get; private set; }
 
+    /// <summary>Whether no file is partly written, so that another pass can use all free disk space.</summary>
+    public bool IsBetweenSegments => _rewriting == LogIndex.Zero || _ready is not null;
+
     /// <summary>Runs one step; false if the pass is over. The previous step's segment must be adopted first.</summary>
     /// <exception cref="StorageException">
     /// An I/O error, or corruption. Corruption is also reported to the log.

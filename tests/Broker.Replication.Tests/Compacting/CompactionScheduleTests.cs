@@ -7,6 +7,7 @@ namespace Broker.Replication.Tests.Compacting;
 public sealed class CompactionScheduleTests
 {
     private static readonly TimeSpan Interval = ReplicaHostOptions.Default.CompactionInterval;
+    private static readonly TimeSpan Retry = ReplicaHostOptions.Default.FullDiskRetry;
     private static readonly PartitionId First = new(default, 1);
     private static readonly PartitionId Second = new(default, 2);
 
@@ -43,7 +44,44 @@ public sealed class CompactionScheduleTests
         Assert.Equal(Second, Assign(maxPasses: 0));
     }
 
-    private PartitionId? Assign(long maxPasses = 8) => _schedule.TryAssign(
-        maxPasses, isDiskFull: false, () => false,
+    [Fact]
+    public void A_failed_pass_delays_only_its_own_log()
+    {
+        Assert.Equal(First, Assign(isDiskFull: true));
+        _schedule.Release(First, hasFailed: true);
+        for (TimeSpan passed = TimeSpan.Zero; passed < Interval; passed += Retry)
+        {
+            Assert.Equal(Second, Assign(isDiskFull: true));
+            _schedule.Release(Second, hasFailed: false);
+            Assert.Null(Assign(isDiskFull: true));
+            _time.Advance(Retry);
+        }
+
+        Assert.Equal(First, Assign(isDiskFull: true));
+    }
+
+    [Fact]
+    public void A_coordinator_interrupts_a_long_sweep_but_never_runs_beside_a_pass()
+    {
+        Assert.Equal(First, Assign(maxPasses: 0, isDiskFull: true));
+        Assert.Null(AssignCoordinator(suspendsPass: true));
+        _time.Advance(Retry);
+
+        Assert.Null(AssignCoordinator(suspendsPass: false));
+        Assert.Equal(Second, AssignCoordinator(suspendsPass: true));
+        _schedule.Release(Second, hasFailed: false);
+        Assert.Null(AssignCoordinator(suspendsPass: true));
+
+        _schedule.Release(First, hasFailed: false);
+        Assert.Null(AssignCoordinator(suspendsPass: false));
+        _time.Advance(Retry);
+        Assert.Equal(Second, AssignCoordinator(suspendsPass: false));
+    }
+
+    private PartitionId? AssignCoordinator(bool suspendsPass) =>
+        _schedule.TryAssignCoordinator(suspendsPass, () => { }, skipped => skipped.Contains(Second) ? null : Second);
+
+    private PartitionId? Assign(long maxPasses = 8, bool isDiskFull = false) => _schedule.TryAssign(
+        maxPasses, isDiskFull, () => false,
         skipped => !skipped.Contains(First) ? First : !skipped.Contains(Second) ? Second : null, out _);
 }

@@ -26,7 +26,7 @@ internal sealed class BacklogScenario : IDisposable
     private readonly KafkaClient _client;
     private int _workers;
 
-    public BacklogScenario(int replicas = 3)
+    public BacklogScenario(int replicas = 3, params string[] settings)
     {
         World = new ClusterWorld(2, WorldOptions.Default with
         {
@@ -36,6 +36,7 @@ internal sealed class BacklogScenario : IDisposable
             ScrubInterval = TimeSpan.Zero,
             DiskReserveBytes = Reserve,
             HasDefaultCleanup = true,
+            Settings = settings,
         });
         _client = new KafkaClient("client", World.ClientNetwork, [.. Seats.Select(seat => seat.Id)], World.Findings);
         World.StartAll();
@@ -63,6 +64,9 @@ internal sealed class BacklogScenario : IDisposable
     /// <summary>The offset after the last acknowledged record.</summary>
     public long End { get; private set; }
 
+    /// <summary>Gives each record its own key, so that compaction keeps them all.</summary>
+    public bool HasKeys { get; init; }
+
     public static string DirectoryOf(PartitionId id) => $"/data/topics/{id}";
 
     public long LogBytes(BrokerSeat seat) => seat.Disk.ListFiles(DirectoryOf(Partition))
@@ -77,7 +81,8 @@ internal sealed class BacklogScenario : IDisposable
     public bool TryProduce(TimeSpan timeout, int bytes = RecordBytes, InitProducerIdResponse? transaction = null)
     {
         using var builder = new RecordBatchBuilder();
-        builder.Append(_client.Time.GetUtcNow().ToUnixTimeMilliseconds(), null, new byte[bytes]);
+        byte[]? key = HasKeys ? BitConverter.GetBytes(End) : null;
+        builder.Append(_client.Time.GetUtcNow().ToUnixTimeMilliseconds(), key, new byte[bytes]);
         ReadOnlyMemory<byte> batch = transaction is null
             ? builder.Build()
             : builder.Build(transaction.ProducerId, transaction.ProducerEpoch, 0, isTransactional: true);
@@ -127,6 +132,8 @@ internal sealed class BacklogScenario : IDisposable
         response => response.Topics[0].Partitions[0].ErrorCode);
 
     public void Configure(string key, long value, string topic = Topic) => Alter(TopicResource, topic, key, $"{value}");
+
+    public void EnableCompaction() => Alter(TopicResource, Topic, "cleanup.policy", "compact");
 
     public void StartQueueAtEarliest() => Alter(GroupResource, "workers", ShareConfigTable.AutoOffsetReset, "earliest");
 
