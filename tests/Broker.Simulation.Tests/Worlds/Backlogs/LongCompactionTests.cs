@@ -7,9 +7,9 @@ public sealed class LongCompactionTests
 {
     /// <summary>Mapping the topic's keys takes 50 seconds. The commits together exceed the reserve.</summary>
     [Theory]
-    [InlineData(5)]
-    [InlineData(60)]
-    public void Commits_continue_while_the_pass_maps_keys_or_rewrites_segments(int secondsIntoPass)
+    [InlineData(5, 1)]
+    [InlineData(60, 100)]
+    public void Commits_continue_while_keys_are_mapped_or_segments_rewritten(int secondsIntoPass, int pauseMs)
     {
         using var cluster = new BacklogScenario(3, "log.cleaner.io.max.bytes.per.second=262144") { HasKeys = true };
         cluster.Produce(300);
@@ -19,7 +19,10 @@ public sealed class LongCompactionTests
         cluster.World.RunFor(TimeSpan.FromSeconds(secondsIntoPass));
 
         for (int offset = 1; offset <= 600; offset++)
+        {
             Assert.True(cluster.TryCommit("group", offset, TimeSpan.FromSeconds(35)), $"commit {offset} failed");
+            cluster.World.RunFor(TimeSpan.FromMilliseconds(pauseMs));
+        }
 
         Assert.Equal(600, cluster.CommittedOffset("group"));
         Assert.False(cluster.TryProduce(TimeSpan.FromSeconds(3)));
