@@ -36,7 +36,7 @@ public sealed class DeletionRaceTests : IDisposable
     public void A_deletion_counts_every_confirmed_message(bool isDurable, bool ifEmpty)
     {
         (long counted, int sent, int deletions) = (0, 0, 0);
-        for (int delayMs = 0; delayMs < 40; delayMs++)
+        for (int delayMs = 0; delayMs < 150; delayMs += 2)
         {
             _owner.Declare("q", isDurable);
             Task<long> deleting = _cleaner.Start(() => _cleaner.Connection.DeleteQueueAsync("q", false, ifEmpty));

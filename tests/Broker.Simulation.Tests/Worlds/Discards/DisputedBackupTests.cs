@@ -1,3 +1,4 @@
+using Broker.Metadata;
 using Broker.Model;
 using Broker.Server.Configuration;
 using Broker.Server.Discarding;
@@ -16,7 +17,7 @@ public sealed class DisputedBackupTests : IDisposable
     private readonly RoutedWorld _world = new(isTiered: true, backup: Few);
 
     [Fact]
-    public void Points_stay_while_any_broker_would_keep_them()
+    public void Points_that_any_broker_would_keep_stay_until_a_command_lowers_their_number()
     {
         _world.Produce(new(1), _world.Create("t", isQueue: false), "a");
         BrokerId leader = _world.World.MetadataLeader, other = new(1 + (leader.Value % 3));
@@ -30,6 +31,12 @@ public sealed class DisputedBackupTests : IDisposable
 
         _world.World.Bucket.Backup = Few;
         Restart(other);
+        _world.World.RunFor(TimeSpan.FromSeconds(10));
+        Assert.Equal(before[0], Points()[0]);
+
+        ConfigChange lower = new("inherited.settings", ConfigOperation.Delete, null);
+        _world.Run(leader, () => _world.World.Seat(leader).Node!.Services!.Controller.AlterBrokerConfigsAsync(
+            new(BrokerId.None, false, [lower], null), false, RoutedWorld.Caller.Timeout, default));
         _world.Until(() => Points().Length <= 4 && Counted() - counted == Points()[0] - before[0]);
 
         long Counted() =>
