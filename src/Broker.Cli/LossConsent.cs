@@ -2,7 +2,9 @@ using System.CommandLine;
 using Broker.Chaos.Scenarios;
 using Broker.Cli.Commands;
 using Broker.Cli.Setup.Files;
+using Broker.Metadata;
 using Broker.Metadata.Exchanges;
+using Broker.Server.Configuration.Live;
 
 namespace Broker.Cli;
 
@@ -14,6 +16,10 @@ namespace Broker.Cli;
 internal sealed record NamedLoss(string Name, string Description)
 {
     public string Refusal => $"it discards data: {Description}. To accept that, add {LossConsent.OptionFor(Name)}";
+
+    /// <summary>The name for a topic or queue, which must differ from the key of every broker setting.</summary>
+    public static string NameOfTopic(string name) =>
+        name == KeptValues.Config || DynamicSettings.Find(name) is not null ? $"topics/{name}" : name;
 
     /// <summary>The name for an exchange, a policy, or the destination of a binding.</summary>
     public static string NameOf(string section, string host, string name) =>

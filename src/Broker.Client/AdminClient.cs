@@ -142,7 +142,7 @@ public sealed class AdminClient : IAdminClient
     /// <exception cref="UnreachableException">The connection failed; the topic may have been deleted.</exception>
     public async Task DeleteTopicAsync(string name, bool force, CancellationToken token)
     {
-        if (!force && await QueueTopicDeletion.TryAsync(Operations, name, token).ConfigureAwait(false))
+        if (!force && await QueueTopicDeletion.TryAsync(this, name, token).ConfigureAwait(false))
             return;
 
         DeleteTopicsRequest request = new() { TimeoutMs = TimeoutMs };

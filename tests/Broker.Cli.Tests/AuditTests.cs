@@ -55,6 +55,8 @@ public sealed class AuditTests(CliFixture cli)
             "remote-storage claim", "ClaimRemoteStorage", $"--cluster={listed["point"]!["cluster"]}", "--force");
         await broker.KillAsync();
         Directory.Delete(broker.DataDirectory, recursive: true);
+        (await broker.RunAsync("restore", "--yes", "--force", "--dry-run")).Success();
+        Assert.False(Directory.Exists(broker.DataDirectory));
         await RunAsync("restore", "RestoreCluster", "--yes", "--force");
         await broker.KillAsync();
         await RunAsync("recover", "RecoverCluster", "--survivors=1", "--accept-data-loss", "--without-backup");

@@ -34,6 +34,27 @@ public sealed class LegacySettingTests
         (await admin.SendAsync("GET topics/jobs")).Problem(404);
     }
 
+    [Fact]
+    public async Task The_old_rule_for_queues_does_not_let_a_deletion_of_the_topic_discard_jobs()
+    {
+        await using var cluster = new SecureApiCluster { Options = With("legacy.queue.delete.group.only", true) };
+        await cluster.InitializeAsync();
+        ApiClient admin = cluster.Admin;
+        await admin.OkAsync("PUT users/app", "{'password':'password'}");
+        foreach (string type in (string[])["Group", "Topic"])
+        {
+            string acl = $"'principal':'User:app','operation':'Delete','resourceType':'{type}','resourceName':'jobs'";
+            await admin.OkAsync("POST acls", $"{{'acls':[{{{acl}}}]}}");
+        }
+
+        await admin.OkAsync("POST queues", "{'name':'jobs','partitions':1}");
+        await admin.ProduceAsync("jobs", "{'value':'a'}");
+
+        (await cluster.Api.As("app", "password").SendAsync("DELETE topics/jobs")).Problem(403);
+
+        Assert.Single(await admin.ReadAllAsync("jobs"));
+    }
+
     [Theory]
     [InlineData(true)]
     [InlineData(false)]

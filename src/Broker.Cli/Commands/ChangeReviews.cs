@@ -14,19 +14,43 @@ internal static class ChangeReviews
     private static readonly TimeSpan OptionalTimeout = TimeSpan.FromSeconds(15);
 
     /// <summary>
-    /// Whether a change of one topic or queue discards data as a side effect. Any other config that discards is a rule
-    /// of deletion, such as a retention or a TTL, which the user has named.
+    /// Whether a change of one topic or queue discards data as a side effect. It does not if the user has given a value
+    /// to a config whose purpose is to delete or skip, such as a retention or a TTL.
     /// </summary>
-    public static bool IsSideEffect(DiscardedData loss) => loss.Config is null or TopicConfigTable.CleanupPolicy
-        or QueueConfigs.IsQueue or ShareConfigTable.DeadLetterTopic or ShareConfigTable.DeadLetterCopy
-        or ShareConfigTable.DeadLetterLoopAction;
+    public static bool IsSideEffect(DiscardedData loss, IReadOnlyDictionary<string, string?> changes) =>
+        loss.Config is not (TopicConfigTable.RetentionMs or TopicConfigTable.RetentionBytes
+            or TopicConfigTable.DeleteRetentionMs or ShareConfigTable.RecordTtlMs or QueueConfigs.MaxBacklogRecords
+            or QueueConfigs.UnusedExpiryMs or ShareConfigTable.DeduplicationWindowMs
+            or ShareConfigTable.AutoOffsetReset)
+        || changes.GetValueOrDefault(loss.Config) is null;
+
+    /// <summary>
+    /// What a config of a new queue discards of the topic that it converts; null for nothing. The broker's review does
+    /// not report that.
+    /// </summary>
+    public static string? LossOfConversion(string key, Func<string, string?> configs) =>
+        key is ShareConfigTable.RecordTtlMs or QueueConfigs.MaxBacklogRecords or QueueConfigs.UnusedExpiryMs
+            ? OlderClusterReview.LossOf(key, _ => null, configs)
+            : null;
+
+    /// <summary>A broker of 1.4.0 marks no side effects. It lists a binding's own loss first.</summary>
+    public static ChangeReview MarkSideEffects(ChangeReview review, ProposedChange change) => review with
+    {
+        Discards =
+        [
+            .. review.Discards.Select((loss, index) => loss with
+            {
+                IsSideEffect = loss.IsSideEffect ?? (index > 0 || change.Kind == ProposedChange.Exchange),
+            }),
+        ],
+    };
 
     public static async Task<ChangeReview> ReviewAsync(
         BrokerClient client, ProposedChange change, CancellationToken token)
     {
         try
         {
-            return (await client.Protections.ReviewAsync([change], token))[0];
+            return MarkSideEffects((await client.Protections.ReviewAsync([change], token))[0], change);
         }
         catch (RequestException e) when (e.Code == ErrorCode.UnsupportedVersion)
         {

@@ -162,15 +162,29 @@ internal sealed class Preflight(BrokerClient client, CancellationToken token)
             $"it needs {operation} on group '{group}'");
     }
 
+    /// <summary>For an exchange or a subject, whose permissions no request of Kafka reports.</summary>
+    public async Task RequirePermissionAsync(AclOperation operation, string kind, string name, string? host = null)
+    {
+        try
+        {
+            await client.Protections.ReviewAsync(
+                [new(ProposedChange.Authorize, kind, name) { Operation = operation, Host = host }], token);
+        }
+        catch (RequestException e) when (e.Code is ErrorCode.InvalidRequest or ErrorCode.UnsupportedVersion)
+        {
+            Warn($"this cluster cannot check your permission on {kind} '{name}'");
+        }
+    }
+
     /// <summary>Requires a group of any type that has no members.</summary>
-    public async Task RequireEmptyGroupAsync(string group)
+    public async Task RequireEmptyGroupAsync(string group, AclOperation operation = AclOperation.Delete)
     {
         var described = client.Groups.DescribeAsync(group, token);
         int members = await Groups.GroupTypes.IsShareGroupAsync(client, group, described, token)
             ? (await client.Queues.DescribeAsync(group, token)).Members.Count
             : (await described).Members.Count;
         Require(members == 0, ErrorCode.NonEmptyGroup, $"group '{group}' has members; stop them first");
-        await RequireGroupAsync(group, AclOperation.Delete);
+        await RequireGroupAsync(group, operation);
     }
 
     public async Task ChangeVotersAsync(BrokerId? added, BrokerId? removed)

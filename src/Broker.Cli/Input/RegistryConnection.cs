@@ -16,6 +16,9 @@ internal sealed class RegistryConnection(
     /// <summary>True for a command's second cluster, to which the environment variable does not apply.</summary>
     public bool IgnoresVariable { get; init; }
 
+    /// <summary>Whether it is the cluster's own registry, and has authenticated the same user as the brokers.</summary>
+    public bool SharesLogin { get; private set; }
+
     private string? NamedUrls =>
         new[] { urls, IgnoresVariable ? null : Environment.GetEnvironmentVariable(Variable), profile?.RegistryUrls }
             .FirstOrDefault(each => !string.IsNullOrEmpty(each));
@@ -75,6 +78,7 @@ internal sealed class RegistryConnection(
         bool inherits = profile?.Get("basic.auth.credentials.source") == "SASL_INHERIT"
             || (named is null && options.Urls.All(url => url.Scheme == "https" || url.IsLoopback));
         SaslOptions? sasl = inherits && options is { Username: null, TokenProvider: null } ? kafka.Sasl : null;
+        SharesLogin = named is null && options is { Username: null, TokenProvider: null } && sasl == kafka.Sasl;
         return options with { Tls = options.Tls ?? kafka.Tls, Sasl = sasl };
     }
 }

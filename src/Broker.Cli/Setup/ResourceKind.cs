@@ -38,7 +38,7 @@ internal abstract class ResourceKind(string section, string noun)
 
     /// <summary>The <see cref="NamedLoss.Name"/> of a loss, which this config may cause.</summary>
     public string LossName(Resource resource, string? key) =>
-        this == ResourceKinds.Topics || this == ResourceKinds.Queues ? resource.Name
+        this == ResourceKinds.Topics || this == ResourceKinds.Queues ? NamedLoss.NameOfTopic(resource.Name)
         : Configs == ConfigCatalog.Dynamic && key is not null ? key
         : $"{Section}/{(IsSingle ? "configs" : ScopeName(resource))}";
 

@@ -1,3 +1,4 @@
+using Broker.Client.Fallbacks;
 using Broker.Protocol;
 using Broker.Protocol.Admin;
 using Broker.Protocol.Admin.Protecting;
@@ -8,28 +9,33 @@ namespace Broker.Client.Administration;
 internal static class QueueTopicDeletion
 {
     /// <returns>False if the topic is not that of a queue. Nothing is deleted then.</returns>
-    public static async Task<bool> TryAsync(AdminOperations operations, string name, CancellationToken token)
+    public static async Task<bool> TryAsync(AdminClient admin, string name, CancellationToken token)
     {
         string failed = $"topic '{name}' was not deleted";
-        if (!await IsQueueAsync(operations, name, failed, token).ConfigureAwait(false))
+        if (!await IsQueueAsync(admin, name, failed, token).ConfigureAwait(false))
             return false;
+
+        // A broker of 1.4.0 also deletes the dead-letter topic, but refuses while it has waiting dead letters.
         DeleteQueueRequest request = new(name) { KeepsDeadLetters = true };
-        return await operations.TryRunAsync(QueueOperations.Delete, request, failed, token).ConfigureAwait(false)
+        return await admin.Operations.TryRunAsync(QueueOperations.Delete, request, failed, token).ConfigureAwait(false)
             is { WasQueue: true };
     }
 
-    private static async Task<bool> IsQueueAsync(
-        AdminOperations operations, string name, string failed, CancellationToken token)
+    private static async Task<bool> IsQueueAsync(AdminClient admin, string name, string failed, CancellationToken token)
     {
         try
         {
             ProposedChange change = new(ProposedChange.Delete, ProposedChange.Topic, name) { SkipsUsage = true };
-            return await operations.TryRunAsync(ProtectionOperations.Review, new([change]), failed, token)
-                .ConfigureAwait(false) is { Reviews: [{ IsQueue: true }] };
+            ReviewChangesResponse? response = await admin.Operations
+                .TryRunAsync(ProtectionOperations.Review, new([change]), failed, token).ConfigureAwait(false);
+            return response is { Reviews: [var review] } && (review.IsQueue
+                ?? (await admin.DescribeTopicConfigsAsync(name, token).ConfigureAwait(false))
+                    .GetValueOrDefault(QueueLifecycle.QueueConfig) == "true");
         }
-        catch (RequestException e) when (e.Code is ErrorCode.TopicAuthorizationFailed or ErrorCode.InvalidRequest)
+        catch (RequestException e) when (e.Code is ErrorCode.TopicAuthorizationFailed or ErrorCode.InvalidRequest
+            or ErrorCode.UnknownTopicOrPartition or ErrorCode.InvalidTopicException)
         {
-            // DeleteTopics reports a missing permission or an invalid name itself.
+            // DeleteTopics reports a missing permission, a missing topic or an invalid name itself.
             return false;
         }
     }

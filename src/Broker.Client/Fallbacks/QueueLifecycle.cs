@@ -16,7 +16,7 @@ internal sealed class QueueLifecycle(BrokerClient client)
 {
     public const string DeadLetterConfig = "errors.deadletterqueue.topic.name";
 
-    private const string QueueConfig = "broker.queue";
+    public const string QueueConfig = "broker.queue";
     private const string LimitConfig = "broker.backlog.max.bytes";
     private const string SegmentBytes = "67108864";
     private const int MaxGroupPrefix = 245;

@@ -127,7 +127,7 @@ internal static class TopicEndpoints
         ProposedChange change = new(ProposedChange.Delete, ProposedChange.Topic, topic) { SkipsUsage = true };
         try
         {
-            return (await call.RunAsync(ProtectionOperations.Review, new([change]))).Reviews[0].IsQueue
+            return (await call.RunAsync(ProtectionOperations.Review, new([change]))).Reviews[0].IsQueue is true
                 && (await call.RunAsync(QueueOperations.Delete, new(topic) { KeepsDeadLetters = true })).WasQueue;
         }
         catch (AdminException e)

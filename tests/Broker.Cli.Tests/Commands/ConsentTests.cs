@@ -1,5 +1,7 @@
+using Broker.Cli.Commands;
 using Broker.Cli.Tests.Setup;
 using Broker.Client;
+using Broker.Protocol.Admin.Protecting;
 using Broker.Testing;
 using Xunit;
 
@@ -10,8 +12,8 @@ namespace Broker.Cli.Tests.Commands;
 public sealed class ConsentTests(CliFixture cli) : IAsyncLifetime
 {
     private const string Setup = """
-        topics: [{name: orders, partitions: 1}]
-        queues: [{name: jobs, partitions: 1}]
+        topics: [{name: orders, partitions: 1, configs: {retention.ms: 90d}}]
+        queues: [{name: jobs, partitions: 1, maxLength: 100}]
         exchanges: [{name: parked, type: fanout}]
         declaredQueues: [{name: mail, arguments: {x-dead-letter-exchange: parked}}, {name: dead}]
         bindings: [{source: parked, queue: dead}]
@@ -40,6 +42,9 @@ public sealed class ConsentTests(CliFixture cli) : IAsyncLifetime
     [InlineData("cluster config 1 -c log.retention.bytes=1000", "log.retention.bytes")]
     [InlineData("topic alter orders -c cleanup.policy=compact", "orders")]
     [InlineData("queue configure jobs -c errors.deadletterqueue.topic.name=", "jobs")]
+    [InlineData("topic alter orders --delete-config retention.ms", "orders")]
+    [InlineData("queue configure jobs --overflow drop-oldest", "jobs")]
+    [InlineData("queue create orders --convert-topic --ttl 1s", "orders")]
     [InlineData("policy set short --pattern ^dead --set message-ttl=1", "policies/short")]
     [InlineData("exchange unbind parked --queue dead", "bindings/dead")]
     [InlineData("exchange delete parked --force", "exchanges/parked")]
@@ -73,10 +78,39 @@ public sealed class ConsentTests(CliFixture cli) : IAsyncLifetime
         const string Reset = "queue reset jobs -t jobs --to latest", Queue = "queues: [{name: orders, ttl: 1s}]";
 
         Assert.Contains("--accept-data-loss jobs", (await RunAsync(Reset)).Error);
+        Assert.Equal((2, 0), ((await RunAsync($"{Reset} --dry-run")).Code, (await RunAsync($"{Reset} --plan")).Code));
         Assert.Contains("--accept-data-loss orders", (await RunAsync("apply - --yes --convert-topics", Queue)).Error);
 
         Assert.Single((await _client.Queues.PeekAsync("jobs", token: Token)).Jobs);
         (await RunAsync($"{Reset} --accept-data-loss jobs")).Success();
+    }
+
+    [Fact]
+    public async Task The_key_of_a_setting_does_not_accept_the_loss_of_a_topic_with_that_name()
+    {
+        (await RunAsync("topic create log.retention.ms")).Success();
+        const string Prune = "apply - --yes --prune --prefix log. --accept-data-loss";
+
+        Assert.Equal(2, (await RunAsync($"{Prune} log.retention.ms", "topics: []")).Code);
+        (await RunAsync($"{Prune} topics/log.retention.ms", "topics: []")).Success();
+    }
+
+    [Fact]
+    public async Task A_setup_file_neither_has_nor_resets_the_inherited_settings()
+    {
+        Assert.DoesNotContain("inherited.settings", await _client.ExportAsync());
+        Assert.Empty((await _client.PlanAsync("cluster: {configs: {}}", SetupRuns.Pruning)).Changes);
+    }
+
+    [Theory]
+    [InlineData(ProposedChange.Binding, false)]
+    [InlineData(ProposedChange.Exchange, true)]
+    public void An_unmarked_loss_is_a_side_effect_unless_it_is_that_of_the_binding(string kind, bool isFirst)
+    {
+        ChangeReview review = ChangeReviews.MarkSideEffects(
+            new([new("first"), new("second")], []), new(ProposedChange.Delete, kind, "parked"));
+
+        Assert.Equal([isFirst, true], review.Discards.Select(each => each.IsSideEffect));
     }
 
     [Fact]

@@ -1,8 +1,10 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
 using Broker.Cli.Commands;
+using Broker.Client;
 using Broker.Client.SchemaRegistry;
 using Broker.Testing;
+using RabbitMQ.Client;
 using Xunit;
 
 namespace Broker.Cli.Tests.Commands;
@@ -27,7 +29,7 @@ public sealed class DryRunTests(CliFixture cli) : IDisposable
     /// <summary>They run brokers, whose settings <c>config check</c> validates.</summary>
     private static readonly string[] Serving = ["dev", "serve"];
 
-    /// <summary>They need hosts, sites, a stopped broker, a second server or a client.</summary>
+    /// <summary>Other tests run them: they need hosts, sites, a stopped broker, a second server or a client.</summary>
     private static readonly string[] RunElsewhere =
     [
         "chaos exec", "chaos run", "chaos verify", "connection close", "deploy install", "deploy restart",
@@ -163,6 +165,50 @@ public sealed class DryRunTests(CliFixture cli) : IDisposable
             "would delete topic 'orders'\nDISCARDS DATA: all its records are deleted\n"
                 + "warning: it is read by group 'reader'\nNothing was changed.\n",
             (await RunAsync(cluster, "topic delete orders --dry-run")).Output);
+    }
+
+    [Fact]
+    public async Task A_dry_run_leaves_a_connection_open()
+    {
+        TestClusterOptions options = new() { Brokers = 1, Amqp = true };
+        await using TestCluster cluster = await TestCluster.StartAsync(options, Token);
+        await using BrokerClient client = await cluster.ConnectAsync(Token);
+        await using IConnection connection =
+            await new ConnectionFactory { Uri = cluster[1].AmqpUrl, VirtualHost = "/" }.CreateConnectionAsync(Token);
+        string id = (await client.ClientConnections.ListAsync(new(Protocol: "amqp-0-9-1"), Token)).Items.Single().Id;
+
+        Assert.Contains("would close", (await RunAsync(cluster, $"connection close {id} --dry-run")).Success());
+
+        await using IChannel channel = await connection.CreateChannelAsync(null, Token);
+        Assert.True(channel.IsOpen);
+    }
+
+    [Fact]
+    public async Task A_dry_run_fails_without_the_permission_for_its_change()
+    {
+        TestClusterOptions options = new() { Brokers = 1 };
+        options.Settings["authorizer.class.name"] = "StandardAuthorizer";
+        options.Settings["allow.everyone.if.no.acl.found"] = "true";
+        await using TestCluster cluster = await TestCluster.StartAsync(options, Token);
+        await File.WriteAllTextAsync($"{_folder}/int.avsc", "\"int\"", Token);
+        const string Register = "schema register --subject s DIR/int.avsc";
+        (await RunAsync(cluster, Register)).Success();
+        const string Setup = """
+            exchanges: [{name: x, type: direct}]
+            acls:
+            - {principal: 'User:ANONYMOUS', subject: s, operations: [Read, Describe]}
+            - {principal: 'User:ANONYMOUS', exchange: x, operations: [Read, Describe]}
+            - {principal: 'User:ANONYMOUS', cluster: true, operations: [Describe]}
+            """;
+        (await RunAsync(cluster, "apply - --yes", Setup)).Success();
+
+        foreach (string line in (string[])
+            [Register, "schema delete s", "schema configure s --compatibility none", "exchange delete x"])
+        {
+            CliResult dry = await RunAsync(cluster, $"{line} --dry-run");
+            Assert.Equal((line, 1, 1), (line, dry.Code, (await RunAsync(cluster, line)).Code));
+            Assert.Matches("lacks the (Write|Delete|AlterConfigs) permission", dry.Error);
+        }
     }
 
     private static IEnumerable<(string Name, Command Command)> Leaves(Command parent, string prefix) =>

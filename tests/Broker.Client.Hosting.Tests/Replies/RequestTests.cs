@@ -219,7 +219,7 @@ public sealed class RequestTests
         network.Restore(after: TimeSpan.FromSeconds(31));
         _echo.Gate.SetResult();
         Assert.Equal("WAIT", await paused);
-        await admin.Admin.DeleteTopicAsync((await LeftoversAsync(cluster)).Distinct().Single(), Token);
+        await admin.Admin.DeleteTopicAsync((await LeftoversAsync(cluster)).Distinct().Single(), force: true, Token);
 
         Assert.Equal("B", await requester.RequestAsync(Queue, "b", Limit, Token));
     }

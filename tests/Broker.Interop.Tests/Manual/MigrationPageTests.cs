@@ -117,7 +117,7 @@ public sealed class MigrationPageTests : Procedure
         await RunAsync("background dev broker dev");
         await ServeAsync(
             "kafka1", "schema.registry.bind=$ADDRESS:8081", "amqp.bind=$ADDRESS:5672",
-            "http.api.allowed.hosts=registry,site-1");
+            "http.api.enable=true", "http.api.rabbitmq.enable=true", "http.api.allowed.hosts=registry,site-1,old1");
         await RunAsync("""
             broker topic create orders --partitions 1 -c retention.ms=864000000
             seed orders deleted

@@ -2,6 +2,7 @@ using System.CommandLine;
 using Broker.Cli.Output;
 using Broker.Client;
 using Broker.Metadata.Exchanges;
+using Broker.Model.Acls;
 using Broker.Protocol;
 using Broker.Protocol.Admin.Protecting;
 
@@ -28,7 +29,7 @@ internal sealed class DeleteExchangeCommand : ClientCommand
         Intent intent = new($"delete {TopologyNames.OfExchange(host, name)}", ValidateAsync)
         {
             Change = new(ProposedChange.Delete, ProposedChange.Exchange, name) { Host = host },
-            NameOfLoss = loss => loss.IsSideEffect ? NamedLoss.NameOf("exchanges", host, name) : null,
+            NameOfLoss = loss => loss.IsSideEffect is true ? NamedLoss.NameOf("exchanges", host, name) : null,
         };
         if (await StopsAtAsync(intent))
             return;
@@ -39,6 +40,7 @@ internal sealed class DeleteExchangeCommand : ClientCommand
 
         async Task ValidateAsync(Preflight check)
         {
+            await check.RequirePermissionAsync(AclOperation.Delete, ProposedChange.Exchange, name, host);
             var all = await client.Exchanges.ListAsync(host, token);
             Preflight.Require(
                 all.Exchanges.Any(each => each.Name == name), ErrorCode.ResourceNotFound, "there is no such exchange");

@@ -6,6 +6,8 @@ using Broker.Cli.Output;
 using Broker.Client;
 using Broker.Client.Groups;
 using Broker.Model;
+using Broker.Model.Acls;
+using Broker.Protocol;
 
 namespace Broker.Cli.Commands.Groups;
 
@@ -26,7 +28,7 @@ internal sealed class ResetGroupCommand : ClientCommand
         Required = true,
     };
 
-    private readonly Option<bool> _plan = new("--plan", "--dry-run") { Description = "Only print the new offsets" };
+    private readonly Option<bool> _plan = new("--plan") { Description = "Only print the new offsets" };
     private readonly Option<OutputFormat> _format = CommonOptions.Format();
     private readonly Option<string?> _host = QueueArgument.VirtualHost();
     private readonly bool _isQueue;
@@ -39,7 +41,7 @@ internal sealed class ResetGroupCommand : ClientCommand
         Options.Add(_topic);
         Options.Add(_to);
         Options.Add(_plan);
-        Options.AddAll(_format, LossConsent.Option());
+        Options.AddAll(_format, DryRun.Option(), LossConsent.Option());
         if (isQueue)
             Options.Add(_host);
     }
@@ -62,8 +64,10 @@ internal sealed class ResetGroupCommand : ClientCommand
         // A queue deletes the records before its own group's start.
         long skipped = isQueue && group == topic ? resets.Sum(each => Math.Max(0, Skipped(each))) : 0;
         NamedLoss[] losses = skipped == 0 ? [] : [new(group, $"up to {CountText.Of(skipped, "job")} never run")];
-        bool isPlan = parsed.GetValue(_plan);
-        if (!isPlan)
+        bool isPlan = parsed.GetValue(_plan) || parsed.IsDryRun();
+        if (parsed.IsDryRun())
+            await ValidateAsync(new(client, token), group, topic);
+        if (!isPlan || parsed.IsDryRun())
             LossConsent.Of(parsed).Require(losses);
         if (!isPlan && isQueue)
             await client.Queues.ResetAsync(group, resets, token);
@@ -86,6 +90,19 @@ internal sealed class ResetGroupCommand : ClientCommand
         foreach (NamedLoss loss in losses)
             Console.WriteLine($"DISCARDS DATA: {loss.Description}");
         Console.WriteLine(isPlan ? $"group '{group}' was not changed" : $"reset the offsets of group '{group}'");
+    }
+
+    private static async Task ValidateAsync(Preflight check, string group, string topic)
+    {
+        await check.RequireTopicAsync(topic, AclOperation.Read);
+        try
+        {
+            await check.RequireEmptyGroupAsync(group, AclOperation.Read);
+        }
+        catch (RequestException e) when (e.Code == ErrorCode.GroupIdNotFound)
+        {
+            // A reset creates the group.
+        }
     }
 
     private static long Skipped(OffsetReset reset) => reset.To.Value - (reset.From ?? reset.To).Value;

@@ -44,7 +44,7 @@ internal sealed class ConfigureQueueCommand : ClientCommand
             $"{DryRun.Describe(all)} in queue '{group}'", check => check.ConfigureQueueAsync(group, all))
         {
             Change = all.Count == 0 ? null : new(ProposedChange.Configure, ProposedChange.Queue, group, all),
-            NameOfLoss = loss => ChangeReviews.IsSideEffect(loss) ? group : null,
+            NameOfLoss = loss => ChangeReviews.IsSideEffect(loss, all) ? group : null,
         };
         if (await StopsAtAsync(intent))
             return;

@@ -45,7 +45,7 @@ internal sealed class CreateQueueCommand : ClientCommand
     {
         Arguments.Add(_name);
         Options.AddAll(_partitions, _replication, _maxBytes, _configs, _convert, _format, DryRun.Option());
-        Options.AddAll(_policies.All);
+        Options.AddAll([LossConsent.Option(), .. _policies.All]);
     }
 
     protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
@@ -61,6 +61,7 @@ internal sealed class CreateQueueCommand : ClientCommand
         if ((parsed.GetValue(_maxBytes) == "-1" ? -1 : parsed.GetBytes(_maxBytes, 1, maxGiB: 1 << 20)) is { } limit)
             settings = settings with { MaxBytes = limit };
 
+        LossConsent.Of(parsed).Require(await LossesOfConversionAsync(client, name, settings, token));
         if (await StopsAtAsync($"create queue '{name}'", check => ValidateAsync(check, client, name, settings, token)))
             return;
 
@@ -70,6 +71,24 @@ internal sealed class CreateQueueCommand : ClientCommand
             Json.Print(new JsonObject { ["name"] = name, ["created"] = isNew });
         else
             Console.WriteLine(isNew ? $"created queue '{name}'" : $"queue '{name}' already exists; its settings stay");
+    }
+
+    private static async Task<NamedLoss[]> LossesOfConversionAsync(
+        BrokerClient client, string name, QueueSettings settings, CancellationToken token)
+    {
+        NamedLoss[] losses = [.. LossesOfLimits(name, settings).Select(each => new NamedLoss(name, each))];
+        bool converts = settings.ConvertTopic && losses is not []
+            && await new Preflight(client, token).FindTopicAsync(name) is not null
+            && !await client.Queues.ExistsAsync(name, token);
+        return converts ? losses : [];
+    }
+
+    private static IEnumerable<string> LossesOfLimits(string name, QueueSettings settings)
+    {
+        Dictionary<string, string?> configs = new(settings.Configs);
+        configs.TryAdd(ShareConfigTable.DeadLetterTopic, QueueConfigs.DeadLetterTopicOf(name));
+        return configs.Keys.Select(key => ChangeReviews.LossOfConversion(key, configs.GetValueOrDefault))
+            .OfType<string>();
     }
 
     private static async Task ValidateAsync(
@@ -101,6 +120,8 @@ internal sealed class CreateQueueCommand : ClientCommand
                 "a topic that is not a queue has this name; choose another, or add --convert-topic");
             await check.ConfigureAsync(ConfigResourceType.Topic, name, ofTopic);
             check.Warn("the topic of this name is converted, and its records become jobs");
+            foreach (string loss in LossesOfLimits(name, settings))
+                check.Discard(loss);
         }
     }
 }

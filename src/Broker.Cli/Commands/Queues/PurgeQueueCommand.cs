@@ -51,12 +51,20 @@ internal sealed class PurgeQueueCommand : ClientCommand
 
         async Task ValidateAsync(Preflight check)
         {
-            // A peek finds the same topics, and needs the same permissions on them.
-            await client.Queues.PeekAsync(queue.Id, new() { MaxRecords = 1, Topic = parsed.GetValue(_topic) }, token);
-            if (queue.Owner is null)
-                await check.RequireGroupAsync(queue.Id, AclOperation.Read);
-            else
+            if (queue.Owner is not null)
+            {
                 check.Discard("its waiting messages are discarded");
+                return;
+            }
+
+            // A peek would restart the queue's expiry.
+            string? topic = parsed.GetValue(_topic) ?? (await check.FindTopicAsync(queue.Id))?.Name;
+            IEnumerable<string> topics = topic is not null
+                ? [topic]
+                : (await client.Queues.DescribeAsync(queue.Id, token)).Partitions.Select(at => at.Partition.Topic);
+            await check.RequireGroupAsync(queue.Id, AclOperation.Read);
+            foreach (string each in topics.Distinct())
+                await check.RequireTopicAsync(each, AclOperation.Read);
         }
     }
 }

@@ -4,6 +4,7 @@ using System.Text.Json.Nodes;
 using Broker.Cli.Input;
 using Broker.Cli.Output;
 using Broker.Client.SchemaRegistry;
+using Broker.Model.Acls;
 
 namespace Broker.Cli.Commands.Subjects;
 
@@ -66,6 +67,8 @@ internal sealed class ConfigureSchemaCommand : SchemaCommand
 
         async Task ValidateAsync(Preflight check)
         {
+            if (changes.Count > 0)
+                await RequirePermissionAsync(check, connection, AclOperation.AlterConfigs, subject);
             if (changes.Count > 0 && parsed.GetValue(_mode) is null)
                 await RequireWritableAsync(registry, subject, token);
             else

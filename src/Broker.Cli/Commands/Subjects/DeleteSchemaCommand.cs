@@ -3,6 +3,7 @@ using System.Text.Json.Nodes;
 using Broker.Cli.Input;
 using Broker.Cli.Output;
 using Broker.Client.SchemaRegistry;
+using Broker.Model.Acls;
 using Broker.Protocol;
 
 namespace Broker.Cli.Commands.Subjects;
@@ -64,6 +65,7 @@ internal sealed class DeleteSchemaCommand : SchemaCommand
 
         async Task ValidateAsync(Preflight check)
         {
+            await RequirePermissionAsync(check, connection, AclOperation.Delete, subject);
             if (ifExists && !(await registry.ListSubjectsAsync(subject, isPermanent, token)).Contains(subject))
                 return;
             await RequireWritableAsync(registry, subject, token);

@@ -3,6 +3,7 @@ using System.Text.Json.Nodes;
 using Broker.Cli.Input;
 using Broker.Cli.Output;
 using Broker.Client.SchemaRegistry;
+using Broker.Model.Acls;
 using Broker.Protocol;
 
 namespace Broker.Cli.Commands.Subjects;
@@ -26,7 +27,7 @@ internal sealed class RegisterSchemaCommand : SchemaCommand
         ISchemaRegistryClient registry = await connection.GetAsync(token);
         if (await StopsAtAsync(
             $"register {string.Join(", ", files.Select(each => $"{each.Path} as {each.Subject}"))}",
-            _ => Task.WhenAll(files.Select(each => ValidateAsync(registry, each, normalize, token)))))
+            ValidateAllAsync))
         {
             return;
         }
@@ -48,6 +49,15 @@ internal sealed class RegisterSchemaCommand : SchemaCommand
             Console.WriteLine(IsJson(parsed)
                 ? Json.Line(new JsonObject { ["subject"] = file.Subject, ["version"] = version, ["id"] = id })
                 : $"{file.Subject}: version {version}, id {id}");
+        }
+
+        async Task ValidateAllAsync(Preflight check)
+        {
+            foreach (SchemaFile file in files)
+            {
+                await RequirePermissionAsync(check, connection, AclOperation.Write, file.Subject);
+                await ValidateAsync(registry, file, normalize, token);
+            }
         }
     }
 

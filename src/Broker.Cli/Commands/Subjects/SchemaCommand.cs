@@ -3,7 +3,9 @@ using Broker.Cli.Input;
 using Broker.Cli.Output;
 using Broker.Client;
 using Broker.Client.SchemaRegistry;
+using Broker.Model.Acls;
 using Broker.Protocol;
+using Broker.Protocol.Admin.Protecting;
 
 namespace Broker.Cli.Commands.Subjects;
 
@@ -39,6 +41,18 @@ internal abstract class SchemaCommand : ClientCommand
         await registry.GetModeAsync(subject, token: token)
             is not (RegistryMode.ReadOnly or RegistryMode.ReadOnlyOverride),
         ErrorCode.PolicyViolation, $"{subject ?? "the registry"} is read-only");
+
+    /// <summary>The registry's API cannot validate a change, so the brokers check the permission.</summary>
+    protected static async Task RequirePermissionAsync(
+        Preflight check, RegistryConnection connection, AclOperation operation, string? subject)
+    {
+        if (!connection.SharesLogin)
+            check.Warn($"this registry cannot check your permission on {subject ?? "its settings"}");
+        else if (subject is null)
+            await check.RequireClusterAsync(operation);
+        else
+            await check.RequirePermissionAsync(operation, ProposedChange.Subject, subject);
+    }
 
     protected bool IsJson(ParseResult parsed) => parsed.GetValue(_format) == OutputFormat.Json;
 

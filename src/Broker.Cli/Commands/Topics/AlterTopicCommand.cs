@@ -45,7 +45,7 @@ internal sealed class AlterTopicCommand : ClientCommand
             check => check.ConfigureAsync(ConfigResourceType.Topic, name, changes))
         {
             Change = new(ProposedChange.Configure, ProposedChange.Topic, name, changes),
-            NameOfLoss = loss => ChangeReviews.IsSideEffect(loss) ? name : null,
+            NameOfLoss = loss => ChangeReviews.IsSideEffect(loss, changes) ? name : null,
         };
         if (await StopsAtAsync(intent))
             return;

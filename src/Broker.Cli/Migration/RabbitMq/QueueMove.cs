@@ -67,11 +67,7 @@ internal sealed class QueueMove(RabbitSource source, string name, TargetQueue? t
 
     /// <summary>Finds what would keep the messages in the source, and takes none.</summary>
     public Task PreviewAsync(CancellationToken token) =>
-        Remaining == 0 || !CanContinue ? Task.CompletedTask : GuardAsync(async queue =>
-        {
-            _difference = await queue.FindDifferenceAsync();
-            await CheckAsync(token, isDryRun: true);
-        });
+        Remaining == 0 || !CanContinue ? Task.CompletedTask : GuardAsync(_ => CheckAsync(token, isDryRun: true));
 
     /// <summary>Moves as many messages as the queue had at its last count, and then counts it again.</summary>
     public async Task MoveAsync(CancellationToken stop)
@@ -167,22 +163,18 @@ internal sealed class QueueMove(RabbitSource source, string name, TargetQueue? t
         (long capacity, _shortage) = await target!.CheckAsync(isDryRun, token);
         if (Consent.Accepts(name))
             return capacity;
-        string?[] losses = [await target.FindExpiryAsync(token), FindDeliveryLimit(target)];
+        string?[] losses = [await target.FindExpiryAsync(token), FindDeliveryLimit()];
         return string.Join(", and ", losses.OfType<string>()) is [_, ..] all
             ? throw new IOException(new NamedLoss(name, all).Refusal)
             : capacity;
     }
 
-    /// <summary>Describes the loss that a kill could cause; null if the source has no limit.</summary>
-    private string? FindDeliveryLimit(TargetQueue copy)
+    /// <summary>Describes the loss that a kill could cause; null if the source is known to have no limit.</summary>
+    private string? FindDeliveryLimit()
     {
-        // Another cluster of this broker has the definitions from which the target's queues were created.
-        bool isUnlimited = ListedLimit is { } listed
-            ? listed.Returns is null
-            : source.IsBroker && !copy.HasDeliveryLimit && _difference is not ("x-queue-type" or "x-delivery-limit");
-        if (isUnlimited)
+        if (ListedLimit is { Returns: null })
             return null;
-        string cause = ListedLimit is null && !(source.IsBroker && copy.HasDeliveryLimit)
+        string cause = ListedLimit is null
             ? "if the queue has a delivery-limit, which only --from-api shows"
             : string.Create(
                 CultureInfo.InvariantCulture,

@@ -13,9 +13,6 @@ internal sealed class RabbitSource(string url) : IAsyncDisposable
 
     public SourceAddress Address { get; } = new(url);
 
-    /// <summary>Whether it is a cluster of this broker. Known once it is connected.</summary>
-    public bool IsBroker { get; private set; }
-
     public async Task ConnectAsync(IConnectionClient target, CancellationToken token)
     {
         SourceConnection first;
@@ -31,8 +28,7 @@ internal sealed class RabbitSource(string url) : IAsyncDisposable
                 + $"the vhost, the user and {SourceAddress.PasswordVariable}.");
         }
 
-        IsBroker = first.Product == "Broker";
-        if (IsBroker)
+        if (first.Product == "Broker")
             await RequireOtherClusterAsync(target, token);
     }
 

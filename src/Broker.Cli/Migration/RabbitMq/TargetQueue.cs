@@ -36,12 +36,6 @@ internal sealed class TargetQueue(BrokerClient client, Producer producer, Target
     public DeliveryLimit LikelyLimit => new(
         (Number("delivery-limit") ?? DeliveryLimit.Default) is >= 0 and long limit ? limit : null, IsExact: false);
 
-    /// <summary>Whether this queue limits deliveries, by a rule or because it is a quorum queue.</summary>
-    public bool HasDeliveryLimit => Number("delivery-limit") is { } limit
-        ? limit >= 0
-        : new[] { _queue.Arguments, _queue.Policy }
-            .Any(each => $"{each?.GetValueOrDefault("x-queue-type")}" == "quorum");
-
     /// <summary>The time after which the queue discards a message that no consumer takes, and the rule.</summary>
     public (long Ms, string Rule)? Lifetime =>
         Limit("expires") is { } unused && !(Limit("message-ttl") < unused) ? (unused, "expires")

@@ -29,7 +29,7 @@ internal sealed class ConfigCatalog
 
     /// <summary>Set by the broker or for one operation. It is not exported, and stays unless a file sets it.</summary>
     public static bool IsOperational(string name) => RemedyFor(name) is not null
-        || name is OrderedPartitions.Config or "balancer.paused" or "log.retention.extension.ms"
+        || name is OrderedPartitions.Config or "balancer.paused" or "log.retention.extension.ms" or KeptValues.Config
             or TopicConfigTable.LeaderThrottledReplicas or TopicConfigTable.FollowerThrottledReplicas
             or ReplicationThrottles.LeaderRate or ReplicationThrottles.FollowerRate or ClusterImage.CordonConfig;
 

@@ -221,15 +221,11 @@ internal sealed class QueueKind() : ResourceKind("queues", "queue")
         }
     }
 
-    /// <summary>The queue's limits apply to the topic's records, which the broker's review does not report.</summary>
     private void ReviewConversion(Change change)
     {
         change.Warnings.Add("the topic of this name is converted, and its records become jobs");
-        foreach (Difference limit in change.Differences.Where(each => each.Key
-            is ShareConfigTable.RecordTtlMs or QueueConfigs.MaxBacklogRecords or QueueConfigs.UnusedExpiryMs))
-        {
-            limit.Loss = OlderClusterReview.LossOf(limit.Key, _ => null, ValueOf);
-        }
+        foreach (Difference limit in change.Differences)
+            limit.Loss ??= ChangeReviews.LossOfConversion(limit.Key, ValueOf);
 
         string? ValueOf(string key) =>
             key == DeadLetters.Config ? DeadLetters.Of(this, change.Subject) : change.Subject[key];

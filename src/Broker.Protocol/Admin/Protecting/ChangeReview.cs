@@ -12,9 +12,9 @@ public sealed record ChangeReview(
     IReadOnlyList<DiscardedData> Discards, IReadOnlyList<string> Warnings, string? Refusal = null,
     string? InUse = null, string? Owner = null)
 {
-    /// <summary>For a deletion: whether the topic is that of a queue.</summary>
-    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
-    public bool IsQueue { get; init; }
+    /// <summary>For a deletion: whether the topic is that of a queue. Null from a broker of 1.4.0.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public bool? IsQueue { get; init; }
 
     /// <summary>With <see cref="ProposedChange.ChecksContents"/>: the error of a deletion without force.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]

@@ -6,7 +6,10 @@ namespace Broker.Protocol.Admin.Protecting;
 /// <param name="Config">The config that causes it; null for a deletion or purge.</param>
 public sealed record DiscardedData(string Description, string? Config = null)
 {
-    /// <summary>For a deletion: the data belongs to another resource, whose messages lose their route.</summary>
-    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
-    public bool IsSideEffect { get; init; }
+    /// <summary>
+    /// For a deletion: the data belongs to another resource, whose messages lose their route. Null from a broker of
+    /// 1.4.0.
+    /// </summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public bool? IsSideEffect { get; init; }
 }

@@ -10,7 +10,7 @@ namespace Broker.Protocol.Admin.Protecting;
 /// broker; <see cref="Create"/> for a virtual host, team or ACL; <see cref="Create"/> or <see cref="Delete"/> for an
 /// exchange, declared queue, binding or policy. Creating a policy replaces the one with its name.
 /// </param>
-/// <param name="Kind">One of the constants from <see cref="Topic"/> to <see cref="OperatorPolicy"/>.</param>
+/// <param name="Kind">One of the constants from <see cref="Topic"/> to <see cref="Subject"/>.</param>
 /// <param name="Name">
 /// For a broker its id, or empty for the configs of all brokers. Ignored if the change has an ACL or a definition.
 /// </param>
@@ -25,6 +25,9 @@ public sealed record ProposedChange(
     public const string Configure = "configure";
     public const string Create = "create";
 
+    /// <summary>Changes nothing. It is refused unless the caller has <see cref="Operation"/>.</summary>
+    public const string Authorize = "authorize";
+
     public const string Topic = "topic";
     public const string Queue = "queue";
     public const string Group = "group";
@@ -37,6 +40,11 @@ public sealed record ProposedChange(
     public const string Binding = "binding";
     public const string Policy = "policy";
     public const string OperatorPolicy = "operator-policy";
+    public const string Subject = "subject";
+
+    /// <summary>For <see cref="Authorize"/>: the permission on an exchange or a subject.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public AclOperation? Operation { get; init; }
 
     /// <summary>The virtual host of the exchange, declared queue or policy to delete; null for the default.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]

@@ -63,6 +63,8 @@ internal sealed class ChangeReviewer(
             string? refusal = review.RefusalOf(made)?.Message;
             switch (change.Action, change.Kind)
             {
+                case (Authorize, _):
+                    return new([], []);
                 case (Purge, _):
                     return ReviewPurge(image, change);
                 case (Configure, ProposedChange.Broker):
@@ -87,7 +89,9 @@ internal sealed class ChangeReviewer(
             return result with
             {
                 Discards = [.. Describe(review.LossesOf(made), change)],
-                IsQueue = TopicDeletionOf(change) is { } own && image.FindTopic(own.Name) is { Settings.IsQueue: true },
+                IsQueue = TopicDeletionOf(change) is { } own
+                    ? image.FindTopic(own.Name) is { Settings.IsQueue: true }
+                    : null,
             };
         }
 
@@ -118,7 +122,7 @@ internal sealed class ChangeReviewer(
             || losses.FirstOrDefault() is not { IsOfRoute: false } own
                 ? Summarize(losses, change)
                 : Summarize(losses.Skip(1), change)
-                    .Prepend(new(change.Kind == Topic ? DataLoss.OfTopic : own.Description));
+                    .Prepend(new(change.Kind == Topic ? DataLoss.OfTopic : own.Description) { IsSideEffect = false });
 
         IEnumerable<DiscardedData> Summarize(IEnumerable<Loss> losses, ProposedChange change) =>
             Loss.Summarize(losses, access.Sees)

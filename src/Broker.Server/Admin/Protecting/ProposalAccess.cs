@@ -31,6 +31,16 @@ internal sealed class ProposalAccess(CallContext call, Authorizer authorizer)
             throw Invalid($"A change of a {change.Kind} needs its name.");
         (AclOperation operation, IEnumerable<Resource> resources) = change switch
         {
+            // Delete on the cluster covers every exchange.
+            { Action: Authorize, Kind: Exchange, Operation: AclOperation.Delete } => (
+                AclOperation.Delete,
+                authorizer.Allows(call, AclOperation.Delete, Resource.Cluster)
+                    ? []
+                    : [TopologyAccess.ResourceOf(change.Host ?? TopologyNames.DefaultHost, change.Name)]),
+            {
+                Action: Authorize, Kind: Subject,
+                Operation: AclOperation.Write or AclOperation.Delete or AclOperation.AlterConfigs,
+            } => (change.Operation.Value, [Resource.Subject(change.Name)]),
             { Action: Delete or Purge, Kind: Topic or Queue } => (AclOperation.Describe, [Resource.Topic(change.Name)]),
             { Action: Configure, Kind: Topic or Queue or Group, Configs: { } configs } => (
                 AclOperation.DescribeConfigs,

@@ -46,7 +46,7 @@ internal sealed class QueueDeleter(
         AdminException.ThrowIfFailed(authorizer.Denial(call, AclOperation.Delete, Resource.Group(name)));
         await changes.CatchUpAsync(call);
         if (cluster.Image.FindTopic(name) is not { Settings.IsQueue: true } queue
-            || (legacy().DeletesGroupOnly
+            || (legacy().DeletesGroupOnly && !request.KeepsDeadLetters
                 && !authorizer.Allows(call, AclOperation.DescribeConfigs, Resource.Topic(name))))
         {
             return request.KeepsDeadLetters

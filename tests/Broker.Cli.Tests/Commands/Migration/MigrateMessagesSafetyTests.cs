@@ -51,15 +51,13 @@ public sealed class MigrateMessagesSafetyTests(CliFixture cli) : IAsyncLifetime
     [InlineData("x-max-length-bytes", 35, "drop-head", 3, "max-length-bytes of 35")]
     [InlineData("x-message-ttl", 0, "drop-head", 0, "after 0 ms (message-ttl)")]
     [InlineData("x-message-ttl", 9000, "drop-head", 0, "after 9000 ms (message-ttl)")]
-    [InlineData("x-delivery-limit", 0, "drop-head", 0, "delivery-limit of 0")]
     public async Task Messages_that_could_be_dropped_are_never_taken(
         string argument, int value, string overflow, uint moved, string problem)
     {
         await FillAsync();
-        string type = argument == "x-delivery-limit" ? "quorum" : "classic";
-        await DeclareAsync(_to, new() { ["x-queue-type"] = type, [argument] = value, ["x-overflow"] = overflow });
+        await DeclareAsync(_to, new() { [argument] = value, ["x-overflow"] = overflow });
 
-        foreach (CliResult run in (CliResult[])[await MoveAsync(), await MoveAsync()])
+        foreach (CliResult run in (CliResult[])[await MoveWithApiAsync(), await MoveWithApiAsync()])
         {
             Assert.Equal(3, run.Code);
             Assert.Contains(problem, run.Output);
@@ -93,12 +91,25 @@ public sealed class MigrateMessagesSafetyTests(CliFixture cli) : IAsyncLifetime
         await FillAsync("quorum");
         await DeclareAsync(_to, new() { [argument] = 200_000 });
 
-        CliResult run = await MoveAsync("--from-api", $"{_source[1].HttpUrl}");
+        CliResult run = await MoveWithApiAsync();
 
         Assert.Equal(3, run.Code);
         Assert.Contains(problem, run.Output);
         Assert.Contains("add --accept-data-loss jobs", (await MoveAsync("--accept-data-loss", "other")).Output);
         Assert.Equal(3, (await MoveAsync("--dry-run", "--no-data-loss")).Code);
+        await AssertUntouchedAsync(Count);
+    }
+
+    [Fact]
+    public async Task A_limit_that_only_a_policy_of_the_source_sets_is_refused()
+    {
+        await FillAsync("quorum");
+        await DeclareAsync(_to);
+        await using BrokerClient source = await _source.ConnectAsync(Token);
+        await source.ApplyAsync("policies: [{name: p, pattern: ^jobs, definition: {delivery-limit: 0}}]", Accepting);
+
+        Assert.Contains("only --from-api shows", (await MoveAsync()).Output);
+        Assert.Contains("delivery-limit of 0", (await MoveWithApiAsync()).Output);
         await AssertUntouchedAsync(Count);
     }
 
@@ -112,7 +123,7 @@ public sealed class MigrateMessagesSafetyTests(CliFixture cli) : IAsyncLifetime
         for (int i = 0; i < 2; i++)
             await _to.BasicPublishAsync("", Queue, new byte[10], Token);
 
-        Assert.Equal(code, (await MoveAsync()).Code);
+        Assert.Equal(code, (await MoveWithApiAsync()).Code);
 
         Assert.Equal(2 + moved, await _to.MessageCountAsync(Queue, Token));
         await AssertUntouchedAsync(Count - moved);
@@ -199,7 +210,7 @@ public sealed class MigrateMessagesSafetyTests(CliFixture cli) : IAsyncLifetime
             await raw.SendAsync(SourceFrames.Content(properties, [], raw.MaxFrameBytes));
         }
 
-        (await MoveAsync()).Success();
+        (await MoveAsync("--accept-data-loss", Queue)).Success();
 
         ConsumedRecord stored = await _target.WaitForRecordAsync(Queue, _ => true, token: Token);
         Assert.Equal(properties, stored.Headers.Last().Value![^properties.Length..]);
@@ -212,7 +223,7 @@ public sealed class MigrateMessagesSafetyTests(CliFixture cli) : IAsyncLifetime
         await DeclareAsync(_to);
         await _from.BasicPublishAsync("", Queue, true, new BasicProperties { UserId = "guest" }, default, Token);
 
-        CliResult run = await MoveAsync();
+        CliResult run = await MoveAsync("--accept-data-loss", Queue);
 
         Assert.Equal(3, run.Code);
         Assert.Contains("1 moved message(s) lost the user-id", run.Output);
@@ -228,7 +239,7 @@ public sealed class MigrateMessagesSafetyTests(CliFixture cli) : IAsyncLifetime
         await _from.QueueDeclareAsync("old", true, false, false, cancellationToken: Token);
         await _from.BasicPublishAsync("", "old", "a"u8.ToArray(), Token);
 
-        CliResult run = await MoveAsync("--from-api", $"{_source[1].HttpUrl}");
+        CliResult run = await MoveWithApiAsync();
 
         Assert.Equal(3, run.Code);
         Assert.Matches("jobs +0 +0 +10 +skipped", run.Output);
@@ -252,6 +263,8 @@ public sealed class MigrateMessagesSafetyTests(CliFixture cli) : IAsyncLifetime
         while (await _from.BasicGetAsync(Queue, autoAck: true, Token) is { } got)
             Assert.False(got.Redelivered);
     }
+
+    private Task<CliResult> MoveWithApiAsync() => MoveAsync("--from-api", $"{_source[1].HttpUrl}");
 
     private Task<CliResult> MoveAsync(params string[] options) => cli.RunAsync(
         ["migrate", "messages", "--from", $"{_source[1].AmqpUrl}", "-b", _target.BootstrapServers, .. options]);

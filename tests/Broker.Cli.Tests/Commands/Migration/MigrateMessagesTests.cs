@@ -23,7 +23,8 @@ public sealed class MigrateMessagesTests(CliFixture cli) : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        _source = await TestCluster.StartAsync(new TestClusterOptions { Brokers = 3, Amqp = true }, Token);
+        TestClusterOptions options = new() { Brokers = 3, Amqp = true, HttpApi = true };
+        _source = await TestCluster.StartAsync(options, Token);
         await using IConnection connection = await ConnectAsync(_source);
         await using IChannel channel = await connection.CreateChannelAsync(new(true, true), Token);
         foreach (string queue in Queues)
@@ -123,5 +124,5 @@ public sealed class MigrateMessagesTests(CliFixture cli) : IAsyncLifetime
 
     private Task<CliResult> MoveAsync(int broker, TestCluster target) => cli.RunAsync(
         "migrate", "messages", "--from", $"{_source[broker].AmqpUrl}", "-b", target.BootstrapServers,
-        "--format", "json");
+        "--from-api", $"{_source[broker].HttpUrl}", "--format", "json");
 }

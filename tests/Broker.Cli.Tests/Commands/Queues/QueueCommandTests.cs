@@ -128,7 +128,7 @@ public sealed class QueueCommandTests(CliFixture cli)
         Assert.EndsWith(
             "policies: max length 5 per partition (drop-oldest), consumer timeout 1m\n",
             await RunAsync("queue configure ruled --ttl 0 --overflow drop-oldest --single-active-consumer false "
-                + "--consumer-timeout 1m --delete-config broker.queue.unused.expiry.ms"));
+                + "--consumer-timeout 1m --delete-config broker.queue.unused.expiry.ms --accept-data-loss ruled"));
         Assert.Equal(5, (int)(await JsonAsync("queue describe ruled"))["policies"]!["maxLength"]!);
     }
 

@@ -40,6 +40,7 @@ public sealed class RunbookTests(CliFixture cli)
         Assert.Contains($"new cluster id:  {json["newCluster"]}\n", plan);
         Assert.Contains($"up to entry {json["metadataIndex"]}\n", plan);
         Assert.Contains($"\n{json["warnings"]![0]}\n", plan);
+        (await cli.RunAsync([.. command, "1", "--accept-data-loss", "--dry-run"])).Success();
         Assert.False(Directory.Exists(Path.Combine(root, "recovery")));
 
         CliResult accepted = await cli.RunAsync([.. command, "1", "--accept-data-loss", "--format=json"]);

@@ -25,6 +25,8 @@ public sealed class SiteCommandTests(CliFixture cli)
         await UntilReadyAsync(east);
 
         Assert.Contains("Nothing was changed", (await east.RunAsync("site", "switch", "--to=west")).Success());
+        CliResult dryRun = await east.RunAsync("site", "switch", "--to=west", "--yes", "--dry-run");
+        Assert.Contains("Nothing was changed", dryRun.Success());
         CliResult unknown = await east.RunAsync("site", "switch", "--to=north", "--yes");
         Assert.Equal(1, unknown.Code);
         Assert.Contains("the standby sites are: west", unknown.Error);
@@ -36,6 +38,8 @@ public sealed class SiteCommandTests(CliFixture cli)
         long point = await west.NextPointAsync();
         await producer.SendAsync("orders", "key", "lost", Token);
         await west.KillAsync();
+        dryRun = await east.RunAsync("site", "failover", "--to=east", $"--point={point}", "--yes", "--dry-run");
+        Assert.Contains("Nothing was changed", dryRun.Success());
         JsonNode report = JsonNode.Parse((await east.RunAsync(
             "site", "failover", "--to=east", $"--point={point}", "--yes", "--format=json")).Success())!;
         Assert.Equal("""[{"topic":"orders","partition":0,"endOffset":0}]""", report["partitions"]!.ToJsonString());
@@ -48,6 +52,8 @@ public sealed class SiteCommandTests(CliFixture cli)
         Assert.Equal(
             $$"""{"dataDirectory":"{{west.DataDirectory}}","retired":true,"deleted":false}""",
             (await west.RunAsync("site", "rejoin", "--format=json")).Json().ToJsonString());
+        dryRun = await west.RunAsync("site", "rejoin", "--yes", "--dry-run", "--format=json");
+        Assert.False((bool)dryRun.Json()["deleted"]!);
         Assert.True((bool)(await west.RunAsync("site", "rejoin", "--yes", "--format=json")).Json()["deleted"]!);
         await east.LoggedAsync("action=\"RejoinSite\"");
     }
@@ -68,6 +74,8 @@ public sealed class SiteCommandTests(CliFixture cli)
             (await east.RunAsync("site", "cancel", "--format=json")).Json().ToJsonString());
         await log.TryAppendAsync(request, Token);
 
+        Assert.StartsWith("would cancel the switch", (await east.RunAsync("site", "cancel", "--dry-run")).Success());
+        Assert.Equal(SitePhase.Requested, (await log.LatestAsync(null, Token))!.Phase);
         Assert.StartsWith("Cancelled", (await east.RunAsync("site", "cancel")).Success());
         SiteRecord cancelled = (await log.LatestAsync(null, Token))!;
         request = cancelled.Next(SitePhase.Requested, DateTimeOffset.UtcNow) with { Target = "west" };

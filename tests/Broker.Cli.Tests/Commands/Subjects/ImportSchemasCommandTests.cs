@@ -50,7 +50,7 @@ public sealed class ImportSchemasCommandTests(CliFixture cli) : IAsyncLifetime
         await _source.DeleteSubjectAsync("z/size", token: Token);
 
         Assert.Contains("Would import 3 versions", (await ImportAsync("--plan")).Success());
-        Assert.Contains("Would import 2 versions", (await ImportAsync("--plan", "--subject", "a*")).Success());
+        Assert.Contains("Would import 2 versions", (await ImportAsync("--dry-run", "--subject", "a*")).Success());
         Assert.Contains("missing or excluded", (await ImportAsync("--exclude", "z/*")).Output);
         Assert.Empty(await _target.ListSubjectsAsync(includeDeleted: true, token: Token));
         Assert.Contains("Looked up 1 version; differences: 0\nImported 3 versions", (await ImportAsync()).Success());

@@ -29,6 +29,7 @@ public sealed class TransactionCommandTests(CliFixture cli)
         Assert.Equal(1, alive.Code);
         Assert.Contains($"`broker transaction abort {id}`", alive.Error);
         Assert.Contains("repeat the command with --yes", (await RunAsync($"abort {id}")).Success());
+        (await RunAsync($"abort {id} --yes --dry-run")).Success();
         Assert.Equal("Ongoing", (await client.Transactions.DescribeAsync(id, Token)).State);
 
         JsonNode result = await JsonAsync($"abort {id} --yes");
