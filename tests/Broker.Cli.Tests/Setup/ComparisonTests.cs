@@ -24,7 +24,7 @@ public sealed class ComparisonTests
     [InlineData("groups", "errors.deadletterqueue.topic.name: b", "")]
     [InlineData("groups", "", "errors.deadletterqueue.copy.record.enable: false")]
     [InlineData("groups", "", "share.delivery.count.limit: 2")]
-    [InlineData("groups", "errors.deadletterqueue.loop.action: hold", "")]
+    [InlineData("groups", "", "errors.deadletterqueue.loop.action: discard")]
     [InlineData("groups", "share.auto.offset.reset: earliest", "")]
     [InlineData("brokers", "log.retention.ms: 30d", "")]
     [InlineData("brokers", "", "log.retention.bytes: 1GiB")]
