@@ -196,7 +196,7 @@ public sealed class ClusterIdentityTests : IDisposable
             OpenTunnel = (address, token) => Options.OpenTunnel!(ScriptedNetwork.At(address.Port == 1 ? 2 : 9), token),
         });
 
-        await client.Admin.DeleteTopicAsync("gone", Token);
+        await client.Admin.DeleteTopicAsync("gone", force: true, Token);
 
         Assert.Equal(1, deletions);
     }
