@@ -205,6 +205,16 @@ internal sealed class DeadLetterRouter(
             message = DeathHistory.Add(message, queue, reason ?? HeaderOf(dead, QueueHeaders.DeadLetterReason)!, now);
         var properties = BasicProperties.Parse(message.Properties);
         OutgoingRecord record = BasicRecord.Write(message, properties, signer) with { Key = dead.Key };
+
+        // A loop through exchanges and dead-letter topics has no cycle in x-death, so only the hop limit ends it.
+        if (HeaderOf(dead, QueueHeaders.DeadLetterHops) is { } hops and not "1")
+        {
+            record = record with
+            {
+                Headers = [new(QueueHeaders.DeadLetterHops, Encoding.ASCII.GetBytes(hops)), .. record.Headers!],
+            };
+        }
+
         FieldTable headers = (routed ?? properties.Headers!.Value).With("BCC", message.HiddenKeys);
         bool isMandatory = queue.HoldsDelays && HeaderOf(dead, DelayedMessage.MandatoryHeader) is not null;
         return new(offset, queue, message, headers, record) { IsMandatory = isMandatory };

@@ -1,3 +1,4 @@
+using Broker.Protocol.Admin;
 using Broker.Simulation.Tests.Worlds.Clusters;
 using Xunit;
 
@@ -47,6 +48,23 @@ public sealed class DeadLetterExchangeTests
         client.BindFanout("parked");
         client.Consume("parked");
         client.Expect("job");
+    }
+
+    [Fact]
+    public void A_loop_through_an_exchange_and_a_dead_letter_topic_ends_and_keeps_its_job()
+    {
+        using var world = new RoutedWorld();
+        ChannelClient client = new(world, 0);
+        client.Declare("b", isDurable: true, ("x-message-ttl", 10));
+        client.Declare("a", isDurable: true, ("x-message-ttl", 10), ("x-dead-letter-exchange", "amq.fanout"));
+        client.BindFanout("b");
+        world.Finish(world.Start(client.Id, QueueOperations.Configure, new(
+            "b", new Dictionary<string, string?> { ["errors.deadletterqueue.topic.name"] = "a" })));
+
+        client.Send("a", "job");
+        world.World.RunFor(TimeSpan.FromSeconds(60));
+
+        Assert.True(client.Warns("dead_letters_blocked"));
     }
 
     [Fact]

@@ -27,6 +27,7 @@ internal static class DelayedMessage
         [
             Number(DelayHeader, delayMs), Number(QueueHeaders.TimeToLive, Math.Min(delayMs, MaxStayMs)),
             .. isMandatory ? [Number(MandatoryHeader, 1)] : Array.Empty<KeyValuePair<string, byte[]?>>(),
+            .. record.Headers!.Take(1).Where(each => each.Key == QueueHeaders.DeadLetterHops),
             record.Headers![^1],
         ],
     };
