@@ -55,22 +55,35 @@ public sealed class SegmentSplitTests
     }
 
     [Fact]
-    public void Entries_that_only_the_journal_holds_survive_a_new_header_of_their_segment()
+    public void A_journaled_log_keeps_its_last_entry_wherever_the_power_fails_in_a_compaction()
     {
-        var disk = new SimulatedFileSystem(new Random(1)) { KeepsUnflushed = false };
-        disk.CreateDirectory("/data");
-        disk.FlushDirectory("/");
-        var bench = new LogBench(disk, "/data", Options, 1, isJournaled: true, tracksFreeSpace: true, Reserve);
-        Append(bench, 76);
-        bench.Log.WriteCheckpoint(bench.Log.LastIndex, bench.Log.LastTerm, [1]);
-        Append(bench, 1);
-        disk.Capacity = disk.UsedBytes;
-        Compact(bench);
+        for (int seed = 1; seed <= 2; seed++)
+        {
+            for (int crashAt = 1; IsInterrupted(seed, crashAt); crashAt++)
+                Assert.InRange(crashAt, 1, 1_000);
+        }
 
-        disk.Restart();
-        using var again = new LogBench(disk, "/data", Options, 1, isJournaled: true);
-        Assert.Null(again.Log.Damage);
-        Assert.Equal(77, again.Log.LastIndex.Value);
+        static bool IsInterrupted(int seed, int crashAt)
+        {
+            var disk = new SimulatedFileSystem(new Random(seed));
+            disk.CreateDirectory("/data");
+            disk.FlushDirectory("/");
+            var bench = new LogBench(disk, "/data", Options, 1, isJournaled: true, tracksFreeSpace: true, Reserve);
+            Append(bench, 76);
+            bench.Log.WriteCheckpoint(bench.Log.LastIndex, bench.Log.LastTerm, [1]);
+            bench.Shared!.Maintain();
+            Append(bench, 1);
+            (disk.Capacity, disk.CrashAt) = (disk.UsedBytes, disk.Operations + crashAt);
+            Exception? crash = Record.Exception(() => Compact(bench));
+            Assert.True(crash is null or DiskCrashedException, $"{crash}");
+
+            disk.CrashAt = 0;
+            disk.Restart();
+            using var again = new LogBench(disk, "/data", Options, 1, isJournaled: true);
+            Assert.Null(again.Log.Damage);
+            Assert.Equal((crashAt, 77), (crashAt, again.Log.LastIndex.Value));
+            return crash is not null;
+        }
     }
 
     [Fact]
