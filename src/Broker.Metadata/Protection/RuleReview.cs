@@ -136,8 +136,14 @@ internal sealed class RuleReview(ClusterImage before, ClusterImage after, Review
             && earlier.DeadLetterTopic != rules.DeadLetterTopic
             && after.FindTopic(rules.DeadLetterTopic ?? "") is { } to)
         {
-            losses.AddRange(CompareTargets(earlier.DeadLetterTopic, to, first, last).Select(loss => new Loss(
-                $"dead letters go to '{to.Name}', where {loss.Description}", ShareConfigTable.DeadLetterTopic)));
+            // A queue that forwards what its limits remove only delays a letter. But it leads out of a protection.
+            bool isDelay = to.Settings.IsQueue && !ProtectedNames.IsExempt(after, to.Name)
+                && RulesOf(after, to.Name, last) is { KeepsFailedRecords: true } target && routes.HasRoute(target)
+                && !ProtectedNames.Covering(before, name).Any();
+            losses.AddRange(CompareTargets(earlier.DeadLetterTopic, to, first, last)
+                .Where(loss => loss.Config == QueueConfigs.UnusedExpiryMs || !isDelay)
+                .Select(loss => new Loss(
+                    $"dead letters go to '{to.Name}', where {loss.Description}", ShareConfigTable.DeadLetterTopic)));
         }
 
         return losses;

@@ -58,7 +58,9 @@ public sealed class DeadLetterTargetTests : IAsyncLifetime
     [InlineData("topics: [{name: new}]\nqueues: [QUEUE]", true)]
     [InlineData("topics: [{name: new, configs: {retention.ms: -1}}]\nqueues: [QUEUE]", false)]
     [InlineData("queues: [QUEUE]", false)]
-    [InlineData("queues: [QUEUE, {name: new, ttl: 1h}]", true)]
+    [InlineData("queues: [QUEUE, {name: new, ttl: 1h}]", false)]
+    [InlineData(
+        "queues: [QUEUE, {name: new, ttl: 1h, configs: {errors.deadletterqueue.copy.record.enable: false}}]", true)]
     public async Task A_plan_compares_a_dead_letter_topic_that_it_creates(string file, bool discards)
     {
         await _admin.ApplyAsync("queues: [{name: jobs}]");
