@@ -1,11 +1,14 @@
 using System.Collections.Concurrent;
 using System.Reflection;
+using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
 using Broker.Chaos.Clusters;
 using Broker.Chaos.Harness;
+using Broker.Chaos.Harness.Production;
 using Broker.Client;
 using Broker.Protocol;
 using Broker.Protocol.Admin;
+using Xunit;
 
 namespace Broker.Chaos.Tests.Production.Admin;
 
@@ -31,10 +34,25 @@ internal sealed class AdminCoverage
     ];
 
     private readonly ConcurrentBag<(string Call, string? User)> _ran = [];
+    private readonly List<string> _routes = [];
 
     /// <param name="call">Such as <c>broker topic create t</c> or <c>DELETE topics/t</c>.</param>
     /// <param name="user">The user who made this call and no other.</param>
     public void Add(string call, ClientOptions? user = null) => _ran.Add((call, user?.Sasl!.Username));
+
+    /// <summary>Requires each route of the broker's OpenAPI document that changes something.</summary>
+    public async Task RequireRoutesAsync(ProductionCluster profile, CancellationToken token)
+    {
+        using HttpClient http = profile.Http(profile.Cluster[1], profile.Connection);
+        JsonNode document = JsonNode.Parse(await http.GetStringAsync("openapi.json", token))!;
+        _routes.AddRange(
+            from path in document["paths"]!.AsObject()
+            where path.Key.StartsWith("/api/v1/", StringComparison.Ordinal)
+            from method in path.Value!.AsObject()
+            where method.Key is "post" or "put" or "patch" or "delete"
+            select $"{method.Key.ToUpperInvariant()} {path.Key["/api/v1/".Length..]}");
+        Assert.NotEmpty(_routes);
+    }
 
     /// <summary>Adds the Kafka APIs that the running brokers have served.</summary>
     public async Task AddServedApisAsync(NodeCluster cluster, CancellationToken token)
@@ -72,7 +90,7 @@ internal sealed class AdminCoverage
         return _ran.Where(each => pattern.IsMatch(each.Call)).Select(each => each.User);
     }
 
-    private static IEnumerable<string> Required() => Operations().Concat(Apis()).Concat(Commands()).Concat(Routes());
+    private IEnumerable<string> Required() => Operations().Concat(Apis()).Concat(Commands()).Concat(_routes);
 
     private static IEnumerable<string> Operations() =>
         from type in typeof(QueueOperations).Assembly.GetTypes()
@@ -85,19 +103,13 @@ internal sealed class AdminCoverage
 
     private static IEnumerable<string> Commands()
     {
-        string[] all = [.. Contract("commands.txt").Where(line => !Regex.IsMatch(line, "(^| )[-<]"))];
+        // The Cli suite keeps this page equal to the code.
+        string page = File.ReadAllText(Path.Combine(Tree.Root, "docs", "reference", "commands.md"));
+        string[] all = [.. Regex.Matches(page, "(?m)^#+ broker (.+)$").Select(heading => heading.Groups[1].Value)];
+        Assert.NotEmpty(all);
         return from command in all
                where !all.Any(other => other.StartsWith($"{command} ", StringComparison.Ordinal))
                where !Regex.IsMatch(command, $"{OfflineCommands}|{ReadingCommands}|{RecordCommands}")
                select $"broker {command}";
     }
-
-    private static IEnumerable<string> Routes() => Contract("openapi.txt")
-        .Select(line => Regex.Match(line, @"^paths /api/v1/(\S+) (post|put|patch|delete) "))
-        .Where(route => route.Success)
-        .Select(route => $"{route.Groups[2].Value.ToUpperInvariant()} {route.Groups[1].Value}").Distinct();
-
-    // The Cli suite keeps these files equal to the code.
-    private static string[] Contract(string name) =>
-        File.ReadAllLines(Path.Combine(Tree.Root, "tests", "Broker.Cli.Tests", "Contracts", name));
 }

@@ -58,6 +58,7 @@ public sealed class AdminOperationTests(ITestOutputHelper output)
     {
         await using BrokerClient root = BrokerClient.Create(profile.Connection);
         AdminCoverage coverage = new();
+        await coverage.RequireRoutesAsync(profile, Token);
         ConcurrentQueue<string> failures = [];
         await RunAsync(ClusterScenarios.FinalizeAsync);
         ParallelOptions options = new() { MaxDegreeOfParallelism = 3, CancellationToken = Token };

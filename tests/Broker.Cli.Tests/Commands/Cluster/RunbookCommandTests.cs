@@ -13,7 +13,7 @@ public sealed class RunbookCommandTests(CliFixture cli)
     private const string WithoutResources =
         "amqp_memory_full backup_cleanup_failing backup_history_incomplete backup_unverified broker_isolated "
         + "broker_returned broker_slow catch_up_throttled certificate_problem clock_skew data_rolled_back "
-        + "deletion_paused disk_full disk_hung disk_reserve_exhausted disk_slow disk_usage_high duplicate_broker "
+        + "deletion_paused disk_hung disk_reserve_exhausted disk_slow disk_usage_high duplicate_broker "
         + "memory_pressure metadata_stale peer_port_open recent_crash recent_replica_failure remote_storage_not_owned "
         + "remote_storage_slow remote_storage_unavailable retention_extended schema_import_idle "
         + "schema_registry_unavailable";

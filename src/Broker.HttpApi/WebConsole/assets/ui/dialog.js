@@ -86,7 +86,8 @@ export const openForm = form => openDialog(form.title, close => formView(form, c
 
 /**
  * @param {string} kind @param {string} name @param {string} consequence @param {() => Promise<void>} submit
- * @param {Change} [change] @param {() => Node} [option] A further field.
+ * @param {Change} [change]
+ * @param {() => import("../core/dom.js").Child} [option] A further field.
  */
 export const confirmDeletion = (kind, name, consequence, submit, change, option) => openForm({
     title: `Delete ${kind} ${name}`,
