@@ -29,12 +29,14 @@ public sealed class ExchangeCommandTests(CliFixture cli)
         (await RunAsync("vhost create pol")).Success();
         (await RunAsync("queue declare q --vhost pol --arg x-expires=900000")).Success();
         Assert.Contains("affects 1 queue", (await RunAsync($"{Set} dead-letter-exchange=x")).Success());
-        Assert.Contains("DISCARDS DATA", (await RunAsync($"{Set} message-ttl=5 --dry-run")).Success());
-        Assert.Contains("--yes", (await RunAsync($"{Set} message-ttl=5")).Error);
+        CliResult dry = await RunAsync($"{Set} message-ttl=5 --dry-run");
+        Assert.Equal((2, true), (dry.Code, dry.Output.Contains("DISCARDS DATA")));
+        Assert.Contains("--accept-data-loss policies/pol.p", (await RunAsync($"{Set} message-ttl=5")).Error);
         Assert.Contains("dead-letter-exchange", (await RunAsync("policy list --vhost pol")).Success());
         Assert.Contains("write 'x-expires' as 'expires'", (await RunAsync($"{Set} x-expires=5")).Error);
 
-        (await RunAsync($"{Set} message-ttl=5 --yes")).Success();
+        (await RunAsync($"{Set} message-ttl=6 --yes")).Success();
+        (await RunAsync($"{Set} message-ttl=5 --accept-data-loss policies/pol.p")).Success();
 
         string explained = (await RunAsync("policy explain q --vhost pol")).Success();
         Assert.Matches("expires +900000 +argument\nmessage-ttl +5 +policy p", explained);
@@ -79,10 +81,14 @@ public sealed class ExchangeCommandTests(CliFixture cli)
             (await RunAsync(line)).Success();
         string before = (await RunAsync("vhost describe dry")).Success();
 
+        Assert.Contains("has bindings", (await RunAsync("exchange delete x --vhost dry --dry-run")).Error);
+        Assert.Equal(2, (await RunAsync("exchange unbind dead --vhost dry --queue parked --dry-run")).Code);
+        Assert.Contains("has declared queues", (await RunAsync("vhost delete dry --dry-run")).Error);
+        Assert.Equal(1, (await RunAsync("vhost delete dry")).Code);
         string[] deletions =
         [
-            "exchange delete x --vhost dry", "exchange unbind dead --vhost dry --queue parked",
-            "queue delete q --vhost dry", "vhost delete dry",
+            "exchange delete x --vhost dry --force", "queue delete q --vhost dry",
+            "exchange unbind dead --vhost dry --queue parked --accept-data-loss bindings/dry.parked",
         ];
         foreach (string line in deletions)
             Assert.Contains("DISCARDS DATA", (await RunAsync($"{line} --dry-run")).Success());

@@ -142,7 +142,7 @@ public sealed class MigrateCommandTests(CliFixture cli) : IAsyncLifetime
             topics:
               - {name: t, configs: {cleanup.policy: compact, retention.ms: 7d}}
               - {name: keyed, partitions: 1, configs: {cleanup.policy: compact}}
-            """);
+            """, SetupRuns.Accepting);
         await WriteAsync(_source, "keyed", "a");
 
         MigrationPlan plan = await PlanAsync(new(Pair()));
@@ -156,7 +156,7 @@ public sealed class MigrateCommandTests(CliFixture cli) : IAsyncLifetime
         await resumed.CreateAsync();
         Assert.Empty(resumed.Findings.Problems);
         Assert.Empty(await DifferencesAsync());
-        await _target.ApplyAsync(plan.Files[MigrationPlan.FinalFile]);
+        await _target.ApplyAsync(plan.Files[MigrationPlan.FinalFile], SetupRuns.Accepting);
         Assert.True(ClusterLogs.IsCompacted((await Pair().Target.TopicsAsync())["t"].Configs));
         Assert.Empty(await DifferencesAsync());
     }
