@@ -440,7 +440,8 @@ public sealed class VirtualHostTests(AmqpCluster cluster) : IClassFixture<AmqpCl
 
     private static async Task<string> ConditionOf(AmqpObject endpoint)
     {
-        await UntilAsync(() => Task.FromResult(endpoint.Error is not null));
+        // The library sets Error before IsClosed, and a close in between throws that error.
+        await UntilAsync(() => Task.FromResult(endpoint.IsClosed));
         return endpoint.Error.Condition;
     }
 
