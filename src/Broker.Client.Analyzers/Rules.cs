@@ -2,13 +2,14 @@ using Microsoft.CodeAnalysis;
 
 namespace Broker.Client.Analyzers;
 
-/// <summary>The diagnostics. Each is also listed in the package's global config, and in the templates.</summary>
+/// <summary>The diagnostics. Those that find lost records are warnings, and errors in the templates.</summary>
 internal static class Rules
 {
     public static readonly DiagnosticDescriptor AnalysisFailed = Rule(
         "BRK0000",
         "A call could not be analyzed",
-        "The Broker.Client analyzer failed, and did not check this call: {0}");
+        "The Broker.Client analyzer failed, and did not check this call: {0}",
+        DiagnosticSeverity.Info);
 
     public static readonly DiagnosticDescriptor BufferingOperator = Rule(
         "BRK0001",
@@ -33,13 +34,7 @@ internal static class Rules
         "A posted record is not flushed",
         "PostAsync only buffers the record, and {0}, so it can be lost. Await FlushAsync, or use SendAsync.");
 
-    public static readonly DiagnosticDescriptor OldDefaults = Rule(
-        "BRK0005",
-        "A client has the defaults of an old release",
-        "Without Defaults, this client keeps old defaults that can skip or stall records. "
-        + "Set ClientOptions.Defaults = \"1.4\".");
-
-    // A warning would fail existing builds that treat warnings as errors.
-    private static DiagnosticDescriptor Rule(string id, string title, string message) =>
-        new(id, title, message, "Broker", DiagnosticSeverity.Info, isEnabledByDefault: true);
+    private static DiagnosticDescriptor Rule(
+        string id, string title, string message, DiagnosticSeverity severity = DiagnosticSeverity.Warning) =>
+        new(id, title, message, "Broker", severity, isEnabledByDefault: true);
 }

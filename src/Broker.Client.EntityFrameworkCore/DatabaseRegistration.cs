@@ -28,12 +28,8 @@ public static class DatabaseRegistration
         if (services.Any(service => service.ServiceType == typeof(OutboxState) && context.Equals(service.ServiceKey)))
             throw new InvalidOperationException($"{context.Name} already has an outbox; call AddOutbox only once");
 
-        services.TryAddSingleton<IOutbox>(provider => new Outbox(
-            provider.GetServices<OutboxState>(),
-            provider,
-            broker.ProducerOptions(),
-            ClockOf(provider),
-            LoggerOf(provider)));
+        services.TryAddSingleton<IOutbox>(provider =>
+            new Outbox(provider.GetServices<OutboxState>(), provider, ClockOf(provider), LoggerOf(provider)));
         services.AddKeyedSingleton(context, (provider, _) =>
             new OutboxState(context, broker.Options("Outbox", configure).Validated(), ClockOf(provider)));
         services.AddSingleton(StateOf);

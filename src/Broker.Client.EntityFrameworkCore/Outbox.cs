@@ -14,13 +14,12 @@ namespace Broker.Client.EntityFrameworkCore;
 internal sealed class Outbox(
     IEnumerable<OutboxState> outboxes,
     IServiceProvider serdes,
-    ProducerOptions producer,
     TimeProvider clock,
     ILogger logger) : IOutbox
 {
     public const int MaxTopicLength = 249;
 
-    private bool _hasWarnedOfEmptyMemory;
+    private bool _hasWarnedOfEmptyKey;
 
     public void Add<TKey, TValue>(DbContext context, ProducerRecord<TKey, TValue> record)
     {
@@ -153,16 +152,15 @@ internal sealed class Outbox(
 
     private byte[]? ResolveEmptyMemory(string topic, bool isKey)
     {
-        if (producer.EmptyMemoryIsNull is null && !isKey
-            && serdes.GetService(typeof(ClientOptions)) is ClientOptions { Defaults: not (null or "1.3" or "1.3.0") })
+        if (!isKey)
         {
             throw new ArgumentException(
                 $"the value for topic '{topic}' is a null array or ReadOnlyMemory<byte>.Empty, which C# does not tell "
                 + "apart; use ProducerRecord.Empty for zero bytes, or AsTombstone to delete the key");
         }
 
-        if (producer.EmptyMemoryIsNull is null && !Interlocked.Exchange(ref _hasWarnedOfEmptyMemory, true))
-            OutboxLog.AmbiguousEmptyMemory(logger, topic);
-        return producer.EmptyMemoryIsNull == false ? [] : null;
+        if (!Interlocked.Exchange(ref _hasWarnedOfEmptyKey, true))
+            OutboxLog.AmbiguousEmptyKey(logger, topic);
+        return null;
     }
 }

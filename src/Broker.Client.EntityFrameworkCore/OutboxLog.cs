@@ -15,9 +15,9 @@ internal static partial class OutboxLog
     [LoggerMessage(LogLevel.Error, "Outbox of {Context}: {Problem}")]
     public static partial void Blocked(ILogger logger, string context, string problem);
 
-    [LoggerMessage(LogLevel.Warning, "Topic '{Topic}': ReadOnlyMemory<byte>.Empty or a null array was saved as null. A "
-        + "null value is a tombstone. Use ProducerRecord.Empty or AsTombstone, or set Producer:EmptyMemoryIsNull")]
-    public static partial void AmbiguousEmptyMemory(ILogger logger, string topic);
+    [LoggerMessage(LogLevel.Warning, "Topic '{Topic}': ReadOnlyMemory<byte>.Empty or a null array was saved as a "
+        + "null key. Use ProducerRecord.Empty for a key of zero bytes")]
+    public static partial void AmbiguousEmptyKey(ILogger logger, string topic);
 
     [LoggerMessage(LogLevel.Warning, "Inbox of {Context}: deleting expired entries failed and will be retried")]
     public static partial void CleanupFailed(ILogger logger, string context, Exception error);

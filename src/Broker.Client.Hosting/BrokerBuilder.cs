@@ -44,8 +44,7 @@ public sealed class BrokerBuilder
             ISendMiddleware[] all = [.. _sendMiddleware.Select(provider.GetRequiredService).Cast<ISendMiddleware>()];
             IBrokerProducer<TKey, TValue> producer = provider.Get<IBrokerClient>(Name).CreateProducer(
                 Apply(configure, _source.Producer()), Serde<TKey>(provider), Serde<TValue>(provider));
-            SendOrder? order = provider.Get<ClientOptions>(Name).HasSafeDefaults ? new() : null;
-            return all.Length == 0 ? producer : new MiddlewareProducer<TKey, TValue>(producer, all, order);
+            return all.Length == 0 ? producer : new MiddlewareProducer<TKey, TValue>(producer, all, new());
         });
 
     /// <summary>Wraps the sends of this cluster's <c>AddProducer</c> producers. The first added runs first.</summary>
@@ -211,7 +210,7 @@ public sealed class BrokerBuilder
         Services.AddSingleton<IHostedService>(provider =>
         {
             HandlerOptions options = Apply(configure, _source.Handler(group))
-                .For(provider.Get<ClientOptions>(Name)).Validated(group, status.Topics);
+                .WithDefaults().Validated(group, status.Topics);
             _claims.Add(handler, options.Consumer.GroupId!, status.Topics);
             return new HandlerService(
                 provider.Get<BrokerClient>(Name),
@@ -240,7 +239,7 @@ public sealed class BrokerBuilder
         Services.AddSingleton<IHostedService>(provider =>
         {
             QueueHandlerOptions options =
-                Apply(configure, _source.Queue(group)).For(provider.Get<ClientOptions>(Name)).Validated(group);
+                Apply(configure, _source.Queue(group)).WithDefaults().Validated(group);
             _claims.Add($"{typeof(THandler)}", options.Consumer.GroupId!, status.Topics, options.Consumer.Selector);
             return new QueueHandlerService<TKey, TValue, THandler>(
                 provider.Get<BrokerClient>(Name).Queues,

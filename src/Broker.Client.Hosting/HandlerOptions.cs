@@ -101,7 +101,7 @@ public sealed partial record HandlerOptions
     /// <summary>The consumer's options. AutoCommit is always on, and AutoStoreOffsets always off.</summary>
     public ConsumerOptions Consumer { get; init; } = new();
 
-    internal HandlerOptions For(ClientOptions client) => !client.HasSafeDefaults ? this : this with
+    internal HandlerOptions WithDefaults() => this with
     {
         CallTimeout = _callTimeout.Or(SafeCallTimeout),
         CircuitBreaker = _circuitBreaker.Or(new())?.WithSafeDefaults(ShouldRetry is not null),
@@ -142,9 +142,6 @@ public sealed partial record HandlerOptions
                 GroupId = Consumer.GroupId ?? group,
                 AutoCommit = true,
                 AutoStoreOffsets = false,
-
-                // The loop only passes records on, so nothing interrupts their processing.
-                RedeliverInterrupted = Consumer.RedeliverInterrupted,
             },
         };
 

@@ -79,10 +79,10 @@ public sealed record QueueHandlerOptions
     /// <summary>Whether a request's own timeout replaces <see cref="CallTimeout"/>.</summary>
     internal bool FollowsRequestTimeout { get; private init; }
 
-    internal QueueHandlerOptions For(ClientOptions client)
+    internal QueueHandlerOptions WithDefaults()
     {
         TimeSpan limit = _maxProcessingTime.Or(HandlerOptions.SafeCallTimeout);
-        return !client.HasSafeDefaults ? this : this with
+        return this with
         {
             CallTimeout = _callTimeout.Or(limit is { Ticks: > 0, Days: 0 } ? limit : null),
             FollowsRequestTimeout = !_callTimeout.IsExplicit,

@@ -191,7 +191,7 @@ public sealed class BrokerClient : IBrokerClient
     public IBrokerConsumer<TKey, TValue> CreateConsumer<TKey, TValue>(
         ConsumerOptions? options = null, ISerde<TKey>? keys = null, ISerde<TValue>? values = null)
     {
-        ConsumerOptions settings = Resolve(options).WithDefaults(Isolation.ReadCommitted, OffsetResetPolicy.Earliest);
+        ConsumerOptions settings = Resolve(options).WithDefaults(OffsetResetPolicy.Earliest);
         return new TypedConsumer<TKey, TValue>(
             _options, settings, _pool, _metadata, keys ?? Serdes.For<TKey>(), values ?? Serdes.For<TValue>());
     }
@@ -203,7 +203,7 @@ public sealed class BrokerClient : IBrokerClient
     public IQueueConsumer<TKey, TValue> CreateQueueConsumer<TKey, TValue>(
         QueueConsumerOptions options, ISerde<TKey>? keys = null, ISerde<TValue>? values = null) =>
         new QueueConsumer<TKey, TValue>(
-            _options, options.For(_options).Validated(), _metadata, keys ?? Serdes.For<TKey>(),
+            _options, options.Validated(), _metadata, keys ?? Serdes.For<TKey>(),
             values ?? Serdes.For<TValue>());
 
     /// <summary>Creates a member of a share group that returns keys and values as bytes.</summary>
@@ -230,7 +230,7 @@ public sealed class BrokerClient : IBrokerClient
     /// <exception cref="ArgumentException">An option is invalid.</exception>
     public Producer CreateProducer(ProducerOptions? options = null)
     {
-        options = (options ?? ProducerOptions.Default).For(_options).Validated(_options.CreateLogger());
+        options = (options ?? ProducerOptions.Default).Validated(_options.CreateLogger());
         Producer producer = new(_options, options, _pool, _metadata);
         _onProducer?.Invoke(producer);
         return producer;
@@ -259,5 +259,5 @@ public sealed class BrokerClient : IBrokerClient
         new(options.Validated()) { _isShared = true, _onProducer = onProducer };
 
     private ConsumerOptions Resolve(ConsumerOptions? options) =>
-        (options ?? ConsumerOptions.Default).For(_options).Validated(_options.CreateLogger());
+        (options ?? ConsumerOptions.Default).Validated(_options.CreateLogger());
 }

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Broker.Client.Connections;
 using Broker.Client.Security;
 using Broker.Client.Telemetry;
@@ -17,18 +18,14 @@ public sealed record ClientOptions
     /// </summary>
     public required IReadOnlyList<HostAndPort> BootstrapServers { get; init; }
 
-    /// <summary>
-    /// The release whose defaults apply to this client and to everything that is made from it. Set <c>"1.4"</c> in new
-    /// code: it turns on the safe behavior that the documentation of each option names. An option that you set wins.
-    /// Default: the defaults of 1.3 and earlier.
-    /// </summary>
+    /// <summary>Has no effect. Programs for release 1.4 set it.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public string? Defaults { get; init; }
 
     /// <summary>
     /// The id of the only cluster that the client may use. By default, the client stays with the cluster that it
-    /// reaches first, until that is gone and another one responds at the bootstrap addresses, as after a restore.
-    /// It never moves to an older state of its cluster, nor to a copy that runs beside it. With <see cref="Defaults"/>
-    /// 1.4, it never moves to a cluster with other data either.
+    /// reaches first, until that is gone and its successor responds at the bootstrap addresses, as after a restore.
+    /// It never moves to an older state of its cluster, to a copy that runs beside it, or to a cluster with other data.
     /// </summary>
     public string? ClusterId { get; init; }
 
@@ -93,9 +90,8 @@ public sealed record ClientOptions
     public TimeProvider Clock { get; init; } = TimeProvider.System;
 
     /// <summary>
-    /// The clock for the retry backoffs and circuit breakers of hosted handlers. A test can advance it without
-    /// timing out requests. With <see cref="Defaults"/> 1.4, it also times the retries of consumer callbacks. Default:
-    /// <see cref="Clock"/>.
+    /// The clock for the retry backoffs of handlers and consumer callbacks, and for circuit breakers. A test can
+    /// advance it without timing out requests. Default: <see cref="Clock"/>.
     /// </summary>
     public TimeProvider? HandlerClock { get; init; }
 
@@ -107,8 +103,6 @@ public sealed record ClientOptions
     /// stream, and prefers its bootstrap servers for metadata. Called concurrently.
     /// </summary>
     public Func<HostAndPort, CancellationToken, Task<Stream>>? OpenTunnel { get; init; }
-
-    internal bool HasSafeDefaults => Defaults is "1.4" or "1.4.0";
 
     /// <summary>Set by a test cluster, which waits for these workers before it skips time.</summary>
     internal Workers? Workers { get; init; }
@@ -146,8 +140,6 @@ public sealed record ClientOptions
             throw new FormatException("no bootstrap server was given; specify at least one host:port");
         }
 
-        if (Defaults is not (null or "1.3" or "1.3.0") && !HasSafeDefaults)
-            throw new ArgumentException($"Defaults is '{Defaults}'; use \"1.4\", or a newer SDK for a later release");
         if (ClusterId is not null && string.IsNullOrWhiteSpace(ClusterId))
             throw new ArgumentException("ClusterId is empty; omit it, or use the id from 'broker cluster status'");
         if (Lineage is not null && string.IsNullOrWhiteSpace(Lineage))

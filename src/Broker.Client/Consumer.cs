@@ -24,7 +24,7 @@ public sealed class Consumer : IAsyncDisposable, IDisposable
             throw new ArgumentException("GroupId needs a typed consumer; use CreateConsumer<byte[], byte[]>(options)");
         }
 
-        settings = settings.WithDefaults(Isolation.ReadUncommitted, OffsetResetPolicy.Error);
+        settings = settings.WithDefaults(OffsetResetPolicy.Error);
         _consumer = new(options, settings, pool, metadata, Serdes.Bytes, Serdes.Bytes);
     }
 
@@ -49,7 +49,8 @@ public sealed class Consumer : IAsyncDisposable, IDisposable
     ) => _consumer.AssignAsync(partitions, token);
 
     /// <summary>
-    /// Returns records until the token is cancelled. A later call continues after the last record that was returned.
+    /// Returns records until the token is cancelled. After a loop ends by an exception or a <c>break</c>, the next one
+    /// starts with the interrupted record.
     /// </summary>
     /// <exception cref="RequestException">A partition can't be read, for example because it was deleted.</exception>
     /// <exception cref="InvalidOperationException">No partition is assigned.</exception>

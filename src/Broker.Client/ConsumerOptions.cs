@@ -10,8 +10,6 @@ public sealed record ConsumerOptions
     /// <summary>The default options.</summary>
     public static readonly ConsumerOptions Default = new();
 
-    private Choice<bool> _redeliverInterrupted;
-
     /// <summary>
     /// How long a broker waits for <see cref="MinBytes"/> before it responds to a fetch (<c>fetch.max.wait.ms</c>).
     /// Zero or more; default 500 ms.
@@ -49,10 +47,7 @@ public sealed record ConsumerOptions
     /// </summary>
     public TimeSpan BatchWait { get; init; }
 
-    /// <summary>
-    /// Which transactional records are read (<c>isolation.level</c>). Default: read committed for typed consumers, read
-    /// uncommitted for <see cref="Consumer"/>; with <see cref="ClientOptions.Defaults"/> 1.4, read committed for both.
-    /// </summary>
+    /// <summary>Which transactional records are read (<c>isolation.level</c>). Default: read committed.</summary>
     public Isolation? Isolation { get; init; }
 
     /// <summary>
@@ -94,26 +89,6 @@ public sealed record ConsumerOptions
     public bool AutoStoreOffsets { get; init; } = true;
 
     /// <summary>
-    /// After a loop ends by an exception or a <c>break</c>, the next loop starts with the interrupted record or batch,
-    /// unless that was stored or committed. Default false: the next loop continues after it, and commits are held
-    /// (<see cref="IConsumerControl.HeldOffsets"/>) unless <see cref="AcceptInterrupted"/> is set. With
-    /// <see cref="ClientOptions.Defaults"/> 1.4, the default is true unless that option is set.
-    /// </summary>
-    public bool RedeliverInterrupted
-    {
-        get => _redeliverInterrupted.Get(this);
-        init => _redeliverInterrupted.Set(this, value);
-    }
-
-    /// <summary>
-    /// After a loop ends by an exception or a <c>break</c>, the next loop continues after the interrupted record or
-    /// batch and counts it as processed, so commits are never held. Use it to read in pages with <c>Take</c>. If the
-    /// loop body threw, the next loop commits past the failed record. Can't be combined with
-    /// <see cref="RedeliverInterrupted"/>. Default false.
-    /// </summary>
-    public bool AcceptInterrupted { get; init; }
-
-    /// <summary>
     /// The member gives up its partitions after this long without a successful heartbeat. A classic group removes it
     /// after the same time; in the consumer protocol, the broker's own setting applies. Up to 24 days; default 45 s.
     /// </summary>
@@ -136,14 +111,8 @@ public sealed record ConsumerOptions
     /// </summary>
     public TimeSpan SubscriptionRefreshInterval { get; init; } = TimeSpan.FromSeconds(10);
 
-    internal ConsumerOptions For(ClientOptions client) => !client.HasSafeDefaults ? this : this with
-    {
-        Isolation = Isolation ?? Client.Isolation.ReadCommitted,
-        RedeliverInterrupted = _redeliverInterrupted.Or(!AcceptInterrupted),
-    };
-
-    internal ConsumerOptions WithDefaults(Isolation isolation, OffsetResetPolicy reset) =>
-        this with { Isolation = Isolation ?? isolation, OffsetReset = OffsetReset ?? reset };
+    internal ConsumerOptions WithDefaults(OffsetResetPolicy reset) =>
+        this with { Isolation = Isolation ?? Client.Isolation.ReadCommitted, OffsetReset = OffsetReset ?? reset };
 
     internal ConsumerOptions Validated(ILogger log)
     {
@@ -151,8 +120,6 @@ public sealed record ConsumerOptions
             throw new ArgumentException("GroupId and GroupInstanceId must not be empty; set a name or null");
         if (Protocol == RebalanceProtocol.Consumer && Assignor == AssignmentStrategy.CooperativeSticky)
             throw new ArgumentException("the CooperativeSticky assignor needs the Classic or Auto protocol");
-        if (RedeliverInterrupted && AcceptInterrupted)
-            throw new ArgumentException("RedeliverInterrupted and AcceptInterrupted conflict; set only one of them");
 
         OptionChecks.Defined(Isolation.GetValueOrDefault(), nameof(Isolation));
         OptionChecks.Defined(OffsetReset.GetValueOrDefault(), nameof(OffsetReset));

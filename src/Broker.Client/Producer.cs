@@ -16,18 +16,17 @@ public sealed class Producer : ITransactionalProducer, IAsyncDisposable, IDispos
     private static readonly TimeSpan AbortGrace = TimeSpan.FromSeconds(1);
 
     private readonly ClientOptions _options;
-    private readonly bool? _emptyMemoryIsNull;
     private readonly TransactionSession? _transactions;
     private readonly CancellationTokenSource _closing = new();
     private readonly Task _sending;
 
     // Boxed, because a torn read of a nullable TimeSpan could yield zero, which discards the buffered records.
     private volatile object? _closeTimeout;
-    private bool _hasWarnedOfEmptyMemory;
+    private bool _hasWarnedOfEmptyKey;
 
     internal Producer(ClientOptions options, ProducerOptions settings, ConnectionPool pool, MetadataCache metadata)
     {
-        (_options, _emptyMemoryIsNull) = (options, settings.EmptyMemoryIsNull);
+        _options = options;
         CloseTimeout = settings.CloseTimeout;
         BufferBudget budget = new(settings.BufferBytes);
         Queues = new BatchQueues(options, settings, budget);
@@ -126,22 +125,20 @@ public sealed class Producer : ITransactionalProducer, IAsyncDisposable, IDispos
     /// <summary>Like <c>DisposeAsync</c>, but blocks the calling thread.</summary>
     public void Dispose() => DisposeAsync().AsTask().GetAwaiter().GetResult();
 
-    /// <summary>Applies <see cref="ProducerOptions.EmptyMemoryIsNull"/> to a key or value.</summary>
+    /// <summary>Takes <c>ReadOnlyMemory&lt;byte&gt;.Empty</c> for no key, and refuses it as a value.</summary>
     internal ReadOnlyMemory<byte>? Resolve(ReadOnlyMemory<byte>? bytes, string topic, string field)
     {
         if (bytes is null || ProducerRecord.NullIfDefault(bytes) is not null)
             return bytes;
-        if (_emptyMemoryIsNull == false)
-            return ProducerRecord.Empty;
-        if (_emptyMemoryIsNull is null && _options.HasSafeDefaults && field == "value")
+        if (field == "value")
         {
             throw new ArgumentException(
                 $"the value for topic '{topic}' is a null array or ReadOnlyMemory<byte>.Empty, which C# does not tell "
                 + "apart; use ProducerRecord.Empty for zero bytes, or ProducerRecord.Tombstone to delete the key");
         }
 
-        if (_emptyMemoryIsNull is null && !Interlocked.Exchange(ref _hasWarnedOfEmptyMemory, true))
-            _options.CreateLogger().AmbiguousEmptyMemory(topic, field);
+        if (!Interlocked.Exchange(ref _hasWarnedOfEmptyKey, true))
+            _options.CreateLogger().AmbiguousEmptyKey(topic);
         return null;
     }
 

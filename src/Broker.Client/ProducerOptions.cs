@@ -10,8 +10,6 @@ public sealed record ProducerOptions
     /// <summary>The default options.</summary>
     public static readonly ProducerOptions Default = new();
 
-    private Choice<long?> _maxBufferBytesPerPartition;
-
     /// <summary>The acknowledgement that each record requires. Default <see cref="Acks.All"/>.</summary>
     public Acks Acks { get; init; } = Acks.All;
 
@@ -46,14 +44,10 @@ public sealed record ProducerOptions
 
     /// <summary>
     /// The part of <see cref="BufferBytes"/> that one partition may use. Beyond it only that partition's sends wait, so
-    /// an offline partition does not hold up the others. At least <see cref="BatchBytes"/>; default: no limit, or
-    /// a quarter of the buffer with <see cref="ClientOptions.Defaults"/> 1.4.
+    /// an offline partition does not hold up the others. At least <see cref="BatchBytes"/>; default: a quarter of the
+    /// buffer.
     /// </summary>
-    public long? MaxBufferBytesPerPartition
-    {
-        get => _maxBufferBytesPerPartition.Get(this);
-        init => _maxBufferBytesPerPartition.Set(this, value);
-    }
+    public long? MaxBufferBytesPerPartition { get; init; }
 
     /// <summary>
     /// How long a record is retried before it fails, counted from the send call (<c>delivery.timeout.ms</c>). A request
@@ -88,18 +82,11 @@ public sealed record ProducerOptions
     public TimeSpan? CloseTimeout { get; init; }
 
     /// <summary>
-    /// The meaning of a key or value of <c>ReadOnlyMemory&lt;byte&gt;.Empty</c>, to which C# converts a null array.
-    /// True: no key, or a tombstone. False: zero bytes. Default: as true, with one warning per producer. With
-    /// <see cref="ClientOptions.Defaults"/> 1.4, such a value throws <see cref="ArgumentException"/> by default.
-    /// </summary>
-    public bool? EmptyMemoryIsNull { get; init; }
-
-    /// <summary>
     /// Whether a record keeps its <c>outbox-id</c> header. An inbox skips a record whose id it has seen in that topic,
-    /// so a header that was copied from another record loses this one. Default true, or false with
-    /// <see cref="ClientOptions.Defaults"/> 1.4. The outbox and dead letters always keep theirs.
+    /// so a header that was copied from another record loses this one. Default false. The outbox and dead letters
+    /// always keep theirs.
     /// </summary>
-    public bool? KeepOutboxId { get; init; }
+    public bool KeepOutboxId { get; init; }
 
     /// <summary>
     /// The first send to a topic throws <see cref="UnreachableException"/> at once if no broker is reachable. Default
@@ -107,11 +94,7 @@ public sealed record ProducerOptions
     /// </summary>
     public bool FailFastIfUnreachable { get; init; }
 
-    internal ProducerOptions For(ClientOptions client) => !client.HasSafeDefaults ? this : this with
-    {
-        MaxBufferBytesPerPartition = _maxBufferBytesPerPartition.Or(Math.Max(BufferBytes / 4, BatchBytes)),
-        KeepOutboxId = KeepOutboxId ?? false,
-    };
+    internal long PartitionBufferBytes => MaxBufferBytesPerPartition ?? Math.Max(BufferBytes / 4, BatchBytes);
 
     internal ProducerOptions Validated(ILogger log)
     {

@@ -21,12 +21,12 @@ public sealed record ProducerRecord
     /// </summary>
     public bool PartitionsByGroup { get; init; }
 
-    /// <summary>The key, or null for none. Null and empty are distinguished as for <see cref="Value"/>.</summary>
+    /// <summary>The key, or null for none. Only <see cref="Empty"/> or an empty array is an empty key.</summary>
     public ReadOnlyMemory<byte>? Key { get => NullIfDefault(GivenKey); init => GivenKey = value; }
 
     /// <summary>
-    /// Null is a tombstone. C# converts a null array to <c>ReadOnlyMemory&lt;byte&gt;.Empty</c>, so that is a tombstone
-    /// too, unless <see cref="ProducerOptions.EmptyMemoryIsNull"/> is false. <see cref="Empty"/> is an empty value.
+    /// Null is a tombstone, and <see cref="Empty"/> is an empty value. A send refuses
+    /// <c>ReadOnlyMemory&lt;byte&gt;.Empty</c>, because C# converts a null array to it.
     /// </summary>
     public ReadOnlyMemory<byte>? Value { get => NullIfDefault(GivenValue); init => GivenValue = value; }
 

@@ -27,8 +27,6 @@ internal static class ClusterConfigs
             Dictionary<string, string> settings = Defaults(options.Brokers);
             if (options.UsesBuiltInReplication)
                 settings.Remove("default.replication.factor");
-            if (options.HasSafeDefaults)
-                settings["auto.create.topics.enable"] = "false";
             settings["broker.id"] = $"{id}";
             settings["data.dir"] = Path.Combine(root, $"broker-{id}");
             settings["listeners.client.bind"] = Address(id - 1);
@@ -91,7 +89,6 @@ internal static class ClusterConfigs
         string replicas = $"{Math.Min(3, brokers)}";
         return new Dictionary<string, string>(StringComparer.Ordinal)
         {
-            ["auto.create.topics.enable"] = "true",
             ["balancer.enable"] = "false",
             ["default.replication.factor"] = replicas,
             ["offsets.topic.num.partitions"] = "3",

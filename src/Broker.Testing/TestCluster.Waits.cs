@@ -7,12 +7,10 @@ namespace Broker.Testing;
 public sealed partial class TestCluster
 {
     /// <summary>
-    /// Moves the cluster's time and <see cref="Clock"/> ahead. It stops at each delayed job until a running consumer
-    /// has processed it. Returns when the delays, backoffs, times to live, lock timeouts and retention that became due
-    /// have taken effect. Sessions, elections and requests are not affected. With
-    /// <see cref="TestClusterOptions.Defaults"/> 1.4, it first waits for the work in progress, and also stops at
-    /// retries, timers and timeouts, including those that start on the way. Otherwise such a delay counts from the last
-    /// stop.
+    /// Moves the cluster's time and <see cref="Clock"/> ahead. It first waits for the work in progress. It then stops
+    /// at each delayed job, retry, timer and timeout, including those that start on the way, until applications have
+    /// reacted. Returns when the delays, backoffs, times to live, lock timeouts and retention that became due have
+    /// taken effect. Sessions, elections and requests are not affected.
     /// </summary>
     /// <exception cref="ArgumentOutOfRangeException">The time is negative, or the total exceeds 100 years.</exception>
     /// <exception cref="TimeoutException">The time has advanced, but something could not take effect.</exception>

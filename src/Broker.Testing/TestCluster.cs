@@ -55,8 +55,7 @@ public sealed partial class TestCluster : IAsyncDisposable
     {
         Tls = Security?.Tls,
         Sasl = Security?.Admin,
-        Defaults = Options.Defaults,
-        HandlerClock = Options.HasSafeDefaults ? TestClock : null,
+        HandlerClock = TestClock,
         Workers = Time.Workers,
     };
 

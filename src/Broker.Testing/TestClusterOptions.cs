@@ -1,4 +1,4 @@
-using Broker.Client;
+using System.ComponentModel;
 using Broker.Server;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -13,16 +13,13 @@ public sealed record TestClusterOptions
     /// <summary>The number of brokers, 1 to 5. Their ids start at 1, and all are metadata voters. Default 3.</summary>
     public int Brokers { get; init; } = 3;
 
-    /// <summary>
-    /// Set <c>"1.4"</c> in new tests. The cluster then creates no topic on first use, and its
-    /// <see cref="TestCluster.ClientOptions"/> have these <c>Defaults</c> and the cluster's clock as
-    /// <c>HandlerClock</c>. <see cref="TestCluster.AdvanceAsync"/> also follows retries, timers and timeouts.
-    /// </summary>
+    /// <summary>Has no effect. Tests for release 1.4 set it.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public string? Defaults { get; init; }
 
     /// <summary>
-    /// Broker settings by their configuration keys. They override the test defaults: up to three replicas, topics
-    /// created on first use, three partitions for internal topics, and consumer groups that rebalance quickly.
+    /// Broker settings by their configuration keys. They override the test defaults: up to three replicas, three
+    /// partitions for internal topics, and consumer groups that rebalance quickly.
     /// </summary>
     public IDictionary<string, string> Settings { get; init; } = new Dictionary<string, string>();
 
@@ -74,13 +71,8 @@ public sealed record TestClusterOptions
 
     internal int MaxBrokers { get; init; } = 5;
 
-    internal bool HasSafeDefaults => Client.HasSafeDefaults;
-
-    private ClientOptions Client => new() { BootstrapServers = [new("localhost", 9092)], Defaults = Defaults };
-
     internal void Validate()
     {
-        Client.Validated();
         if (Brokers < 1 || Brokers > MaxBrokers)
             throw new ArgumentOutOfRangeException(nameof(Brokers), Brokers, $"Use 1 to {MaxBrokers} brokers.");
 

@@ -158,22 +158,18 @@ public sealed class RecordLossAnalyzerTests
     }
 
     [Theory]
-    [InlineData("", DiagnosticSeverity.Info)]
-    [InlineData("dotnet_analyzer_diagnostic.severity = error", DiagnosticSeverity.Info)]
+    [InlineData("", DiagnosticSeverity.Warning)]
     [InlineData("dotnet_diagnostic.BRK0003.severity = error", DiagnosticSeverity.Error)]
-    public async Task Only_a_setting_that_names_a_rule_raises_it(string setting, DiagnosticSeverity expected)
+    public async Task Code_that_can_lose_records_is_a_warning(string setting, DiagnosticSeverity expected)
     {
-        string packaged = File.ReadAllText(Path.Combine(AppContext.BaseDirectory, "Broker.Client.globalconfig"));
-        Snippet program = Snippet.Of("_ = raw.SendAsync(null);")
-            .WithConfig("/package/Broker.Client.globalconfig", packaged)
-            .WithConfig("/app/.editorconfig", $"[*.cs]\n{setting}");
+        Snippet program = Snippet.Of("_ = raw.SendAsync(null);").WithConfig("/app/.editorconfig", $"[*.cs]\n{setting}");
 
         Assert.Equal(expected, Assert.Single(await program.AnalyzeAsync()).Severity);
-        Assert.All(new RecordLossAnalyzer().SupportedDiagnostics, rule =>
-        {
-            Assert.Equal(DiagnosticSeverity.Info, rule.DefaultSeverity);
-            Assert.Contains($"dotnet_diagnostic.{rule.Id}.severity = suggestion", packaged);
-        });
+        Assert.Equal(
+            ["BRK0000"],
+            from rule in new RecordLossAnalyzer().SupportedDiagnostics
+            where rule.DefaultSeverity != DiagnosticSeverity.Warning
+            select rule.Id);
     }
 
     private static async Task ExpectAsync(string code, params string[] ids)

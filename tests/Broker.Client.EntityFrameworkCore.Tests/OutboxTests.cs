@@ -97,26 +97,21 @@ public sealed class OutboxTests(Servers servers)
         Assert.Equal("b t False 1", Encoding.UTF8.GetString(row.Value!));
     }
 
-    [Theory, InlineData(null, true), InlineData("true", true), InlineData("false", false)]
-    public async Task Tombstones_and_empty_values_mean_the_same_as_for_a_producer(string? option, bool isNull)
+    [Fact]
+    public async Task Tombstones_and_empty_values_mean_the_same_as_for_a_producer()
     {
         await using Scenario app = await CreateAsync(servers, Engine.Sqlite);
-        IConfiguration section = new ConfigurationBuilder().AddInMemoryCollection(
-            [new("BootstrapServers", servers.Cluster.BootstrapServers), new("Producer:EmptyMemoryIsNull", option)])
-            .Build();
-        await using ServiceProvider services =
-            new ServiceCollection().AddBroker(section).AddOutbox<NotesContext>().Services.BuildServiceProvider();
-        IOutbox outbox = services.GetRequiredService<IOutbox>();
+        IOutbox outbox = app.Outbox;
         await using NotesContext db = app.Open();
 
         outbox.Add(db, new ProducerRecord<string, int>(app.Topic, "k", 0) { AsTombstone = true });
         outbox.Add(db, app.Topic, "k", ProducerRecord.Empty);
-        outbox.Add(db, app.Topic, "k", ReadOnlyMemory<byte>.Empty);
+        Assert.Throws<ArgumentException>(() => outbox.Add(db, app.Topic, "k", ReadOnlyMemory<byte>.Empty));
         await db.SaveChangesAsync(Token);
         await app.StartAsync();
 
         await app.UntilPendingAsync(0);
-        Assert.Equal([true, false, isNull], (await app.ReadAsync()).Select(record => record.IsTombstone));
+        Assert.Equal([true, false], (await app.ReadAsync()).Select(record => record.IsTombstone));
     }
 
     [Fact]

@@ -15,8 +15,7 @@ public sealed class Servers : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        Cluster = await TestCluster.StartAsync(
-            new TestClusterOptions { Brokers = 1, Settings = { ["auto.create.topics.enable"] = "false" } });
+        Cluster = await TestCluster.StartAsync(new TestClusterOptions { Brokers = 1 });
         if (_postgres is not null)
             await _postgres.StartAsync();
     }

@@ -27,7 +27,7 @@ using PosixSignalRegistration terminate = PosixSignalRegistration.Create(PosixSi
 
 string bootstrap = Environment.GetEnvironmentVariable("BROKER_BOOTSTRAP") ?? "localhost:9092";
 string instance = Environment.GetEnvironmentVariable("CHAOS_INSTANCE") ?? Environment.MachineName;
-await using BrokerClient client = BrokerClient.Create(ClientOptions.For(bootstrap) with { Defaults = "1.4" });
+await using BrokerClient client = BrokerClient.Create(ClientOptions.For(bootstrap));
 try
 {
     await run(new InvoiceService(client, instance), stop.Token);

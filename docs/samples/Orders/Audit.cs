@@ -26,7 +26,7 @@ internal static class Audit
     public static IHost BuildHost(HostApplicationBuilder builder)
     {
         builder.Services.AddSingleton<Analytics>();
-        builder.AddBrokerClient(ServiceDefaults.Cluster, options => options with { Defaults = "1.4" })
+        builder.AddBrokerClient(ServiceDefaults.Cluster)
             .AddSerde(Order.Serde)
             .AddSerde(Payment.Serde)
             .AddHandler<string, Order, Analytics>(Order.Topic, "analytics")

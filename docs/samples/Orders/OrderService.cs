@@ -24,7 +24,7 @@ internal static class OrderService
     {
         HostApplicationBuilder builder = ServiceDefaults.CreateBuilder();
         builder.Services.AddScoped(_ => new OrdersDb(folder));
-        builder.AddBrokerClient(ServiceDefaults.Cluster, options => options with { Defaults = "1.4" })
+        builder.AddBrokerClient(ServiceDefaults.Cluster)
             .AddSerde(Order.Serde)
             .AddOutbox<OrdersDb>(options => options with { LeaseDuration = TimeSpan.FromSeconds(2) });
         using IHost host = builder.Build();

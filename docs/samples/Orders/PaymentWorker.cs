@@ -30,7 +30,7 @@ internal sealed class PaymentWorker(PaymentsDb db, IInbox inbox, IOutbox outbox)
     {
         HostApplicationBuilder builder = ServiceDefaults.CreateBuilder();
         builder.Services.AddScoped(_ => new PaymentsDb(folder));
-        builder.AddBrokerClient(ServiceDefaults.Cluster, options => options with { Defaults = "1.4" })
+        builder.AddBrokerClient(ServiceDefaults.Cluster)
             .AddSerde(Order.Serde)
             .AddSerde(Payment.Serde)
             .AddInbox<PaymentsDb>()

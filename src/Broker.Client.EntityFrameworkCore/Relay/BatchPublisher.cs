@@ -33,6 +33,7 @@ internal sealed class BatchPublisher(BrokerClient client, ProducerOptions shared
             KeepOutboxId = true,
             DeliveryTimeout = DeliveryTimeout,
             BufferBytes = int.MaxValue, // MaxBatchBytes limits memory, so a record only ever waits for metadata.
+            MaxBufferBytesPerPartition = int.MaxValue,
         });
         await _producer.InitTransactionsAsync(token).ConfigureAwait(false);
     }

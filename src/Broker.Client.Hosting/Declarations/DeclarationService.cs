@@ -194,7 +194,7 @@ internal sealed class DeclarationService(BrokerClient client, List<Declaration> 
             found.Add($"{string.Join(", ", unknown)} cannot be verified; check the names, and grant DescribeConfigs");
         if (found.Count == 0)
             return null;
-        if (options.VerifyOnly && client.Options.HasSafeDefaults)
+        if (options.VerifyOnly)
             return $"{each.Subject} is not confirmed to match its declaration: {string.Join(", ", found)}";
         _log.DeclarationDiffers(each.Subject, string.Join("; ", found));
         return null;

@@ -15,17 +15,10 @@ internal sealed class ClusterIdentity(ClientOptions options)
     private readonly Lock _lock = new();
     private readonly ILogger _log = options.CreateLogger();
     private readonly HashSet<HostAndPort> _bootstrap = [.. options.BootstrapServers];
-
-    // The bootstrap addresses that a broker of this cluster has advertised, as opposed to those of a load balancer.
-    private readonly HashSet<HostAndPort> _advertised = [];
     private readonly Dictionary<HostAndPort, Sighting> _others = [];
     private readonly Dictionary<HostAndPort, BrokerId> _brokers = [];
-
-    // Includes the brokers that have stopped, which the metadata omits.
-    private readonly Dictionary<BrokerId, HostAndPort> _lastAddresses = [];
     private volatile string? _id = options.ClusterId;
     private Ancestry _ancestry = new(options.ClusterId, null, null, 0, null);
-    private long? _missingSince;
 
     /// <summary>Null until a broker has reported it.</summary>
     public string? Id => _id;
@@ -91,10 +84,7 @@ internal sealed class ClusterIdentity(ClientOptions options)
     public void RecordContact()
     {
         lock (_lock)
-        {
             _others.Clear();
-            _missingSince = null;
-        }
     }
 
     public void Expect(BrokerId broker, HostAndPort address)
@@ -111,12 +101,11 @@ internal sealed class ClusterIdentity(ClientOptions options)
     public Kinship RecordOther(HostAndPort address, MetadataResponse other, bool sharesTopics)
     {
         long now = options.Clock.GetTimestamp();
-        var brokers = other.Brokers.Select(each => (each.NodeId, new HostAndPort(each.Host, each.Port))).ToArray();
         var ancestry = Ancestry.Of(other);
         lock (_lock)
         {
             Kinship kinship = _ancestry.Relate(ancestry, sharesTopics);
-            _others[address] = new Sighting(address, ancestry, brokers, kinship, now);
+            _others[address] = new Sighting(address, ancestry, kinship, now);
             return kinship;
         }
     }
@@ -127,7 +116,6 @@ internal sealed class ClusterIdentity(ClientOptions options)
     /// <exception cref="RequestException">The pinned id has been wrong from the start.</exception>
     public bool TryFollow(string? missing, long since)
     {
-        long now = options.Clock.GetTimestamp();
         string? next;
         lock (_lock)
         {
@@ -142,59 +130,28 @@ internal sealed class ClusterIdentity(ClientOptions options)
                     "correct ClusterId or the bootstrap servers");
             }
 
-            if (options.ClusterId is not null || seen.Length == 0)
+            if (options.ClusterId is not null)
                 return false;
             Sighting? successor =
-                seen.Where(each => each.Kinship == Kinship.Successor).MaxBy(each => each.Ancestry.Generation)
-                ?? FindReplacement(seen, options.Clock.GetElapsedTime(_missingSince ??= since, now));
+                seen.Where(each => each.Kinship == Kinship.Successor).MaxBy(each => each.Ancestry.Generation);
             if (successor is null)
                 return false;
             (_id, _ancestry) = (next = successor.Cluster, successor.Ancestry);
             _others.Clear();
-            _missingSince = null;
-            _advertised.Clear();
-            _lastAddresses.Clear();
         }
 
         _log.ClusterReplaced(missing, next);
         return true;
     }
 
-    /// <summary>Finds a new cluster with other data, such as a recreated one for development.</summary>
-    private Sighting? FindReplacement(Sighting[] seen, TimeSpan outage)
-    {
-        if (options.Lineage is not null || options.HasSafeDefaults || _ancestry.Site is not null)
-            return null;
-        var clusters = seen.GroupBy(each => each.Cluster)
-            .Where(same => same.All(each => each.Kinship == Kinship.Unrelated))
-            .OrderByDescending(each => each.Count()).ToArray();
-
-        // A cluster that has merely reused an address must not get the records during a restart of this one.
-        return (clusters.FirstOrDefault(HasTakenAddresses)
-            ?? (outage >= options.RequestTimeout ? clusters.FirstOrDefault() : null))?.First();
-    }
-
-    private bool HasTakenAddresses(IEnumerable<Sighting> seen) => seen.Any(IsRecreated)
-        || seen.Any(each => 2 * each.Brokers.Count(broker => _brokers.ContainsKey(broker.Address)) > _brokers.Count)
-        || 2 * seen.Count(each => !_advertised.Contains(each.Address)) >= _bootstrap.Count;
-
-    private bool IsRecreated(Sighting other) => other.Brokers.Length > 0
-        && other.Brokers.All(broker => _lastAddresses.GetValueOrDefault(broker.Id) == broker.Address);
-
     private void Replace(IEnumerable<(BrokerId Id, HostAndPort Address)> brokers)
     {
         _brokers.Clear();
         foreach ((BrokerId id, HostAndPort address) in brokers)
-        {
             _brokers[address] = _brokers.ContainsKey(address) ? BrokerId.None : id;
-            _lastAddresses[id] = address;
-        }
-
-        _advertised.UnionWith(_bootstrap.Where(_brokers.ContainsKey));
     }
 
-    private sealed record Sighting(
-        HostAndPort Address, Ancestry Ancestry, (BrokerId Id, HostAndPort Address)[] Brokers, Kinship Kinship, long At)
+    private sealed record Sighting(HostAndPort Address, Ancestry Ancestry, Kinship Kinship, long At)
     {
         public string? Cluster => Ancestry.Cluster;
     }

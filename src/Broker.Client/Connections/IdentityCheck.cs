@@ -51,10 +51,17 @@ internal sealed class IdentityCheck(ClientOptions options, ClusterIdentity clust
                 .SendAsync(MetadataCache.Request([], mayCreate: false), timeout, token).ConfigureAwait(false);
             if (response.ClusterId != id)
             {
-                bool isCopy = response.ClusterId is not null && options.BootstrapServers.Contains(address)
-                    && await RecordOtherAsync(connection, timeout, token).ConfigureAwait(false) == Kinship.Copy;
-                throw Misrouted($"{address} belongs to cluster {response.ClusterId}, not to cluster {id}"
-                    + (isCopy ? ", and is a copy that has not succeeded it; restart the client to move there" : ""));
+                Kinship? kinship = response.ClusterId is not null && options.BootstrapServers.Contains(address)
+                    ? await RecordOtherAsync(connection, timeout, token).ConfigureAwait(false)
+                    : null;
+                string remedy = kinship switch
+                {
+                    Kinship.Copy => ", and is a copy that has not succeeded it; restart the client to move there",
+                    Kinship.Unrelated when options is { ClusterId: null, Lineage: null } =>
+                        ", and has other data; if it has replaced that cluster, restart the client",
+                    _ => "",
+                };
+                throw Misrouted($"{address} belongs to cluster {response.ClusterId}, not to cluster {id}{remedy}");
             }
 
             // Such a broker does not report its id, but it knows which broker has registered this address.

@@ -94,7 +94,7 @@ public static class ConsumerCallbacks
         // The pause is outside the loop body, so that it does not delay a rebalance.
         while (await ReadUntilFailureAsync().ConfigureAwait(false) is { } pause)
         {
-            TimeProvider? clock = options is { HasSafeDefaults: true, HandlerClock: { } own } ? own : options?.Clock;
+            TimeProvider? clock = options?.HandlerClock ?? options?.Clock;
             await Task.Delay(pause, clock ?? TimeProvider.System, token).ConfigureAwait(false);
             if (consumer is ConsumerControl { IsClosed: true })
                 return;
@@ -107,8 +107,7 @@ public static class ConsumerCallbacks
                 try
                 {
                     await handle(item, token).ConfigureAwait(false);
-                    if (retry.RedeliversCancelledFor(options))
-                        token.ThrowIfCancellationRequested();
+                    token.ThrowIfCancellationRequested();
                 }
                 catch (Exception e)
                 {

@@ -27,7 +27,7 @@ internal abstract class ConsumerControl : IConsumerControl, IWorker
         ClientOptions options, ConsumerOptions settings, ConnectionPool pool, MetadataCache metadata)
     {
         (_options, Settings, _metadata) = (options, settings, metadata);
-        State = new ConsumerState(options.Clock, options.CreateLogger());
+        State = new ConsumerState(options.Clock);
         _connections = metadata.CreatePool();
         _lookup = new OffsetLookup(options, pool, metadata, settings.Isolation.GetValueOrDefault());
         _offsets = settings.GroupId is null ? null : new GroupOffsets(options, settings, metadata, State);
@@ -50,18 +50,6 @@ internal abstract class ConsumerControl : IConsumerControl, IWorker
     public bool IsMember => _offsets?.Generation is not null;
 
     public RebalanceCallbacks? Rebalance { get; set; }
-
-    public IReadOnlyDictionary<TopicPartition, Offset> HeldOffsets
-    {
-        get
-        {
-            lock (State.Lock)
-            {
-                return State.Cursors.Values.Where(cursor => cursor.Hold is not null)
-                    .ToDictionary(cursor => cursor.Partition, cursor => cursor.Stored);
-            }
-        }
-    }
 
     public bool IsClosed
     {
@@ -241,13 +229,11 @@ internal abstract class ConsumerControl : IConsumerControl, IWorker
     public Task CommitAsync(CancellationToken token = default)
     {
         // Disposal revokes the partitions also after the loop body has thrown, and while it is still running.
-        bool storesCurrent = Settings.AutoStoreOffsets && !State.InRevokeCallback.Value;
-        lock (State.Lock)
+        if (Settings.AutoStoreOffsets && !State.InRevokeCallback.Value)
         {
-            foreach (PartitionCursor cursor in State.Cursors.Values)
+            lock (State.Lock)
             {
-                // A loop body confirms its own records, not those on which an earlier loop failed.
-                if (storesCurrent && !(cursor.Hold is not null && (State.IsProcessing || State.IsWaiting)))
+                foreach (PartitionCursor cursor in State.Cursors.Values)
                     cursor.Store(State.FirstUnseen(cursor) ?? cursor.Delivered);
             }
         }

@@ -1,6 +1,4 @@
-using Broker.Client.Telemetry;
 using Broker.Model;
-using Microsoft.Extensions.Logging;
 
 namespace Broker.Client.Consuming;
 
@@ -8,10 +6,8 @@ namespace Broker.Client.Consuming;
 /// A consumer's assignment, shared by its reader, fetcher and group member. Methods take <see cref="Lock"/> unless they
 /// say otherwise; properties and cursors need the caller to hold it.
 /// </summary>
-internal sealed class ConsumerState(TimeProvider clock, ILogger? log = null)
+internal sealed class ConsumerState(TimeProvider clock)
 {
-    private static readonly TimeSpan HoldReportInterval = TimeSpan.FromMinutes(1);
-
     private TaskCompletionSource? _changed;
 
     public Lock Lock { get; } = new();
@@ -119,23 +115,6 @@ internal sealed class ConsumerState(TimeProvider clock, ILogger? log = null)
     /// <summary>The first offset in a batch that is waiting to fill, or null. The caller holds the lock.</summary>
     public Offset? FirstUnseen(PartitionCursor cursor) =>
         IsFilling && cursor.IterationStart < cursor.Delivered ? cursor.IterationStart : null;
-
-    /// <summary>Warns of interrupted records that reading has passed. The caller holds the lock.</summary>
-    public void ReportHolds(ConsumerOptions settings)
-    {
-        foreach (PartitionCursor cursor in Cursors.Values)
-        {
-            if (cursor.Hold is { IsPassed: true } hold
-                && (hold.ReportedAt is not { } last || clock.GetElapsedTime(last) >= HoldReportInterval))
-            {
-                hold.ReportedAt = clock.GetTimestamp();
-                if (settings.AutoStoreOffsets)
-                    log?.CommitsHeld(settings.GroupId!, cursor.Partition, cursor.Stored);
-                else
-                    log?.InterruptedNotStored(settings.GroupId!, cursor.Partition, cursor.Stored);
-            }
-        }
-    }
 
     /// <summary>Partitions that stay assigned keep their state.</summary>
     public void Assign(IReadOnlyCollection<TopicPartition> partitions) => Update(() =>

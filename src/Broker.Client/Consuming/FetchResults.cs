@@ -179,7 +179,6 @@ internal sealed class FetchResults(
         else
         {
             _log.PositionReset(cursor.Partition, cause);
-            cursor.Hold = null;
             if (isRecreated)
             {
                 cursor.StartOver();

@@ -15,12 +15,6 @@ public interface IConsumerControl : IAsyncDisposable, IDisposable
     /// <summary>Whether the consumer is a member of its group now, with or without partitions.</summary>
     bool IsMember { get; }
 
-    /// <summary>
-    /// The partitions whose commits are held because a loop ended by an exception or a <c>break</c>, each with its
-    /// first unprocessed offset. Seek to it to retry, or store or commit a later offset to accept the records.
-    /// </summary>
-    IReadOnlyDictionary<TopicPartition, Offset> HeldOffsets => new Dictionary<TopicPartition, Offset>();
-
     /// <summary>Called when the group changes the assignment. Set it before subscribing.</summary>
     RebalanceCallbacks? Rebalance { get; set; }
 
@@ -95,7 +89,7 @@ public interface IConsumerControl : IAsyncDisposable, IDisposable
     /// <summary>
     /// Commits the stored offsets. With <see cref="ConsumerOptions.AutoStoreOffsets"/>, first stores every record
     /// returned so far, including the current one. In <see cref="RebalanceCallbacks.OnRevoked"/>, it leaves out the
-    /// records of an iteration that did not complete. While a loop runs, it does not pass <see cref="HeldOffsets"/>.
+    /// records of an iteration that did not complete.
     /// </summary>
     /// <exception cref="RequestException">The member lost its partitions, or the commit failed.</exception>
     /// <exception cref="InvalidOperationException">The consumer has no group id.</exception>

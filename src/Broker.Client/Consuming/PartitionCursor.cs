@@ -65,9 +65,6 @@ internal sealed class PartitionCursor(TopicPartition partition, CursorChanges? c
     /// <summary>The first record that the next loop returns again, unless the application stores it first.</summary>
     public Offset? Unfinished => FirstUnstored(InterruptedAt);
 
-    /// <summary>While set, only the application advances <see cref="Stored"/>.</summary>
-    public CommitHold? Hold { get; set; }
-
     /// <summary>Sorted offsets after <see cref="Stored"/> that are processed, and are not returned again.</summary>
     public long[] Completed { get; set; } = [];
 
@@ -151,19 +148,7 @@ internal sealed class PartitionCursor(TopicPartition partition, CursorChanges? c
     }
 
     /// <summary>Marks the returned records before an offset as processed, including interrupted ones.</summary>
-    public void Store(Offset next)
-    {
-        Stored = Offset.Max(Stored, Offset.Min(next, Delivered));
-        if (Stored >= Delivered || Stored >= Hold?.LastEnd)
-            Hold = null;
-    }
-
-    /// <summary>Keeps the records of an iteration that did not complete from being stored automatically.</summary>
-    public void HoldUnstored()
-    {
-        if (Stored < Delivered)
-            (Hold ??= new CommitHold(Delivered)).LastEnd = Delivered;
-    }
+    public void Store(Offset next) => Stored = Offset.Max(Stored, Offset.Min(next, Delivered));
 
     /// <summary>Returns the running iteration's records again, except for those that are stored.</summary>
     public void RewindIteration()
@@ -204,10 +189,6 @@ internal sealed class PartitionCursor(TopicPartition partition, CursorChanges? c
         Checkpoint = HasUncommitted ? Offset.Min(Checkpoint, offset) : offset;
         (Position, Delivered, PositionEpoch, HasPosition) = (offset, offset, epoch, true);
         (TopicId, IsRecreationReported, Completed, InterruptedAt) = (null, false, [], null);
-
-        // Once reading has continued, a seek may concern a later record than the interrupted one.
-        if (Hold is { } hold && (!hold.IsPassed || offset < hold.FirstEnd || offset <= Stored))
-            Hold = null;
         DropBuffer();
     }
 

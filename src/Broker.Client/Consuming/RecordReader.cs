@@ -185,11 +185,8 @@ internal sealed class RecordReader<TKey, TValue>(
                 cursor.Rewind(first);
             cursor.InterruptedAt = null;
             cursor.Limit = ends?.GetValueOrDefault(cursor.Partition) ?? PartitionCursor.NoLimit;
-            if (cursor.HasPosition)
-                cursor.Hold?.IsPassed = true;
         }
 
-        state.ReportHolds(settings);
         _isReading = true;
     });
 
@@ -198,17 +195,8 @@ internal sealed class RecordReader<TKey, TValue>(
     private void End() => state.Update(() =>
     {
         foreach (PartitionCursor cursor in _inIteration)
-        {
-            if (settings.RedeliverInterrupted)
-                cursor.InterruptedAt = cursor.IterationStart;
-            else if (!settings.AcceptInterrupted && settings.GroupId is not null && cursor.IterationStart is not null)
-                cursor.HoldUnstored();
-            cursor.IterationStart = null;
-        }
-
-        // Accepted records are stored by the next loop's first poll, so that disposal alone does not commit them.
-        if (!settings.AcceptInterrupted)
-            _inIteration.Clear();
+            (cursor.InterruptedAt, cursor.IterationStart) = (cursor.IterationStart, null);
+        _inIteration.Clear();
         _isReading = state.IsProcessing = state.IsWaiting = false;
     });
 
@@ -241,7 +229,7 @@ internal sealed class RecordReader<TKey, TValue>(
     {
         foreach (PartitionCursor cursor in _inIteration)
         {
-            if (settings.AutoStoreOffsets && cursor.Hold is null)
+            if (settings.AutoStoreOffsets)
                 cursor.Stored = cursor.Delivered;
             cursor.IterationStart = null;
         }

@@ -3,8 +3,6 @@ namespace Broker.Client;
 /// <summary>How <see cref="ConsumerCallbacks"/> retries a callback that throws. Immutable.</summary>
 public sealed record RetryOptions
 {
-    private Choice<bool> _redeliverCancelled;
-
     /// <summary>The attempts for one record before its exception is thrown. At least 1; default 10.</summary>
     public int MaxAttempts { get; init; } = 10;
 
@@ -19,20 +17,6 @@ public sealed record RetryOptions
 
     /// <summary>Return false to throw an exception without retrying. Default: retry all.</summary>
     public Func<Exception, bool>? ShouldRetry { get; init; }
-
-    /// <summary>
-    /// Whether a callback that returns after its token was cancelled leaves its records unprocessed. Set it if the
-    /// callback catches the cancellation. Default false: returning always marks them as processed. With
-    /// <see cref="ClientOptions.Defaults"/> 1.4, the default is true.
-    /// </summary>
-    public bool RedeliverCancelled
-    {
-        get => _redeliverCancelled.Get(this);
-        init => _redeliverCancelled.Set(this, value);
-    }
-
-    internal bool RedeliversCancelledFor(ClientOptions? client) =>
-        _redeliverCancelled.Or(client?.HasSafeDefaults == true);
 
     internal TimeSpan PauseAfter(int attempt) => TimeSpan.FromSeconds(Math.Min(
         RetryBackoff.TotalSeconds * Math.Pow(2, attempt - 1) * (1 + (Random.Shared.NextDouble() / 5)),

@@ -76,8 +76,6 @@ internal sealed class GroupOffsets(
         long started = options.Clock.GetTimestamp();
         try
         {
-            lock (state.Lock)
-                state.ReportHolds(settings);
             bool byId = _coordinator.VersionOf(ApiKey.OffsetCommit) >= OffsetRequests.CommitById;
             PartitionOffset[] committed = await AsMemberAsync(Select, SendAsync, byId, token).ConfigureAwait(false);
             MarkCommitted(committed);
@@ -119,14 +117,6 @@ internal sealed class GroupOffsets(
             {
                 throw Failure(
                     ErrorCode.RebalanceInProgress, "a partition was revoked before its records were committed");
-            }
-
-            // Committing only up to the hold would repeat this transaction's output. The abort rewinds instead.
-            if (state.IsProcessing && state.Cursors.Values.FirstOrDefault(each => each.Hold is not null) is { } held)
-            {
-                throw Failure(
-                    ErrorCode.TransactionAbortable,
-                    $"an earlier loop did not complete {held.Partition} offset {held.Stored}, which is read again");
             }
 
             return Changed(cursor => state.FirstUnseen(cursor) ?? cursor.Position);

@@ -35,10 +35,8 @@ internal sealed class BatchQueues(ClientOptions options, ProducerOptions setting
     /// <summary>Ends the requests in flight after <see cref="Abort"/>.</summary>
     public CancellationToken Aborted => _aborted.Token;
 
-    /// <summary>Null without <see cref="ProducerOptions.MaxBufferBytesPerPartition"/>.</summary>
-    public BufferBudget? BudgetOf(TopicPartition partition) => settings.MaxBufferBytesPerPartition is { } limit
-        ? _partitionBudgets.GetOrAdd(partition, static (_, bytes) => new(bytes), limit)
-        : null;
+    public BufferBudget BudgetOf(TopicPartition partition) =>
+        _partitionBudgets.GetOrAdd(partition, static (_, bytes) => new(bytes), settings.PartitionBufferBytes);
 
     /// <param name="topic">The topic whose partitions the record was placed among; null keeps the last one.</param>
     public ProducerBatch Append(TopicPartition partition, in OutgoingRecord record, int size, TopicId? topic = null)
@@ -241,7 +239,7 @@ internal sealed class BatchQueues(ClientOptions options, ProducerOptions setting
                 Expire(queue, now, snapshot);
                 queue.ExpirePipelining(now);
                 queue.FollowCluster(snapshot);
-                bool flushing = flushesAll || BudgetOf(queue.Partition) is { HasWaiters: true };
+                bool flushing = flushesAll || BudgetOf(queue.Partition).HasWaiters;
                 PartitionLeader? leader = snapshot.LeaderOf(queue.Partition);
                 if (queue.ReadyAt(_linger, flushing, leader?.Epoch ?? Term.Zero) is not { } at)
                 {
@@ -407,7 +405,7 @@ internal sealed class BatchQueues(ClientOptions options, ProducerOptions setting
     public void Release(TopicPartition partition, long bytes)
     {
         budget.Release(bytes);
-        BudgetOf(partition)?.Release(bytes);
+        BudgetOf(partition).Release(bytes);
     }
 
     private void Expire(PartitionQueue queue, long now, ClusterSnapshot snapshot)

@@ -124,7 +124,7 @@ internal sealed class RecordAdmission(
         int transaction = Volatile.Read(ref _transactionChanges);
         try
         {
-            if (settings.KeepOutboxId == false && record.Headers is { Count: > 0 } headers && headers.Any(IsOutboxId))
+            if (!settings.KeepOutboxId && record.Headers is { Count: > 0 } headers && headers.Any(IsOutboxId))
                 record = record with { Headers = [.. headers.Where(header => !IsOutboxId(header))] };
             if (ClientTelemetry.Source.HasListeners())
                 record = ClientTelemetry.TraceSend(record, options.ClientId);
@@ -192,8 +192,8 @@ internal sealed class RecordAdmission(
                 ? new TopicPartition(record.Topic, partition)
                 : throw new ArgumentOutOfRangeException(
                     nameof(record), partition, $"topic '{record.Topic}' has {CountText.Of(partitions, "partition")}");
-            BufferBudget? own = queues.BudgetOf(place);
-            if (own is null || (!_waiting.ContainsKey(place) && own.TryReserve(reserved)))
+            BufferBudget own = queues.BudgetOf(place);
+            if (!_waiting.ContainsKey(place) && own.TryReserve(reserved))
             {
                 charged = own;
                 batch = queues.Append(place, record, reserved, topic.Id);
@@ -273,7 +273,7 @@ internal sealed class RecordAdmission(
 
     private async Task DrainPartitionAsync(TopicPartition place, Queue<Waiting> line)
     {
-        BufferBudget own = queues.BudgetOf(place)!;
+        BufferBudget own = queues.BudgetOf(place);
         while (NextOf(place, line) is { } next)
         {
             (int size, int ofPartition, int ofProducer) = (SizeOf(next.Record), 0, 0);

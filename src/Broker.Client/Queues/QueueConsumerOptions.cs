@@ -6,10 +6,6 @@ namespace Broker.Client;
 /// </summary>
 public sealed record QueueConsumerOptions
 {
-    private Choice<TimeSpan> _autoRenewFor;
-    private Choice<bool> _defaultToEarliest;
-    private Choice<bool> _isolateLastDelivery;
-
     /// <summary>The share group. Required.</summary>
     public string? GroupId { get; init; }
 
@@ -20,10 +16,9 @@ public sealed record QueueConsumerOptions
     public int MaxPrefetch { get; init; } = 2000;
 
     /// <summary>
-    /// How long a returned record's lock keeps being renewed, up to 24 days. Default 0, which is no renewal, or 1 h
-    /// with <see cref="ClientOptions.Defaults"/> 1.4.
+    /// How long a returned record's lock keeps being renewed, up to 24 days. Zero is no renewal; default 1 h.
     /// </summary>
-    public TimeSpan AutoRenewFor { get => _autoRenewFor.Get(this); init => _autoRenewFor.Set(this, value); }
+    public TimeSpan AutoRenewFor { get; init; } = TimeSpan.FromHours(1);
 
     /// <summary>
     /// The maximum bytes in a fetch response, and of unread records before prefetching stops. At least 1; default 8
@@ -40,21 +35,16 @@ public sealed record QueueConsumerOptions
     public TimeSpan HeartbeatInterval { get; init; } = TimeSpan.FromSeconds(1);
 
     /// <summary>
-    /// Starts a new group at the earliest record unless it sets <c>share.auto.offset.reset</c>. Default false, or
-    /// true with <see cref="ClientOptions.Defaults"/> 1.4. Apache Kafka ignores it.
+    /// Starts a new group at the earliest record unless it sets <c>share.auto.offset.reset</c>. Default true.
+    /// Apache Kafka ignores it.
     /// </summary>
-    public bool DefaultToEarliest { get => _defaultToEarliest.Get(this); init => _defaultToEarliest.Set(this, value); }
+    public bool DefaultToEarliest { get; init; } = true;
 
     /// <summary>
     /// Returns a record's last delivery only while no other record is in progress, so that one that kills the process
-    /// is dead-lettered alone. Reads wait until it is acknowledged. Default false, or true with
-    /// <see cref="ClientOptions.Defaults"/> 1.4. No effect on Apache Kafka.
+    /// is dead-lettered alone. Reads wait until it is acknowledged. Default true. No effect on Apache Kafka.
     /// </summary>
-    public bool IsolateLastDelivery
-    {
-        get => _isolateLastDelivery.Get(this);
-        init => _isolateLastDelivery.Set(this, value);
-    }
+    public bool IsolateLastDelivery { get; init; } = true;
 
     /// <summary>
     /// A JMS selector over the headers, such as <c>region = 'eu'</c>. Other records wait for other consumers. Default
@@ -69,13 +59,6 @@ public sealed record QueueConsumerOptions
     /// reads of other consumers throw that. Reads also throw below feature level 11, and on Apache Kafka.
     /// </summary>
     public bool Exclusive { get; init; }
-
-    internal QueueConsumerOptions For(ClientOptions client) => !client.HasSafeDefaults ? this : this with
-    {
-        AutoRenewFor = _autoRenewFor.Or(TimeSpan.FromHours(1)),
-        DefaultToEarliest = _defaultToEarliest.Or(true),
-        IsolateLastDelivery = _isolateLastDelivery.Or(true),
-    };
 
     internal QueueConsumerOptions Validated()
     {

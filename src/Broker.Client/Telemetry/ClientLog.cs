@@ -41,18 +41,6 @@ internal static partial class ClientLog
         + "the bootstrap addresses. To prevent such a switch, set ClientOptions.ClusterId")]
     public static partial void ClusterReplaced(this ILogger log, string? previous, string? next);
 
-    [LoggerMessage(20, LogLevel.Warning, "Group '{Group}': commits of {Partition} are held at offset {Offset}, because "
-        + "a loop ended there by an exception or a break. To retry such records, use ConsumeAsync or "
-        + "RedeliverInterrupted. To accept them, call CommitAsync before the next loop, or set AcceptInterrupted. "
-        + "In place of Take, use ConsumeNextBatchAsync; in place of Chunk, ConsumeBatchesAsync with BatchWait")]
-    public static partial void CommitsHeld(this ILogger log, string group, TopicPartition partition, Offset offset);
-
-    [LoggerMessage(25, LogLevel.Warning, "Group '{Group}': a loop ended by an exception or a break before {Partition} "
-        + "offset {Offset} was stored, and reading has continued. Storing a later offset skips such records. To retry "
-        + "them, use Seek, ConsumeAsync or RedeliverInterrupted")]
-    public static partial void InterruptedNotStored(
-        this ILogger log, string group, TopicPartition partition, Offset offset);
-
     [LoggerMessage(21, LogLevel.Warning, "{Partition}: attempt {Attempt} from offset {Offset} failed; retrying")]
     public static partial void ProcessingRetrying(
         this ILogger log, Exception error, TopicPartition partition, int attempt, Offset offset);
@@ -62,9 +50,8 @@ internal static partial class ClientLog
         this ILogger log, TopicPartition partition, Offset offset, string cause);
 
     [LoggerMessage(22, LogLevel.Warning, "Topic '{Topic}': ReadOnlyMemory<byte>.Empty or a null array was sent as a "
-        + "null {Field}. A null value is a tombstone. Use ProducerRecord.Empty or ProducerRecord.Tombstone, or set "
-        + "ProducerOptions.EmptyMemoryIsNull")]
-    public static partial void AmbiguousEmptyMemory(this ILogger log, string topic, string field);
+        + "null key. Use ProducerRecord.Empty for a key of zero bytes")]
+    public static partial void AmbiguousEmptyKey(this ILogger log, string topic);
 
     [LoggerMessage(23, LogLevel.Error, "The producer was closed with {Count} unacknowledged records: {Topics}")]
     public static partial void ClosedWithUnsent(this ILogger log, int count, string topics);

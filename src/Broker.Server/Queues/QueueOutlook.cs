@@ -7,12 +7,9 @@ namespace Broker.Server.Queues;
 /// <param name="Progress">Grows with every record that arrives or is delivered.</param>
 /// <param name="UntilDue">Milliseconds until the next delay or backoff ends for a consumer.</param>
 /// <param name="UntilTimeout">Milliseconds until the next lock or job expires.</param>
-/// <param name="UntilLast">Milliseconds until the last delay ends; 0 without any.</param>
-/// <param name="UntilExpiry">Milliseconds until the next job expires.</param>
-internal sealed record QueueOutlook(
-    string? Work, long Progress, long UntilDue, long UntilTimeout, long UntilLast, long UntilExpiry)
+internal sealed record QueueOutlook(string? Work, long Progress, long UntilDue, long UntilTimeout)
 {
-    public static readonly QueueOutlook Idle = new(null, 0, Never, Never, 0, Never);
+    public static readonly QueueOutlook Idle = new(null, 0, Never, Never);
 
     private const long Never = long.MaxValue;
 
@@ -21,9 +18,6 @@ internal sealed record QueueOutlook(
 
     /// <summary>Expiries are grouped, because no consumer waits for the exact time.</summary>
     private const int ExpiryStepMs = 1000;
-
-    /// <summary>Whether it has a consumer, and jobs that are not in flight. Those may be delayed.</summary>
-    public bool HasWaitingJobs { get; init; }
 
     /// <param name="hasReader">A consumer is known to have subscribed, even if it has not fetched yet.</param>
     /// <param name="holdsDelays">It belongs to a delayed exchange, whose messages wait for their expiry.</param>
@@ -51,13 +45,8 @@ internal sealed record QueueOutlook(
                     + $"{share.Counts[DeliveryEvent.Delivered]} deliveries"
                 : null;
             return holdsDelays
-                ? new(work, progress, expiry, Never, state.Backlog > 1 ? Never : 0, Never)
-                : new(
-                    work, progress, isRead && machine.UntilDue > 0 ? machine.UntilDue : Never, timeout,
-                    isRead ? Math.Max(0, machine.UntilLastDue) : 0, expiry)
-                {
-                    HasWaitingJobs = isRead && state.Backlog > state.InFlight,
-                };
+                ? new(work, progress, expiry, Never)
+                : new(work, progress, isRead && machine.UntilDue > 0 ? machine.UntilDue : Never, timeout);
         }
     }
 }

@@ -44,8 +44,7 @@ internal sealed class TimeSkipper
         _left = time;
         try
         {
-            await (_cluster.Options.HasSafeDefaults ? FollowAllAsync(token) : FollowDelaysAsync(token))
-                .ConfigureAwait(false);
+            await FollowAllAsync(token).ConfigureAwait(false);
         }
         finally
         {
@@ -58,34 +57,9 @@ internal sealed class TimeSkipper
             ? TimeSpan.FromMilliseconds(next)
             : TimeSpan.MaxValue;
 
-    /// <summary>
-    /// The released behavior is one jump, after which new delays and locks begin. So this stops only where a jump would
-    /// reorder or expire the jobs that are already delayed, and only the locks that exist now are shortened.
-    /// </summary>
-    private async Task FollowDelaysAsync(CancellationToken token)
-    {
-        List<QueueOutlook>? queues = await WaitAsync(_left, onlyWaitingJobs: true, token).ConfigureAwait(false);
-        double totalMs = _left.TotalMilliseconds;
-        double lastMs = (queues ?? [])
-            .Select(each => Math.Max(each.UntilLast, each.UntilExpiry <= totalMs ? each.UntilExpiry : 0))
-            .DefaultIfEmpty().Max();
-        DateTimeOffset last = Clock.GetUtcNow().AddMilliseconds(Math.Min(lastMs, totalMs));
-        Locks.Add(_left);
-        for (int stops = 0; queues is not null && stops < MaxStops; stops++)
-        {
-            TimeSpan step = Until(queues, queue => queue.UntilDue);
-            if (step >= _left || step + NegligibleWait >= last - Clock.GetUtcNow())
-                break;
-            Skip(step);
-            queues = await WaitAsync(_left, onlyWaitingJobs: false, token).ConfigureAwait(false);
-        }
-
-        Skip(_left);
-    }
-
     private async Task FollowAllAsync(CancellationToken token)
     {
-        List<QueueOutlook>? queues = await SettleAsync().ConfigureAwait(false);
+        List<QueueOutlook>? queues = await SettleAsync(token).ConfigureAwait(false);
         TimeSpan coarse = _left / CoarseSteps;
         for (int stops = 0, timerStops = 0; _left > TimeSpan.Zero; stops++)
         {
@@ -106,11 +80,8 @@ internal sealed class TimeSkipper
             Skip(step);
             foreach (TestBroker broker in _cluster.Brokers.Where(broker => broker.IsRunning))
                 broker.Node.Timeouts?.Skip(step, used);
-            queues = queues is null ? null : await SettleAsync().ConfigureAwait(false);
+            queues = queues is null ? null : await SettleAsync(token).ConfigureAwait(false);
         }
-
-        // It waits even if no time is left, so that the test sees the result of the last events.
-        Task<List<QueueOutlook>?> SettleAsync() => WaitAsync(TimeSpan.MaxValue, onlyWaitingJobs: false, token);
     }
 
     private void Skip(TimeSpan step)
@@ -119,10 +90,11 @@ internal sealed class TimeSkipper
         _left -= step;
     }
 
-    private async Task<List<QueueOutlook>?> WaitAsync(TimeSpan limit, bool onlyWaitingJobs, CancellationToken token)
+    // It waits even if no time is left, so that the test sees the result of the last events.
+    private async Task<List<QueueOutlook>?> SettleAsync(CancellationToken token)
     {
         long start = Clock.GetTimestamp();
-        List<QueueOutlook>? queues = await _watch.WaitAsync(limit, onlyWaitingJobs, token).ConfigureAwait(false);
+        List<QueueOutlook>? queues = await _watch.WaitAsync(token).ConfigureAwait(false);
         if (Clock.GetElapsedTime(start) is var waited && waited > NegligibleWait)
             _left = waited < _left ? _left - waited : TimeSpan.Zero;
         return queues;

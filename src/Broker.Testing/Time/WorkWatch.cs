@@ -28,16 +28,12 @@ internal sealed class WorkWatch(TestCluster cluster, Workers workers)
             Stopwatch.GetTimestamp(), each.Value.Limit > 2 * MinStandstill ? each.Value.Limit / 2 : MinStandstill));
 
     /// <summary>Returns the state of the queues, or null if the applications keep working, as under a load.</summary>
-    /// <param name="limit">The time that the advance has left. Waiting that long has the same effect.</param>
-    /// <param name="onlyWaitingJobs">Ignores all work except that of queues in which other jobs wait.</param>
-    public async Task<List<QueueOutlook>?> WaitAsync(TimeSpan limit, bool onlyWaitingJobs, CancellationToken token)
+    public async Task<List<QueueOutlook>?> WaitAsync(CancellationToken token)
     {
         long start = Stopwatch.GetTimestamp();
-        for (long? quiet = null; Stopwatch.GetElapsedTime(start) < (limit < MaxWait ? limit : MaxWait);)
+        for (long? quiet = null; Stopwatch.GetElapsedTime(start) < MaxWait;)
         {
             (List<string> work, List<QueueOutlook> queues) = await SampleAsync(token).ConfigureAwait(false);
-            if (onlyWaitingJobs)
-                work = [.. queues.Where(queue => queue.HasWaitingJobs).Select(queue => queue.Work).OfType<string>()];
             long now = Stopwatch.GetTimestamp(), progress = queues.Sum(queue => queue.Progress);
             _known = work.Distinct()
                 .ToDictionary(each => each, each => _known.GetValueOrDefault(each, new(now, MaxStandstill)));

@@ -17,7 +17,7 @@ internal sealed class DueWorkCheck(TestCluster cluster)
         {
             if (await broker.Node.RunDueWorkAsync(token).WaitAsync(token).ConfigureAwait(false) is { } obstacle)
                 return $"on broker {broker.Id}, {obstacle}";
-            if (cluster.Options.HasSafeDefaults && broker.Node.MetadataLeader == broker.Options.Id
+            if (broker.Node.MetadataLeader == broker.Options.Id
                 && broker.Node.Timeouts?.FindUnusedQueue() is { } unused)
             {
                 return $"the unused queue '{unused}' is expiring";

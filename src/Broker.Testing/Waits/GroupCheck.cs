@@ -17,7 +17,7 @@ internal sealed class GroupCheck(TestCluster cluster, BrokerClient client, strin
             return "the topic does not exist";
 
         // Read first, so that only an open transaction can keep the stable end below it.
-        var written = !cluster.Options.HasSafeDefaults ? null : await client.Partitions
+        var written = await client.Partitions
             .ListOffsetsAsync(partitions, StartPosition.Latest, Isolation.ReadUncommitted, token).ConfigureAwait(false);
         var ends = await client.Partitions
             .ListOffsetsAsync(partitions, StartPosition.Latest, Isolation.ReadCommitted, token).ConfigureAwait(false);
@@ -43,7 +43,7 @@ internal sealed class GroupCheck(TestCluster cluster, BrokerClient client, strin
             Offset from = Offset.Max(offset, starts[partition]), end = ends[partition];
             if (from < end && await HasRecordAsync(partition, from, end, token).ConfigureAwait(false))
                 lagging.Add($"{partition} ends at {end}, and {(hasCommit ? offset : "nothing")} is committed");
-            else if (written is not null && Offset.Max(from, end) < written[partition])
+            else if (Offset.Max(from, end) < written[partition])
                 lagging.Add($"{partition} has an open transaction at {end}");
         }
 
@@ -56,7 +56,7 @@ internal sealed class GroupCheck(TestCluster cluster, BrokerClient client, strin
         if (_records.TryGetValue(partition, out Offset known) && known >= from)
             return true;
 
-        Consumer consumer = client.CreateConsumer(new() { Isolation = Isolation.ReadCommitted });
+        Consumer consumer = client.CreateConsumer();
         await using (consumer.ConfigureAwait(false))
         {
             Dictionary<TopicPartition, StartPosition> start = new() { [partition] = StartPosition.At(from) };

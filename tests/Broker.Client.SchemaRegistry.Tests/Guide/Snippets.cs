@@ -24,7 +24,7 @@ internal static class Snippets
         // <snippet>
         using var registry = new SchemaRegistryClient("http://localhost:8081,http://localhost:8082");
         var serde = JsonSchemaSerdes.For<Payment>(registry);
-        var options = ClientOptions.For("localhost:9092") with { Defaults = "1.4" };
+        var options = ClientOptions.For("localhost:9092");
         await using var client = await BrokerClient.ConnectAsync(options);
 
         await using var producer = client.CreateProducer<string, Payment>(values: serde);
@@ -39,7 +39,7 @@ internal static class Snippets
     public static void Host(IServiceCollection services, ISchemaRegistryClient registry)
     {
         // <snippet>
-        services.AddBroker(ClientOptions.For("localhost:9092") with { Defaults = "1.4" })
+        services.AddBroker(ClientOptions.For("localhost:9092"))
             .AddSerde(ProtobufSerdes.For<Order>(registry, new() { Selection = SchemaSelection.Lookup }))
             .AddProducer<string, Order>();
         // </snippet>

@@ -12,34 +12,19 @@ namespace Broker.Client.Tests.EndToEnd;
 [Trait("Tier", "Default")]
 public sealed class SafeDefaultsTests
 {
-    private static readonly ClientOptions Old = ClientOptions.For("localhost:1");
-    private static readonly ClientOptions Safe = Old with { Defaults = "1.4" };
-
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
     [Fact]
-    public void An_option_that_is_set_wins_in_code_and_in_configuration()
+    public void Options_from_configuration_keep_the_defaults_of_their_other_members()
     {
-        Assert.True(ConsumerOptions.Default.For(Safe).RedeliverInterrupted);
-        Assert.False(ConsumerOptions.Default.For(Old).RedeliverInterrupted);
-        Assert.False((ConsumerOptions.Default with { RedeliverInterrupted = false }).For(Safe).RedeliverInterrupted);
-        Assert.False(new ConsumerOptions { AcceptInterrupted = true }.For(Safe).RedeliverInterrupted);
-        Assert.Equal(ConsumerOptions.Default, new() { RedeliverInterrupted = false });
-        Assert.Equal(16 << 20, ProducerOptions.Default.For(Safe).MaxBufferBytesPerPartition);
-        Assert.Null(new ProducerOptions { MaxBufferBytesPerPartition = null }.For(Safe).MaxBufferBytesPerPartition);
-
         QueueConsumerOptions bound = new ConfigurationBuilder()
-            .AddInMemoryCollection([new("DefaultToEarliest", "false")]).Build().Get<QueueConsumerOptions>()!.For(Safe);
-        Assert.Equal(new() { IsolateLastDelivery = true, AutoRenewFor = TimeSpan.FromHours(1) }, bound);
-    }
+            .AddInMemoryCollection([new("DefaultToEarliest", "false")]).Build().Get<QueueConsumerOptions>()!;
 
-    [Theory]
-    [InlineData("1.5")]
-    [InlineData("latest")]
-    [InlineData("")]
-    public void An_unknown_release_is_refused(string release) => Assert.Contains(
-        "use \"1.4\"",
-        Assert.Throws<ArgumentException>(() => BrokerClient.Create(Old with { Defaults = release })).Message);
+        Assert.Equal(
+            (false, true, TimeSpan.FromHours(1)),
+            (bound.DefaultToEarliest, bound.IsolateLastDelivery, bound.AutoRenewFor));
+        Assert.Equal(16 << 20, ProducerOptions.Default.PartitionBufferBytes);
+    }
 
     [Fact]
     public void Every_failed_call_is_classified()
@@ -90,13 +75,13 @@ public sealed class SafeDefaultsTests
     }
 
     [Theory]
-    [InlineData(1, null)]
-    [InlineData(2, "1.4")]
-    public async Task Sends_reach_a_topic_that_was_recreated_with_fewer_partitions(int partitions, string? defaults)
+    [InlineData(1)]
+    [InlineData(2)]
+    public async Task Sends_reach_a_topic_that_was_recreated_with_fewer_partitions(int partitions)
     {
         await using TestCluster cluster = await StartAsync();
         await using BrokerClient admin = await cluster.ConnectAsync(Token);
-        await using var client = BrokerClient.Create(cluster.ClientOptions with { Defaults = defaults });
+        await using var client = BrokerClient.Create(cluster.ClientOptions);
         await using var producer = client.CreateProducer<string, string>(new() { Linger = TimeSpan.FromSeconds(1) });
         await cluster.CreateTopicAsync("t", 6, Token);
         await producer.SendAsync("t", "k", "old", Token);
@@ -145,5 +130,5 @@ public sealed class SafeDefaultsTests
     }
 
     private static Task<TestCluster> StartAsync() =>
-        TestCluster.StartAsync(new TestClusterOptions { Brokers = 1, Defaults = "1.4" }, Token);
+        TestCluster.StartAsync(new TestClusterOptions { Brokers = 1 }, Token);
 }

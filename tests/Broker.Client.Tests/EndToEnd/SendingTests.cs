@@ -32,29 +32,28 @@ public sealed class SendingTests(SharedCluster shared) : ClusterTest(shared)
         Assert.All(read, record => Assert.Equal([record.Value, record.Value], [record.Key, record.Headers[0].Value]));
     }
 
-    [Theory]
-    [InlineData(null, true, 1)]
-    [InlineData(true, true, 0)]
-    [InlineData(false, false, 0)]
-    public async Task Only_the_ambiguous_empty_value_depends_on_the_option(bool? option, bool isNull, int warnings)
+    [Fact]
+    public async Task The_ambiguous_empty_memory_is_refused_as_a_value_and_is_no_key()
     {
         await FillAsync(1, 0);
-        await using Producer raw = Client.CreateProducer(new() { EmptyMemoryIsNull = option });
-        await using var typed = Client.CreateProducer<int, ReadOnlyMemory<byte>>(new() { EmptyMemoryIsNull = option });
-        await raw.SendAsync(new() { Topic = Topic, Value = ProducerRecord.Empty }, Token);
+        await using Producer raw = Client.CreateProducer();
+        await using var typed = Client.CreateProducer<int, ReadOnlyMemory<byte>>();
+        ReadOnlyMemory<byte> ambiguous = ReadOnlyMemory<byte>.Empty;
+        ProducerRecord empty = new() { Topic = Topic, Key = ProducerRecord.Empty, Value = ProducerRecord.Empty };
+        await raw.SendAsync(empty, Token);
         await raw.SendAsync(ProducerRecord.Tombstone(Topic, new byte[1]), Token);
         await typed.SendAsync(Topic, 1, ProducerRecord.Empty, Token);
         await typed.SendAsync(new(Topic, 1, default) { AsTombstone = true }, Token);
-        Assert.Empty(Log.Containing("EmptyMemoryIsNull"));
 
-        await raw.SendAsync(new() { Topic = Topic, Value = ReadOnlyMemory<byte>.Empty }, Token);
-        await raw.SendAsync(new() { Topic = Topic, Value = ReadOnlyMemory<byte>.Empty }, Token);
-        Assert.Equal(warnings, Log.Containing("EmptyMemoryIsNull").Length);
-        await typed.SendAsync(Topic, 1, ReadOnlyMemory<byte>.Empty, Token);
+        await Assert.ThrowsAsync<ArgumentException>(() => raw.SendAsync(empty with { Value = ambiguous }, Token));
+        await Assert.ThrowsAsync<ArgumentException>(() => typed.SendAsync(Topic, 1, ambiguous, Token));
+        await raw.SendAsync(empty with { Key = ambiguous }, Token);
+        await raw.SendAsync(empty with { Key = ambiguous }, Token);
 
+        Assert.Single(Log.Containing("sent as a null key"));
         Assert.Equal(
-            [false, true, false, true, isNull, isNull, isNull],
-            (await ReadAllAsync<byte[], byte[]>(Topic)).Select(record => record.IsTombstone));
+            [(true, false), (true, true), (true, false), (true, true), (false, false), (false, false)],
+            (await ReadAllAsync<byte[], byte[]>(Topic)).Select(record => (record.HasKey, record.IsTombstone)));
     }
 
     [Fact]

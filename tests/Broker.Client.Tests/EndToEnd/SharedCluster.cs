@@ -10,7 +10,7 @@ public sealed class SharedCluster : IAsyncDisposable
 {
     private readonly Lazy<Task<TestCluster>> _cluster = new(() => TestCluster.StartAsync(new TestClusterOptions
     {
-        Settings = { ["auto.create.topics.enable"] = "false", ["replica.selector"] = "rack" },
+        Settings = { ["replica.selector"] = "rack" },
         BrokerSettings = id => new Dictionary<string, string> { ["broker.rack"] = $"rack-{id}" },
     }));
 

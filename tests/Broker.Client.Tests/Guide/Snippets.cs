@@ -11,7 +11,7 @@ internal static partial class Snippets
     public static async Task StartAsync()
     {
         // <snippet>
-        var options = ClientOptions.For("localhost:9092") with { Defaults = "1.4" };
+        var options = ClientOptions.For("localhost:9092");
         await using var client = await BrokerClient.ConnectAsync(options);
 
         await using var producer = client.CreateProducer<string, string>();

@@ -61,7 +61,7 @@ public sealed class TemplateTests : IDisposable
     }
 
     [Fact]
-    public async Task The_analyzer_fails_a_template_until_it_is_fixed_but_no_other_strict_build()
+    public async Task The_analyzer_warns_any_build_and_fails_a_template_until_it_is_fixed()
     {
         await CreateAsync("broker-worker", "Billing");
         File.WriteAllText(Path.Combine(Solution, "Billing.Worker", "Traps.cs"), Traps);
@@ -69,8 +69,9 @@ public sealed class TemplateTests : IDisposable
         const string Build =
             "dotnet build Billing.Worker -warnaserror -p:TreatWarningsAsErrors=true -p:NuGetAudit=false";
 
-        File.WriteAllText(config, "[*.cs]\ndotnet_analyzer_diagnostic.category-Broker.severity = error\n");
-        await RunAsync("sh", "-c", Build);
+        File.WriteAllText(config, "[*.cs]\n");
+        string warnings = await RunAsync("dotnet", "build", "Billing.Worker", "-p:TreatWarningsAsErrors=false");
+        Assert.All(Rules, rule => Assert.Contains($"warning {rule}", warnings));
 
         File.WriteAllText(config, raised);
         string errors = await RunAsync("sh", "-c", $"! {Build}");

@@ -10,12 +10,10 @@ public sealed class TimeoutTests
 {
     private static readonly TimeSpan Minute = TimeSpan.FromMinutes(1);
 
-    [Theory]
-    [InlineData("1.4", "CompleteAbort")]
-    [InlineData(null, "Ongoing")]
-    public async Task A_transaction_times_out(string? defaults, string state)
+    [Fact]
+    public async Task A_transaction_times_out()
     {
-        await using TestCluster cluster = await StartAsync(defaults);
+        await using TestCluster cluster = await StartAsync();
         await cluster.CreateTopicAsync(Topic, token: Token);
         await using BrokerClient client = await cluster.ConnectAsync(Token);
         await using Producer producer =
@@ -26,13 +24,13 @@ public sealed class TimeoutTests
         await cluster.AdvanceAsync(5 * Minute, Token);
         Assert.Equal("Ongoing", $"{Assert.Single(await client.Transactions.ListAsync(Token)).State}");
         await cluster.AdvanceAsync(6 * Minute, Token);
-        Assert.Equal(state, $"{Assert.Single(await client.Transactions.ListAsync(Token)).State}");
+        Assert.Equal("CompleteAbort", $"{Assert.Single(await client.Transactions.ListAsync(Token)).State}");
     }
 
     [Fact]
     public async Task Only_an_unused_queue_expires()
     {
-        await using TestCluster cluster = await StartAsync("1.4", brokers: 3);
+        await using TestCluster cluster = await StartAsync(brokers: 3);
         await using BrokerClient client = await cluster.ConnectAsync(Token);
 
         // The test cluster does not know this client's consumers, like those of a stock client.
@@ -63,7 +61,7 @@ public sealed class TimeoutTests
     [Fact]
     public async Task An_AMQP_consumer_times_out()
     {
-        await using TestCluster cluster = await StartAsync("1.4");
+        await using TestCluster cluster = await StartAsync();
         await using IConnection connection =
             await new ConnectionFactory { Uri = cluster[1].AmqpUrl }.CreateConnectionAsync(Token);
         await using IChannel channel = await connection.CreateChannelAsync(cancellationToken: Token);
@@ -83,6 +81,6 @@ public sealed class TimeoutTests
         await closed.Task.WaitAsync(cluster.Options.Timeout, Token);
     }
 
-    private static Task<TestCluster> StartAsync(string? defaults, int brokers = 1) =>
-        TestCluster.StartAsync(new TestClusterOptions { Brokers = brokers, Defaults = defaults, Amqp = true }, Token);
+    private static Task<TestCluster> StartAsync(int brokers = 1) =>
+        TestCluster.StartAsync(new TestClusterOptions { Brokers = brokers, Amqp = true }, Token);
 }

@@ -32,7 +32,7 @@ public sealed class WaitTests
     public async Task A_group_has_not_caught_up_with_records_behind_an_open_transaction()
     {
         await using TestCluster cluster =
-            await TestCluster.StartAsync(new TestClusterOptions { Brokers = 1, Defaults = "1.4" }, Token);
+            await TestCluster.StartAsync(new TestClusterOptions { Brokers = 1 }, Token);
         await cluster.CreateTopicAsync(Topic, 1, Token);
         await using BrokerClient client = await cluster.ConnectAsync(Token);
         await using var producer = client.CreateProducer<string, string>(new() { TransactionalId = "shop" });

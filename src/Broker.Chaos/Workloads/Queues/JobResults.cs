@@ -44,7 +44,7 @@ internal static class JobResults
     {
         ClientProcess process = stage.NewProcess();
         TopicPartition partition = new(stage.Names.Topic(Topic), 0);
-        await using Consumer lookup = client.CreateConsumer();
+        await using Consumer lookup = client.CreateConsumer(new() { Isolation = Isolation.ReadUncommitted });
         await using var consumer = client.CreateConsumer<byte[], byte[]>(new() { Isolation = Isolation.ReadCommitted });
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(token);
         limit.CancelAfter(timeout);

@@ -40,7 +40,9 @@ internal sealed class ShareWorker(Stage stage, Random? dice)
 
         SdkReceiver Subscribe()
         {
-            var consumer = client.CreateQueueConsumer(new() { GroupId = Share.GroupOf(stage) });
+            // The worker renews locks itself, and the lock of a job that it abandons must expire.
+            var consumer = client.CreateQueueConsumer(
+                new() { GroupId = Share.GroupOf(stage), AutoRenewFor = TimeSpan.Zero });
             consumer.Subscribe(topic);
             return new SdkReceiver(consumer);
         }

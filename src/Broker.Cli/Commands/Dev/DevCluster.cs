@@ -45,6 +45,7 @@ internal sealed class DevCluster(int port, int? httpPort, string? directory, ILo
             ConfigureEnvironment = (id, environment) => registry.Configure(id, amqp.Configure(id, environment)),
             Settings =
             {
+                ["auto.create.topics.enable"] = "true",
                 ["num.partitions"] = "3",
                 ["min.insync.replicas"] = "2",
                 ["disk.reserve.bytes"] = "33554432",

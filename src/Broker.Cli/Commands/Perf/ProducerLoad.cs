@@ -72,7 +72,9 @@ internal sealed class ProducerLoad(ClientOptions connection, string topic, Produ
     private void Send(Producer producer, SendSchedule schedule, CancellationToken token)
     {
         byte[] value = new byte[plan.RecordBytes], key = new byte[10];
-        ProducerRecord record = new() { Topic = topic, Key = plan.Keys > 0 ? key : null, Value = value };
+        ProducerRecord record = new() { Topic = topic, Value = value };
+        if (plan.Keys > 0)
+            record = record with { Key = key };
 
         // At full speed, neighbouring records without keys share a batch, so one callback can measure a run of them.
         int runLength = plan is { Rate: null, Keys: 0 }

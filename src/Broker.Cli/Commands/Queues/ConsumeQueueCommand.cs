@@ -111,8 +111,6 @@ internal sealed class ConsumeQueueCommand : ClientCommand
 
         if (parsed.GetValue(_from)?.ToString().ToLowerInvariant() is { } from)
             await client.Queues.ConfigureAsync(group, new Dictionary<string, string?> { [OffsetReset] = from }, token);
-        else
-            await WarnIfNewAsync(client, group, topic, token);
 
         if (count == 0)
             return;
@@ -123,7 +121,6 @@ internal sealed class ConsumeQueueCommand : ClientCommand
             Selector = parsed.GetValue(_selector),
             Exclusive = parsed.GetValue(_exclusive),
             MaxPrefetch = (int)Math.Min(count / 2, MaxPrefetch),
-            AutoRenewFor = TimeSpan.FromHours(1),
         });
         consumer.Subscribe(topic);
         QueueRead read = new(
@@ -166,27 +163,5 @@ internal sealed class ConsumeQueueCommand : ClientCommand
             // Describing configs needs a permission and the metadata quorum. A worker needs neither.
             return true;
         }
-    }
-
-    private static async Task WarnIfNewAsync(BrokerClient client, string group, string topic, CancellationToken token)
-    {
-        try
-        {
-            var configs = await client.Queues.DescribeConfigsAsync(group, token);
-            if (!configs.Any(config => config is { Name: OffsetReset, Value: "latest", IsDefault: true }))
-                return;
-            var progress = await client.Queues.ListOffsetsAsync(group, token);
-            if (progress.Any(each => each.Partition.Topic == topic))
-                return;
-        }
-        catch (RequestException e)
-        {
-            // Joining reports any error that matters.
-            if (e.Code != ErrorCode.GroupIdNotFound)
-                return;
-        }
-
-        await Console.Error.WriteLineAsync("broker: a new group receives only new records; for older ones, "
-            + $"run `broker queue reset {group} --topic {topic} --to earliest`");
     }
 }

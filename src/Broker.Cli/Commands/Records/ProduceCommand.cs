@@ -127,6 +127,8 @@ internal sealed class ProduceCommand : ClientCommand
             Acks = parsed.GetValue(_acks),
             Idempotent = parsed.GetValue(_acks) == Acks.All,
             Compression = parsed.GetValue(_compression),
+            // Records that are copied from another topic or cluster keep all of their headers.
+            KeepOutboxId = true,
             // The run has already waited for the records in flight.
             CloseTimeout = TimeSpan.Zero,
         });

@@ -29,7 +29,8 @@ internal sealed class BacklogMove(
     /// <summary>A cancellation completes the messages in flight, and then returns the counts so far.</summary>
     public async Task<IReadOnlyList<QueueMove>> RunAsync(bool onlyCounts, CancellationToken token)
     {
-        await using Producer producer = client.CreateProducer(new() { BatchBytes = 2 * QueueMove.WriteBytes });
+        await using Producer producer =
+            client.CreateProducer(new() { BatchBytes = 2 * QueueMove.WriteBytes, KeepOutboxId = true });
         Dictionary<string, QueueDefinition> queues = await targets.ListAsync(token);
         Dictionary<string, ListedQueue> listed = listing is null ? [] : await listing.ReadAsync();
         Dictionary<string, TargetQueue> writers = queues.Values.Where(CanStore).ToDictionary(

@@ -25,10 +25,6 @@ internal sealed class DelayIndex(Func<long, long, bool> isTracked)
     public long NextDue => Math.Min(
         _open is null ? long.MaxValue : _openDue, _blocks.TryPeek(out _, out var next) ? next.Due : long.MaxValue);
 
-    /// <summary>When the last delayed record is due; 0 without any.</summary>
-    public long LastDue => _blocks.UnorderedItems.Select(item => item.Element).Append(_open ?? default)
-        .Max(block => block.LatestDue);
-
     /// <summary>The records in blocks that are not completely due.</summary>
     public long DelayedAt(long now) => _blocks.UnorderedItems.Select(item => item.Element)
         .Append(_open ?? default).Where(block => block.LatestDue > now).Sum(block => block.Records);

@@ -147,9 +147,6 @@ internal sealed class DeliveryMachine
         _ready.NextDue == long.MaxValue ? long.MaxValue : _ready.NextDue - _now,
         _hasWithheld ? PauseRetryMs : long.MaxValue);
 
-    /// <summary>Negative without delayed records.</summary>
-    public long UntilLastDue => _ready.LastDue - _now;
-
     // Delayed records add runs when they finish out of order, so an exhausted budget allows only the oldest records.
     private long SaturatedEnd => IsExhausted && Entries >= ShareBudget.GuaranteedEntries
         ? Math.Min(_frontier, Ledger.Start + Config.MaxRecordLocks)

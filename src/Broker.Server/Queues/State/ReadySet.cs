@@ -39,9 +39,6 @@ internal sealed class ReadySet
         _backoffs.TryPeek(out _, out long due) ? due : long.MaxValue,
         CanWake ? _delays.NextDue : long.MaxValue);
 
-    /// <inheritdoc cref="DelayIndex.LastDue"/>
-    public long LastDue => _delays.LastDue;
-
     private bool CanWake => IsSelective || Runs.Count < MaxWokenRuns;
 
     public long DelayedAt(long now) => BackingOff.Length + _delays.DelayedAt(now);

@@ -4,8 +4,7 @@ using BrokerApp._1.Worker;
 using OpenTelemetry;
 
 WebApplicationBuilder builder = WebApplication.CreateBuilder(args);
-builder.AddBrokerClient("events", client => client with { Defaults = "1.4" })
-    .AddInvoicing().AddProducer<string, OrderPlaced>();
+builder.AddBrokerClient("events").AddInvoicing().AddProducer<string, OrderPlaced>();
 builder.Services.ConfigureHttpJsonOptions(json => json.SerializerOptions.RespectRequiredConstructorParameters = true);
 
 // Sends logs, traces and metrics to the dashboard.

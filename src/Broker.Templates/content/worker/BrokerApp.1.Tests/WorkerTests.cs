@@ -16,7 +16,7 @@ public sealed class WorkerTests : IAsyncLifetime
     public async ValueTask InitializeAsync()
     {
         // As in production, a topic exists only if the worker has declared it.
-        _cluster = await TestCluster.StartAsync(new TestClusterOptions { Defaults = "1.4" });
+        _cluster = await TestCluster.StartAsync(new TestClusterOptions());
         _client = await _cluster.ConnectAsync();
         _worker = WorkerHost.Create(
             "--Broker:BootstrapServers", _cluster.BootstrapServers, "--urls", "http://127.0.0.1:0");

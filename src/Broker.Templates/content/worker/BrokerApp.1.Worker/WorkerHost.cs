@@ -19,8 +19,7 @@ public static class WorkerHost
         if (string.IsNullOrEmpty(settings["urls"] + settings["http_ports"] + settings["https_ports"]))
             builder.WebHost.UseUrls("http://127.0.0.1:0");
 
-        builder.Services.AddBroker(settings.GetSection("Broker"), client => client with { Defaults = "1.4" })
-            .AddInvoicing();
+        builder.Services.AddBroker(settings.GetSection("Broker")).AddInvoicing();
         builder.Services.AddHealthChecks().AddBroker();
 
         WebApplication app = builder.Build();

@@ -1,8 +1,8 @@
-namespace Broker.Client;
+namespace Broker.Client.Hosting;
 
 /// <summary>
-/// The value of an option whose default depends on <see cref="ClientOptions.Defaults"/>, and whether the application
-/// has set it. Two choices are equal if their values are.
+/// The value of an option whose default depends on other options, and whether the application has set it. Two choices
+/// are equal if their values are.
 /// </summary>
 internal struct Choice<T>(T released) : IEquatable<Choice<T>>
 {
