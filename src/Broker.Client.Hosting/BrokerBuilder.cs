@@ -30,6 +30,8 @@ public sealed class BrokerBuilder
     /// <summary>The collection that the client is registered in.</summary>
     public IServiceCollection Services { get; }
 
+    private bool VerifyOnly => Options("Declarations", _configureDeclarations).VerifyOnly;
+
     /// <summary>Sets the serde for keys and values of a type. Strings, bytes, numbers and GUIDs need none.</summary>
     public BrokerBuilder AddSerde<T>(ISerde<T> serde)
     {
@@ -80,6 +82,22 @@ public sealed class BrokerBuilder
         return AddService(topics, group, configure, $"{typeof(THandler)}", provider =>
             BindRecords<TKey, TValue, THandler>(provider, group));
     }
+
+    /// <summary>
+    /// Like <see cref="AddHandler{TKey, TValue, THandler}(string, string, Func{HandlerOptions, HandlerOptions})"/>, but
+    /// what a call sends to this cluster commits in one transaction with its record's offset. A send completes when it
+    /// is buffered, so its result has no offset. The handler can still be called twice for a record.
+    /// </summary>
+    public BrokerBuilder AddExactlyOnceHandler<TKey, TValue, [DynamicallyAccessedMembers(Constructors)] THandler>(
+        string topic, string group, Func<HandlerOptions, HandlerOptions>? configure = null)
+        where THandler : class, IRecordHandler<TKey, TValue> =>
+        AddExactlyOnceHandler<TKey, TValue, THandler>([topic], group, configure);
+
+    /// <summary>Adds one exactly-once handler for several topics.</summary>
+    public BrokerBuilder AddExactlyOnceHandler<TKey, TValue, [DynamicallyAccessedMembers(Constructors)] THandler>(
+        IEnumerable<string> topics, string group, Func<HandlerOptions, HandlerOptions>? configure = null)
+        where THandler : class, IRecordHandler<TKey, TValue> => AddHandler<TKey, TValue, THandler>(
+            topics, group, bound => Apply(configure, bound) with { IsExactlyOnce = true });
 
     /// <summary>
     /// Adds a handler for batches of up to <see cref="ConsumerOptions.MaxBatchRecords"/>. Each partition has one batch
@@ -209,8 +227,7 @@ public sealed class BrokerBuilder
         _source.HandlerGroups.Add(group);
         Services.AddSingleton<IHostedService>(provider =>
         {
-            HandlerOptions options = Apply(configure, _source.Handler(group))
-                .WithDefaults().Validated(group, status.Topics);
+            HandlerOptions options = Apply(configure, _source.Handler(group)).Validated(group, status.Topics);
             _claims.Add(handler, options.Consumer.GroupId!, status.Topics);
             return new HandlerService(
                 provider.Get<BrokerClient>(Name),
@@ -219,7 +236,10 @@ public sealed class BrokerBuilder
                 options,
                 bind(provider),
                 provider.GetRequiredService<IServiceScopeFactory>(),
-                status);
+                status)
+            {
+                VerifyOnly = VerifyOnly,
+            };
         });
         return this;
     }
@@ -238,13 +258,11 @@ public sealed class BrokerBuilder
         _source.QueueGroups.Add(group);
         Services.AddSingleton<IHostedService>(provider =>
         {
-            QueueHandlerOptions options =
-                Apply(configure, _source.Queue(group)).WithDefaults().Validated(group);
+            QueueHandlerOptions options = Apply(configure, _source.Queue(group)).Validated(group);
+            BrokerClient client = provider.Get<BrokerClient>(Name);
             _claims.Add($"{typeof(THandler)}", options.Consumer.GroupId!, status.Topics, options.Consumer.Selector);
             return new QueueHandlerService<TKey, TValue, THandler>(
-                provider.Get<BrokerClient>(Name).Queues,
-                provider.Get<BrokerClient>(Name)
-                    .CreateQueueConsumer(options.Consumer, Serde<TKey>(provider), Serde<TValue>(provider)),
+                client.CreateQueueConsumer(options.Consumer, Serde<TKey>(provider), Serde<TValue>(provider)),
                 provider.Get<ClientOptions>(Name),
                 options,
                 new(group, [.. _handlerMiddleware]),
@@ -252,7 +270,7 @@ public sealed class BrokerBuilder
                 status)
             {
                 Replier = replier?.Invoke(provider),
-                WhenDeclared = provider.Get<BrokerClient>(Name).MetadataCache.WhenDeclared,
+                Setup = new(client, options, VerifyOnly, status),
             };
         });
         return this;

@@ -1,4 +1,3 @@
-using Broker.Client.Hosting.Processing;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
@@ -25,7 +24,7 @@ public static class BrokerRegistration
     /// <summary>
     /// Binds <see cref="ClientOptions"/> from a section, and other options from its subsections <c>Producer</c>,
     /// <c>Consumer</c>, <c>Handlers:GROUP</c> and <c>Queues:GROUP</c>. An unknown key is an error.
-    /// Callbacks run after binding.
+    /// Callbacks run after binding. If the section has no servers, the host's setting <c>BROKER_BOOTSTRAP</c> gives them.
     /// </summary>
     public static BrokerBuilder AddBroker(
         this IServiceCollection services, IConfiguration section, Func<ClientOptions, ClientOptions>? configure = null)
@@ -76,6 +75,9 @@ public static class BrokerRegistration
         return name;
     }
 
+    private static string? BootstrapOf(IServiceProvider provider) =>
+        provider.GetService<IConfiguration>()?[OptionSource.BootstrapVariable];
+
     private static BrokerHealthCheck CheckOf(IServiceProvider services, string? cluster, TimeSpan? timeout) => new(
         services.Get<BrokerClient>(cluster),
         services.GetServices<HandlerStatus>().Where(handler => handler.Cluster == cluster),
@@ -95,7 +97,14 @@ public static class BrokerRegistration
 
         services.Add(name, provider =>
         {
-            ClientOptions options = change is null ? source.Client() : change(source.Client());
+            ClientOptions options = source.Client(name is null ? BootstrapOf(provider) : null);
+            options = change?.Invoke(options) ?? options;
+            if (options.ClientId == ClientOptions.DefaultClientId
+                && provider.GetService<IHostEnvironment>()?.ApplicationName is [_, ..] application)
+            {
+                options = options with { ClientId = application };
+            }
+
             return options with { LoggerFactory = options.LoggerFactory ?? provider.GetService<ILoggerFactory>() };
         });
         services.TryAddSingleton(_ => new ProducerShutdown());
@@ -132,7 +141,10 @@ public static class BrokerRegistration
         AddPart(client => client.Configs);
         AddPart(client => client.Restores);
         services.AddSingleton<IHostedService>(
-            provider => new StartupCheck(source, provider.GetService<ILoggerFactory>()));
+            provider => new StartupCheck(
+                source,
+                provider.GetServices<HandlerStatus>().Where(handler => handler.Cluster == name),
+                provider.GetService<ILoggerFactory>()));
         return new BrokerBuilder(services, source, name);
 
         void AddPart<T>(Func<IBrokerClient, T> part)
@@ -141,18 +153,6 @@ public static class BrokerRegistration
             if (!services.Has<T>(name))
                 services.Add(name, provider => part(provider.Get<IBrokerClient>(name)));
         }
-    }
-
-    private sealed class StartupCheck(OptionSource source, ILoggerFactory? loggers) : IHostedService
-    {
-        public Task StartAsync(CancellationToken token)
-        {
-            if (loggers is not null)
-                source.Check(loggers.CreateLogger(HandlerTelemetry.LogCategory));
-            return Task.CompletedTask;
-        }
-
-        public Task StopAsync(CancellationToken token) => Task.CompletedTask;
     }
 
     /// <summary>

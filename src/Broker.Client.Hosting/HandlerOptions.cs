@@ -1,24 +1,14 @@
 using System.Text.RegularExpressions;
+using Broker.Client.Queues;
 
 namespace Broker.Client.Hosting;
 
-/// <summary>How one instance of a handler runs. Immutable; validated when the host starts.</summary>
-public sealed partial record HandlerOptions
+/// <summary>How one instance of a topic handler runs. Immutable; validated when the host starts.</summary>
+public sealed partial record HandlerOptions : CommonHandlerOptions
 {
-    internal static readonly TimeSpan SafeCallTimeout = TimeSpan.FromMinutes(5);
-
-    private Choice<CircuitBreakerOptions?> _circuitBreaker;
-    private Choice<TimeSpan?> _callTimeout;
-
     /// <summary>
-    /// The maximum concurrent handler calls. The same number limits the records that are failing: it is divided among
-    /// their partitions, and a partition that has used its share starts no new record. At least 1; default 16.
-    /// </summary>
-    public int MaxConcurrency { get; init; } = 16;
-
-    /// <summary>
-    /// The part of <see cref="MaxConcurrency"/> that is kept for partitions without a running call, one for each. Zero
-    /// or more, and below that limit; default: an eighth of it, rounded.
+    /// The part of <see cref="CommonHandlerOptions.MaxConcurrency"/> that is kept for partitions without a running
+    /// call, one for each. Zero or more, and below that limit; default: an eighth of it, rounded.
     /// </summary>
     public int? ReservedConcurrency { get; init; }
 
@@ -30,34 +20,9 @@ public sealed partial record HandlerOptions
     /// </summary>
     public double? RateLimit { get; init; }
 
-    /// <summary>The attempts for one record before it counts as failed. At least 1; default 5.</summary>
-    public int MaxAttempts { get; init; } = 5;
-
     /// <summary>
-    /// The backoff before the first retry. It doubles with each retry, with jitter. Positive and below one day; default
-    /// 200 ms.
-    /// </summary>
-    public TimeSpan RetryBackoff { get; init; } = TimeSpan.FromMilliseconds(200);
-
-    /// <summary>The maximum backoff. Positive and below one day; default 30 s.</summary>
-    public TimeSpan RetryBackoffMax { get; init; } = TimeSpan.FromSeconds(30);
-
-    /// <summary>Return false to fail the record without retrying. Default: retry all.</summary>
-    public Func<Exception, bool>? ShouldRetry { get; init; }
-
-    /// <summary>
-    /// Pauses the handler while all of its calls fail, instead of failing records. Default: none, or one with its own
-    /// defaults with <see cref="ClientOptions.Defaults"/> 1.4.
-    /// </summary>
-    public CircuitBreakerOptions? CircuitBreaker
-    {
-        get => _circuitBreaker.Get(this);
-        init => _circuitBreaker.Set(this, value);
-    }
-
-    /// <summary>
-    /// The topic that receives failed records; not one that the handler reads. Without it, a failed record blocks its
-    /// key and its partition's commits, and is retried indefinitely if its error is retriable.
+    /// The topic that receives failed records; not one that the handler reads. Default: <c>GROUP.dlq</c>. With an empty
+    /// name, no record is ever skipped: a failed one blocks its key and its partition's commits.
     /// </summary>
     public string? DeadLetterTopic { get; init; }
 
@@ -68,82 +33,60 @@ public sealed partial record HandlerOptions
     public int MaxBufferedRecords { get; init; } = 10_000;
 
     /// <summary>
-    /// The maximum bytes of buffered records. A partition can exceed its share by one record. At least 1; default 32
-    /// MiB.
+    /// The maximum bytes of buffered records, and separately of an exactly-once handler's uncommitted output. A
+    /// partition can exceed its share by one record, or by the output of its running calls. At least 1; default 32 MiB.
     /// </summary>
     public long MaxBufferedBytes { get; init; } = 32 << 20;
 
-    /// <summary>
-    /// How long a shutdown or rebalance waits for handlers before cancelling them. Zero or more, and below the
-    /// consumer's <see cref="ConsumerOptions.MaxProcessingTime"/>; default 15 s.
-    /// </summary>
-    public TimeSpan DrainTimeout { get; init; } = TimeSpan.FromSeconds(15);
-
-    /// <summary>
-    /// A record in progress for this long is logged, and degrades the health check. Positive and below one day; default
-    /// 30 s.
-    /// </summary>
-    public TimeSpan StuckAfter { get; init; } = TimeSpan.FromSeconds(30);
-
-    /// <summary>
-    /// The health check fails if running calls block others, and none has started or ended for this long. Positive;
-    /// default: four times <see cref="StuckAfter"/>.
-    /// </summary>
-    public TimeSpan? StalledAfter { get; init; }
-
-    /// <summary>
-    /// A call that takes longer is cancelled, and fails with a <see cref="TimeoutException"/>. One that ignores its
-    /// token is left running after another second, and can overlap with later calls. Positive and below one day;
-    /// default: no limit, or 5 min with <see cref="ClientOptions.Defaults"/> 1.4.
-    /// </summary>
-    public TimeSpan? CallTimeout { get => _callTimeout.Get(this); init => _callTimeout.Set(this, value); }
-
-    /// <summary>The consumer's options. AutoCommit is always on, and AutoStoreOffsets always off.</summary>
+    /// <summary>The consumer's options. The handler overrides AutoCommit and AutoStoreOffsets.</summary>
     public ConsumerOptions Consumer { get; init; } = new();
 
-    internal HandlerOptions WithDefaults() => this with
+    /// <summary>Whether the calls' output and the input's offsets are committed in transactions.</summary>
+    internal bool IsExactlyOnce { get; init; }
+
+    internal int Attempts => MaxAttempts ?? 5;
+
+    internal string DeadLetterTarget => DeadLetterTopic ?? DeadLetterConfigs.DefaultNameOf(Consumer.GroupId!);
+
+    internal TimeSpan BackoffAfter(int failures) => new RetryOptions
     {
-        CallTimeout = _callTimeout.Or(SafeCallTimeout),
-        CircuitBreaker = _circuitBreaker.Or(new())?.WithSafeDefaults(ShouldRetry is not null),
-    };
+        RetryBackoff = RetryBackoff ?? TimeSpan.FromMilliseconds(200),
+        RetryBackoffMax = MaxBackoff,
+    }.PauseAfter(failures);
 
     internal HandlerOptions Validated(string group, string[] topics)
     {
-        Require(MaxConcurrency > 0, "MaxConcurrency must be at least 1");
-        Require(MaxAttempts > 0, "MaxAttempts must be at least 1");
+        Validate(Require);
         Require(MaxBufferedRecords > 0, "MaxBufferedRecords must be at least 1");
         Require(MaxBufferedBytes > 0, "MaxBufferedBytes must be at least 1");
         Require(Enum.IsDefined(Ordering), "Ordering must be Key, Partition or None");
         Require(RateLimit is null or >= 0.001, "RateLimit must be at least 0.001; omit it for no limit");
-        Require(RetryBackoff is { Ticks: > 0, Days: 0 }, "RetryBackoff must be a positive hh:mm:ss below a day");
-        Require(RetryBackoffMax is { Ticks: > 0, Days: 0 }, "RetryBackoffMax must be a positive hh:mm:ss below a day");
         Require(
-            DrainTimeout >= TimeSpan.Zero && DrainTimeout < Consumer.MaxProcessingTime,
+            DrainTimeout < Consumer.MaxProcessingTime,
             "DrainTimeout must be an hh:mm:ss below Consumer.MaxProcessingTime");
-        Require(StuckAfter is { Ticks: > 0, Days: 0 }, "StuckAfter must be a positive hh:mm:ss below a day");
-        Require(CallTimeout is null or { Ticks: > 0, Days: 0 }, "CallTimeout must be a positive hh:mm:ss below a day");
-        Require(StalledAfter is null or { Ticks: > 0 }, "StalledAfter must be a positive hh:mm:ss");
-        CircuitBreaker?.Validate(Require);
         Require((uint)(ReservedConcurrency ?? 0) < MaxConcurrency, "ReservedConcurrency must be 0 to MaxConcurrency-1");
         Require(topics.Length > 0, "name at least one topic");
-        Require(!topics.Contains(DeadLetterTopic), "DeadLetterTopic must not be a topic that the handler reads");
-        foreach (string topic in DeadLetterTopic is null ? topics : topics.Append(DeadLetterTopic))
+        foreach (string topic in DeadLetterTopic is null or "" ? topics : topics.Append(DeadLetterTopic))
         {
             Require(
                 TopicName().IsMatch(topic),
                 $"'{topic}' is not a valid topic name; use 1 to 249 ASCII letters, digits, '.', '_' and '-'");
         }
 
-        return this with
+        HandlerOptions result = this with
         {
             StalledAfter = StalledAfter ?? 4 * StuckAfter,
             Consumer = Consumer with
             {
                 GroupId = Consumer.GroupId ?? group,
-                AutoCommit = true,
+                AutoCommit = !IsExactlyOnce,
                 AutoStoreOffsets = false,
             },
         };
+        Require(
+            !topics.Contains(result.DeadLetterTarget),
+            $"DeadLetterTopic must not be '{result.DeadLetterTarget}', which the handler reads; set another");
+        return result;
 
         void Require(bool condition, string message)
         {

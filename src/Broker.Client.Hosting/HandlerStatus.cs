@@ -10,6 +10,8 @@ internal sealed class HandlerStatus(string group, string[] topics)
 
     private static readonly TimeSpan ResetReportTime = TimeSpan.FromMinutes(10);
 
+    private readonly TaskCompletionSource _granted = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
     public string Group => group;
 
     /// <summary>Null for the default cluster.</summary>
@@ -17,7 +19,8 @@ internal sealed class HandlerStatus(string group, string[] topics)
 
     public string[] Topics => topics;
 
-    public string? DeadLetterTopic { get; set; }
+    /// <summary>Completes when the cluster has granted what the handler needs, and fails if it refuses.</summary>
+    public Task Granted => _granted.Task;
 
     /// <summary>Null while the handler is not running.</summary>
     public IConsumerControl? Consumer { get; set; }
@@ -40,20 +43,26 @@ internal sealed class HandlerStatus(string group, string[] topics)
     /// <summary>Descriptions of current failures, by the record or service that has them.</summary>
     public ConcurrentDictionary<object, string> Failures { get; } = [];
 
-    /// <summary>Descriptions of the records that have been in progress for too long.</summary>
+    /// <summary>Descriptions of what only degrades health, such as records in progress for too long.</summary>
     public ConcurrentDictionary<object, string> Stuck { get; } = [];
 
     public static string StallOf(int calls, TimeSpan time) =>
         $"no progress for {time}, with {calls} call(s) running; set CallTimeout, or raise StalledAfter for slow work";
 
+    public void Confirm() => _granted.TrySetResult();
+
+    /// <summary>Fails the host's start if that still waits, and the health check.</summary>
+    public void Refuse(object source, Exception error)
+    {
+        Failures[source] = error.Message;
+        _granted.TrySetException(error);
+        _ = Granted.Observed();
+    }
+
     public IEnumerable<string> Problems(IReadOnlySet<string> existingTopics)
     {
-        foreach (string? topic in topics.Append(DeadLetterTopic))
-        {
-            if (topic is not null && !existingTopics.Contains(topic))
-                yield return $"topic '{topic}' does not exist or is not authorized";
-        }
-
+        foreach (string topic in topics.Where(each => !existingTopics.Contains(each)))
+            yield return $"topic '{topic}' does not exist or is not authorized";
         if ((Consumer?.IsMember ?? IsQueueMember?.Invoke()) != true)
             yield return "not a member of its group";
         if ((Failures.Values.FirstOrDefault() ?? SerdeOutage?.Invoke()) is { } failure)

@@ -5,7 +5,7 @@ public interface IRecordHandler<TKey, TValue>
 {
     /// <summary>
     /// Returning marks the record as processed; an exception causes a retry. The token is cancelled when the partition
-    /// is lost or <see cref="HandlerOptions.DrainTimeout"/> expires, and the record then goes to the next owner.
+    /// is lost or <see cref="CommonHandlerOptions.DrainTimeout"/> expires, and the record then goes to the next owner.
     /// </summary>
     Task HandleAsync(ConsumedRecord<TKey, TValue> record, CancellationToken token);
 }

@@ -5,7 +5,7 @@ public interface IReplyHandler<TRequest, TReply>
 {
     /// <summary>
     /// Returns the reply, which is sent once all middleware has returned. An exception is sent to the requester
-    /// instead, unless <see cref="QueueHandlerOptions.ShouldRetry"/> returns true for it.
+    /// instead, unless <see cref="CommonHandlerOptions.ShouldRetry"/> returns true for it.
     /// </summary>
     Task<TReply> HandleAsync(ConsumedRecord<string, TRequest> request, CancellationToken token);
 }

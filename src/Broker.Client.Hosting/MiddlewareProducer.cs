@@ -1,22 +1,28 @@
+using Broker.Client.Producing;
+
 namespace Broker.Client.Hosting;
 
 /// <summary>Passes each record through the send middleware, of which the first is the outermost.</summary>
-/// <param name="order">Null lets a send overtake one whose middleware awaits something.</param>
 internal sealed class MiddlewareProducer<TKey, TValue>(
-    IBrokerProducer<TKey, TValue> inner, ISendMiddleware[] middleware, SendOrder? order) : IBrokerProducer<TKey, TValue>
+    IBrokerProducer<TKey, TValue> inner, ISendMiddleware[] middleware, SendOrder order) : IBrokerProducer<TKey, TValue>
 {
-    public async Task<RecordPosition> SendAsync(ProducerRecord<TKey, TValue> record, CancellationToken token = default)
+    public Task<RecordPosition> SendAsync(ProducerRecord<TKey, TValue> record, CancellationToken token = default)
     {
-        Task<RecordPosition>? sent = null;
-        await InTurnAsync(record, each => sent = inner.SendAsync(each, token), token).ConfigureAwait(false);
-        return await sent!.ConfigureAwait(false);
+        return PostedRecords.Await(SendInTurnAsync());
+
+        async Task<RecordPosition> SendInTurnAsync()
+        {
+            Task<RecordPosition>? sent = null;
+            await InTurnAsync(record, each => sent = inner.SendAsync(each, token), token).ConfigureAwait(false);
+            return await sent!.ConfigureAwait(false);
+        }
     }
 
     public Task<RecordPosition> SendAsync(string topic, TKey? key, TValue? value, CancellationToken token = default) =>
         SendAsync(new(topic, key, value), token);
 
     public ValueTask PostAsync(ProducerRecord<TKey, TValue> record, CancellationToken token = default) =>
-        new(InTurnAsync(record, each => inner.PostAsync(each, token).AsTask(), token));
+        new(PostedRecords.Await(InTurnAsync(record, each => inner.PostAsync(each, token).AsTask(), token)));
 
     public ValueTask PostAsync(string topic, TKey? key, TValue? value, CancellationToken token = default) =>
         PostAsync(new(topic, key, value), token);
@@ -24,12 +30,12 @@ internal sealed class MiddlewareProducer<TKey, TValue>(
     public Task SendBatchAsync(ReadOnlySpan<ProducerRecord<TKey, TValue>> records, CancellationToken token = default)
     {
         ProducerRecord<TKey, TValue>[] all = [.. records];
-        return order?.RunAsync(placed => SendAllAsync(all, placed, token), token) ?? SendAllAsync(all, null, token);
+        return PostedRecords.Await(order.RunAsync(placed => SendAllAsync(all, placed, token), token));
     }
 
     public async Task FlushAsync(CancellationToken token = default)
     {
-        await (order?.WhenPlaced() ?? Task.CompletedTask).WaitAsync(token).ConfigureAwait(false);
+        await order.WhenPlaced().WaitAsync(token).ConfigureAwait(false);
         await inner.FlushAsync(token).ConfigureAwait(false);
     }
 
@@ -48,24 +54,24 @@ internal sealed class MiddlewareProducer<TKey, TValue>(
 
     public async ValueTask DisposeAsync()
     {
-        await (order?.DrainAsync() ?? Task.CompletedTask).ConfigureAwait(false);
+        await order.DrainAsync().ConfigureAwait(false);
         await inner.DisposeAsync().ConfigureAwait(false);
     }
 
     // A producer's call has its place in the order when it returns its task.
-    private static Task Place(Task sent, Action? placed)
+    private static Task Place(Task sent, Action placed)
     {
-        placed?.Invoke();
+        placed();
         return sent;
     }
 
     private async Task<IBrokerTransaction> InOrderAsync(Task<IBrokerTransaction> beginning)
     {
         IBrokerTransaction transaction = await beginning.ConfigureAwait(false);
-        return order is null ? transaction : new OrderedTransaction(transaction, order);
+        return new OrderedTransaction(transaction, order);
     }
 
-    private async Task SendAllAsync(ProducerRecord<TKey, TValue>[] records, Action? placed, CancellationToken token)
+    private async Task SendAllAsync(ProducerRecord<TKey, TValue>[] records, Action placed, CancellationToken token)
     {
         List<ProducerRecord<TKey, TValue>> batch = new(records.Length);
         foreach (ProducerRecord<TKey, TValue> record in records)
@@ -81,8 +87,7 @@ internal sealed class MiddlewareProducer<TKey, TValue>(
 
     private Task InTurnAsync(
         ProducerRecord<TKey, TValue> record, Func<ProducerRecord<TKey, TValue>, Task> send, CancellationToken token) =>
-        order?.RunAsync(placed => RunAsync(record, each => Place(send(each), placed), token), token)
-        ?? RunAsync(record, send, token);
+        order.RunAsync(placed => RunAsync(record, each => Place(send(each), placed), token), token);
 
     // The caller gets the result of the last attempt, so middleware cannot make a failed send look successful.
     private async Task RunAsync(

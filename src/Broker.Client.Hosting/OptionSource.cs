@@ -8,7 +8,7 @@ namespace Broker.Client.Hosting;
 
 /// <summary>Supplies options on first use, so that configuration added after registration still applies.</summary>
 internal sealed record OptionSource(
-    Func<ClientOptions> Client, Func<ProducerOptions> Producer, Func<string, HandlerOptions> Handler)
+    OptionSource.ClientFactory Client, Func<ProducerOptions> Producer, Func<string, HandlerOptions> Handler)
 {
     /// <summary>The members that the binder needs. Its source generator cannot set init-only properties.</summary>
     public const DynamicallyAccessedMemberTypes Bound =
@@ -16,11 +16,16 @@ internal sealed record OptionSource(
 
     public const string TypesAreKept = "From and BrokerBuilder.Options keep the bound types, which have no lists.";
 
+    public const string BootstrapVariable = "BROKER_BOOTSTRAP";
+
     private const string Servers = nameof(ClientOptions.BootstrapServers);
     private const string Breaker = nameof(HandlerOptions.CircuitBreaker);
 
     private static readonly string[] Subsections =
         ["Producer", "Consumer", "Handlers", "Queues", "Declarations", "Outbox", "Inbox"];
+
+    /// <param name="bootstrap">The value of <see cref="BootstrapVariable"/>, if any.</param>
+    public delegate ClientOptions ClientFactory(string? bootstrap = null);
 
     public Func<string, QueueHandlerOptions> Queue { get; init; } = _ => new();
 
@@ -38,7 +43,7 @@ internal sealed record OptionSource(
     /// <summary>Logs suspect configuration, once all handlers are registered.</summary>
     public Action<ILogger> Check { get; private init; } = _ => { };
 
-    public static OptionSource From(ClientOptions options) => new(() => options, () => new(), _ => new());
+    public static OptionSource From(ClientOptions options) => new(_ => options, () => new(), _ => new());
 
     [DynamicDependency(Bound, typeof(ClientOptions))]
     [DynamicDependency(Bound, typeof(TlsOptions))]
@@ -97,7 +102,7 @@ internal sealed record OptionSource(
                 : options;
         }
 
-        ClientOptions BindClient()
+        ClientOptions BindClient(string? bootstrap)
         {
             IConfiguration own = new ConfigurationBuilder()
                 .AddInMemoryCollection(section.AsEnumerable(makePathsRelative: true)
@@ -108,13 +113,15 @@ internal sealed record OptionSource(
             // The binder would need dynamic code for a list, but prefers the key's own value.
             if (string.IsNullOrEmpty(own[Servers]) && own.GetSection(Servers).GetChildren().ToArray() is [_, ..] list)
                 own[Servers] = string.Join(',', list.Select(AddressOf));
+            if (string.IsNullOrEmpty(own[Servers]) && !string.IsNullOrWhiteSpace(bootstrap))
+                own[Servers] = bootstrap;
             ClientOptions options = Bind<ClientOptions>(own, new() { BootstrapServers = [] }, PathOf(section));
 
             // The binder ignores an empty object, but "Tls": {} must not connect in plaintext.
             if (HasKey(section, "Tls"))
                 options = options with { Tls = options.Tls ?? new() };
             return options.BootstrapServers is { Count: > 0 } ? options : throw new InvalidOperationException(
-                $"{section.GetSection(Servers).Path} is not configured; set it to a list of host:port");
+                $"{section.GetSection(Servers).Path} is not configured; set it, or {BootstrapVariable}, to a list of host:port");
         }
 
         HandlerOptions BindHandler(string group)
@@ -123,18 +130,14 @@ internal sealed record OptionSource(
             HandlerOptions defaults = new() { Consumer = shared with { GroupId = group } };
             IConfiguration own = section.GetSection($"Handlers:{group}");
             HandlerOptions options = Bind(WithoutBreakerSwitch(own), defaults, PathOf(own));
-            return HasKey(own, Breaker)
-                ? options with { CircuitBreaker = BreakerOf(own, options.CircuitBreaker) }
-                : options;
+            return options with { CircuitBreaker = BreakerOf(own, options.CircuitBreaker) };
         }
 
         QueueHandlerOptions BindQueue(string group)
         {
             IConfiguration own = section.GetSection($"Queues:{group}");
             QueueHandlerOptions options = Bind<QueueHandlerOptions>(WithoutBreakerSwitch(own), new(), PathOf(own));
-            return HasKey(own, Breaker)
-                ? options with { CircuitBreaker = BreakerOf(own, options.CircuitBreaker) }
-                : options;
+            return options with { CircuitBreaker = BreakerOf(own, options.CircuitBreaker) };
         }
     }
 

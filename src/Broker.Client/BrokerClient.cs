@@ -221,6 +221,7 @@ public sealed class BrokerClient : IBrokerClient
             throw new ArgumentException("a request cannot be part of a transaction; omit TransactionalId");
         (requests, replies) = (requests ?? Serdes.For<TRequest>(), replies ?? Serdes.For<TReply>());
         Producer producer = CreateProducer(options);
+        producer.JoinsCalls = false;
         TypedProducer<string, TRequest> typed = new(Serdes.For<string>(), requests, producer, ownsProducer: false);
         return new Requester<TRequest, TReply>(
             producer, typed, new(this, replies), _options.Clock, _metadata.Time);

@@ -11,6 +11,8 @@ namespace Broker.Client;
 /// <summary>The connection settings of a client. Immutable; validated when the client is created.</summary>
 public sealed record ClientOptions
 {
+    internal const string DefaultClientId = "broker-dotnet";
+
     static ClientOptions() => AddressConverter.Register();
 
     /// <summary>
@@ -36,7 +38,8 @@ public sealed record ClientOptions
     public string? Lineage { get; init; }
 
     /// <summary>Identifies the application in brokers' logs and quotas. Default <c>broker-dotnet</c>.</summary>
-    public string ClientId { get; init; } = "broker-dotnet";
+    /// <remarks>A host replaces the default with its application's name.</remarks>
+    public string ClientId { get; init; } = DefaultClientId;
 
     /// <summary>Encrypts connections. Default: plaintext.</summary>
     public TlsOptions? Tls { get; init; }

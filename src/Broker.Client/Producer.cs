@@ -16,6 +16,7 @@ public sealed class Producer : ITransactionalProducer, IAsyncDisposable, IDispos
     private static readonly TimeSpan AbortGrace = TimeSpan.FromSeconds(1);
 
     private readonly ClientOptions _options;
+    private readonly MetadataCache _metadata;
     private readonly TransactionSession? _transactions;
     private readonly CancellationTokenSource _closing = new();
     private readonly Task _sending;
@@ -26,7 +27,7 @@ public sealed class Producer : ITransactionalProducer, IAsyncDisposable, IDispos
 
     internal Producer(ClientOptions options, ProducerOptions settings, ConnectionPool pool, MetadataCache metadata)
     {
-        _options = options;
+        (_options, _metadata) = (options, metadata);
         CloseTimeout = settings.CloseTimeout;
         BufferBudget budget = new(settings.BufferBytes);
         Queues = new BatchQueues(options, settings, budget);
@@ -48,6 +49,15 @@ public sealed class Producer : ITransactionalProducer, IAsyncDisposable, IDispos
     internal Action<Producer>? OnClosing { get; set; }
 
     internal bool IsTransactional => _transactions is not null;
+
+    /// <summary>False for a producer whose caller waits for the effect of its record, as a requester does.</summary>
+    internal bool JoinsCalls { get; set; } = true;
+
+    /// <summary>Takes the records instead of this producer, during a call of an exactly-once handler.</summary>
+    internal CallOutput? Output =>
+        PostedRecords.Current?.Output is { } output && output.Cluster == _metadata && JoinsCalls && !IsTransactional
+            ? output
+            : null;
 
     internal TimeProvider Clock => _options.Clock;
 
@@ -81,7 +91,7 @@ public sealed class Producer : ITransactionalProducer, IAsyncDisposable, IDispos
     /// The producer is transactional, and no transaction is open.
     /// </exception>
     public Task<RecordPosition> SendAsync(ProducerRecord record, CancellationToken token = default) =>
-        Admission.SendAsync(Outgoing(record), token);
+        Track(Output?.AddAsync(Admission, Outgoing(record), null, token) ?? Admission.SendAsync(Outgoing(record), token));
 
     /// <summary>
     /// Like <see cref="SendAsync"/>, in two steps: the outer task completes when the record is buffered, and the inner
@@ -90,6 +100,9 @@ public sealed class Producer : ITransactionalProducer, IAsyncDisposable, IDispos
     public async ValueTask<Task<RecordPosition>> EnqueueAsync(ProducerRecord record, CancellationToken token = default)
     {
         OutgoingRecord outgoing = Outgoing(record);
+        if (Output is { } output)
+            return Task.FromResult(await Track(output.AddAsync(Admission, outgoing, null, token)).ConfigureAwait(false));
+        _ = Track(outgoing.Ack!.Task);
         await Admission.AdmitAsync(outgoing, token).ConfigureAwait(false);
         return outgoing.Ack!.Task;
     }
@@ -124,6 +137,10 @@ public sealed class Producer : ITransactionalProducer, IAsyncDisposable, IDispos
 
     /// <summary>Like <c>DisposeAsync</c>, but blocks the calling thread.</summary>
     public void Dispose() => DisposeAsync().AsTask().GetAwaiter().GetResult();
+
+    /// <summary>A handler's call waits for the send. A transaction's commit reports its own records.</summary>
+    internal T Track<T>(T send)
+        where T : Task => IsTransactional || !JoinsCalls ? send : PostedRecords.Await(send);
 
     /// <summary>Takes <c>ReadOnlyMemory&lt;byte&gt;.Empty</c> for no key, and refuses it as a value.</summary>
     internal ReadOnlyMemory<byte>? Resolve(ReadOnlyMemory<byte>? bytes, string topic, string field)

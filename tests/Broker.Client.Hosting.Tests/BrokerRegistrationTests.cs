@@ -32,7 +32,7 @@ public sealed class BrokerRegistrationTests
     }
 
     [Fact]
-    public void An_empty_section_enables_a_circuit_breaker()
+    public void A_circuit_breaker_is_on_by_default()
     {
         OptionSource source = OptionSource.From(new ConfigurationBuilder().AddJsonStream(new MemoryStream([.. """
             {"Handlers": {"a": {"CircuitBreaker": {}}},
@@ -42,7 +42,39 @@ public sealed class BrokerRegistrationTests
         Assert.Equal(new(), source.Handler("a").CircuitBreaker);
         Assert.Equal(new(), source.Queue("a").CircuitBreaker);
         Assert.Equal(new() { FailureThreshold = 2 }, source.Queue("b").CircuitBreaker);
-        Assert.Null(source.Handler("b").CircuitBreaker);
+        Assert.Equal(new(), source.Handler("b").CircuitBreaker);
+    }
+
+    [Theory]
+    [InlineData(null, null, 5)]
+    [InlineData(null, 180, 180)]
+    [InlineData(1, 180, 1)]
+    [InlineData(600, 180, 180)]
+    public void A_queue_handler_has_one_time_limit_and_keeps_its_lock_that_long(int? call, int? processing, int minutes)
+    {
+        QueueHandlerOptions options = new() { MaxProcessingTime = processing * TimeSpan.FromMinutes(1) };
+        options = options with { CallTimeout = call * TimeSpan.FromMinutes(1) ?? options.CallTimeout };
+
+        options = options.Validated("g");
+
+        Assert.Equal(TimeSpan.FromMinutes(minutes), options.CallTimeout);
+        Assert.True(options.Consumer.AutoRenewFor > options.CallTimeout);
+    }
+
+    [Theory]
+    [InlineData("RequestTimeout=00:00:09", "variable:1", "Shop")]
+    [InlineData("BootstrapServers=own:1 ClientId=till", "own:1", "till")]
+    [InlineData("BootstrapServers:0=own:1", "own:1", "Shop")]
+    public async Task The_host_supplies_the_address_and_name_that_a_section_lacks(string section, string address, string id)
+    {
+        HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(new() { ApplicationName = "Shop" });
+        builder.Configuration["BROKER_BOOTSTRAP"] = "variable:1";
+        builder.Services.AddBroker(Section(section));
+        await using var host = (IAsyncDisposable)builder.Build();
+
+        var options = ((IHost)host).Services.GetRequiredService<ClientOptions>();
+
+        Assert.Equal((address, id), ($"{options.BootstrapServers.Single()}", options.ClientId));
     }
 
     [Fact]

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Broker.Client.Queues;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
@@ -12,7 +13,7 @@ public sealed class HandlerOutageTests
 {
     private static readonly TimeSpan Brief = TimeSpan.FromMilliseconds(1);
     private static readonly CircuitBreakerOptions Breaker =
-        new() { BreakDuration = Brief, BreakDurationMax = Brief, MaxProbesPerRecord = int.MaxValue };
+        new() { BreakDuration = Brief, BreakDurationMax = Brief };
 
     private readonly ConcurrentDictionary<int, bool> _handled = [];
     private volatile int _firstGood = int.MaxValue;
@@ -26,7 +27,7 @@ public sealed class HandlerOutageTests
     {
         await using Scenario test = await CreateAsync();
         Workload work = await WorkAsync(test, kind, 4);
-        IHost host = await work.StartAsync(new());
+        IHost host = await work.StartAsync(new() { CircuitBreaker = null });
         await work.UntilFinished(4);
 
         await UntilDegraded(host, "calls failed: the database is down");
@@ -43,7 +44,7 @@ public sealed class HandlerOutageTests
         Workload work = await WorkAsync(test, kind, 20);
         HandlerOptions options = new() { CircuitBreaker = Breaker };
         IHost host = await work.StartAsync(options);
-        await Until(() => _failures > 20 * options.MaxAttempts);
+        await Until(() => _failures > 20 * 5);
         await host.StopAsync(Token);
         host = await work.StartAsync(options);
 
@@ -78,16 +79,115 @@ public sealed class HandlerOutageTests
 
     [Theory]
     [MemberData(nameof(Kinds))]
-    public async Task A_single_record_opens_the_circuit_before_it_is_dead_lettered(HandlerKind kind)
+    public async Task Two_records_outlast_any_outage(HandlerKind kind)
+    {
+        await using Scenario test = await CreateAsync();
+        Workload work = await WorkAsync(test, kind, 2);
+        await work.StartAsync(new() { CircuitBreaker = Breaker, MaxAttempts = 2 });
+        await Until(() => _failures > 40);
+        _firstGood = 0;
+
+        // A batch handler tries its second record only after the first has used up its attempts.
+        await work.UntilFinished(2);
+        Assert.Equal(kind == HandlerKind.Batch ? [1] : [0, 1], _handled.Keys.Order());
+    }
+
+    [Theory]
+    [InlineData(HandlerKind.Record, false)]
+    [InlineData(HandlerKind.Record, true)]
+    [InlineData(HandlerKind.Queue, false)]
+    [InlineData(HandlerKind.Queue, true)]
+    [InlineData(HandlerKind.ExactlyOnce, false)]
+    [InlineData(HandlerKind.ExactlyOnce, true)]
+    public async Task A_lone_record_keeps_its_limit_and_its_last_attempt_and_delays_no_other(
+        HandlerKind kind, bool wasOutage)
     {
         await using Scenario test = await CreateAsync();
         Workload work = await WorkAsync(test, kind, 1);
-        await work.StartAsync(new() { CircuitBreaker = Breaker });
-        await Until(() => _failures > 20);
-        _firstGood = 0;
+        TimeSpan hour = TimeSpan.FromHours(1);
+        IHost host = await work.StartAsync(new()
+        {
+            MaxConcurrency = 1,
+            MaxAttempts = 3,
+            RetryBackoffMax = hour,
+            ShouldRetry = _ => true,
+            CircuitBreaker = new() { BreakDuration = hour },
+        });
+        await UntilDegraded(host, "work-0 offset 0 waits for its last attempt");
+        Assert.Equal(2, _failures);
 
+        _firstGood = wasOutage ? 0 : 1;
+        await work.SendAsync(1, 1);
+
+        await work.UntilFinished(2);
+        Assert.Equal(wasOutage ? [0, 1] : [1], _handled.Keys.Order());
+        Assert.Equal((wasOutage ? 2 : 3, wasOutage ? 0 : 1), (_failures, (await test.DeadLettersAsync()).Count));
+    }
+
+    [Theory]
+    [MemberData(nameof(Kinds))]
+    public async Task Every_kind_of_handler_writes_the_same_dead_letter_which_is_counted_and_redriven(HandlerKind kind)
+    {
+        await using Scenario test = await CreateAsync();
+        Workload work = await WorkAsync(test, kind, 1);
+        await work.StartAsync(new() { MaxAttempts = 3 });
         await work.UntilFinished(1);
-        Assert.Equal([0], _handled.Keys);
+
+        var letter = Assert.Single(await test.DeadLettersAsync());
+        Assert.Equal(
+            ["topic", "partition", "offset", "timestamp", "group", "delivery-count", "reason", "error", "hops"],
+            letter.Headers.Where(each => each.Key.StartsWith("broker-dlq-", StringComparison.Ordinal))
+                .Select(each => each.Key["broker-dlq-".Length..]));
+        DeadLetter origin = DeadLetter.From(letter.Headers)!;
+        DeadLetter expected = new("work", new("work", 0), new(0), 3, "delivery-limit", origin.Timestamp!.Value);
+        Assert.Equal(expected with { Error = "System.IO.IOException: the database is down" }, origin);
+        await Until(async () => (await test.Client.Queues.DescribeUsageAsync("work", Token))!.DeadLetters > 0);
+
+        _firstGood = 0;
+        Assert.Equal(1, (await test.Client.Queues.RedriveAsync("work", token: Token)).Redriven);
+        await Until(() => _handled.ContainsKey(0));
+    }
+
+    [Fact]
+    public async Task A_last_delivery_that_waits_for_the_circuit_does_not_hold_up_other_jobs()
+    {
+        await using Scenario test = await CreateAsync();
+        Workload work = await WorkAsync(test, HandlerKind.Queue, 1);
+        await using (var other = test.Client.CreateQueueConsumer<string, int>(new() { GroupId = "work" }))
+        {
+            other.Subscribe("work");
+            await (await other.ReadAsync(Token).FirstAsync(Token)).ReleaseAsync(Token);
+        }
+
+        _firstGood = 1;
+        await work.StartAsync(new() { MaxAttempts = 2, CircuitBreaker = new() { FailureThreshold = 1 } });
+        await Until(() => _failures > 0);
+        await work.SendAsync(1, 1);
+
+        await Until(() => _handled.ContainsKey(1));
+    }
+
+    [Theory]
+    [InlineData(HandlerKind.Record)]
+    [InlineData(HandlerKind.Queue)]
+    public async Task An_open_transaction_in_the_input_degrades_health(HandlerKind kind)
+    {
+        await using Scenario test = await CreateAsync();
+        if (kind == HandlerKind.Queue)
+            await test.Client.Queues.CreateAsync("work", token: Token);
+        else
+            await test.Cluster.CreateTopicAsync("work", 1, Token);
+        _firstGood = 0;
+        Workload work = new(test, kind, "work", HandleAsync);
+        IHost host = await work.StartAsync(new() { StuckAfter = TimeSpan.FromMilliseconds(200) });
+        await using var producer = test.Client.CreateProducer<string, int>(new() { TransactionalId = "writer" });
+        await using IBrokerTransaction transaction = await producer.BeginTransactionAsync(Token);
+        await producer.SendAsync("work", "k", 7, Token);
+
+        await UntilDegraded(host, "work-0 can't be read beyond offset 0, where a transaction has been open");
+        await transaction.CommitAsync(Token);
+        await Until(() => _handled.ContainsKey(7));
+        await UntilHealth(host, null);
     }
 
     [Fact]
@@ -114,7 +214,6 @@ public sealed class HandlerOutageTests
         await work.StartAsync(new()
         {
             CircuitBreaker = new() { FailureThreshold = 1, BreakDuration = TimeSpan.FromSeconds(33) },
-            Consumer = new() { MaxProcessingTime = TimeSpan.FromSeconds(2) },
         });
         await Until(() => _failures == 1);
         _firstGood = 0;

@@ -19,7 +19,7 @@ public sealed class QueueHandlerTests
             await producer.SendAsync("in", "k", "not a number", Token);
         using IHost host = await StartAsync(
             test,
-            new() { ShouldRetry = error => error is not FormatException },
+            new() { ShouldRetry = error => error is not FormatException, RetryBackoffMax = TimeSpan.FromSeconds(1) },
             (record, token) => (record.Value, record.DeliveryCount) switch
             {
                 (0, 1) or (1, _) => throw new IOException("Offline."),
@@ -205,10 +205,9 @@ public sealed class QueueHandlerTests
     }
 
     [Theory]
-    [InlineData(true, null, 0)]
-    [InlineData(true, "latest", 3)]
-    [InlineData(false, null, 3)]
-    public async Task A_new_group_starts_at_the_end_only_on_request(bool safeDefaults, string? reset, int first)
+    [InlineData(null, 0)]
+    [InlineData("latest", 3)]
+    public async Task A_new_group_starts_at_the_end_only_on_request(string? reset, int first)
     {
         await using Scenario test = await CreateAsync();
         await test.SendAsync(0, 3);
@@ -219,18 +218,15 @@ public sealed class QueueHandlerTests
         }
 
         using IHost host = await StartHostAsync(
-            test,
-            safeDefaults ? new() : new() { SafeDefaults = false },
-            (record, token) => Task.Run(() => test.Handled.Enqueue(record.Value), token));
+            test, new(), (record, token) => Task.Run(() => test.Handled.Enqueue(record.Value), token));
         await Until(async () => await ProgressAsync(test) is { StartOffset.Value: 3 });
         await test.SendAsync(3, 1);
         await Until(async () => await ProgressAsync(test) is { StartOffset.Value: 4 });
 
         Assert.Equal(Enumerable.Range(first, 4 - first), test.Handled.Distinct().Order());
-        Assert.Equal(
-            safeDefaults,
-            (await test.Client.Queues.DescribeConfigsAsync("workers", Token)).Any(
-                config => config is { Name: "errors.deadletterqueue.topic.name", Value: "workers.dlq" }));
+        Assert.Contains(
+            await test.Client.Queues.DescribeConfigsAsync("workers", Token),
+            config => config is { Name: "errors.deadletterqueue.topic.name", Value: "workers.dlq" });
     }
 
     [Fact]
@@ -292,9 +288,9 @@ public sealed class QueueHandlerTests
         await test.UntilCommitted(1);
 
         DeadLetter origin = DeadLetter.From((await test.DeadLettersAsync())[0].Headers)!;
-        DeadLetter expected = new("workers", new("in", 0), new(0), 2, "handler-failed", origin.Timestamp!.Value);
+        DeadLetter expected = new("workers", new("in", 0), new(0), 2, "delivery-limit", origin.Timestamp!.Value);
         Assert.Equal(expected with { Error = "System.IO.IOException: down" }, origin);
-        await test.Client.Queues.RedriveAsync("workers", new() { DeadLetterTopic = "dead" }, Token);
+        await test.Client.Queues.RedriveAsync("workers", token: Token);
         await Until(() => test.Handled.Contains(7));
     }
 

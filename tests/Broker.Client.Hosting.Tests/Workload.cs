@@ -10,6 +10,7 @@ public enum HandlerKind
     Batch,
     Routed,
     Queue,
+    ExactlyOnce,
 }
 
 /// <summary>A topic and a group of one name, and hosts that pass its values to a handler of any kind.</summary>
@@ -43,10 +44,15 @@ internal sealed class Workload(Scenario test, HandlerKind kind, string name, Fun
         builder.Services.AddScoped(_ => new Handler(handle)).AddHealthChecks().AddBroker();
         BrokerBuilder broker =
             builder.Services.AddBroker(test.Cluster.ClientOptions with { Clock = clock ?? TimeProvider.System });
-        options = Quick(options) with { DeadLetterTopic = "dead" };
+        options = Quick(options) with
+        {
+            DeadLetterTopic = "dead",
+            RetryBackoffMax = options.RetryBackoffMax ?? Quick(options).RetryBackoffMax,
+        };
         _ = kind switch
         {
             HandlerKind.Record => broker.AddHandler<string, int, Handler>(name, name, _ => options),
+            HandlerKind.ExactlyOnce => broker.AddExactlyOnceHandler<string, int, Handler>(name, name, _ => options),
             HandlerKind.Batch => broker.AddBatchHandler<string, int, Handler>(name, name, _ => options),
             HandlerKind.Routed => broker.AddHandlers<string>(name, name, r => r.On<int, Handler>(), _ => options),
             _ => broker.AddQueueHandler<string, int, Handler>(name, _ => new()
@@ -55,7 +61,10 @@ internal sealed class Workload(Scenario test, HandlerKind kind, string name, Fun
                 CallTimeout = options.CallTimeout,
                 DrainTimeout = options.DrainTimeout,
                 CircuitBreaker = options.CircuitBreaker,
-                MaxProcessingTime = options.Consumer.MaxProcessingTime,
+                MaxAttempts = options.MaxAttempts,
+                RetryBackoffMax = options.RetryBackoffMax,
+                ShouldRetry = options.ShouldRetry,
+                StuckAfter = options.StuckAfter,
             }),
         };
         return test.StartHostAsync(builder);

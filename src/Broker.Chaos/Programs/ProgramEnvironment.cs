@@ -66,6 +66,7 @@ internal sealed record ProgramEnvironment(
         {
             ["BROKER_BOOTSTRAP"] = Bootstrap(Connection),
             ["KAFKA_BOOTSTRAP_SERVERS"] = Bootstrap(Connection),
+            ["Broker__BootstrapServers"] = Bootstrap(Connection),
             ["BROKER_PROFILE"] = profile,
             ["CHAOS_INPUT_TOPIC"] = options.Pipeline?.Input,
             ["CHAOS_OUTPUT_TOPIC"] = options.Pipeline?.Output,

@@ -1,12 +1,14 @@
 using System.Threading.Channels;
 using Broker.Client.Consuming;
+using Broker.Client.Handling;
 using Broker.Model;
 
 namespace Broker.Client.Hosting.Processing;
 
 /// <summary>
-/// Starts one consumer's records in parallel, oldest first, and stores the offsets that are safe to commit. A full
-/// partition is paused, so the read loop never blocks and the member stays in its group. Thread-safe.
+/// Starts one consumer's records in parallel, oldest first, and stores the offsets that are safe to commit, or
+/// leaves that to an <see cref="OutputCommitter"/>. A full partition is paused, so the read loop never blocks and the
+/// member stays in its group. Thread-safe.
 /// </summary>
 internal sealed class Dispatcher(ConsumerControl consumer, HandlerOptions options, TimeProvider clock)
 {
@@ -19,6 +21,7 @@ internal sealed class Dispatcher(ConsumerControl consumer, HandlerOptions option
         new() { Comparer = Comparer<PendingRecord>.Create((left, right) => left.Sequence.CompareTo(right.Sequence)) });
     private readonly HashSet<PartitionWindow> _failing = [];
     private readonly HashSet<PartitionWindow> _parked = [];
+    private readonly Signal _finished = new(clock);
     private long _sequence;
     private long _steps;
 
@@ -39,7 +42,8 @@ internal sealed class Dispatcher(ConsumerControl consumer, HandlerOptions option
         {
             bool mayStart = Breaker is not { IsOpen: true };
             return Breaker is { IsProbing: true } || (mayStart && _ready.Reader.Count > 0)
-                || _windows.Values.Any(window => window.Calls > 0 || (mayStart && window.HasDueRetry))
+                || _windows.Values.Any(window =>
+                    window.Calls > 0 || window.First is { IsDone: true } || (mayStart && window.HasDueRetry))
                     ? _steps
                     : null;
         }
@@ -180,7 +184,8 @@ internal sealed class Dispatcher(ConsumerControl consumer, HandlerOptions option
             {
                 if (window.Closed.IsCancellationRequested)
                     continue;
-                consumer.StoreCompleted(window.Partition, window.Completed);
+                if (!options.IsExactlyOnce)
+                    consumer.StoreCompleted(window.Partition, window.Completed);
                 window.Close();
                 _windows.Remove(window.Partition);
                 _parked.Remove(window);
@@ -193,6 +198,42 @@ internal sealed class Dispatcher(ConsumerControl consumer, HandlerOptions option
         await drained.WaitAsync(CancellationGrace, clock, CancellationToken.None)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         return isComplete;
+    }
+
+    /// <summary>Up to this many records whose output can be committed, from the oldest partition on.</summary>
+    public FinishedRecords[] Finished(int limit)
+    {
+        List<FinishedRecords> all = [];
+        lock (_lock)
+        {
+            foreach (PartitionWindow window in _windows.Values
+                .Where(each => each.First is { IsDone: true }).OrderBy(each => each.First!.Sequence))
+            {
+                all.Add(window.Finished(limit));
+                if ((limit -= all[^1].Records.Length) == 0)
+                    break;
+            }
+        }
+
+        return [.. all];
+    }
+
+    public ValueTask WaitForFinishedAsync(CancellationToken token) => _finished.WaitAsync(Timeout.InfiniteTimeSpan, token);
+
+    public void Committed(FinishedRecords[] finished)
+    {
+        lock (_lock)
+        {
+            foreach ((PartitionWindow window, PendingRecord[] records, _) in finished)
+            {
+                if (window.Closed.IsCancellationRequested)
+                    continue;
+                window.Advance(records.Length);
+                RequeueDeferred([window]);
+                ResumeIfHalfEmpty(window);
+                Change(window, 0);
+            }
+        }
     }
 
     // Otherwise each rebalance would add to the queue while all handlers are stuck.
@@ -216,7 +257,7 @@ internal sealed class Dispatcher(ConsumerControl consumer, HandlerOptions option
             while (_ready.Reader.TryPeek(out PendingRecord? record))
             {
                 PartitionWindow window = record.Window;
-                if (IsThrottled(window))
+                if (IsThrottled(window) || (HasFullOutput(window) && record != window.First))
                 {
                     window.Deferred.Add(record);
                 }
@@ -285,11 +326,15 @@ internal sealed class Dispatcher(ConsumerControl consumer, HandlerOptions option
 
     /// <summary>
     /// Limits failing records, so that an outage of the handler's database does not use up the attempts of the whole
-    /// buffer. A partition without failures is never throttled. An open circuit takes over this job, and needs
-    /// untried records for its probes.
+    /// buffer. One bad record never throttles its partition. An open circuit takes over this job, and needs untried
+    /// records for its probes.
     /// </summary>
     private bool IsThrottled(PartitionWindow window) =>
-        Breaker is not { IsOpen: true } && window.Failing * _failing.Count >= options.MaxConcurrency;
+        window.Failing > 1 && Breaker is not { IsOpen: true }
+        && window.Failing * _failing.Count >= options.MaxConcurrency;
+
+    private bool HasFullOutput(PartitionWindow window) =>
+        window.OutputBytes * _windows.Count >= options.MaxBufferedBytes;
 
     private void EndFailure(PartitionWindow window)
     {
@@ -317,24 +362,30 @@ internal sealed class Dispatcher(ConsumerControl consumer, HandlerOptions option
 
     private void Complete(PendingRecord first, int count)
     {
-        (PartitionWindow window, PendingRecord? successor, Offset? next) = (first.Window, first, null);
+        (PartitionWindow window, PendingRecord? successor) = (first.Window, first);
         for (int i = 0; i < count && successor is { } record; i++)
         {
             if (i > 0)
                 window.Include();
-            next = window.Complete(record) ?? next;
+            window.Complete(record);
             (successor, record.NextOfKey) = (record.NextOfKey, null);
         }
 
-        if (next is { } offset)
-            consumer.StoreOffset(window.Partition, offset);
+        if (options.IsExactlyOnce)
+            _finished.Set();
+        else if (window.Advance() is { } next)
+            consumer.StoreOffset(window.Partition, next);
         if (successor is not null)
             _ready.Writer.TryWrite(successor);
-        if (window.IsPaused && Fullness(window) <= 0.5)
-        {
-            window.IsPaused = false;
-            consumer.Resume(window.Partition);
-        }
+        ResumeIfHalfEmpty(window);
+    }
+
+    private void ResumeIfHalfEmpty(PartitionWindow window)
+    {
+        if (!window.IsPaused || Fullness(window) > 0.5)
+            return;
+        window.IsPaused = false;
+        consumer.Resume(window.Partition);
     }
 
     /// <summary>The used fraction of the partition's share of the buffer.</summary>

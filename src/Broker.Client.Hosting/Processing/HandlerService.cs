@@ -9,7 +9,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Broker.Client.Hosting.Processing;
 
-/// <summary>Owns one handler's consumer and dead-letter producer for the lifetime of the host.</summary>
+/// <summary>Owns one handler's consumer and producer for the lifetime of the host.</summary>
 internal sealed class HandlerService(
     BrokerClient client,
     ClientOptions clientOptions,
@@ -31,6 +31,9 @@ internal sealed class HandlerService(
     private CancellationToken _hostStopping;
     private volatile Dispatcher? _dispatcher;
 
+    /// <summary>Whether an operator provides the dead-letter topic.</summary>
+    public bool VerifyOnly { get; init; }
+
     /// <summary>Fails for invalid options, and for a missing dependency, which would fail every record.</summary>
     public override async Task StartAsync(CancellationToken token)
     {
@@ -43,7 +46,8 @@ internal sealed class HandlerService(
         }
 
         await client.CreateConsumer<byte[], byte[]>(options.Consumer).DisposeAsync().ConfigureAwait(false);
-        status.DeadLetterTopic = options.DeadLetterTopic;
+        if (!options.IsExactlyOnce)
+            status.Confirm();
         clientOptions.Workers?.Add(this);
         await base.StartAsync(token).ConfigureAwait(false);
     }
@@ -76,7 +80,7 @@ internal sealed class HandlerService(
     {
         // The host stops services one at a time. Its earlier signal lets all handlers drain in parallel.
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(token, _hostStopping);
-        var deadLetters = client.CreateProducer<byte[], byte[]>(producerOptions with
+        Producer? deadLetters = options.IsExactlyOnce ? null : client.CreateProducer(producerOptions with
         {
             Acks = Acks.All,
             Idempotent = true,
@@ -84,9 +88,22 @@ internal sealed class HandlerService(
             TransactionalId = null,
             CloseTimeout = TimeSpan.Zero,
         });
+        DeadLetterTopicSetup setup = new(client, options, VerifyOnly, _log);
         RecordProcessor processor = new(
-            options, binding, scopes, deadLetters, status, _clock, _log, clientOptions.HandlerClock);
+            options, binding, scopes, new(setup, deadLetters, options.Consumer.GroupId!, _clock), status, _clock, _log,
+            clientOptions.HandlerClock)
+        {
+            NewOutput = options.IsExactlyOnce ? () => new(client.MetadataCache) : null,
+        };
         status.Outage = processor.DescribeOutage;
+        _ = PrepareAsync(setup, stop.Token).Observed();
+        if (options.Consumer.Isolation != Isolation.ReadUncommitted)
+        {
+            _ = TransactionWatch
+                .RunAsync(client, () => status.Consumer?.Assignment ?? [], options.StuckAfter, status, stop.Token)
+                .Observed();
+        }
+
         try
         {
             // A fenced static member stops the host: joining again would fence its replacement.
@@ -98,10 +115,31 @@ internal sealed class HandlerService(
         finally
         {
             clientOptions.Workers?.Remove(this);
+            await stop.CancelAsync().ConfigureAwait(false);
 
             // Any unacknowledged dead letter belongs to a record that was not committed.
-            await deadLetters.DisposeAsync().ConfigureAwait(false);
+            await (deadLetters?.DisposeAsync() ?? default).ConfigureAwait(false);
         }
+    }
+
+    /// <summary>A named topic may already have dead letters. The default one is created for the first.</summary>
+    private async Task PrepareAsync(DeadLetterTopicSetup setup, CancellationToken stop)
+    {
+        while (options.DeadLetterTopic is [_, ..])
+        {
+            try
+            {
+                await setup.EnsureAsync(stop).ConfigureAwait(false);
+                break;
+            }
+            catch (Exception e) when (!stop.IsCancellationRequested)
+            {
+                status.Stuck[setup] = $"a failed record would block its partition: {e.Message}";
+                await Task.Delay(ReadRetryPause, _clock, stop).ConfigureAwait(false);
+            }
+        }
+
+        status.Stuck.TryRemove(setup, out _);
     }
 
     private async Task ConsumeAsync(RecordProcessor processor, CancellationToken stop)
@@ -118,6 +156,10 @@ internal sealed class HandlerService(
         };
         using CancellationTokenSource closed = new();
         Task dispatching = dispatcher.RunAsync(processor, closed.Token);
+        Task committing = options.IsExactlyOnce
+            ? new OutputCommitter(client, producerOptions, control, dispatcher, processor, status, _log)
+                .RunAsync(closed.Token)
+            : Task.CompletedTask;
         try
         {
             status.Consumer = consumer;
@@ -138,6 +180,9 @@ internal sealed class HandlerService(
             await CloseAsync(control).ConfigureAwait(false);
             await closed.CancelAsync().ConfigureAwait(false);
             await dispatching.ConfigureAwait(Quietly);
+
+            // A transaction that is left open ends with its timeout.
+            await committing.Observed().WaitAsync(CommitGrace, _clock, CancellationToken.None).ConfigureAwait(Quietly);
         }
 
         async Task ReadAsync()

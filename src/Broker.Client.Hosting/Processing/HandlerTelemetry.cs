@@ -69,14 +69,11 @@ internal static partial class HandlerTelemetry
     public static partial void DeliveryFailed(
         this ILogger log, Exception error, string group, int count, TopicPartition partition, Offset offset);
 
-    [LoggerMessage(22, LogLevel.Information, "Group {Group}: safe defaults were not applied: {Reason}")]
-    public static partial void GroupNotConfigured(this ILogger log, string group, string reason);
+    [LoggerMessage(22, LogLevel.Information, "Group {Group}: a redrive needs --from-topic {Topic}, because {Reason}")]
+    public static partial void DeadLetterTopicNotNamed(this ILogger log, string group, string topic, string reason);
 
-    [LoggerMessage(40, LogLevel.Error, "Group {Group}: circuit breaker opened; calls pause until a probe succeeds")]
-    public static partial void CircuitOpened(this ILogger log, Exception error, string group);
-
-    [LoggerMessage(41, LogLevel.Information, "Group {Group}: circuit breaker closed; calls resume")]
-    public static partial void CircuitClosed(this ILogger log, string group);
+    [LoggerMessage(24, LogLevel.Warning, "Group {Group}: committing the output failed; retrying")]
+    public static partial void CommitFailed(this ILogger log, Exception error, string group);
 
     [LoggerMessage(42, LogLevel.Warning, "Group {Group}: skipping type '{Type}', which has no handler, from {Record}")]
     public static partial void TypeSkipped(this ILogger log, string group, string type, string record);

@@ -1,9 +1,10 @@
+using Broker.Client.Producing;
 using Broker.Model;
 
 namespace Broker.Client.Hosting.Processing;
 
 /// <summary>
-/// One partition's records from the first unfinished one on, guarded by the dispatcher's lock. A partition that is
+/// One partition's records from the first uncommitted one on, guarded by the dispatcher's lock. A partition that is
 /// assigned again gets a new window, so a late handler can't affect the new assignment's offsets.
 /// </summary>
 internal sealed class PartitionWindow(TopicPartition partition, RecordOrdering ordering)
@@ -35,12 +36,17 @@ internal sealed class PartitionWindow(TopicPartition partition, RecordOrdering o
 
     public long Bytes { get; private set; }
 
+    /// <summary>The uncommitted output of its records that are done.</summary>
+    public long OutputBytes { get; private set; }
+
+    public PendingRecord? First => _records.TryPeek(out PendingRecord? first) ? first : null;
+
     public bool IsPaused { get; set; }
 
     /// <summary>The number of records that have failed and are not finished.</summary>
     public int Failing { get; set; }
 
-    /// <summary>Records that are ready, but wait until fewer are failing.</summary>
+    /// <summary>Records that are ready, but wait until fewer are failing, or output is committed.</summary>
     public List<PendingRecord> Deferred { get; } = [];
 
     /// <summary>The slots that its calls occupy.</summary>
@@ -114,21 +120,36 @@ internal sealed class PartitionWindow(TopicPartition partition, RecordOrdering o
     /// <summary>Counts a record as started because its batch has succeeded, even during a drain.</summary>
     public void Include() => (_unstarted, _running) = (_unstarted - 1, _running + 1);
 
-    /// <summary>Marks a record as processed, and returns the offset to commit if that has advanced.</summary>
-    public Offset? Complete(PendingRecord record)
+    /// <summary>Marks a record as processed. It stays in the window until <see cref="Advance"/>.</summary>
+    public void Complete(PendingRecord record)
     {
         record.IsDone = true;
+        foreach (OutgoingRecord output in record.Output)
+            record.OutputBytes += RecordAdmission.SizeOf(output);
+        OutputBytes += record.OutputBytes;
         if (record.NextOfKey is null && KeyOf(record) is { } key)
             _lastOfKey.Remove(key);
+        _running--;
+        StopAfter(_lastToStart);
+    }
 
+    public FinishedRecords Finished(int limit)
+    {
+        PendingRecord[] records = [.. _records.TakeWhile(record => record.IsDone).Take(limit)];
+        return new(this, records, Array.FindLast(records, record => !record.IsTruncated)?.Raw.Offset + 1);
+    }
+
+    /// <summary>Removes the first records while they are done, and returns the offset after them, if any.</summary>
+    public Offset? Advance(int limit = int.MaxValue)
+    {
         Offset? next = null;
-        while (_records.TryPeek(out PendingRecord? first) && first.IsDone)
+        for (; limit > 0 && First is { IsDone: true } first; limit--)
         {
             Bytes -= _records.Dequeue().Size;
+            OutputBytes -= first.OutputBytes;
             next = first.IsTruncated ? next : first.Raw.Offset + 1;
         }
 
-        _running--;
         StopAfter(_lastToStart);
         return next;
     }
@@ -157,11 +178,8 @@ internal sealed class PartitionWindow(TopicPartition partition, RecordOrdering o
     private void StopAfter(long sequence)
     {
         _lastToStart = Math.Min(_lastToStart, sequence);
-        if (Draining.IsCancellationRequested && _running == 0
-            && (!_records.TryPeek(out PendingRecord? first) || first.Sequence > _lastToStart))
-        {
+        if (Draining.IsCancellationRequested && _running == 0 && !(First?.Sequence <= _lastToStart))
             _drained.TrySetResult();
-        }
     }
 
     private byte[]? KeyOf(PendingRecord record) => ordering switch
@@ -172,34 +190,6 @@ internal sealed class PartitionWindow(TopicPartition partition, RecordOrdering o
     };
 }
 
-internal sealed class PendingRecord(ConsumedRecord<byte[], byte[]> raw, PartitionWindow window, long sequence)
-{
-    public ConsumedRecord<byte[], byte[]> Raw { get; } = raw;
-
-    public RecordId Id => new(Raw.Partition, Raw.Offset);
-
-    public PartitionWindow Window => window;
-
-    /// <summary>The order of reading, across partitions.</summary>
-    public long Sequence { get; } = sequence;
-
-    public long Size { get; } = (raw.Key?.Length ?? 0L) + (raw.Value?.Length ?? 0L)
-        + raw.Headers.Sum(header => header.Key.Length + (header.Value?.Length ?? 0L));
-
-    public PendingRecord? NextOfKey { get; set; }
-
-    public bool HasFailed { get; set; }
-
-    /// <summary>Whether it has given up its place among the concurrent calls.</summary>
-    public bool IsSuspended { get; set; }
-
-    /// <summary>The wait before its latest retry.</summary>
-    public Task? Backoff { get; set; }
-
-    public bool IsDone { get; set; }
-
-    /// <summary>Whether its offset now names another record, after truncation or in a recreated topic.</summary>
-    public bool IsTruncated { get; set; }
-
-    public override string ToString() => $"{Raw.Partition} offset {Raw.Offset}";
-}
+/// <summary>The first records of a window, all of which are done.</summary>
+/// <param name="Next">The offset to commit with them; null if they were all truncated.</param>
+internal sealed record FinishedRecords(PartitionWindow Window, PendingRecord[] Records, Offset? Next);

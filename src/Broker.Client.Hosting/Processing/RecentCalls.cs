@@ -1,4 +1,5 @@
 using System.Numerics;
+using Broker.Client.Handling;
 
 namespace Broker.Client.Hosting.Processing;
 
@@ -18,7 +19,7 @@ internal sealed class RecentCalls(TimeProvider clock)
     private Exception? _lastError;
 
     /// <param name="error">Null if the call succeeded.</param>
-    public void Add(RecordId record, Exception? error)
+    public void Add(RecordPosition record, Exception? error)
     {
         lock (_lock)
         {

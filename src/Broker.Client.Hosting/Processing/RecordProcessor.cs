@@ -1,6 +1,6 @@
 using System.Diagnostics;
-using System.Text;
-using Broker.Protocol.Records;
+using Broker.Client.Handling;
+using Broker.Client.Producing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 
@@ -11,22 +11,22 @@ internal sealed class RecordProcessor(
     HandlerOptions options,
     IHandlerBinding binding,
     IServiceScopeFactory scopes,
-    IBrokerProducer<byte[], byte[]> deadLetters,
+    DeadLetterWriter deadLetters,
     HandlerStatus status,
     TimeProvider clock,
     ILogger log,
     TimeProvider? retryClock = null)
 {
-    private const string HeaderPrefix = "dead-letter.";
-    private const int MaxHeaderLength = 1000;
-
     private readonly TimedCalls _calls = new(options.CallTimeout, clock);
     private readonly RecentCalls _recent = new(clock);
 
     public CircuitBreaker? Breaker { get; } =
         options.CircuitBreaker is { } breaker
-            ? new(breaker, options.Consumer.GroupId!, retryClock ?? clock, log)
+            ? new(breaker.ToSettings(), options.Consumer.GroupId!, retryClock ?? clock, log)
             : null;
+
+    /// <summary>Set for an exactly-once handler. Creates the buffer for the sends of one call.</summary>
+    public Func<CallOutput>? NewOutput { get; init; }
 
     public RateGate Rate { get; } = new(options.RateLimit, clock);
 
@@ -77,24 +77,28 @@ internal sealed class RecordProcessor(
                     ReportBlocked(record, failure.Error, "a serde is unavailable");
                     token = record.Window.Draining;
                 }
-                else if (failure.IsRetriable && attempt < options.MaxAttempts)
+                else if (failure.IsRetriable && attempt < options.Attempts)
                 {
                     log.Retrying(failure.Error, Group, attempt, record.ToString());
                 }
-                else if (options.DeadLetterTopic is { } topic)
+                else if (await EndAsync(record, failure, attempt).ConfigureAwait(false))
                 {
-                    await DeadLetterAsync(topic, record, failure.Error, attempt).ConfigureAwait(false);
                     break;
                 }
                 else
                 {
-                    string subject = record.Raw.IsTombstone ? "this tombstone (a null value)" : "it";
-                    ReportBlocked(record, failure.Error, $"{subject} failed and no DeadLetterTopic is set");
                     token = record.Window.Draining;
                 }
 
-                TimeSpan pause = isOutage || failure.IsRetriable ? Backoff(failures) : Timeout.InfiniteTimeSpan;
-                await (record.Backoff = Task.Delay(pause, retryClock ?? clock, token)).ConfigureAwait(false);
+                Task backoff = Task.Delay(options.BackoffAfter(failures), retryClock ?? clock, token);
+                if (Breaker is not null && !isOutage && attempt == options.Attempts - 1)
+                {
+                    backoff = Task.WhenAll(
+                        backoff,
+                        Breaker.WaitBeforeLastAttemptAsync(record.Id, options.MaxBackoff, record.Window.Draining));
+                }
+
+                await (record.Backoff = backoff).ConfigureAwait(false);
                 await ResumeAsync(token).ConfigureAwait(false);
             }
 
@@ -118,14 +122,43 @@ internal sealed class RecordProcessor(
         }
     }
 
-    private static KeyValuePair<string, byte[]?> Header(string name, string value) =>
-        new(HeaderPrefix + name, Encoding.UTF8.GetBytes(value[..Math.Min(value.Length, MaxHeaderLength)]));
+    /// <summary>Returns false if the record must stay, and then reports it as blocked.</summary>
+    public async Task<bool> TryDeadLetterAsync(PendingRecord record, Exception error, int attempts, bool isTemporary)
+    {
+        CancellationToken token = record.Window.Closed;
+        try
+        {
+            record.Output =
+                await deadLetters.WriteAsync(record.Raw, error, attempts, isTemporary, token).ConfigureAwait(false) ?? [];
+        }
+        catch (Exception e) when (!token.IsCancellationRequested)
+        {
+            string subject = record.Raw.IsTombstone ? "this tombstone (a null value)" : "it";
+            ReportBlocked(record, e, $"{subject} failed ({error.Message}) and can't be written to '{deadLetters.Topic}'");
+            return false;
+        }
 
-    // The dead-letter topic would refuse a delay beyond its own retention, which would block the partition.
-    private static KeyValuePair<string, byte[]?> Unscheduled(KeyValuePair<string, byte[]?> header) =>
-        header.Key is QueueHeaders.DeliverAt or QueueHeaders.Delay or QueueHeaders.ExpiresAt or QueueHeaders.TimeToLive
-            ? new(QueueHeaders.DeadLetterOriginalPrefix + header.Key, header.Value)
-            : header;
+        record.IsDeadLetter = true;
+        log.DeadLettered(error, Group, record.ToString(), deadLetters.Topic);
+        HandlerTelemetry.DeadLetters.Add(1, HandlerTelemetry.Tags(Group, record, error));
+        return true;
+    }
+
+    /// <summary>Returns false if the record is not a dead letter yet, and another call may still succeed.</summary>
+    private async Task<bool> EndAsync(PendingRecord record, Failure failure, int attempts)
+    {
+        for (int writes = 1;
+            !await TryDeadLetterAsync(record, failure.Error, attempts, failure.IsRetriable).ConfigureAwait(false);
+            writes++)
+        {
+            if (failure.IsRetriable)
+                return false;
+            await (record.Backoff = Task.Delay(options.BackoffAfter(writes), clock, record.Window.Draining))
+                .ConfigureAwait(false);
+        }
+
+        return true;
+    }
 
     private async Task<Failure?> AttemptAsync(PendingRecord[] batch, CallPermit permit, int attempt)
     {
@@ -140,12 +173,15 @@ internal sealed class RecordProcessor(
         try
         {
             handle = await binding.BindAsync(batch, record.Window.Closed).ConfigureAwait(false);
-            await _calls.RunAsync(scope, handle, record.Window.Closed).ConfigureAwait(false);
+            CallOutput? output = NewOutput?.Invoke();
+            await _calls.RunAsync(scope, handle, record.Window.Closed, output: output).ConfigureAwait(false);
+            record.Output = output?.ToArray() ?? [];
         }
         catch (Exception e)
         {
             span?.SetTag("error.type", e.GetType().FullName).SetStatus(ActivityStatusCode.Error, e.Message);
-            failure = handle is null ? new(e, IsRetriable: false) : Classify(e);
+            bool isRetriable = handle is not null && ErrorKinds.IsTemporary(options.ShouldRetry, ref e);
+            failure = new(e, isRetriable);
             if (handle is null)
                 await scope.DisposeAsync().ConfigureAwait(false);
         }
@@ -168,58 +204,11 @@ internal sealed class RecordProcessor(
         // Many handlers ignore tombstones, so those do not show that an outage has ended.
         if (failure is null && Array.Exists(batch, each => !each.Raw.IsTombstone))
             Breaker?.Succeeded(permit, record.Id);
-        bool isAtLimit = batch.Length == 1 && attempt >= options.MaxAttempts && options.DeadLetterTopic is not null;
-        return failure is { IsRetriable: true } && Breaker?.Failed(permit, record.Id, failure.Error, isAtLimit) == true
+        bool isNearLimit = batch.Length == 1 && attempt >= options.Attempts - 1;
+        return failure is { IsRetriable: true }
+            && Breaker?.Failed(permit, record.Id, failure.Error, isNearLimit) == true
             ? failure with { IsExcused = true }
             : failure;
-    }
-
-    private Failure Classify(Exception error)
-    {
-        try
-        {
-            return new(error, options.ShouldRetry?.Invoke(error) ?? true);
-        }
-        catch (Exception e)
-        {
-            return new(new AggregateException("ShouldRetry threw an exception", error, e), IsRetriable: true);
-        }
-    }
-
-    private async Task DeadLetterAsync(string topic, PendingRecord record, Exception error, int attempts)
-    {
-        ConsumedRecord<byte[], byte[]> raw = record.Raw;
-        ProducerRecord<byte[], byte[]> letter = new(topic, raw.Key, raw.Value)
-        {
-            Headers =
-            [
-                .. raw.Headers.Where(header => !header.Key.StartsWith(HeaderPrefix, StringComparison.Ordinal))
-                    .Select(Unscheduled),
-                Header("topic", raw.Partition.Topic),
-                Header("partition", $"{raw.Partition.Partition}"),
-                Header("offset", $"{raw.Offset.Value}"),
-                Header("timestamp", $"{raw.Timestamp:O}"),
-                Header("group", Group),
-                Header("attempts", $"{attempts}"),
-                Header("error", $"{error.GetType()}: {error.Message}"),
-            ],
-        };
-        for (int attempt = 1; ; attempt++)
-        {
-            try
-            {
-                await deadLetters.SendAsync(letter, record.Window.Closed).ConfigureAwait(false);
-                break;
-            }
-            catch (Exception e) when (!record.Window.Closed.IsCancellationRequested)
-            {
-                ReportBlocked(record, e, $"it failed ({error.Message}) and can't be written to '{topic}'");
-                await Task.Delay(Backoff(attempt), clock, record.Window.Draining).ConfigureAwait(false);
-            }
-        }
-
-        log.DeadLettered(error, Group, record.ToString(), topic);
-        HandlerTelemetry.DeadLetters.Add(1, HandlerTelemetry.Tags(Group, record, error));
     }
 
     private void ReportStuck(PendingRecord record)
@@ -232,13 +221,6 @@ internal sealed class RecordProcessor(
     {
         status.Failures[record] = $"{record} blocks its partition: {reason}: {error.Message}";
         log.Blocked(error, Group, record.ToString(), reason);
-    }
-
-    private TimeSpan Backoff(int attempt)
-    {
-        double first = options.RetryBackoff.TotalSeconds;
-        double jittered = first * Math.Pow(2, attempt - 1) * (1 + (Random.Shared.NextDouble() / 5));
-        return TimeSpan.FromSeconds(Math.Max(first, Math.Min(jittered, options.RetryBackoffMax.TotalSeconds)));
     }
 
     /// <param name="IsExcused">The circuit breaker attributes it to an outage, so it is not an attempt.</param>

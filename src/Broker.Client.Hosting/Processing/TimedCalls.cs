@@ -15,18 +15,18 @@ internal sealed class TimedCalls(TimeSpan? timeout, TimeProvider clock)
 
     private int _abandoned;
 
-    /// <summary>Waits also for the records that the call posts. Disposes the scope when the call ends.</summary>
+    /// <summary>Waits also for the records that the call sends. Disposes the scope when the call ends.</summary>
     /// <exception cref="TimeoutException">The call took too long. It may still be running.</exception>
     /// <param name="own">Replaces the handler's timeout.</param>
     public Task RunAsync(
         AsyncServiceScope scope, Func<IServiceProvider, CancellationToken, Task> handle, CancellationToken token,
-        TimeSpan? own = null)
+        TimeSpan? own = null, CallOutput? output = null)
     {
         return (own ?? timeout) is { } limit ? RunAsync(CallAsync, limit, token) : CallAsync(token);
 
         async Task CallAsync(CancellationToken cancel)
         {
-            await PostedRecords.RunAsync(() => handle(scope.ServiceProvider, cancel), scope, cancel)
+            await PostedRecords.RunAsync(() => handle(scope.ServiceProvider, cancel), scope, cancel, output)
                 .ConfigureAwait(false);
 
             // The handler may have caught the cancellation, and returned with its work unfinished.

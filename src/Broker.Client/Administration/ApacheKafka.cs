@@ -16,9 +16,14 @@ internal static class ApacheKafka
     public static async Task ThrowIfKafkaAsync(
         BrokerClient client, string failed, CancellationToken token, ErrorCode code = ErrorCode.UnsupportedVersion)
     {
+        if (await IsKafkaAsync(client, token).ConfigureAwait(false))
+            throw new RequestException(code, failed, Lacks);
+    }
+
+    public static async Task<bool> IsKafkaAsync(BrokerClient client, CancellationToken token)
+    {
         var broker = await client.MetadataCache
             .ThroughOutageAsync(client.Admin.ConnectToControllerAsync, null, token).ConfigureAwait(false);
-        if (broker.IsApacheKafka)
-            throw new RequestException(code, failed, Lacks);
+        return broker.IsApacheKafka;
     }
 }

@@ -14,12 +14,11 @@ namespace Broker.Client.Fallbacks;
 /// </summary>
 internal sealed class QueueLifecycle(BrokerClient client)
 {
-    public const string DeadLetterConfig = "errors.deadletterqueue.topic.name";
+    public const string DeadLetterConfig = DeadLetterConfigs.GroupConfig;
 
     public const string QueueConfig = "broker.queue";
     private const string LimitConfig = "broker.backlog.max.bytes";
     private const string SegmentBytes = "67108864";
-    private const int MaxGroupPrefix = 245;
 
     private static readonly (string Name, string Kafka, string Safe)[] SafeDefaults =
         [("share.auto.offset.reset", "latest", "earliest"), ("share.retry.backoff.ms", "0", "1000")];
@@ -73,7 +72,7 @@ internal sealed class QueueLifecycle(BrokerClient client)
         string? current = (await client.Queues.DescribeConfigsAsync(name, token).ConfigureAwait(false))
             .FirstOrDefault(config => config is { Name: DeadLetterConfig, IsOverridden: true, Value.Length: > 0 })
             ?.Value;
-        deadLetters = (exists ? current ?? deadLetters : deadLetters ?? current) ?? DeadLetterTopicOf(name);
+        deadLetters = (exists ? current ?? deadLetters : deadLetters ?? current) ?? DeadLetterConfigs.DefaultNameOf(name);
         await EnsureDeadLetterTopicAsync(name, deadLetters, settings.ReplicationFactor, token).ConfigureAwait(false);
         if (exists)
             ofGroup.Clear();
@@ -100,7 +99,7 @@ internal sealed class QueueLifecycle(BrokerClient client)
         if (!IsUnset(DeadLetterConfig, ""))
             return configs.Any(config => config is { Name: DeadLetterConfig, Value.Length: > 0 });
 
-        string topic = DeadLetterTopicOf(group);
+        string topic = DeadLetterConfigs.DefaultNameOf(group);
         await EnsureDeadLetterTopicAsync(group, topic, null, token).ConfigureAwait(false);
         changes = new() { [DeadLetterConfig] = topic };
         await client.Queues.ConfigureAsync(group, changes, token).ConfigureAwait(false);
@@ -129,10 +128,10 @@ internal sealed class QueueLifecycle(BrokerClient client)
         }
 
         if (!force)
-            await new EmptyQueueCheck(client, name, DeadLetterTopicOf(name), token).RunAsync().ConfigureAwait(false);
+            await new EmptyQueueCheck(client, name, DeadLetterConfigs.DefaultNameOf(name), token).RunAsync().ConfigureAwait(false);
         await TryAsync(client.Queues.DeleteGroupAsync(name, token), ErrorCode.GroupIdNotFound).ConfigureAwait(false);
         await client.Configs.ReplaceAsync(ConfigResourceType.Group, name, new ConfigMap(), token).ConfigureAwait(false);
-        foreach (string topic in (string[])[DeadLetterTopicOf(name), name])
+        foreach (string topic in (string[])[DeadLetterConfigs.DefaultNameOf(name), name])
         {
             await TryAsync(client.Admin.DeleteTopicAsync(topic, force: true, token), ErrorCode.UnknownTopicOrPartition)
                 .ConfigureAwait(false);
@@ -142,13 +141,6 @@ internal sealed class QueueLifecycle(BrokerClient client)
     }
 
     // A queue's name is a valid topic name, but other group ids need not be.
-    private static string DeadLetterTopicOf(string group)
-    {
-        string name = string.Concat(
-            group.Take(MaxGroupPrefix).Select(c => char.IsAsciiLetterOrDigit(c) || c is '.' or '_' ? c : '-'));
-        return $"{(name.StartsWith("__", StringComparison.Ordinal) ? name.TrimStart('_') : name)}.dlq";
-    }
-
     private static async Task<bool> TryAsync(Task call, params ErrorCode[] expected)
     {
         try
@@ -164,18 +156,11 @@ internal sealed class QueueLifecycle(BrokerClient client)
 
     private async Task EnsureDeadLetterTopicAsync(string group, string topic, short? replicas, CancellationToken token)
     {
-        ConfigMap configs = new()
-        {
-            ["cleanup.policy"] = "delete",
-            ["retention.ms"] = "-1",
-            ["retention.bytes"] = "-1",
-            ["segment.bytes"] = SegmentBytes,
-            [LimitConfig] = new QueueSettings().MaxBytes.ToString(CultureInfo.InvariantCulture),
-        };
+        ConfigMap configs = DeadLetterConfigs.NewConfigs();
         TopicSettings settings = new() { Partitions = 1, ReplicationFactor = replicas, Configs = configs };
         bool isNew = await TryAsync(client.Admin.CreateTopicAsync(topic, settings, token), ErrorCode.TopicAlreadyExists)
             .ConfigureAwait(false);
-        if (isNew || topic != DeadLetterTopicOf(group))
+        if (isNew || topic != DeadLetterConfigs.DefaultNameOf(group))
             return;
 
         // A reader may have auto-created it, with the cluster's retention.

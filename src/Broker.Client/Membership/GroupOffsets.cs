@@ -105,11 +105,19 @@ internal sealed class GroupOffsets(
         }
     }
 
-    /// <summary>Adds the positions to the open transaction, and returns them.</summary>
-    public Task<PartitionOffset[]> AddToTransactionAsync(TransactionProtocol transaction, CancellationToken token)
+    /// <summary>Adds the given positions, or else the consumer's, to the open transaction, and returns them.</summary>
+    public Task<PartitionOffset[]> AddToTransactionAsync(
+        TransactionProtocol transaction, Func<IEnumerable<RecordPosition>>? positions, CancellationToken token)
     {
         // Only brokers from 1.2.0 on check the topic ids, and the response does not show whether they did.
-        return AsMemberAsync(Select, SendAsync, byId: false, token);
+        return AsMemberAsync(positions is null ? Select : SelectGiven, SendAsync, byId: false, token);
+
+        // An offset beyond the position is from before a truncation.
+        PartitionOffset[] SelectGiven() =>
+        [
+            .. positions().Select(each => Owned(each.Partition, each.Offset))
+                .Where(each => each.Offset <= each.Cursor?.Position),
+        ];
 
         PartitionOffset[] Select()
         {

@@ -1,7 +1,7 @@
 namespace Broker.Client.Producing;
 
 /// <summary>
-/// The records that one handler call has posted. The call succeeds only if they are acknowledged, so that its input is
+/// The records that one handler call has sent. The call succeeds only if they are acknowledged, so that its input is
 /// never committed ahead of its output. Thread-safe.
 /// </summary>
 internal sealed class PostedRecords(CancellationToken callToken)
@@ -15,7 +15,7 @@ internal sealed class PostedRecords(CancellationToken callToken)
     private int _pruneCount = MinPruneCount;
     private volatile bool _isClosed;
 
-    /// <summary>The posts that wait for space or metadata, and the actions that wait for records.</summary>
+    /// <summary>The sends, the posts that wait for space or metadata, and the actions that wait for records.</summary>
     private List<Task>? _pending;
 
     /// <summary>Null outside a handler call, also in a task that has outlived the call that started it.</summary>
@@ -23,12 +23,25 @@ internal sealed class PostedRecords(CancellationToken callToken)
 
     public bool IsRunning => !_isClosed && !callToken.IsCancellationRequested;
 
+    /// <summary>Null unless the handler is exactly-once.</summary>
+    public CallOutput? Output { get; private init; }
+
+    /// <summary>Makes the running call, if any, wait for a send and fail with it, even if the handler does not.</summary>
+    public static T Await<T>(T send)
+        where T : Task
+    {
+        if (!send.IsCompleted)
+            _ = Current?.Track(send);
+        return send;
+    }
+
     /// <summary>Runs a handler call, waits for its records, and throws the first failure.</summary>
     /// <param name="scope">Is disposed after the call's records are confirmed, and may post more.</param>
-    public static async Task RunAsync<TScope>(Func<Task> call, TScope scope, CancellationToken token)
+    public static async Task RunAsync<TScope>(
+        Func<Task> call, TScope scope, CancellationToken token, CallOutput? output = null)
         where TScope : IAsyncDisposable
     {
-        PostedRecords records = Ambient.Value = new(token);
+        PostedRecords records = Ambient.Value = new(token) { Output = output };
         try
         {
             await call().ConfigureAwait(false);
@@ -147,7 +160,7 @@ internal sealed class PostedRecords(CancellationToken callToken)
         return task;
     }
 
-    // A post that has already failed is left out, because the handler may have handled its error.
+    // A send that has already failed is left out, because the handler may have handled its error.
     private Task WhenPendingEnd()
     {
         lock (_lock)

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Broker.Client.Metadata;
 using Broker.Client.Telemetry;
 using Broker.Model;
@@ -124,8 +125,8 @@ internal sealed class RecordAdmission(
         int transaction = Volatile.Read(ref _transactionChanges);
         try
         {
-            if (!settings.KeepOutboxId && record.Headers is { Count: > 0 } headers && headers.Any(IsOutboxId))
-                record = record with { Headers = [.. headers.Where(header => !IsOutboxId(header))] };
+            if (record.Headers is not null)
+                record = WithOwnHeaders(record);
             if (ClientTelemetry.Source.HasListeners())
                 record = ClientTelemetry.TraceSend(record, options.ClientId);
             lock (_lock)
@@ -166,10 +167,50 @@ internal sealed class RecordAdmission(
         return null;
     }
 
-    private static int SizeOf(in OutgoingRecord record) =>
+    /// <summary>Does what depends on this producer and its caller, for a record that another producer sends.</summary>
+    public async Task<OutgoingRecord> PrepareAsync(
+        OutgoingRecord record, Task<SerializedFields>? fields, CancellationToken token)
+    {
+        token.ThrowIfCancellationRequested();
+        TopicNames.Validate(record.Topic);
+        record = ClientTelemetry.WithContext(WithOwnHeaders(record), Activity.Current);
+        if (fields is not null)
+        {
+            (ReadOnlyMemory<byte>? key, ReadOnlyMemory<byte>? value) = await fields.WaitAsync(token).ConfigureAwait(false);
+            record = record with { Key = key, Value = value };
+        }
+
+        TopicSnapshot topic =
+            await FindTopicAsync(new(record, null, options.Clock.GetTimestamp(), token)).ConfigureAwait(false);
+        if (record.Partition is null && settings is { Partitioner: null, KeyHash: KeyHash.Murmur2 })
+            return record;
+        lock (_lock)
+        {
+            record = record with { Partition = PlaceOf(record, topic, SizeOf(record)).Partition };
+            _partitioner.Appended(null);
+            return record;
+        }
+    }
+
+    public static int SizeOf(in OutgoingRecord record) =>
         RecordBatchBuilder.MaxSizeOf(record.Key?.Length ?? 0, record.Value?.Length ?? 0, record.Headers);
 
     private static bool IsOutboxId(KeyValuePair<string, byte[]?> header) => header.Key == "outbox-id";
+
+    private OutgoingRecord WithOwnHeaders(in OutgoingRecord record) =>
+        !settings.KeepOutboxId && record.Headers is { Count: > 0 } headers && headers.Any(IsOutboxId)
+            ? record with { Headers = [.. headers.Where(header => !IsOutboxId(header))] }
+            : record;
+
+    private TopicPartition PlaceOf(in OutgoingRecord record, TopicSnapshot topic, int size)
+    {
+        int partitions = topic.Leaders.Length;
+        int partition = record.Partition ?? _partitioner.Choose(record, topic, size, metadata.Current);
+        return (uint)partition < (uint)partitions
+            ? new TopicPartition(record.Topic, partition)
+            : throw new ArgumentOutOfRangeException(
+                nameof(record), partition, $"topic '{record.Topic}' has {CountText.Of(partitions, "partition")}");
+    }
 
     /// <summary>Null if the cached metadata is not enough to place the record. Call it under the lock.</summary>
     private TopicSnapshot? KnownTopic(in OutgoingRecord record) =>
@@ -186,12 +227,7 @@ internal sealed class RecordAdmission(
         ProducerBatch? batch = null;
         try
         {
-            int partitions = topic.Leaders.Length;
-            int partition = record.Partition ?? _partitioner.Choose(record, topic, reserved, metadata.Current);
-            place = (uint)partition < (uint)partitions
-                ? new TopicPartition(record.Topic, partition)
-                : throw new ArgumentOutOfRangeException(
-                    nameof(record), partition, $"topic '{record.Topic}' has {CountText.Of(partitions, "partition")}");
+            place = PlaceOf(record, topic, reserved);
             BufferBudget own = queues.BudgetOf(place);
             if (!_waiting.ContainsKey(place) && own.TryReserve(reserved))
             {

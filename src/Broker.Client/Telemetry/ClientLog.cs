@@ -45,6 +45,12 @@ internal static partial class ClientLog
     public static partial void ProcessingRetrying(
         this ILogger log, Exception error, TopicPartition partition, int attempt, Offset offset);
 
+    [LoggerMessage(27, LogLevel.Warning, "{Job}: delivery {Count} failed")]
+    public static partial void JobFailed(this ILogger log, Exception error, string job, int count);
+
+    [LoggerMessage(28, LogLevel.Error, "{Job} stays locked, because {Reason}")]
+    public static partial void JobKept(this ILogger log, Exception error, string job, string reason);
+
     [LoggerMessage(26, LogLevel.Warning, "{Partition}: offset {Offset} waits for its serde; retrying: {Cause}")]
     public static partial void SerdeUnavailable(
         this ILogger log, TopicPartition partition, Offset offset, string cause);

@@ -52,8 +52,18 @@ public static class ClientTelemetry
             _ = EndAsync(span, record.Ack.Task);
         }
 
-        if (links is not null || (span ?? caller) is not { IdFormat: ActivityIdFormat.W3C, Id: { } id } context)
+        return WithContext(record, span ?? caller);
+    }
+
+    /// <summary>Adds a span's context to the headers, unless they have one or nothing listens.</summary>
+    internal static OutgoingRecord WithContext(OutgoingRecord record, Activity? span)
+    {
+        if (span is not { IdFormat: ActivityIdFormat.W3C, Id: { } id } context || !Source.HasListeners()
+            || ContextOf(record.Headers) != default)
+        {
             return record;
+        }
+
         List<KeyValuePair<string, byte[]?>> headers = [.. record.Headers ?? []];
         headers.Add(new(TraceParent, Encoding.UTF8.GetBytes(id)));
         if (context.TraceStateString is { Length: > 0 } state)

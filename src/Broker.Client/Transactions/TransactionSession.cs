@@ -24,7 +24,12 @@ internal sealed class TransactionSession(
 
     public Task InitAsync(CancellationToken token) => StepAsync(() => EnsureEpochAsync(token), token);
 
-    public async Task<IBrokerTransaction> BeginAsync(IConsumerControl? consumer, CancellationToken token)
+    /// <param name="positions">
+    /// The offsets to commit instead of the consumer's own. The caller then keeps its records, and an abort does not
+    /// rewind the consumer. It is called under the consumer's lock, and may throw to fail the commit.
+    /// </param>
+    public async Task<IBrokerTransaction> BeginAsync(
+        IConsumerControl? consumer, CancellationToken token, Func<IEnumerable<RecordPosition>>? positions = null)
     {
         GroupOffsets? offsets = consumer is null ? null : OffsetsOf(consumer);
         Transaction? transaction = null;
@@ -41,13 +46,14 @@ internal sealed class TransactionSession(
             }
             catch
             {
-                offsets?.Rewind(isInDoubt: false);
+                if (positions is null)
+                    offsets?.Rewind(isInDoubt: false);
                 throw;
             }
 
             queues.ClearRejection();
             admission.SetTransactionOpen(true);
-            _open = transaction = new(this, offsets, protocol.NewAcknowledgements());
+            _open = transaction = new(this, offsets, protocol.NewAcknowledgements()) { Positions = positions };
         }
     }
 
@@ -127,7 +133,7 @@ internal sealed class TransactionSession(
             await records.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         Task<PartitionOffset[]> offsets = records.IsFaulted || records.IsCanceled || transaction.Offsets is null
             ? Task.FromResult<PartitionOffset[]>([])
-            : transaction.Offsets.AddToTransactionAsync(protocol, token);
+            : transaction.Offsets.AddToTransactionAsync(protocol, transaction.Positions, token);
 
         // Nothing may still use the producer's identity when the abort replaces it.
         await Task.WhenAll(records, acknowledgements, offsets).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -156,7 +162,8 @@ internal sealed class TransactionSession(
         transaction.Acknowledgements.Abort(aborted);
         await admission.FlushAsync(CancellationToken.None).ConfigureAwait(false);
         queues.TakePostError();
-        transaction.Offsets?.Rewind(isInDoubt);
+        if (transaction.Positions is null)
+            transaction.Offsets?.Rewind(isInDoubt);
         _open = null;
 
         // A new epoch restarts the sequences, in which failed batches leave gaps, and fences delayed requests. Version
@@ -188,6 +195,8 @@ internal sealed class TransactionSession(
         public TransactionAcknowledgements Acknowledgements => acknowledgements;
 
         public GroupOffsets? Offsets => offsets;
+
+        public Func<IEnumerable<RecordPosition>>? Positions { get; init; }
 
         public TimeSpan Timeout => session.Protocol.Timeout;
 

@@ -62,7 +62,7 @@ internal sealed class TransformLoop<TKey, TValue>(
             await transaction.CommitAsync(token).ConfigureAwait(false);
         }
         catch (RequestException e)
-            when (e.Code == ErrorCode.RequestTimedOut || (transaction is not null && IsAbortable(e.Code)))
+            when (e.Code == ErrorCode.RequestTimedOut || (transaction is not null && Abortable.Is(e.Code)))
         {
             if (e.Code != ErrorCode.RequestTimedOut && _overrun is { } slow && _overruns.Add(slow) >= MaxOverruns)
             {
@@ -121,10 +121,4 @@ internal sealed class TransformLoop<TKey, TValue>(
     }
 
     private static TimeSpan Min(TimeSpan left, TimeSpan right) => left < right ? left : right;
-
-    private static bool IsAbortable(ErrorCode code) => code is
-        ErrorCode.IllegalGeneration or ErrorCode.UnknownMemberId or ErrorCode.RebalanceInProgress
-        or ErrorCode.StaleMemberEpoch or ErrorCode.FencedMemberEpoch or ErrorCode.TransactionAbortable
-        or ErrorCode.InvalidProducerEpoch or ErrorCode.ProducerFenced or ErrorCode.InvalidTxnState
-        or ErrorCode.InvalidProducerIdMapping or ErrorCode.OutOfOrderSequenceNumber or ErrorCode.UnknownProducerId;
 }

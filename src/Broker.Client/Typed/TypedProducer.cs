@@ -24,9 +24,11 @@ internal sealed class TypedProducer<TKey, TValue>(
 
     public Task<RecordPosition> SendAsync(ProducerRecord<TKey, TValue> record, CancellationToken token = default)
     {
+        if (producer.Output is { } output)
+            return AddTo(output, record, token);
         TaskCompletionSource<RecordPosition> ack = OutgoingRecord.NewAck();
         Admit(record, ack, isPosted: false, token, out _);
-        return ack.Task.WaitAsync(token);
+        return producer.Track(ack.Task.WaitAsync(token));
     }
 
     public ValueTask PostAsync(string topic, TKey? key, TValue? value, CancellationToken token = default) =>
@@ -37,6 +39,8 @@ internal sealed class TypedProducer<TKey, TValue>(
         // A transaction's commit reports its records, and its abort fails them on purpose.
         if (PostedRecords.Current is { } posted && !producer.IsTransactional)
         {
+            if (producer.Output is { } output)
+                return new(AddTo(output, record, token));
             TaskCompletionSource<RecordPosition> ack = OutgoingRecord.NewAck();
             ProducerBatch? batch = Admit(record, ack, isPosted: false, token, out Task<ProducerBatch>? waiting);
             if (batch is null)
@@ -52,6 +56,8 @@ internal sealed class TypedProducer<TKey, TValue>(
 
     public Task SendBatchAsync(ReadOnlySpan<ProducerRecord<TKey, TValue>> records, CancellationToken token = default)
     {
+        if (producer.Output is { } output)
+            return AddAllTo(output, [.. records], token);
         HashSet<ProducerBatch> batches = [];
         List<Task<ProducerBatch>> waiting = [];
         int[]? spare = Interlocked.Exchange(ref _spareLinks, null);
@@ -64,7 +70,7 @@ internal sealed class TypedProducer<TKey, TValue>(
                 waiting.Add(later!);
         }
 
-        return AwaitBatchesAsync(call, batches, waiting, token);
+        return producer.Track(AwaitBatchesAsync(call, batches, waiting, token));
     }
 
     public async Task FlushAsync(CancellationToken token = default)
@@ -105,6 +111,17 @@ internal sealed class TypedProducer<TKey, TValue>(
         if (error is not null)
             ExceptionDispatchInfo.Throw(error);
     }
+
+    private static ArrayBufferWriter<byte> TakeScratch()
+    {
+        ArrayBufferWriter<byte> scratch = _scratch ?? new(1024);
+        _scratch = null;
+        scratch.ResetWrittenCount();
+        return scratch;
+    }
+
+    private static void KeepScratch(ArrayBufferWriter<byte> scratch, Task? pending) =>
+        _scratch = pending is null && scratch.Capacity <= MaxKeptScratch ? scratch : null;
 
     private async Task ThrowPostErrorAsync(CancellationToken token)
     {
@@ -180,11 +197,40 @@ internal sealed class TypedProducer<TKey, TValue>(
         BatchCall? call = null,
         int indexInCall = 0)
     {
-        ArrayBufferWriter<byte> scratch = _scratch ?? new(1024);
-        _scratch = null;
-        scratch.ResetWrittenCount();
+        ArrayBufferWriter<byte> scratch = TakeScratch();
+        OutgoingRecord outgoing = Outgoing(record, scratch, token, out Task<SerializedFields>? pending) with
+        {
+            Ack = ack,
+            Call = call,
+            IndexInCall = indexInCall,
+            IsPosted = isPosted,
+        };
+        ProducerBatch? batch = producer.Admission.Admit(outgoing, token, out later, pending);
+        KeepScratch(scratch, pending);
+        return batch;
+    }
+
+    private Task<RecordPosition> AddTo(CallOutput output, in ProducerRecord<TKey, TValue> record, CancellationToken token)
+    {
+        ArrayBufferWriter<byte> scratch = TakeScratch();
+        OutgoingRecord outgoing = Outgoing(record, scratch, token, out Task<SerializedFields>? pending);
+        Task<RecordPosition> added = output.AddAsync(producer.Admission, outgoing, pending, token);
+        KeepScratch(scratch, pending);
+        return producer.Track(added);
+    }
+
+    private Task AddAllTo(CallOutput output, ProducerRecord<TKey, TValue>[] records, CancellationToken token) =>
+        Task.WhenAll(Array.ConvertAll(records, record => AddTo(output, record, token)));
+
+    /// <param name="pending">Null if the result has its key and value, which are in <paramref name="scratch"/>.</param>
+    private OutgoingRecord Outgoing(
+        in ProducerRecord<TKey, TValue> record,
+        ArrayBufferWriter<byte> scratch,
+        CancellationToken token,
+        out Task<SerializedFields>? pending)
+    {
         SerializedFields fields;
-        Task<SerializedFields>? pending = null;
+        pending = null;
         if (_isAsync)
         {
             pending = StartSerializing(record, scratch, token, out fields);
@@ -196,7 +242,7 @@ internal sealed class TypedProducer<TKey, TValue>(
                 record.AsTombstone ? null : Serialize(valueSerde, record.Value, scratch, record.Topic, "value"));
         }
 
-        OutgoingRecord outgoing = new()
+        return new()
         {
             Topic = record.Topic,
             Partition = record.Partition,
@@ -205,14 +251,7 @@ internal sealed class TypedProducer<TKey, TValue>(
             Value = fields.Value,
             Headers = record.Headers,
             Timestamp = producer.Admission.TimestampOf(record.Timestamp),
-            Ack = ack,
-            Call = call,
-            IndexInCall = indexInCall,
-            IsPosted = isPosted,
         };
-        ProducerBatch? batch = producer.Admission.Admit(outgoing, token, out later, pending);
-        _scratch = pending is null && scratch.Capacity <= MaxKeptScratch ? scratch : null;
-        return batch;
     }
 
     private async Task AwaitBatchesAsync(

@@ -1,3 +1,4 @@
+using Broker.Client.Handling;
 using Broker.Client.Hosting.Processing;
 using Broker.Interleaving;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -17,7 +18,7 @@ public sealed class CircuitBreakerTests
     public async Task Probes_back_off_run_alone_and_survive_one_that_hangs()
     {
         FakeTimeProvider clock = new();
-        CircuitBreaker breaker = new(new(), "g", clock, NullLogger.Instance);
+        CircuitBreaker breaker = new(BreakerSettings.Default, "g", clock, NullLogger.Instance);
         CallPermit slow = await breaker.EnterAsync(Id(9), Never);
         for (int i = 0; i < 5; i++)
             Assert.Equal(i == 4, breaker.Failed(await breaker.EnterAsync(Id(i), Never), Id(i), Down));
@@ -32,7 +33,8 @@ public sealed class CircuitBreakerTests
         Assert.False(breaker.IsOpen);
 
         // The dependency fails again after that one success.
-        Assert.True(breaker.Failed(await breaker.EnterAsync(Id(1), Never), Id(1), Down, isAtLimit: true));
+        Assert.False(breaker.Failed(await breaker.EnterAsync(Id(1), Never), Id(1), Down));
+        Assert.True(breaker.Failed(await breaker.EnterAsync(Id(2), Never), Id(2), Down, isNearLimit: true));
 
         async Task<CallPermit> ProbeAfterAsync(int seconds)
         {
@@ -44,27 +46,56 @@ public sealed class CircuitBreakerTests
     }
 
     [Fact]
-    public async Task A_record_that_fails_after_four_recoveries_is_at_fault_even_with_unlimited_probes()
+    public async Task Records_that_fail_after_four_recoveries_are_at_fault_and_never_delay_a_new_one()
     {
         FakeTimeProvider clock = new();
-        CircuitBreakerOptions options = new CircuitBreakerOptions().WithSafeDefaults(knowsBadRecords: true);
-        CircuitBreaker breaker = new(options, "g", clock, NullLogger.Instance);
+        CircuitBreaker breaker = new(BreakerSettings.Default, "g", clock, NullLogger.Instance);
         List<bool> excused = [];
 
-        for (int other = 1; other <= 5; other++)
+        for (int other = 2; other <= 6; other++)
         {
-            excused.Add(breaker.Failed(await breaker.EnterAsync(Id(0), Never), Id(0), Down, isAtLimit: true));
+            breaker.Failed(await breaker.EnterAsync(Id(1), Never), Id(1), Down);
+            excused.Add(breaker.Failed(await breaker.EnterAsync(Id(0), Never), Id(0), Down, isNearLimit: true));
             clock.Advance(Second);
-            breaker.Succeeded(await breaker.EnterAsync(null, Never), Id(other));
+            breaker.Failed(await breaker.EnterAsync(Id(0), Never), Id(0), Down);
+            breaker.Succeeded(await breaker.EnterAsync(null, new(true)), Id(other));
         }
 
         Assert.Equal([true, true, true, true, false], excused);
     }
 
+    [Theory]
+    [InlineData("succeeds", false)]
+    [InlineData("fails", true)]
+    [InlineData("never comes", false)]
+    public async Task A_last_attempt_waits_for_another_record(string other, bool opens)
+    {
+        FakeTimeProvider clock = new();
+        CircuitBreaker breaker = new(BreakerSettings.Default, "g", clock, NullLogger.Instance);
+        CallPermit earlier = await breaker.EnterAsync(null, Never);
+        Assert.False(breaker.Failed(await breaker.EnterAsync(Id(0), Never), Id(0), Down, isNearLimit: true));
+        Task waiting = breaker.WaitBeforeLastAttemptAsync(Id(0), 60 * Second, Never);
+        clock.Advance(59 * Second);
+        if (other != "fails")
+            breaker.Succeeded(earlier, Id(9));
+        Assert.Contains("t-0 offset 0 waits for its last attempt", breaker.Describe(), StringComparison.Ordinal);
+
+        if (other == "succeeds")
+            breaker.Succeeded(await breaker.EnterAsync(null, Never), Id(1));
+        else if (other == "fails")
+            breaker.Failed(await breaker.EnterAsync(null, Never), Id(1), Down);
+        else
+            clock.Advance(Second);
+
+        await waiting.WaitAsync(60 * Second, Never);
+        Assert.Equal(opens, breaker.IsOpen);
+    }
+
     [Fact]
     public void A_cancelled_waiter_does_not_take_the_probe() => Interleavings.Explore(seeds: 50, scenario: async run =>
     {
-        CircuitBreaker breaker = new(new() { FailureThreshold = 1 }, "g", run.Time, NullLogger.Instance);
+        CircuitBreaker breaker =
+            new(BreakerSettings.Default with { FailureThreshold = 1 }, "g", run.Time, NullLogger.Instance);
         breaker.Failed(await breaker.EnterAsync(Id(0), Never), Id(0), Down);
         using CancellationTokenSource drain = new();
         Task leaving = Task.Run(async () => breaker.Return(await breaker.EnterAsync(null, drain.Token)), Never);
@@ -90,5 +121,5 @@ public sealed class CircuitBreakerTests
         Assert.Null(calls.Describe());
     }
 
-    private static RecordId Id(int offset) => new(new("t", 0), new(offset));
+    private static RecordPosition Id(int offset) => new(new("t", 0), new(offset));
 }

@@ -14,9 +14,17 @@ public sealed class PartitionWindowTests
             [.. offsets.Select((offset, index) => new PendingRecord(new() { Offset = new(offset) }, window, index))];
         Assert.All(records, record => Assert.True(window.Add(record) && window.TryStart(record)));
 
-        Assert.Null(window.Complete(records[1]));
-        Assert.Equal(5, window.Complete(records[0])?.Value);
-        Assert.Null(window.Complete(records[2]));
-        Assert.Equal(7, window.Complete(records[3])?.Value);
+        Assert.Null(Complete(records[1]));
+        Assert.Equal(5, Complete(records[0])?.Value);
+        Assert.Null(Complete(records[2]));
+        Assert.Equal(7, Complete(records[3])?.Value);
+
+        Model.Offset? Complete(PendingRecord record)
+        {
+            window.Complete(record);
+            Model.Offset? committable = window.Finished(int.MaxValue).Next;
+            Assert.Equal(committable, window.Advance());
+            return committable;
+        }
     }
 }

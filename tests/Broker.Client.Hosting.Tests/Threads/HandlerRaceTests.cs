@@ -28,8 +28,7 @@ public sealed class HandlerRaceTests
             handled.Enqueue(Interlocked.Increment(ref calls) == failing ? throw new IOException() : offset));
         await using var consumer = BrokerClient.Create(OptionsOf(run)).CreateConsumer<byte[], byte[]>();
 
-        // The constructor takes a type that is internal to the client.
-        var dispatcher = (Dispatcher)Activator.CreateInstance(typeof(Dispatcher), consumer, options, run.Time)!;
+        Dispatcher dispatcher = new((Consuming.ConsumerControl)consumer, options, run.Time);
         await dispatcher.AssignAsync([partition]);
         _ = dispatcher.RunAsync(
             new(options, binding, ScopesOf(binding), null!, status, run.Time, NullLogger.Instance), Never);
@@ -84,9 +83,9 @@ public sealed class HandlerRaceTests
     private static async Task<QueueHandlerService<int, int, HungHandler>> StartAsync(
         OneRecord queue, ClientOptions client, QueueHandlerOptions options)
     {
-        options = options with { MaxConcurrency = 1, SafeDefaults = false, Consumer = new() { GroupId = "g" } };
+        options = options with { MaxConcurrency = 1, Consumer = new() { GroupId = "g" } };
         QueueHandlerService<int, int, HungHandler> service =
-            new(null!, queue, client, options, new("g", []), ScopesOf(new HungHandler()), new("g", ["t"]));
+            new(queue, client, options, new("g", []), ScopesOf(new HungHandler()), new("g", ["t"]));
         await service.StartAsync(Never);
         return service;
     }

@@ -35,6 +35,7 @@ internal sealed class DescribeGroupCommand : ClientCommand
         }
 
         GroupDescription group = await describing;
+        long? deadLetters = (await client.Queues.DescribeUsageAsync(id, token))?.DeadLetters;
         if (parsed.GetValue(_format) == OutputFormat.Json)
         {
             Json.Print(new JsonObject
@@ -46,6 +47,7 @@ internal sealed class DescribeGroupCommand : ClientCommand
                 ["coordinator"] = group.Coordinator.Value,
                 ["members"] = group.Members.Select(ForMachines).ToJson(),
                 ["partitions"] = group.Progress.Select(ForMachines).ToJson(),
+                ["deadLetters"] = deadLetters,
                 ["streams"] = group.Streams is null ? null : StreamsGroupOutput.ForMachines(group.Streams),
             });
             return;
@@ -53,6 +55,8 @@ internal sealed class DescribeGroupCommand : ClientCommand
 
         Console.WriteLine($"group {group.Id}  state {group.State}  coordinator {group.Coordinator}");
         Console.WriteLine($"protocol {OrUnknown(group.Protocol)}  type {OrUnknown(group.ProtocolType)}");
+        if (deadLetters is not null)
+            Console.WriteLine($"dead letters {deadLetters}");
         if (group.Streams is not null)
             StreamsGroupOutput.Print(group.Streams);
         if (group.Members.Count > 0)

@@ -17,8 +17,7 @@ internal sealed class RedriveCommand : ClientCommand
     private readonly Option<bool> _plan = new("--plan", "--dry-run") { Description = "Only count the records" };
     private readonly Option<string?> _from = new("--from-topic")
     {
-        Description = "Default: the group's dead-letter topic, or the only target of its dead-letter exchange; "
-            + "required for a hosted topic handler",
+        Description = "Default: the group's dead-letter topic, or the only target of its dead-letter exchange",
     };
 
     private readonly Option<string?> _to = new("--to-topic")

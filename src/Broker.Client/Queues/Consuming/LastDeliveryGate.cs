@@ -57,8 +57,11 @@ internal sealed class LastDeliveryGate(QueueState state)
         var others = sessions.SelectMany(each => each.Partitions.Values).SelectMany(each => each.Held)
             .Where(record => record != _last);
         long recent = now - Deadlines.Ticks(state.Options, MaxDrain);
-        bool isBusy = others.Any(record => record is { IsRead: true, IsAcknowledged: false } && record.Since > recent);
-        if (_last?.Result is not null || (_phase == Phase.Refetching && now >= _waitUntil))
+        bool isBusy = others.Any(
+            record => record is { IsRead: true, IsAcknowledged: false, IsPaused: false } && record.Since > recent);
+
+        // A last delivery that waits, as for an open circuit, must not hold up the records that could end the wait.
+        if (_last is { Result: not null } or { IsPaused: true } || (_phase == Phase.Refetching && now >= _waitUntil))
             Enter(Phase.Open, null);
         else if (_phase == Phase.Clearing && isBusy)
             Enter(Phase.Draining, null);

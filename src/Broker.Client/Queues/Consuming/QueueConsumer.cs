@@ -153,7 +153,7 @@ internal sealed class QueueConsumer<TKey, TValue> : IQueueConsumer<TKey, TValue>
             _state.NotifyReaders();
             foreach (RecordLock held in _fetcher.Partitions.SelectMany(each => each.Held))
             {
-                if (held.IsRead && (held.Undecoded is not null || IsRefunded(held)))
+                if (held.IsRead && (held.Undecoded is not null || (RefundsOnClose && held.IsRefundable)))
                     held.ReleaseUnseen();
             }
         }
@@ -166,9 +166,6 @@ internal sealed class QueueConsumer<TKey, TValue> : IQueueConsumer<TKey, TValue>
         await _stop.CancelAsync().ConfigureAwait(false);
         await Task.WhenAll(_fetching, _heartbeats!).ConfigureAwait(false);
     }
-
-    // The first delivery counts unless it is the only one, because a count above 1 shows that work may have begun.
-    private bool IsRefunded(RecordLock held) => RefundsOnClose && (held.DeliveryCount > 1 || _state.DeliveryLimit == 1);
 
     private void CheckReadable(int maxRecords)
     {

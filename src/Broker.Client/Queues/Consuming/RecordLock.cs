@@ -35,12 +35,18 @@ internal sealed class RecordLock(SessionPartition partition, long first, long la
     /// <summary>The raw record, until an asynchronous serde has read it. The lock is renewed meanwhile.</summary>
     public ConsumedRecord? Undecoded { get; set; }
 
-    /// <summary>Whether it waits for a handler's circuit breaker. The lock is renewed meanwhile.</summary>
+    /// <summary>Whether it waits between its handler's calls. The lock is renewed meanwhile.</summary>
     public bool IsPaused { get; private set; }
 
     public int Bytes { get; init; }
 
     public int DeliveryCount { get; init; }
+
+    /// <summary>
+    /// Whether it may go back uncounted after its work was interrupted. The first delivery counts unless it is the only
+    /// one, because a count above 1 shows that work may have begun.
+    /// </summary>
+    public bool IsRefundable => DeliveryCount > 1 || partition.State.DeliveryLimit == 1;
 
     public long ExpiresAt { get; set; }
 
@@ -233,6 +239,7 @@ internal sealed class RecordLock(SessionPartition partition, long first, long la
     {
         lock (partition.State.Lock)
             (IsPaused, Since) = (isPaused, partition.State.Options.Clock.GetTimestamp());
+        partition.State.Signal.Set();
     }
 
     public void CompleteRenewal(AckResult result)

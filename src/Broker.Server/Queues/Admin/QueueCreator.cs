@@ -214,12 +214,15 @@ internal sealed class QueueCreator(
 
     private async Task<SafeDefaultsResponse> TryApplySafeDefaultsAsync(CallContext call, string group)
     {
-        AdminException.ThrowIfFailed(authorizer.Denial(call, AclOperation.DescribeConfigs, Resource.Group(group)));
+        AdminException.ThrowIfFailed(authorizer.Denial(call, AclOperation.Describe, Resource.Group(group)));
 
         // Workers call this at every start. If nothing is missing, they need no metadata quorum and no other ACL.
         if (MissingDefaults(group).Count > 0)
             await changes.CatchUpAsync(call);
-        if (MissingDefaults(group) is { Count: > 0 } missing)
+
+        // Only a missing dead-letter topic loses jobs, so only that refuses a worker that may not change configs.
+        if (MissingDefaults(group) is { Count: > 0 } missing && (missing.ContainsKey(DeadLetterConfig)
+            || authorizer.Allows(call, AclOperation.AlterConfigs, Resource.Group(group))))
         {
             // A caller who may not create the dead-letter topic still gets the other defaults.
             missing.Remove(DeadLetterConfig, out string? topic);

@@ -84,11 +84,9 @@ internal sealed class QueueInspector(
 
     private async Task<long?> CountDeadLettersAsync(CallContext call, string group)
     {
-        if (options.Own.Groups.Share.For(group, cluster.Image).DeadLetterTopic is not { } name
-            || !authorizer.CanSeeTopic(call, name))
-        {
+        QueueRules rules = options.Own.Groups.Share.For(group, cluster.Image);
+        if (DeadLetterTopics.Find(group, rules, cluster.Image) is not { } name || !authorizer.CanSeeTopic(call, name))
             return null;
-        }
 
         try
         {

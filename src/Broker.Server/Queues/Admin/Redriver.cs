@@ -332,7 +332,7 @@ internal sealed class Redriver(
             // The config may have just been set through another broker. Without a quorum, the known one is used.
             Require(call, AclOperation.DescribeConfigs, Resource.Group(group));
             await cluster.BarrierAsync(LongestPause, call.Cancellation);
-            source = Options.Groups.Share.For(group, cluster.Image).DeadLetterTopic;
+            source = DeadLetterTopics.Find(group, Options.Groups.Share.For(group, cluster.Image), cluster.Image);
         }
 
         if (string.IsNullOrEmpty(source))

@@ -1,0 +1,234 @@
+using Microsoft.Extensions.Logging;
+
+namespace Broker.Client.Handling;
+
+/// <summary>
+/// Decides whether a handler's failures are caused by their records or by an outage. Admits all calls while the circuit
+/// is closed, and only probes while it is open. Thread-safe.
+/// </summary>
+/// <remarks>
+/// Only other records show which of the two it is. If they fail too, the circuit opens. If they succeed, the record is
+/// at fault. Until one of them has run, the record's last attempt waits.
+/// </remarks>
+internal sealed partial class CircuitBreaker
+{
+    private const int MaxRemembered = 20_000;
+
+    /// <summary>A record that still fails after the circuit has closed this often is at fault itself.</summary>
+    private const int MaxRecoveries = 3;
+
+    private readonly Lock _lock = new();
+    private readonly BreakerSettings _settings;
+    private readonly string _group;
+    private readonly TimeProvider _clock;
+    private readonly ILogger _log;
+    private readonly Dictionary<RecordPosition, History> _failed = [];
+    private readonly List<LastAttempt> _lastAttempts = [];
+
+    // The lines have separate pauses, so that records that keep failing do not delay a new one.
+    private readonly ProbeLine _untried;
+    private readonly ProbeLine _retried;
+
+    private FailureStreak _streak;
+    private Exception? _lastError;
+    private volatile bool _isOpen;
+
+    // Calls are numbered in the order of their admission. These are such numbers.
+    private long _admitted;
+    private long _lastSuccess;
+    private long _lastBeforeChange;
+
+    public CircuitBreaker(BreakerSettings settings, string group, TimeProvider clock, ILogger log)
+    {
+        (_settings, _group, _clock, _log) = (settings, group, clock, log);
+        _untried = new(settings, _lock, clock, () => ++_admitted);
+        _retried = new(settings, _lock, clock, () => ++_admitted);
+    }
+
+    public bool IsOpen => _isOpen;
+
+    public bool IsProbing => _untried.IsProbing || _retried.IsProbing;
+
+    public bool HasFailed(RecordPosition record)
+    {
+        lock (_lock)
+            return _failed.ContainsKey(record);
+    }
+
+    /// <summary>Null unless records are held back.</summary>
+    public string? Describe()
+    {
+        lock (_lock)
+        {
+            return !_untried.IsEmpty || !_retried.IsEmpty
+                ? $"its circuit breaker is open, because all calls fail: {_lastError!.Message}"
+                : _lastAttempts is [{ Record: var record }, ..]
+                    ? $"{record.Partition} offset {record.Offset} waits for its last attempt, because no call has "
+                        + $"succeeded since it failed: {_lastError!.Message}"
+                    : null;
+        }
+    }
+
+    /// <summary>Waits until a call may start. Report its result with the returned permit.</summary>
+    /// <param name="record">Null for any record that has not been tried.</param>
+    public async ValueTask<CallPermit> EnterAsync(RecordPosition? record, CancellationToken token)
+    {
+        ProbeLine line;
+        ProbeLine.Waiter waiter;
+        lock (_lock)
+        {
+            int probes = IsOpen && record is { } id && _failed.TryGetValue(id, out History known) ? known.Probes : -1;
+            if (!IsOpen || probes >= _settings.MaxProbesPerRecord)
+                return new(++_admitted, IsProbe: false);
+            line = probes < 0 ? _untried : _retried;
+            waiter = line.Add(probes);
+        }
+
+        using CancellationTokenRegistration cancellation = token.Register(() =>
+        {
+            lock (_lock)
+            {
+                if (line.Remove(waiter))
+                    waiter.SetCanceled(token);
+            }
+        });
+        return await waiter.Task.ConfigureAwait(false);
+    }
+
+    /// <summary>
+    /// Waits until a call that began after the record's failure has succeeded, the circuit opens, or the time is over.
+    /// </summary>
+    public async Task WaitBeforeLastAttemptAsync(RecordPosition record, TimeSpan limit, CancellationToken token)
+    {
+        LastAttempt waiter;
+        lock (_lock)
+        {
+            if (IsOpen || !_failed.TryGetValue(record, out History history) || _lastSuccess > history.LastBeforeFailure)
+                return;
+            _lastAttempts.Add(waiter = new(record, history.LastBeforeFailure));
+        }
+
+        await waiter.Task.WaitAsync(limit, _clock, token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        lock (_lock)
+            _lastAttempts.Remove(waiter);
+        token.ThrowIfCancellationRequested();
+    }
+
+    public void Succeeded(CallPermit call, RecordPosition record)
+    {
+        lock (_lock)
+        {
+            _failed.Remove(record);
+            long earlierSuccess = _lastSuccess;
+            (_streak, _lastSuccess) = (default, Math.Max(_lastSuccess, call.Number));
+            WakeLastAttempts(call.Number);
+            if (!IsOpen || call.Number <= _lastBeforeChange)
+                return;
+            Close(earlierSuccess);
+        }
+
+        LogClosed(_log, _group);
+    }
+
+    /// <summary>Returns true if the failure is part of an outage, and must not count against the record.</summary>
+    /// <param name="isNearLimit">The record has at most one attempt left, so two failing records suffice.</param>
+    public bool Failed(CallPermit call, RecordPosition record, Exception error, bool isNearLimit = false)
+    {
+        lock (_lock)
+        {
+            _lastError = error;
+            History history = Remember(record, call.IsProbe);
+            bool isPoison = history.Probes >= _settings.MaxProbesPerRecord;
+            if (IsOpen)
+            {
+                _untried.Failed(call);
+                _retried.Failed(call);
+                return !isPoison;
+            }
+
+            if (call.Number <= _lastBeforeChange)
+                return true;
+            if (isPoison || _lastSuccess > history.LastBeforeFailure)
+                return false;
+            _streak = _streak.With(record);
+            bool isAnyNearLimit = isNearLimit || _lastAttempts.Count > 0;
+            if (!(isAnyNearLimit && _streak.HasSeveralRecords) && !_streak.Reaches(_settings.FailureThreshold))
+                return false;
+            (_isOpen, _lastBeforeChange) = (true, _admitted);
+            _untried.Open();
+            _retried.Open();
+            WakeLastAttempts(long.MaxValue);
+        }
+
+        LogOpened(_log, error, _group);
+        return true;
+    }
+
+    /// <summary>The call was not made, or its result is no evidence. Has no effect after a reported result.</summary>
+    public void Return(CallPermit call)
+    {
+        if (!call.IsProbe)
+            return;
+        lock (_lock)
+        {
+            _untried.Return(call);
+            _retried.Return(call);
+        }
+    }
+
+    [LoggerMessage(40, LogLevel.Error, "Group {Group}: circuit breaker opened; calls pause until a probe succeeds")]
+    private static partial void LogOpened(ILogger log, Exception error, string group);
+
+    [LoggerMessage(41, LogLevel.Information, "Group {Group}: circuit breaker closed; calls resume")]
+    private static partial void LogClosed(ILogger log, string group);
+
+    // Apart from Succeeded, whose every call would otherwise allocate this closure.
+    private void Close(long earlierSuccess)
+    {
+        // The dependency may fail again at once, so this success is no evidence against the held records.
+        foreach (var (id, held) in _failed.Where(each => each.Value.LastBeforeFailure >= earlierSuccess).ToArray())
+        {
+            if (held.Recoveries < MaxRecoveries)
+                _failed[id] = new(_admitted, held.Probes + 1, held.Recoveries + 1);
+        }
+
+        (_isOpen, _lastBeforeChange) = (false, _admitted);
+        _retried.Close();
+        _untried.Close();
+    }
+
+    private void WakeLastAttempts(long laterCall)
+    {
+        foreach (LastAttempt waiter in _lastAttempts)
+        {
+            if (waiter.LastBeforeFailure < laterCall)
+                waiter.TrySetResult();
+        }
+    }
+
+    private History Remember(RecordPosition record, bool isProbe)
+    {
+        if (!_failed.TryGetValue(record, out History history))
+        {
+            // Dead letters, and records that another instance has finished, are removed only here.
+            if (_failed.Count >= MaxRemembered)
+                _failed.Clear();
+            history = new(_admitted, 0);
+        }
+
+        return _failed[record] = history with { Probes = history.Probes + (isProbe ? 1 : 0) };
+    }
+
+    /// <param name="LastBeforeFailure">The last call that was admitted before the record first failed.</param>
+    /// <param name="Probes">The probes that it has failed.</param>
+    /// <param name="Recoveries">How often another record has closed the circuit while this one was held.</param>
+    private readonly record struct History(long LastBeforeFailure, int Probes, int Recoveries = 0);
+
+    private sealed class LastAttempt(RecordPosition record, long lastBeforeFailure)
+        : TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)
+    {
+        public RecordPosition Record => record;
+
+        public long LastBeforeFailure => lastBeforeFailure;
+    }
+}
