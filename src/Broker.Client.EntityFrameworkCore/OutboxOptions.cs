@@ -41,7 +41,8 @@ public sealed record OutboxOptions
 
     /// <summary>
     /// Must be the same for all instances of one database, and used by nothing else. The default is <c>outbox-</c>
-    /// followed by a random id that is stored in the database.
+    /// followed by a random id that is stored in the database. If the ACLs do not allow that, it gets the prefix of the
+    /// application's topics or its user name, as in <c>billing.outbox-ID</c>.
     /// </summary>
     public string? TransactionalId { get; init; }
 

@@ -2,6 +2,9 @@ using System.Linq.Expressions;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Infrastructure;
 using Microsoft.EntityFrameworkCore.Metadata.Conventions;
+using Microsoft.EntityFrameworkCore.Storage;
+using Microsoft.EntityFrameworkCore.Storage.ValueConversion;
+using Npgsql.EntityFrameworkCore.PostgreSQL;
 
 namespace Broker.Client.EntityFrameworkCore.Tests;
 
@@ -24,7 +27,17 @@ public enum Convention
     DefaultSchema,
     NoKeyDiscovery,
     NoTracking,
+    FixedLengthText,
+    ColumnTypes,
+    NumberPrecision,
+    NumbersAsText,
+    UpperCaseText,
+    EncodedData,
+    RenamedTables,
+    ConcurrencyTokens,
+    RetryingStrategy,
     ApplicationKeys,
+    UpperCaseTextLast,
 }
 
 /// <summary>A context with only the broker's tables, so that no entity of the test has to suit a convention.</summary>
@@ -43,6 +56,8 @@ internal sealed class ConventionContext(Convention convention, Action<DbContextO
             options.UseChangeTrackingProxies();
         if (convention == Convention.NoTracking)
             options.UseQueryTrackingBehavior(QueryTrackingBehavior.NoTracking);
+        if (convention == Convention.RetryingStrategy)
+            options.ReplaceService<IExecutionStrategyFactory, RetryingStrategies>();
     }
 
     protected override void ConfigureConventions(ModelConfigurationBuilder conventions)
@@ -55,6 +70,30 @@ internal sealed class ConventionContext(Convention convention, Action<DbContextO
 
         if (convention == Convention.GuidsAsText)
             conventions.Properties<Guid>().HaveConversion<string>();
+        if (convention == Convention.FixedLengthText)
+            conventions.Properties<string>().AreFixedLength().AreUnicode(false);
+        if (convention == Convention.ColumnTypes)
+        {
+            conventions.Properties<string>().HaveColumnType("varchar(3)");
+            conventions.Properties<long>().HaveColumnType("numeric(9)");
+        }
+
+        if (convention == Convention.NumberPrecision)
+            conventions.Properties<long>().HaveConversion<decimal>().HavePrecision(9, 2);
+        if (convention == Convention.NumbersAsText)
+        {
+            conventions.Properties<long>().HaveConversion<string>();
+            conventions.Properties<int>().HaveConversion<string>();
+        }
+
+        if (convention == Convention.UpperCaseText)
+            conventions.Properties<string>().HaveConversion<UpperCase>();
+        if (convention == Convention.EncodedData)
+        {
+            conventions.Properties<string>().HaveConversion<StringToBytes>();
+            conventions.Properties<byte[]>().HaveConversion<BytesToStringConverter>();
+        }
+
         if (convention == Convention.NoKeyDiscovery)
             conventions.Conventions.Remove(typeof(KeyDiscoveryConvention));
     }
@@ -84,14 +123,29 @@ internal sealed class ConventionContext(Convention convention, Action<DbContextO
                 entity.SetQueryFilter(Expression.Lambda(Expression.Invoke(OfOtherTenant, row), row));
             }
 
+            if (convention == Convention.RenamedTables)
+                entity.SetTableName($"app_{entity.GetTableName()}");
             foreach (var property in entity.GetProperties())
             {
+                if (convention == Convention.ConcurrencyTokens)
+                    property.IsConcurrencyToken = true;
+                if (convention == Convention.UpperCaseTextLast && property.ClrType == typeof(string))
+                    property.SetValueConverter(new UpperCase());
                 if (convention == Convention.UpperCaseNames)
                     property.SetColumnName(property.Name.ToUpperInvariant());
                 if (convention == Convention.ApplicationKeys && property.IsPrimaryKey())
                     property.ValueGenerated = Microsoft.EntityFrameworkCore.Metadata.ValueGenerated.Never;
             }
         }
+    }
+
+    private sealed class UpperCase() : ValueConverter<string, string>(text => text.ToUpperInvariant(), text => text);
+
+    private sealed class StringToBytes() : StringToBytesConverter(System.Text.Encoding.UTF8);
+
+    private sealed class RetryingStrategies(ExecutionStrategyDependencies dependencies) : IExecutionStrategyFactory
+    {
+        public IExecutionStrategy Create() => new NpgsqlRetryingExecutionStrategy(dependencies);
     }
 
     private sealed class ModelKeys : IModelCacheKeyFactory

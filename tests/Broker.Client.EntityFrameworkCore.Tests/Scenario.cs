@@ -69,9 +69,10 @@ internal sealed class Scenario(TestCluster cluster, string topic, string? postgr
 
     public BrokerClient Client => Writer.Services.GetRequiredService<BrokerClient>();
 
-    public static async Task<Scenario> CreateAsync(Servers servers, Engine engine, TestCluster? cluster = null)
+    public static async Task<Scenario> CreateAsync(
+        Servers servers, Engine engine, TestCluster? cluster = null, string? topic = null)
     {
-        string name = $"t{Guid.NewGuid():N}";
+        string name = topic ?? $"t{Guid.NewGuid():N}";
         cluster ??= servers.Cluster;
         Scenario scenario = new(cluster, name, engine == Engine.Postgres ? servers.PostgresDatabase(name) : null);
         await cluster.CreateTopicAsync(name, 1, Token);
@@ -105,7 +106,8 @@ internal sealed class Scenario(TestCluster cluster, string topic, string? postgr
         return new(options.Options);
     }
 
-    public async Task<IHost> StartAsync(Func<OutboxOptions, OutboxOptions>? configure = null, SqlFaults? faults = null)
+    public async Task<IHost> StartAsync(
+        Func<OutboxOptions, OutboxOptions>? configure = null, SqlFaults? faults = null, ClientOptions? client = null)
     {
         OutboxOptions quick = new()
         {
@@ -114,7 +116,7 @@ internal sealed class Scenario(TestCluster cluster, string topic, string? postgr
         };
         HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(null);
         builder.Services.AddDbContext<NotesContext>(options => Configure(options).AddInterceptors(faults ?? new()))
-            .AddBroker(cluster.BootstrapServers)
+            .AddBroker(client ?? cluster.ClientOptions)
             .AddOutbox<NotesContext>(_ => configure?.Invoke(quick) ?? quick)
             .AddInbox<NotesContext>();
         builder.Services.AddHealthChecks().AddBroker();

@@ -74,7 +74,11 @@ internal sealed class BatchPublisher(BrokerClient client, ProducerOptions shared
     {
         OperationCanceledException => new(record, false, "the topic or partition does not exist, or is unreachable"),
         ArgumentException or FormatException or EndOfStreamException => new(record, true, error.Message),
-        RequestException { Code: ErrorCode.ProducerFenced or ErrorCode.InvalidProducerEpoch } => null,
+        RequestException
+        {
+            Code: ErrorCode.ProducerFenced or ErrorCode.InvalidProducerEpoch
+                or ErrorCode.TransactionalIdAuthorizationFailed,
+        } => null,
         RequestException request => new(
             record,
             request.Code is ErrorCode.MessageTooLarge or ErrorCode.RecordListTooLarge or ErrorCode.InvalidRecord

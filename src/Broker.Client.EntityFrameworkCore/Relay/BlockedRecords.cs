@@ -29,9 +29,11 @@ internal sealed class BlockedRecords(TimeProvider clock)
     {
         bool isKey = rejection.ConcernsContent && (_blocks.Count < MaxKeys || retried?.OrderingKey is not null);
         RecordScope scope = new(rejection.Record.Topic, isKey ? rejection.Record.OrderingKey : null);
+
+        // Deleting helps only against the row's own content. After any other error, the next row would fail too.
         string problem = $"row {rejection.Record.Id} of broker_outbox cannot be published to '{scope.Topic}' and "
-            + $"holds back its {(isKey ? "key" : "topic")}: {rejection.Reason}. It is retried until you fix the cause "
-            + "or delete the row";
+            + $"holds back its {(isKey ? "key" : "topic")}: {rejection.Reason}. It is retried until you fix the cause"
+            + (rejection.ConcernsContent ? " or delete the row" : "");
         int failures = _blocks.GetValueOrDefault(retried ?? scope)?.Failures ?? 0;
         _blocks[scope] = new(problem, failures + 1, clock.GetTimestamp());
         if (retried is not null && retried != scope)

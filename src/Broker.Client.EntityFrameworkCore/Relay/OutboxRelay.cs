@@ -1,4 +1,5 @@
 using Broker.Client.EntityFrameworkCore.Tables;
+using Broker.Protocol;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
@@ -18,10 +19,14 @@ internal sealed class OutboxRelay(
     /// <summary>How long a shutdown waits for the batch in flight, which would otherwise be published twice.</summary>
     private static readonly TimeSpan DrainTimeout = TimeSpan.FromSeconds(5);
 
+    /// <summary>How long the start waits for the database and the cluster, without which it must succeed too.</summary>
+    private static readonly TimeSpan StartupWait = TimeSpan.FromSeconds(10);
+
     private readonly OutboxOptions _options = state.Options;
     private readonly OutboxTable _table = new(database, state.Options);
     private readonly RelayLease _lease = new(database, state.Options.LeaseDuration, clock);
     private readonly BatchPublisher _publisher = new(client, producer, clock);
+    private readonly RelayId _id = new(client, state.Options.TransactionalId);
     private int _batchLimit = state.Options.MaxBatchRecords;
 
     /// <summary>Published rows. If deleting them fails, only the deletion is retried.</summary>
@@ -33,7 +38,9 @@ internal sealed class OutboxRelay(
     public override async Task StartAsync(CancellationToken token)
     {
         await database.RequireAsync<OutboxRecord>(nameof(BrokerTables.AddOutbox)).ConfigureAwait(false);
-        await _table.RequireOrderedIdsAsync().ConfigureAwait(false);
+        await _table.RequireSuitableModelAsync().ConfigureAwait(false);
+        if (_options.Relay)
+            await RequirePermissionAsync(token).ConfigureAwait(false);
         await base.StartAsync(token).ConfigureAwait(false);
     }
 
@@ -45,6 +52,26 @@ internal sealed class OutboxRelay(
             .ConfigureAwait(false);
         if (_lease.IsHeld)
             await TryAsync("releasing the lease", _lease.ReleaseAsync, abort.Token).ConfigureAwait(false);
+    }
+
+    private async Task RequirePermissionAsync(CancellationToken token)
+    {
+        using CancellationTokenSource timeout = new(StartupWait, clock);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(token, timeout.Token);
+        try
+        {
+            // An ACL may name the exact id, but only once the database has one.
+            Guid outbox = await _lease.FindOutboxIdAsync(either.Token).ConfigureAwait(false) ?? Guid.NewGuid();
+            await _id.GetAsync(outbox, either.Token).ConfigureAwait(false);
+        }
+        catch (RequestException e) when (e.Code == ErrorCode.TransactionalIdAuthorizationFailed)
+        {
+            throw new InvalidOperationException($"outbox of {database.Name}: {e.Message}", e);
+        }
+        catch (Exception e) when (!token.IsCancellationRequested)
+        {
+            OutboxLog.Failed(logger, database.Name, "checking the permissions", e);
+        }
     }
 
     private async Task MonitorAsync(CancellationToken stopping, CancellationToken abort)
@@ -133,8 +160,7 @@ internal sealed class OutboxRelay(
     /// <summary>Tries the next batch, or the first record of a blocked scope. False if there was none.</summary>
     private async Task<bool> PublishAsync(RecordScope? retried, CancellationToken token)
     {
-        string transactionalId = _options.TransactionalId ?? $"outbox-{_lease.OutboxId:N}";
-        await _publisher.OpenAsync(transactionalId, token).ConfigureAwait(false);
+        await OpenAsync(token).ConfigureAwait(false);
         List<OutboxRecord> batch = retried is null
             ? await _table.ReadAsync(_batchLimit, state.Blocked.Scopes, token).ConfigureAwait(false)
             : await _table.ReadFirstAsync(retried, token).ConfigureAwait(false);
@@ -157,6 +183,20 @@ internal sealed class OutboxRelay(
         _published = batch.ConvertAll(row => row.Id);
         await DeletePublishedAsync(token).ConfigureAwait(false);
         return batch.Count > 0;
+    }
+
+    private async Task OpenAsync(CancellationToken token)
+    {
+        try
+        {
+            string id = await _id.GetAsync(_lease.OutboxId, token).ConfigureAwait(false);
+            await _publisher.OpenAsync(id, token).ConfigureAwait(false);
+        }
+        catch (RequestException e) when (e.Code == ErrorCode.TransactionalIdAuthorizationFailed)
+        {
+            _id.Forget();
+            throw;
+        }
     }
 
     private async Task DeletePublishedAsync(CancellationToken token)

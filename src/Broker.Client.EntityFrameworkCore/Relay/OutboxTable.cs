@@ -11,13 +11,20 @@ internal sealed record Backlog(DateTimeOffset? Oldest, bool IsFull);
 /// </summary>
 internal sealed class OutboxTable(Database database, OutboxOptions options)
 {
-    /// <summary>Throws unless the database assigns the ids, which order the rows. It saves nothing.</summary>
-    public Task RequireOrderedIdsAsync() => database.RunAsync(context =>
-        context.Add(new OutboxRecord { Topic = "", Headers = [] }).Property(row => row.Id).IsTemporary
-            ? Task.FromResult(true)
-            : throw new InvalidOperationException(
-                $"{database.Name} assigns the ids of broker_outbox itself, which would reorder records; exclude "
-                + $"{nameof(OutboxRecord)} from the code that configures every key, and add a migration"));
+    /// <summary>Throws if the model would reorder or misdirect records. It saves nothing.</summary>
+    public Task RequireSuitableModelAsync() => database.RunAsync(context =>
+    {
+        var row = context.Add(new OutboxRecord { Topic = "", Headers = [] });
+        if (!row.Property(each => each.Id).IsTemporary)
+            throw Unsuitable("assigns the ids of broker_outbox itself, which would reorder records", "key");
+        if (BrokerTables.ChangesNames(row.Property(each => each.Topic).Metadata))
+            throw Unsuitable("converts the names in broker_outbox, which would send records to other topics", "string");
+        return Task.FromResult(true);
+
+        InvalidOperationException Unsuitable(string cause, string subject) => new(
+            $"{database.Name} {cause}; exclude {nameof(OutboxRecord)} from the code that configures every {subject}, "
+            + "and add a migration");
+    });
 
     public Task<List<OutboxRecord>> ReadAsync(int limit, ICollection<RecordScope> except, CancellationToken token) =>
         database.RunAsync(async context =>

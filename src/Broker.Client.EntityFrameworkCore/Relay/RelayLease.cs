@@ -18,6 +18,10 @@ internal sealed class RelayLease(Database database, TimeSpan duration, TimeProvi
     /// <summary>Known once the lease is held.</summary>
     public Guid OutboxId { get; private set; }
 
+    /// <summary>Null until a relay has run on the database.</summary>
+    public Task<Guid?> FindOutboxIdAsync(CancellationToken token) => database.RunAsync(async context =>
+        (await Database.RowsOf<OutboxLease>(context).SingleOrDefaultAsync(token).ConfigureAwait(false))?.OutboxId);
+
     /// <summary>Acquires or renews the lease if possible. One caller at a time.</summary>
     public async Task RenewAsync(CancellationToken token) => _isHeld = await database.RunAsync(async context =>
     {

@@ -107,6 +107,7 @@ public sealed class OutboxRelayTests(Servers servers, ITestOutputHelper output)
         IHost relay = await app.StartAsync();
         await app.UntilPendingAsync(2);
         await UntilHealthAsync(relay, "row 2 of broker_outbox");
+        await UntilHealthAsync(relay, "delete the row");
         Assert.Equal(["a1", "b1", "b2"], await app.ValuesAsync());
 
         await using NotesContext db = app.Open();
@@ -146,6 +147,28 @@ public sealed class OutboxRelayTests(Servers servers, ITestOutputHelper output)
         await cluster[1].KillAsync();
         await app.SaveAsync("k", "during");
         await cluster.HealAsync(Token);
+        await app.UntilPendingAsync(0);
+        Assert.Equal(["before", "during"], await app.ValuesAsync());
+    }
+
+    [Fact]
+    public async Task With_a_full_disk_the_health_check_does_not_suggest_deleting_a_row()
+    {
+        await using TestCluster cluster = await TestCluster.StartAsync(1, Token);
+        await using Scenario app = await CreateAsync(servers, Engine.Sqlite, cluster);
+        IHost relay = await app.StartAsync();
+        await app.SaveAsync("k", "before");
+        await app.UntilPendingAsync(0);
+
+        using (cluster[1].FillDisk())
+        {
+            await app.SaveAsync("k", "during");
+            await UntilHealthAsync(relay, "of broker_outbox cannot be published");
+            string problems = string.Concat(relay.Services.GetRequiredService<OutboxState>().Problems());
+            output.WriteLine(problems);
+            Assert.DoesNotContain("delete the row", problems, StringComparison.Ordinal);
+        }
+
         await app.UntilPendingAsync(0);
         Assert.Equal(["before", "during"], await app.ValuesAsync());
     }

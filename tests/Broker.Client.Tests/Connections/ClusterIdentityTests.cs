@@ -82,7 +82,6 @@ public sealed class ClusterIdentityTests : IDisposable
     }
 
     [Theory]
-    [InlineData("recreated")]
     [InlineData("restored")]
     [InlineData("restored beside silent hosts")]
     public async Task A_successor_is_followed(string kind)
@@ -94,7 +93,7 @@ public sealed class ClusterIdentityTests : IDisposable
             _network[1].IsSilent = _network[2].IsSilent = true;
         else
             _network.Stop(1, 2);
-        _network.Start(kind == "recreated" ? new("next", 1, 2, 3) : new("next", 3) { Topic = _own.Topic });
+        _network.Start(new("next", 3) { Topic = _own.Topic });
         await client.MetadataCache.RefreshThroughOutageAsync(null, Token);
         await SendAsync(producer);
 
@@ -106,12 +105,12 @@ public sealed class ClusterIdentityTests : IDisposable
     [InlineData("send")]
     [InlineData("refresh")]
     [InlineData("admin request")]
-    public async Task A_producer_id_is_not_used_in_a_recreated_cluster(string noticedBy)
+    public async Task A_producer_id_is_not_used_in_a_restored_cluster(string noticedBy)
     {
         await using BrokerClient client = BrokerClient.Create(Options);
         await using Producer producer = await StartProducerAsync(client);
 
-        _network.Start(new("next", 1, 2, 3) { Leaders = [3], ProducerId = 7 });
+        _network.Start(new("next", 1, 2, 3) { Topic = _own.Topic, Leaders = [3], ProducerId = 7 });
         await UntilDisconnectedAsync(client);
         if (noticedBy == "refresh")
             await client.MetadataCache.RefreshThroughOutageAsync(null, Token);
@@ -138,18 +137,6 @@ public sealed class ClusterIdentityTests : IDisposable
         await SendAsync(producer);
 
         Assert.Equal([(0L, 0), (0L, 1), (7L, 0)], _network.Batches);
-    }
-
-    [Fact]
-    public async Task A_cluster_that_is_recreated_with_fewer_brokers_is_followed_at_once()
-    {
-        await using BrokerClient client = await BrokerClient.ConnectAsync(Options, Token);
-        _network.Stop(2, 3);
-        _network.Start(new("next", 1));
-
-        await Record.ExceptionAsync(() => client.MetadataCache.RefreshAsync(Token)); // may use an old connection
-
-        Assert.Single((await client.MetadataCache.RefreshAsync(Token)).Brokers);
     }
 
     [Fact]
@@ -228,19 +215,20 @@ public sealed class ClusterIdentityTests : IDisposable
         Assert.Single((await client.MetadataCache.RefreshThroughOutageAsync(null, Token)).Brokers);
     }
 
-    [Fact]
-    public async Task An_unrelated_cluster_at_one_address_is_followed_only_after_a_long_outage()
+    [Theory]
+    [InlineData(1)]
+    [InlineData(1, 2, 3)]
+    public async Task A_cluster_with_other_data_is_never_followed(params int[] hosts)
     {
         SkippingClock clock = new();
         await using BrokerClient client = await BrokerClient.ConnectAsync(Options with { Clock = clock }, Token);
-        _network.Stop(1, 2);
-        _network.Start(new("other", 3));
+        _network.Stop(1, 2, 3);
+        _network.Start(new("other", hosts));
 
-        for (int i = 0; i < 3; i++)
+        for (int i = 0; i < 4; i++, clock.Skip(TimeSpan.FromHours(1)))
             await Assert.ThrowsAsync<UnreachableException>(() => client.MetadataCache.RefreshAsync(Token));
-        clock.Skip(Options.RequestTimeout);
 
-        Assert.Single((await client.MetadataCache.RefreshAsync(Token)).Brokers);
+        Assert.NotEmpty(_log.Containing("if it has replaced that cluster, restart the client"));
     }
 
     [Fact]
@@ -275,10 +263,11 @@ public sealed class ClusterIdentityTests : IDisposable
     public void Concurrent_requests_switch_clusters_once() => Interleavings.Explore(seeds: 30, scenario: async run =>
     {
         (ScriptedNetwork network, LogLines log) = (new(), new());
-        network.Start(new("own", 1, 2, 3));
+        ScriptedCluster own = network.Start(new("own", 1, 2, 3));
         ClientOptions options = network.Options with { Clock = run.Time, LoggerFactory = log };
         await using BrokerClient client = await BrokerClient.ConnectAsync(options, CancellationToken.None);
-        network.Start(new("next", 1, 2, 3));
+        await client.MetadataCache.RefreshAsync(["t"], CancellationToken.None);
+        network.Start(new("next", 1, 2, 3) { Topic = own.Topic });
 
         await Task.WhenAll(run.Start(AskAsync), run.Start(AskAsync), run.Start(AskAsync));
 

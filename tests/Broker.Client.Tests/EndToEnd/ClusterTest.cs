@@ -50,6 +50,14 @@ public abstract class ClusterTest(SharedCluster shared) : IAsyncLifetime
     protected ValueTask<int[]> TakeAsync(IBrokerConsumer<string, int> consumer, int count) =>
         consumer.ReadAsync(Token).Take(count).Select(record => record.Value).ToArrayAsync(Token);
 
+    /// <summary>Stores each record's offset, so that the next loop does not repeat the last one.</summary>
+    protected ValueTask<int[]> ProcessAsync(IBrokerConsumer<string, int> consumer, int count) =>
+        consumer.ReadAsync(Token).Take(count).Select(record =>
+        {
+            consumer.StoreOffset(record.Partition, record.Offset + 1);
+            return record.Value;
+        }).ToArrayAsync(Token);
+
     protected async Task<int[]> ValuesAsync(string topic, ConsumerOptions? options = null) =>
         [.. (await ReadAllAsync<string, int>(topic, options)).Select(record => record.Value)];
 
@@ -57,7 +65,7 @@ public abstract class ClusterTest(SharedCluster shared) : IAsyncLifetime
         string topic, ConsumerOptions? options = null)
     {
         // The ends include open transactions, so a read waits for markers that are still being written.
-        await using Consumer lookup = Client.CreateConsumer();
+        await using Consumer lookup = Client.CreateConsumer(new() { Isolation = Isolation.ReadUncommitted });
         Dictionary<TopicPartition, Offset> ends = [];
         for (int index = 0; index < await lookup.PartitionCountAsync(topic, Token); index++)
             ends[new(topic, index)] = await lookup.ResolveAsync(new(topic, index), StartPosition.Latest, Token);

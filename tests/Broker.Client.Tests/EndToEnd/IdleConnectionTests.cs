@@ -65,12 +65,12 @@ public sealed class IdleConnectionTests(SharedCluster shared) : QueueTest(shared
         await using BrokerClient client = await ConnectAsync(records: 3);
         await using var consumer = client.CreateConsumer<string, int>(new() { ReadAhead = 1, MaxBatchRecords = 1 });
         await consumer.AssignAsync([First], Token);
-        await TakeAsync(consumer, 1);
+        await ProcessAsync(consumer, 1);
 
         DropAll();
         await WriteAsync(1, [3]);
 
-        Assert.Equal(Numbers(1, 3), await TakeAsync(consumer, 3));
+        Assert.Equal(Numbers(1, 3), await ProcessAsync(consumer, 3));
     }
 
     [Fact]

@@ -17,12 +17,12 @@ public sealed class IdleSessionTests(SharedCluster shared) : ClusterTest(shared)
         foreach (int value in Numbers(1, 29))
         {
             await WriteAsync(30, [value]);
-            Assert.Equal(value, Assert.Single(await TakeAsync(consumer, 1)));
+            Assert.Equal(value, Assert.Single(await ProcessAsync(consumer, 1)));
         }
 
         consumer.Resume(First);
-        Assert.Equal(0, Assert.Single(await TakeAsync(consumer, 1)));
+        Assert.Equal(0, Assert.Single(await ProcessAsync(consumer, 1)));
         consumer.Seek(new(Topic, 7), StartPosition.Earliest);
-        Assert.Equal(7, Assert.Single(await TakeAsync(consumer, 1)));
+        Assert.Equal(7, Assert.Single(await ProcessAsync(consumer, 1)));
     }
 }

@@ -50,7 +50,10 @@ public sealed class PipelineFailoverTests
         {
             await using var records = consumer.ReadAsync(token).GetAsyncEnumerator(token);
             while (read.Where((count, i) => count < counts[i]).Any() && await records.MoveNextAsync())
+            {
                 Assert.Equal(read[records.Current.Partition.Partition]++, records.Current.Value);
+                consumer.StoreOffset(records.Current.Partition, records.Current.Offset + 1);
+            }
         }
     }
 }

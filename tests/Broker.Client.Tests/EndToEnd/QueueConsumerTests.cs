@@ -90,8 +90,8 @@ public sealed class QueueConsumerTests(SharedCluster shared) : QueueTest(shared)
     public async Task An_expired_lock_cannot_acknowledge_the_next_delivery_and_a_renewed_one_lasts()
     {
         await PrepareAsync(1, 2, "share.record.lock.duration.ms=2000");
-        await using var renewing = Join(new() { AutoRenewFor = TimeSpan.FromHours(1) });
-        await using var consumer = Join();
+        await using var renewing = Join();
+        await using var consumer = Join(new() { AutoRenewFor = TimeSpan.Zero });
         var kept = await NextAsync(renewing);
         var first = await NextAsync(consumer);
         var second = await NextAsync(consumer);

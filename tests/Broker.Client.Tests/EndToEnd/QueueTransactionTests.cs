@@ -82,7 +82,7 @@ public sealed class QueueTransactionTests(SharedCluster shared) : QueueTest(shar
     {
         await PrepareAsync(1, 1, "share.record.lock.duration.ms=2000");
         await Cluster.CreateTopicAsync(Output, 1, Token);
-        await using var consumer = Join();
+        await using var consumer = Join(new() { AutoRenewFor = TimeSpan.Zero });
         await using var producer = Producer(Client, Topic);
         var stale = await NextAsync(consumer);
         await NextAsync(consumer);

@@ -7,7 +7,7 @@ namespace Broker.Client.Tests.EndToEnd;
 public sealed class ReadingTests(SharedCluster shared) : ClusterTest(shared)
 {
     [Fact]
-    public async Task A_read_that_ends_early_or_is_cancelled_resumes_after_its_last_record()
+    public async Task A_read_resumes_at_an_interrupted_record_and_after_a_finished_one()
     {
         await FillAsync(1, 100);
         await using Consumer consumer = Client.CreateConsumer();
@@ -26,7 +26,7 @@ public sealed class ReadingTests(SharedCluster shared) : ClusterTest(shared)
         });
         read.Add(await consumer.ReadAsync(Token).FirstAsync(Token));
 
-        Assert.Equal(Numbers(0, 12), read.Select(record => (int)record.Offset.Value));
+        Assert.Equal([.. Numbers(0, 10), 9, 10], read.Select(record => (int)record.Offset.Value));
     }
 
     [Theory]
@@ -57,21 +57,21 @@ public sealed class ReadingTests(SharedCluster shared) : ClusterTest(shared)
         TopicPartition second = new(Topic, 1);
         await using var consumer = Client.CreateConsumer<string, int>();
         await consumer.AssignAsync([First], Token);
-        Assert.Equal([0, 2], (await TakeAsync(consumer, 2)).ToList());
+        Assert.Equal([0, 2], (await ProcessAsync(consumer, 2)).ToList());
         Assert.Equal(new Offset(2), await consumer.PositionAsync(First, Token));
         Assert.Equal(8, await consumer.LagAsync(First, Token));
 
         await consumer.AssignAsync([First, second], Token);
         consumer.Pause(First);
-        Assert.Equal([1, 3], (await TakeAsync(consumer, 2)).ToList());
+        Assert.Equal([1, 3], (await ProcessAsync(consumer, 2)).ToList());
         consumer.Seek(second, StartPosition.At(new Offset(9)));
-        Assert.Equal([19], (await TakeAsync(consumer, 1)).ToList());
+        Assert.Equal([19], (await ProcessAsync(consumer, 1)).ToList());
         consumer.Resume(First);
-        Assert.Equal([4], (await TakeAsync(consumer, 1)).ToList());
+        Assert.Equal([4], (await ProcessAsync(consumer, 1)).ToList());
 
         await consumer.AssignAsync([second], Token);
         consumer.Seek(second, StartPosition.Earliest);
-        Assert.Equal([1], (await TakeAsync(consumer, 1)).ToList());
+        Assert.Equal([1], (await ProcessAsync(consumer, 1)).ToList());
         Assert.Throws<InvalidOperationException>(() => consumer.Seek(First, StartPosition.Earliest));
     }
 
@@ -101,6 +101,7 @@ public sealed class ReadingTests(SharedCluster shared) : ClusterTest(shared)
         await consumer.AssignAsync([First], Token);
 
         Assert.Equal(2, (await consumer.ReadBatchesAsync(Token).SelectMany(b => b).Take(2).ToListAsync(Token)).Count);
+        consumer.StoreOffset(First, new(2));
         await Assert.ThrowsAsync<RecordDeserializationException>(() => TakeAsync(consumer, 1).AsTask());
         var error = await Assert.ThrowsAsync<RecordDeserializationException>(() => TakeAsync(consumer, 1).AsTask());
         Assert.Equal((First, new Offset(2)), (error.Record.Partition, error.Record.Offset));

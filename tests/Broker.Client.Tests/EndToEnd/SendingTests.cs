@@ -95,12 +95,15 @@ public sealed class SendingTests(SharedCluster shared) : ClusterTest(shared)
         await using (Producer producer = Client.CreateProducer())
         {
             foreach (byte[]? v in values)
-                _ = producer.SendAsync(new() { Topic = Topic, Key = v, Value = v, Headers = [new("h", v)] }, Token);
+            {
+                ProducerRecord record = new() { Topic = Topic, Key = v, Headers = [new("h", v)] };
+                _ = producer.SendAsync(v is null ? record : record with { Value = v }, Token);
+            }
         }
 
         await using var typed = Client.CreateProducer<byte[], ReadOnlyMemory<byte>>();
         foreach (byte[]? v in values)
-            await typed.SendAsync(new(Topic, v, v) { Headers = [new("h", v)] }, Token);
+            await typed.SendAsync(new(Topic, v, v) { Headers = [new("h", v)], AsTombstone = v is null }, Token);
 
         var read = await ReadAllAsync<byte[]?, byte[]?>(Topic);
         Assert.Equal([.. values, .. values], read.Select(record => record.Key));

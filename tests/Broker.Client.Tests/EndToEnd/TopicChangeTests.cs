@@ -24,7 +24,8 @@ public sealed class TopicChangeTests : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        _cluster = await TestCluster.StartAsync(1, Token);
+        TestClusterOptions options = new() { Brokers = 1, Settings = { ["auto.create.topics.enable"] = "true" } };
+        _cluster = await TestCluster.StartAsync(options, Token);
         _client = await _cluster.ConnectAsync(Token);
         await _cluster.CreateTopicAsync("t", 1, Token);
         await SendAsync(0, from: 0);

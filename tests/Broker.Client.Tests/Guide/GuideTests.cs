@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Text.RegularExpressions;
 using Xunit;
 
@@ -23,7 +24,9 @@ public sealed class GuideTests
         Type[] records =
             [typeof(ClientOptions), typeof(ProducerOptions), typeof(ConsumerOptions), typeof(RetryOptions)];
 
-        Assert.Empty(records.SelectMany(type => type.GetProperties()).Select(option => option.Name).Except(named));
+        Assert.Empty(records.SelectMany(type => type.GetProperties())
+            .Where(option => !option.IsDefined(typeof(EditorBrowsableAttribute), inherit: false))
+            .Select(option => option.Name).Except(named));
     }
 
     private static MatchCollection Find(string resource, string pattern)
