@@ -10,6 +10,6 @@ internal sealed record ProducerIdentity(ProducerId Id, short Epoch)
     /// <summary>The cluster that issued it. Null in transactions, where the coordinator checks the id.</summary>
     public string? ClusterId { get; init; }
 
-    /// <summary>A recreated cluster issues the same ids again, and would drop batches as duplicates.</summary>
+    /// <summary>A successor may issue the same ids again, and would drop batches as duplicates.</summary>
     public bool IsValidIn(string? cluster) => ClusterId is null || ClusterId == cluster;
 }

@@ -105,12 +105,14 @@ public sealed class ClusterIdentityTests : IDisposable
     [InlineData("send")]
     [InlineData("refresh")]
     [InlineData("admin request")]
-    public async Task A_producer_id_is_not_used_in_a_restored_cluster(string noticedBy)
+    public async Task A_producer_id_is_not_used_for_a_new_topic_of_a_successor(string noticedBy)
     {
+        ClusterId id = ClusterId.New(new Random(1));
+        _network.Start(new($"{id}", 1, 2, 3) { Topic = _own.Topic, Leaders = [3] });
         await using BrokerClient client = BrokerClient.Create(Options);
         await using Producer producer = await StartProducerAsync(client);
 
-        _network.Start(new("next", 1, 2, 3) { Topic = _own.Topic, Leaders = [3], ProducerId = 7 });
+        _network.Start(new($"{ClusterLineage.Successor(id, [new(3)])}", 1, 2, 3) { Leaders = [3], ProducerId = 7 });
         await UntilDisconnectedAsync(client);
         if (noticedBy == "refresh")
             await client.MetadataCache.RefreshThroughOutageAsync(null, Token);

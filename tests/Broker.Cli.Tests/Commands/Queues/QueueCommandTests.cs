@@ -33,6 +33,15 @@ public sealed class QueueCommandTests(CliFixture cli)
     }
 
     [Fact]
+    public async Task A_new_group_receives_the_records_that_are_already_in_its_topic()
+    {
+        string topic = await cli.NewTopicAsync();
+        (await cli.PipeAsync("a\n", "produce", topic)).Success();
+
+        Assert.Equal("a\n", await RunAsync($"queue consume {topic} -g {topic}-new --until-empty"));
+    }
+
+    [Fact]
     public async Task A_redrive_does_not_overflow_one_partition_of_its_target()
     {
         await RunAsync("queue create keyed --partitions 1");

@@ -14,10 +14,10 @@ public sealed class ProduceCommandTests(CliFixture cli)
         (string source, string copy) = (await cli.NewTopicAsync(2), await cli.NewTopicAsync(2));
         (await cli.PipeAsync(
             "a\tcaf\u00e9\nb\tNULL\nNULL\t\n", "produce", source, "-k", @"\t", "--null-marker", "NULL",
-            "--partition", "1", "--header", "h=1", "--header", "h=2")).Success();
+            "--partition", "1", "--header", "h=1", "--header", "h=2", "--header", "outbox-id=3")).Success();
 
         string json = await ConsumeAsync(source, "json");
-        Assert.Contains("""6Q==","headers":[{"key":"h","value":"1"},{"key":"h","value":"2"}]""", json);
+        Assert.Contains("""6Q==","headers":[{"key":"h","value":"1"},{"key":"h","value":"2"},{"key":"outbox-id""", json);
         Assert.Contains("\"key\":\"b\",\"headers\"", json);
         Assert.Matches("\\d,\"value\":\"\",", json);
 
