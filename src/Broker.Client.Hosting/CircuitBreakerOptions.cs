@@ -15,7 +15,8 @@ public sealed record CircuitBreakerOptions
     public int FailureThreshold { get; init; } = BreakerSettings.Default.FailureThreshold;
 
     /// <summary>
-    /// The pause before the first probe. It doubles with each failed one. Positive and below one day; default 1 s.
+    /// The pause between probes with new records, and the first between those with failed ones, which then doubles.
+    /// Positive and below one day; default 1 s.
     /// </summary>
     public TimeSpan BreakDuration { get; init; } = BreakerSettings.Default.Pause;
 

@@ -1,4 +1,3 @@
-using Broker.Model;
 using Microsoft.Extensions.Hosting;
 using Tiers;
 using Xunit;
@@ -24,11 +23,11 @@ public sealed class DeliveryProperties : IAsyncLifetime
     {
         Loop,
         CommittingLoop,
-        RedeliveringLoop,
         Callback,
         BatchCallback,
         Handler,
         DeadLetteringHandler,
+        ExactlyOnceHandler,
     }
 
     public static TheoryData<int> Seeds => [.. Enumerable.Range(Search.FirstNewSeed ?? 0, Tier.Scale(21))];
@@ -43,7 +42,7 @@ public sealed class DeliveryProperties : IAsyncLifetime
 
     [Theory]
     [MemberData(nameof(Seeds))]
-    public async Task Each_record_is_processed_or_dead_lettered_or_visibly_stuck(int seed)
+    public async Task Each_record_is_processed_or_dead_lettered(int seed)
     {
         Random random = new(seed);
         Style[] styles = Enum.GetValues<Style>();
@@ -89,16 +88,12 @@ public sealed class DeliveryProperties : IAsyncLifetime
             await CheckAsync();
         }
 
-        await Until(async () => (await CheckAsync()).All(IsHeld));
+        await Until(async () => await CheckAsync() is []);
         await StopAllAsync();
         await StartAsync(Style.Handler, options);
         await _test.UntilCommitted(_model.Count);
         Assert.Empty(await CheckAsync());
     }
-
-    private bool IsHeld(RecordPosition record) => _members.Any(member =>
-        member.Consumer is { } consumer && consumer.HeldOffsets.TryGetValue(record.Partition, out Offset held)
-        && held <= record.Offset);
 
     /// <summary>Checks that no commit has passed an unfinished record, and returns those records.</summary>
     private async Task<RecordPosition[]> CheckAsync()
@@ -136,7 +131,7 @@ public sealed class DeliveryProperties : IAsyncLifetime
 
     private async Task StartAsync(Style style, ConsumerOptions options)
     {
-        if (style is not (Style.Handler or Style.DeadLetteringHandler))
+        if (style < Style.Handler)
         {
             _members.Add(StartConsumer(style, options));
             return;
@@ -148,7 +143,9 @@ public sealed class DeliveryProperties : IAsyncLifetime
             MaxConcurrency = 3,
             MaxAttempts = 2,
             DrainTimeout = TimeSpan.FromMilliseconds(5),
-            DeadLetterTopic = style == Style.Handler ? null : "dead",
+            DeadLetterTopic = style == Style.Handler ? "" : "dead",
+            IsExactlyOnce = style == Style.ExactlyOnceHandler,
+            CircuitBreaker = new() { BreakDuration = TimeSpan.FromMilliseconds(1) },
         };
         IHost host = await _test.StartAsync(handler, _model.ProcessAsync);
         _members.Add(new Member(() => host.StopAsync(Token)));
@@ -156,17 +153,12 @@ public sealed class DeliveryProperties : IAsyncLifetime
 
     private Member StartConsumer(Style style, ConsumerOptions options)
     {
-        var consumer = _test.Client.CreateConsumer<string, int>(options with
-        {
-            AutoCommit = style != Style.CommittingLoop,
-            RedeliverInterrupted = style == Style.RedeliveringLoop,
-        });
+        var consumer =
+            _test.Client.CreateConsumer<string, int>(options with { AutoCommit = style != Style.CommittingLoop });
         consumer.Subscribe("in");
         CancellationTokenSource stop = new(), read = new();
         Task running = Task.Run(RetryAsync);
-
-        // Only plain loops may leave a record stuck.
-        return new Member(StopAsync, () => read.Cancel(), style <= Style.CommittingLoop ? consumer : null);
+        return new Member(StopAsync, () => read.Cancel());
 
         async Task RetryAsync()
         {
@@ -224,5 +216,5 @@ public sealed class DeliveryProperties : IAsyncLifetime
             await _model.ProcessAsync(record, token);
     }
 
-    private sealed record Member(Func<Task> StopAsync, Action? CancelRead = null, IConsumerControl? Consumer = null);
+    private sealed record Member(Func<Task> StopAsync, Action? CancelRead = null);
 }

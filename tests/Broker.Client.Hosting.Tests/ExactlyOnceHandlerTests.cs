@@ -91,7 +91,11 @@ public sealed class ExactlyOnceHandlerTests
     {
         await using Scenario test = await CreateWithOutputAsync();
         await test.SendAsync(0, 5, keys: 1);
-        HandlerOptions options = new() { Consumer = new() { GroupInstanceId = "one", HeartbeatInterval = new(0, 0, 9) } };
+
+        // The old instance commits before a heartbeat shows that it was replaced.
+        ConsumerOptions member =
+            new() { Protocol = RebalanceProtocol.Classic, GroupInstanceId = "one", HeartbeatInterval = new(0, 0, 9) };
+        HandlerOptions options = new() { Consumer = member, DrainTimeout = TimeSpan.FromSeconds(1) };
         TaskCompletionSource resume = new(TaskCreationOptions.RunContinuationsAsynchronously);
         bool hasStarted = false;
         IHost old = await StartAsync(

@@ -44,6 +44,23 @@ public sealed class FailedRecordTests
             .Where(header => header.Key == name).Select(header => Encoding.UTF8.GetString(header.Value!));
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task The_records_of_one_key_outlast_an_outage_in_their_order(bool isExactlyOnce)
+    {
+        await using Scenario test = await CreateAsync();
+        await test.SendAsync(0, 5, keys: 1);
+        int calls = 0;
+        CircuitBreakerOptions breaker = new() { BreakDuration = new(1), BreakDurationMax = new(1) };
+        await test.StartAsync(
+            new() { CircuitBreaker = breaker, IsExactlyOnce = isExactlyOnce },
+            (_, _) => ++calls <= 50 ? throw new IOException() : Task.CompletedTask);
+
+        await test.UntilCommitted(5);
+        Assert.Equal([0, 1, 2, 3, 4], test.Handled);
+    }
+
     [Fact]
     public async Task A_delay_beyond_the_dead_letter_topics_retention_does_not_block_the_partition()
     {
@@ -103,7 +120,7 @@ public sealed class FailedRecordTests
         Assert.Equal(retention, (await test.Client.Admin.DescribeTopicConfigsAsync(topic, Token))["retention.ms"]);
         Assert.Equal(1, (await test.Client.Queues.DescribeUsageAsync("workers", Token))!.DeadLetters);
         Assert.Equal(topic, (await test.Client.Queues.RedriveAsync("workers", token: Token)).DeadLetterTopic);
-        await test.UntilCommitted(3);
+        await Until(() => test.Handled.Count == 2);
         Assert.Equal([1, 0], test.Handled);
         Assert.Equal(0, (await test.Client.Queues.DescribeUsageAsync("workers", Token))!.DeadLetters);
     }

@@ -87,14 +87,15 @@ public sealed class HandlerOutageTests
         await Until(() => _failures > 40);
         _firstGood = 0;
 
-        // A batch handler tries its second record only after the first has used up its attempts.
         await work.UntilFinished(2);
-        Assert.Equal(kind == HandlerKind.Batch ? [1] : [0, 1], _handled.Keys.Order());
+        Assert.Equal([0, 1], _handled.Keys.Order());
     }
 
     [Theory]
     [InlineData(HandlerKind.Record, false)]
     [InlineData(HandlerKind.Record, true)]
+    [InlineData(HandlerKind.Batch, false)]
+    [InlineData(HandlerKind.Batch, true)]
     [InlineData(HandlerKind.Queue, false)]
     [InlineData(HandlerKind.Queue, true)]
     [InlineData(HandlerKind.ExactlyOnce, false)]

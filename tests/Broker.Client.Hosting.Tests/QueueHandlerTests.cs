@@ -75,7 +75,8 @@ public sealed class QueueHandlerTests
         Task stopping = host.StopAsync(Token);
 
         // The fourth record's lock, which is younger and not renewed, expires first.
-        await using var other = test.Client.CreateQueueConsumer<string, int>(new() { GroupId = "workers" });
+        await using var other =
+            test.Client.CreateQueueConsumer<string, int>(new() { GroupId = "workers", AutoRenewFor = TimeSpan.Zero });
         other.Subscribe("in");
         Assert.Equal([3, 3], await other.ReadAsync(Token).Take(2).Select(each => each.Value).ToListAsync(Token));
         finish.SetResult();
@@ -188,10 +189,11 @@ public sealed class QueueHandlerTests
     {
         await using Scenario test = await CreateAsync();
         await test.SendAsync(0, 50);
+        ConcurrentDictionary<int, bool> failed = [];
         using IHost host = await StartHostAsync(test, new(), (record, token) => record switch
         {
             { Value: 0 } => record.RejectAsync(token),
-            { DeliveryCount: 1 } => throw new IOException(),
+            _ when failed.TryAdd(record.Value, true) => throw new IOException(),
             _ => Task.Run(() => test.Handled.Enqueue(record.Value), token),
         });
         await test.SendAsync(50, 50);
@@ -274,24 +276,6 @@ public sealed class QueueHandlerTests
 
         await Until(() => together.Count == 20);
         Assert.All(together, count => Assert.Equal(1, count));
-    }
-
-    [Fact]
-    public async Task A_topic_handlers_dead_letters_are_read_and_redriven_like_a_queues()
-    {
-        await using Scenario test = await CreateAsync();
-        await test.SendAsync(7, 1);
-        await test.StartAsync(new() { MaxAttempts = 2, DeadLetterTopic = "dead" }, (record, _) =>
-            record.Offset.Value == 0 || DeadLetter.From(record.Headers) is not null
-                ? throw new IOException("down")
-                : Task.CompletedTask);
-        await test.UntilCommitted(1);
-
-        DeadLetter origin = DeadLetter.From((await test.DeadLettersAsync())[0].Headers)!;
-        DeadLetter expected = new("workers", new("in", 0), new(0), 2, "delivery-limit", origin.Timestamp!.Value);
-        Assert.Equal(expected with { Error = "System.IO.IOException: down" }, origin);
-        await test.Client.Queues.RedriveAsync("workers", token: Token);
-        await Until(() => test.Handled.Contains(7));
     }
 
     private static async Task<QueueProgress?> ProgressAsync(Scenario test) =>

@@ -12,26 +12,28 @@ public sealed class StuckRecordTests
     private readonly TaskCompletionSource _gate = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     [Theory]
-    [InlineData(1, 1)]
-    [InlineData(16, 1)]
-    [InlineData(16, int.MaxValue)]
-    public async Task Failing_records_stop_only_their_own_partition(int concurrency, int attempts)
+    [InlineData(2, 1, false)]
+    [InlineData(16, 1, false)]
+    [InlineData(16, int.MaxValue, false)]
+    [InlineData(16, int.MaxValue, true)]
+    public async Task Failing_records_stop_only_their_own_partition(int concurrency, int attempts, bool hasBreaker)
     {
         await using Scenario test = await CreateAsync(partitions: 2);
         await test.SendAsync(0, 100, partition: 0);
         bool[] failed = new bool[100];
-        await test.StartAsync(new() { MaxConcurrency = concurrency, MaxAttempts = attempts }, (record, _) =>
+        HandlerOptions options = new() { MaxConcurrency = concurrency, MaxAttempts = attempts, DeadLetterTopic = "" };
+        await test.StartAsync(hasBreaker ? options : options with { CircuitBreaker = null }, (record, _) =>
         {
             if (record.Value >= 100 || _gate.Task.IsCompleted)
                 return Task.CompletedTask;
             failed[record.Value] = true;
             throw new IOException();
         });
-        await Until(() => failed.Count(each => each) >= concurrency);
+        await Until(() => failed.Count(each => each) >= (hasBreaker ? 5 : concurrency));
         await test.SendAsync(100, 50, partition: 1);
         await test.UntilCommitted(50);
 
-        Assert.InRange(failed.Count(each => each), concurrency, (2 * concurrency) - 1);
+        Assert.InRange(failed.Count(each => each), hasBreaker ? 5 : concurrency, hasBreaker ? 99 : (2 * concurrency) - 1);
         _gate.SetResult();
         await test.UntilCommitted(150);
         Assert.Equal(Enumerable.Range(0, 150), test.Handled.Order());
@@ -48,7 +50,8 @@ public sealed class StuckRecordTests
         for (int partition = 0; partition < hung; partition++)
             await test.SendAsync(100 * partition, 100, partition: partition);
         (int[] attempts, int hanging) = (new int[100 * hung], 0);
-        HandlerOptions options = new() { MaxConcurrency = limit, StuckAfter = TimeSpan.FromMilliseconds(50) };
+        HandlerOptions options =
+            new() { MaxConcurrency = limit, StuckAfter = TimeSpan.FromMilliseconds(50), CircuitBreaker = null };
         IHost host = await test.StartAsync(options, (record, _) =>
         {
             if (record.Partition.Partition == hung || _gate.Task.IsCompleted)
@@ -77,7 +80,13 @@ public sealed class StuckRecordTests
         await using Scenario test = await CreateAsync();
         await test.SendAsync(0, 4);
         await test.StartAsync(
-            new() { CallTimeout = TimeSpan.FromMilliseconds(20), MaxAttempts = 2, DeadLetterTopic = "dead" },
+            new()
+            {
+                CallTimeout = TimeSpan.FromMilliseconds(20),
+                MaxAttempts = 2,
+                DeadLetterTopic = "dead",
+                CircuitBreaker = null,
+            },
             (record, token) => record.Value switch
             {
                 0 => _gate.Task,
@@ -124,7 +133,7 @@ public sealed class StuckRecordTests
                 await output.FlushAsync(token);
         });
 
-        await UntilHealth(host, "blocks its partition");
+        await UntilHealth(host, "circuit breaker is open");
         Assert.Equal(0, await test.CommittedAsync());
         _gate.SetResult();
         await test.UntilCommitted(8);

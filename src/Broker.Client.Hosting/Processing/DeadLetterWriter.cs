@@ -14,6 +14,13 @@ internal sealed class DeadLetterWriter(
 
     public string Topic => setup.Topic;
 
+    public async Task<bool> IsReadyAsync(CancellationToken token)
+    {
+        Task ensured = setup.EnsureAsync(token);
+        await ensured.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return ensured.IsCompletedSuccessfully;
+    }
+
     /// <param name="isTemporary">Whether the record has used up its attempts, and is not rejected.</param>
     /// <returns>The output to commit; null if the dead letter is written.</returns>
     public async Task<OutgoingRecord[]?> WriteAsync(

@@ -94,6 +94,8 @@ internal sealed class Dispatcher(ConsumerControl consumer, HandlerOptions option
             await _ready.Reader.WaitToReadAsync(token).ConfigureAwait(false);
             CallPermit permit = Breaker is null ? default : await Breaker.EnterAsync(null, token).ConfigureAwait(false);
             await _slots.WaitAsync(token).ConfigureAwait(false);
+            if (permit.IsProbe)
+                PreferLeastFailing();
 
             // A record that must wait does not use up the rate.
             bool isReady = options.RateLimit is null || HasNext();
@@ -125,6 +127,17 @@ internal sealed class Dispatcher(ConsumerControl consumer, HandlerOptions option
         }
 
         _slots.Release();
+    }
+
+    /// <summary>Completes when another record waits for this one.</summary>
+    public Task WhenFollowed(PendingRecord record)
+    {
+        lock (_lock)
+        {
+            return record.NextOfKey is not null
+                ? Task.CompletedTask
+                : (record.Followed ??= new(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
+        }
     }
 
     public async Task ResumeAsync(PendingRecord record, CancellationToken token)
@@ -237,17 +250,35 @@ internal sealed class Dispatcher(ConsumerControl consumer, HandlerOptions option
     }
 
     // Otherwise each rebalance would add to the queue while all handlers are stuck.
-    private void DropClosed()
-    {
-        List<PendingRecord> kept = [];
-        while (_ready.Reader.TryRead(out PendingRecord? record))
-        {
-            if (!record.Window.Closed.IsCancellationRequested)
-                kept.Add(record);
-        }
+    private void DropClosed() =>
+        TakeReady().FindAll(record => !record.Window.Closed.IsCancellationRequested).ForEach(MakeReady);
 
-        kept.ForEach(record => _ready.Writer.TryWrite(record));
+    /// <summary>A run of bad records in one partition must not take the probes that another would pass.</summary>
+    private void PreferLeastFailing()
+    {
+        lock (_lock)
+        {
+            List<PendingRecord> ready = TakeReady();
+            int fewest = ready.Min(record => (int?)record.Window.Failing) ?? 0;
+            foreach (PendingRecord record in ready)
+            {
+                if (record.Window.Failing > fewest)
+                    record.Window.Deferred.Add(record);
+                else
+                    MakeReady(record);
+            }
+        }
     }
+
+    private List<PendingRecord> TakeReady()
+    {
+        List<PendingRecord> all = [];
+        while (_ready.Reader.TryRead(out PendingRecord? record))
+            all.Add(record);
+        return all;
+    }
+
+    private void MakeReady(PendingRecord record) => _ready.Writer.TryWrite(record);
 
     /// <summary>Sets records aside until the first of the queue may start.</summary>
     private bool HasNext()
@@ -347,7 +378,7 @@ internal sealed class Dispatcher(ConsumerControl consumer, HandlerOptions option
     {
         foreach (PartitionWindow freed in windows.Where(each => !IsThrottled(each)))
         {
-            freed.Deferred.ForEach(record => _ready.Writer.TryWrite(record));
+            freed.Deferred.ForEach(MakeReady);
             freed.Deferred.Clear();
         }
     }

@@ -90,7 +90,11 @@ internal sealed class PartitionWindow(TopicPartition partition, RecordOrdering o
         if (KeyOf(record) is not { } key)
             return true;
         if (_lastOfKey.TryGetValue(key, out PendingRecord? previous))
+        {
             previous.NextOfKey = record;
+            previous.Followed?.TrySetResult();
+        }
+
         _lastOfKey[key] = record;
         return previous is null;
     }

@@ -37,68 +37,54 @@ internal sealed class RecordProcessor(
     public string? DescribeOutage() => Breaker?.Describe() ?? _recent.Describe();
 
     /// <summary>
-    /// Returns how many records may be committed: all, or only the first if they failed together. Throws when their
-    /// partition or the host goes away.
+    /// Returns how many records may be committed: all, or if they failed together, the first and perhaps the one that
+    /// follows it. Throws when their partition or the host goes away.
     /// </summary>
     public async Task<int> ProcessAsync(PendingRecord[] batch, CallPermit permit, Dispatcher dispatcher)
     {
         PendingRecord record = batch[0];
+        (CancellationToken closed, CancellationToken draining) = (record.Window.Closed, record.Window.Draining);
         ITimer watchdog =
             clock.CreateTimer(_ => ReportStuck(record), null, options.StuckAfter, Timeout.InfiniteTimeSpan);
         try
         {
-            int attempt = 0, outages = 0;
-            while (await AttemptAsync(batch, permit, attempt + 1).ConfigureAwait(false) is { } failure)
+            int attempts = 0, outages = 0;
+            while (await AttemptAsync(batch, permit, attempts + 1).ConfigureAwait(false) is { } failure)
             {
-                CancellationToken token = record.Window.Closed;
-                token.ThrowIfCancellationRequested();
-                if (failure.IsExcused)
-                {
-                    batch = [record];
-                    dispatcher.Suspend(record);
-                    await ResumeAsync(record.Window.Draining).ConfigureAwait(false);
-                    continue;
-                }
-
-                if (batch.Length > 1)
+                closed.ThrowIfCancellationRequested();
+                if (batch.Length > 1 && !failure.IsExcused)
                 {
                     log.BatchFailed(failure.Error, Group, batch.Length, record.ToString());
                     batch = [record];
-                    await Rate.WaitAsync(token).ConfigureAwait(false);
+                    await Rate.WaitAsync(closed).ConfigureAwait(false);
                     continue;
                 }
 
+                batch = [record];
                 dispatcher.Suspend(record);
-                bool isOutage = SerdeUnavailableException.IsCauseOf(failure.Error);
-                int failures = isOutage ? ++outages : ++attempt;
-                if (isOutage)
+                CancellationToken token = draining;
+                if (SerdeUnavailableException.IsCauseOf(failure.Error))
                 {
                     // The record is not at fault, so this attempt does not count.
                     ReportBlocked(record, failure.Error, "a serde is unavailable");
-                    token = record.Window.Draining;
+                    await BackOffAsync(++outages, token).ConfigureAwait(false);
                 }
-                else if (failure.IsRetriable && attempt < options.Attempts)
+                else if (!failure.IsExcused && ++attempts < options.Attempts && failure.IsRetriable)
                 {
-                    log.Retrying(failure.Error, Group, attempt, record.ToString());
+                    log.Retrying(failure.Error, Group, attempts, record.ToString());
+                    await BackOffAsync(attempts, token = closed, attempts == options.Attempts - 1).ConfigureAwait(false);
                 }
-                else if (await EndAsync(record, failure, attempt).ConfigureAwait(false))
+                else if (!failure.IsExcused)
                 {
-                    break;
-                }
-                else
-                {
-                    token = record.Window.Draining;
+                    Trial trial = failure.IsRetriable ? await TryNextAsync().ConfigureAwait(false) : Trial.Undecided;
+                    if (trial == Trial.Outage)
+                        attempts--;
+                    else if (await EndAsync(record, failure, attempts, trial).ConfigureAwait(false))
+                        return trial == Trial.Succeeded ? 2 : 1;
+                    else
+                        await BackOffAsync(attempts, token).ConfigureAwait(false);
                 }
 
-                Task backoff = Task.Delay(options.BackoffAfter(failures), retryClock ?? clock, token);
-                if (Breaker is not null && !isOutage && attempt == options.Attempts - 1)
-                {
-                    backoff = Task.WhenAll(
-                        backoff,
-                        Breaker.WaitBeforeLastAttemptAsync(record.Id, options.MaxBackoff, record.Window.Draining));
-                }
-
-                await (record.Backoff = backoff).ConfigureAwait(false);
                 await ResumeAsync(token).ConfigureAwait(false);
             }
 
@@ -112,13 +98,38 @@ internal sealed class RecordProcessor(
             status.Failures.TryRemove(record, out _);
         }
 
-        // A drain does not wait for an open circuit.
+        // A drain waits neither for an open circuit, nor for another record.
+        Task BackOffAsync(int failures, CancellationToken token, bool isLast = false) => record.Backoff = Task.WhenAll(
+            Task.Delay(options.BackoffAfter(failures), retryClock ?? clock, token),
+            isLast && Breaker is not null
+                ? Breaker.WaitBeforeLastAttemptAsync(record.Id, options.MaxBackoff, draining, dispatcher.WhenFollowed(record))
+                : Task.CompletedTask);
+
         async Task ResumeAsync(CancellationToken token)
         {
             if (Breaker is not null)
-                permit = await Breaker.EnterAsync(record.Id, record.Window.Draining).ConfigureAwait(false);
+                permit = await Breaker.EnterAsync(record.Id, draining).ConfigureAwait(false);
             await dispatcher.ResumeAsync(record, token).ConfigureAwait(false);
             await Rate.WaitAsync(token).ConfigureAwait(false);
+        }
+
+        // The record that waits for this one would overtake it now anyway. Trying it first shows an outage in time.
+        async Task<Trial> TryNextAsync()
+        {
+            if (Breaker?.IsUndecided(record.Id) != true || record.NextOfKey is not { Raw.IsTombstone: false } next
+                || !await deadLetters.IsReadyAsync(closed).ConfigureAwait(false))
+            {
+                return Trial.Undecided;
+            }
+
+            await ResumeAsync(draining).ConfigureAwait(false);
+            CallFailure? failure = await AttemptAsync([next], permit, options.Attempts).ConfigureAwait(false);
+            closed.ThrowIfCancellationRequested();
+            dispatcher.Suspend(record);
+            next.Rejection = failure is { IsRetriable: false } && !SerdeUnavailableException.IsCauseOf(failure.Error)
+                ? failure
+                : null;
+            return failure is null ? Trial.Succeeded : failure.IsExcused ? Trial.Outage : Trial.Undecided;
         }
     }
 
@@ -145,13 +156,13 @@ internal sealed class RecordProcessor(
     }
 
     /// <summary>Returns false if the record is not a dead letter yet, and another call may still succeed.</summary>
-    private async Task<bool> EndAsync(PendingRecord record, Failure failure, int attempts)
+    private async Task<bool> EndAsync(PendingRecord record, CallFailure failure, int attempts, Trial trial)
     {
         for (int writes = 1;
             !await TryDeadLetterAsync(record, failure.Error, attempts, failure.IsRetriable).ConfigureAwait(false);
             writes++)
         {
-            if (failure.IsRetriable)
+            if (failure.IsRetriable && trial != Trial.Succeeded)
                 return false;
             await (record.Backoff = Task.Delay(options.BackoffAfter(writes), clock, record.Window.Draining))
                 .ConfigureAwait(false);
@@ -160,16 +171,21 @@ internal sealed class RecordProcessor(
         return true;
     }
 
-    private async Task<Failure?> AttemptAsync(PendingRecord[] batch, CallPermit permit, int attempt)
+    private async Task<CallFailure?> AttemptAsync(PendingRecord[] batch, CallPermit permit, int attempt)
     {
         PendingRecord record = batch[0];
+        if (record.Rejection is { } known)
+        {
+            Breaker?.Return(permit);
+            return known;
+        }
 
         // Outside the try block: a disposed container is not the record's fault.
         AsyncServiceScope scope = scopes.CreateAsyncScope();
         using Activity? span = ClientTelemetry.StartProcess(record.Raw, Group);
         long started = clock.GetTimestamp();
         Func<IServiceProvider, CancellationToken, Task>? handle = null;
-        Failure? failure = null;
+        CallFailure? failure = null;
         try
         {
             handle = await binding.BindAsync(batch, record.Window.Closed).ConfigureAwait(false);
@@ -194,7 +210,7 @@ internal sealed class RecordProcessor(
         return failure;
     }
 
-    private Failure? Report(PendingRecord[] batch, CallPermit permit, int attempt, Failure? failure)
+    private CallFailure? Report(PendingRecord[] batch, CallPermit permit, int attempt, CallFailure? failure)
     {
         PendingRecord record = batch[0];
         if (SerdeUnavailableException.IsCauseOf(failure?.Error))
@@ -223,6 +239,14 @@ internal sealed class RecordProcessor(
         log.Blocked(error, Group, record.ToString(), reason);
     }
 
-    /// <param name="IsExcused">The circuit breaker attributes it to an outage, so it is not an attempt.</param>
-    private sealed record Failure(Exception Error, bool IsRetriable, bool IsExcused = false);
+    /// <summary>The result of the call for the record that follows a failed one.</summary>
+    private enum Trial
+    {
+        Undecided,
+        Succeeded,
+        Outage,
+    }
 }
+
+/// <param name="IsExcused">The circuit breaker attributes it to an outage, so it is not an attempt.</param>
+internal sealed record CallFailure(Exception Error, bool IsRetriable, bool IsExcused = false);

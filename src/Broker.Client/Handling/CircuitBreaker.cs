@@ -25,7 +25,7 @@ internal sealed partial class CircuitBreaker
     private readonly Dictionary<RecordPosition, History> _failed = [];
     private readonly List<LastAttempt> _lastAttempts = [];
 
-    // The lines have separate pauses, so that records that keep failing do not delay a new one.
+    // Untried records have their own pause, which does not grow, so that bad records do not delay a good one.
     private readonly ProbeLine _untried;
     private readonly ProbeLine _retried;
 
@@ -41,8 +41,8 @@ internal sealed partial class CircuitBreaker
     public CircuitBreaker(BreakerSettings settings, string group, TimeProvider clock, ILogger log)
     {
         (_settings, _group, _clock, _log) = (settings, group, clock, log);
-        _untried = new(settings, _lock, clock, () => ++_admitted);
-        _retried = new(settings, _lock, clock, () => ++_admitted);
+        _untried = new(settings.Pause, settings.Pause, settings.MaxPause, _lock, clock, () => ++_admitted);
+        _retried = new(settings.Pause, settings.MaxPause, settings.MaxPause, _lock, clock, () => ++_admitted);
     }
 
     public bool IsOpen => _isOpen;
@@ -98,20 +98,40 @@ internal sealed partial class CircuitBreaker
     /// <summary>
     /// Waits until a call that began after the record's failure has succeeded, the circuit opens, or the time is over.
     /// </summary>
-    public async Task WaitBeforeLastAttemptAsync(RecordPosition record, TimeSpan limit, CancellationToken token)
+    /// <param name="also">Ends the wait too.</param>
+    /// <returns>Whether the record's failures no longer count, because there is an outage.</returns>
+    public async Task<bool> WaitBeforeLastAttemptAsync(
+        RecordPosition record, TimeSpan limit, CancellationToken token, Task? also = null)
     {
-        LastAttempt waiter;
+        LastAttempt? waiter = null;
         lock (_lock)
         {
-            if (IsOpen || !_failed.TryGetValue(record, out History history) || _lastSuccess > history.LastBeforeFailure)
-                return;
-            _lastAttempts.Add(waiter = new(record, history.LastBeforeFailure));
+            if (IsUndecided(record))
+                _lastAttempts.Add(waiter = new(record, _failed[record].LastBeforeFailure));
         }
 
-        await waiter.Task.WaitAsync(limit, _clock, token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (waiter is not null)
+        {
+            Task ended = also is null ? waiter.Task : Task.WhenAny(waiter.Task, also);
+            await ended.WaitAsync(limit, _clock, token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+
         lock (_lock)
-            _lastAttempts.Remove(waiter);
-        token.ThrowIfCancellationRequested();
+        {
+            if (waiter is not null && _lastAttempts.Remove(waiter))
+                token.ThrowIfCancellationRequested();
+            return IsOpen && _failed.GetValueOrDefault(record).Probes < _settings.MaxProbesPerRecord;
+        }
+    }
+
+    /// <summary>Whether the record has failed, and no other has shown since then whether there is an outage.</summary>
+    public bool IsUndecided(RecordPosition record)
+    {
+        lock (_lock)
+        {
+            return !IsOpen && _failed.TryGetValue(record, out History history)
+                && _lastSuccess <= history.LastBeforeFailure && history.Probes < _settings.MaxProbesPerRecord;
+        }
     }
 
     public void Succeeded(CallPermit call, RecordPosition record)

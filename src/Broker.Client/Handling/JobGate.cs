@@ -133,9 +133,9 @@ internal sealed class JobGate(
         // The job waits before its last delivery and not in it, because that one runs alone.
         if (breaker is null || failure is not { IsTemporary: true, IsEvidence: true } || job.DeliveriesLeft != 1)
             return false;
-        await PauseAsync(job, breaker.WaitBeforeLastAttemptAsync(job.Id, lastAttemptWait, token), detach)
-            .ConfigureAwait(false);
-        return breaker.IsOpen;
+        Task<bool> isOutage = breaker.WaitBeforeLastAttemptAsync(job.Id, lastAttemptWait, token);
+        await PauseAsync(job, isOutage, detach).ConfigureAwait(false);
+        return await isOutage.ConfigureAwait(false);
     }
 
     private static async ValueTask PauseAsync(Job job, Task wait, TaskCompletionSource? detach)

@@ -1,14 +1,16 @@
 namespace Broker.Client.Handling;
 
 /// <summary>
-/// Calls that wait for an open circuit. One of them is admitted after each pause, and the pause doubles with each that
-/// fails. Guarded by the breaker's lock, which the timer takes.
+/// Calls that wait for an open circuit. One of them is admitted after each pause, which doubles with each that fails,
+/// up to its maximum. Guarded by the breaker's lock, which the timer takes.
 /// </summary>
+/// <param name="hungAfter">The next probe no longer waits for a running one after this time.</param>
 /// <param name="admit">Returns the number of the next call.</param>
-internal sealed class ProbeLine(BreakerSettings settings, Lock breakerLock, TimeProvider clock, Func<long> admit)
+internal sealed class ProbeLine(
+    TimeSpan firstPause, TimeSpan maxPause, TimeSpan hungAfter, Lock breakerLock, TimeProvider clock, Func<long> admit)
 {
     private readonly List<Waiter> _waiters = [];
-    private readonly TimeSpan _maxPause = new(Math.Max(settings.Pause.Ticks, settings.MaxPause.Ticks));
+    private readonly TimeSpan _maxPause = maxPause > firstPause ? maxPause : firstPause;
     private TimeSpan _pause;
     private ITimer? _timer;
     private long _timers;
@@ -32,7 +34,7 @@ internal sealed class ProbeLine(BreakerSettings settings, Lock breakerLock, Time
 
     public bool Remove(Waiter waiter) => _waiters.Remove(waiter);
 
-    public void Open() => Pause(settings.Pause);
+    public void Open() => Pause(firstPause);
 
     public void Close()
     {
@@ -71,7 +73,7 @@ internal sealed class ProbeLine(BreakerSettings settings, Lock breakerLock, Time
         _probe = admit();
 
         // A probe that hangs must not be the last one.
-        Schedule(_maxPause);
+        Schedule(hungAfter > _maxPause ? hungAfter : _maxPause);
         next.SetResult(new(_probe, IsProbe: true));
     }
 

@@ -32,7 +32,6 @@ public sealed class DeclaredSettingsTests
 
         Assert.Null(await VerifyAsync(cluster.ClientOptions, "same", Declared));
         QueueSettings replicated = Declared with { ReplicationFactor = 3 };
-        Assert.Null(await VerifyAsync(cluster.ClientOptions with { Defaults = null }, "plain", replicated));
         string? differences = await VerifyAsync(cluster.ClientOptions, "plain", replicated);
         string[] expected =
         [
@@ -50,7 +49,8 @@ public sealed class DeclaredSettingsTests
     [Fact]
     public async Task A_send_before_the_start_does_not_create_a_declared_name_with_other_settings()
     {
-        await using TestCluster cluster = await StartClusterAsync(defaults: null);
+        await using TestCluster cluster = await TestCluster.StartAsync(
+            new TestClusterOptions { Brokers = 1, Settings = { ["auto.create.topics.enable"] = "true" } }, Token);
         using IHost host = new Application().Build(cluster.ClientOptions, broker => broker.AddProducer<string, string>()
             .DeclareTopic("prices", new() { Partitions = 6 }).DeclareQueue("jobs"));
         var producer = host.Services.GetRequiredService<IBrokerProducer<string, string>>();

@@ -13,20 +13,17 @@ public sealed class AdvanceOrderTests
     private static readonly TimeSpan Hour = TimeSpan.FromHours(1);
 
     [Theory]
-    [InlineData(null, 1)]
-    [InlineData("1.4", 1)]
-    [InlineData("1.4", 3)]
-    public async Task Jobs_arrive_in_the_order_of_their_due_times_and_before_they_expire(string? defaults, int brokers)
+    [InlineData(1)]
+    [InlineData(3)]
+    public async Task Jobs_arrive_in_the_order_of_their_due_times_and_before_they_expire(int brokers)
     {
-        await using TestCluster cluster = await StartClusterAsync(defaults, brokers);
+        await using TestCluster cluster = await StartClusterAsync(brokers);
         Application worker = new();
         using IHost host = await StartWorkerAsync(cluster, worker, "jobs", new() { Partitions = 2 });
         await SendAsync(cluster, Job("cancel", 4), Job("remind", 2), Job("offer", 1).WithTimeToLive(3 * Hour));
 
         await cluster.AdvanceAsync(TimeSpan.FromDays(365), Token);
 
-        if (defaults is null)
-            await cluster.WaitForEmptyQueueAsync("jobs", Token);
         Assert.Equal(["offer", "remind", "cancel"], worker.Seen);
     }
 

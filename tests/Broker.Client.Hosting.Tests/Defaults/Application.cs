@@ -17,8 +17,7 @@ internal sealed class Application : IQueueHandler<string, string>, IRecordHandle
 
     public Func<string, CancellationToken, Task> Handle { get; init; } = (_, _) => Task.CompletedTask;
 
-    public static Task<TestCluster> StartClusterAsync(string? defaults = "1.4", int brokers = 1) =>
-        TestCluster.StartAsync(new TestClusterOptions { Brokers = brokers, Defaults = defaults }, Token);
+    public static Task<TestCluster> StartClusterAsync(int brokers = 1) => TestCluster.StartAsync(brokers, Token);
 
     public async Task<IHost> StartAsync(ClientOptions options, Action<BrokerBuilder> register)
     {

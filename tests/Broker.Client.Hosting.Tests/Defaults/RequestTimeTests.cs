@@ -15,7 +15,7 @@ public sealed class RequestTimeTests
     [InlineData(0, 10)]
     public async Task The_clocks_of_requester_and_handler_may_differ(int requesterMinutes, int handlerMinutes)
     {
-        await using TestCluster cluster = await StartClusterAsync(defaults: null);
+        await using TestCluster cluster = await StartClusterAsync();
         using IHost host = await new Application().StartAsync(
             cluster.ClientOptions with { Clock = new WrongClock(handlerMinutes * Minute) }, AddEcho);
         await using var client =

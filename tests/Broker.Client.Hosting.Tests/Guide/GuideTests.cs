@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Text.RegularExpressions;
 using Broker.Testing;
 using Xunit;
@@ -29,7 +30,9 @@ public sealed class GuideTests
 
         Assert.NotEmpty(compiled);
         Assert.Equal(compiled, Blocks(page, "csharp"));
-        Assert.Empty(options.GetProperties().Select(option => option.Name).Except(named));
+        Assert.Empty(options.GetProperties()
+            .Where(option => !option.IsDefined(typeof(EditorBrowsableAttribute), inherit: false))
+            .Select(option => option.Name).Except(named));
     }
 
     internal static IEnumerable<string> Blocks(string page, string language) =>

@@ -26,20 +26,19 @@ public sealed class HostingGuideTests
         string json = GuideTests.Blocks("sdk-hosting.md", "json").Single()
             .Replace("localhost:9092", test.Cluster.BootstrapServers, StringComparison.Ordinal);
         builder.Configuration.AddJsonStream(new MemoryStream(Encoding.UTF8.GetBytes(json)));
-        foreach (string topic in (string[])["renewals", "renewals-dead", "events"])
+        foreach (string topic in (string[])["renewals", "refunds", "events"])
             await test.Cluster.CreateTopicAsync(topic, 1, Token);
         using IHost host = builder.Build();
         await host.StartAsync(Token);
-        await UntilHealth(host, "topic 'orders-dead' does not exist");
-        await test.Cluster.CreateTopicAsync("orders-dead", 1, Token);
         await UntilHealth(host, null);
 
         await using var orders = test.Client.CreateProducer<string, string>();
         await orders.SendAsync("orders", "a", """{"id": "a", "cents": 250}""", Token);
         await orders.SendAsync("renewals", "b", """{"id": "b", "cents": 50}""", Token);
+        await orders.SendAsync("refunds", "c", """{"id": "c", "cents": -20}""", Token);
         await using var ledger = test.Client.CreateConsumer<string, long>(new() { GroupId = "check" });
         ledger.Subscribe("ledger");
-        Assert.Equal(300, await ledger.ReadAsync(Token).Take(2).Select(entry => entry.Value).SumAsync(Token));
+        Assert.Equal(280, await ledger.ReadAsync(Token).Take(3).Select(entry => entry.Value).SumAsync(Token));
         await host.StopAsync(Token);
     }
 
@@ -69,6 +68,9 @@ public sealed class HostingGuideTests
             ShouldRetry = error => error is not ArgumentException,
             DeadLetterTopic = "renewals-dead",
         });
+        // </snippet>
+        // <snippet>
+        broker.AddExactlyOnceHandler<string, Order, PaymentHandler>(topic: "refunds", group: "refunding");
         // </snippet>
         // <snippet>
         broker.AddBatchHandler<string, long, LedgerWriter>(topic: "ledger", group: "archive")

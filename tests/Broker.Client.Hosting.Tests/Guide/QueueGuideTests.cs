@@ -39,6 +39,21 @@ public sealed class QueueGuideTests
     }
 
     [Fact]
+    public async Task The_guide_accepts_a_job_when_its_callback_returns()
+    {
+        await using Scenario test = await CreateAsync();
+        await CreateQueueAsync(test.Client, Token);
+        await using var producer = test.Client.CreateProducer<string, string>();
+        await producer.SendAsync("jobs", null, "resize", Token);
+
+        using CancellationTokenSource stop = new();
+        Task working = ConsumeAsync(test.Client, _ => Task.CompletedTask, stop.Token);
+        await test.Cluster.WaitForEmptyQueueAsync("jobs", Token);
+        await stop.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => working);
+    }
+
+    [Fact]
     public async Task The_guide_finishes_a_job_and_publishes_its_result_in_one_transaction()
     {
         await using Scenario test = await CreateAsync();
@@ -66,11 +81,20 @@ public sealed class QueueGuideTests
         // </snippet>
     }
 
-    private static async Task WorkAsync(BrokerClient client, Func<string, Task> process, CancellationToken token)
+    private static async Task ConsumeAsync(BrokerClient client, Func<string, Task> process, CancellationToken token)
     {
         // <snippet>
         await using var queue = client.CreateQueueConsumer<string, string>(new() { GroupId = "jobs" });
         queue.Subscribe("jobs");
+        await queue.ConsumeAsync((job, _) => process(job.Value), token);
+        // </snippet>
+    }
+
+    private static async Task WorkAsync(BrokerClient client, Func<string, Task> process, CancellationToken token)
+    {
+        await using var queue = client.CreateQueueConsumer<string, string>(new() { GroupId = "jobs" });
+        queue.Subscribe("jobs");
+        // <snippet>
         await foreach (var job in queue.ReadAsync(token))
         {
             try

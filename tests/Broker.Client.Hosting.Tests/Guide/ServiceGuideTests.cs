@@ -1,4 +1,3 @@
-using Broker.Client.Queues;
 using Broker.Testing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -13,22 +12,16 @@ public sealed class ServiceGuideTests
     public async Task The_guide_runs()
     {
         CancellationToken token = TestContext.Current.CancellationToken;
-        await using TestCluster cluster = await TestCluster.StartAsync(
-            new TestClusterOptions { Brokers = 1, Defaults = "1.4" }, token);
+        await using TestCluster cluster = await TestCluster.StartAsync(1, token);
         HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(null);
         builder.Configuration["BROKER_BOOTSTRAP"] = cluster.BootstrapServers;
         // <snippet>
-        ClientOptions options = ClientOptions.For(builder.Configuration["BROKER_BOOTSTRAP"] ?? "localhost:9092");
-        builder.Services.AddBroker(options with { Defaults = "1.4" })
+        builder.Services.AddBroker(builder.Configuration["BROKER_BOOTSTRAP"] ?? "localhost:9092")
             .AddSerde(Serdes.StrictJson<Order>())
-            .DeclareTopic("orders").DeclareTopic("invoices").DeclareTopic("orders-dead")
+            .DeclareTopic("orders").DeclareTopic("invoices")
             .AddProducer<string, Order>()
-            .AddHandler<string, Order, Billing>("orders", group: "billing", handler => handler with
-            {
-                DeadLetterTopic = "orders-dead",
-                ShouldRetry = error => error is not InvalidDataException,
-            })
-            .DeclareQueue("emails", new() { Ordering = QueueOrdering.Key, DeliveryLimit = 10 })
+            .AddHandler<string, Order, Billing>("orders", group: "billing")
+            .DeclareQueue("emails")
             .AddQueueHandler<string, Order, Mailer>("emails")
             .DeclareQueue("quotes")
             .AddReplyHandler<Order, long, Quotes>("quotes")

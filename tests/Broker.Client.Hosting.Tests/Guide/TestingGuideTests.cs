@@ -11,7 +11,7 @@ public sealed class TestingGuideTests
     {
         CancellationToken token = TestContext.Current.CancellationToken;
         // <snippet>
-        var options = new TestClusterOptions { Brokers = 3, Defaults = "1.4" };
+        var options = new TestClusterOptions { Brokers = 3 };
         await using TestCluster cluster = await TestCluster.StartAsync(options, token);
         await cluster.CreateTopicAsync("orders", partitions: 1, token);
         await using BrokerClient client = await cluster.ConnectAsync(token);
@@ -58,7 +58,7 @@ public sealed class TestingGuideTests
     {
         CancellationToken token = TestContext.Current.CancellationToken;
         // <snippet>
-        var options = new TestClusterOptions { Defaults = "1.4", Amqp = true, HttpApi = true };
+        var options = new TestClusterOptions { Amqp = true, HttpApi = true };
         await using TestCluster cluster = await TestCluster.StartAsync(options, token);
         Uri amqp = cluster[1].AmqpUrl;
         using var http = new HttpClient { BaseAddress = cluster[1].HttpUrl };
@@ -66,11 +66,11 @@ public sealed class TestingGuideTests
         Assert.Equal("amqp", amqp.Scheme);
         Assert.Equal("live\n", await http.GetStringAsync("health/live", token));
         await using BrokerClient client = await cluster.ConnectAsync(token);
-        await using Producer producer = client.CreateProducer();
+        await using var producer = client.CreateProducer<string, string>();
 
         // <snippet>
         await client.Queues.CreateAsync("jobs", token: token);
-        var job = new ProducerRecord { Topic = "jobs", Value = "remind"u8.ToArray() };
+        var job = new ProducerRecord<string, string>("jobs", null, "remind");
         await producer.SendAsync(job.WithTimeToLive(TimeSpan.FromDays(1)), token);
 
         await cluster.AdvanceAsync(TimeSpan.FromDays(1), token);

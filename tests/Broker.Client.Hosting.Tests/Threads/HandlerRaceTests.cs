@@ -28,10 +28,12 @@ public sealed class HandlerRaceTests
             handled.Enqueue(Interlocked.Increment(ref calls) == failing ? throw new IOException() : offset));
         await using var consumer = BrokerClient.Create(OptionsOf(run)).CreateConsumer<byte[], byte[]>();
 
-        Dispatcher dispatcher = new((Consuming.ConsumerControl)consumer, options, run.Time);
+        RecordProcessor processor =
+            new(options, binding, ScopesOf(binding), null!, status, run.Time, NullLogger.Instance);
+        Dispatcher dispatcher =
+            new((Consuming.ConsumerControl)consumer, options, run.Time) { Breaker = processor.Breaker };
         await dispatcher.AssignAsync([partition]);
-        _ = dispatcher.RunAsync(
-            new(options, binding, ScopesOf(binding), null!, status, run.Time, NullLogger.Instance), Never);
+        _ = dispatcher.RunAsync(processor, Never);
         _ = run.Start(() => run.Time.Advance(Second));
         for (int i = 0; i < 6; i++)
             dispatcher.Add(new() { Partition = partition, Offset = new(i), Key = [(byte)(i % 3)] });

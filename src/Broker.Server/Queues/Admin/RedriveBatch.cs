@@ -51,7 +51,7 @@ internal sealed class RedriveBatch(
     {
         string topic = targetTopic ?? origin.Partition.Topic;
         if (!_targets.TryGetValue(topic, out Destination? target))
-            _targets[topic] = target = await ResolveAsync(topic, origin);
+            _targets[topic] = target = await ResolveAsync(topic);
 
         // By default a share group also delivers aborted records, so fail before sending any that would be aborted.
         _copies.Add(new(record.Offset, target, await encoder.EncodeAsync(source, record, origin, target)));
@@ -100,12 +100,12 @@ internal sealed class RedriveBatch(
         return headers;
     }
 
-    private async Task<Destination> ResolveAsync(string name, DeadLetterOrigin origin)
+    private async Task<Destination> ResolveAsync(string name)
     {
         // Any writer of the dead-letter topic can forge the headers, and the copy is written as the caller.
-        if (targetTopic is null && name != Declared?.Topic && !await (origin.Reason == DeadLetterOrigin.HandlerReason
-            ? groups.ConsumerGroupReadsAsync(call with { IsAuthorized = true }, group, name)
-            : groups.ShareGroupReadsAsync(call with { IsAuthorized = true }, group, name)))
+        CallContext own = call with { IsAuthorized = true };
+        if (targetTopic is null && name != Declared?.Topic && !await groups.ShareGroupReadsAsync(own, group, name)
+            && !await groups.ConsumerGroupReadsAsync(own, group, name))
         {
             throw new AdminException(
                 ErrorCode.UnknownTopicOrPartition,
