@@ -50,6 +50,7 @@ public sealed class SharingTests
     {
         await using TestCluster cluster = await TestCluster.StartAsync(
             new TestClusterOptions { Brokers = 1, Timeout = TimeSpan.FromSeconds(15) }, Token);
+        await cluster.CreateTopicAsync(Topic, token: Token);
         await WriteAsync(cluster, "first");
         await using BrokerClient client = await cluster.ConnectAsync(Token);
         await using var consumer = client.CreateConsumer<string, string>(new() { GroupId = "billing" });

@@ -139,6 +139,7 @@ public sealed class TraceTests
     public async Task An_open_transaction_is_a_gap_and_one_late_timestamp_hides_nothing()
     {
         await using TestCluster cluster = await TestCluster.StartAsync(brokers: 1, Token);
+        await cluster.CreateTopicAsync("orders", 1, Token);
         await using BrokerClient client = await cluster.ConnectAsync(Token);
         await using var producer = client.CreateProducer<string, string>();
         DateTimeOffset start = DateTimeOffset.UtcNow.AddHours(-3);

@@ -111,7 +111,7 @@ public sealed class ReplicationDefaultTests
         {
             Brokers = brokers,
             UsesBuiltInReplication = true,
-            Settings = { ["metadata.founding.level"] = $"{level}" },
+            Settings = { ["metadata.founding.level"] = $"{level}", ["auto.create.topics.enable"] = "true" },
         },
         Token);
 

@@ -121,6 +121,7 @@ public sealed class DiskFaultsTests
         await using TestCluster cluster = await TestCluster.StartAsync(options, Token);
         Dictionary<string, string?> configs = new() { ["broker.durability"] = "relaxed" };
         await cluster.CreateTopicAsync("relaxed", new TopicSettings { Configs = configs }, Token);
+        await cluster.CreateTopicAsync(Topic, token: Token);
         await WriteAsync(cluster, "a");
 
         // A replica flushes the entry of an election, and with it any record that it receives at the same time.
@@ -144,6 +145,7 @@ public sealed class DiskFaultsTests
     {
         string? data = keepsData ? Directory.CreateTempSubdirectory("broker-faults-").FullName : null;
         TestCluster cluster = await TestCluster.StartAsync(new TestClusterOptions { DataDirectory = data }, Token);
+        await cluster.CreateTopicAsync(Topic, token: Token);
         await using BrokerClient client = await cluster.ConnectAsync(Token);
         await using Producer producer = client.CreateProducer(new ProducerOptions { CloseTimeout = TimeSpan.Zero });
         await SendAsync(producer, "a");

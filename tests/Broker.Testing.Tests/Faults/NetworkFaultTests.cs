@@ -13,6 +13,7 @@ public sealed class NetworkFaultTests
     public async Task A_lost_response_duplicates_a_record_only_without_idempotence(bool isSecure)
     {
         await using TestCluster cluster = await StartAsync(1, isSecure);
+        await cluster.CreateTopicAsync("payments", token: Token);
         await using BrokerClient client = await cluster.ConnectAsync(Token);
         foreach (bool idempotent in new[] { true, false })
         {

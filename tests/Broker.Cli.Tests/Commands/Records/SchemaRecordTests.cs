@@ -82,9 +82,8 @@ public sealed class SchemaRecordTests(CliFixture cli) : IDisposable
         {
             foreach (byte[]? bytes in payloads)
             {
-                ProducerRecord record =
-                    new() { Topic = topics[0], Key = bytes, Value = bytes, Headers = [new("h", bytes)] };
-                await await producer.EnqueueAsync(record, Token);
+                ProducerRecord record = new() { Topic = topics[0], Key = bytes, Headers = [new("h", bytes)] };
+                await await producer.EnqueueAsync(bytes is null ? record : record with { Value = bytes }, Token);
             }
         }
 
