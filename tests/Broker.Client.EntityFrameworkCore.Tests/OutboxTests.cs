@@ -4,7 +4,6 @@ using System.Text;
 using Broker.Client.EntityFrameworkCore.Tables;
 using Broker.Client.Hosting;
 using Microsoft.EntityFrameworkCore;
-using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Xunit;
