@@ -104,7 +104,8 @@ public sealed class DeclarationTests
             (await CheckAsync(host)).Description?.StartsWith("declarations: queue 'jobs' does not") == true);
         await using BrokerClient client = await cluster.ConnectAsync(Token);
         Assert.NotEmpty(_log.Containing("topic 'orders' does not exist"));
-        await cluster.CreateTopicAsync("orders", token: Token);
+        Dictionary<string, string?> configs = new() { ["retention.ms"] = "1000000" };
+        await cluster.CreateTopicAsync("orders", new TopicSettings { Partitions = 4, Configs = configs }, Token);
         await client.Queues.CreateAsync("jobs", token: Token);
         await Replies.Echo.UntilAsync(async () => (await CheckAsync(host)).Status == HealthStatus.Healthy);
     }
