@@ -18,7 +18,7 @@ public static class InvoicingSetup
         .AddProducer<string, InvoiceIssued>()
         .AddHandler<string, OrderPlaced, OrderHandler>(TopicNames.Orders, Group, configured => configured with
         {
-            // An invalid order is set aside at once. Any other error is retried for as long as it lasts.
+            // An invalid order is set aside at once. While all orders fail in another way, the handler pauses.
             ShouldRetry = error => error is not InvalidDataException,
             DeadLetterTopic = configured.DeadLetterTopic ?? TopicNames.DeadLetters,
         });
