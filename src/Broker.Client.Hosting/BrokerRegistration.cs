@@ -111,20 +111,11 @@ public static class BrokerRegistration
         if (!services.Has<IBrokerClient>(name))
             services.Add<IBrokerClient>(name, provider => provider.Get<BrokerClient>(name));
         AddPart(client => client.Admin);
-        AddPart(client => client.Quorum);
-        AddPart(client => client.Features);
         AddPart(client => client.Acls);
         AddPart(client => client.Users);
         AddPart(client => client.Quotas);
-        AddPart(client => client.Teams);
         AddPart(client => client.Protections);
-        AddPart(client => client.ClientConnections);
         AddPart(client => client.Exchanges);
-        AddPart(client => client.BrokerConfigs);
-        AddPart(client => client.Draining);
-        AddPart(client => client.Balancer);
-        AddPart(client => client.Replicas);
-        AddPart(client => client.Disks);
         AddPart(client => client.Groups);
         AddPart(client => client.Queues);
         AddPart(client => client.Partitions);

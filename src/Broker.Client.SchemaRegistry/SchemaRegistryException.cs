@@ -4,7 +4,7 @@ namespace Broker.Client.SchemaRegistry;
 
 /// <summary>The registry returned an error, or no usable response.</summary>
 public sealed class SchemaRegistryException(string message, Exception? inner = null)
-    : Exception(message, inner), IClassifiedException
+    : BrokerException(message, inner), IClassifiedException
 {
     /// <summary>The status of the error response. Null if there was none, as after a timeout or a TLS error.</summary>
     public HttpStatusCode? StatusCode { get; init; }

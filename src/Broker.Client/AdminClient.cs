@@ -11,12 +11,7 @@ using Broker.Protocol.Messages;
 
 namespace Broker.Client;
 
-/// <summary>Manages topics, deletes records, reassigns partitions and describes the cluster. Thread-safe.</summary>
-/// <remarks>
-/// Calls wait for an unreachable cluster for up to <see cref="ClientOptions.OperationTimeout"/>. A change whose
-/// response is lost is not retried, so after <see cref="UnreachableException"/> or
-/// <see cref="ErrorCode.RequestTimedOut"/>, check whether it took effect.
-/// </remarks>
+/// <inheritdoc cref="IAdminClient"/>
 public sealed class AdminClient : IAdminClient
 {
     private static readonly TimeSpan ControllerMaxAge = TimeSpan.FromSeconds(1);
@@ -39,12 +34,6 @@ public sealed class AdminClient : IAdminClient
         _configs = new ConfigChanges(this);
     }
 
-    /// <summary>Creates a topic, waits until its partitions have leaders, and returns its id.</summary>
-    /// <exception cref="RequestException">
-    /// The request was rejected, for example with <see cref="ErrorCode.TopicAlreadyExists"/>. After
-    /// <see cref="ErrorCode.RequestTimedOut"/>, the result is unknown.
-    /// </exception>
-    /// <exception cref="UnreachableException">The connection failed; the topic may have been created.</exception>
     public async Task<TopicId> CreateTopicAsync(string name, TopicSettings settings, CancellationToken token = default)
     {
         CreateTopicsRequest request = new() { TimeoutMs = TimeoutMs };
@@ -70,19 +59,6 @@ public sealed class AdminClient : IAdminClient
         return result.TopicId;
     }
 
-    /// <summary>
-    /// Sets or removes configs of a topic, and keeps all others. The change is committed on return, and reaches all
-    /// brokers moments later.
-    /// </summary>
-    /// <param name="name">The topic's name.</param>
-    /// <param name="configs">The values to set, by Kafka's topic config names.</param>
-    /// <param name="deleted">The names of the configs to reset to their defaults.</param>
-    /// <param name="token">Cancels the wait; the change may still be made.</param>
-    /// <exception cref="RequestException">
-    /// The request was rejected, and nothing changed. After <see cref="ErrorCode.RequestTimedOut"/>, the result is
-    /// unknown.
-    /// </exception>
-    /// <exception cref="UnreachableException">The connection failed; the change may have been made.</exception>
     public Task AlterTopicConfigsAsync(
         string name,
         IReadOnlyDictionary<string, string?> configs,
@@ -90,18 +66,6 @@ public sealed class AdminClient : IAdminClient
         CancellationToken token = default) => _configs.AlterAsync(
             ConfigChanges.TopicResource, name, $"topic '{name}'", configs, deleted, token);
 
-    /// <summary>
-    /// Increases a topic's partition count, and waits until the new partitions have leaders. Some keys map to different
-    /// partitions afterwards.
-    /// </summary>
-    /// <param name="name">The topic's name.</param>
-    /// <param name="count">The new total, which must exceed the current count.</param>
-    /// <param name="token">Cancels the wait; the partitions may still be added.</param>
-    /// <exception cref="RequestException">
-    /// The request was rejected, and nothing changed. After <see cref="ErrorCode.RequestTimedOut"/>, the result is
-    /// unknown.
-    /// </exception>
-    /// <exception cref="UnreachableException">The connection failed; the partitions may have been added.</exception>
     public async Task AddPartitionsAsync(string name, int count, CancellationToken token = default)
     {
         CreatePartitionsRequest request = new() { TimeoutMs = TimeoutMs };
@@ -119,27 +83,9 @@ public sealed class AdminClient : IAdminClient
         ThrowIfFailed(result.ErrorCode, failed, result.ErrorMessage);
     }
 
-    /// <summary>Deletes a topic and all its records. The topic of a queue must have nothing unfinished.</summary>
-    /// <exception cref="RequestException">
-    /// The request was rejected, and nothing changed. After <see cref="ErrorCode.RequestTimedOut"/>, the result is
-    /// unknown.
-    /// </exception>
-    /// <exception cref="UnreachableException">The connection failed; the topic may have been deleted.</exception>
     public Task DeleteTopicAsync(string name, CancellationToken token = default) =>
         DeleteTopicAsync(name, force: false, token);
 
-    /// <summary>Deletes a topic and all its records.</summary>
-    /// <param name="name">The topic's name.</param>
-    /// <param name="force">
-    /// Without it, the topic of a queue is deleted together with its share group, and only if the queue has no workers,
-    /// no unfinished jobs, and no records that another group has not read. Its dead-letter topic stays in either case.
-    /// </param>
-    /// <param name="token">Cancels the wait; the topic may still be deleted.</param>
-    /// <exception cref="RequestException">
-    /// The request was rejected, and nothing changed. After <see cref="ErrorCode.RequestTimedOut"/>, the result is
-    /// unknown.
-    /// </exception>
-    /// <exception cref="UnreachableException">The connection failed; the topic may have been deleted.</exception>
     public async Task DeleteTopicAsync(string name, bool force, CancellationToken token)
     {
         if (!force && await QueueTopicDeletion.TryAsync(this, name, token).ConfigureAwait(false))
@@ -158,23 +104,10 @@ public sealed class AdminClient : IAdminClient
         ThrowIfFailed(result.ErrorCode, $"topic '{name}' was not deleted", result.ErrorMessage);
     }
 
-    /// <summary>
-    /// Permanently deletes a partition's records before an offset, by advancing its log start offset. Once this
-    /// returns, the leader no longer serves them. The topic's <c>cleanup.policy</c> must include <c>delete</c>.
-    /// </summary>
-    /// <param name="partition">The partition to delete from.</param>
-    /// <param name="before">The first offset to keep, or null for the high watermark.</param>
-    /// <param name="token">Cancels the wait; the records may still be deleted.</param>
-    /// <returns>The new log start offset. It never decreases, so it may be higher than requested.</returns>
-    /// <exception cref="RequestException">
-    /// The request was rejected, and nothing changed. After <see cref="ErrorCode.RequestTimedOut"/>, the result is
-    /// unknown.
-    /// </exception>
     public Task<Offset> DeleteRecordsAsync(
         TopicPartition partition, Offset? before, CancellationToken token = default) =>
         _deletion.DeleteAsync(partition, before, token);
 
-    /// <summary>Lists all topics that the caller may describe, sorted by name.</summary>
     public async Task<IReadOnlyList<TopicDescription>> ListTopicsAsync(CancellationToken token = default)
     {
         MetadataRequest request = new() { Topics = null, ElectedLeadersOnly = true };
@@ -188,8 +121,6 @@ public sealed class AdminClient : IAdminClient
         ];
     }
 
-    /// <summary>Returns a topic's partitions with their leaders and replicas. Never creates the topic.</summary>
-    /// <exception cref="RequestException">The topic does not exist, or the caller is not authorized.</exception>
     public async Task<TopicDescription> DescribeTopicAsync(string name, CancellationToken token = default)
     {
         MetadataRequest request = new() { AllowAutoTopicCreation = false, ElectedLeadersOnly = true };
@@ -200,20 +131,12 @@ public sealed class AdminClient : IAdminClient
         return Describe(topic);
     }
 
-    /// <summary>
-    /// Scans the topics and queues that the caller may read for a message, and returns a page about every second, with
-    /// what became of each match. It waits while the caller is over its quota. Stop iterating to cancel the scan.
-    /// </summary>
-    /// <exception cref="RequestException">The request is invalid, or names a topic that cannot be read.</exception>
     public IAsyncEnumerable<TracePage> TraceAsync(TraceRequest request, CancellationToken token = default)
     {
         ArgumentNullException.ThrowIfNull(request);
         return MessageTrace.RunAsync(() => new(_options, _metadata, Operations), request, token);
     }
 
-    /// <summary>Returns a partition's leader and replicas.</summary>
-    /// <param name="asked">The partition to describe.</param>
-    /// <exception cref="RequestException">The partition does not exist, or the caller is not authorized.</exception>
     public async Task<PartitionDescription> DescribePartitionAsync(
         TopicPartition asked, CancellationToken token = default)
     {
@@ -225,18 +148,12 @@ public sealed class AdminClient : IAdminClient
                 $"the partitions of {asked.Topic} are 0 to {topic.Partitions.Count - 1}");
     }
 
-    /// <summary>
-    /// Returns the schema registry URLs of the reachable brokers. Empty if no broker has the listener. Needs no ACL.
-    /// </summary>
-    /// <exception cref="UnreachableException">No URL was found, and a broker was unreachable.</exception>
     public async Task<IReadOnlyList<Uri>> FindSchemaRegistriesAsync(CancellationToken token = default)
     {
         ClusterDescription cluster = await DescribeClusterAsync(token).ConfigureAwait(false);
         return await SchemaRegistryDiscovery.FindAsync(_pool, cluster.Brokers, token).ConfigureAwait(false);
     }
 
-    /// <summary>Returns the cluster id, the controller and the live brokers.</summary>
-    /// <exception cref="UnreachableException">No broker responds.</exception>
     public async Task<ClusterDescription> DescribeClusterAsync(CancellationToken token = default)
     {
         DescribeClusterRequest request = new() { IncludeQuorumState = true };
@@ -260,11 +177,6 @@ public sealed class AdminClient : IAdminClient
         };
     }
 
-    /// <summary>
-    /// Returns the configs that are set on the topic itself. <see cref="ConfigClient.DescribeAsync"/> also returns the
-    /// defaults.
-    /// </summary>
-    /// <exception cref="RequestException">The topic does not exist, or the caller is not authorized.</exception>
     public async Task<IReadOnlyDictionary<string, string?>> DescribeTopicConfigsAsync(
         string name,
         CancellationToken token = default
@@ -286,18 +198,6 @@ public sealed class AdminClient : IAdminClient
             .ToDictionary(config => config.Name, config => config.Value, StringComparer.Ordinal);
     }
 
-    /// <summary>
-    /// Starts a partition reassignment, and returns when the request is committed. Follow its progress with
-    /// <see cref="ListReassignmentsAsync"/>. This pins the partition, so that the balancer does not move it.
-    /// </summary>
-    /// <param name="replicas">
-    /// The target replicas, with the preferred leader first. Null cancels a reassignment in progress.
-    /// </param>
-    /// <exception cref="RequestException">
-    /// The request was rejected, and nothing changed. After <see cref="ErrorCode.RequestTimedOut"/>, the result is
-    /// unknown.
-    /// </exception>
-    /// <exception cref="UnreachableException">The connection failed; the reassignment may have started.</exception>
     public Task ReassignAsync(
         string topic, int partition, IReadOnlyList<BrokerId>? replicas, CancellationToken token = default) =>
         ReassignAsync(topic, [partition], replicas, pin: 0, allowsFactorChange: true, token);
@@ -335,7 +235,6 @@ public sealed class AdminClient : IAdminClient
         }
     }
 
-    /// <summary>Lists the reassignments in progress, sorted by topic and partition.</summary>
     public async Task<IReadOnlyList<ReassignmentDescription>> ListReassignmentsAsync(CancellationToken token = default)
     {
         ListPartitionReassignmentsResponse response = await AskAnyAsync(
@@ -355,8 +254,6 @@ public sealed class AdminClient : IAdminClient
         ];
     }
 
-    /// <summary>Removes the registration of a stopped broker that has no replicas and is not a voter.</summary>
-    /// <exception cref="RequestException">The broker is unknown or still in use.</exception>
     public async Task UnregisterBrokerAsync(BrokerId broker, CancellationToken token = default)
     {
         UnregisterBrokerRequest request = new() { BrokerId = broker };

@@ -36,91 +36,91 @@ public sealed class BrokerClient : IBrokerClient
         _options = options;
         _metadata = new MetadataCache(options);
         _pool = _metadata.Connections;
-        Admin = new AdminClient(options, _pool, _metadata);
-        Quorum = new QuorumClient(options, Admin);
-        Acls = new AclClient(Admin);
-        Users = new UserClient(Admin);
-        Quotas = new QuotaClient(Admin);
-        Features = new FeatureClient(options, _pool, Admin);
-        BrokerConfigs = new BrokerConfigClient(options, _pool, Admin);
+        AdminClient = new AdminClient(options, _pool, _metadata);
+        Quorum = new QuorumClient(options, AdminClient);
+        Acls = new AclClient(AdminClient);
+        Users = new UserClient(AdminClient);
+        Quotas = new QuotaClient(AdminClient);
+        Features = new FeatureClient(options, _pool, AdminClient);
+        BrokerConfigs = new BrokerConfigClient(options, _pool, AdminClient);
         Draining = new DrainMarks(this);
         Restores = new RestoreClient(this);
-        Teams = new TeamClient(Admin);
-        Protections = new ProtectionClient(Admin);
-        ClientConnections = new ConnectionClient(Admin);
-        Exchanges = new ExchangeClient(Admin);
-        Balancer = new BalancerClient(this, _pool, Admin, BrokerConfigs);
+        Teams = new TeamClient(AdminClient);
+        Protections = new ProtectionClient(AdminClient);
+        ClientConnections = new ConnectionClient(AdminClient);
+        Exchanges = new ExchangeClient(AdminClient);
+        Balancer = new BalancerClient(this, _pool, AdminClient, BrokerConfigs);
         Replicas = new ReplicaClient(options, _pool);
         Disks = new DiskClient(options, _pool);
-        Partitions = new PartitionClient(options, _pool, _metadata, Admin);
+        PartitionClient = new PartitionClient(options, _pool, _metadata, AdminClient);
         Transactions = new TransactionClient(new AdminRequests(options, _pool, _metadata));
-        Configs = new ConfigClient(options, _pool, Admin);
-        Queues = new QueueClient(this, options, _pool);
-        Groups = new GroupClient(options, _pool, Admin);
+        Configs = new ConfigClient(options, _pool, AdminClient);
+        QueueClient = new QueueClient(this, options, _pool);
+        Groups = new GroupClient(options, _pool, AdminClient);
     }
 
     /// <summary>Topics, reassignments and the cluster description.</summary>
-    public AdminClient Admin { get; }
+    public IAdminClient Admin => AdminClient;
 
     /// <summary>The metadata quorum and its voters.</summary>
-    public QuorumClient Quorum { get; }
+    internal QuorumClient Quorum { get; }
 
     /// <summary>The cluster's feature level, which is raised after all brokers are upgraded.</summary>
-    public FeatureClient Features { get; }
+    internal FeatureClient Features { get; }
 
     /// <summary>ACLs and role memberships.</summary>
-    public AclClient Acls { get; }
+    public IAclClient Acls { get; }
 
     /// <summary>Users and their passwords.</summary>
-    public UserClient Users { get; }
+    public IUserClient Users { get; }
 
     /// <summary>Client quotas.</summary>
-    public QuotaClient Quotas { get; }
+    public IQuotaClient Quotas { get; }
 
     /// <summary>Broker configs, including dynamic changes without a restart.</summary>
-    public BrokerConfigClient BrokerConfigs { get; }
+    internal BrokerConfigClient BrokerConfigs { get; }
 
     /// <summary>Drains brokers, so that they can be removed.</summary>
-    public DrainMarks Draining { get; }
+    internal DrainMarks Draining { get; }
 
     /// <summary>Restores topics and queues from the cluster's backup.</summary>
-    public RestoreClient Restores { get; }
+    public IRestoreClient Restores { get; }
 
     /// <summary>The limits of teams that share the cluster.</summary>
-    public TeamClient Teams { get; }
+    internal TeamClient Teams { get; }
 
-    /// <summary>The protection of topics and queues against the loss of data, and dry runs.</summary>
-    public ProtectionClient Protections { get; }
+    /// <summary>Dry runs, which report the data that a change would discard.</summary>
+    public IProtectionClient Protections { get; }
 
     /// <summary>The connections of all clients to all brokers.</summary>
-    public ConnectionClient ClientConnections { get; }
+    internal ConnectionClient ClientConnections { get; }
 
     /// <summary>The virtual hosts, exchanges and bindings of AMQP 0-9-1 clients.</summary>
-    public ExchangeClient Exchanges { get; }
+    public IExchangeClient Exchanges { get; }
 
     /// <summary>The balancer and maintenance mode.</summary>
-    public BalancerClient Balancer { get; }
+    internal BalancerClient Balancer { get; }
 
     /// <summary>The Raft state of each partition replica.</summary>
-    public ReplicaClient Replicas { get; }
+    internal ReplicaClient Replicas { get; }
 
     /// <summary>The disk usage of brokers and their replicas.</summary>
-    public DiskClient Disks { get; }
+    internal DiskClient Disks { get; }
 
     /// <summary>Consumer groups: their members, offsets and lag.</summary>
-    public GroupClient Groups { get; }
+    public IGroupClient Groups { get; }
 
     /// <summary>Share groups: their progress, configs and dead letters.</summary>
-    public QueueClient Queues { get; }
+    public IQueueClient Queues => QueueClient;
 
     /// <summary>Offset lookups and leader elections.</summary>
-    public PartitionClient Partitions { get; }
+    public IPartitionClient Partitions => PartitionClient;
 
     /// <summary>The transactions and state of all producers.</summary>
-    public TransactionClient Transactions { get; }
+    public ITransactionClient Transactions { get; }
 
     /// <summary>The configs of topics, groups, brokers and loggers.</summary>
-    public ConfigClient Configs { get; }
+    public IConfigClient Configs { get; }
 
     IAdminClient IBrokerClient.Admin => Admin;
     IQuorumClient IBrokerClient.Quorum => Quorum;
@@ -129,8 +129,6 @@ public sealed class BrokerClient : IBrokerClient
     IUserClient IBrokerClient.Users => Users;
     IQuotaClient IBrokerClient.Quotas => Quotas;
     IBrokerConfigClient IBrokerClient.BrokerConfigs => BrokerConfigs;
-    IDrainMarks IBrokerClient.Draining => Draining;
-
     IRestoreClient IBrokerClient.Restores => Restores;
     ITeamClient IBrokerClient.Teams => Teams;
     IProtectionClient IBrokerClient.Protections => Protections;
@@ -143,7 +141,11 @@ public sealed class BrokerClient : IBrokerClient
     IQueueClient IBrokerClient.Queues => Queues;
     IPartitionClient IBrokerClient.Partitions => Partitions;
     ITransactionClient IBrokerClient.Transactions => Transactions;
-    IConfigClient IBrokerClient.Configs => Configs;
+    internal AdminClient AdminClient { get; }
+
+    internal PartitionClient PartitionClient { get; }
+
+    internal QueueClient QueueClient { get; }
 
     internal ClientOptions Options => _options;
 

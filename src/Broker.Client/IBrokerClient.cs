@@ -1,15 +1,9 @@
 using Broker.Client.Access;
 using Broker.Client.Administration;
-using Broker.Client.Configs;
-using Broker.Client.Disks;
 using Broker.Client.Exchanges;
-using Broker.Client.Features;
 using Broker.Client.Groups;
-using Broker.Client.Moving;
 using Broker.Client.Queues;
-using Broker.Client.Replicas;
 using Broker.Client.Restoring;
-using Broker.Client.Voters;
 
 namespace Broker.Client;
 
@@ -18,12 +12,6 @@ public interface IBrokerClient : IAsyncDisposable, IDisposable
 {
     /// <inheritdoc cref="BrokerClient.Admin"/>
     IAdminClient Admin { get; }
-
-    /// <inheritdoc cref="BrokerClient.Quorum"/>
-    IQuorumClient Quorum { get; }
-
-    /// <inheritdoc cref="BrokerClient.Features"/>
-    IFeatureClient Features { get; }
 
     /// <inheritdoc cref="BrokerClient.Acls"/>
     IAclClient Acls { get; }
@@ -34,39 +22,14 @@ public interface IBrokerClient : IAsyncDisposable, IDisposable
     /// <inheritdoc cref="BrokerClient.Quotas"/>
     IQuotaClient Quotas { get; }
 
-    /// <inheritdoc cref="BrokerClient.BrokerConfigs"/>
-    IBrokerConfigClient BrokerConfigs { get; }
-
-    /// <inheritdoc cref="BrokerClient.Draining"/>
-    IDrainMarks Draining { get; }
-
     /// <inheritdoc cref="BrokerClient.Restores"/>
-    IRestoreClient Restores =>
-        throw new NotSupportedException($"{GetType().Name} does not implement {nameof(Restores)}.");
-
-    /// <inheritdoc cref="BrokerClient.Teams"/>
-    ITeamClient Teams => throw new NotSupportedException($"{GetType().Name} does not implement {nameof(Teams)}.");
+    IRestoreClient Restores { get; }
 
     /// <inheritdoc cref="BrokerClient.Protections"/>
-    IProtectionClient Protections =>
-        throw new NotSupportedException($"{GetType().Name} does not implement {nameof(Protections)}.");
-
-    /// <inheritdoc cref="BrokerClient.ClientConnections"/>
-    IConnectionClient ClientConnections =>
-        throw new NotSupportedException($"{GetType().Name} does not implement {nameof(ClientConnections)}.");
+    IProtectionClient Protections { get; }
 
     /// <inheritdoc cref="BrokerClient.Exchanges"/>
-    IExchangeClient Exchanges =>
-        throw new NotSupportedException($"{GetType().Name} does not implement {nameof(Exchanges)}.");
-
-    /// <inheritdoc cref="BrokerClient.Balancer"/>
-    IBalancerClient Balancer { get; }
-
-    /// <inheritdoc cref="BrokerClient.Replicas"/>
-    IReplicaClient Replicas { get; }
-
-    /// <inheritdoc cref="BrokerClient.Disks"/>
-    IDiskClient Disks { get; }
+    IExchangeClient Exchanges { get; }
 
     /// <inheritdoc cref="BrokerClient.Groups"/>
     IGroupClient Groups { get; }
@@ -109,6 +72,5 @@ public interface IBrokerClient : IAsyncDisposable, IDisposable
 
     /// <inheritdoc cref="BrokerClient.CreateRequester"/>
     IBrokerRequester<TRequest, TReply> CreateRequester<TRequest, TReply>(
-        ProducerOptions? options = null, ISerde<TRequest>? requests = null, ISerde<TReply>? replies = null) =>
-        throw new NotSupportedException($"{GetType().Name} does not implement {nameof(CreateRequester)}.");
+        ProducerOptions? options = null, ISerde<TRequest>? requests = null, ISerde<TReply>? replies = null);
 }

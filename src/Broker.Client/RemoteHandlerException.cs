@@ -1,4 +1,4 @@
 namespace Broker.Client;
 
 /// <summary>The handler of a request has failed. The message has the type and message of its exception.</summary>
-public sealed class RemoteHandlerException(string message) : Exception(message);
+public sealed class RemoteHandlerException(string message) : BrokerException(message);

@@ -7,7 +7,7 @@ namespace Broker.Client;
 /// <summary>
 /// A request failed with a non-retriable error, or with a retriable one that lasted until the timeout.
 /// </summary>
-public sealed class RequestException : Exception
+public sealed class RequestException : BrokerException
 {
     private readonly bool? _mayHaveBeenWritten;
 

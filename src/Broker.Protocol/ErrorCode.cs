@@ -1,9 +1,6 @@
 namespace Broker.Protocol;
 
-/// <summary>
-/// The error codes of the Kafka protocol, including those that this broker never returns.
-/// <see cref="ErrorText.NameOf"/> gives a code's name as Kafka spells it.
-/// </summary>
+/// <summary>The error codes of the Kafka protocol, including those that this broker never returns.</summary>
 public enum ErrorCode : short
 {
     UnknownServerError = -1,

@@ -1,10 +1,12 @@
+using Broker.Client;
+
 namespace Broker.Protocol;
 
 /// <summary>
-/// A peer broke the protocol, or a message can't be expressed in the version that was asked for. The one exception that
-/// reading and writing throw; whoever reads from a connection catches it in one place and closes that connection.
+/// A message or record batch is corrupt, or a message cannot be written in the negotiated version. A connection that
+/// receives a corrupt message is closed.
 /// </summary>
-public sealed class ProtocolException : Exception
+public sealed class ProtocolException : BrokerException
 {
     public ProtocolException(string message)
         : base(message)

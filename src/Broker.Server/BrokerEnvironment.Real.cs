@@ -21,11 +21,10 @@ public sealed partial record BrokerEnvironment
         SharedBuffer.TrimPoolPeriodically(time);
         HeapGuard.Limit = limits.HeapBytes;
         ThreadCounts threads = ThreadSettings.DefaultsFor(Environment.ProcessorCount, limits.HeapBytes);
-        return new BrokerEnvironment
+        return new BrokerEnvironment(new ThreadScheduler(), QuorumOn(files, time, quorumRandom, loggers))
         {
             Time = time,
             Limits = limits,
-            Scheduler = new ThreadScheduler(),
             CpuTimePerCore = () => Environment.CpuUsage.TotalTime / Environment.ProcessorCount,
             Replicas = new ReplicaHostOptions { OwnerLoops = threads.GroupLoops, DiskLoops = threads.DiskLoops },
             Threads = threads,
@@ -34,7 +33,6 @@ public sealed partial record BrokerEnvironment
             MountOf = MountIdentity.Of,
             PeerNetwork = new TcpPeerNetwork(),
             Listen = listener => SocketListener.Bind(listener.Name, listener.Bind),
-            OpenMetadataLog = QuorumOn(files, time, quorumRandom, loggers),
             MetadataStore = new MetadataStore(files, time),
             Random = random,
             Loggers = loggers,

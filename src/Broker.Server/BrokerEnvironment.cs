@@ -17,6 +17,10 @@ namespace Broker.Server;
 /// <summary>Everything that a broker takes from the outside world. The simulator replaces all of it.</summary>
 public sealed partial record BrokerEnvironment
 {
+    /// <summary>An application starts from <see cref="Real"/>.</summary>
+    internal BrokerEnvironment(IScheduler scheduler, OpenMetadataLog openMetadataLog) =>
+        (Scheduler, OpenMetadataLog) = (scheduler, openMetadataLog);
+
     public required TimeProvider Time { get; init; }
 
     /// <summary>
@@ -25,7 +29,7 @@ public sealed partial record BrokerEnvironment
     /// </summary>
     public Func<TimeSpan>? SkippedTime { get; init; }
 
-    public required IScheduler Scheduler { get; init; }
+    internal IScheduler Scheduler { get; init; }
 
     public required IFileSystem Files { get; init; }
 
@@ -46,7 +50,7 @@ public sealed partial record BrokerEnvironment
     /// <summary>Wraps the handlers of client requests, so that a test can delay or lose responses.</summary>
     public Func<IRequestDispatcher, IRequestDispatcher> WrapDispatcher { get; init; } = dispatcher => dispatcher;
 
-    public required OpenMetadataLog OpenMetadataLog { get; init; }
+    internal OpenMetadataLog OpenMetadataLog { get; init; }
 
     /// <summary>
     /// Not thread-safe, and used only during startup. A component that needs random numbers later seeds its own

@@ -15,7 +15,7 @@ public sealed class JmsBehaviorTests(AmqpCluster cluster) : IClassFixture<AmqpCl
 {
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
-    private QueueClient Queues => cluster.Client.Queues;
+    private IQueueClient Queues => cluster.Client.Queues;
 
     [Fact]
     public async Task A_declared_queue_is_created_on_first_use_and_takes_4_MiB()

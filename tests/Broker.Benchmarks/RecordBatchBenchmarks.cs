@@ -28,7 +28,7 @@ public class RecordBatchBenchmarks
     }
 
     [Benchmark]
-    public BatchFault Validate() => RecordBatchValidator.Validate(_batch, new BatchRules(8 << 20)).Fault;
+    public byte Validate() => (byte)RecordBatchValidator.Validate(_batch, new BatchRules(8 << 20)).Fault;
 
     [Benchmark]
     public void Stamp() => RecordBatchStamp.Stamp(_batch, new Offset(123), new Term(4));

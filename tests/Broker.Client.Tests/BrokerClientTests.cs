@@ -1,4 +1,3 @@
-using System.Reflection;
 using Xunit;
 
 namespace Broker.Client.Tests;
@@ -6,11 +5,7 @@ namespace Broker.Client.Tests;
 public sealed class BrokerClientTests
 {
     [Fact]
-    public void Every_admin_call_is_in_an_interface() => Assert.Empty(
-        from part in typeof(BrokerClient).GetProperties()
-        let contract = typeof(IBrokerClient).GetProperty(part.Name)!.PropertyType
-        from method in part.PropertyType
-            .GetMethods(BindingFlags.Public | BindingFlags.Instance | BindingFlags.DeclaredOnly)
-            .Except(part.PropertyType.GetInterfaceMap(contract).TargetMethods)
-        select $"{contract.Name} lacks {method.Name}");
+    public void Every_area_of_the_client_is_in_its_interface() => Assert.Equal(
+        typeof(BrokerClient).GetProperties().Select(area => (area.Name, area.PropertyType)).ToHashSet(),
+        typeof(IBrokerClient).GetProperties().Select(area => (area.Name, area.PropertyType)).ToHashSet());
 }

@@ -26,7 +26,7 @@ internal sealed record FrozenProgram(string Name, string Context)
         partial class Page { static CancellationToken token; static BrokerClient client; static string[] args; }
         """;
 
-    private static readonly MetadataReference[] References =
+    public static readonly MetadataReference[] References =
     [
         .. from path in $"{AppContext.GetData("TRUSTED_PLATFORM_ASSEMBLIES")}".Split(Path.PathSeparator)
            where Path.GetFileName(path) is not ("broker.dll" or "Broker.Documented.Tests.dll")

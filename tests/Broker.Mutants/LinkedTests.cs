@@ -16,9 +16,13 @@ internal static class LinkedTests
 {
     private const int PropertySeeds = 1000;
 
+    // A test is internal if a parameter's type is.
+    private const BindingFlags AnyMethod =
+        BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.Instance | BindingFlags.Static;
+
     private static readonly MethodInfo[] All =
     [
-        .. Assembly.GetExecutingAssembly().GetTypes().SelectMany(type => type.GetMethods())
+        .. Assembly.GetExecutingAssembly().GetTypes().SelectMany(type => type.GetMethods(AnyMethod))
             .Where(method => method.IsDefined(typeof(FactAttribute)))
             .OrderBy(method => method.IsDefined(typeof(PropertyAttribute))),
     ];

@@ -63,7 +63,7 @@ public sealed class JobCatalogTests
            let source = File.ReadAllText(file)
            let space = Regex.Match(source, @"^namespace ([\w.]+);", RegexOptions.Multiline).Groups[1].Value
            where space.StartsWith(suite.FullName, StringComparison.Ordinal)
-           from method in Regex.Matches(source, @"public (?:async )?(?:void|Task|Property) (\w+)\(")
+           from method in Regex.Matches(source, @"(?:public|internal) (?:async )?(?:void|Task|Property) (\w+)\(")
            select $"{space}.{Path.GetFileNameWithoutExtension(file)}.{method.Groups[1].Value}",
     ];
 }

@@ -36,6 +36,7 @@ public sealed class MirrorTests
         let expected = string.Join('.', parts.Skip(1))
         let found = name.Name.ToString()
         where found != expected && found != parts[1] && !SourceFile.IsForTheCompiler(found)
+        where file.Path != "src/Broker.Model/BrokerException.cs" // Applications find it in the SDK's namespace.
         select $"{file.Path}: {name.Name} instead of {expected}",
         "a namespace is the project's, or the project's and the folder's");
 }

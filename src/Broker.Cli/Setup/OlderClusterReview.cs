@@ -51,7 +51,7 @@ internal static class OlderClusterReview
 
     private static async Task<string?> DescribeConsumersAsync(ClusterState cluster, string queue)
     {
-        QueueClient queues = cluster.Client.Queues;
+        IQueueClient queues = cluster.Client.Queues;
         try
         {
             return await queues.DescribeUsageAsync(queue, cluster.Token) is { Consumers.Count: > 0 }

@@ -13,7 +13,7 @@ namespace Broker.Client.Hosting.Processing;
 
 /// <summary>Owns a queue handler's consumer, and runs one read loop on it for each concurrent call.</summary>
 internal sealed class QueueHandlerService<TKey, TValue, THandler>(
-    QueueClient queues,
+    IQueueClient queues,
     IQueueConsumer<TKey, TValue> consumer,
     ClientOptions clientOptions,
     QueueHandlerOptions options,

@@ -5,18 +5,13 @@ using Broker.Protocol.Messages;
 
 namespace Broker.Client.Access;
 
-/// <summary>
-/// Manages ACLs and role memberships. Listing needs Describe on the cluster, and changing needs Alter. A change is
-/// committed on return and reaches all brokers moments later. Every call is safe to repeat. Thread-safe.
-/// </summary>
+/// <inheritdoc cref="IAclClient"/>
 public sealed class AclClient : IAclClient
 {
     private readonly AdminClient _admin;
 
     internal AclClient(AdminClient admin) => _admin = admin;
 
-    /// <summary>Lists the ACLs that match the filter, or all of them.</summary>
-    /// <exception cref="RequestException">The caller is not authorized, or the broker has no authorizer.</exception>
     public async Task<IReadOnlyList<AclBinding>> ListAsync(AclFilter? filter = null, CancellationToken token = default)
     {
         filter ??= new AclFilter();
@@ -35,8 +30,6 @@ public sealed class AclClient : IAclClient
         return [.. response.Resources.SelectMany(resource => resource.Acls, BindingOf)];
     }
 
-    /// <summary>Creates ACLs. Those that exist already are kept.</summary>
-    /// <exception cref="RequestException">An ACL was rejected. The valid ones may have been created.</exception>
     public async Task CreateAsync(IReadOnlyList<AclBinding> acls, CancellationToken token = default)
     {
         CreateAclsRequest request = new();
@@ -53,8 +46,6 @@ public sealed class AclClient : IAclClient
             AdminClient.ThrowIfFailed(result.ErrorCode, $"cannot create ACL '{acl}'", result.ErrorMessage);
     }
 
-    /// <summary>Deletes the ACLs that match any filter, and returns them. An empty filter matches all.</summary>
-    /// <exception cref="RequestException">A filter was rejected. The valid ones may have been applied.</exception>
     public async Task<IReadOnlyList<AclBinding>> DeleteAsync(
         IReadOnlyList<AclFilter> filters, CancellationToken token = default)
     {

@@ -1,22 +1,22 @@
 using Broker.Model.Acls;
-using Broker.Protocol.Admin.Access;
 
 namespace Broker.Client.Access;
 
-/// <inheritdoc cref="AclClient"/>
+/// <summary>
+/// Manages ACLs and role memberships. Listing needs Describe on the cluster, and changing needs Alter. A change is
+/// committed on return and reaches all brokers moments later. Every call is safe to repeat. Thread-safe.
+/// </summary>
 public interface IAclClient
 {
-    /// <inheritdoc cref="AclClient.ListAsync"/>
+    /// <summary>Lists the ACLs that match the filter, or all of them.</summary>
+    /// <exception cref="RequestException">The caller is not authorized, or the broker has no authorizer.</exception>
     Task<IReadOnlyList<AclBinding>> ListAsync(AclFilter? filter = null, CancellationToken token = default);
 
-    /// <inheritdoc cref="AclClient.CreateAsync"/>
+    /// <summary>Creates ACLs. Those that exist already are kept.</summary>
+    /// <exception cref="RequestException">An ACL was rejected. The valid ones may have been created.</exception>
     Task CreateAsync(IReadOnlyList<AclBinding> acls, CancellationToken token = default);
 
-    /// <inheritdoc cref="AclClient.DeleteAsync"/>
+    /// <summary>Deletes the ACLs that match any filter, and returns them. An empty filter matches all.</summary>
+    /// <exception cref="RequestException">A filter was rejected. The valid ones may have been applied.</exception>
     Task<IReadOnlyList<AclBinding>> DeleteAsync(IReadOnlyList<AclFilter> filters, CancellationToken token = default);
-
-    /// <inheritdoc cref="AclClient.ListDependenciesAsync"/>
-    Task<IReadOnlyList<AccessDependency>> ListDependenciesAsync(
-        string? principal = null, CancellationToken token = default) =>
-        throw new NotSupportedException($"{GetType().Name} does not implement {nameof(ListDependenciesAsync)}.");
 }

@@ -1,21 +1,18 @@
+using Broker.Protocol;
 using Broker.Protocol.Admin.Protecting;
 
 namespace Broker.Client.Access;
 
-/// <inheritdoc cref="ProtectionClient"/>
+/// <summary>
+/// Runs dry runs of changes. Against Apache Kafka and brokers up to 1.2.0, a call throws a
+/// <see cref="RequestException"/> with <see cref="ErrorCode.UnsupportedVersion"/>. Thread-safe.
+/// </summary>
 public interface IProtectionClient
 {
-    /// <inheritdoc cref="ProtectionClient.ListAsync"/>
-    Task<IReadOnlyList<ProtectionStatus>> ListAsync(CancellationToken token = default);
-
-    /// <inheritdoc cref="ProtectionClient.AddAsync"/>
-    Task<ChangeProtectionResponse> AddAsync(
-        Protection protection, bool validateOnly = false, CancellationToken token = default);
-
-    /// <inheritdoc cref="ProtectionClient.RemoveAsync"/>
-    Task<ChangeProtectionResponse> RemoveAsync(Protection protection, CancellationToken token = default);
-
-    /// <inheritdoc cref="ProtectionClient.ReviewAsync"/>
+    /// <summary>
+    /// Reports what each change would discard or affect, in order, and changes nothing. Needs Describe on what would be
+    /// deleted, DescribeConfigs on what would be configured, and Describe on the cluster for a creation.
+    /// </summary>
     Task<IReadOnlyList<ChangeReview>> ReviewAsync(
         IReadOnlyList<ProposedChange> changes, CancellationToken token = default);
 }

@@ -5,10 +5,7 @@ using Broker.Protocol.Admin.Protecting;
 
 namespace Broker.Client.Access;
 
-/// <summary>
-/// Protects topics and queues, and runs dry runs of changes. Against Apache Kafka and brokers up to 1.2.0, every method
-/// throws a <see cref="RequestException"/> with <see cref="ErrorCode.UnsupportedVersion"/>. Thread-safe.
-/// </summary>
+/// <inheritdoc cref="IProtectionClient"/>
 public sealed class ProtectionClient : IProtectionClient
 {
     private readonly AdminClient _admin;
@@ -43,10 +40,6 @@ public sealed class ProtectionClient : IProtectionClient
         return RunAsync(ProtectionOperations.Remove, new(protection), failed, token);
     }
 
-    /// <summary>
-    /// Reports what each change would discard or affect, in order, and changes nothing. Needs Describe on what would be
-    /// deleted, DescribeConfigs on what would be configured, and Describe on the cluster for a creation.
-    /// </summary>
     public async Task<IReadOnlyList<ChangeReview>> ReviewAsync(
         IReadOnlyList<ProposedChange> changes, CancellationToken token = default)
     {

@@ -3,17 +3,13 @@ using Broker.Protocol.Messages;
 
 namespace Broker.Client.Access;
 
-/// <summary>
-/// Manages client quotas. Listing needs DescribeConfigs on the cluster, and changing needs AlterConfigs. Thread-safe.
-/// </summary>
+/// <inheritdoc cref="IQuotaClient"/>
 public sealed class QuotaClient : IQuotaClient
 {
     private readonly AdminClient _admin;
 
     internal QuotaClient(AdminClient admin) => _admin = admin;
 
-    /// <summary>Lists all quotas.</summary>
-    /// <exception cref="RequestException">The caller is not authorized.</exception>
     public async Task<IReadOnlyList<ClientQuota>> ListAsync(CancellationToken token = default)
     {
         DescribeClientQuotasResponse response =
@@ -29,11 +25,6 @@ public sealed class QuotaClient : IQuotaClient
         ];
     }
 
-    /// <summary>Sets or removes quotas of one entity, all or none. Its other quotas are kept.</summary>
-    /// <param name="entity">The clients that the quotas apply to.</param>
-    /// <param name="values">Limits by the keys of <see cref="ClientQuota"/>. A null value removes the quota.</param>
-    /// <param name="token">Cancels the wait; the change may still be made.</param>
-    /// <exception cref="RequestException">The change is invalid, or the caller is not authorized.</exception>
     public async Task AlterAsync(
         QuotaEntity entity, IReadOnlyDictionary<string, double?> values, CancellationToken token = default)
     {

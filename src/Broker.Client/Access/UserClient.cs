@@ -4,17 +4,13 @@ using Broker.Protocol.Security;
 
 namespace Broker.Client.Access;
 
-/// <summary>
-/// Manages the users of SCRAM and PLAIN. Listing needs Describe on the cluster, and changing needs Alter. Thread-safe.
-/// </summary>
+/// <inheritdoc cref="IUserClient"/>
 public sealed class UserClient : IUserClient
 {
     private readonly AdminClient _admin;
 
     internal UserClient(AdminClient admin) => _admin = admin;
 
-    /// <summary>Lists all stored credentials.</summary>
-    /// <exception cref="RequestException">The caller is not authorized.</exception>
     public async Task<IReadOnlyList<UserCredential>> ListAsync(CancellationToken token = default)
     {
         DescribeUserScramCredentialsResponse response =
@@ -28,10 +24,6 @@ public sealed class UserClient : IUserClient
         ];
     }
 
-    /// <summary>Creates a user or changes its password, for both SCRAM mechanisms. Only salted keys are sent.</summary>
-    /// <param name="iterations">The SCRAM iteration count, from 4,096 (the default) to 16,384.</param>
-    /// <exception cref="RequestException">The name is invalid, or the caller is not authorized.</exception>
-    /// <exception cref="ArgumentException">The password is empty, or the iteration count is out of range.</exception>
     public Task SetPasswordAsync(
         string user, string password, int iterations = ScramMechanism.MinIterations, CancellationToken token = default)
     {
@@ -54,8 +46,6 @@ public sealed class UserClient : IUserClient
         return AlterAsync(request, $"cannot set the password of '{user}'", token);
     }
 
-    /// <summary>Deletes a user's credentials. Its ACLs remain, and its open sessions last until they expire.</summary>
-    /// <exception cref="RequestException">The user does not exist, or the caller is not authorized.</exception>
     public async Task DeleteAsync(string user, CancellationToken token = default)
     {
         AlterUserScramCredentialsRequest request = new();

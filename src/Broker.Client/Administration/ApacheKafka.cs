@@ -17,7 +17,7 @@ internal static class ApacheKafka
         BrokerClient client, string failed, CancellationToken token, ErrorCode code = ErrorCode.UnsupportedVersion)
     {
         var broker = await client.MetadataCache
-            .ThroughOutageAsync(client.Admin.ConnectToControllerAsync, null, token).ConfigureAwait(false);
+            .ThroughOutageAsync(client.AdminClient.ConnectToControllerAsync, null, token).ConfigureAwait(false);
         if (broker.IsApacheKafka)
             throw new RequestException(code, failed, Lacks);
     }

@@ -5,10 +5,7 @@ using Broker.Protocol.Messages;
 
 namespace Broker.Client.Administration;
 
-/// <summary>
-/// The configs of topics, groups, brokers and their loggers. Brokers and loggers are named by broker id; the empty
-/// broker name is the cluster-wide default. Thread-safe.
-/// </summary>
+/// <inheritdoc cref="IConfigClient"/>
 public sealed class ConfigClient : IConfigClient
 {
     private const sbyte DefaultSource = 5;
@@ -22,7 +19,6 @@ public sealed class ConfigClient : IConfigClient
     internal ConfigClient(ClientOptions options, ConnectionPool pool, AdminClient admin) =>
         (_options, _pool, _admin) = (options, pool, admin);
 
-    /// <summary>The names of the resources of one type, sorted.</summary>
     public async Task<IReadOnlyList<string>> ListResourcesAsync(
         ConfigResourceType type, CancellationToken token = default)
     {
@@ -32,7 +28,6 @@ public sealed class ConfigClient : IConfigClient
         return [.. response.ConfigResources.Select(each => each.ResourceName).Order(StringComparer.Ordinal)];
     }
 
-    /// <summary>All effective configs of a resource, including defaults, sorted by name.</summary>
     public async Task<IReadOnlyList<ConfigEntry>> DescribeAsync(
         ConfigResourceType type, string name, CancellationToken token = default)
     {
@@ -50,8 +45,6 @@ public sealed class ConfigClient : IConfigClient
         ];
     }
 
-    /// <summary>Sets these configs and keeps all others. A null value resets a config to its default.</summary>
-    /// <exception cref="RequestException">The change was rejected. After a timeout, its result is unknown.</exception>
     public async Task AlterAsync(
         ConfigResourceType type,
         string name,
@@ -67,8 +60,6 @@ public sealed class ConfigClient : IConfigClient
         AdminClient.ThrowIfFailed(result.ErrorCode, $"{type} '{name}': altering configs failed", result.ErrorMessage);
     }
 
-    /// <summary>Sets these configs and resets all others to their defaults, atomically.</summary>
-    /// <exception cref="RequestException">The change was rejected. After a timeout, its result is unknown.</exception>
     public async Task ReplaceAsync(
         ConfigResourceType type,
         string name,
@@ -84,10 +75,6 @@ public sealed class ConfigClient : IConfigClient
         AdminClient.ThrowIfFailed(result.ErrorCode, $"{type} '{name}': replacing configs failed", result.ErrorMessage);
     }
 
-    /// <summary>
-    /// Returns the brokers that may lack a change of configs, policies or protections that was made before this call.
-    /// </summary>
-    /// <exception cref="RequestException">With <c>UnsupportedVersion</c> if the cluster cannot check this.</exception>
     public async Task<UnconfirmedBrokers> ListUnconfirmedBrokersAsync(CancellationToken token = default)
     {
         const string Failed = "cannot list the unconfirmed brokers";

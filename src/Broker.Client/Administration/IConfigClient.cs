@@ -2,31 +2,38 @@ using Broker.Protocol.Admin.Health;
 
 namespace Broker.Client.Administration;
 
-/// <inheritdoc cref="ConfigClient"/>
+/// <summary>
+/// The configs of topics, groups, brokers and their loggers. Brokers and loggers are named by broker id; the empty
+/// broker name is the cluster-wide default. Thread-safe.
+/// </summary>
 public interface IConfigClient
 {
-    /// <inheritdoc cref="ConfigClient.ListResourcesAsync"/>
+    /// <summary>The names of the resources of one type, sorted.</summary>
     Task<IReadOnlyList<string>> ListResourcesAsync(ConfigResourceType type, CancellationToken token = default);
 
-    /// <inheritdoc cref="ConfigClient.DescribeAsync"/>
+    /// <summary>All effective configs of a resource, including defaults, sorted by name.</summary>
     Task<IReadOnlyList<ConfigEntry>> DescribeAsync(
         ConfigResourceType type, string name, CancellationToken token = default);
 
-    /// <inheritdoc cref="ConfigClient.AlterAsync"/>
+    /// <summary>Sets these configs and keeps all others. A null value resets a config to its default.</summary>
+    /// <exception cref="RequestException">The change was rejected. After a timeout, its result is unknown.</exception>
     Task AlterAsync(
         ConfigResourceType type,
         string name,
         IReadOnlyDictionary<string, string?> configs,
         CancellationToken token = default);
 
-    /// <inheritdoc cref="ConfigClient.ReplaceAsync"/>
+    /// <summary>Sets these configs and resets all others to their defaults, atomically.</summary>
+    /// <exception cref="RequestException">The change was rejected. After a timeout, its result is unknown.</exception>
     Task ReplaceAsync(
         ConfigResourceType type,
         string name,
         IReadOnlyDictionary<string, string?> configs,
         CancellationToken token = default);
 
-    /// <inheritdoc cref="ConfigClient.ListUnconfirmedBrokersAsync"/>
-    Task<UnconfirmedBrokers> ListUnconfirmedBrokersAsync(CancellationToken token = default) =>
-        throw new NotSupportedException($"{GetType().Name} does not implement {nameof(ListUnconfirmedBrokersAsync)}.");
+    /// <summary>
+    /// Returns the brokers that may lack a change of configs, policies or protections that was made before this call.
+    /// </summary>
+    /// <exception cref="RequestException">With <c>UnsupportedVersion</c> if the cluster cannot check this.</exception>
+    Task<UnconfirmedBrokers> ListUnconfirmedBrokersAsync(CancellationToken token = default);
 }

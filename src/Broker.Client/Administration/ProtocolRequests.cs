@@ -16,7 +16,7 @@ public static class ProtocolRequests
     public static Task<TResponse> SendToControllerAsync<TResponse>(
         this BrokerClient client, IRequestFor<TResponse> request, CancellationToken token = default)
         where TResponse : class, IResponse, new() =>
-        client.Admin.SendToControllerAsync(request, response => ControllerErrorOf(response), token);
+        client.AdminClient.SendToControllerAsync(request, response => ControllerErrorOf(response), token);
 
     /// <summary>Sends a request to one broker, once.</summary>
     /// <exception cref="RequestException">The login failed, or the broker does not support the API.</exception>
@@ -41,7 +41,7 @@ public static class ProtocolRequests
         this BrokerClient client, string group, IRequestFor<TResponse> request, CancellationToken token = default)
         where TResponse : class, IResponse, new()
     {
-        var result = await new CoordinatorCalls(client.Options, client.Connections, client.Admin)
+        var result = await new CoordinatorCalls(client.Options, client.Connections, client.AdminClient)
             .AskAsync(group, request, response => CoordinatorErrorOf(response), token).ConfigureAwait(false);
         return result.OrThrow($"group '{group}': {request.ApiKey} failed");
     }

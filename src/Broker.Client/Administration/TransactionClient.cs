@@ -4,7 +4,7 @@ using Broker.Protocol.Messages;
 
 namespace Broker.Client.Administration;
 
-/// <summary>Inspects and aborts the transactions of other producers (KIP-664). Thread-safe.</summary>
+/// <inheritdoc cref="ITransactionClient"/>
 public sealed class TransactionClient : ITransactionClient
 {
     // The coordinator requires a valid timeout, although no transaction follows.
@@ -15,7 +15,6 @@ public sealed class TransactionClient : ITransactionClient
 
     internal TransactionClient(AdminRequests requests) => _requests = requests;
 
-    /// <summary>The transactional ids of all live coordinators, sorted.</summary>
     public async Task<IReadOnlyList<TransactionListing>> ListAsync(CancellationToken token = default)
     {
         ListTransactionsResponse[] responses = await _requests
@@ -29,8 +28,6 @@ public sealed class TransactionClient : ITransactionClient
         ];
     }
 
-    /// <summary>The current or last transaction of a transactional id.</summary>
-    /// <exception cref="RequestException">The id does not exist.</exception>
     public async Task<TransactionDescription> DescribeAsync(string id, CancellationToken token = default)
     {
         DescribeTransactionsRequest request = new() { TransactionalIds = { id } };
@@ -48,15 +45,12 @@ public sealed class TransactionClient : ITransactionClient
             [.. found.Topics.SelectMany(topic => topic.Partitions.Select(at => new TopicPartition(topic.Topic, at)))]);
     }
 
-    /// <summary>Fences the producer that uses this transactional id, and aborts its open transaction.</summary>
     public Task FenceAsync(string id, CancellationToken token = default) => _requests.ToTransactionCoordinatorAsync(
         id,
         new InitProducerIdRequest { TransactionalId = id, TransactionTimeoutMs = FenceTransactionTimeoutMs },
         response => response.ErrorCode,
         token);
 
-    /// <summary>The idempotent and transactional producers that a partition's leader knows.</summary>
-    /// <exception cref="RequestException">The partition does not exist, or had no leader in time.</exception>
     public async Task<IReadOnlyList<ProducerDescription>> DescribeProducersAsync(
         TopicPartition partition, CancellationToken token = default)
     {
@@ -78,19 +72,6 @@ public sealed class TransactionClient : ITransactionClient
         ];
     }
 
-    /// <summary>
-    /// The producers with a hanging transaction in these partitions: it is open there, but no coordinator will end it.
-    /// A transaction also seems to hang if the caller may not describe its id.
-    /// </summary>
-    /// <param name="partitions">The partitions to search.</param>
-    /// <param name="minIdle">
-    /// Ignores producers that wrote more recently. No live transaction outlasts <c>transaction.max.timeout.ms</c>.
-    /// </param>
-    /// <param name="token">Cancels the search.</param>
-    /// <exception cref="RequestException">
-    /// A partition does not exist, it or a transaction coordinator had no leader in time, or the caller may not
-    /// describe the topic <c>__transaction_state</c>.
-    /// </exception>
     public async Task<IReadOnlyList<ProducerDescription>> FindHangingAsync(
         IEnumerable<TopicPartition> partitions, TimeSpan minIdle, CancellationToken token = default)
     {
@@ -117,10 +98,6 @@ public sealed class TransactionClient : ITransactionClient
         return open.FindAll(each => before.Contains((each.Partition, each.Id, each.TransactionStart)));
     }
 
-    /// <summary>
-    /// Aborts a hanging transaction in one partition, bypassing its coordinator. If the coordinator still knows the
-    /// transaction, use <see cref="FenceAsync"/>: it could otherwise commit in its other partitions.
-    /// </summary>
     public Task ForceAbortAsync(ProducerDescription producer, CancellationToken token = default)
     {
         TopicPartition partition = producer.Partition;

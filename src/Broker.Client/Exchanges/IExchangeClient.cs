@@ -1,60 +1,69 @@
+using Broker.Protocol;
 using Broker.Protocol.Admin.Exchanges;
 
 namespace Broker.Client.Exchanges;
 
-/// <inheritdoc cref="ExchangeClient"/>
+/// <summary>
+/// Manages the virtual hosts, exchanges, queues, bindings and policies of AMQP 0-9-1 clients. Thread-safe.
+/// </summary>
+/// <remarks>
+/// A change returns once all brokers route by it. Its result is false if there was nothing to do, which is also
+/// possible after an internal retry. With <c>validateOnly</c>, a call has the same outcome but changes nothing.
+/// A failure is a <see cref="RequestException"/>: <see cref="ErrorCode.InvalidRequest"/> for an invalid or conflicting
+/// definition, <see cref="ErrorCode.UnknownTopicOrPartition"/> for anything missing, and
+/// <see cref="ErrorCode.UnsupportedVersion"/> against Apache Kafka or below feature level 11.
+/// </remarks>
 public interface IExchangeClient
 {
-    /// <inheritdoc cref="ExchangeClient.ListAsync"/>
+    /// <summary>Lists what the caller may describe in one virtual host, or with null in all.</summary>
     Task<TopologyDefinitions> ListAsync(string? virtualHost = null, CancellationToken token = default);
 
-    /// <inheritdoc cref="ExchangeClient.ListWithRatesAsync"/>
-    Task<IReadOnlyList<ExchangeDefinition>> ListWithRatesAsync(
-        string? virtualHost = null, CancellationToken token = default) =>
-        throw new NotSupportedException($"{GetType().Name} does not implement {nameof(ListWithRatesAsync)}.");
-
-    /// <inheritdoc cref="ExchangeClient.PublishAsync"/>
-    Task<MessageRoute> PublishAsync(
-        PublishRequest message, bool validateOnly = false, CancellationToken token = default) =>
-        throw new NotSupportedException($"{GetType().Name} does not implement {nameof(PublishAsync)}.");
-
-    /// <inheritdoc cref="ExchangeClient.DeclareVirtualHostAsync"/>
+    /// <summary>Creates a virtual host. Needs Alter on the cluster.</summary>
     Task<bool> DeclareVirtualHostAsync(
         string name, bool validateOnly = false, CancellationToken token = default);
 
-    /// <inheritdoc cref="ExchangeClient.SetDefaultQueueTypeAsync"/>
+    /// <summary>
+    /// Sets the type of the durable queues that are later declared without <c>x-queue-type</c>, and creates the virtual
+    /// host if it is missing. Needs Alter on the cluster, and feature level 13.
+    /// </summary>
+    /// <param name="virtualHost">Its existing queues keep their types.</param>
+    /// <param name="type"><c>classic</c> or <c>quorum</c>.</param>
+    /// <param name="validateOnly">Changes nothing.</param>
+    /// <param name="token">Cancels the wait.</param>
     Task<bool> SetDefaultQueueTypeAsync(
-        string virtualHost, string type, bool validateOnly = false, CancellationToken token = default) =>
-        throw new NotSupportedException($"{GetType().Name} does not implement {nameof(SetDefaultQueueTypeAsync)}.");
+        string virtualHost, string type, bool validateOnly = false, CancellationToken token = default);
 
-    /// <inheritdoc cref="ExchangeClient.DeleteVirtualHostAsync"/>
+    /// <summary>Deletes a virtual host that has no declared queues, with its exchanges and bindings.</summary>
     Task<bool> DeleteVirtualHostAsync(string name, CancellationToken token = default);
 
-    /// <inheritdoc cref="ExchangeClient.DeclareAsync"/>
+    /// <summary>Creates an exchange. Fails if one with other properties has the name.</summary>
     Task<bool> DeclareAsync(
         ExchangeDefinition exchange, bool validateOnly = false, CancellationToken token = default);
 
-    /// <inheritdoc cref="ExchangeClient.DeleteAsync"/>
+    /// <summary>Deletes an exchange and its bindings. Without force, it refuses the source of a binding.</summary>
     Task<bool> DeleteAsync(
         string name, string virtualHost = "/", bool force = false, CancellationToken token = default);
 
-    /// <inheritdoc cref="ExchangeClient.DeclareQueueAsync"/>
+    /// <summary>Creates a queue as an AMQP 0-9-1 client would. Fails if one with other arguments exists.</summary>
     Task<bool> DeclareQueueAsync(
         QueueDefinition queue, bool validateOnly = false, CancellationToken token = default);
 
-    /// <inheritdoc cref="ExchangeClient.DeleteQueueAsync"/>
+    /// <summary>Deletes a queue and its bindings. One that has messages needs force.</summary>
     Task<bool> DeleteQueueAsync(
         string name, string virtualHost = "/", bool force = false, CancellationToken token = default);
 
-    /// <inheritdoc cref="ExchangeClient.BindAsync"/>
+    /// <summary>Adds a binding. Needs Read on its exchange, and Write on its destination.</summary>
     Task<bool> BindAsync(
         BindingDefinition binding, bool validateOnly = false, CancellationToken token = default);
 
-    /// <inheritdoc cref="ExchangeClient.UnbindAsync"/>
+    /// <summary>Removes a binding. An auto-delete exchange is deleted with its last one.</summary>
     Task<bool> UnbindAsync(BindingDefinition binding, CancellationToken token = default);
 
-    /// <inheritdoc cref="ExchangeClient.ChangePoliciesAsync"/>
+    /// <summary>
+    /// Creates, replaces and deletes policies in one atomic change, and returns the effect of each, in that order.
+    /// Needs feature level 12, and Alter on the cluster or, except for operator policies, all permissions on the
+    /// virtual host. A protection refuses it with <see cref="ErrorCode.PolicyViolation"/>.
+    /// </summary>
     Task<IReadOnlyList<PolicyEffect>> ChangePoliciesAsync(
-        ChangePoliciesRequest request, CancellationToken token = default) =>
-        throw new NotSupportedException($"{GetType().Name} does not implement {nameof(ChangePoliciesAsync)}.");
+        ChangePoliciesRequest request, CancellationToken token = default);
 }

@@ -130,7 +130,7 @@ internal sealed class QueueLifecycle(BrokerClient client)
 
         if (!force)
             await new EmptyQueueCheck(client, name, DeadLetterTopicOf(name), token).RunAsync().ConfigureAwait(false);
-        await TryAsync(client.Queues.DeleteGroupAsync(name, token), ErrorCode.GroupIdNotFound).ConfigureAwait(false);
+        await TryAsync(client.QueueClient.DeleteGroupAsync(name, token), ErrorCode.GroupIdNotFound).ConfigureAwait(false);
         await client.Configs.ReplaceAsync(ConfigResourceType.Group, name, new ConfigMap(), token).ConfigureAwait(false);
         foreach (string topic in (string[])[DeadLetterTopicOf(name), name])
         {
@@ -193,7 +193,7 @@ internal sealed class QueueLifecycle(BrokerClient client)
         topic.ReplicationFactor = settings.ReplicationFactor ?? -1;
         foreach ((string key, string? value) in settings.Configs)
             topic.Configs.Add(new() { Name = key, Value = value });
-        var result = (await client.Admin.AskAnyAsync(request, token).ConfigureAwait(false)).Topics.Single();
+        var result = (await client.AdminClient.AskAnyAsync(request, token).ConfigureAwait(false)).Topics.Single();
         if (result.ErrorCode == ErrorCode.TopicAlreadyExists)
             return true;
         AdminClient.ThrowIfFailed(result.ErrorCode, failed, result.ErrorMessage);
@@ -208,7 +208,7 @@ internal sealed class QueueLifecycle(BrokerClient client)
         (resource.ResourceType, resource.ResourceName) = ((sbyte)type, name);
         foreach ((string key, string? value) in configs)
             resource.Configs.Add(new() { Name = key, Value = value });
-        var result = (await client.Admin.AskAnyAsync(request, token).ConfigureAwait(false)).Responses.Single();
+        var result = (await client.AdminClient.AskAnyAsync(request, token).ConfigureAwait(false)).Responses.Single();
         AdminClient.ThrowIfFailed(result.ErrorCode, failed, result.ErrorMessage);
     }
 }

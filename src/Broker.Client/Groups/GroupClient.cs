@@ -5,10 +5,7 @@ using Broker.Protocol.Messages;
 
 namespace Broker.Client.Groups;
 
-/// <summary>
-/// Lists, describes, deletes and resets consumer groups, without joining them. A call waits up to 15 s for a
-/// coordinator that is moving or loading. Thread-safe.
-/// </summary>
+/// <inheritdoc cref="IGroupClient"/>
 public sealed class GroupClient : IGroupClient
 {
     private const string NothingIsKnown = "Dead";
@@ -28,24 +25,12 @@ public sealed class GroupClient : IGroupClient
         _resets = new OffsetResets(admin, _coordinators, _bounds);
     }
 
-    /// <summary>
-    /// Lists the groups of all live brokers. Brokers that fail are listed in <see cref="GroupSurvey.Silent"/>.
-    /// </summary>
-    /// <exception cref="UnreachableException">No broker responds.</exception>
     public async Task<GroupSurvey> ListAsync(CancellationToken token = default)
     {
         ClusterDescription cluster = await _admin.DescribeClusterAsync(token).ConfigureAwait(false);
         return await _surveyor.AskAsync(cluster.Brokers, token).ConfigureAwait(false);
     }
 
-    /// <summary>
-    /// Returns a group's members, committed offsets and lag. A partition that has no leader for 5 s is reported without
-    /// its end offset.
-    /// </summary>
-    /// <exception cref="RequestException">
-    /// The group does not exist (<see cref="ErrorCode.GroupIdNotFound"/>), or its coordinator is unavailable.
-    /// </exception>
-    /// <exception cref="UnreachableException">No broker responds.</exception>
     public async Task<GroupDescription> DescribeAsync(string group, CancellationToken token = default)
     {
         string failed = $"group '{group}' can't be described";
@@ -99,12 +84,6 @@ public sealed class GroupClient : IGroupClient
         return new(group, state, type, protocol, answer.Coordinator, members, progress) { Streams = streams };
     }
 
-    /// <summary>Deletes an empty group and its offsets, and returns when the deletion is committed.</summary>
-    /// <exception cref="RequestException">
-    /// Nothing was deleted, because the group does not exist (<see cref="ErrorCode.GroupIdNotFound"/>) or has members
-    /// (<see cref="ErrorCode.NonEmptyGroup"/>). If the message says that the result is unknown, it is safe to retry.
-    /// </exception>
-    /// <exception cref="UnreachableException">No broker responds; the group may have been deleted.</exception>
     public async Task DeleteAsync(string group, CancellationToken token = default)
     {
         DeleteGroupsRequest question = new();
@@ -126,21 +105,6 @@ public sealed class GroupClient : IGroupClient
         }
     }
 
-    /// <summary>
-    /// Computes new offsets for a group in one topic, to pass to <see cref="ResetAsync"/>. Changes nothing.
-    /// </summary>
-    /// <param name="group">The group, which must exist and have no members.</param>
-    /// <param name="topic">The topic. The plan covers all its partitions.</param>
-    /// <param name="to">
-    /// The target position. A fixed offset is clamped to each partition's range. A time selects the first record at or
-    /// after it, or the end offset if there is none.
-    /// </param>
-    /// <param name="token">Cancels the call.</param>
-    /// <exception cref="RequestException">
-    /// The group or topic does not exist, the group has members (<see cref="ErrorCode.NonEmptyGroup"/>), or a partition
-    /// has no leader to report its offsets.
-    /// </exception>
-    /// <exception cref="UnreachableException">No broker responds.</exception>
     public async Task<IReadOnlyList<OffsetReset>> PlanResetAsync(
         string group, string topic, StartPosition to, CancellationToken token = default)
     {
@@ -148,25 +112,13 @@ public sealed class GroupClient : IGroupClient
         return await _resets.PlanAsync(described, topic, to, token).ConfigureAwait(false);
     }
 
-    /// <summary>
-    /// Resets an empty group's committed offsets in one commit, and returns when that is durable. It does not detect a
-    /// consumer that uses the group's offsets with a manual assignment.
-    /// </summary>
-    /// <exception cref="RequestException">
-    /// The group has members (<see cref="ErrorCode.NonEmptyGroup"/>), and nothing was committed. Or a partition no
-    /// longer exists, and all others were committed. Or the result is unknown, and it is safe to retry.
-    /// </exception>
-    /// <exception cref="UnreachableException">No broker responds; the offsets may have been committed.</exception>
     public Task ResetAsync(string group, IReadOnlyList<OffsetReset> resets, CancellationToken token = default) =>
         _resets.CommitAsync(group, resets, token);
 
-    /// <summary>A group's committed offsets; empty if the group does not exist.</summary>
     public Task<IReadOnlyDictionary<TopicPartition, Offset>> ListOffsetsAsync(
         string group, CancellationToken token = default) =>
         CommittedAsync(group, $"group '{group}': offset fetch failed", token);
 
-    /// <summary>Deletes committed offsets of topics that no member is subscribed to.</summary>
-    /// <exception cref="RequestException">An offset was not deleted; the others may have been.</exception>
     public async Task DeleteOffsetsAsync(
         string group, IEnumerable<TopicPartition> partitions, CancellationToken token = default)
     {
@@ -188,10 +140,6 @@ public sealed class GroupClient : IGroupClient
         }
     }
 
-    /// <summary>
-    /// Removes a member without waiting for its session timeout. A member that is still running joins again.
-    /// </summary>
-    /// <exception cref="RequestException">The group has no such member.</exception>
     public async Task RemoveMemberAsync(string group, MemberDescription member, CancellationToken token = default)
     {
         LeaveGroupRequest request = new() { GroupId = group };

@@ -80,7 +80,7 @@ public static class ClusterHealthCheck
         BrokerClient client, BrokerDescription broker, CancellationToken token = default)
     {
         string failed = $"cannot read the diagnostics of broker {broker.Id}";
-        return await client.Admin.Operations.TryRunOnAnyAsync(
+        return await client.AdminClient.Operations.TryRunOnAnyAsync(
             [broker.Address], HealthOperations.DescribeDiagnostics, new(broker.Id), failed,
             client.Options.RequestTimeout, token).ConfigureAwait(false)
             ?? throw ApacheKafka.OrOlder(failed, "it runs a release before 1.2.0");

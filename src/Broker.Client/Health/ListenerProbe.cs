@@ -49,7 +49,7 @@ internal sealed class ListenerProbe(BrokerClient client, ClusterDescription clus
         HostAndPort[] responding = [.. results.Where(each => each.Error is null)
             .OrderBy(each => each.Broker.Id != cluster.Controller).Select(each => each.Broker.Address)];
         return await client.MetadataCache.ThroughOutageAsync(
-            each => client.Admin.Operations.TryRunOnAnyAsync(
+            each => client.AdminClient.Operations.TryRunOnAnyAsync(
                 responding.Length > 0 ? responding : client.Options.BootstrapServers,
                 operation, request, failed, client.Options.RequestTimeout + CheckTime, each),
             null,

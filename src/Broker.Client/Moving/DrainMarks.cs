@@ -12,7 +12,7 @@ namespace Broker.Client.Moving;
 /// Drains brokers, or only marks them as draining. A draining broker gets no new replicas, and leads only
 /// partitions that no other replica can lead. It keeps its replicas until they are reassigned. Thread-safe.
 /// </summary>
-public sealed class DrainMarks : IDrainMarks
+public sealed class DrainMarks
 {
     private const sbyte BrokerResource = 4;
     private const sbyte Set = 0;
@@ -25,7 +25,7 @@ public sealed class DrainMarks : IDrainMarks
     private readonly BrokerClient _client;
     private readonly AdminClient _admin;
 
-    internal DrainMarks(BrokerClient client) => (_client, _admin) = (client, client.Admin);
+    internal DrainMarks(BrokerClient client) => (_client, _admin) = (client, client.AdminClient);
 
     /// <summary>
     /// Marks a broker, moves all its replicas to other brokers, and returns when it is empty. Idempotent. From feature

@@ -9,9 +9,7 @@ using Broker.Protocol.Messages;
 
 namespace Broker.Client.Queues;
 
-/// <summary>
-/// Manages queues and share groups. A rejected call throws <see cref="RequestException"/>. Thread-safe.
-/// </summary>
+/// <inheritdoc cref="IQueueClient"/>
 public sealed class QueueClient : IQueueClient
 {
     private readonly BrokerClient _client;
@@ -23,17 +21,12 @@ public sealed class QueueClient : IQueueClient
     internal QueueClient(BrokerClient client, ClientOptions options, ConnectionPool pool)
     {
         (_client, _options, _lifecycle) = (client, options, new(client));
-        _coordinators = new(options, pool, client.Admin);
-        _resets = new(client.Admin, _coordinators, new LogBounds(options, pool, client.Admin));
+        _coordinators = new(options, pool, client.AdminClient);
+        _resets = new(client.AdminClient, _coordinators, new LogBounds(options, pool, client.AdminClient));
     }
 
-    private AdminOperations Operations => _client.Admin.Operations;
+    private AdminOperations Operations => _client.AdminClient.Operations;
 
-    /// <summary>
-    /// Creates a topic and a share group of this name, and the dead-letter topic <c>NAME.dlq</c>. The queue keeps each
-    /// job until it is finished or dead-lettered. Safe to repeat, also concurrently or after an interruption.
-    /// </summary>
-    /// <returns>False if the queue existed. Missing parts are then restored, and its settings stay.</returns>
     public Task<bool> CreateAsync(string name, QueueSettings? settings = null, CancellationToken token = default)
     {
         ArgumentNullException.ThrowIfNull(name);
@@ -50,15 +43,9 @@ public sealed class QueueClient : IQueueClient
         }
     }
 
-    /// <summary>Whether the topic of this name is a queue. Needs DescribeConfigs on it.</summary>
     public Task<bool> ExistsAsync(string name, CancellationToken token = default) =>
         _lifecycle.IsQueueAsync(name, token);
 
-    /// <summary>
-    /// Makes any share group start at the earliest record, back off, and use the dead-letter topic <c>GROUP.dlq</c>,
-    /// which it creates. Configs that are set on the group, or that the cluster does not know, stay as they are.
-    /// </summary>
-    /// <returns>Whether the group now has a dead-letter topic.</returns>
     public async Task<bool> ApplySafeDefaultsAsync(string group, CancellationToken token = default)
     {
         ArgumentNullException.ThrowIfNull(group);
@@ -69,17 +56,12 @@ public sealed class QueueClient : IQueueClient
             ?? await _lifecycle.ApplySafeDefaultsAsync(group, token).ConfigureAwait(false);
     }
 
-    /// <summary>The share groups of all brokers that respond.</summary>
     public async Task<GroupSurvey> ListAsync(CancellationToken token = default)
     {
         GroupSurvey all = await _client.Groups.ListAsync(token).ConfigureAwait(false);
         return all with { Groups = [.. all.Groups.Where(group => group.ProtocolType == "share")] };
     }
 
-    /// <summary>
-    /// Returns one page of the queues and share groups with their counts, including transient queues. Continue until
-    /// its <c>Next</c> is null. Apache Kafka and brokers before 1.4.0 return their share groups in one page.
-    /// </summary>
     public async Task<QueuePage> ListCountsAsync(ListQueuesRequest? request = null, CancellationToken token = default)
     {
         request ??= new();
@@ -87,11 +69,6 @@ public sealed class QueueClient : IQueueClient
             .ConfigureAwait(false) ?? await ShareGroupCounts.ListAsync(this, request, token).ConfigureAwait(false);
     }
 
-    /// <summary>
-    /// Finds the id, which the other methods take, of a queue that an application has declared. Without a virtual
-    /// host, the name of a share group, or one that nothing has, is its own id.
-    /// </summary>
-    /// <exception cref="RequestException">The virtual host has no such queue, or the brokers are too old.</exception>
     public async Task<QueueName> FindAsync(QueueNameRequest request, CancellationToken token = default)
     {
         ArgumentNullException.ThrowIfNull(request);
@@ -103,10 +80,6 @@ public sealed class QueueClient : IQueueClient
                 : throw ApacheKafka.OrOlder(failed, "a virtual host needs brokers of 1.4.0; give the queue's topic"));
     }
 
-    /// <summary>Returns a share group's members and its progress in each partition.</summary>
-    /// <exception cref="RequestException">
-    /// No share group has this id (<see cref="ErrorCode.GroupIdNotFound"/>).
-    /// </exception>
     public async Task<QueueDescription> DescribeAsync(string group, CancellationToken token = default)
     {
         QueueDescription found = await DescribeMembersAsync(group, "can't be described", token).ConfigureAwait(false);
@@ -148,20 +121,6 @@ public sealed class QueueClient : IQueueClient
             ?? throw TooOld(failed);
     }
 
-    /// <summary>
-    /// Discards the jobs that wait, including delayed and retrying ones. Jobs that workers hold and dead letters stay;
-    /// purge <c>NAME.dlq</c> for those. Workers may keep running. Needs Read on the group and its topics.
-    /// </summary>
-    /// <param name="topic">Null for a queue's own topic, or for all topics of another share group.</param>
-    /// <param name="before">
-    /// Ends each partition's purge at its first job with at least this timestamp, so that it can be repeated.
-    /// </param>
-    /// <returns>The number of discarded jobs.</returns>
-    /// <exception cref="RequestException">It is not authorized, or the feature level is below 11.</exception>
-    /// <remarks>
-    /// It is never retried, because that could discard later jobs. After a timeout or a lost connection, some or all
-    /// partitions may have been purged.
-    /// </remarks>
     public async Task<long> PurgeAsync(
         string group, string? topic = null, DateTimeOffset? before = null, CancellationToken token = default)
     {
@@ -173,12 +132,6 @@ public sealed class QueueClient : IQueueClient
         return response?.Purged ?? throw TooOld(failed);
     }
 
-    /// <summary>
-    /// Deletes a queue's finished jobs that other groups keep on disk because they have not read them. Those groups
-    /// then skip them. Unfinished jobs stay. Needs Delete on the topic.
-    /// </summary>
-    /// <returns>The number of deleted jobs.</returns>
-    /// <exception cref="RequestException">It is not authorized, or the feature level is below 12.</exception>
     public async Task<long> TrimAsync(string queue, CancellationToken token = default)
     {
         ArgumentException.ThrowIfNullOrEmpty(queue);
@@ -205,7 +158,6 @@ public sealed class QueueClient : IQueueClient
             ?? throw TooOld(failed);
     }
 
-    /// <summary>The group's progress, sorted by topic and partition.</summary>
     public async Task<IReadOnlyList<QueueProgress>> ListOffsetsAsync(string group, CancellationToken token = default)
     {
         DescribeShareGroupOffsetsRequest request = new();
@@ -221,24 +173,18 @@ public sealed class QueueClient : IQueueClient
         ];
     }
 
-    /// <summary>The effective share group configs, including defaults. The group need not exist.</summary>
     public async Task<IReadOnlyList<ConfigEntry>> DescribeConfigsAsync(string group, CancellationToken token = default)
     {
         var all = await _client.Configs.DescribeAsync(ConfigResourceType.Group, group, token).ConfigureAwait(false);
         return [.. all.Where(config => QueueLifecycle.IsGroupConfig(config.Name))];
     }
 
-    /// <summary>
-    /// Sets these group configs and keeps all others. Null resets one. The group need not exist. For a queue it also
-    /// takes the limits and policies of its topic; <see cref="QueuePolicies.ToConfigs"/> builds those.
-    /// </summary>
     public Task ConfigureAsync(
         string group, IReadOnlyDictionary<string, string?> configs, CancellationToken token = default) =>
         configs.Keys.Any(QueuePolicies.IsTopicConfig)
             ? ConfigureQueueAsync(new(group, configs), token)
             : _client.Configs.AlterAsync(ConfigResourceType.Group, group, configs, token);
 
-    /// <summary>Computes the offsets for <see cref="ResetAsync"/>, limited to each partition's range.</summary>
     public async Task<IReadOnlyList<OffsetReset>> PlanResetAsync(
         string group, string topic, StartPosition to, CancellationToken token = default)
     {
@@ -246,10 +192,6 @@ public sealed class QueueClient : IQueueClient
         return await _resets.PlanAsync(described, topic, to, token).ConfigureAwait(false);
     }
 
-    /// <summary>
-    /// Sets the start offsets of a group without members, and discards its acknowledgements and delivery counts in
-    /// those partitions. Creates the group if necessary. After a failure, some partitions may have been reset.
-    /// </summary>
     public async Task ResetAsync(string group, IReadOnlyList<OffsetReset> resets, CancellationToken token = default)
     {
         AlterShareGroupOffsetsRequest request = new() { GroupId = group };
@@ -271,7 +213,6 @@ public sealed class QueueClient : IQueueClient
         }
     }
 
-    /// <summary>Deletes one topic's delivery state from a group without members.</summary>
     public Task DeleteOffsetsAsync(string group, string topic, CancellationToken token = default)
     {
         DeleteShareGroupOffsetsRequest request = new() { GroupId = group };
@@ -284,15 +225,8 @@ public sealed class QueueClient : IQueueClient
                 : (response.ErrorCode, response.ErrorMessage);
     }
 
-    /// <summary>
-    /// Deletes a share group without members, with its delivery state. Refuses a consumer group. A queue from
-    /// <see cref="CreateAsync"/> must be empty, and also loses its topic, its configs and, unless another group needs
-    /// that, <c>NAME.dlq</c>. Brokers before 1.2.0 always delete <c>NAME.dlq</c>.
-    /// </summary>
     public Task DeleteAsync(string group, CancellationToken token = default) => DeleteAsync(group, false, token);
 
-    /// <summary>Deletes a share group or a queue; with force, even a queue that has jobs or dead letters.</summary>
-    /// <returns>Whether it was a queue.</returns>
     public async Task<bool> DeleteAsync(string group, bool force, CancellationToken token) =>
         (await DeleteWithResultAsync(group, force, token).ConfigureAwait(false)).WasQueue;
 
@@ -317,11 +251,6 @@ public sealed class QueueClient : IQueueClient
         await _client.Groups.DeleteAsync(group, token).ConfigureAwait(false);
     }
 
-    /// <summary>
-    /// Sends the group's current dead letters back to their topics, without their dead-letter, delay and expiry
-    /// headers. It resumes where the last run ended, using <c>GROUP.redrive</c> as consumer group and transactional id.
-    /// For the group of a hosted topic handler, set <see cref="RedriveOptions.DeadLetterTopic"/>.
-    /// </summary>
     public async Task<RedriveResult> RedriveAsync(
         string group, RedriveOptions? options = null, CancellationToken token = default)
     {

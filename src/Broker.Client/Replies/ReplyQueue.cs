@@ -91,7 +91,7 @@ internal sealed class ReplyQueue<TReply>(BrokerClient client, ISerde<TReply> ser
     {
         long startedAt = Clock.GetTimestamp();
         ReplyQueueResponse queue =
-            await client.Admin.Operations.TryRunAsync(ReplyOperations.Open, _queue, NotCreated, default)
+            await client.AdminClient.Operations.TryRunAsync(ReplyOperations.Open, _queue, NotCreated, default)
                 .ConfigureAwait(false)
             ?? throw ApacheKafka.OrOlder(NotCreated, "requests need brokers of release 1.3.0; upgrade them");
         NoteUse(startedAt);
@@ -111,7 +111,7 @@ internal sealed class ReplyQueue<TReply>(BrokerClient client, ISerde<TReply> ser
     {
         await opening.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await StopReadingAsync().ConfigureAwait(false);
-        await client.Admin.Operations.TryRunAsync(ReplyOperations.Close, _queue, "the reply queue stays", token)
+        await client.AdminClient.Operations.TryRunAsync(ReplyOperations.Close, _queue, "the reply queue stays", token)
             .ConfigureAwait(false);
     }
 

@@ -5,7 +5,8 @@ namespace Broker.Client;
 /// <see cref="IConsumerControl.Skip"/> or seeks.
 /// </summary>
 public sealed class RecordDeserializationException(ConsumedRecord record, Exception cause)
-    : Exception($"{record.Partition}: can't deserialize the record at offset {record.Offset}: {cause.Message}", cause)
+    : BrokerException(
+        $"{record.Partition}: can't deserialize the record at offset {record.Offset}: {cause.Message}", cause)
 {
     /// <summary>The record's position and raw bytes.</summary>
     public ConsumedRecord Record { get; } = record;

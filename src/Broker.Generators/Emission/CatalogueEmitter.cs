@@ -10,7 +10,7 @@ internal static class CatalogueEmitter
         var code = new CodeText();
         code.Line("namespace Broker.Protocol;");
         code.Line();
-        code.Open("public static partial class ApiCatalogue");
+        code.Open("internal static partial class ApiCatalogue");
         code.Line("private static readonly ApiDescription[] Descriptions =");
         code.OpenList();
         foreach (ApiSchema api in apis.OrderBy(api => api.Key))

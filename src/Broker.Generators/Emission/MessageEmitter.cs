@@ -35,7 +35,7 @@ internal static class MessageEmitter
         code.Line("namespace Broker.Protocol.Messages;");
         code.Line();
         code.Summary(summary);
-        code.Open($"public sealed class {message.Root.Name} : {kind}");
+        code.Open($"internal sealed class {message.Root.Name} : {kind}");
         code.Line($"public const short MinVersion = {limits.Versions.First};");
         code.Line($"public const short MaxVersion = {limits.Versions.Last};");
         code.Line();

@@ -23,7 +23,7 @@ public sealed record QueueSummary(QueueName Queue, string State, IReadOnlyList<s
     /// <summary>The dead letters, or due messages of a delayed exchange, that wait for their destination.</summary>
     public long? PendingDeadLetters { get; init; }
 
-    /// <inheritdoc cref="QueueUsage.DeadLetters"/>
+    /// <summary>The records of its dead-letter topic that were neither redriven nor received.</summary>
     public long? DeadLetters { get; init; }
 
     /// <summary>The age of the oldest unfinished message; null without a backlog.</summary>

@@ -27,7 +27,7 @@ public sealed class VirtualHostTests(AmqpCluster cluster) : IClassFixture<AmqpCl
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
-    private ExchangeClient Topology => cluster.Client.Exchanges;
+    private IExchangeClient Topology => cluster.Client.Exchanges;
 
     [Theory]
     [InlineData("orders", "/queues/orders", true)]

@@ -17,7 +17,7 @@ public sealed class AdminPublishTests(AmqpCluster cluster) : IClassFixture<AmqpC
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
-    private ExchangeClient Exchanges => cluster.Client.Exchanges;
+    private IExchangeClient Exchanges => cluster.Client.Exchanges;
 
     [Fact]
     public async Task A_message_reaches_exactly_the_destinations_of_its_dry_run()

@@ -14,12 +14,11 @@ public sealed class MetadataEncodingTests
     private static readonly Assembly Metadata = typeof(MetadataRecord).Assembly;
 
     private static readonly MessagePackSerializerOptions Dynamic = MetadataEncoding.Options.WithResolver(
-        CompositeResolver.Create(MetadataEncoding.ModelFormatters, [StandardResolver.Instance]));
+        CompositeResolver.Create(MetadataEncoding.ModelFormatters, [StandardResolverAllowPrivate.Instance]));
 
     private readonly Random _random = new(1);
 
-    // The dynamic resolver handles only public types, so it has never written an internal one.
-    public static TheoryData<string> Types => new(Metadata.GetExportedTypes()
+    public static TheoryData<string> Types => new(Metadata.GetTypes()
         .Where(type => type.IsDefined(typeof(MessagePackObjectAttribute))).Select(type => type.FullName!));
 
     [Theory]
@@ -86,8 +85,8 @@ public sealed class MetadataEncodingTests
         { IsArray: true } => Call(nameof(AnyArray), type.GetElementType()!),
         { IsGenericType: true } => Call("Any" + type.Name.Split('`')[0], type.GenericTypeArguments),
         { Name: nameof(FieldTable) } => FieldTable.Of(AnyArray<string>().Select(text => (text, FieldValue.Of(text)))),
-        { IsAbstract: true } => Construct(_random.GetItems(
-            type.GetCustomAttributes<UnionAttribute>().Where(each => each.SubType.IsPublic).ToArray(), 1)[0].SubType),
+        { IsAbstract: true } =>
+            Construct(_random.GetItems(type.GetCustomAttributes<UnionAttribute>().ToArray(), 1)[0].SubType),
         _ => Construct(type),
     };
 

@@ -5,11 +5,11 @@ namespace Broker.Raft.Tests.Membership;
 
 public sealed class ConfigurationCodecTests
 {
-    public static TheoryData<Configuration> Some =>
-    [
+    public static IEnumerable<ITheoryDataRow> Some => new TheoryData<Configuration>
+    {
         Group.Of([7]), Group.Of([1, 2, 3]), Group.Of([1], 2, 3), Group.Of([1, 2, 3]).Towards(Group.Of([3, 4, 5])),
         Group.Of([1, 2, 3], 9).Towards(Group.Of([4], 1, 9)),
-    ];
+    };
 
     [Fact]
     public void Voters_alone_are_written_as_they_always_were()

@@ -108,8 +108,8 @@ public sealed class ApiAuthorizationTests : IDisposable
     }
 
     // Each admin operation has its own ACLs, which AdminAuthorizationTests checks. CopyRecords names topics only by id.
-    public static TheoryData<ApiKey> Apis =>
-        [.. ApiCatalogue.All.Select(api => api.Key).Except([.. NeedNoAcl, ApiKey.Admin, ApiKey.CopyRecords])];
+    public static IEnumerable<ITheoryDataRow> Apis => new TheoryData<ApiKey>(
+        ApiCatalogue.All.Select(api => api.Key).Except([.. NeedNoAcl, ApiKey.Admin, ApiKey.CopyRecords]));
 
     public void Dispose() => _bench.Dispose();
 

@@ -18,7 +18,7 @@ internal sealed class AdminProcess(Stage stage) : IAsyncDisposable
 
     /// <inheritdoc cref="ClientProcess.DoAsync"/>
     public async Task<OperationType> DoAsync(
-        string function, OperationValue wanted, Func<AdminClient, Task<OperationValue>> act)
+        string function, OperationValue wanted, Func<IAdminClient, Task<OperationValue>> act)
     {
         OperationType outcome = await _process.DoAsync(function, wanted, async () =>
         {

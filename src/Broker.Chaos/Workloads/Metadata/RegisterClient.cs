@@ -37,7 +37,7 @@ internal sealed class RegisterClient(Stage stage) : IAsyncDisposable
 
     public ValueTask DisposeAsync() => _process.DisposeAsync();
 
-    private static async Task<string?> ReadAsync(AdminClient admin, string topic)
+    private static async Task<string?> ReadAsync(IAdminClient admin, string topic)
     {
         try
         {

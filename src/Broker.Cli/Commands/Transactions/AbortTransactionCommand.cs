@@ -47,7 +47,7 @@ internal sealed class AbortTransactionCommand : ClientCommand
     }
 
     private static async Task AbortAsync(
-        TransactionClient transactions, string id, bool aborts, bool isJson, CancellationToken token)
+        ITransactionClient transactions, string id, bool aborts, bool isJson, CancellationToken token)
     {
         // Fencing would create an id that does not exist, and stop a producer that has nothing to abort.
         TransactionDescription transaction = await transactions.DescribeAsync(id, token);
@@ -73,7 +73,7 @@ internal sealed class AbortTransactionCommand : ClientCommand
     }
 
     private static async Task AbortHangingAsync(
-        TransactionClient transactions,
+        ITransactionClient transactions,
         TopicPartition partition,
         Offset start,
         bool aborts,
@@ -97,7 +97,7 @@ internal sealed class AbortTransactionCommand : ClientCommand
     }
 
     private static async Task<ProducerDescription> FindHangingAsync(
-        TransactionClient transactions, TopicPartition partition, Offset start, CancellationToken token)
+        ITransactionClient transactions, TopicPartition partition, Offset start, CancellationToken token)
     {
         IReadOnlyList<ProducerDescription> found =
             await transactions.FindHangingAsync([partition], TimeSpan.Zero, token);

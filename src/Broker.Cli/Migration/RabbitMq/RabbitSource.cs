@@ -13,7 +13,7 @@ internal sealed class RabbitSource(string url) : IAsyncDisposable
 
     public SourceAddress Address { get; } = new(url);
 
-    public async Task ConnectAsync(IConnectionClient target, CancellationToken token)
+    public async Task ConnectAsync(ConnectionClient target, CancellationToken token)
     {
         SourceConnection first;
         try
@@ -80,7 +80,7 @@ internal sealed class RabbitSource(string url) : IAsyncDisposable
     /// Moving a queue into itself would never end. Addresses and cluster ids prove nothing, so this looks for its own
     /// connection among those of the target.
     /// </summary>
-    private async Task RequireOtherClusterAsync(IConnectionClient target, CancellationToken token)
+    private async Task RequireOtherClusterAsync(ConnectionClient target, CancellationToken token)
     {
         const string Unknown = "cannot check that --from is another cluster";
         ConnectionPage own;

@@ -95,7 +95,7 @@ internal abstract class DeclarationKind(string section, string noun) : ResourceK
     protected virtual Task ReviewDeletionAsync(PlannedTopology planned, Change change) => Task.CompletedTask;
 
     protected abstract Task<bool> CreateAsync(
-        ExchangeClient client, Resource resource, bool validateOnly, CancellationToken token);
+        IExchangeClient client, Resource resource, bool validateOnly, CancellationToken token);
 
-    protected abstract Task DeleteAsync(ExchangeClient client, Resource resource, CancellationToken token);
+    protected abstract Task DeleteAsync(IExchangeClient client, Resource resource, CancellationToken token);
 }

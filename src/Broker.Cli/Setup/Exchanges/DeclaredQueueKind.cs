@@ -125,10 +125,10 @@ internal sealed class DeclaredQueueKind() : DeclarationKind("declaredQueues", "d
     }
 
     protected override Task<bool> CreateAsync(
-        ExchangeClient client, Resource resource, bool validateOnly, CancellationToken token) =>
+        IExchangeClient client, Resource resource, bool validateOnly, CancellationToken token) =>
         client.DeclareQueueAsync(DefinitionOf(resource), validateOnly, token);
 
-    protected override Task DeleteAsync(ExchangeClient client, Resource resource, CancellationToken token) =>
+    protected override Task DeleteAsync(IExchangeClient client, Resource resource, CancellationToken token) =>
         client.DeleteQueueAsync(resource[Name]!, HostOf(resource), force: true, token);
 
     private static Resource Exclude(Resource queue, QueueDefinition definition, bool isListed)

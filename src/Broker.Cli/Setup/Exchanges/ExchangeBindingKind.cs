@@ -110,10 +110,10 @@ internal sealed class ExchangeBindingKind() : DeclarationKind("bindings", "bindi
     }
 
     protected override Task<bool> CreateAsync(
-        ExchangeClient client, Resource resource, bool validateOnly, CancellationToken token) =>
+        IExchangeClient client, Resource resource, bool validateOnly, CancellationToken token) =>
         client.BindAsync(DefinitionOf(resource), validateOnly, token);
 
-    protected override Task DeleteAsync(ExchangeClient client, Resource resource, CancellationToken token) =>
+    protected override Task DeleteAsync(IExchangeClient client, Resource resource, CancellationToken token) =>
         client.UnbindAsync(DefinitionOf(resource), token);
 
     public static BindingDefinition DefinitionOf(Resource binding)

@@ -45,11 +45,11 @@ internal sealed class ExchangeKind() : DeclarationKind("exchanges", "exchange")
     }
 
     protected override Task<bool> CreateAsync(
-        ExchangeClient client, Resource resource, bool validateOnly, CancellationToken token) =>
+        IExchangeClient client, Resource resource, bool validateOnly, CancellationToken token) =>
         client.DeclareAsync(DefinitionOf(resource), validateOnly, token);
 
     // Another team may have bindings that the plan cannot see.
-    protected override Task DeleteAsync(ExchangeClient client, Resource resource, CancellationToken token) =>
+    protected override Task DeleteAsync(IExchangeClient client, Resource resource, CancellationToken token) =>
         client.DeleteAsync(resource[Name]!, HostOf(resource), force: false, token);
 
     public static ExchangeDefinition DefinitionOf(Resource exchange) => new(

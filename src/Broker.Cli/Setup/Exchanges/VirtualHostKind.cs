@@ -69,11 +69,11 @@ internal sealed class VirtualHostKind() : DeclarationKind("vhosts", "vhost")
     }
 
     protected override Task<bool> CreateAsync(
-        ExchangeClient client, Resource resource, bool validateOnly, CancellationToken token) =>
+        IExchangeClient client, Resource resource, bool validateOnly, CancellationToken token) =>
         resource[DefaultType] is { } type
             ? client.SetDefaultQueueTypeAsync(resource.Name, type, validateOnly, token)
             : client.DeclareVirtualHostAsync(resource.Name, validateOnly, token);
 
-    protected override Task DeleteAsync(ExchangeClient client, Resource resource, CancellationToken token) =>
+    protected override Task DeleteAsync(IExchangeClient client, Resource resource, CancellationToken token) =>
         client.DeleteVirtualHostAsync(resource.Name, token);
 }

@@ -18,7 +18,8 @@ public sealed class SaslListenerTests(SecureBroker broker) : IClassFixture<Secur
 {
     private static readonly ApiKey[] Handshake = [ApiKey.ApiVersions, ApiKey.SaslHandshake, ApiKey.SaslAuthenticate];
 
-    public static TheoryData<ApiKey> Apis => [.. ApiCatalogue.All.Select(api => api.Key).Except(Handshake)];
+    public static IEnumerable<ITheoryDataRow> Apis =>
+        new TheoryData<ApiKey>(ApiCatalogue.All.Select(api => api.Key).Except(Handshake));
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 

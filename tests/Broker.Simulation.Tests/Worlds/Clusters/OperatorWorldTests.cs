@@ -12,7 +12,7 @@ namespace Broker.Simulation.Tests.Worlds.Clusters;
 public sealed class OperatorWorldTests
 {
     private static IEnumerable<string> AdminOperations =>
-        from type in typeof(QueueOperations).Assembly.GetExportedTypes()
+        from type in typeof(QueueOperations).Assembly.GetTypes()
         from property in type.GetProperties(BindingFlags.Public | BindingFlags.Static)
         where property.PropertyType.Name == typeof(AdminOperation<,>).Name
         select (string)property.PropertyType.GetProperty("Name")!.GetValue(property.GetValue(null))!;

@@ -147,17 +147,16 @@ internal sealed class BrokerSeat : Machine
             ? new TraceLoggers(Queue, Name, (id, failure) => failures.Logged(life, id, failure))
             : Queue.Trace.IsOn ? new TraceLoggers(Queue, Name) : NullLoggerFactory.Instance;
         _stop = new CancellationTokenSource();
-        var environment = new BrokerEnvironment
+        var environment = new BrokerEnvironment(
+            new SimulatedScheduler(Queue, life), (options, _, _, _) => OpenMetadataAsync(options, life, time))
         {
             Time = time,
-            Scheduler = new SimulatedScheduler(Queue, life),
             Files = files,
             NewMeter = _world.Meters.Create,
             BootId = BootId,
             MountOf = _ => $"{_mounts}",
             PeerNetwork = _world.Network.For(Id, life),
             Listen = _ => _world.ClientNetwork.Listen(Id, life),
-            OpenMetadataLog = (options, _, _, _) => OpenMetadataAsync(options, life, time),
             Random = new Random(Queue.Random.Next()),
             Loggers = loggers,
             Limits = new(_world.Options.HeapBytes, int.MaxValue),

@@ -36,16 +36,15 @@ internal sealed class SiteMachine(SiteWorld world, Site site, BrokerOptions opti
     public BrokerEnvironment EnvironmentOf(Life life)
     {
         var time = new SimulatedTime(Queue, life);
-        return new BrokerEnvironment
+        return new BrokerEnvironment(
+            new SimulatedScheduler(Queue, life), (quorum, _, _, stop) => OpenMetadataAsync(quorum, life, stop))
         {
             Time = time,
-            Scheduler = new SimulatedScheduler(Queue, life),
             Files = new LifeFileSystem(Disk, life),
             NewMeter = world.Meters.Create,
             BootId = BootId,
             PeerNetwork = site.Network.For(Id, life),
             Listen = _ => site.ClientNetwork.Listen(Id, life),
-            OpenMetadataLog = (quorum, _, _, stop) => OpenMetadataAsync(quorum, life, stop),
             MetadataStore = site,
             Random = new Random(Queue.Random.Next()),
             Loggers = new TraceLoggers(Queue, Name),
