@@ -12,7 +12,7 @@ using Broker.Protocol.Messages;
 namespace Broker.Client;
 
 /// <inheritdoc cref="IAdminClient"/>
-public sealed class AdminClient : IAdminClient
+internal sealed class AdminClient : IAdminClient
 {
     private static readonly TimeSpan ControllerMaxAge = TimeSpan.FromSeconds(1);
 

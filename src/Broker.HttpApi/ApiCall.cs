@@ -24,7 +24,7 @@ using Microsoft.Extensions.DependencyInjection;
 namespace Broker.HttpApi;
 
 /// <summary>One authenticated API request. Route handlers take it as a parameter.</summary>
-public sealed class ApiCall
+internal sealed class ApiCall
 {
     /// <summary>A waiting request takes one more place for this many bytes of headers, or partitions.</summary>
     private const int HeadBytesPerPlace = 8 << 10, PartitionsPerPlace = 64;

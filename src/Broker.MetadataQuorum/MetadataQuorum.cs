@@ -9,7 +9,7 @@ namespace Broker.MetadataQuorum;
 /// One broker's part in the metadata quorum: a voter on DotNext's Raft engine, or an observer. Thread-safe. Created by
 /// <see cref="OpenAsync"/>. Disposing it stops it without resigning first.
 /// </summary>
-public sealed class MetadataQuorum
+internal sealed class MetadataQuorum
     : IMetadataLog, IMetadataVoters, IMetadataPeerService, IRejoiningVoter, IAsyncDisposable
 {
     private readonly QuorumOptions _options;

@@ -4,7 +4,7 @@ using Microsoft.Extensions.Logging;
 namespace Broker.MetadataQuorum;
 
 /// <summary>The metadata quorum's injected dependencies. <see cref="Random"/> must not be shared.</summary>
-public sealed record QuorumEnvironment(
+internal sealed record QuorumEnvironment(
     IMetadataPeerChannel Channel, IFileSystem Files, TimeProvider Time, Random Random, ILoggerFactory Loggers)
 {
     private readonly TaskCompletionSource<Exception> _failed = new(TaskCreationOptions.RunContinuationsAsynchronously);

@@ -12,7 +12,7 @@ namespace Broker.MetadataQuorum;
 /// <param name="Voters">
 /// The configured voters. They apply only to the first start; then the log defines the voters.
 /// </param>
-public sealed record QuorumOptions(
+internal sealed record QuorumOptions(
     string Directory, BrokerId Self, Incarnation Incarnation, ImmutableArray<BrokerId> Voters)
 {
     /// <summary>A bound of the election timeout. Each voter uses its own part of the range between the two.</summary>

@@ -7,4 +7,4 @@ namespace Broker.Model;
 /// </param>
 /// <param name="Name">The name or id. A trailing <c>*</c> may stand for the varying part of generated names.</param>
 /// <param name="Partition">The partition of a topic or queue; null if the finding concerns all of it.</param>
-public sealed record AffectedResource(string Type, string Name, int? Partition = null);
+internal sealed record AffectedResource(string Type, string Name, int? Partition = null);

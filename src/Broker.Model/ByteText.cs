@@ -3,7 +3,7 @@ using System.Globalization;
 namespace Broker.Model;
 
 /// <summary>Bytes for people: <c>512 B</c>, <c>1.5 GiB</c>.</summary>
-public static class ByteText
+internal static class ByteText
 {
     private static readonly string[] Units = ["B", "KiB", "MiB", "GiB", "TiB", "PiB", "EiB"];
 

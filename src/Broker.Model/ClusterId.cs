@@ -3,7 +3,7 @@ using System.Buffers.Binary;
 namespace Broker.Model;
 
 /// <summary>A cluster's identity, minted once by its first metadata leader.</summary>
-public readonly record struct ClusterId(Guid Value)
+internal readonly record struct ClusterId(Guid Value)
 {
     // A recovery keeps this many bytes, and counts itself in the next two (decision 0027).
     private const int RootBytes = 10;

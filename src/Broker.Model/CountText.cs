@@ -3,7 +3,7 @@ using System.Globalization;
 namespace Broker.Model;
 
 /// <summary>Counts for people: <c>1 record</c>, <c>2 records</c>.</summary>
-public static class CountText
+internal static class CountText
 {
     /// <summary>The count, followed by the words that agree with it.</summary>
     /// <param name="plural">Null if it is the singular with an s.</param>

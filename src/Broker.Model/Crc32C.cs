@@ -17,7 +17,7 @@ namespace Broker.Model;
 /// CRC's own: the checksum of A followed by B is A's times x^(8·|B|), plus B's. All values here are bit-reflected,
 /// as the instruction has them: the highest bit is the coefficient of x^0.
 /// </remarks>
-public static class Crc32C
+internal static class Crc32C
 {
     private const uint Polynomial = 0x82F63B78;
     private const uint One = 0x80000000;

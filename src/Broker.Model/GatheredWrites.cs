@@ -3,7 +3,7 @@ using System.Buffers;
 namespace Broker.Model;
 
 /// <summary>Writes many slices to a stream in few calls, since a TLS stream makes a record of each call.</summary>
-public static class GatheredWrites
+internal static class GatheredWrites
 {
     private const int BufferBytes = 64 << 10;
 

@@ -1,7 +1,7 @@
 namespace Broker.Model;
 
 /// <summary>One life of a data directory: new whenever a broker starts with an empty one.</summary>
-public readonly record struct Incarnation(Guid Value)
+internal readonly record struct Incarnation(Guid Value)
 {
     public static readonly Incarnation Empty = new(Guid.Empty);
 

@@ -4,7 +4,7 @@ using System.Text;
 namespace Broker.Model;
 
 /// <summary>Kafka's text form of a UUID: big-endian bytes as URL-safe base64 without padding.</summary>
-public static class KafkaUuid
+internal static class KafkaUuid
 {
     private const int Size = 16;
 

@@ -6,7 +6,7 @@ namespace Broker.Model;
 /// The index of an entry in a partition's Raft log, from 1. An entry can hold many records, so this is not an
 /// <see cref="Offset"/>.
 /// </summary>
-public readonly record struct LogIndex(long Value) : IComparable<LogIndex>
+internal readonly record struct LogIndex(long Value) : IComparable<LogIndex>
 {
     public static bool operator <(LogIndex left, LogIndex right) => left.Value < right.Value;
     public static bool operator >(LogIndex left, LogIndex right) => left.Value > right.Value;

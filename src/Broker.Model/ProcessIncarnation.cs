@@ -1,7 +1,7 @@
 namespace Broker.Model;
 
 /// <summary>One run of a broker process.</summary>
-public readonly record struct ProcessIncarnation(Guid Value)
+internal readonly record struct ProcessIncarnation(Guid Value)
 {
     public static readonly ProcessIncarnation Empty = new(Guid.Empty);
 

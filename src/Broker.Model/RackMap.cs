@@ -4,7 +4,7 @@ namespace Broker.Model;
 /// Which brokers stand together and may fail together. One that names no rack is one of its own where others name
 /// theirs; where nobody does, there is one rack.
 /// </summary>
-public sealed class RackMap
+internal sealed class RackMap
 {
     private readonly Dictionary<BrokerId, string> _keys;
     private readonly bool _isRacked;

@@ -1,7 +1,7 @@
 namespace Broker.Model;
 
 /// <summary>UUIDs from a random source that is handed in, so that a simulation repeats them.</summary>
-public static class RandomGuid
+internal static class RandomGuid
 {
     /// <summary>A version 4 UUID; never the empty one.</summary>
     public static Guid Next(Random random)

@@ -3,7 +3,7 @@ using System.Diagnostics.CodeAnalysis;
 namespace Broker.Protocol;
 
 /// <summary>All APIs that have a schema. Which of them a broker serves and advertises is the broker's choice.</summary>
-public static partial class ApiCatalogue
+internal static partial class ApiCatalogue
 {
     private static readonly ApiDescription?[] ByKey;
 

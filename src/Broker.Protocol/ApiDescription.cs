@@ -9,7 +9,7 @@ namespace Broker.Protocol;
 /// <param name="FirstFlexible">From here on the flexible dialect (KIP-482).</param>
 /// <param name="NewRequest">Makes an empty request.</param>
 /// <param name="NewResponse">Makes an empty response.</param>
-public sealed record ApiDescription(
+internal sealed record ApiDescription(
     ApiKey Key,
     short MinVersion,
     short MaxVersion,

@@ -4,7 +4,7 @@ namespace Broker.Protocol;
 /// Kafka's API keys, also those that have no schema here, so that a log can name what a client asked for. What can be
 /// read and written stands in <see cref="ApiCatalogue"/>.
 /// </summary>
-public enum ApiKey : short
+internal enum ApiKey : short
 {
     Produce = 0,
     Fetch = 1,

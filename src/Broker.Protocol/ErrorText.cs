@@ -5,7 +5,7 @@ using System.Text;
 namespace Broker.Protocol;
 
 /// <summary>Error codes in words: Kafka's spelling of the name, and a sentence for those that people meet.</summary>
-public static class ErrorText
+internal static class ErrorText
 {
     private static readonly FrozenDictionary<ErrorCode, string> Names =
         Enum.GetValues<ErrorCode>().ToFrozenDictionary(code => code, code => UpperSnake(code.ToString()));

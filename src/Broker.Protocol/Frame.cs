@@ -1,7 +1,7 @@
 namespace Broker.Protocol;
 
 /// <summary>Whole frames: length, header and body.</summary>
-public static class Frame
+internal static class Frame
 {
     /// <summary>Appends a request's frame to the writer.</summary>
     public static void WriteRequest(ProtocolWriter writer, in RequestHeader header, IRequest body)

@@ -4,7 +4,7 @@ namespace Broker.Protocol;
 /// Something with a codec: a message or a part of one. Instances are mutable and meant to be used again; each has one
 /// owner at a time.
 /// </summary>
-public interface IMessagePart
+internal interface IMessagePart
 {
     /// <summary>Resets this and takes its values from the wire.</summary>
     /// <exception cref="ProtocolException">The bytes are not such a message in this version.</exception>

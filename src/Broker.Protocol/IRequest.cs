@@ -1,7 +1,7 @@
 namespace Broker.Protocol;
 
 /// <summary>The body of a request.</summary>
-public interface IRequest : IMessagePart
+internal interface IRequest : IMessagePart
 {
     ApiKey ApiKey { get; }
 }

@@ -1,7 +1,7 @@
 namespace Broker.Protocol;
 
 /// <summary>The body of a response.</summary>
-public interface IResponse : IMessagePart
+internal interface IResponse : IMessagePart
 {
     ApiKey ApiKey { get; }
 

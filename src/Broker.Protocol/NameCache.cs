@@ -8,7 +8,7 @@ namespace Broker.Protocol;
 /// nothing. Its size is fixed: a new name takes the place of an old one with the same slot, so strangers can't make
 /// it grow. Any thread.
 /// </summary>
-public sealed class NameCache
+internal sealed class NameCache
 {
     private const int LongestName = 255;
 

@@ -1,7 +1,7 @@
 namespace Broker.Protocol;
 
 /// <summary>Arrays, nullable structs and tagged fields (KIP-482).</summary>
-public ref partial struct ProtocolReader
+internal ref partial struct ProtocolReader
 {
     /// <summary>The number of elements of an array, −1 for null; never more than could fit into what remains.</summary>
     /// <param name="flexible">Which of the two dialects.</param>

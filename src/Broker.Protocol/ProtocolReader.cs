@@ -10,7 +10,7 @@ namespace Broker.Protocol;
 /// for what it announces, and the number of elements in a frame has a bound besides, since an element takes more
 /// memory than wire.
 /// </summary>
-public ref partial struct ProtocolReader
+internal ref partial struct ProtocolReader
 {
     /// <summary>Enough for the metadata of many thousands of partitions, and a few dozen MiB at worst.</summary>
     public const int DefaultMaxElements = 1 << 18;

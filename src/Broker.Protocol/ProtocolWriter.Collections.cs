@@ -3,7 +3,7 @@ using System.Buffers.Binary;
 namespace Broker.Protocol;
 
 /// <summary>Frames, byte fields, arrays, nullable structs and tagged fields (KIP-482).</summary>
-public sealed partial class ProtocolWriter
+internal sealed partial class ProtocolWriter
 {
     private ProtocolWriter? _scratch;
     private byte[]? _frameChunk;

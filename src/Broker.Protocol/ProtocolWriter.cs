@@ -9,7 +9,7 @@ namespace Broker.Protocol;
 /// copied but spliced in as they are, so the result is a list of segments for one gathered send. One owner; after
 /// <see cref="Reset"/> it is used again for the next frame. Segments and spliced bytes are valid until then.
 /// </summary>
-public sealed partial class ProtocolWriter : IDisposable
+internal sealed partial class ProtocolWriter : IDisposable
 {
     /// <summary>Byte fields up to this size are copied: cheaper than one more segment to pin and to gather.</summary>
     public const int CopyUpTo = 4096;

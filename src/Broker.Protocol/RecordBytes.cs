@@ -5,7 +5,7 @@ namespace Broker.Protocol;
 /// borrowed: after reading they are a slice of the frame, and what is written is spliced into the output without a
 /// copy. So they must stay as they are until the frame was used or sent.
 /// </summary>
-public readonly struct RecordBytes
+internal readonly struct RecordBytes
 {
     private readonly ReadOnlyMemory<byte> _single;
     private readonly IReadOnlyList<ReadOnlyMemory<byte>>? _pieces;

@@ -6,7 +6,7 @@ namespace Broker.Protocol;
 /// The list of a message's parts. It owns its items: <see cref="Clear"/> empties the list but keeps (a bounded number
 /// of) them, and <see cref="Add()"/> hands them out again, reset. So a message that is used again allocates nothing.
 /// </summary>
-public sealed class RecycledList<T> : IReadOnlyList<T>
+internal sealed class RecycledList<T> : IReadOnlyList<T>
     where T : class, IMessagePart, new()
 {
     private const int MaxKept = 256;

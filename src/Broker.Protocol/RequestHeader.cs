@@ -6,7 +6,7 @@ namespace Broker.Protocol;
 /// <param name="CorrelationId">The number that the response repeats.</param>
 /// <param name="ClientId">How the client calls itself; null also where <paramref name="Api"/> is.</param>
 /// <param name="Api">The schema's description, or null where there is none for this key.</param>
-public readonly record struct RequestHeader(
+internal readonly record struct RequestHeader(
     ApiKey ApiKey, short ApiVersion, int CorrelationId, string? ClientId, ApiDescription? Api)
 {
     /// <summary>Whether the body can be read: key and version have a schema.</summary>

@@ -1,7 +1,7 @@
 namespace Broker.Protocol;
 
 /// <summary>What stands before a response's body: the request's number, and nothing else that is used so far.</summary>
-public static class ResponseHeader
+internal static class ResponseHeader
 {
     public static int Read(ref ProtocolReader reader, ApiDescription api, short version)
     {

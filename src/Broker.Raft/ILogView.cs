@@ -6,7 +6,7 @@ namespace Broker.Raft;
 /// The core's read-only view of the replica's log: indexes and terms, never payloads. It includes every appended entry,
 /// flushed or not. It is called only from the owner's calls into the core, and must not block.
 /// </summary>
-public interface ILogView
+internal interface ILogView
 {
     /// <summary>
     /// The lowest index whose entry can still be sent, or <see cref="LastIndex"/> + 1 if there is none.

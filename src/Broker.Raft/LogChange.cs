@@ -8,7 +8,7 @@ namespace Broker.Raft;
 /// just received.
 /// </summary>
 /// <param name="TruncateFrom">The first conflicting entry, which is removed with all later ones; or null.</param>
-public readonly record struct LogChange(LogIndex? TruncateFrom, LogIndex AppendFrom, LogIndex AppendTo)
+internal readonly record struct LogChange(LogIndex? TruncateFrom, LogIndex AppendFrom, LogIndex AppendTo)
 {
     public static readonly LogChange None = new(null, new LogIndex(1), LogIndex.Zero);
 

@@ -1,7 +1,7 @@
 namespace Broker.Raft;
 
 /// <summary>The type of a <see cref="RaftMessage"/>. The values are part of the wire format: never reuse one.</summary>
-public enum MessageKind : byte
+internal enum MessageKind : byte
 {
     /// <summary>Asks whether the receiver would vote for the sender in the next term (§9.6).</summary>
     PreVote = 1,

@@ -1,7 +1,7 @@
 namespace Broker.Raft;
 
 /// <summary>How the leader replicates to one follower.</summary>
-public enum ProgressState : byte
+internal enum ProgressState : byte
 {
     /// <summary>The point where the logs match is unknown. The leader sends one append at a time.</summary>
     Probe,

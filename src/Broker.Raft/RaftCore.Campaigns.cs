@@ -3,7 +3,7 @@ using Broker.Model;
 namespace Broker.Raft;
 
 // Starting elections: the transitions to pre-candidate and candidate, and their timing.
-public sealed partial class RaftCore
+internal sealed partial class RaftCore
 {
     /// <summary>The candidate and then the voters each flush a vote, possibly after a flush in progress.</summary>
     private const int FlushesPerElection = 4;

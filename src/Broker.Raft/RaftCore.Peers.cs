@@ -3,7 +3,7 @@ using Broker.Model;
 namespace Broker.Raft;
 
 // Inputs from the owner's transport and failure detector about the peers' processes and connections.
-public sealed partial class RaftCore
+internal sealed partial class RaftCore
 {
     /// <summary>Peers whose process ended, until their next session. Affects only timing.</summary>
     private readonly List<BrokerId> _gone = [];

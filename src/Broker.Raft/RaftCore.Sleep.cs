@@ -19,7 +19,7 @@ namespace Broker.Raft;
 // The owner detects failures in place of the stopped timers. It keeps a session with each voter, which either delivers
 // all messages in order or ends, and watches the heartbeats of each voter's broker. It calls PeerLost when either
 // fails, and PeerReturned when an offline voter is back.
-public sealed partial class RaftCore
+internal sealed partial class RaftCore
 {
     /// <summary>Whether the replica hibernates: it needs no ticks and sends nothing until an input wakes it.</summary>
     public bool IsAsleep { get; private set; }

@@ -19,7 +19,7 @@ namespace Broker.Raft;
 /// (<see cref="IsRelaxed"/>). An idle group <i>sleeps</i>, or hibernates (<see cref="IsAsleep"/>).
 /// </para>
 /// </remarks>
-public sealed partial class RaftCore
+internal sealed partial class RaftCore
 {
     private readonly Random _random;
     private readonly Outbox _outbox;

@@ -4,4 +4,4 @@ namespace Broker.Raft;
 /// A Raft invariant was violated. The core must get no further input, because continuing could lose data. A broker
 /// quarantines the replica.
 /// </summary>
-public sealed class RaftInvariantException(string message) : Exception(message);
+internal sealed class RaftInvariantException(string message) : Exception(message);

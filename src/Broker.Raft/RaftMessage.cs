@@ -6,7 +6,7 @@ namespace Broker.Raft;
 /// A request or response between two replicas of a group. Each field lists the kinds that use it, and is zero in the
 /// others. An append identifies its entries by index and term only; the transport attaches their frames.
 /// </summary>
-public readonly record struct RaftMessage
+internal readonly record struct RaftMessage
 {
     public MessageKind Kind { get; init; }
 

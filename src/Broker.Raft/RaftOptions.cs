@@ -3,7 +3,7 @@ namespace Broker.Raft;
 /// <summary>
 /// The timeouts and flow-control limits of a group. Times are in calls of <see cref="RaftCore.Tick"/>.
 /// </summary>
-public sealed record RaftOptions
+internal sealed record RaftOptions
 {
     public static readonly RaftOptions Default = new();
 

@@ -11,7 +11,7 @@ namespace Broker.Raft;
 /// Whether the replica may have lost entries that it acknowledged. It accepts entries, but does not vote, campaign or
 /// count towards a commit until it has caught up to an entry that a leader committed in its own term.
 /// </param>
-public readonly record struct RaftStart(HardState Hard, LogIndex Commit, bool Abstains = false)
+internal readonly record struct RaftStart(HardState Hard, LogIndex Commit, bool Abstains = false)
 {
     /// <summary>
     /// Whether the replica may also have lost its vote. It then abstains until a leader has stored a barrier entry on

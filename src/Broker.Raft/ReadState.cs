@@ -8,4 +8,4 @@ namespace Broker.Raft;
 /// The read is linearizable once the state machine has applied this index. Null if this replica is not the leader, or
 /// lost leadership meanwhile: retry on the leader.
 /// </param>
-public readonly record struct ReadState(ulong Context, LogIndex? Index);
+internal readonly record struct ReadState(ulong Context, LogIndex? Index);

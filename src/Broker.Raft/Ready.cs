@@ -7,7 +7,7 @@ namespace Broker.Raft;
 /// until the next <see cref="RaftCore.TakeReady"/>. The work is safe in any order, because the core holds back each
 /// message until the state that it depends on is reported durable.
 /// </summary>
-public sealed class Ready
+internal sealed class Ready
 {
     /// <summary>
     /// The term and vote to persist. Call <see cref="RaftCore.HardStatePersisted"/> afterwards. A later value

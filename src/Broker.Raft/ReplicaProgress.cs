@@ -10,7 +10,7 @@ namespace Broker.Raft;
 /// </param>
 /// <param name="Abstains">Whether the follower abstains; see <see cref="RaftCore.Abstains"/>.</param>
 /// <param name="Next">The paper's <c>nextIndex</c>: the next entry to send.</param>
-public readonly record struct ReplicaProgress(
+internal readonly record struct ReplicaProgress(
     BrokerId Peer, ProgressState State, LogIndex Match, LogIndex Next, long HeardAt, long CaughtUpAt, bool Abstains)
 {
     /// <summary>When the follower last flushed new entries, or reported the whole log as flushed.</summary>

@@ -4,7 +4,7 @@ using Broker.Model;
 namespace Broker.Raft;
 
 /// <summary>An immutable, non-empty set of voters, of which any majority is a quorum.</summary>
-public sealed class VoterSet : IEquatable<VoterSet>
+internal sealed class VoterSet : IEquatable<VoterSet>
 {
     public const int MaxVoters = 255;
 

@@ -35,7 +35,7 @@ public static class SchemaRegistryEnvironment
 
     /// <summary>Opens a listening socket as the registry does by default.</summary>
     /// <exception cref="ListenerException">The address is in use or not local.</exception>
-    public static Socket Listen(HostAndPort bind)
+    internal static Socket Listen(HostAndPort bind)
     {
         Socket? socket = null;
         try

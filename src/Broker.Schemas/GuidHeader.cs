@@ -4,7 +4,7 @@ namespace Broker.Schemas;
 /// The record header in which Confluent's serializers can put a schema GUID instead of the <see cref="WireFormat"/>
 /// prefix. It is not supported. The payload of such a record may look like a prefix, so check for the header first.
 /// </summary>
-public static class GuidHeader
+internal static class GuidHeader
 {
     /// <summary>The header's name for a key or a value.</summary>
     public static string Name(bool isKey) => isKey ? "__key_schema_id" : "__value_schema_id";

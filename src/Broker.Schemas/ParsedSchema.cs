@@ -8,7 +8,7 @@ namespace Broker.Schemas;
 /// A valid schema with its references resolved. It is immutable, and any number of threads may use it at once.
 /// A payload is everything after the <see cref="WireFormat"/> header, so in Protobuf it starts with message indexes.
 /// </summary>
-public abstract class ParsedSchema
+internal abstract class ParsedSchema
 {
     private protected ParsedSchema(SchemaFormat format, string canonical, string? name, long modelBytes)
     {

@@ -1,7 +1,7 @@
 namespace Broker.Schemas;
 
 /// <summary>A payload or its JSON form does not match the schema, or exceeds a limit.</summary>
-public sealed class PayloadException(PayloadError error) : Exception(error.ToString())
+internal sealed class PayloadException(PayloadError error) : Exception(error.ToString())
 {
     public PayloadError Error { get; } = error;
 }

@@ -1,7 +1,7 @@
 namespace Broker.Schemas;
 
 /// <summary>The language of a schema.</summary>
-public enum SchemaFormat
+internal enum SchemaFormat
 {
     Avro,
     Protobuf,

@@ -1,7 +1,7 @@
 namespace Broker.Schemas;
 
 /// <summary>The names of formats in the registry's API, and their file extensions.</summary>
-public static class SchemaFormats
+internal static class SchemaFormats
 {
     /// <summary>The <c>schemaType</c> of the format: AVRO, PROTOBUF or JSON.</summary>
     public static string Name(this SchemaFormat format) => format switch

@@ -1,7 +1,7 @@
 namespace Broker.Schemas;
 
 /// <summary>The limits on schemas and payloads. <see cref="WorkBudget"/> limits the work of validation.</summary>
-public static class SchemaLimits
+internal static class SchemaLimits
 {
     /// <summary>UTF-8 bytes of one schema, as given and in its canonical form.</summary>
     public const int MaxSchemaBytes = 1 << 20;

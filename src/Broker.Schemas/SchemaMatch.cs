@@ -2,7 +2,7 @@ namespace Broker.Schemas;
 
 /// <summary>Which differences <see cref="ParsedSchema.IdentityOf"/> ignores besides those of spelling.</summary>
 [Flags]
-public enum SchemaMatch
+internal enum SchemaMatch
 {
     None = 0,
 

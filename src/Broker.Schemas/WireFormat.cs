@@ -3,7 +3,7 @@ using System.Buffers.Binary;
 namespace Broker.Schemas;
 
 /// <summary>Confluent's framing of a key or value: a zero byte, the big-endian schema id, and the payload.</summary>
-public static class WireFormat
+internal static class WireFormat
 {
     public const int HeaderSize = 5;
 

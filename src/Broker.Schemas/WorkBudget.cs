@@ -4,7 +4,7 @@ namespace Broker.Schemas;
 /// The work that validation may do, in proportion to the size of its input. A step is about one value checked against
 /// one type. Pass it by reference; one thread uses it at a time.
 /// </summary>
-public struct WorkBudget
+internal struct WorkBudget
 {
     private const long BaseSteps = 50_000;
     private const long StepsPerByte = 32;

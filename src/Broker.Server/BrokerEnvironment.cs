@@ -27,7 +27,7 @@ public sealed partial record BrokerEnvironment
     /// For tests: how far the cluster time is ahead of <see cref="Time"/>. It must be equal on all brokers, and never
     /// decrease. Heartbeats, sessions and request timeouts ignore it. See <see cref="BrokerNode.RunDueWorkAsync"/>.
     /// </summary>
-    public Func<TimeSpan>? SkippedTime { get; init; }
+    internal Func<TimeSpan>? SkippedTime { get; init; }
 
     internal IScheduler Scheduler { get; init; }
 
@@ -48,7 +48,7 @@ public sealed partial record BrokerEnvironment
     public required Func<ListenerOptions, IClientListener> Listen { get; init; }
 
     /// <summary>Wraps the handlers of client requests, so that a test can delay or lose responses.</summary>
-    public Func<IRequestDispatcher, IRequestDispatcher> WrapDispatcher { get; init; } = dispatcher => dispatcher;
+    internal Func<IRequestDispatcher, IRequestDispatcher> WrapDispatcher { get; init; } = dispatcher => dispatcher;
 
     internal OpenMetadataLog OpenMetadataLog { get; init; }
 
@@ -64,10 +64,10 @@ public sealed partial record BrokerEnvironment
     public Func<string, Meter> NewMeter { get; init; } = name => new Meter(name);
 
     /// <summary>The Raft group options that no setting controls. The simulator uses small values.</summary>
-    public ReplicaHostOptions Replicas { get; init; } = ReplicaHostOptions.Default;
+    internal ReplicaHostOptions Replicas { get; init; } = ReplicaHostOptions.Default;
 
     /// <summary>Likewise for the connections between brokers.</summary>
-    public PeerMeshOptions Mesh { get; init; } = PeerMeshOptions.Default;
+    internal PeerMeshOptions Mesh { get; init; } = PeerMeshOptions.Default;
 
     /// <summary>The heap and file descriptors that this broker's default budgets are derived from.</summary>
     public ResourceLimits Limits { get; init; } = ResourceLimits.Unlimited;

@@ -179,39 +179,39 @@ public sealed class BrokerNode
     internal NodeReadiness? Readiness { get; private set; }
 
     /// <summary>The cluster as this broker sees it; null until it has joined the metadata group.</summary>
-    public IClusterView? Cluster => _control?.View;
+    internal IClusterView? Cluster => _control?.View;
 
     /// <summary>The metadata leader, as far as this broker knows.</summary>
-    public BrokerId MetadataLeader => _control?.Watch.Leadership.Leader ?? BrokerId.None;
+    internal BrokerId MetadataLeader => _control?.Watch.Leadership.Leader ?? BrokerId.None;
 
     /// <summary>
     /// Whether this broker's replica of a partition is running and counts towards its majority, that is, does not
     /// abstain because it may have lost data.
     /// </summary>
-    public bool Counts(PartitionId partition) => _replicas?.Counts(partition) == true;
+    internal bool Counts(PartitionId partition) => _replicas?.Counts(partition) == true;
 
     /// <summary>Whether this broker's replica of a partition knows that all entries in its log are committed.</summary>
-    public bool IsLevel(PartitionId partition) => _replicas?.IsLevel(partition) == true;
+    internal bool IsLevel(PartitionId partition) => _replicas?.IsLevel(partition) == true;
 
     /// <summary>Whether this broker's replica of a partition serves consumers although it knows no leader.</summary>
-    public bool ServesWithoutLeader(PartitionId partition) => _replicas?.ServesWithoutLeader(partition) == true;
+    internal bool ServesWithoutLeader(PartitionId partition) => _replicas?.ServesWithoutLeader(partition) == true;
 
     /// <summary>
     /// Applies the delays, expiries, lock timeouts and retention that are due in the partitions that this broker leads,
     /// without waiting for their timers. Call it after <see cref="BrokerEnvironment.SkippedTime"/> has grown.
     /// </summary>
     /// <returns>Null if everything has taken effect. Otherwise the obstacle, and the call can be repeated.</returns>
-    public Task<string?> RunDueWorkAsync(CancellationToken cancellation) =>
+    internal Task<string?> RunDueWorkAsync(CancellationToken cancellation) =>
         DueWork?.RunAsync(cancellation) ?? Task.FromResult<string?>("it is starting or stopping");
 
     /// <summary>Null unless the broker is ready.</summary>
     internal DueWork? DueWork => _isReady && _replicas is { } replicas ? new(replicas, Cluster!) : null;
 
     /// <summary>The number of partitions led by this broker that have a learner catching up.</summary>
-    public int Filling => _replicas?.Filling ?? 0;
+    internal int Filling => _replicas?.Filling ?? 0;
 
     /// <summary>The effective topic settings of this broker's replica of a partition; null if there is none.</summary>
-    public TopicSettings? SettingsOf(PartitionId partition) => _replicas?.Partitions.Find(partition)?.Settings;
+    internal TopicSettings? SettingsOf(PartitionId partition) => _replicas?.Partitions.Find(partition)?.Settings;
 
     /// <summary>
     /// Starts the broker, serves until <paramref name="stop"/> is cancelled, then transfers its leaderships and stops.

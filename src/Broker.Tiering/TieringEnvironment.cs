@@ -14,7 +14,7 @@ public static class TieringEnvironment
 
     /// <summary>The same for tests, with faults that are injected below the timeouts and retries.</summary>
     /// <param name="opened">Receives each store, so that a test can close it after it has killed the broker.</param>
-    public static BrokerEnvironment WithFaultyTiering(
+    internal static BrokerEnvironment WithFaultyTiering(
         this BrokerEnvironment environment, StoreFaults faults, TimeProvider time, Action<IDisposable> opened)
     {
         int seed = environment.Random.Next();

@@ -56,7 +56,7 @@ public sealed class ApiCatalogueTests
     [InlineData(ApiKey.StreamsGroupDescribe, 0, 0, 1, 0)]
     [InlineData(ApiKey.Admin, 0, 0, 0, 0)]
     [InlineData(ApiKey.CopyRecords, 0, 0, 0, 0)]
-    public void The_versions_are_those_of_the_design(ApiKey key, short min, short served, short max, short flexible)
+    internal void The_versions_are_those_of_the_design(ApiKey key, short min, short served, short max, short flexible)
     {
         ApiDescription api = ApiCatalogue.Of(key);
         Assert.Equal((min, max), (api.MinVersion, api.MaxVersion));

@@ -82,7 +82,7 @@ public sealed class BadInputTests
 
     [Theory]
     [MemberData(nameof(Formats), MemberType = typeof(Samples))]
-    public void A_payload_may_be_nested_100_deep(SchemaFormat format)
+    internal void A_payload_may_be_nested_100_deep(SchemaFormat format)
     {
         var schema = Parse(format, format switch
         {
@@ -266,7 +266,7 @@ public sealed class BadInputTests
 
     [Theory]
     [MemberData(nameof(Formats), MemberType = typeof(Samples))]
-    public void Mutated_payloads_are_refused_or_convert(SchemaFormat format)
+    internal void Mutated_payloads_are_refused_or_convert(SchemaFormat format)
     {
         var schema = ParsedSchema.Parse(format, Of(format).Schema);
         byte[] json = Utf8(Of(format).Record), payload = schema.FromJson(json);
@@ -291,7 +291,7 @@ public sealed class BadInputTests
     [InlineData(SchemaFormat.Json, false)]
     [InlineData(SchemaFormat.Protobuf, false)]
     [InlineData(SchemaFormat.Protobuf, true)]
-    public void Mutated_schemas_are_refused_or_work(SchemaFormat format, bool binary)
+    internal void Mutated_schemas_are_refused_or_work(SchemaFormat format, bool binary)
     {
         var original = ParsedSchema.Parse(format, Of(format).Schema);
         byte[] payload = original.Encode(Of(format).Record);

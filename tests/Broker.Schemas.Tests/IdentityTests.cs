@@ -34,7 +34,7 @@ public sealed class IdentityTests
     [InlineData("'int','doc':'a'", "'int','doc':'b'", null)]
     [InlineData("['int','null']", "['null','int']", null)]
     [InlineData("'int'", "{'type':'int','logicalType':'date'}", null)]
-    public void Avro_fields(string first, string second, SchemaMatch? needed) => AssertMatch(
+    internal void Avro_fields(string first, string second, SchemaMatch? needed) => AssertMatch(
         Parse(SchemaFormat.Avro, Record("R", first)), Parse(SchemaFormat.Avro, Record("R", second)), needed);
 
     [Fact]
@@ -76,7 +76,7 @@ public sealed class IdentityTests
     [InlineData("(span) = { : }", "", null)]
     [InlineData("(span).low = 2", "CA3E02 0801", null)]
     [InlineData("(tags) = 2, (tags) = 1", "D23E020102", null)]
-    public void Protobuf_options_and_their_encoding(string options, string hex, SchemaMatch? needed)
+    internal void Protobuf_options_and_their_encoding(string options, string hex, SchemaMatch? needed)
     {
         var file = Gate($"string code = 1 [{options}];");
         var descriptor = FileDescriptorProto.Parser.ParseFrom(ByteString.FromBase64(file.ToBase64Descriptor()));
@@ -97,7 +97,7 @@ public sealed class IdentityTests
     [InlineData("bool a = 1; bool b = 2;", "bool b = 2; bool a = 1;", SchemaMatch.Normalized)]
     [InlineData("message A {} message B {}", "message B {} message A {}", null)]
     [InlineData("optional bool a = 1;", "bool a = 1;", null)]
-    public void Protobuf_layouts(string first, string second, SchemaMatch? needed) =>
+    internal void Protobuf_layouts(string first, string second, SchemaMatch? needed) =>
         AssertMatch(Gate(first), Gate(second), needed);
 
     [Fact]
@@ -112,7 +112,7 @@ public sealed class IdentityTests
     [InlineData("{'minimum':1.50}", "{'minimum':15e-1}", SchemaMatch.None)]
     [InlineData("{'a':1,'b':2}", "{'b':2,'a':1}", SchemaMatch.Normalized)]
     [InlineData("{'const':1}", "{'const':'1'}", null)]
-    public void JSON_schemas(string first, string second, SchemaMatch? needed) =>
+    internal void JSON_schemas(string first, string second, SchemaMatch? needed) =>
         AssertMatch(Parse(SchemaFormat.Json, first), Parse(SchemaFormat.Json, second), needed);
 
     private static void AssertMatch(ParsedSchema first, ParsedSchema second, SchemaMatch? needed) => Assert.All(

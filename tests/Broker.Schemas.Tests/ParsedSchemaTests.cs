@@ -7,7 +7,7 @@ public sealed class ParsedSchemaTests
 {
     [Theory]
     [MemberData(nameof(Formats), MemberType = typeof(Samples))]
-    public void Encodings_line_ends_and_comments_do_not_change_a_schema(SchemaFormat format)
+    internal void Encodings_line_ends_and_comments_do_not_change_a_schema(SchemaFormat format)
     {
         string text = Of(format).Schema;
         string untidy = "// für Kunden\r\n" + text.Replace("\n", " /* note */ // more\r\n\t") + "\r\n\r\n// end";
@@ -29,7 +29,7 @@ public sealed class ParsedSchemaTests
 
     [Theory]
     [MemberData(nameof(Formats), MemberType = typeof(Samples))]
-    public void Both_forms_are_stable_and_mean_the_same(SchemaFormat format)
+    internal void Both_forms_are_stable_and_mean_the_same(SchemaFormat format)
     {
         var (text, record) = Of(format);
         var schema = ParsedSchema.Parse(format, text);
@@ -49,7 +49,7 @@ public sealed class ParsedSchemaTests
         SchemaFormat.Protobuf,
         "message M { optional bool a = 1; optional bool b = 2; }",
         "message M { optional bool b = 2; optional bool a = 1; }")]
-    public void Only_normalization_ignores_order(SchemaFormat format, string one, string other)
+    internal void Only_normalization_ignores_order(SchemaFormat format, string one, string other)
     {
         Assert.NotEqual(Parse(format, one).Fingerprint, Parse(format, other).Fingerprint);
         Assert.Equal(Parse(format, one).Normalized, Parse(format, other).Normalized);
@@ -67,7 +67,7 @@ public sealed class ParsedSchemaTests
     [Theory]
     [InlineData(SchemaFormat.Avro)]
     [InlineData(SchemaFormat.Protobuf)]
-    public void Validating_a_valid_payload_allocates_nothing(SchemaFormat format)
+    internal void Validating_a_valid_payload_allocates_nothing(SchemaFormat format)
     {
         const int Records = 10_000;
         const int Runs = 3;
@@ -92,7 +92,7 @@ public sealed class ParsedSchemaTests
 
     [Theory]
     [MemberData(nameof(Formats), MemberType = typeof(Samples))]
-    public void Threads_share_a_schema(SchemaFormat format)
+    internal void Threads_share_a_schema(SchemaFormat format)
     {
         var (text, record) = Of(format);
         var schema = ParsedSchema.Parse(format, text);
@@ -101,7 +101,7 @@ public sealed class ParsedSchemaTests
 
     [Theory]
     [MemberData(nameof(Formats), MemberType = typeof(Samples))]
-    public void The_caller_can_limit_the_size_of_JSON(SchemaFormat format)
+    internal void The_caller_can_limit_the_size_of_JSON(SchemaFormat format)
     {
         var schema = ParsedSchema.Parse(format, Of(format).Schema);
         byte[] payload = schema.Encode(Of(format).Record);
@@ -134,7 +134,7 @@ public sealed class ParsedSchemaTests
     [InlineData(null, "a.AVSC", SchemaFormat.Avro)]
     [InlineData("protobuf", "a.proto", SchemaFormat.Protobuf)]
     [InlineData("JSON", "a.schema.json", SchemaFormat.Json)]
-    public void A_format_is_found_by_name_or_extension(string? name, string file, SchemaFormat expected)
+    internal void A_format_is_found_by_name_or_extension(string? name, string file, SchemaFormat expected)
     {
         Assert.True(SchemaFormats.TryParse(name, out var named) & SchemaFormats.TryFromFileName(file, out var found));
         Assert.Equal((expected, expected), (named, found));

@@ -6,7 +6,7 @@ using Broker.Protocol.Messages;
 namespace Broker.Client.Access;
 
 /// <inheritdoc cref="IAclClient"/>
-public sealed class AclClient : IAclClient
+internal sealed class AclClient : IAclClient
 {
     private readonly AdminClient _admin;
 

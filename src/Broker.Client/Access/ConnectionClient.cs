@@ -8,7 +8,7 @@ namespace Broker.Client.Access;
 /// Lists and closes the connections of all clients. Against Apache Kafka and brokers up to 1.2.0, every method throws a
 /// <see cref="RequestException"/> with <see cref="ErrorCode.UnsupportedVersion"/>. Thread-safe.
 /// </summary>
-public sealed class ConnectionClient
+internal sealed class ConnectionClient
 {
     private const string TooOld = "upgrade all brokers to 1.3.0, and run 'broker cluster finalize'";
 

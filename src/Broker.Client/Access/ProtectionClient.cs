@@ -6,7 +6,7 @@ using Broker.Protocol.Admin.Protecting;
 namespace Broker.Client.Access;
 
 /// <inheritdoc cref="IProtectionClient"/>
-public sealed class ProtectionClient : IProtectionClient
+internal sealed class ProtectionClient : IProtectionClient
 {
     private readonly AdminClient _admin;
 

@@ -4,7 +4,7 @@ using Broker.Protocol.Messages;
 namespace Broker.Client.Access;
 
 /// <inheritdoc cref="IQuotaClient"/>
-public sealed class QuotaClient : IQuotaClient
+internal sealed class QuotaClient : IQuotaClient
 {
     private readonly AdminClient _admin;
 

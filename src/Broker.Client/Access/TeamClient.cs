@@ -9,7 +9,7 @@ namespace Broker.Client.Access;
 /// Manages the limits of name prefixes. Against Apache Kafka and brokers up to 1.1.0, every method throws a
 /// <see cref="RequestException"/> with <see cref="ErrorCode.UnsupportedVersion"/>. Thread-safe.
 /// </summary>
-public sealed class TeamClient
+internal sealed class TeamClient
 {
     private readonly AdminClient _admin;
 

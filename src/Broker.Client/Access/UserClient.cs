@@ -5,7 +5,7 @@ using Broker.Protocol.Security;
 namespace Broker.Client.Access;
 
 /// <inheritdoc cref="IUserClient"/>
-public sealed class UserClient : IUserClient
+internal sealed class UserClient : IUserClient
 {
     private readonly AdminClient _admin;
 

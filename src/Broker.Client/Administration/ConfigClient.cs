@@ -6,7 +6,7 @@ using Broker.Protocol.Messages;
 namespace Broker.Client.Administration;
 
 /// <inheritdoc cref="IConfigClient"/>
-public sealed class ConfigClient : IConfigClient
+internal sealed class ConfigClient : IConfigClient
 {
     private const sbyte DefaultSource = 5;
     private const sbyte Set = 0;

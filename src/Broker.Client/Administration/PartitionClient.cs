@@ -8,7 +8,7 @@ using Broker.Protocol.Messages;
 namespace Broker.Client.Administration;
 
 /// <inheritdoc cref="IPartitionClient"/>
-public sealed class PartitionClient : IPartitionClient
+internal sealed class PartitionClient : IPartitionClient
 {
     private const sbyte PreferredElection = 0;
     private const sbyte UncleanElection = 1;

@@ -8,7 +8,7 @@ namespace Broker.Client.Administration;
 /// Sends Kafka's admin requests as they are, for tools that need batches or dry runs. The caller checks the error codes
 /// in the response.
 /// </summary>
-public static class ProtocolRequests
+internal static class ProtocolRequests
 {
     /// <summary>Sends a request to the controller. Only a response of NOT_CONTROLLER causes a retry.</summary>
     /// <exception cref="RequestException">The login failed, or the broker does not support the API.</exception>

@@ -5,7 +5,7 @@ using Broker.Protocol.Messages;
 namespace Broker.Client.Administration;
 
 /// <inheritdoc cref="ITransactionClient"/>
-public sealed class TransactionClient : ITransactionClient
+internal sealed class TransactionClient : ITransactionClient
 {
     // The coordinator requires a valid timeout, although no transaction follows.
     private const int FenceTransactionTimeoutMs = 1000;

@@ -5,4 +5,4 @@ namespace Broker.Client.Configs;
 /// <param name="Value">The value, in the syntax of that file.</param>
 /// <param name="Source">Where the value comes from.</param>
 /// <param name="IsReadOnly">Whether changing it requires a restart.</param>
-public sealed record BrokerConfig(string Name, string? Value, BrokerConfigSource Source, bool IsReadOnly);
+internal sealed record BrokerConfig(string Name, string? Value, BrokerConfigSource Source, bool IsReadOnly);

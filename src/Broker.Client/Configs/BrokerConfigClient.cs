@@ -9,7 +9,7 @@ namespace Broker.Client.Configs;
 /// <summary>
 /// Describes broker configs, and changes the dynamic ones for one broker or the whole cluster (KIP-226). Thread-safe.
 /// </summary>
-public sealed class BrokerConfigClient
+internal sealed class BrokerConfigClient
 {
     private readonly ClientOptions _options;
     private readonly ConnectionPool _pool;

@@ -3,7 +3,7 @@ namespace Broker.Client.Configs;
 /// <summary>
 /// The source of a broker config, in order of precedence. The values are those of the Kafka protocol.
 /// </summary>
-public enum BrokerConfigSource
+internal enum BrokerConfigSource
 {
     /// <summary>A dynamic config of this broker (<c>DYNAMIC_BROKER_CONFIG</c>).</summary>
     Broker = 2,

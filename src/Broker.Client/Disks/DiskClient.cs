@@ -6,7 +6,7 @@ using Broker.Protocol.Messages;
 namespace Broker.Client.Disks;
 
 /// <summary>Reports the disk usage of brokers and their replicas, using DescribeLogDirs. Thread-safe.</summary>
-public sealed class DiskClient
+internal sealed class DiskClient
 {
     private readonly ClientOptions _options;
     private readonly ConnectionPool _pool;

@@ -4,7 +4,7 @@ namespace Broker.Client.Disks;
 
 /// <summary>The disk usage of the brokers that responded.</summary>
 /// <param name="Silent">The brokers that did not respond or returned an error, with the reason.</param>
-public sealed record DiskSurvey(
+internal sealed record DiskSurvey(
     IReadOnlyDictionary<BrokerId, DiskDescription> Disks, IReadOnlyDictionary<BrokerId, string> Silent)
 {
     /// <summary>An empty survey.</summary>

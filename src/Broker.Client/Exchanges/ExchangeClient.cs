@@ -6,7 +6,7 @@ using Broker.Protocol.Admin.Exchanges;
 namespace Broker.Client.Exchanges;
 
 /// <inheritdoc cref="IExchangeClient"/>
-public sealed class ExchangeClient : IExchangeClient
+internal sealed class ExchangeClient : IExchangeClient
 {
     private readonly AdminClient _admin;
 

@@ -6,4 +6,4 @@ namespace Broker.Client.Features;
 /// <param name="Broker">The broker's id.</param>
 /// <param name="Oldest">The minimum level, or null if the broker does not report it.</param>
 /// <param name="Newest">The maximum level, or null if the broker does not report it.</param>
-public sealed record BrokerLevels(BrokerId Broker, int? Oldest, int? Newest);
+internal sealed record BrokerLevels(BrokerId Broker, int? Oldest, int? Newest);

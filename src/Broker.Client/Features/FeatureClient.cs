@@ -9,7 +9,7 @@ namespace Broker.Client.Features;
 /// Describes and raises the cluster's feature level (KIP-584). The level limits brokers to the formats that all of them
 /// support, which makes rolling upgrades safe. Thread-safe.
 /// </summary>
-public sealed class FeatureClient
+internal sealed class FeatureClient
 {
     private const string Feature = "broker.version";
     private const sbyte UpOnly = 1;

@@ -1,7 +1,7 @@
 namespace Broker.Client.Groups;
 
 /// <summary>The rebalance state of a group that uses the consumer protocol (KIP-848).</summary>
-public sealed record ConsumerGroupDescription(
+internal sealed record ConsumerGroupDescription(
     string Id,
     string State,
     int Epoch,

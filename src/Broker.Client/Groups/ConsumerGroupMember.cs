@@ -3,7 +3,7 @@ using Broker.Model;
 namespace Broker.Client.Groups;
 
 /// <summary>A member with its subscription, and the assignment that it is converging to.</summary>
-public sealed record ConsumerGroupMember(
+internal sealed record ConsumerGroupMember(
     MemberDescription Member,
     int Epoch,
     string? Rack,

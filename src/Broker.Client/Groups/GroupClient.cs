@@ -6,7 +6,7 @@ using Broker.Protocol.Messages;
 namespace Broker.Client.Groups;
 
 /// <inheritdoc cref="IGroupClient"/>
-public sealed class GroupClient : IGroupClient
+internal sealed class GroupClient : IGroupClient
 {
     private const string NothingIsKnown = "Dead";
 

@@ -27,5 +27,5 @@ public sealed record GroupDescription(
     IReadOnlyList<GroupProgress> Progress)
 {
     /// <summary>The topology and tasks of a group whose protocol type is <c>streams</c>; otherwise null.</summary>
-    public StreamsGroupDescription? Streams { get; init; }
+    internal StreamsGroupDescription? Streams { get; init; }
 }

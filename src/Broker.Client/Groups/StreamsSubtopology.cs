@@ -1,7 +1,7 @@
 namespace Broker.Client.Groups;
 
 /// <summary>The topics of one part of a Kafka Streams topology. Brokers do not know its output topics.</summary>
-public sealed record StreamsSubtopology(
+internal sealed record StreamsSubtopology(
     string Id,
     IReadOnlyList<string> SourceTopics,
     IReadOnlyList<string> RepartitionSourceTopics,

@@ -6,7 +6,7 @@ namespace Broker.Client.Health;
 /// <param name="From">The broker that dials.</param>
 /// <param name="To">The broker that is dialled.</param>
 /// <param name="IsUp">Whether the connection is open, and has carried a response within the last 2.5 seconds.</param>
-public sealed record BrokerLink(BrokerId From, BrokerId To, bool IsUp)
+internal sealed record BrokerLink(BrokerId From, BrokerId To, bool IsUp)
 {
     /// <summary>The shortest recent round trip; null if the link is down or has not been measured.</summary>
     public TimeSpan? RoundTrip { get; init; }

@@ -11,7 +11,7 @@ namespace Broker.Client.Health;
 /// all topics, and name only those that the caller may describe. A broker that this client cannot reach counts as not
 /// responding. Thread-safe.
 /// </summary>
-public static class ClusterHealthCheck
+internal static class ClusterHealthCheck
 {
     /// <summary>Checks the brokers, the metadata quorum and every partition. Works without a quorum.</summary>
     /// <exception cref="UnreachableException">No broker responds.</exception>

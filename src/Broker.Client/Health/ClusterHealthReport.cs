@@ -5,7 +5,7 @@ using static Broker.Client.Health.HealthSeverity;
 namespace Broker.Client.Health;
 
 /// <summary>The result of <see cref="ClusterHealthCheck"/>.</summary>
-public sealed class ClusterHealthReport
+internal sealed class ClusterHealthReport
 {
     internal ClusterHealthReport()
     {

@@ -3,7 +3,7 @@ using Broker.Model;
 namespace Broker.Client.Health;
 
 /// <summary>One finding of a health check, with a human-readable cause and remedy.</summary>
-public sealed record HealthProblem(HealthSeverity Severity, string Cause, string Remedy)
+internal sealed record HealthProblem(HealthSeverity Severity, string Cause, string Remedy)
 {
     /// <summary>The broker concerned, if any.</summary>
     public BrokerId? Broker { get; init; }

@@ -1,7 +1,7 @@
 namespace Broker.Client.Health;
 
 /// <summary>How urgent a finding is.</summary>
-public enum HealthSeverity
+internal enum HealthSeverity
 {
     /// <summary>Informational: the cluster is healthy.</summary>
     Note,

@@ -4,7 +4,7 @@ using Broker.Model;
 namespace Broker.Client.Health;
 
 /// <summary>A partition's problems, from the metadata and from its replicas' own state.</summary>
-public sealed class PartitionHealth
+internal sealed class PartitionHealth
 {
     private readonly HealthProblem _problem;
     private readonly IReadOnlyList<string> _details;

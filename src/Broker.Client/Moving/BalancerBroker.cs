@@ -3,7 +3,7 @@ using Broker.Model;
 namespace Broker.Client.Moving;
 
 /// <summary>A broker's load, as the balancer last measured it.</summary>
-public sealed record BalancerBroker
+internal sealed record BalancerBroker
 {
     public required BrokerId Id { get; init; }
 

@@ -15,7 +15,7 @@ namespace Broker.Client.Moving;
 /// <see cref="RequestException"/> if the cluster rejects it, with <see cref="ErrorCode.UnsupportedVersion"/> if the
 /// cluster has no balancer yet, and <see cref="UnreachableException"/> if no broker responds.
 /// </summary>
-public sealed class BalancerClient
+internal sealed class BalancerClient
 {
     private const sbyte KeepPin = 1;
     private const sbyte Unpin = 2;

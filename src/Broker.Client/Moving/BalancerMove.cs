@@ -11,7 +11,7 @@ namespace Broker.Client.Moving;
 /// also "rebuild", "manual" or "planned".
 /// </param>
 /// <param name="Explanation">The measurement that caused the move, as human-readable text.</param>
-public sealed record BalancerMove(
+internal sealed record BalancerMove(
     string Topic,
     int Partition,
     IReadOnlyList<BrokerId> From,

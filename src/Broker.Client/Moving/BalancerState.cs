@@ -1,7 +1,7 @@
 namespace Broker.Client.Moving;
 
 /// <summary>What the balancer is doing.</summary>
-public enum BalancerState
+internal enum BalancerState
 {
     /// <summary>Switched off, which is the default of a cluster that was upgraded.</summary>
     Disabled,

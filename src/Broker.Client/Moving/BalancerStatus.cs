@@ -1,7 +1,7 @@
 namespace Broker.Client.Moving;
 
 /// <summary>The balancer's state and moves. The lists have only topics that the caller may describe.</summary>
-public sealed record BalancerStatus
+internal sealed record BalancerStatus
 {
     public required BalancerState State { get; init; }
 

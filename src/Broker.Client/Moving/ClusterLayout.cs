@@ -10,7 +10,7 @@ namespace Broker.Client.Moving;
 /// The input of <see cref="RebalancePlan"/> and <see cref="DrainPlan"/>: the brokers, and the placement and size of all
 /// replicas.
 /// </summary>
-public sealed record ClusterLayout
+internal sealed record ClusterLayout
 {
     /// <summary>The live brokers.</summary>
     public required IReadOnlyList<BrokerDescription> Brokers { get; init; }

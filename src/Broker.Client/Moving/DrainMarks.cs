@@ -12,7 +12,7 @@ namespace Broker.Client.Moving;
 /// Drains brokers, or only marks them as draining. A draining broker gets no new replicas, and leads only
 /// partitions that no other replica can lead. It keeps its replicas until they are reassigned. Thread-safe.
 /// </summary>
-public sealed class DrainMarks
+internal sealed class DrainMarks
 {
     private const sbyte BrokerResource = 4;
     private const sbyte Set = 0;

@@ -4,7 +4,7 @@ using Broker.Model.Balancing;
 namespace Broker.Client.Moving;
 
 /// <summary>Plans the reassignments that move all replicas off a broker. Deterministic; performs no I/O.</summary>
-public static class DrainPlan
+internal static class DrainPlan
 {
     /// <summary>Computes the moves, without starting them.</summary>
     /// <param name="leaving">The broker to drain.</param>

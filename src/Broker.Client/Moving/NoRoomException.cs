@@ -1,4 +1,4 @@
 namespace Broker.Client.Moving;
 
 /// <summary>No eligible broker can take a replica. The message gives the cause and the remedy.</summary>
-public sealed class NoRoomException(string message) : BrokerException(message);
+internal sealed class NoRoomException(string message) : BrokerException(message);

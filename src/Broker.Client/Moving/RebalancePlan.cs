@@ -8,7 +8,7 @@ namespace Broker.Client.Moving;
 /// leaders within a tenth of the mean, or as near as whole replicas and racks allow. It is the balancer's planner,
 /// without traffic measurements. Pure: the same layout gives the same plan.
 /// </summary>
-public sealed class RebalancePlan
+internal sealed class RebalancePlan
 {
     private RebalancePlan(ReplicaLayout layout)
     {

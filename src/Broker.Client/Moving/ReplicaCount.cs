@@ -1,7 +1,7 @@
 namespace Broker.Client.Moving;
 
 /// <summary>The replicas that are assigned to a broker, including those that are being added or removed.</summary>
-public sealed class ReplicaCount(int total, int hidden)
+internal sealed class ReplicaCount(int total, int hidden)
 {
     /// <summary>The replicas of all topics.</summary>
     public int Total { get; } = total;

@@ -10,4 +10,4 @@ namespace Broker.Client.Moving;
 /// cannot be moved or are already moving.
 /// </param>
 /// <param name="LargestBytes">The size of one replica of that partition, or 0.</param>
-public sealed record UnevenBroker(BrokerId Broker, long Bytes, long Mean, TopicPartition? Largest, long LargestBytes);
+internal sealed record UnevenBroker(BrokerId Broker, long Bytes, long Mean, TopicPartition? Largest, long LargestBytes);

@@ -1,7 +1,7 @@
 namespace Broker.Client.Queues;
 
 /// <summary>Selects one page of a queue's unfinished jobs. Immutable.</summary>
-public sealed record PeekOptions
+internal sealed record PeekOptions
 {
     /// <summary>The maximum number of jobs, from 1 to 1,000. Default 10.</summary>
     public int MaxRecords { get; init; } = 10;

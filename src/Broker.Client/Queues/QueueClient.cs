@@ -10,7 +10,7 @@ using Broker.Protocol.Messages;
 namespace Broker.Client.Queues;
 
 /// <inheritdoc cref="IQueueClient"/>
-public sealed class QueueClient : IQueueClient
+internal sealed class QueueClient : IQueueClient
 {
     private readonly BrokerClient _client;
     private readonly ClientOptions _options;

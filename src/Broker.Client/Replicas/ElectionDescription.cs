@@ -9,4 +9,4 @@ namespace Broker.Client.Replicas;
 /// <c>processGone</c> (the previous leader's process ended) or <c>handedOver</c> (leadership transfer). Empty if
 /// another broker reported the election.
 /// </param>
-public sealed record ElectionDescription(Term Term, BrokerId Leader, DateTimeOffset At, string Reason);
+internal sealed record ElectionDescription(Term Term, BrokerId Leader, DateTimeOffset At, string Reason);

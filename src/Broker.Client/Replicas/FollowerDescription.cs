@@ -13,5 +13,5 @@ namespace Broker.Client.Replicas;
 /// <param name="EndOffset">The offset after that entry, or -1 if it is unknown.</param>
 /// <param name="Heard">The time since its last response, or null if it has not responded in this term.</param>
 /// <param name="Abstains">Whether it abstains; see <see cref="ReplicaDescription.Abstains"/>.</param>
-public sealed record FollowerDescription(
+internal sealed record FollowerDescription(
     BrokerId Broker, string State, LogIndex Match, long EndOffset, TimeSpan? Heard, bool IsInSync, bool Abstains);

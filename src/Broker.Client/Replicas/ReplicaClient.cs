@@ -9,7 +9,7 @@ namespace Broker.Client.Replicas;
 /// Describes the Raft state of partition replicas, for operators. It uses DescribeQuorum with extra fields that Apache
 /// Kafka does not return. Thread-safe.
 /// </summary>
-public sealed class ReplicaClient
+internal sealed class ReplicaClient
 {
     private const int PartitionsAtOnce = 500;
 

@@ -6,7 +6,7 @@ namespace Broker.Client.Replicas;
 /// The Raft state of one partition replica, as reported by its broker. Indexes count Raft log entries, and offsets
 /// count records.
 /// </summary>
-public sealed record ReplicaDescription
+internal sealed record ReplicaDescription
 {
     /// <summary>The broker that hosts the replica.</summary>
     public required BrokerId Broker { get; init; }

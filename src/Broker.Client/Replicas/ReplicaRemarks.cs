@@ -1,7 +1,7 @@
 namespace Broker.Client.Replicas;
 
 /// <summary>Describes a replica's unusual conditions as human-readable text.</summary>
-public static class ReplicaRemarks
+internal static class ReplicaRemarks
 {
     /// <summary>Returns the conditions separated by commas, or an empty string if there are none.</summary>
     public static string Of(ReplicaDescription replica, bool isLearner) => string.Join(

@@ -5,7 +5,7 @@ namespace Broker.Client.Replicas;
 /// <summary>The replicas of the brokers that responded.</summary>
 /// <param name="Replicas">Each partition's replicas, sorted by broker id.</param>
 /// <param name="Silent">The brokers that did not respond or returned an error, with the reason.</param>
-public sealed record ReplicaSurvey(
+internal sealed record ReplicaSurvey(
     IReadOnlyDictionary<TopicPartition, IReadOnlyList<ReplicaDescription>> Replicas,
     IReadOnlyDictionary<BrokerId, string> Silent)
 {

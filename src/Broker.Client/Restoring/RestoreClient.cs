@@ -5,7 +5,7 @@ using Broker.Protocol.Admin.Restoring;
 namespace Broker.Client.Restoring;
 
 /// <inheritdoc cref="IRestoreClient"/>
-public sealed class RestoreClient : IRestoreClient
+internal sealed class RestoreClient : IRestoreClient
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(500);
 

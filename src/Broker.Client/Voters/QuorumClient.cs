@@ -5,7 +5,7 @@ using Broker.Protocol.Messages;
 namespace Broker.Client.Voters;
 
 /// <summary>Describes the metadata quorum, and adds and removes its voters. Thread-safe.</summary>
-public sealed class QuorumClient
+internal sealed class QuorumClient
 {
     private const string MetadataTopic = "__cluster_metadata";
 

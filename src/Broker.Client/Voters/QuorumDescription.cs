@@ -8,7 +8,7 @@ namespace Broker.Client.Voters;
 /// <param name="HighWatermark">The last index that the responding broker knows to be committed.</param>
 /// <param name="Voters">The voters, sorted by id.</param>
 /// <param name="Observers">The brokers that follow the log without voting, sorted by id.</param>
-public sealed record QuorumDescription(
+internal sealed record QuorumDescription(
     BrokerId Leader,
     Term Epoch,
     long HighWatermark,

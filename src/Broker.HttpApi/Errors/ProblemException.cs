@@ -5,7 +5,7 @@ namespace Broker.HttpApi.Errors;
 /// <param name="code">A stable name for programs, such as <c>INVALID_REQUEST</c>.</param>
 /// <param name="detail">The cause.</param>
 /// <param name="remedy">What the caller can do about it.</param>
-public sealed class ProblemException(int status, string code, string detail, string remedy) : Exception(detail)
+internal sealed class ProblemException(int status, string code, string detail, string remedy) : Exception(detail)
 {
     /// <summary>The HTTP status.</summary>
     public int Status => status;

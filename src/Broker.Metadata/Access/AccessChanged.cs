@@ -8,7 +8,7 @@ namespace Broker.Metadata;
 /// <summary>Changes ACLs, client quotas and SCRAM credentials. Applying it twice changes nothing more.</summary>
 /// <param name="Quotas">A value of 0 removes the quota.</param>
 [MessagePackObject]
-public sealed record AccessChanged(
+internal sealed record AccessChanged(
     [property: Key(0)] ImmutableArray<AclBinding> Added,
     [property: Key(1)] ImmutableArray<AclBinding> Removed,
     [property: Key(2)] ImmutableArray<ClientQuota> Quotas,

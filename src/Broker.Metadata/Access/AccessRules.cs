@@ -5,7 +5,7 @@ using Broker.Model.Quotas;
 namespace Broker.Metadata;
 
 /// <summary>The cluster's ACLs, quotas and users. Each set stays the same instance until it changes.</summary>
-public sealed record AccessRules(ImmutableSortedSet<AclBinding> Acls, ImmutableSortedSet<ClientQuota> Quotas)
+internal sealed record AccessRules(ImmutableSortedSet<AclBinding> Acls, ImmutableSortedSet<ClientQuota> Quotas)
 {
     /// <summary>The most ACLs and quotas together. Every broker keeps them in memory and in its snapshots.</summary>
     public const int MaxCount = 100_000;

@@ -5,4 +5,4 @@ namespace Broker.Metadata;
 
 /// <summary>SCRAM credentials to set or delete.</summary>
 [MessagePackObject]
-public sealed record CredentialChanges([property: Key(0)] ImmutableArray<ScramCredential> Items);
+internal sealed record CredentialChanges([property: Key(0)] ImmutableArray<ScramCredential> Items);

@@ -5,7 +5,7 @@ namespace Broker.Metadata;
 /// <summary>A user's salted keys for one SCRAM mechanism, in Base64. The password is never stored.</summary>
 /// <param name="Iterations">In a change, 0 deletes the credential.</param>
 [MessagePackObject]
-public sealed record ScramCredential(
+internal sealed record ScramCredential(
     [property: Key(0)] string User,
     [property: Key(1)] int Mechanism,
     [property: Key(2)] int Iterations,

@@ -4,7 +4,7 @@ using Broker.Model;
 namespace Broker.Metadata;
 
 /// <summary>What is set on a broker, or for all of them, is changed while they run.</summary>
-public static class BrokerConfigPlanner
+internal static class BrokerConfigPlanner
 {
     /// <summary>Null where the cluster is at the level that knows the record.</summary>
     public static Refusal? Require(ClusterImage image) => FeatureLevelPlanner.Require(

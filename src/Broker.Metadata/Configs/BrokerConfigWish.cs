@@ -11,5 +11,5 @@ namespace Broker.Metadata;
 /// configure is its own business.
 /// </param>
 /// <param name="IsDraining">Whether the broker is to leave; null leaves that as it is.</param>
-public sealed record BrokerConfigWish(
+internal sealed record BrokerConfigWish(
     BrokerId Broker, bool ReplacesAll, ImmutableArray<ConfigChange> Changes, bool? IsDraining);

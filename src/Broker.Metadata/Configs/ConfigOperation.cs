@@ -1,7 +1,7 @@
 namespace Broker.Metadata;
 
 /// <summary>What is to be done to one config, with the numbers that IncrementalAlterConfigs uses.</summary>
-public enum ConfigOperation
+internal enum ConfigOperation
 {
     Set = 0,
 

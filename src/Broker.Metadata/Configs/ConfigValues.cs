@@ -1,7 +1,7 @@
 namespace Broker.Metadata;
 
 /// <summary>The text form of config values, shared by topics, groups and brokers.</summary>
-public static class ConfigValues
+internal static class ConfigValues
 {
     /// <summary>Trims a value and its list items, and puts a boolean in lower case.</summary>
     public static string Normalize(TopicConfigType type, string value) => type switch

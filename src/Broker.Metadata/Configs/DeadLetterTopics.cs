@@ -1,7 +1,7 @@
 namespace Broker.Metadata;
 
 /// <summary>Recognizes and names the dead-letter topics that the broker creates.</summary>
-public static class DeadLetterTopics
+internal static class DeadLetterTopics
 {
     private const int MaxReadableLength = 200;
 

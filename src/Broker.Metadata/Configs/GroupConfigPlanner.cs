@@ -5,7 +5,7 @@ using Broker.Metadata.Exchanges;
 namespace Broker.Metadata;
 
 /// <summary>Validates a change to a group's configs and turns it into a record.</summary>
-public static class GroupConfigPlanner
+internal static class GroupConfigPlanner
 {
     /// <summary>Null if the cluster's feature level supports group configs.</summary>
     public static Refusal? Require(ClusterImage image) =>

@@ -7,7 +7,7 @@ namespace Broker.Metadata;
 /// Every config that a group can have. A row in <see cref="All"/> makes a config settable and described. If the broker
 /// has a setting named "group." plus the config's name, that setting is its default.
 /// </summary>
-public static class GroupConfigTable
+internal static class GroupConfigTable
 {
     public const string ConsumerHeartbeatIntervalMs = "consumer.heartbeat.interval.ms";
     public const string ConsumerSessionTimeoutMs = "consumer.session.timeout.ms";

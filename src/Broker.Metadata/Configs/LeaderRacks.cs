@@ -7,7 +7,7 @@ namespace Broker.Metadata;
 /// The racks that should lead a topic's partitions, in order. The cluster's default is read from the metadata only:
 /// brokers that disagreed about it would transfer leadership back and forth.
 /// </summary>
-public sealed class LeaderRacks
+internal sealed class LeaderRacks
 {
     /// <summary>The name of the topic config, and of the cluster-wide config that is its default.</summary>
     public const string Config = "leader.racks";

@@ -1,7 +1,7 @@
 namespace Broker.Metadata;
 
 /// <summary>Finds what somebody who mistyped a name most likely meant.</summary>
-public static class NearestName
+internal static class NearestName
 {
     private const int LongestCompared = 128;
 

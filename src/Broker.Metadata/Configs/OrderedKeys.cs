@@ -4,7 +4,7 @@ namespace Broker.Metadata;
 /// Which of the records that are placed by their key stay in the <see cref="OrderedPartitions"/>. The numbers are sent
 /// in Metadata responses.
 /// </summary>
-public enum OrderedKeys
+internal enum OrderedKeys
 {
     None = 0,
     WithGroupId = 1,

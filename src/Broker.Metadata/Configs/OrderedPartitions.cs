@@ -8,7 +8,7 @@ namespace Broker.Metadata;
 /// Keeps ordered groups in place when a topic gets more partitions. A group's partition is the hash of its id modulo
 /// the topic config <see cref="Config"/>, which stays at the earlier partition count until an operator raises it.
 /// </summary>
-public static class OrderedPartitions
+internal static class OrderedPartitions
 {
     public const string Config = "broker.ordered.partitions";
 

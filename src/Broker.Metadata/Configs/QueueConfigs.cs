@@ -5,7 +5,7 @@ using Broker.Metadata.Exchanges;
 namespace Broker.Metadata;
 
 /// <summary>The topic configs that make a topic a work queue for the share group of the same name.</summary>
-public static class QueueConfigs
+internal static class QueueConfigs
 {
     public const string IsQueue = "broker.queue";
     public const string MaxBacklogBytes = "broker.backlog.max.bytes";

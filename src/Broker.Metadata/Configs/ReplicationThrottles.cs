@@ -8,7 +8,7 @@ namespace Broker.Metadata;
 /// <summary>
 /// Replication quotas (KIP-73): topic configs name the throttled replicas, and broker configs give the rates.
 /// </summary>
-public static class ReplicationThrottles
+internal static class ReplicationThrottles
 {
     public const string LeaderRate = "leader.replication.throttled.rate";
     public const string FollowerRate = "follower.replication.throttled.rate";

@@ -1,4 +1,4 @@
 namespace Broker.Metadata;
 
 /// <summary>What a topic requires of its keys, or of its values. The default requires nothing.</summary>
-public readonly record struct SchemaRule(SchemaValidation Validation, SubjectNameStrategy Strategy);
+internal readonly record struct SchemaRule(SchemaValidation Validation, SubjectNameStrategy Strategy);

@@ -1,7 +1,7 @@
 namespace Broker.Metadata;
 
 /// <summary>How much of a record's key or value the broker checks against the schema registry.</summary>
-public enum SchemaValidation
+internal enum SchemaValidation
 {
     None,
 

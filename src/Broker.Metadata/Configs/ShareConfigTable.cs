@@ -6,7 +6,7 @@ using static Broker.Metadata.TopicConfigDefinition;
 namespace Broker.Metadata;
 
 /// <summary>The share group rows of <see cref="GroupConfigTable"/>.</summary>
-public static class ShareConfigTable
+internal static class ShareConfigTable
 {
     public const string DeadLetterCopy = "errors.deadletterqueue.copy.record.enable";
     public const string DeadLetterLoopAction = "errors.deadletterqueue.loop.action";

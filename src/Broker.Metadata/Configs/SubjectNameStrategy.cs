@@ -1,7 +1,7 @@
 namespace Broker.Metadata;
 
 /// <summary>How the subject of a record's key or value is named.</summary>
-public enum SubjectNameStrategy
+internal enum SubjectNameStrategy
 {
     /// <summary><c>TOPIC-key</c> or <c>TOPIC-value</c>.</summary>
     TopicName,

@@ -8,7 +8,7 @@ namespace Broker.Metadata;
 /// The configs of the share groups that are durable subscriptions. The defaults derive from the group's id, so they
 /// also protect a subscription whose consumer has not connected since an upgrade.
 /// </summary>
-public static class SubscriptionConfigs
+internal static class SubscriptionConfigs
 {
     public const string DurablePrefix = "amqp.";
 

@@ -3,7 +3,7 @@ using System.Globalization;
 namespace Broker.Metadata;
 
 /// <summary>One config that a topic or a group can have.</summary>
-public sealed class TopicConfigDefinition
+internal sealed class TopicConfigDefinition
 {
     private readonly Func<string, bool> _allows;
 

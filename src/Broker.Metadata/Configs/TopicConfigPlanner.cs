@@ -5,7 +5,7 @@ using Broker.Model;
 namespace Broker.Metadata;
 
 /// <summary>What is set on a living topic is changed, one config at a time or all together.</summary>
-public static class TopicConfigPlanner
+internal static class TopicConfigPlanner
 {
     /// <summary>Null where the cluster is at the level that knows the record.</summary>
     public static Refusal? Require(ClusterImage image) =>

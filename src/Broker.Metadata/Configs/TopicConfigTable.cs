@@ -3,7 +3,7 @@ using System.Collections.Immutable;
 namespace Broker.Metadata;
 
 /// <summary>Every config that a topic can have.</summary>
-public static class TopicConfigTable
+internal static class TopicConfigTable
 {
     public const string CleanupPolicy = "cleanup.policy";
     public const string CompressionType = "compression.type";

@@ -1,7 +1,7 @@
 namespace Broker.Metadata;
 
 /// <summary>A config's type, with the numbers that DescribeConfigs uses.</summary>
-public enum TopicConfigType
+internal enum TopicConfigType
 {
     Boolean = 1,
     String = 2,

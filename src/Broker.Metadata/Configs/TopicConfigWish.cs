@@ -10,5 +10,5 @@ namespace Broker.Metadata;
 /// </param>
 /// <param name="ReplacesAll">Whatever is set and not named goes back to its default.</param>
 /// <param name="Changes">Each names another config.</param>
-public sealed record TopicConfigWish(
+internal sealed record TopicConfigWish(
     string Topic, TopicId Id, bool ReplacesAll, ImmutableArray<ConfigChange> Changes);

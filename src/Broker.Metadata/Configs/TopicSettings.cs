@@ -3,7 +3,7 @@ using System.Globalization;
 namespace Broker.Metadata;
 
 /// <summary>A topic's configs as values: what was set, else the defaults. Negative limits mean none.</summary>
-public sealed record TopicSettings(
+internal sealed record TopicSettings(
     long RetentionMs,
     long RetentionBytes,
     long SegmentMs,

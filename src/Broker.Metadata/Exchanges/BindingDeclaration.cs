@@ -8,7 +8,7 @@ namespace Broker.Metadata.Exchanges;
 /// <summary>A binding. The constructor's parameters identify it.</summary>
 /// <param name="Arguments">In the form of <see cref="FieldTable.Normalize"/>.</param>
 [MessagePackObject]
-public sealed record BindingDeclaration(
+internal sealed record BindingDeclaration(
     [property: Key(0)] string VirtualHost,
     [property: Key(1)] string Source,
     [property: Key(2)] BindingKind Kind,

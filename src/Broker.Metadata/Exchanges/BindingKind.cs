@@ -1,7 +1,7 @@
 namespace Broker.Metadata.Exchanges;
 
 /// <summary>What a binding leads to. The numbers are stored.</summary>
-public enum BindingKind
+internal enum BindingKind
 {
     Queue = 0,
     Exchange = 1,

@@ -8,5 +8,5 @@ namespace Broker.Metadata.Exchanges;
 /// </summary>
 /// <param name="IfUnused">The planner refuses an exchange that is the source of a binding.</param>
 [MessagePackObject]
-public sealed record DeclarationRemoved(
+internal sealed record DeclarationRemoved(
     [property: Key(0)] MetadataRecord Declaration, [property: Key(1)] bool IfUnused = false) : TopologyRecord;

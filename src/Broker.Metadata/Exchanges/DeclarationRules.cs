@@ -8,7 +8,7 @@ namespace Broker.Metadata.Exchanges;
 /// Validates declarations and compares repeated ones. Each method returns the text of a PRECONDITION_FAILED, or null.
 /// An argument that RabbitMQ does not know either is stored and has no effect.
 /// </summary>
-public static class DeclarationRules
+internal static class DeclarationRules
 {
     public const int MaxArgumentBytes = 16 << 10;
 

@@ -11,7 +11,7 @@ namespace Broker.Metadata.Exchanges;
 /// <param name="IsInternal">Only other exchanges may route to it.</param>
 /// <param name="Principal">The user whom the metadata budget charges.</param>
 [MessagePackObject]
-public sealed record ExchangeDeclaration(
+internal sealed record ExchangeDeclaration(
     [property: Key(0)] string VirtualHost,
     [property: Key(1)] string Name,
     [property: Key(2)] string Type,

@@ -3,7 +3,7 @@ using System.Collections.Immutable;
 namespace Broker.Metadata.Exchanges;
 
 /// <summary>An exchange with the bindings of which it is the source. Immutable.</summary>
-public sealed record ExchangeImage(ExchangeDeclaration Declaration)
+internal sealed record ExchangeImage(ExchangeDeclaration Declaration)
 {
     public ImmutableSortedSet<BindingDeclaration> Bindings { get; private init; } = BindingDeclaration.None;
 

@@ -12,7 +12,7 @@ namespace Broker.Metadata.Exchanges;
 /// The virtual hosts, exchanges, declared queues, bindings and policies of an image (decision 0105). Both ends of every
 /// binding exist. Immutable, and the same object until something in it changes.
 /// </summary>
-public sealed record ExchangeTopology
+internal sealed record ExchangeTopology
 {
     private static readonly (string Name, string Type)[] BuiltIn =
     [

@@ -8,7 +8,7 @@ namespace Broker.Metadata.Exchanges;
 /// A queue's validated arguments, merged with its policies. A config may override them, so they are only a source of
 /// its rules. Each property searches the table. Null is not set.
 /// </summary>
-public readonly record struct QueueArguments(FieldTable Table, FieldTable Policy = default)
+internal readonly record struct QueueArguments(FieldTable Table, FieldTable Policy = default)
 {
     internal const string TypeArgument = "x-queue-type";
     internal const string DeduplicationWindow = "x-deduplication-window";

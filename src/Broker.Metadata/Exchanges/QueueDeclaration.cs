@@ -7,7 +7,7 @@ namespace Broker.Metadata.Exchanges;
 
 /// <summary>A queue under the name by which exchanges and AMQP 0-9-1 clients know it.</summary>
 [MessagePackObject]
-public sealed record QueueDeclaration(
+internal sealed record QueueDeclaration(
     [property: Key(0)] string VirtualHost,
     [property: Key(1)] string Name,
     [property: Key(2)] bool IsDurable = true,

@@ -8,7 +8,7 @@ namespace Broker.Metadata.Exchanges;
 /// Finds the queues and topics of a message. It visits each exchange once, so cycles end, and returns each target once.
 /// The result depends only on the arguments; an instance holds reusable buffers. Not thread-safe.
 /// </summary>
-public sealed class RouteMatcher
+internal sealed class RouteMatcher
 {
     /// <summary>Of a message's <c>CC</c> and <c>BCC</c> headers together.</summary>
     public const int MaxExtraKeys = 1000;

@@ -6,7 +6,7 @@ namespace Broker.Metadata.Exchanges;
 /// <param name="Topic">Null for a transient queue.</param>
 /// <param name="Queue">Null for a plain topic or a native queue.</param>
 /// <param name="IsByName">The default exchange selected it, so no binding vouches for the write.</param>
-public readonly record struct RouteTarget(TopicImage? Topic, QueueDeclaration? Queue, bool IsByName)
+internal readonly record struct RouteTarget(TopicImage? Topic, QueueDeclaration? Queue, bool IsByName)
 {
     public TopicId Id => Topic?.Id ?? Queue!.Id;
 }

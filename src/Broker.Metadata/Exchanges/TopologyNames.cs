@@ -4,7 +4,7 @@ using System.Text;
 namespace Broker.Metadata.Exchanges;
 
 /// <summary>Maps the names of virtual hosts and queues, which may be any text, to topic names.</summary>
-public static class TopologyNames
+internal static class TopologyNames
 {
     public const string DefaultHost = "/";
     public const string GeneratedPrefix = "amq.gen-";

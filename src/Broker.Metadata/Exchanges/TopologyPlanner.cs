@@ -6,7 +6,7 @@ namespace Broker.Metadata.Exchanges;
 /// Decides changes of the <see cref="ExchangeTopology"/>. A change that is already made needs no record. Anything that
 /// is missing is refused as <see cref="RefusalReason.UnknownTopic"/>.
 /// </summary>
-public static class TopologyPlanner
+internal static class TopologyPlanner
 {
     public static Refusal? RequireLevel(ClusterImage image) =>
         FeatureLevelPlanner.Require(image, FeatureLevel.Exchanges, "Using exchanges or AMQP 0-9-1");

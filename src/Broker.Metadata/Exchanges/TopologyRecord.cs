@@ -3,7 +3,7 @@ using MessagePack;
 namespace Broker.Metadata.Exchanges;
 
 /// <summary>A record that changes the <see cref="ExchangeTopology"/>.</summary>
-public abstract record TopologyRecord : MetadataRecord
+internal abstract record TopologyRecord : MetadataRecord
 {
     [IgnoreMember]
     public override int RequiredLevel => FeatureLevel.Exchanges;

@@ -4,4 +4,4 @@ namespace Broker.Metadata.Exchanges;
 
 /// <summary>A virtual host other than <c>/</c>, which always exists.</summary>
 [MessagePackObject]
-public sealed record VirtualHostDeclaration([property: Key(0)] string Name) : TopologyRecord;
+internal sealed record VirtualHostDeclaration([property: Key(0)] string Name) : TopologyRecord;

@@ -5,7 +5,7 @@ using System.Text.Json.Nodes;
 namespace Broker.Metadata.Fields;
 
 /// <summary>Converts arguments from and to JSON. A timestamp becomes a number, and a byte array Base64 text.</summary>
-public static class FieldJson
+internal static class FieldJson
 {
     /// <exception cref="FormatException">A name is too long, or the values nest too deeply.</exception>
     public static FieldTable ToTable(IReadOnlyDictionary<string, JsonElement>? arguments)

@@ -1,7 +1,7 @@
 namespace Broker.Metadata.Fields;
 
 /// <summary>The types of AMQP 0-9-1 field values, by the tag that RabbitMQ uses for each.</summary>
-public enum FieldKind : byte
+internal enum FieldKind : byte
 {
     /// <summary>The table has no such field. Never encoded.</summary>
     Missing = 0,

@@ -7,7 +7,7 @@ namespace Broker.Metadata.Fields;
 /// An AMQP 0-9-1 field table: arguments or message headers. It is a validated view of the encoded bytes, so it takes no
 /// more memory than those, and is forwarded unchanged. The default is empty. Immutable.
 /// </summary>
-public readonly record struct FieldTable
+internal readonly record struct FieldTable
 {
     /// <summary>Levels of tables and arrays, including the outermost table.</summary>
     public const int MaxDepth = 32;

@@ -6,7 +6,7 @@ using static System.Buffers.Binary.BinaryPrimitives;
 namespace Broker.Metadata.Fields;
 
 /// <summary>A well-formed value in its encoded form. The default is a missing value. Immutable.</summary>
-public readonly record struct FieldValue
+internal readonly record struct FieldValue
 {
     internal FieldValue(FieldKind kind, ReadOnlyMemory<byte> payload) => (Kind, Payload) = (kind, payload);
 

@@ -9,7 +9,7 @@ namespace Broker.Metadata;
 /// <param name="IncarnationSince">The metadata log's index at which this incarnation first registered.</param>
 /// <param name="Fenced">Gone or silent.</param>
 [MessagePackObject]
-public sealed record BrokerRegistration(
+internal sealed record BrokerRegistration(
     [property: Key(0)] BrokerRegistered Details,
     [property: Key(1)] long IncarnationSince,
     [property: Key(2)] bool Fenced)

@@ -40,7 +40,7 @@ namespace Broker.Metadata;
 /// Everything that the cluster has agreed on, up to one index of the metadata log. Immutable: it may be read and kept
 /// by any thread. Two brokers that applied the same records hold the same image.
 /// </summary>
-public sealed record ClusterImage
+internal sealed record ClusterImage
 {
     public static readonly ClusterImage Empty = new();
 

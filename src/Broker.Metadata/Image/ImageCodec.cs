@@ -6,7 +6,7 @@ using MessagePack;
 namespace Broker.Metadata;
 
 /// <summary>The image as bytes, for snapshots. The same image always gives the same bytes.</summary>
-public static class ImageCodec
+internal static class ImageCodec
 {
     private const int FormatVersion = 1;
 

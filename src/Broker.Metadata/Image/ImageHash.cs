@@ -7,7 +7,7 @@ using MessagePack;
 namespace Broker.Metadata;
 
 /// <summary>Hashes an image through its snapshot encoding, so every field that a snapshot stores is covered.</summary>
-public static class ImageHash
+internal static class ImageHash
 {
     /// <summary>
     /// The feature level of release 1.0.0. Up to it, only the first <see cref="LayoutFields"/> fields of a snapshot are

@@ -3,7 +3,7 @@ using System.Text;
 namespace Broker.Metadata;
 
 /// <summary>Estimates the heap bytes of the image's entries, for the metadata budget.</summary>
-public static class ImageSizes
+internal static class ImageSizes
 {
     /// <summary>A partition, or the fixed part of another entry.</summary>
     public const int Entry = 256;

@@ -6,7 +6,7 @@ namespace Broker.Metadata;
 
 /// <summary>A snapshot's layout, for <see cref="ImageCodec"/>: public because its codec is made at run time.</summary>
 [MessagePackObject]
-public sealed record ImageSnapshot(
+internal sealed record ImageSnapshot(
     [property: Key(0)] int Format,
     [property: Key(1)] long Index,
     [property: Key(2)] ClusterId Cluster,

@@ -7,7 +7,7 @@ namespace Broker.Metadata;
 /// Sums over all topics and groups. Each record updates them, so that a decision costs what it changes and not what
 /// the cluster contains. They are derived, and never stored. Immutable.
 /// </summary>
-public sealed record ImageTotals
+internal sealed record ImageTotals
 {
     private static readonly ImageTotals Zero = new();
 

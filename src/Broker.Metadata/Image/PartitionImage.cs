@@ -13,7 +13,7 @@ namespace Broker.Metadata;
 /// <param name="InSync">As the leader last said; brokers that died since are still in it.</param>
 /// <param name="CreatedAt">The metadata log's index at which the partition was placed.</param>
 [MessagePackObject]
-public sealed record PartitionImage(
+internal sealed record PartitionImage(
     [property: Key(0)] ImmutableArray<BrokerId> Replicas,
     [property: Key(1)] BrokerId Leader,
     [property: Key(2)] Term Term,

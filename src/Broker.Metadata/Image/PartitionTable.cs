@@ -6,7 +6,7 @@ namespace Broker.Metadata;
 /// A topic's partitions: immutable, indexed, and cheap to change a few of. Changing one of 10,000 copies one chunk and
 /// the list of chunks, not 10,000 references.
 /// </summary>
-public sealed class PartitionTable : IReadOnlyList<PartitionImage>
+internal sealed class PartitionTable : IReadOnlyList<PartitionImage>
 {
     private const int ChunkSize = 64;
 

@@ -8,7 +8,7 @@ namespace Broker.Metadata;
 /// The partitions of each broker, and of each pair of brokers. Its size depends only on the number of brokers.
 /// Immutable.
 /// </summary>
-public sealed class PlacementCounts
+internal sealed class PlacementCounts
 {
     internal static readonly PlacementCounts Empty = new(ImmutableDictionary<Pair, Counts>.Empty);
 

@@ -11,7 +11,7 @@ namespace Broker.Metadata;
 /// The metadata log's index that gave this target. What a leader says of an earlier one is not taken for this one.
 /// </param>
 [MessagePackObject]
-public sealed record Reassignment(
+internal sealed record Reassignment(
     [property: Key(0)] ImmutableArray<BrokerId> Target,
     [property: Key(1)] ImmutableArray<BrokerId> Original,
     [property: Key(2)] long At);

@@ -4,7 +4,7 @@ using Broker.Model;
 namespace Broker.Metadata;
 
 /// <summary>A topic as the metadata log has it.</summary>
-public sealed class TopicImage
+internal sealed class TopicImage
 {
     public TopicImage(
         TopicId id, string name, PartitionTable partitions, ImmutableSortedDictionary<string, string> configs)

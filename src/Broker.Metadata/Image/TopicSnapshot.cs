@@ -6,7 +6,7 @@ namespace Broker.Metadata;
 
 /// <summary>A topic's part of an <see cref="ImageSnapshot"/>.</summary>
 [MessagePackObject]
-public sealed record TopicSnapshot(
+internal sealed record TopicSnapshot(
     [property: Key(0)] TopicId Id,
     [property: Key(1)] string Name,
     [property: Key(2)] ImmutableArray<PartitionImage> Partitions,

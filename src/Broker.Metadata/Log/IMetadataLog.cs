@@ -6,7 +6,7 @@ namespace Broker.Metadata;
 /// The replicated log of metadata records, one per broker: on a voter the quorum itself, elsewhere a follower of it.
 /// All members may be called from any thread.
 /// </summary>
-public interface IMetadataLog
+internal interface IMetadataLog
 {
     /// <summary>
     /// The leader as known here. This broker appears in it as the leader only once its own image holds everything that

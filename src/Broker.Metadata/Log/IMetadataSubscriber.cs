@@ -4,7 +4,7 @@ namespace Broker.Metadata;
 /// Hears what the metadata log commits. Calls come one at a time, in the log's order, on a thread of the log's choice:
 /// they must be quick, must not block on the log, and must not throw (an exception stops the broker).
 /// </summary>
-public interface IMetadataSubscriber
+internal interface IMetadataSubscriber
 {
     /// <summary>Everything may have changed: at subscription, and where a snapshot replaced entries.</summary>
     void Loaded(ClusterImage image);

@@ -6,7 +6,7 @@ namespace Broker.Metadata;
 /// The voters of the metadata group and how they are changed, one at a time. Any thread and any broker may call: what
 /// the metadata leader has to do is asked of it, and of the next one where leadership moves meanwhile.
 /// </summary>
-public interface IMetadataVoters
+internal interface IMetadataVoters
 {
     /// <summary>Who votes, as far as this broker knows: as configured until it has heard of the group.</summary>
     IReadOnlyCollection<BrokerId> Voters { get; }

@@ -6,7 +6,7 @@ namespace Broker.Metadata;
 /// <param name="Status">What became of it.</param>
 /// <param name="Index">The entry's index if committed, else 0.</param>
 /// <param name="Leader">Who leads, as far as known, where this broker does not.</param>
-public readonly record struct ProposeOutcome(ProposeStatus Status, long Index, BrokerId Leader)
+internal readonly record struct ProposeOutcome(ProposeStatus Status, long Index, BrokerId Leader)
 {
     public static readonly ProposeOutcome Conflict = new(ProposeStatus.Conflict, 0, BrokerId.None);
 

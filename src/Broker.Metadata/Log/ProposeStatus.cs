@@ -1,7 +1,7 @@
 namespace Broker.Metadata;
 
 /// <summary>What became of a proposal.</summary>
-public enum ProposeStatus
+internal enum ProposeStatus
 {
     /// <summary>Committed, and applied here.</summary>
     Committed,

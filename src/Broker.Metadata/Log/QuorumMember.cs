@@ -8,5 +8,5 @@ namespace Broker.Metadata;
 /// <param name="Votes">It answers, and has the log and the vote that a voter needs: a wiped voter has not.</param>
 /// <param name="LogEnd">The last entry that it has; −1 if it does not answer.</param>
 /// <param name="Incarnation">The life of its data directory; default if it does not answer.</param>
-public sealed record QuorumMember(
+internal sealed record QuorumMember(
     BrokerId Broker, bool IsListed, bool Votes, long LogEnd, Incarnation Incarnation);

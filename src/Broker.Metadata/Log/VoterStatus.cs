@@ -1,7 +1,7 @@
 namespace Broker.Metadata;
 
 /// <summary>How a change of the metadata voters ended.</summary>
-public enum VoterStatus
+internal enum VoterStatus
 {
     /// <summary>Committed, and in force wherever a voter answers.</summary>
     Done = 0,

@@ -6,7 +6,7 @@ namespace Broker.Metadata;
 /// What the metadata leader knows of who is alive, and which records follow from it. Not shared between threads: its
 /// owner is whoever runs the controller. Times are readings of one monotonic clock.
 /// </summary>
-public sealed class BrokerLiveness
+internal sealed class BrokerLiveness
 {
     private readonly TimeSpan _timeout;
     private readonly SortedDictionary<BrokerId, Contact> _contacts = [];

@@ -3,7 +3,7 @@ using Broker.Model;
 namespace Broker.Metadata;
 
 /// <summary>Who may be a broker of this cluster.</summary>
-public static class BrokerPlanner
+internal static class BrokerPlanner
 {
     /// <summary>
     /// Takes a broker process in. The same incarnation (data directory) may always come back. A new one under an id

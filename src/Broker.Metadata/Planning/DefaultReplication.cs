@@ -4,7 +4,7 @@ using Broker.Model;
 namespace Broker.Metadata;
 
 /// <summary>The rules for topics that are created without a replication factor.</summary>
-public static class DefaultReplication
+internal static class DefaultReplication
 {
     /// <summary>The factor that applies unless <c>default.replication.factor</c> is set.</summary>
     public static int BuiltIn(ClusterImage image, int voters) => Math.Clamp(voters, 1, image.BuiltInReplicationFactor);

@@ -7,7 +7,7 @@ namespace Broker.Metadata;
 /// <param name="Ready">The moves that can start now.</param>
 /// <param name="Waiting">The moves whose target would have no live majority.</param>
 /// <param name="NoDestination">The first replica that no broker can take.</param>
-public sealed record DrainMoves(
+internal sealed record DrainMoves(
     IReadOnlyList<PlannedMove> Ready, IReadOnlyList<PlannedMove> Waiting, DrainObstacle? NoDestination)
 {
     public static readonly DrainMoves None = new([], [], null);

@@ -3,7 +3,7 @@ using Broker.Model;
 namespace Broker.Metadata;
 
 /// <param name="Cause">With its remedy. It continues a sentence whose subject is the partition.</param>
-public sealed record DrainObstacle(TopicPartition Partition, string Cause)
+internal sealed record DrainObstacle(TopicPartition Partition, string Cause)
 {
     public string Describe(bool withName) =>
         withName ? $"{Partition.Topic}/{Partition.Partition} {Cause}" : $"a partition {Cause}";

@@ -4,7 +4,7 @@ using Broker.Model.Balancing;
 namespace Broker.Metadata;
 
 /// <summary>Plans the records that set or clear a draining mark, and that start a drain.</summary>
-public static class DrainPlanner
+internal static class DrainPlanner
 {
     /// <summary>One <see cref="BrokerDraining"/>, nothing where it is marked so already, or why not.</summary>
     /// <param name="disks">What brokers tell of theirs; one that does not tell is taken to have room.</param>

@@ -3,7 +3,7 @@ using System.Collections.Immutable;
 namespace Broker.Metadata;
 
 /// <summary>Raises the cluster's feature level, and refuses what needs a newer one.</summary>
-public static class FeatureLevelPlanner
+internal static class FeatureLevelPlanner
 {
     /// <summary>
     /// Nothing where the cluster is at that level already. Only brokers that are alive are asked: one that is gone

@@ -7,7 +7,7 @@ namespace Broker.Metadata;
 /// <summary>
 /// Topics that the brokers write for themselves. Clients may read them; they neither write, delete nor grow them.
 /// </summary>
-public static class InternalTopics
+internal static class InternalTopics
 {
     /// <summary>Committed offsets and the members of groups: the log of the group coordinators.</summary>
     public const string ConsumerOffsets = "__consumer_offsets";

@@ -4,7 +4,7 @@ using Broker.Model;
 namespace Broker.Metadata;
 
 /// <summary>Makes one record of what leaders report of themselves in a tick.</summary>
-public static class LeadershipPlanner
+internal static class LeadershipPlanner
 {
     /// <summary>
     /// Keeps of every partition the newest report (the highest term; in it, the latest in the list) if it tells the

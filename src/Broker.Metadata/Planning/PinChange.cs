@@ -1,7 +1,7 @@
 namespace Broker.Metadata;
 
 /// <summary>What a reassignment request does to a partition's pin. The numbers are those on the wire.</summary>
-public enum PinChange
+internal enum PinChange
 {
     /// <summary>A manual placement, which the balancer will not undo.</summary>
     Pin = 0,

@@ -1,7 +1,7 @@
 namespace Broker.Metadata;
 
 /// <summary>A decision: the records that make it so, or why not. An empty list means that it is so already.</summary>
-public sealed class Plan
+internal sealed class Plan
 {
     public static readonly Plan Nothing = new([], null);
 

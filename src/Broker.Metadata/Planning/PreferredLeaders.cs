@@ -12,7 +12,7 @@ namespace Broker.Metadata;
 /// Which of the leaderships that a broker has are due to go back to preferred replicas. Not shared between threads: its
 /// owner is whoever carries them out. Times are readings of one monotonic clock.
 /// </summary>
-public sealed class PreferredLeaders(BrokerId self, TimeSpan patience)
+internal sealed class PreferredLeaders(BrokerId self, TimeSpan patience)
 {
     private SortedDictionary<BrokerId, (ProcessIncarnation Process, TimeSpan Since)> _up = [];
     private SortedDictionary<PartitionId, (Term Term, TimeSpan Since, int Attempts)> _led = [];

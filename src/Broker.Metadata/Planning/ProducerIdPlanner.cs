@@ -3,7 +3,7 @@ using Broker.Model;
 namespace Broker.Metadata;
 
 /// <summary>Hands out producer ids in blocks: a broker needs the metadata group once in 1,000 producers.</summary>
-public static class ProducerIdPlanner
+internal static class ProducerIdPlanner
 {
     public const int BlockSize = 1000;
 

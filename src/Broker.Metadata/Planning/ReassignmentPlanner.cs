@@ -8,7 +8,7 @@ namespace Broker.Metadata;
 // the group's leader can lead it anywhere from wherever it is.
 
 /// <summary>Replicas of partitions are moved, and stop being moved.</summary>
-public static class ReassignmentPlanner
+internal static class ReassignmentPlanner
 {
     /// <summary>
     /// What grants the wish, which is nothing (null) where it is granted already; or why not.

@@ -1,7 +1,7 @@
 namespace Broker.Metadata;
 
 /// <summary>Each maps to one error code of Kafka's.</summary>
-public enum RefusalReason
+internal enum RefusalReason
 {
     InvalidTopicName,
     TopicAlreadyExists,

@@ -1,7 +1,7 @@
 namespace Broker.Metadata;
 
 /// <summary>Which names a topic may have: Kafka's rules.</summary>
-public static class TopicNames
+internal static class TopicNames
 {
     public const int MaxLength = 249;
 

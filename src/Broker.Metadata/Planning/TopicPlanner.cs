@@ -4,7 +4,7 @@ using Broker.Model;
 namespace Broker.Metadata;
 
 /// <summary>Topics come, grow and go.</summary>
-public static class TopicPlanner
+internal static class TopicPlanner
 {
     /// <summary>One <see cref="TopicCreated"/>, or why not.</summary>
     /// <param name="doubted">Brokers that get replicas only where others don't suffice.</param>

@@ -1,7 +1,7 @@
 namespace Broker.Metadata;
 
 /// <summary>Why a topic is created, where that changes how limits apply.</summary>
-public enum TopicPurpose
+internal enum TopicPurpose
 {
     Ordinary,
 

@@ -11,7 +11,7 @@ namespace Broker.Metadata;
 /// <param name="ReplicationFactor">-1 for the default, or where <paramref name="Assignments"/> says it.</param>
 /// <param name="Assignments">Partition to replicas, the preferred leader first; empty to let us place them.</param>
 /// <param name="Configs">Name and value; a null value is refused.</param>
-public sealed record TopicWish(
+internal sealed record TopicWish(
     string Name,
     TopicId Id,
     int Partitions,

@@ -4,7 +4,7 @@ namespace Broker.Metadata;
 /// What a cluster has agreed to write. New record kinds wait for a new level, and the level is raised only when every
 /// broker knows it, so that a rolling upgrade never shows a broker a record that it can't read.
 /// </summary>
-public static class FeatureLevel
+internal static class FeatureLevel
 {
     public const int Oldest = 1;
 

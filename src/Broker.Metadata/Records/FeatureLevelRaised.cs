@@ -8,4 +8,4 @@ namespace Broker.Metadata;
 /// every version that supports a second level knows this record.
 /// </summary>
 [MessagePackObject]
-public sealed record FeatureLevelRaised([property: Key(0)] int Level) : MetadataRecord;
+internal sealed record FeatureLevelRaised([property: Key(0)] int Level) : MetadataRecord;

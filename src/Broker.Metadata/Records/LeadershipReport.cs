@@ -6,7 +6,7 @@ namespace Broker.Metadata;
 
 /// <summary>One partition's leader, as that leader says.</summary>
 [MessagePackObject]
-public sealed record LeadershipReport(
+internal sealed record LeadershipReport(
     [property: Key(0)] TopicId Topic,
     [property: Key(1)] int Partition,
     [property: Key(2)] Term Term,

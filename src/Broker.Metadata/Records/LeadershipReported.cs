@@ -8,5 +8,5 @@ namespace Broker.Metadata;
 /// an older term, or on a partition that is gone, changes nothing.
 /// </summary>
 [MessagePackObject]
-public sealed record LeadershipReported(
+internal sealed record LeadershipReported(
     [property: Key(0)] ImmutableArray<LeadershipReport> Reports) : MetadataRecord;

@@ -6,7 +6,7 @@ namespace Broker.Metadata;
 
 /// <summary>Partitions were placed manually, so the balancer leaves them alone; or they were released to it.</summary>
 [MessagePackObject]
-public sealed record PartitionsPinned(
+internal sealed record PartitionsPinned(
     [property: Key(0)] TopicId Topic,
     [property: Key(1)] ImmutableArray<int> Partitions,
     [property: Key(2)] bool IsPinned) : MetadataRecord

@@ -8,7 +8,7 @@ namespace Broker.Metadata;
 /// under way, and, with the replicas that were there before it, what cancels it.
 /// </summary>
 [MessagePackObject]
-public sealed record PartitionsReassigned(
+internal sealed record PartitionsReassigned(
     [property: Key(0)] ImmutableArray<PartitionTarget> Partitions) : MetadataRecord
 {
     [IgnoreMember]

@@ -8,7 +8,7 @@ namespace Broker.Metadata;
 /// their data. What has another target by now, or is gone, stays as it is.
 /// </summary>
 [MessagePackObject]
-public sealed record ReassignmentsFinished(
+internal sealed record ReassignmentsFinished(
     [property: Key(0)] ImmutableArray<FinishedMove> Partitions) : MetadataRecord
 {
     [IgnoreMember]

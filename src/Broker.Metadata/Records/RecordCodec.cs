@@ -4,7 +4,7 @@ using MessagePack;
 namespace Broker.Metadata;
 
 /// <summary>Batches of records as bytes: what one entry of the metadata log carries.</summary>
-public static class RecordCodec
+internal static class RecordCodec
 {
     private const int FormatVersion = 1;
 

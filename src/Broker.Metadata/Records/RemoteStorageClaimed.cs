@@ -11,7 +11,7 @@ namespace Broker.Metadata;
 /// <param name="PreviousToken">That of the claim object before it; zero after a transfer, or if there is none.</param>
 /// <param name="Processes">The broker processes that may start to write.</param>
 [MessagePackObject]
-public sealed record RemoteStorageClaimed(
+internal sealed record RemoteStorageClaimed(
     [property: Key(0)] long Sequence,
     [property: Key(1)] long Generation,
     [property: Key(2)] long Token,

@@ -6,7 +6,7 @@ namespace Broker.Metadata;
 /// <summary>Follows the <see cref="TopicCreated"/> of a topic with one replica, and records why it has one.</summary>
 /// <param name="IsDefault">The request had neither a replication factor nor a replica assignment.</param>
 [MessagePackObject]
-public sealed record SingleReplicaCreated(
+internal sealed record SingleReplicaCreated(
     [property: Key(0)] TopicId Topic,
     [property: Key(1)] bool IsDefault) : MetadataRecord
 {

@@ -6,7 +6,7 @@ namespace Broker.Metadata;
 
 /// <summary>A topic with its placement: for every partition its replicas, the preferred leader first.</summary>
 [MessagePackObject]
-public sealed record TopicCreated(
+internal sealed record TopicCreated(
     [property: Key(0)] TopicId Topic,
     [property: Key(1)] string Name,
     [property: Key(2)] ImmutableArray<ImmutableArray<BrokerId>> Partitions,

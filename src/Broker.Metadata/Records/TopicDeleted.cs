@@ -5,4 +5,4 @@ namespace Broker.Metadata;
 
 /// <summary>A topic is gone. This is the only thing that lets a broker delete its data.</summary>
 [MessagePackObject]
-public sealed record TopicDeleted([property: Key(0)] TopicId Topic) : MetadataRecord;
+internal sealed record TopicDeleted([property: Key(0)] TopicId Topic) : MetadataRecord;

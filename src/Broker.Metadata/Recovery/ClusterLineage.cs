@@ -9,7 +9,7 @@ namespace Broker.Metadata;
 /// old disks. The new id keeps the first 10 bytes, increments the next 2, and ends with a checksum of the old id and
 /// the survivors. So survivors derive the same id independently, and an old disk can recognize a successor.
 /// </summary>
-public static class ClusterLineage
+internal static class ClusterLineage
 {
     private const int GenerationOffset = 10;
     private const int ChecksumOffset = 12;

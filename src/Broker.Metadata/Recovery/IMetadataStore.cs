@@ -3,7 +3,7 @@ using Broker.Model;
 namespace Broker.Metadata;
 
 /// <summary>Offline access to a metadata log. The caller holds the data directory's lock.</summary>
-public interface IMetadataStore
+internal interface IMetadataStore
 {
     /// <summary>Reads all it can of the log, or of a copy that was set aside if that is more recent.</summary>
     StoredMetadata Read(string directory);

@@ -8,5 +8,5 @@ namespace Broker.Metadata;
 /// <param name="Voters">The new configuration. A voter that is no source abstains until it has caught up.</param>
 /// <param name="Term">The term of the configuration entry.</param>
 /// <param name="IsLost">No survivor has a replica, so the partition restarts empty.</param>
-public sealed record RecoveredPartition(
+internal sealed record RecoveredPartition(
     ImmutableArray<BrokerId> Sources, ImmutableArray<BrokerId> Voters, Term Term, bool IsLost);

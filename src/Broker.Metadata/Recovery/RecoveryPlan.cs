@@ -10,7 +10,7 @@ namespace Broker.Metadata;
 /// <param name="Metadata">The start of the new metadata log.</param>
 /// <param name="Partitions">Every partition of the new image.</param>
 /// <param name="LostVoters">The former metadata voters that are not among the survivors.</param>
-public sealed record RecoveryPlan(
+internal sealed record RecoveryPlan(
     StoredMetadata Metadata,
     IReadOnlyDictionary<PartitionId, RecoveredPartition> Partitions,
     ImmutableArray<BrokerId> LostVoters)

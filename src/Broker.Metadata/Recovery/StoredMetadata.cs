@@ -7,7 +7,7 @@ namespace Broker.Metadata;
 /// <param name="Image">The resulting image.</param>
 /// <param name="LastTerm">The term of the last entry.</param>
 /// <param name="Voters">The metadata voters; empty if unknown.</param>
-public sealed record StoredMetadata(ClusterImage Image, long LastTerm, ImmutableArray<BrokerId> Voters)
+internal sealed record StoredMetadata(ClusterImage Image, long LastTerm, ImmutableArray<BrokerId> Voters)
 {
     public static readonly StoredMetadata None = new(ClusterImage.Empty, 0, []);
 

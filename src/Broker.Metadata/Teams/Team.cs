@@ -4,7 +4,7 @@ namespace Broker.Metadata;
 
 /// <summary>The limits of the topics whose names start with a prefix (decision 0101). Null is no limit.</summary>
 [MessagePackObject]
-public sealed record Team(
+internal sealed record Team(
     [property: Key(0)] string Prefix,
     [property: Key(1)] int? MaxPartitions = null,
     [property: Key(2)] long? MaxBytes = null,

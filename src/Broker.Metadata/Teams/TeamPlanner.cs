@@ -1,7 +1,7 @@
 namespace Broker.Metadata;
 
 /// <summary>Changes teams, and checks topics against their limits on partitions and replicas.</summary>
-public static class TeamPlanner
+internal static class TeamPlanner
 {
     internal const int MaxTeams = 1000;
 

@@ -4,7 +4,7 @@ namespace Broker.Metadata;
 
 /// <summary>Removes the limits of a prefix.</summary>
 [MessagePackObject]
-public sealed record TeamRemoved([property: Key(0)] string Prefix) : MetadataRecord
+internal sealed record TeamRemoved([property: Key(0)] string Prefix) : MetadataRecord
 {
     [IgnoreMember]
     public override int RequiredLevel => FeatureLevel.Teams;

@@ -4,7 +4,7 @@ namespace Broker.Metadata;
 
 /// <summary>Creates a team, or replaces its limits.</summary>
 [MessagePackObject]
-public sealed record TeamSet([property: Key(0)] Team Team) : MetadataRecord
+internal sealed record TeamSet([property: Key(0)] Team Team) : MetadataRecord
 {
     [IgnoreMember]
     public override int RequiredLevel => FeatureLevel.Teams;

@@ -7,7 +7,7 @@ using Broker.Storage;
 namespace Broker.MetadataQuorum;
 
 /// <summary>Salvages and replaces the metadata log of a stopped broker.</summary>
-public sealed class MetadataStore(IFileSystem files, TimeProvider time) : IMetadataStore
+internal sealed class MetadataStore(IFileSystem files, TimeProvider time) : IMetadataStore
 {
     private const string VotersFile = "voters";
 

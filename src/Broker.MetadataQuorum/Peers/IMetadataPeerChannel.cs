@@ -6,7 +6,7 @@ namespace Broker.MetadataQuorum;
 /// The connections between brokers, as the metadata quorum needs them. Thread-safe. Implementations perform the
 /// handshake, so a peer's broker id can be trusted.
 /// </summary>
-public interface IMetadataPeerChannel
+internal interface IMetadataPeerChannel
 {
     /// <summary>Opens a dedicated, bidirectional byte stream to a voter. The caller disposes it.</summary>
     /// <exception cref="IOException">The voter can't be reached within the channel's own timeout.</exception>

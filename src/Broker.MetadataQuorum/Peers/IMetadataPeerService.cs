@@ -3,7 +3,7 @@ using Broker.Model;
 namespace Broker.MetadataQuorum;
 
 /// <summary>The metadata quorum's end of the <see cref="IMetadataPeerChannel"/>. Thread-safe; never blocks.</summary>
-public interface IMetadataPeerService
+internal interface IMetadataPeerService
 {
     /// <summary>Accepts a voter's connection. The service owns the stream, and closes it if it is not needed.</summary>
     void Accept(BrokerId peer, Stream stream);

@@ -1,7 +1,7 @@
 namespace Broker.Model.Balancing;
 
 /// <summary>The thresholds of a plan.</summary>
-public sealed record BalanceLimits
+internal sealed record BalanceLimits
 {
     public static readonly BalanceLimits Default = new();
 

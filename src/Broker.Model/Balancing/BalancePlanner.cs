@@ -12,7 +12,7 @@ namespace Broker.Model.Balancing;
 /// <summary>
 /// The planner of the balancer and of <c>broker cluster rebalance</c>. Pure: the same layout gives the same moves.
 /// </summary>
-public static class BalancePlanner
+internal static class BalancePlanner
 {
     /// <summary>Adds the moves that balance the cluster to the layout.</summary>
     public static void Balance(ReplicaLayout layout)

@@ -1,7 +1,7 @@
 namespace Broker.Model.Balancing;
 
 /// <summary>A broker as the planner's input.</summary>
-public sealed record BrokerSpec(BrokerId Id, string? Rack, BrokerUse Use)
+internal sealed record BrokerSpec(BrokerId Id, string? Rack, BrokerUse Use)
 {
     /// <summary>The disk space that records may still use; negative if unknown.</summary>
     public long FreeBytes { get; init; } = -1;

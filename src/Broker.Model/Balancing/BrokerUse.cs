@@ -1,7 +1,7 @@
 namespace Broker.Model.Balancing;
 
 /// <summary>Whether the planner may place replicas on a broker.</summary>
-public enum BrokerUse
+internal enum BrokerUse
 {
     /// <summary>Takes replicas and leaderships.</summary>
     Active,

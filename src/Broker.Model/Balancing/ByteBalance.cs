@@ -5,7 +5,7 @@ namespace Broker.Model.Balancing;
 // a broker that can never be balanced, as with unequal racks, would cause a move whenever sizes drift.
 
 /// <summary>Brings each broker's bytes within a tenth of the mean, or as near as whole partitions allow.</summary>
-public sealed class ByteBalance(ReplicaLayout layout)
+internal sealed class ByteBalance(ReplicaLayout layout)
 {
     /// <summary>A step may copy at most this many times the bytes that it gains.</summary>
     private const int MaxCostPerGain = 50;

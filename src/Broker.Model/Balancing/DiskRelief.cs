@@ -1,7 +1,7 @@
 namespace Broker.Model.Balancing;
 
 /// <summary>Moves replicas off the disks above the threshold, the fullest disk first.</summary>
-public static class DiskRelief
+internal static class DiskRelief
 {
     public static void Run(ReplicaLayout layout)
     {

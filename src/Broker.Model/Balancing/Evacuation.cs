@@ -1,7 +1,7 @@
 namespace Broker.Model.Balancing;
 
 /// <summary>Replaces the replicas of a broker that is being drained or is lost, pinned ones too.</summary>
-public static class Evacuation
+internal static class Evacuation
 {
     /// <summary>Moves every replica that has a destination, and returns the partitions that have none.</summary>
     /// <param name="absent">Brokers that are expected back. A replica waits for one rather than share a rack.</param>

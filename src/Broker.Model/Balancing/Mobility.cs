@@ -1,7 +1,7 @@
 namespace Broker.Model.Balancing;
 
 /// <summary>Why a partition may be moved. Replicas on a leaving broker are replaced in every case.</summary>
-public enum Mobility
+internal enum Mobility
 {
     Free,
 

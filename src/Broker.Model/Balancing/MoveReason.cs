@@ -1,7 +1,7 @@
 namespace Broker.Model.Balancing;
 
 /// <summary>The goal of a move. The lower-case names appear in the API and as metric labels.</summary>
-public enum MoveReason
+internal enum MoveReason
 {
     Drain,
     Disk,

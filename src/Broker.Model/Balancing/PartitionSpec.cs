@@ -3,7 +3,7 @@ namespace Broker.Model.Balancing;
 /// <summary>A partition as the planner's input.</summary>
 /// <param name="Replicas">The preferred leader first. During a reassignment, its target.</param>
 /// <param name="Bytes">The size of one complete replica.</param>
-public sealed record PartitionSpec(TopicPartition Name, IReadOnlyList<BrokerId> Replicas, long Bytes)
+internal sealed record PartitionSpec(TopicPartition Name, IReadOnlyList<BrokerId> Replicas, long Bytes)
 {
     public Mobility Mobility { get; init; }
 

@@ -1,7 +1,7 @@
 namespace Broker.Model.Balancing;
 
 /// <summary>A broker's load after the moves planned so far. Only <see cref="ReplicaLayout"/> changes it.</summary>
-public sealed class PlannedBroker
+internal sealed class PlannedBroker
 {
     private readonly BrokerSpec _spec;
     private readonly List<PlannedPartition> _partitions = [];

@@ -3,7 +3,7 @@ namespace Broker.Model.Balancing;
 /// <summary>A change of one partition's replica list.</summary>
 /// <param name="Bytes">The bytes to copy; 0 if only the order changes.</param>
 /// <param name="Explanation">The measurement that led to the move, as a sentence.</param>
-public sealed record PlannedMove(
+internal sealed record PlannedMove(
     TopicPartition Partition,
     IReadOnlyList<BrokerId> From,
     IReadOnlyList<BrokerId> To,

@@ -1,7 +1,7 @@
 namespace Broker.Model.Balancing;
 
 /// <summary>A partition's replicas after the moves planned so far.</summary>
-public sealed class PlannedPartition
+internal sealed class PlannedPartition
 {
     internal static readonly Comparer<PlannedPartition> BySize = Comparer<PlannedPartition>.Create(
         (left, right) => left.Bytes != right.Bytes ? left.Bytes.CompareTo(right.Bytes) : left.Index - right.Index);

@@ -1,7 +1,7 @@
 namespace Broker.Model.Balancing;
 
 /// <summary>Separates replicas that share a rack, as they do after they were rebuilt during a rack's outage.</summary>
-public static class RackRepair
+internal static class RackRepair
 {
     internal static void Run(ReplicaLayout layout)
     {

@@ -4,7 +4,7 @@ namespace Broker.Model.Balancing;
 /// The working state of one plan: where each replica is after the moves so far, and each broker's load. Not
 /// thread-safe.
 /// </summary>
-public sealed class ReplicaLayout
+internal sealed class ReplicaLayout
 {
     private readonly Dictionary<BrokerId, PlannedBroker> _byId = [];
     private readonly List<PlannedBroker> _brokers = [];

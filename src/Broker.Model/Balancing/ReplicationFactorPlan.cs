@@ -1,7 +1,7 @@
 namespace Broker.Model.Balancing;
 
 /// <summary>Gives a topic's partitions another number of replicas, without moving any that stay.</summary>
-public static class ReplicationFactorPlan
+internal static class ReplicationFactorPlan
 {
     /// <summary>Holds a missing replica, so that the rule for drains chooses a real broker for it.</summary>
     private static readonly BrokerId Placeholder = new(int.MaxValue);

@@ -7,7 +7,7 @@ namespace Broker.Protocol.Admin;
 /// Readers ignore unknown properties, so a request that an older broker must not misread needs a new operation.
 /// </summary>
 /// <param name="name">Part of the protocol, so it never changes.</param>
-public sealed class AdminOperation<TRequest, TResponse>(
+internal sealed class AdminOperation<TRequest, TResponse>(
     string name, JsonTypeInfo<TRequest> request, JsonTypeInfo<TResponse> response)
     where TRequest : class
     where TResponse : class

@@ -5,7 +5,7 @@ using Broker.Model;
 namespace Broker.Protocol.Admin;
 
 /// <summary>Encodes a broker id as a JSON number.</summary>
-public sealed class BrokerIdConverter : JsonConverter<BrokerId>
+internal sealed class BrokerIdConverter : JsonConverter<BrokerId>
 {
     public override BrokerId Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
         new(reader.GetInt32());

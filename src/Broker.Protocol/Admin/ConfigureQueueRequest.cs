@@ -2,4 +2,4 @@ namespace Broker.Protocol.Admin;
 
 /// <summary>Changes the configs of a queue's share group and the policies of its topic, and keeps all others.</summary>
 /// <param name="Configs">Null resets one. <see cref="QueuePolicies.IsTopicConfig"/> selects those of the topic.</param>
-public sealed record ConfigureQueueRequest(string Name, IReadOnlyDictionary<string, string?> Configs);
+internal sealed record ConfigureQueueRequest(string Name, IReadOnlyDictionary<string, string?> Configs);

@@ -1,4 +1,4 @@
 namespace Broker.Protocol.Admin;
 
 /// <summary>Confirms that all configs were changed.</summary>
-public sealed record ConfigureQueueResponse;
+internal sealed record ConfigureQueueResponse;

@@ -5,7 +5,7 @@ namespace Broker.Protocol.Admin;
 /// <param name="Configs">Group and topic configs.</param>
 /// <param name="ConvertTopic">Turns an existing topic into the queue.</param>
 /// <param name="IsTemporary">Creates no dead-letter topic, and leaves the share group to the first consumer.</param>
-public sealed record CreateQueueRequest(
+internal sealed record CreateQueueRequest(
     string Name,
     int? Partitions = null,
     short? ReplicationFactor = null,

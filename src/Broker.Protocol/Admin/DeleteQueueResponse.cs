@@ -1,7 +1,7 @@
 namespace Broker.Protocol.Admin;
 
 /// <param name="WasQueue">False if only a share group was deleted.</param>
-public sealed record DeleteQueueResponse(bool WasQueue)
+internal sealed record DeleteQueueResponse(bool WasQueue)
 {
     /// <summary>The queue's dead-letter topic, if it stays because another group may need it.</summary>
     public string? KeptTopic { get; init; }

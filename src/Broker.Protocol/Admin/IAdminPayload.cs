@@ -1,7 +1,7 @@
 namespace Broker.Protocol.Admin;
 
 /// <summary>The request of an admin operation that carries a record's value beside its JSON.</summary>
-public interface IAdminPayload
+internal interface IAdminPayload
 {
     /// <summary>Null is a tombstone.</summary>
     ReadOnlyMemory<byte>? Payload { get; set; }

@@ -3,7 +3,7 @@ namespace Broker.Protocol.Admin;
 /// <summary>An unfinished job, as it was when a peek saw it.</summary>
 /// <param name="Timestamp">Unix milliseconds.</param>
 /// <param name="DeliveryCount">The deliveries that have ended so far; 0 for a new job.</param>
-public sealed record PeekedJob(
+internal sealed record PeekedJob(
     int Partition,
     long Offset,
     long Timestamp,

@@ -3,7 +3,7 @@ using System.Text.Json.Serialization;
 namespace Broker.Protocol.Admin;
 
 /// <summary>The admin operations on queues and share groups.</summary>
-public static class QueueOperations
+internal static class QueueOperations
 {
     public static AdminOperation<CreateQueueRequest, CreateQueueResponse> Create { get; } =
         new("CreateQueue", QueueJson.Default.CreateQueueRequest, QueueJson.Default.CreateQueueResponse)

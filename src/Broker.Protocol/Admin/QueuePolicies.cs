@@ -6,7 +6,7 @@ namespace Broker.Protocol.Admin;
 /// The policies of a queue, each of which is a group or topic config. In a change, null keeps a policy. In a
 /// description, a number is null if its policy is off. They need feature level 11.
 /// </summary>
-public sealed record QueuePolicies
+internal sealed record QueuePolicies
 {
     /// <summary>The <see cref="Overflow"/> with which a full queue refuses producers.</summary>
     public const string Reject = "reject";

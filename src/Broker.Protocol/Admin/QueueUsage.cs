@@ -5,7 +5,7 @@ namespace Broker.Protocol.Admin;
 /// The records of its dead-letter topic that were neither redriven nor received. Null if it has no such topic, if that
 /// is unavailable, or if the caller may not describe it.
 /// </param>
-public sealed record QueueUsage(IReadOnlyList<QueueReceiver> Consumers, long? DeadLetters)
+internal sealed record QueueUsage(IReadOnlyList<QueueReceiver> Consumers, long? DeadLetters)
 {
     /// <summary>Null if the caller may not describe the configs, and from brokers before 1.2.0.</summary>
     public QueuePolicies? Policies { get; init; }

@@ -1,7 +1,7 @@
 namespace Broker.Protocol.Admin;
 
 /// <summary>Copies one dead letter, and leaves the position of the group's redrives as it is.</summary>
-public sealed record RedriveRecordRequest(
+internal sealed record RedriveRecordRequest(
     string Group,
     int Partition,
     long Offset,

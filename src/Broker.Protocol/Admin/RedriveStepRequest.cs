@@ -4,7 +4,7 @@ namespace Broker.Protocol.Admin;
 /// <param name="DeadLetterTopic">Null for the group's own.</param>
 /// <param name="TargetTopic">Null for each record's original topic.</param>
 /// <param name="Cursor">Null begins a redrive, and moves no records.</param>
-public sealed record RedriveStepRequest(
+internal sealed record RedriveStepRequest(
     string Group,
     string? DeadLetterTopic = null,
     string? TargetTopic = null,

@@ -2,4 +2,4 @@ namespace Broker.Protocol.Admin;
 
 /// <summary>Takes the jobs of a share group's stalled consumers back, so that they are delivered again.</summary>
 /// <param name="HeldMs">How long a receiver must have left its oldest job unsettled. At least 1000.</param>
-public sealed record ReleaseJobsRequest(string Group, long HeldMs);
+internal sealed record ReleaseJobsRequest(string Group, long HeldMs);

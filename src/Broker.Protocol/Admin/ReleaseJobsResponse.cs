@@ -1,4 +1,4 @@
 namespace Broker.Protocol.Admin;
 
 /// <summary>How many receivers are detached within the next second, and how many jobs they hold.</summary>
-public sealed record ReleaseJobsResponse(int Consumers, long Jobs);
+internal sealed record ReleaseJobsResponse(int Consumers, long Jobs);

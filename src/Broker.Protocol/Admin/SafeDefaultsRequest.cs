@@ -1,3 +1,3 @@
 namespace Broker.Protocol.Admin;
 
-public sealed record SafeDefaultsRequest(string Group);
+internal sealed record SafeDefaultsRequest(string Group);

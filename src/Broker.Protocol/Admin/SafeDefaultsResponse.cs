@@ -1,3 +1,3 @@
 namespace Broker.Protocol.Admin;
 
-public sealed record SafeDefaultsResponse(bool HasDeadLetterTopic);
+internal sealed record SafeDefaultsResponse(bool HasDeadLetterTopic);

@@ -1,4 +1,4 @@
 namespace Broker.Protocol.Admin;
 
 /// <summary>Deletes a queue's finished jobs, although other groups have not read them.</summary>
-public sealed record TrimQueueRequest(string Name);
+internal sealed record TrimQueueRequest(string Name);

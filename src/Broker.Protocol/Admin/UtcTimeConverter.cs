@@ -4,7 +4,7 @@ using System.Text.Json.Serialization;
 namespace Broker.Protocol.Admin;
 
 /// <summary>Reads an ISO 8601 time without a zone as UTC. The default converter uses the host's zone.</summary>
-public sealed class UtcTimeConverter : JsonConverter<DateTimeOffset>
+internal sealed class UtcTimeConverter : JsonConverter<DateTimeOffset>
 {
     /// <inheritdoc/>
     public override DateTimeOffset Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>

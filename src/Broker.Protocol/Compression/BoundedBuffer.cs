@@ -3,7 +3,7 @@ using System.Buffers;
 namespace Broker.Protocol.Compression;
 
 /// <summary>A pooled buffer that grows as it is written, up to a bound. Whoever makes it disposes it.</summary>
-public sealed class BoundedBuffer(int maxBytes) : IBufferWriter<byte>, IDisposable
+internal sealed class BoundedBuffer(int maxBytes) : IBufferWriter<byte>, IDisposable
 {
     private const int FirstSize = 16 * 1024;
     private const int Slack = 128 * 1024;

@@ -9,7 +9,7 @@ using ZstdSharp.Unsafe;
 namespace Broker.Protocol.Compression;
 
 /// <summary>The four codecs of the protocol, as their libraries have them, with one face and one exception.</summary>
-public static class Codec
+internal static class Codec
 {
     private const int ChunkSize = 64 * 1024;
     private const int ZstdLevel = 3;

@@ -1,7 +1,7 @@
 namespace Broker.Protocol.Records;
 
 /// <summary>Why a producer's batch is refused.</summary>
-public enum BatchFault : byte
+internal enum BatchFault : byte
 {
     None,
 

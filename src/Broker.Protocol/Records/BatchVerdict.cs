@@ -7,7 +7,7 @@ namespace Broker.Protocol.Records;
 /// says.</param>
 /// <param name="BadRecord">The index of the record that was refused, or -1.</param>
 /// <param name="Message">Why, for a person; null if nothing is wrong.</param>
-public readonly record struct BatchVerdict(
+internal readonly record struct BatchVerdict(
     BatchFault Fault, RecordBatchHeader Header, long MaxTimestamp, int BadRecord, string? Message)
 {
     public bool IsValid => Fault == BatchFault.None;

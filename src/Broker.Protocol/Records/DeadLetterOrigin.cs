@@ -9,7 +9,7 @@ namespace Broker.Protocol.Records;
 /// <c>rejected</c>, <c>delivery-limit</c>, <c>expired</c>, <c>overflow</c> or <c>handler-failed</c>.
 /// </param>
 /// <param name="Timestamp">The original record's timestamp, if it had one.</param>
-public sealed record DeadLetterOrigin(
+internal sealed record DeadLetterOrigin(
     string Group, TopicPartition Partition, Offset Offset, int DeliveryCount, string Reason, DateTimeOffset? Timestamp)
 {
     public const string HandlerPrefix = "dead-letter.";

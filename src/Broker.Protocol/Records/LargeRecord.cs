@@ -13,7 +13,7 @@ namespace Broker.Protocol.Records;
 /// One record of a batch that is copied as a stream, so that memory does not grow with its decompressed size. Each
 /// operation decompresses the batch again, and can take seconds. Thread-safe.
 /// </summary>
-public sealed class LargeRecord
+internal sealed class LargeRecord
 {
     private const int MaxKeyBytes = 1 << 20;
     private const int MaxHeaderFieldBytes = 4 << 10;

@@ -4,7 +4,7 @@ namespace Broker.Protocol.Records;
 /// The record headers that share groups obey or write. Text is UTF-8, and numbers are non-negative ASCII decimals of at
 /// most 18 digits. Consumer groups ignore these headers.
 /// </summary>
-public static class QueueHeaders
+internal static class QueueHeaders
 {
     /// <summary>The earliest delivery time, in Unix milliseconds.</summary>
     public const string DeliverAt = "broker-deliver-at";

@@ -3,7 +3,7 @@ using Broker.Protocol.Compression;
 namespace Broker.Protocol.Records;
 
 /// <summary>The attribute bits of a record batch.</summary>
-public readonly record struct RecordBatchAttributes(short Bits)
+internal readonly record struct RecordBatchAttributes(short Bits)
 {
     private const short CompressionMask = 0x07;
     private const short LogAppendTimeBit = 0x08;

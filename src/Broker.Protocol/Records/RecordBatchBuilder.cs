@@ -10,7 +10,7 @@ namespace Broker.Protocol.Records;
 /// Writes one record batch: records are appended one by one, and <c>Build</c> puts the header before them. Has
 /// one owner; <see cref="Reset"/> makes it ready for the next batch and keeps its memory.
 /// </summary>
-public sealed class RecordBatchBuilder(CompressionType compression = CompressionType.None) : IDisposable
+internal sealed class RecordBatchBuilder(CompressionType compression = CompressionType.None) : IDisposable
 {
     private readonly BoundedBuffer _batch = new(int.MaxValue);
     private long _baseTimestamp;

@@ -10,7 +10,7 @@ namespace Broker.Protocol.Records;
 /// Takes records out of a batch, as compaction does: what stays keeps its offset and time, the batch its base offset,
 /// last offset delta, producer, sequence and codec. Reused from batch to batch by one owner.
 /// </summary>
-public sealed class RecordBatchCleaner : IDisposable
+internal sealed class RecordBatchCleaner : IDisposable
 {
     private readonly BoundedBuffer _records = new(int.MaxValue);
     private readonly BoundedBuffer _batch = new(int.MaxValue);

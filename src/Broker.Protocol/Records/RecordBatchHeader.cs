@@ -7,7 +7,7 @@ namespace Broker.Protocol.Records;
 /// <summary>
 /// The header of a record batch, read but not believed: <see cref="RecordBatchValidator"/> judges it.
 /// </summary>
-public readonly record struct RecordBatchHeader
+internal readonly record struct RecordBatchHeader
 {
     public Offset BaseOffset { get; private init; }
 

@@ -3,7 +3,7 @@ namespace Broker.Protocol.Records;
 /// <summary>
 /// Where the fields of a record batch (magic 2, KIP-98) stand, in bytes from its beginning; all are big-endian.
 /// </summary>
-public static class RecordBatchLayout
+internal static class RecordBatchLayout
 {
     public const int BaseOffset = 0;
     public const int BatchLength = 8;

@@ -6,7 +6,7 @@ namespace Broker.Protocol.Records;
 /// Goes over the records of one batch, inflating them first where they are compressed. Reused from batch to batch by
 /// one owner; what it hands out lives until the next <see cref="Open"/>.
 /// </summary>
-public sealed class RecordBatchReader(int maxInflatedBytes = 256 << 20) : IDisposable
+internal sealed class RecordBatchReader(int maxInflatedBytes = 256 << 20) : IDisposable
 {
     private readonly BoundedBuffer _inflated = new(maxInflatedBytes);
     private ReadOnlyMemory<byte> _records;

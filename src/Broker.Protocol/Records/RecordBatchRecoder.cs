@@ -7,7 +7,7 @@ using static Broker.Protocol.Records.RecordBatchLayout;
 namespace Broker.Protocol.Records;
 
 /// <summary>Gives a batch another codec (<c>compression.type</c> of a topic).</summary>
-public static class RecordBatchRecoder
+internal static class RecordBatchRecoder
 {
     /// <summary>
     /// Writes the batch with its records compressed by <paramref name="codec"/>; all else stays, but for length and

@@ -5,7 +5,7 @@ using static Broker.Protocol.Records.RecordBatchLayout;
 namespace Broker.Protocol.Records;
 
 /// <summary>What a leader writes into a producer's batch before it is appended.</summary>
-public static class RecordBatchStamp
+internal static class RecordBatchStamp
 {
     /// <summary>Sets base offset and leader epoch; both stand before the bytes that the checksum covers.</summary>
     public static void Stamp(Span<byte> batch, Offset baseOffset, Term leaderEpoch)

@@ -8,7 +8,7 @@ namespace Broker.Protocol.Records;
 /// offset agree, the attributes. The records of an uncompressed batch are walked once; a compressed one is opened
 /// only if asked.
 /// </summary>
-public static class RecordBatchValidator
+internal static class RecordBatchValidator
 {
     private const int NoRecord = -1;
     private const long NoTimestamp = -1;

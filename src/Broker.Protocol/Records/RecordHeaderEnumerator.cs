@@ -1,7 +1,7 @@
 namespace Broker.Protocol.Records;
 
 /// <summary>Goes over a record's headers; allocates nothing.</summary>
-public ref struct RecordHeaderEnumerator
+internal ref struct RecordHeaderEnumerator
 {
     private readonly ReadOnlySpan<byte> _bytes;
     private int _left;

@@ -1,7 +1,7 @@
 namespace Broker.Protocol.Records;
 
 /// <summary>One header of a record, as spans over its batch.</summary>
-public readonly ref struct RecordHeaderView
+internal readonly ref struct RecordHeaderView
 {
     /// <summary>UTF-8.</summary>
     public ReadOnlySpan<byte> Key { get; init; }

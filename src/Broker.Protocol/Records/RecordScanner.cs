@@ -7,7 +7,7 @@ namespace Broker.Protocol.Records;
 /// Iterates over the offsets and timestamps of a batch's records. Compressed records are streamed, and keys, values and
 /// most headers are skipped, so memory does not grow with their size. Dispose it after use.
 /// </summary>
-public ref struct RecordScanner
+internal ref struct RecordScanner
 {
     private readonly ChunkDecoder? _decoder;
     private ReadOnlySpan<byte> _chunk;

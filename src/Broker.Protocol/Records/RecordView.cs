@@ -1,7 +1,7 @@
 namespace Broker.Protocol.Records;
 
 /// <summary>One record, as spans over its batch.</summary>
-public readonly ref struct RecordView
+internal readonly ref struct RecordView
 {
     public int OffsetDelta { get; init; }
     public long TimestampDelta { get; init; }

@@ -4,4 +4,4 @@ namespace Broker.Protocol.Records;
 /// <param name="Now">The broker's time in Unix milliseconds.</param>
 /// <param name="RetentionMs">A delay must be shorter than this; negative for no limit.</param>
 /// <param name="UsesAppendTime">Whether <paramref name="Now"/> replaces the records' timestamps.</param>
-public readonly record struct ScheduleRules(long Now, long RetentionMs, bool UsesAppendTime);
+internal readonly record struct ScheduleRules(long Now, long RetentionMs, bool UsesAppendTime);

@@ -8,7 +8,7 @@ namespace Broker.Protocol.Records;
 /// (1), and whose value names the coordinator that decided it (KIP-98).
 /// </summary>
 /// <param name="CoordinatorEpoch">Older coordinators are fenced by it.</param>
-public readonly record struct TransactionMarker(bool IsCommit, int CoordinatorEpoch)
+internal readonly record struct TransactionMarker(bool IsCommit, int CoordinatorEpoch)
 {
     private const short Version = 0;
     private const short Abort = 0;

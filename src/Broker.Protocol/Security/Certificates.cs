@@ -7,7 +7,7 @@ using System.Text;
 namespace Broker.Protocol.Security;
 
 /// <summary>Loads PEM, DER, PKCS#7 and PKCS#12 files, and validates the other side of a connection.</summary>
-public static class Certificates
+internal static class Certificates
 {
     /// <summary>Loads the certificate that the private key belongs to, with its intermediate certificates.</summary>
     /// <exception cref="IOException">A file is unreadable or invalid; the message names it.</exception>

@@ -4,7 +4,7 @@ using System.Text;
 namespace Broker.Protocol.Security;
 
 /// <summary>The key derivations of RFC 5802 for one hash. As in Kafka, passwords are UTF-8 without SASLprep.</summary>
-public sealed class ScramMechanism
+internal sealed class ScramMechanism
 {
     public const int MinIterations = 4096;
     public const int MaxIterations = 16384;

@@ -1,7 +1,7 @@
 namespace Broker.Raft;
 
 /// <summary>Why a replica started an election.</summary>
-public enum CampaignReason : byte
+internal enum CampaignReason : byte
 {
     /// <summary>It has not started one.</summary>
     None,

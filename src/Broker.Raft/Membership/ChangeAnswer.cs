@@ -3,7 +3,7 @@ namespace Broker.Raft;
 /// <summary>
 /// The result of <see cref="RaftCore.ChangeConfiguration"/>. Only <see cref="Begun"/> starts a change.
 /// </summary>
-public enum ChangeAnswer
+internal enum ChangeAnswer
 {
     /// <summary>
     /// The change's first entry is in the next <see cref="Ready"/>. The leader adds any second entry itself.

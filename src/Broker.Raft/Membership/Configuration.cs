@@ -10,7 +10,7 @@ namespace Broker.Raft;
 /// outgoing voters, and every decision needs a majority of both. All quorum calculations are here, as pure functions of
 /// per-voter values. Immutable; the payload of a configuration entry.
 /// </summary>
-public sealed class Configuration : IEquatable<Configuration>
+internal sealed class Configuration : IEquatable<Configuration>
 {
     private readonly ImmutableArray<VoterSet> _halves;
 

@@ -9,7 +9,7 @@ namespace Broker.Raft;
 /// with their count. Format 2 continues with the counts of voters, outgoing voters and learners. Each count is one
 /// byte. The ids follow as little-endian 32-bit integers, ascending within each list.
 /// </summary>
-public static class ConfigurationCodec
+internal static class ConfigurationCodec
 {
     private const byte VotersOnly = 1;
     private const byte Complete = 2;

@@ -3,4 +3,4 @@ using Broker.Model;
 namespace Broker.Raft;
 
 /// <summary>A configuration and the index of the log entry from which it applies.</summary>
-public readonly record struct ConfigurationEntry(LogIndex Index, Configuration Configuration);
+internal readonly record struct ConfigurationEntry(LogIndex Index, Configuration Configuration);

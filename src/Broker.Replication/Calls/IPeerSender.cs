@@ -3,7 +3,7 @@ using Broker.Model;
 namespace Broker.Replication;
 
 /// <summary>Sends calls to other brokers. Thread-safe.</summary>
-public interface IPeerSender
+internal interface IPeerSender
 {
     /// <summary>
     /// Queues the request before it first yields, and waits for the response. The outcome is a value; only the token's

@@ -1,4 +1,4 @@
 namespace Broker.Replication;
 
 /// <summary>A request or response that carries no data.</summary>
-public readonly record struct NoBody;
+internal readonly record struct NoBody;

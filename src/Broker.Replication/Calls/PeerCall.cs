@@ -8,7 +8,7 @@ namespace Broker.Replication;
 /// and <c>PeerMesh.Serve</c>. The number and both encodings are part of the peer protocol.
 /// </summary>
 /// <param name="Method">Its number, from <see cref="PeerMethods"/>.</param>
-public sealed record PeerCall<TRequest, TResponse>(
+internal sealed record PeerCall<TRequest, TResponse>(
     PeerMethod Method, PeerCodec<TRequest> Request, PeerCodec<TResponse> Response)
 {
     /// <summary>

@@ -1,7 +1,7 @@
 namespace Broker.Replication;
 
 /// <summary>The connections that may carry a call.</summary>
-public enum PeerCallPath
+internal enum PeerCallPath
 {
     /// <summary>The main lane, through other brokers if the direct link is down.</summary>
     Any,

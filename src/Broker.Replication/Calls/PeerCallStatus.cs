@@ -1,7 +1,7 @@
 namespace Broker.Replication;
 
 /// <summary>The outcome of a peer call. The values up to <see cref="Busy"/> are part of the peer protocol.</summary>
-public enum PeerCallStatus
+internal enum PeerCallStatus
 {
     Ok = 0,
 

@@ -5,7 +5,7 @@ using System.Text.Json.Serialization.Metadata;
 namespace Broker.Replication;
 
 /// <summary>The wire formats that several peer calls share.</summary>
-public static class PeerCodec
+internal static class PeerCodec
 {
     /// <summary>Writes nothing, and ignores any body that a later release adds.</summary>
     public static PeerCodec<NoBody> Empty { get; } = new(_ => default, _ => default);

@@ -3,7 +3,7 @@ namespace Broker.Replication;
 /// <summary>The wire format of a peer call's request or response.</summary>
 /// <param name="encode">The bytes of a response are sent without a copy, so they must not change afterwards.</param>
 /// <param name="decode">May keep slices of the body, and may throw any exception if the body is malformed.</param>
-public sealed class PeerCodec<T>(Func<T, ReadOnlyMemory<byte>> encode, Func<ReadOnlyMemory<byte>, T> decode)
+internal sealed class PeerCodec<T>(Func<T, ReadOnlyMemory<byte>> encode, Func<ReadOnlyMemory<byte>, T> decode)
 {
     public ReadOnlyMemory<byte> Encode(T value) => encode(value);
 

@@ -4,7 +4,7 @@ namespace Broker.Replication;
 /// The numbers of all calls between brokers. They are part of the peer protocol, so none is ever changed or reused.
 /// Each belongs to one <see cref="PeerCall{TRequest, TResponse}"/>, which defines its request and response.
 /// </summary>
-public static class PeerMethods
+internal static class PeerMethods
 {
     public static readonly PeerMethod GetSnapshot = new(1);
     public static readonly PeerMethod GetSegmentPiece = new(2);

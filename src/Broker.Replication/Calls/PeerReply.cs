@@ -1,7 +1,7 @@
 namespace Broker.Replication;
 
 /// <summary>The response to a call. Only <see cref="PeerCallStatus.Ok"/> comes with a body.</summary>
-public readonly record struct PeerReply(PeerCallStatus Status, ReadOnlyMemory<byte> Body)
+internal readonly record struct PeerReply(PeerCallStatus Status, ReadOnlyMemory<byte> Body)
 {
     public bool IsOk => Status == PeerCallStatus.Ok;
 }

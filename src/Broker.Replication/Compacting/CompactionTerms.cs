@@ -8,7 +8,7 @@ namespace Broker.Replication;
 /// <param name="Before">The last stable offset: later records may belong to an open transaction.</param>
 /// <param name="LeastRatio">The minimum dirty ratio, from 0 to 1.</param>
 /// <param name="NewPolicy">Creates the policy that decides which records a pass keeps, sized for the work.</param>
-public sealed record CompactionTerms(
+internal sealed record CompactionTerms(
     long OlderThan, Offset Before, double LeastRatio, Func<CompactionNeed, ICompactionPolicy> NewPolicy)
 {
     /// <summary>Records written before this time (Unix milliseconds) are compacted whatever the dirty ratio.</summary>

@@ -3,7 +3,7 @@ using Broker.Model;
 namespace Broker.Replication;
 
 /// <summary>Decides which local logs are compacted, and how. Must be thread-safe.</summary>
-public interface ICompactedLogs
+internal interface ICompactedLogs
 {
     /// <summary>Returns null if the log must not be compacted, at least for now.</summary>
     CompactionTerms? TermsOf(PartitionId id);

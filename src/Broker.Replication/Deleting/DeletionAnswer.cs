@@ -4,7 +4,7 @@ namespace Broker.Replication;
 
 /// <summary>The result of a request to delete records.</summary>
 /// <param name="LogStart">On success, the new log start offset, at or after the requested offset.</param>
-public readonly record struct DeletionAnswer(DeletionOutcome Outcome, Offset LogStart)
+internal readonly record struct DeletionAnswer(DeletionOutcome Outcome, Offset LogStart)
 {
     /// <summary>The number of offsets by which this request moved the log start. Equality ignores it.</summary>
     public long Deleted { get; init; }

@@ -1,6 +1,6 @@
 namespace Broker.Replication;
 
-public enum DeletionOutcome : byte
+internal enum DeletionOutcome : byte
 {
     /// <summary>The log start is committed and applied locally, or was already at or after the offset.</summary>
     Done,

@@ -6,7 +6,7 @@ namespace Broker.Replication;
 /// Rate limits for throttled replicas: one budget for each broker as a leader, and one for each as a follower, counting
 /// the traffic that this broker controls. Any thread.
 /// </summary>
-public sealed class ReplicationQuota(TimeProvider time)
+internal sealed class ReplicationQuota(TimeProvider time)
 {
     private static readonly TimeSpan RetryInterval = TimeSpan.FromMilliseconds(50);
 

@@ -11,7 +11,7 @@ namespace Broker.Replication;
 /// watermark | i64 index of the last committed configuration | i32 its size | the configuration. Layout 0 holds only
 /// the high watermark, which is never negative.
 /// </summary>
-public static class CheckpointHead
+internal static class CheckpointHead
 {
     private const long Layout = -1;
     private const int FixedSize = (3 * sizeof(long)) + sizeof(int);

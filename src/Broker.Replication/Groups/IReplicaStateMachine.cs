@@ -8,7 +8,7 @@ namespace Broker.Replication;
 /// Interprets a group's entries. The group's owner calls its members one at a time, and they must not block.
 /// <see cref="Restore"/> and the replay run on a disk loop instead, before the replica joins its group.
 /// </summary>
-public interface IReplicaStateMachine
+internal interface IReplicaStateMachine
 {
     /// <summary>Called at most once, before the replay, with the output of <see cref="WriteCheckpoint"/>.</summary>
     void Restore(ReadOnlySpan<byte> checkpoint);

@@ -6,7 +6,7 @@ namespace Broker.Replication;
 /// Delays the deletion and compaction of a replica's segments while a backup reads them. It is best effort: a read can
 /// still find its entries gone. A replica has one pin at a time, and a pin has one caller at a time.
 /// </summary>
-public sealed class LogPin : IDisposable
+internal sealed class LogPin : IDisposable
 {
     /// <summary>A broker compacts one log at a time, so a slow upload must not hold up that queue.</summary>
     private static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(30);

@@ -7,7 +7,7 @@ namespace Broker.Replication;
 /// <summary>
 /// The handle to a partition's Raft group on this broker, for code outside its owner. All members: any thread.
 /// </summary>
-public sealed class Replica
+internal sealed class Replica
 {
     private static readonly ReplicaStatus Unknown =
         new() { Role = RaftRole.Follower, Term = Term.Zero, Leader = BrokerId.None };

@@ -9,7 +9,7 @@ namespace Broker.Replication;
 /// Runs all Raft groups of a broker on shared resources: a few owner loops and disk loops, one ticker, one vote journal
 /// and the peer connections. A group gets no thread, timer or connection of its own. All members: any thread.
 /// </summary>
-public sealed class ReplicaHost : IPeerObserver, IAsyncDisposable
+internal sealed class ReplicaHost : IPeerObserver, IAsyncDisposable
 {
     private readonly ReplicaHostEnvironment _environment;
     private readonly ReplicaHostOptions _options;

@@ -6,7 +6,7 @@ using Microsoft.Extensions.Logging;
 namespace Broker.Replication;
 
 /// <summary>The dependencies of a <see cref="ReplicaHost"/>.</summary>
-public sealed record ReplicaHostEnvironment
+internal sealed record ReplicaHostEnvironment
 {
     public required PeerMesh Mesh { get; init; }
 

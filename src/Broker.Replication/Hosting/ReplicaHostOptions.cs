@@ -3,7 +3,7 @@ using Broker.Raft;
 namespace Broker.Replication;
 
 /// <summary>How a broker runs its groups.</summary>
-public sealed record ReplicaHostOptions
+internal sealed record ReplicaHostOptions
 {
     public static readonly ReplicaHostOptions Default = new();
 

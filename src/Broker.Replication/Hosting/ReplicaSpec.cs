@@ -5,7 +5,7 @@ using Broker.Storage;
 namespace Broker.Replication;
 
 /// <summary>A replica to run on this broker.</summary>
-public sealed record ReplicaSpec
+internal sealed record ReplicaSpec
 {
     public required PartitionId Id { get; init; }
 

@@ -8,7 +8,7 @@ namespace Broker.Replication;
 /// </summary>
 /// <param name="Outbound">Whether the connection that this broker dialled works.</param>
 /// <param name="Inbound">Whether the connection that the peer dialled works.</param>
-public sealed record PeerLinkState(BrokerId Peer, HostAndPort Address, bool Outbound, bool Inbound)
+internal sealed record PeerLinkState(BrokerId Peer, HostAndPort Address, bool Outbound, bool Inbound)
 {
     public bool IsTwoWay => Outbound && Inbound;
 

@@ -9,7 +9,7 @@ namespace Broker.Replication;
 /// A route is used and advertised only after a call has succeeded on it, so routes to a dead broker do not linger.
 /// Older releases reject the call, and neither report nor relay. Thread-safe.
 /// </summary>
-public sealed class PeerTopology
+internal sealed class PeerTopology
 {
     /// <summary>The most links on a route: enough for any chain of five brokers.</summary>
     internal const int MaxHops = 4;

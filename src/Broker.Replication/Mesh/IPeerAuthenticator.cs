@@ -1,7 +1,7 @@
 namespace Broker.Replication;
 
 /// <summary>Decides which brokers a mesh talks to, on every lane and in both directions. Thread-safe.</summary>
-public interface IPeerAuthenticator
+internal interface IPeerAuthenticator
 {
     /// <summary>Whether only <see cref="PeerProof.Verified"/> peers are admitted.</summary>
     bool RequiresProof { get; }

@@ -6,7 +6,7 @@ namespace Broker.Replication;
 /// Compares what two brokers remember of the cluster's data directories. It runs in the handshake of every connection,
 /// so before any vote or entry. Any thread; must not block.
 /// </summary>
-public interface IPeerHistory
+internal interface IPeerHistory
 {
     /// <summary>What fits into a handshake frame beside an identity and a refusal.</summary>
     const int MaxBytes = 3200;

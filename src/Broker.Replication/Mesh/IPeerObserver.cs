@@ -6,7 +6,7 @@ namespace Broker.Replication;
 /// Observes the sessions with peers, which are this broker's outbound main connections. Called from the mesh's loops,
 /// in order per peer; must not block.
 /// </summary>
-public interface IPeerObserver
+internal interface IPeerObserver
 {
     void SessionUp(PeerIdentity peer);
 

@@ -1,7 +1,7 @@
 namespace Broker.Replication;
 
 /// <summary>What a connection between two brokers is for. Numbers are part of the peer protocol.</summary>
-public enum PeerLane
+internal enum PeerLane
 {
     /// <summary>Raft messages, heartbeats and calls.</summary>
     Main = 0,

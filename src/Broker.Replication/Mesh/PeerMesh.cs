@@ -9,7 +9,7 @@ namespace Broker.Replication;
 /// This broker's connections with its peers. It dials every configured peer on the main and bulk lanes, accepts their
 /// connections, and carries Raft messages, calls and the metadata voters' raw streams. All members: any thread.
 /// </summary>
-public sealed class PeerMesh : IPeerSender, IPeerObserver, IAsyncDisposable
+internal sealed class PeerMesh : IPeerSender, IPeerObserver, IAsyncDisposable
 {
     private const int MaxBeatStatusBytes = 64;
 

@@ -4,7 +4,7 @@ using Microsoft.Extensions.Logging;
 namespace Broker.Replication;
 
 /// <summary>The dependencies of a <see cref="PeerMesh"/>. The mesh locks the random source while it uses it.</summary>
-public sealed record PeerMeshEnvironment(
+internal sealed record PeerMeshEnvironment(
     IPeerNetwork Network, TimeProvider Time, Random Random, ILoggerFactory Loggers)
 {
     /// <summary>Creates the meter with the given name.</summary>

@@ -1,7 +1,7 @@
 namespace Broker.Replication;
 
 /// <summary>The limits and timeouts of the connections between brokers.</summary>
-public sealed record PeerMeshOptions
+internal sealed record PeerMeshOptions
 {
     public static readonly PeerMeshOptions Default = new();
 

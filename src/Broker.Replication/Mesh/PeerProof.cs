@@ -1,7 +1,7 @@
 namespace Broker.Replication;
 
 /// <summary>What the other side of a peer connection showed in the handshake, from the least to the most.</summary>
-public enum PeerProof
+internal enum PeerProof
 {
     /// <summary>It took no part in the challenge: it is an older release, or has no security settings.</summary>
     None,

@@ -1,7 +1,7 @@
 namespace Broker.Replication;
 
 /// <summary>Returns bytes that were already read from a stream, and then the rest of that stream.</summary>
-public sealed class AheadStream(ReadOnlyMemory<byte> ahead, Stream rest) : Stream
+internal sealed class AheadStream(ReadOnlyMemory<byte> ahead, Stream rest) : Stream
 {
     private ReadOnlyMemory<byte> _ahead = ahead;
 

@@ -7,7 +7,7 @@ namespace Broker.Replication;
 /// The decrypted side of a TLS connection, with many records per system call. The caller's thread encrypts and
 /// decrypts, so a connection that is served on the I/O threads stays there. Disposing closes the transport.
 /// </summary>
-public sealed class BatchedTlsStream : DuplexStream
+internal sealed class BatchedTlsStream : DuplexStream
 {
     /// <summary>The most that one TLS record carries.</summary>
     private const int RecordBytes = 16 << 10;

@@ -4,7 +4,7 @@ namespace Broker.Replication;
 /// The base of streams over a connection, which cannot seek and need no flush. One read and one write may run at a
 /// time. The synchronous methods block on the asynchronous ones, and must not be called on an I/O thread.
 /// </summary>
-public abstract class DuplexStream : Stream
+internal abstract class DuplexStream : Stream
 {
     public override bool CanRead => true;
 

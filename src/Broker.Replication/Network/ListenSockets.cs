@@ -5,7 +5,7 @@ using Broker.Model;
 namespace Broker.Replication;
 
 /// <summary>Binds the sockets of the Kafka, peer and HTTP listeners, so that all accept the same addresses.</summary>
-public static class ListenSockets
+internal static class ListenSockets
 {
     /// <summary>The name of this machine.</summary>
     public static string HostName => Dns.GetHostName();

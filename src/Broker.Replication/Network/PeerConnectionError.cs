@@ -1,7 +1,7 @@
 namespace Broker.Replication;
 
 /// <summary>Why a peer connection failed. Only the first two values indicate the state of the peer's process.</summary>
-public enum PeerConnectionError
+internal enum PeerConnectionError
 {
     /// <summary>No process listens at the address.</summary>
     Refused,

@@ -3,7 +3,7 @@ namespace Broker.Replication;
 /// <summary>
 /// The only exception that a broken peer connection throws. The loop that owns the connection catches it.
 /// </summary>
-public sealed class PeerConnectionException(PeerConnectionError error, string message, Exception? cause = null)
+internal sealed class PeerConnectionException(PeerConnectionError error, string message, Exception? cause = null)
     : Exception(message, cause)
 {
     public PeerConnectionError Error { get; } = error;

@@ -9,7 +9,7 @@ namespace Broker.Replication;
 /// may run at a time. Both fail with <see cref="SocketException"/> or <see cref="ObjectDisposedException"/>.
 /// The work after a wait is charged to the loop that began the operation.
 /// </summary>
-public sealed class PolledSocket : IDisposable, IPolled
+internal sealed class PolledSocket : IDisposable, IPolled
 {
     /// <summary>Up to this size, copying segments together costs less than pinning each for a gathered send.</summary>
     private const int MaxJoinedBytes = 16 << 10;

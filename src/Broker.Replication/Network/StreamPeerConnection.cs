@@ -11,7 +11,8 @@ namespace Broker.Replication;
 /// <param name="handshake">
 /// Runs within the first send or receive, so the peer handshake's timeout covers it and the accept loop never waits.
 /// </param>
-public sealed class StreamPeerConnection(IPeerConnection inner, Func<Stream, CancellationToken, Task<Stream>> handshake)
+internal sealed class StreamPeerConnection(
+    IPeerConnection inner, Func<Stream, CancellationToken, Task<Stream>> handshake)
     : IPeerConnection
 {
     private readonly byte[] _prefix = new byte[PeerFrame.PrefixSize];

@@ -5,7 +5,7 @@ using Broker.Model;
 namespace Broker.Replication;
 
 /// <summary>Peer connections over TCP.</summary>
-public sealed class TcpPeerNetwork : IPeerNetwork
+internal sealed class TcpPeerNetwork : IPeerNetwork
 {
     private const int Backlog = 512;
 

@@ -6,7 +6,7 @@ namespace Broker.Replication;
 /// A request to append to a group's log. The group's owner calls its methods, which must not block. Ownership returns
 /// to the creator after <see cref="ProposalStep.Done"/>, <see cref="Completed"/> or <see cref="Failed"/>.
 /// </summary>
-public abstract class Proposal
+internal abstract class Proposal
 {
     /// <summary>How many replicas must flush the entry (min.insync.replicas). A quorum is always required.</summary>
     public abstract int RequiredReplicas { get; }

@@ -1,7 +1,7 @@
 namespace Broker.Replication;
 
 /// <summary>Why a proposal was not acknowledged, and what is certain about its entry.</summary>
-public enum ProposalFailure : byte
+internal enum ProposalFailure : byte
 {
     /// <summary>Nothing was appended: this replica does not lead.</summary>
     NotLeader,

@@ -4,7 +4,7 @@ using Broker.Storage;
 namespace Broker.Replication;
 
 /// <summary>The action that a proposal chooses at append time.</summary>
-public readonly struct ProposalStep
+internal readonly struct ProposalStep
 {
     private ProposalStep(ProposalStepKind kind, in LogEntry entry, LogIndex index)
     {

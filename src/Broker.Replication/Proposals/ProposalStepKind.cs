@@ -1,6 +1,6 @@
 namespace Broker.Replication;
 
-public enum ProposalStepKind : byte
+internal enum ProposalStepKind : byte
 {
     Done,
     Append,

@@ -4,7 +4,7 @@ namespace Broker.Replication;
 /// Runs one round at a time. Signals coalesce: after <see cref="Signal"/> the round runs at least once from its start,
 /// on whatever thread, and sees what was written before the signal.
 /// </summary>
-public interface ILoop : IDisposable
+internal interface ILoop : IDisposable
 {
     /// <summary>Any thread; never blocks. Ignored once disposed.</summary>
     void Signal();

@@ -3,7 +3,7 @@ namespace Broker.Replication;
 /// <summary>
 /// Creates the loops that run all work other than I/O continuations. The simulator has its own implementation.
 /// </summary>
-public interface IScheduler
+internal interface IScheduler
 {
     /// <summary>
     /// Creates a loop that runs <paramref name="round"/> whenever it is signalled. An exception that leaves a round

@@ -1,7 +1,7 @@
 namespace Broker.Replication;
 
 /// <summary>Where a loop's rounds run.</summary>
-public enum LoopKind
+internal enum LoopKind
 {
     /// <summary>The signalling thread or the thread pool: rounds compute and never block.</summary>
     Pool,

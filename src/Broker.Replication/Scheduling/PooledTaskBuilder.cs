@@ -3,7 +3,7 @@ using System.Runtime.CompilerServices;
 namespace Broker.Replication;
 
 /// <summary><see cref="PooledTaskBuilder{T}"/> for a method without a result.</summary>
-public struct PooledTaskBuilder
+internal struct PooledTaskBuilder
 {
     private PooledTaskBuilder<bool> _inner;
 

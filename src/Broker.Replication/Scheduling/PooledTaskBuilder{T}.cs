@@ -9,7 +9,7 @@ namespace Broker.Replication;
 /// Builds the async methods of the request path, whose result is awaited exactly once. The runtime's pooling builder
 /// keeps one state machine per thread and core, so pipelined requests would allocate theirs. Only for the compiler.
 /// </summary>
-public struct PooledTaskBuilder<T>
+internal struct PooledTaskBuilder<T>
 {
     private const int MaxPooled = 256;
 

@@ -4,7 +4,7 @@ namespace Broker.Replication;
 /// Resumes an await on the thread that completed it, once that thread has finished its current work item. Code in this
 /// context has no thread affinity, and should not block.
 /// </summary>
-public sealed class RunQueueContext : SynchronizationContext
+internal sealed class RunQueueContext : SynchronizationContext
 {
     private RunQueueContext()
     {

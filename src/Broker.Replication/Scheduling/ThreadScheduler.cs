@@ -4,7 +4,7 @@ using Broker.Storage;
 namespace Broker.Replication;
 
 /// <summary>Runs loops on real threads and the thread pool. The simulator replaces it.</summary>
-public sealed class ThreadScheduler : IScheduler
+internal sealed class ThreadScheduler : IScheduler
 {
     private static readonly ConcurrentDictionary<string, LoopMeter> TimerMeters = [];
 

@@ -1,7 +1,7 @@
 namespace Broker.Replication;
 
 /// <summary>Timers for timeouts that count ticks, so that a stall of this process does not make them expire.</summary>
-public static class Tickers
+internal static class Tickers
 {
     /// <summary>
     /// Starts a periodic timer. The runtime queues a callback for every interval that a starved thread pool misses, and

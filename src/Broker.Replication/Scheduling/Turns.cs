@@ -4,7 +4,7 @@ namespace Broker.Replication;
 /// An asynchronous FIFO semaphore whose waiters resume in their own context. SemaphoreSlim would resume a cancellable
 /// wait on the thread pool.
 /// </summary>
-public sealed class Turns(int places)
+internal sealed class Turns(int places)
 {
     private readonly Lock _gate = new();
     private readonly PriorityQueue<TaskCompletionSource, (long Rank, long Arrival)> _waiting = new();

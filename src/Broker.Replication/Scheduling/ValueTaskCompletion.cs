@@ -7,7 +7,7 @@ namespace Broker.Replication;
 /// waiter in the <see cref="RunQueueContext"/> without an allocation. One waiter and one result at a time.
 /// </summary>
 /// <param name="mayRunInline">Whether setting the result may run the waiter before it returns.</param>
-public class ValueTaskCompletion<T>(bool mayRunInline = false) : IValueTaskSource<T>, IValueTaskSource
+internal class ValueTaskCompletion<T>(bool mayRunInline = false) : IValueTaskSource<T>, IValueTaskSource
 {
     private ManualResetValueTaskSourceCore<T> _core;
     private Action<object?>? _continuation;

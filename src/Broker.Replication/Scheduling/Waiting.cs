@@ -8,7 +8,7 @@ namespace Broker.Replication;
 /// completes asynchronously. These continue in the caller's context, as a plain await does, and so keep a simulated
 /// broker on its single thread. Waits that end before their task do not accumulate on it.
 /// </summary>
-public static class Waiting
+internal static class Waiting
 {
     private const TaskContinuationOptions AtOnce =
         TaskContinuationOptions.ExecuteSynchronously | TaskContinuationOptions.HideScheduler;

@@ -4,7 +4,7 @@ using Broker.Model;
 namespace Broker.Replication;
 
 /// <summary>One replica's view of its group at one moment. For diagnostics only, never for decisions.</summary>
-public sealed record GroupView
+internal sealed record GroupView
 {
     public required DateTimeOffset At { get; init; }
 

@@ -5,7 +5,7 @@ using Broker.Raft;
 namespace Broker.Replication;
 
 /// <summary>An immutable snapshot of a replica's state and its view of the group. Every change replaces it.</summary>
-public sealed record ReplicaStatus
+internal sealed record ReplicaStatus
 {
     public required RaftRole Role { get; init; }
 

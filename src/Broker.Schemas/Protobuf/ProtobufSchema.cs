@@ -4,7 +4,7 @@ using Google.Protobuf;
 namespace Broker.Schemas;
 
 /// <summary>A Protobuf file. A payload starts with the indexes that select one of its messages.</summary>
-public sealed class ProtobufSchema : ParsedSchema
+internal sealed class ProtobufSchema : ParsedSchema
 {
     private readonly List<ProtoMessage> _messages;
     private readonly List<SchemaSource> _references;

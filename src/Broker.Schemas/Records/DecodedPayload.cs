@@ -2,7 +2,7 @@ namespace Broker.Schemas.Records;
 
 /// <summary>A key or value as JSON, or the reason why it cannot be decoded.</summary>
 /// <param name="Json">Compact UTF-8; null if there is an <paramref name="Error"/>.</param>
-public sealed record DecodedPayload(byte[]? Json, string? Error = null)
+internal sealed record DecodedPayload(byte[]? Json, string? Error = null)
 {
     public int? SchemaId { get; init; }
 

@@ -3,7 +3,7 @@ namespace Broker.Schemas.Records;
 /// <summary>
 /// Converts the keys or the values of a topic to and from JSON, with schemas from a registry. Not thread-safe.
 /// </summary>
-public abstract class PayloadConverter(string topic, bool isKey, TimeProvider time)
+internal abstract class PayloadConverter(string topic, bool isKey, TimeProvider time)
 {
     /// <summary>Binary data can look like any id, so only this many lookups may fail in each interval.</summary>
     private const int MaxFailures = 20;

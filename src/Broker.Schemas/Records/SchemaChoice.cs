@@ -3,7 +3,7 @@ namespace Broker.Schemas.Records;
 /// <summary>The schema with which to encode JSON: an id, or a subject's version. Both null: the topic's.</summary>
 /// <param name="Version">Null for the latest.</param>
 /// <param name="Message">The Protobuf message; null for the first.</param>
-public sealed record SchemaChoice(int? Id = null, string? Subject = null, int? Version = null, string? Message = null)
+internal sealed record SchemaChoice(int? Id = null, string? Subject = null, int? Version = null, string? Message = null)
 {
     /// <summary>Why the choice is invalid, or null.</summary>
     public string? Problem =>

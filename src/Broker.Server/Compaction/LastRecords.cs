@@ -11,7 +11,7 @@ namespace Broker.Server.Compaction;
 /// The last record of every key as a read_committed consumer sees it, for comparing replicas. A deleted key equals an
 /// absent one, because one replica may still have a tombstone that another has removed.
 /// </summary>
-public sealed class LastRecords : IKeyedView
+internal sealed class LastRecords : IKeyedView
 {
     private readonly SortedDictionary<UInt128, Seen> _last = [];
     private readonly Dictionary<ProducerId, List<(UInt128 Key, Seen Record)>> _open = [];

@@ -47,7 +47,7 @@ public static class BrokerOptionsLoader
     }
 
     /// <summary>Describes a configuration for a bug report. An invalid one does not throw.</summary>
-    public static ConfigSummary Summarize(
+    internal static ConfigSummary Summarize(
         string fileName,
         string content,
         IEnumerable<KeyValuePair<string, string>> environment,
@@ -116,7 +116,7 @@ public static class BrokerOptionsLoader
     }
 
     /// <summary>Whether the environment has <c>BROKER__*</c> variables, or a broker's <c>KAFKA_*</c> ones.</summary>
-    public static bool HasSettings(IReadOnlyDictionary<string, string> environment) =>
+    internal static bool HasSettings(IReadOnlyDictionary<string, string> environment) =>
         SettingSource.FromEnvironment(environment).Count > 0 || KafkaVariables.ConfigureBroker(environment);
 
     private static BrokerOptions? Bind(SettingValues values, List<string> errors)

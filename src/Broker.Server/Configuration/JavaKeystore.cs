@@ -1,7 +1,7 @@
 namespace Broker.Server.Configuration;
 
 /// <summary>Recognizes Java's own keystore formats, which neither brokers nor clients can read.</summary>
-public static class JavaKeystore
+internal static class JavaKeystore
 {
     /// <summary>
     /// The command that converts a JKS or JCEKS file. Null for any other content, or if the file cannot be read:

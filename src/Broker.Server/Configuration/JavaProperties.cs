@@ -1,7 +1,7 @@
 namespace Broker.Server.Configuration;
 
 /// <summary>Reads a properties file that is not a broker's, such as the configuration of a Kafka client.</summary>
-public static class JavaProperties
+internal static class JavaProperties
 {
     /// <summary>The last value of a key wins.</summary>
     /// <exception cref="ConfigurationException">An escape sequence is malformed.</exception>

@@ -3,7 +3,7 @@ using Broker.Model;
 namespace Broker.Server.Configuration;
 
 /// <summary>The keys of one named listener: <c>listeners.NAME.bind</c> and <c>listeners.NAME.advertised</c>.</summary>
-public static class ListenerSettings
+internal static class ListenerSettings
 {
     private const string Prefix = "listeners.";
 

@@ -7,7 +7,7 @@ namespace Broker.Server.Configuration;
 /// Removes secrets from diagnostics: the values of a configuration's secrets, and anything that has the form of a
 /// credential. Thread-safe.
 /// </summary>
-public sealed partial class SecretFilter
+internal sealed partial class SecretFilter
 {
     private const string Hidden = "[hidden]";
 

@@ -3,7 +3,7 @@ using Broker.Metadata;
 namespace Broker.Server.Configuration;
 
 /// <summary>A key with a typed value. <paramref name="parse"/> returns null for an invalid value.</summary>
-public sealed class Setting<T>(
+internal sealed class Setting<T>(
     string key, string? @default, string allowed, string meaning, Func<string, object?> parse)
     : SettingDefinition(key, @default, allowed, meaning)
 {

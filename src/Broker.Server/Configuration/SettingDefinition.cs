@@ -3,7 +3,7 @@ using Broker.Metadata;
 namespace Broker.Server.Configuration;
 
 /// <summary>One key of a broker's configuration: its name, allowed values and default.</summary>
-public abstract class SettingDefinition(string key, string? @default, string allowed, string meaning)
+internal abstract class SettingDefinition(string key, string? @default, string allowed, string meaning)
 {
     public string Key { get; } = key;
 

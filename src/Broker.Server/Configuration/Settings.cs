@@ -14,7 +14,7 @@ namespace Broker.Server.Configuration;
 /// Every configuration key, except those of the listeners, which the operator names (<see cref="ListenerSettings"/>). A
 /// test compares docs/reference/settings.md with this list.
 /// </summary>
-public static class Settings
+internal static class Settings
 {
     private const int MaxFrame = 1 << 30;
     private const int DefaultBackoffMs = 15_000;

@@ -1,7 +1,7 @@
 namespace Broker.Server.Configuration;
 
 /// <summary>Reads some of a broker's settings, which need not be a complete configuration.</summary>
-public static class SettingsFile
+internal static class SettingsFile
 {
     /// <summary>The settings that have an effect, under this broker's own keys. Secrets are masked.</summary>
     /// <param name="content">JSON or Java properties.</param>

@@ -6,7 +6,7 @@ using Broker.Metadata;
 namespace Broker.Server.Configuration;
 
 /// <summary>The broker's defaults for the topic configs that a topic does not set.</summary>
-public sealed class TopicConfigDefaults
+internal sealed class TopicConfigDefaults
 {
     private readonly ImmutableSortedDictionary<string, (SettingDefinition Setting, string Value)> _byConfig;
     private readonly ImmutableSortedDictionary<string, string> _values;

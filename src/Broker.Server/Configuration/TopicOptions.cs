@@ -53,13 +53,13 @@ public sealed record TopicOptions
     public ImmutableDictionary<string, string> OtherDefaults { get; init; } = ImmutableDictionary<string, string>.Empty;
 
     /// <summary>The defaults that the topic planner needs.</summary>
-    public TopicDefaults Defaults => new(Partitions, ReplicationFactor, TopicDefaults.Default.MaxPartitions)
+    internal TopicDefaults Defaults => new(Partitions, ReplicationFactor, TopicDefaults.Default.MaxPartitions)
     {
         MinInSyncReplicas = MinInSyncReplicas,
     };
 
     /// <summary>These defaults as topic configs.</summary>
-    public TopicConfigDefaults Configs => ConfigsByInstance.GetValue(this, static options => new(options));
+    internal TopicConfigDefaults Configs => ConfigsByInstance.GetValue(this, static options => new(options));
 
     /// <summary>The replication factor of a topic that is created without one.</summary>
     internal int ReplicationFactorIn(ClusterImage image, int voters) =>

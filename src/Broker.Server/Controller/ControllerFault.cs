@@ -1,7 +1,7 @@
 namespace Broker.Server.Controller;
 
 /// <summary>Why a controller request did not succeed.</summary>
-public enum ControllerFault : byte
+internal enum ControllerFault : byte
 {
     None,
 

@@ -8,7 +8,7 @@ namespace Broker.Server.Controller;
 /// This broker's current view of the cluster: its latest metadata image, overlaid with newer facts from its own
 /// replicas and connections, so that a partition's failover need not wait for the metadata quorum. Thread-safe.
 /// </summary>
-public interface IClusterView
+internal interface IClusterView
 {
     BrokerId Self { get; }
 

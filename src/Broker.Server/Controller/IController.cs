@@ -8,7 +8,7 @@ namespace Broker.Server.Controller;
 /// Changes the cluster's metadata through the metadata leader. Errors are returned as values, with one result per
 /// requested item, in order. On return, this broker's image includes the accepted changes. Thread-safe.
 /// </summary>
-public interface IController
+internal interface IController
 {
     /// <summary>
     /// Completes when all partitions have leaders. After <paramref name="timeout"/> it returns

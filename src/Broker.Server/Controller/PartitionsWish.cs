@@ -9,7 +9,7 @@ namespace Broker.Server.Controller;
 /// <param name="Assignments">
 /// The replicas of each new partition, preferred leader first; empty for automatic placement.
 /// </param>
-public sealed record PartitionsWish(string Topic, int Total, ImmutableArray<ImmutableArray<BrokerId>> Assignments)
+internal sealed record PartitionsWish(string Topic, int Total, ImmutableArray<ImmutableArray<BrokerId>> Assignments)
 {
     /// <summary>Whether an ordered share group other than a queue's own may read the topic.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]

@@ -6,5 +6,5 @@ namespace Broker.Server.Controller;
 /// <summary>
 /// The result of a topic request. On success, the id, partition count and replication factor are the topic's.
 /// </summary>
-public sealed record TopicAnswer(
+internal sealed record TopicAnswer(
     ControllerFault Fault, Refusal? Refusal, string Name, TopicId Id, int Partitions, int ReplicationFactor);

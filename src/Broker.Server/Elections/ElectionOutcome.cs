@@ -1,7 +1,7 @@
 namespace Broker.Server.Elections;
 
 /// <summary>The result of a leader election request for one partition.</summary>
-public enum ElectionOutcome : byte
+internal enum ElectionOutcome : byte
 {
     /// <summary>The election succeeded.</summary>
     Elected,

@@ -6,7 +6,7 @@ namespace Broker.Server.Elections;
 /// <summary>
 /// Runs leader elections on request. Thread-safe.
 /// </summary>
-public interface IElections
+internal interface IElections
 {
     /// <summary>
     /// Transfers leadership to the preferred replicas, and returns one outcome per partition, in order. With

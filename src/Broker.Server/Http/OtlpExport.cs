@@ -8,7 +8,7 @@ using OpenTelemetry.Resources;
 namespace Broker.Server.Http;
 
 /// <summary>Pushes the metrics of this process to an OpenTelemetry collector.</summary>
-public static partial class OtlpExport
+internal static partial class OtlpExport
 {
     private static readonly string[] EndpointVariables =
         ["OTEL_EXPORTER_OTLP_ENDPOINT", "OTEL_EXPORTER_OTLP_METRICS_ENDPOINT"];

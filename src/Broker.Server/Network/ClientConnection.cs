@@ -13,7 +13,7 @@ namespace Broker.Server.Network;
 /// One client connection. One loop reads and starts requests, and another writes the responses. It ends when the client
 /// disconnects, violates the protocol or a limit, or the broker stops.
 /// </summary>
-public sealed class ClientConnection : IDisposable, IOpenConnection
+internal sealed class ClientConnection : IDisposable, IOpenConnection
 {
     internal const string IdleReason = "it was idle";
 

@@ -7,7 +7,7 @@ namespace Broker.Server.Network;
 
 /// <summary>The client at the other end of a connection.</summary>
 /// <param name="Listener">The listener that it connected to. Responses give the brokers' addresses on it.</param>
-public sealed record ClientIdentity(string Listener, string Address)
+internal sealed record ClientIdentity(string Listener, string Address)
 {
     /// <summary>True if the request was forwarded by another broker on behalf of a client.</summary>
     public bool IsBroker { get; private init; }

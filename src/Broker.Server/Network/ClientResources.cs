@@ -8,7 +8,7 @@ using Microsoft.Extensions.Logging;
 namespace Broker.Server.Network;
 
 /// <summary>The resources that all client connections of a broker share.</summary>
-public sealed class ClientResources
+internal sealed class ClientResources
 {
     public ClientResources(
         BrokerOptions options,

@@ -16,7 +16,7 @@ namespace Broker.Server.Network;
 /// the next one start; any other must finish first. Responses are returned in request order.</para>
 /// <para>It has two callers: one starts requests, one at a time, and the other takes the responses.</para>
 /// </summary>
-public sealed class ClientSession : IDisposable
+internal sealed class ClientSession : IDisposable
 {
     private readonly IRequestDispatcher _dispatcher;
     private readonly SessionLimits _limits;

@@ -3,7 +3,7 @@ using Broker.Server.Network.Frames;
 namespace Broker.Server.Network;
 
 /// <summary>Routes requests to their handlers. This is the network layer's only view of the APIs.</summary>
-public interface IRequestDispatcher
+internal interface IRequestDispatcher
 {
     /// <summary>While true, clients that do not read their responses are disconnected early.</summary>
     bool IsLowOnMemory => false;

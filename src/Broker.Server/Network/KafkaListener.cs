@@ -8,7 +8,7 @@ using Microsoft.Extensions.Logging;
 namespace Broker.Server.Network;
 
 /// <summary>Accepts Kafka clients on one address, within the connection limits, and serves them.</summary>
-public sealed class KafkaListener : IDisposable
+internal sealed class KafkaListener : IDisposable
 {
     private static readonly TimeSpan PauseAfterFailure = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan ShedInterval = TimeSpan.FromSeconds(1);

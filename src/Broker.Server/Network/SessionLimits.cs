@@ -3,4 +3,4 @@ namespace Broker.Server.Network;
 /// <summary>The limits on a connection's pipelining.</summary>
 /// <param name="MaxInFlight">Requests that have started and whose responses have not been sent.</param>
 /// <param name="MaxResponseBytes">The bytes of completed responses that have not been sent.</param>
-public readonly record struct SessionLimits(int MaxInFlight, int MaxResponseBytes);
+internal readonly record struct SessionLimits(int MaxInFlight, int MaxResponseBytes);

@@ -6,7 +6,7 @@ using Broker.Replication;
 namespace Broker.Server.Network;
 
 /// <summary>Listens on a TCP socket.</summary>
-public sealed class SocketListener : IClientListener
+internal sealed class SocketListener : IClientListener
 {
     private const int Backlog = 1024;
 

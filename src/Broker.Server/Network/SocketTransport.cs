@@ -9,7 +9,7 @@ namespace Broker.Server.Network;
 /// <summary>
 /// A client connection on a TCP socket. It receives directly into the caller's memory, and sends with gathered writes.
 /// </summary>
-public sealed class SocketTransport : IClientTransport
+internal sealed class SocketTransport : IClientTransport
 {
     private const int BulkBytes = 256 << 10;
 

@@ -3,7 +3,7 @@ using Broker.Server.Configuration;
 namespace Broker.Server.Node;
 
 /// <summary>Validates the security configuration of a broker that is not running.</summary>
-public static class SecurityCheck
+internal static class SecurityCheck
 {
     /// <summary>Loads the certificates, keys and password files as a starting broker does.</summary>
     /// <returns>The ports that other hosts could use without authentication.</returns>

@@ -12,7 +12,7 @@ namespace Broker.Server.Node;
 /// Finds the problems that a broker would fail on or warn about on this machine. It writes no file and accepts no
 /// connection, so it can run while the broker that it checks is running.
 /// </summary>
-public static class StartupCheck
+internal static class StartupCheck
 {
     /// <summary>The problems, apart from those that the constructor of <see cref="BrokerNode"/> reports.</summary>
     public static IReadOnlyList<string> Run(BrokerOptions options, BrokerEnvironment environment)

@@ -3,4 +3,4 @@ using Broker.Model;
 namespace Broker.Server.Partitions;
 
 /// <summary>The end offset of a leader epoch: the offset after its last record.</summary>
-public readonly record struct EpochEnd(Term Epoch, Offset End);
+internal readonly record struct EpochEnd(Term Epoch, Offset End);

@@ -6,7 +6,7 @@ namespace Broker.Server.Partitions;
 /// <summary>The result of a read, apart from the batches. Offsets are -1 if the fault leaves them unknown.</summary>
 /// <param name="LastStable">The last stable offset, at which a read_committed consumer stops.</param>
 /// <param name="Diverging">Where the client's log diverges from this one, so that it must truncate; or null.</param>
-public readonly record struct FetchOutcome(
+internal readonly record struct FetchOutcome(
     PartitionFault Fault, Offset HighWatermark, Offset LastStable, Offset LogStart, EpochEnd? Diverging)
 {
     /// <summary>For read_committed: the aborted transactions whose records the consumer must skip.</summary>

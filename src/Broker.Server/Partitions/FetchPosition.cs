@@ -6,7 +6,7 @@ namespace Broker.Server.Partitions;
 /// <param name="CurrentEpoch">The leader epoch that the client knows; -1 skips the check.</param>
 /// <param name="LastFetchedEpoch">The epoch of the client's last record; -1 skips the check.</param>
 /// <param name="ReadCommitted">Stop at the first open transaction.</param>
-public readonly record struct FetchPosition(
+internal readonly record struct FetchPosition(
     Offset Offset, Term CurrentEpoch, Term LastFetchedEpoch, bool ReadCommitted)
 {
     /// <summary>The client is in this broker's rack, so a follower may serve it (KIP-392).</summary>

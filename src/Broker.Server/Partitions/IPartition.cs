@@ -10,7 +10,7 @@ namespace Broker.Server.Partitions;
 /// are
 /// values; what is thrown is a broken invariant.
 /// </summary>
-public interface IPartition
+internal interface IPartition
 {
     PartitionId Id { get; }
 

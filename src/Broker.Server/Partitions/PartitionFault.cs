@@ -1,7 +1,7 @@
 namespace Broker.Server.Partitions;
 
 /// <summary>Why a partition operation failed. Only handlers turn a fault into an error code.</summary>
-public enum PartitionFault : byte
+internal enum PartitionFault : byte
 {
     None,
 

@@ -11,7 +11,7 @@ namespace Broker.Server.Partitions;
 /// <see cref="EntryFrame.HeaderSize"/> of them, may be overwritten, so that the frame is sealed in place without a
 /// copy.
 /// </param>
-public readonly record struct ProduceBatch(SharedBuffer Buffer, int Start, int Length, bool Exclusive)
+internal readonly record struct ProduceBatch(SharedBuffer Buffer, int Start, int Length, bool Exclusive)
 {
     /// <summary>The request's transactional id, which a transactional batch requires.</summary>
     public string? TransactionalId { get; init; }

@@ -4,7 +4,7 @@ using Broker.Protocol.Records;
 namespace Broker.Server.Partitions;
 
 /// <summary>The result of producing a batch.</summary>
-public readonly record struct ProduceOutcome(PartitionFault Fault)
+internal readonly record struct ProduceOutcome(PartitionFault Fault)
 {
     /// <summary>The offset of its first record; of the original if the batch is a duplicate. -1 with a fault.</summary>
     public Offset BaseOffset { get; init; } = new(-1);

@@ -11,7 +11,7 @@ namespace Broker.Server.Recovery;
 /// Plans and requests the recovery from the permanent loss of a majority, on one stopped survivor. The survivors carry
 /// it out together when they start. Holds the data directory's lock until it is disposed. Not thread-safe.
 /// </summary>
-public sealed class ClusterRecovery : IDisposable
+internal sealed class ClusterRecovery : IDisposable
 {
     internal const string NoMetadata =
         "No survivor has a readable metadata log or metadata.copy. Name every broker that still has its data in "

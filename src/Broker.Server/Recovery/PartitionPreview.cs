@@ -8,7 +8,7 @@ namespace Broker.Server.Recovery;
 /// <param name="Replicas">The replicas before the loss.</param>
 /// <param name="Surviving">The survivors that have a replica. If none does, the partition restarts empty.</param>
 /// <param name="MinInSyncReplicas">The replicas that acks=all will need.</param>
-public sealed record PartitionPreview(
+internal sealed record PartitionPreview(
     string Topic,
     int Partition,
     IReadOnlyList<BrokerId> Replicas,

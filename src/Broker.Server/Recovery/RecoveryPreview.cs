@@ -8,7 +8,7 @@ namespace Broker.Server.Recovery;
 /// <param name="Lost">The brokers whose data directories will be fenced.</param>
 /// <param name="Partitions">Every partition in this survivor's metadata.</param>
 /// <param name="Unlisted">Local replicas that this survivor's metadata does not know.</param>
-public sealed record RecoveryPreview(
+internal sealed record RecoveryPreview(
     ClusterId NewCluster,
     long MetadataIndex,
     IReadOnlyList<BrokerId> Lost,

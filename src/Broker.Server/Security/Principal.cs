@@ -4,7 +4,7 @@ namespace Broker.Server.Security;
 
 /// <summary>The authenticated user on whose behalf a call runs. Immutable; equal when the names are equal.</summary>
 /// <param name="Name">The user name, without the <c>User:</c> prefix.</param>
-public sealed record Principal(string Name)
+internal sealed record Principal(string Name)
 {
     private readonly string _text = "User:" + Name;
 

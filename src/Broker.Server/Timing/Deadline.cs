@@ -3,7 +3,7 @@ namespace Broker.Server.Timing;
 /// <summary>
 /// A timeout that fires unless it is removed first. It is scheduled in at most one <see cref="Deadlines"/>.
 /// </summary>
-public abstract class Deadline
+internal abstract class Deadline
 {
     private int _number = -1;
 

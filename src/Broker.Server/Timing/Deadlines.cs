@@ -3,7 +3,7 @@ namespace Broker.Server.Timing;
 /// <summary>
 /// All deadlines of a broker on a few timers. Adding and removing costs no allocation and O(log n). Thread-safe.
 /// </summary>
-public sealed class Deadlines : IDisposable
+internal sealed class Deadlines : IDisposable
 {
     private readonly TimeProvider _time;
     private readonly DeadlineQueue[] _queues;

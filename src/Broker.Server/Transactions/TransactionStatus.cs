@@ -1,7 +1,7 @@
 namespace Broker.Server.Transactions;
 
 /// <summary>The state of a transaction. The values are those of Kafka's records.</summary>
-public enum TransactionStatus : sbyte
+internal enum TransactionStatus : sbyte
 {
     /// <summary>The id has a producer, which has not begun a transaction.</summary>
     Empty = 0,

@@ -4,7 +4,7 @@ namespace Broker.Storage;
 /// A compacted segment that is written and flushed under a temporary name, which recovery ignores. The caller that
 /// receives it owns it until it is adopted or discarded.
 /// </summary>
-public sealed class CompactedSegment
+internal sealed class CompactedSegment
 {
     /// <summary>The suffix of the temporary name.</summary>
     internal const string Unfinished = ".new";

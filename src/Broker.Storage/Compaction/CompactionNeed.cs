@@ -7,7 +7,7 @@ namespace Broker.Storage;
 /// <param name="CleanBytes">The size of the segments that earlier passes have compacted.</param>
 /// <param name="DirtyBytes">The size of the segments after those, up to <paramref name="UpTo"/>.</param>
 /// <param name="DirtyOffsets">An upper bound on the number of records that were never compacted.</param>
-public readonly record struct CompactionNeed(LogIndex UpTo, long CleanBytes, long DirtyBytes, long DirtyOffsets)
+internal readonly record struct CompactionNeed(LogIndex UpTo, long CleanBytes, long DirtyBytes, long DirtyOffsets)
 {
     /// <summary>The dirty ratio from 0 to 1, as defined for <c>min.cleanable.dirty.ratio</c>.</summary>
     public double Ratio => DirtyBytes == 0 ? 0 : (double)DirtyBytes / (CleanBytes + DirtyBytes);

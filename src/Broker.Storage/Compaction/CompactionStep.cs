@@ -6,4 +6,4 @@ namespace Broker.Storage;
 /// <param name="Ready">
 /// A finished replacement segment, if any. Pass it to <see cref="PartitionLog.Adopt"/> before the next step.
 /// </param>
-public readonly record struct CompactionStep(long BytesRead, long BytesWritten, CompactedSegment? Ready);
+internal readonly record struct CompactionStep(long BytesRead, long BytesWritten, CompactedSegment? Ready);

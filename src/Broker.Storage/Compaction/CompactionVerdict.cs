@@ -6,7 +6,7 @@ namespace Broker.Storage;
 /// </param>
 /// <param name="MaxTimestamp">The largest timestamp in the replacement; −1 if there is none.</param>
 /// <param name="Keeps">Without a replacement: true keeps the entry unchanged, and false drops it.</param>
-public readonly record struct CompactionVerdict(ReadOnlyMemory<byte>? Payload, long MaxTimestamp, bool Keeps)
+internal readonly record struct CompactionVerdict(ReadOnlyMemory<byte>? Payload, long MaxTimestamp, bool Keeps)
 {
     public static readonly CompactionVerdict Keep = new(null, -1, Keeps: true);
 

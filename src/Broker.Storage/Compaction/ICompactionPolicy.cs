@@ -5,7 +5,7 @@ namespace Broker.Storage;
 /// from one thread at a time: first <see cref="TryMap"/> for the entries that no pass has mapped, then
 /// <see cref="Clean"/> for those and all earlier entries, both in log order. Its creator disposes it.
 /// </summary>
-public interface ICompactionPolicy : IDisposable
+internal interface ICompactionPolicy : IDisposable
 {
     /// <summary>
     /// The time after which another pass could drop something that this one has kept, without any new entry. In Unix

@@ -9,7 +9,7 @@ namespace Broker.Storage;
 /// segments compacted further than others. The next pass starts over. A segment that exceeds the free disk space is
 /// split before it is rewritten, see <see cref="SplitFile"/>.
 /// </summary>
-public sealed class LogCompaction : IDisposable
+internal sealed class LogCompaction : IDisposable
 {
     private const long StepBytes = 1 << 20;
 

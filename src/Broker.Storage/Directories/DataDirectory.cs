@@ -23,7 +23,7 @@ namespace Broker.Storage;
 // Any of the directories may be a link or a mount point.
 
 /// <summary>One broker's data directory: its identity, its lock and its layout.</summary>
-public sealed class DataDirectory : IJournalDirectory, IDisposable
+internal sealed class DataDirectory : IJournalDirectory, IDisposable
 {
     internal const string StrayName = "stray";
 

@@ -4,7 +4,7 @@ namespace Broker.Storage;
 /// Deletes and copies directories that may be links or mount points. Those stay in place, so that the operator's layout
 /// survives, and only the broker's own entries in them are touched: the volume may hold other data.
 /// </summary>
-public static class DirectoryContents
+internal static class DirectoryContents
 {
     /// <summary>Deletes a directory, or durably empties it if it is a link or a mount point.</summary>
     public static void Delete(IFileSystem files, string path)

@@ -3,7 +3,7 @@ using System.Globalization;
 namespace Broker.Storage;
 
 /// <summary>Moves directories that must no longer be used to a place where they are kept for inspection.</summary>
-public static class KeptDirectories
+internal static class KeptDirectories
 {
     /// <summary>
     /// Moves a directory to damaged/NAME-NUMBER in its parent, and returns that path. Durable on return.

@@ -14,7 +14,7 @@ namespace Broker.Storage;
 /// ROOT/power holds the format, state, boot id and checksum in one line of fixed length, so that it can be overwritten
 /// on a full disk. A torn line is unreadable, and so counts as a power loss.
 /// </remarks>
-public sealed class PowerMark
+internal sealed class PowerMark
 {
     private const int Length = 128;
     private const string Running = "running";

@@ -1,7 +1,7 @@
 namespace Broker.Storage;
 
 /// <summary>Under memory pressure each is admitted separately, so that none can starve the others.</summary>
-public enum ClientProtocol
+internal enum ClientProtocol
 {
     Kafka,
     Amqp,

@@ -14,7 +14,7 @@ namespace Broker.Storage;
 ///                                      56 payload
 /// </code>
 /// </summary>
-public static class EntryFrame
+internal static class EntryFrame
 {
     public const int HeaderSize = 56;
 

@@ -3,7 +3,7 @@ using Broker.Model;
 namespace Broker.Storage;
 
 /// <summary>The fields that the leader assigns to an entry, in the same step as the append.</summary>
-public readonly struct EntryHeader
+internal readonly struct EntryHeader
 {
     public required LogIndex Index { get; init; }
 

@@ -1,7 +1,7 @@
 namespace Broker.Storage;
 
 /// <summary>The type of a log entry. The values are stored and sent to peers, and must never change.</summary>
-public enum EntryKind : byte
+internal enum EntryKind : byte
 {
     /// <summary>Exactly one Kafka record batch (v2). The only kind that takes offsets.</summary>
     Data = 1,

@@ -1,7 +1,7 @@
 namespace Broker.Storage;
 
 /// <summary>The result of parsing a frame.</summary>
-public enum FrameStatus
+internal enum FrameStatus
 {
     Ok,
 

@@ -4,7 +4,7 @@ namespace Broker.Storage;
 /// Keeps a small heap away from its limit. Left alone, the collector lets discarded buffers fill the whole heap, which
 /// leaves a small container no memory for the runtime and the sockets. Process-wide and thread-safe.
 /// </summary>
-public static class HeapGuard
+internal static class HeapGuard
 {
     /// <summary>A larger heap has headroom enough, and a blocking collection of it could take too long.</summary>
     private const long MaxGuardedBytes = 1L << 30;

@@ -4,7 +4,7 @@ namespace Broker.Storage;
 /// How close the heap is to its limit. Budgets add up to more than the heap, so those for caches and traffic halve with
 /// each level. The level rises at once, and falls one step at a time. Thread-safe.
 /// </summary>
-public sealed class HeapPressure
+internal sealed class HeapPressure
 {
     /// <summary>The most by which a budget is divided.</summary>
     public const int MaxDivisor = 1 << MaxLevel;

@@ -6,7 +6,7 @@ namespace Broker.Storage;
 /// One sealed entry, as a view of part of a <see cref="SharedBuffer"/>. The view holds no reference count: it is valid
 /// only while the buffer is held, so code that stores it must retain the buffer.
 /// </summary>
-public readonly struct LogEntry
+internal readonly struct LogEntry
 {
     public required SharedBuffer Buffer { get; init; }
 

@@ -8,7 +8,7 @@ namespace Broker.Storage;
 /// offset may be inside a batch. The index is at or before that batch, and keeps every entry that a replica still needs
 /// to catch up by appends.
 /// </summary>
-public static class LogStartPayload
+internal static class LogStartPayload
 {
     public const int Size = 2 * sizeof(long);
 

@@ -9,7 +9,7 @@ namespace Broker.Storage;
 /// </summary>
 /// <param name="Start">The first offset in remote storage.</param>
 /// <param name="End">The first offset that is not uploaded.</param>
-public readonly record struct ManifestHeader(long Version, Offset Start, Offset End)
+internal readonly record struct ManifestHeader(long Version, Offset Start, Offset End)
 {
     public const int Size = sizeof(int) + (3 * sizeof(long));
 

@@ -1,7 +1,7 @@
 namespace Broker.Storage;
 
 /// <summary>Counts bytes in use against a capacity. Never blocks. Thread-safe.</summary>
-public sealed class MemoryBudget(long capacity)
+internal sealed class MemoryBudget(long capacity)
 {
     /// <summary>Memory pressure spares reservations of this size, such as for an acknowledgement.</summary>
     private const int SmallBytes = 16 << 10;

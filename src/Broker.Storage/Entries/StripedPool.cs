@@ -4,7 +4,7 @@ namespace Broker.Storage;
 /// Keeps a bounded number of objects for reuse, with a lock for each stripe of threads. A thread turns to other stripes
 /// when its own is empty or full, because objects are often returned by another thread than took them. Thread-safe.
 /// </summary>
-public sealed class StripedPool<T>
+internal sealed class StripedPool<T>
     where T : class
 {
     private readonly Stripe[] _stripes;

@@ -7,7 +7,7 @@ namespace Broker.Storage;
 /// The index that the leader had flushed when it created an entry. It is evidence only for the replica and incarnation
 /// that wrote it: a follower stores the same bytes, but has a different flushed index.
 /// </summary>
-public readonly record struct WriterMark(uint Writer, LogIndex Flushed)
+internal readonly record struct WriterMark(uint Writer, LogIndex Flushed)
 {
     /// <summary>The 32-bit form of an incarnation that frames carry; never 0.</summary>
     public static uint TagOf(Incarnation incarnation)

@@ -4,7 +4,7 @@ namespace Broker.Storage;
 /// The disk operations that a broker has in flight. Their age is counted in samples instead of time, so it stands still
 /// while the process is paused or gets no CPU. Tracking takes no lock, allocation or clock reading. Thread-safe.
 /// </summary>
-public sealed class DiskActivity
+internal sealed class DiskActivity
 {
     /// <summary>More than the threads that do I/O. Operations beyond it are not tracked.</summary>
     private const int Capacity = 256;

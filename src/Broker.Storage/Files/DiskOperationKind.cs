@@ -1,6 +1,6 @@
 namespace Broker.Storage;
 
-public enum DiskOperationKind
+internal enum DiskOperationKind
 {
     Read,
     Write,

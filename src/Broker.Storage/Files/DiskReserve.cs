@@ -9,7 +9,7 @@ namespace Broker.Storage;
 // 0033). The last eighth is only for the essential writes.
 
 /// <summary>Disk space that records may not use. Thread-safe; members that block are marked DISK.</summary>
-public sealed class DiskReserve : IDisposable
+internal sealed class DiskReserve : IDisposable
 {
     public const string FileName = "reserve";
 

@@ -5,4 +5,4 @@ namespace Broker.Storage;
 /// <param name="Kind">What the operation does.</param>
 /// <param name="Path">Its file or directory.</param>
 /// <param name="InFlight">The number of all operations in flight.</param>
-public readonly record struct DiskSample(int Age, DiskOperationKind Kind, string? Path, int InFlight);
+internal readonly record struct DiskSample(int Age, DiskOperationKind Kind, string? Path, int InFlight);

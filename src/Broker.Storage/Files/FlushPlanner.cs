@@ -4,7 +4,7 @@ namespace Broker.Storage;
 /// Makes a round of writes durable in the cheapest way: a few files in parallel, or many with one syncfs per volume.
 /// Belongs to one disk loop. A failure is fatal, see <see cref="FlushFailedException"/>.
 /// </summary>
-public sealed class FlushPlanner
+internal sealed class FlushPlanner
 {
     /// <summary>With more files than this, one syncfs is faster than flushing each (docs/decisions/0002).</summary>
     public const int MostFlushedSingly = 24;

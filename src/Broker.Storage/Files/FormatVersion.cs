@@ -7,7 +7,7 @@ namespace Broker.Storage;
 /// Distinguishes a file of a newer broker, which must not be modified, from one whose version field is corrupt. The
 /// checksum of version 1 does not cover the version. The checksum of every later version must start with it.
 /// </summary>
-public static class FormatVersion
+internal static class FormatVersion
 {
     public const int First = 1;
 

@@ -3,7 +3,7 @@ using System.Runtime.InteropServices;
 namespace Broker.Storage;
 
 /// <summary>Selects between Linux system calls and the portable .NET file and socket APIs.</summary>
-public static class HostPlatform
+internal static class HostPlatform
 {
     /// <summary>
     /// True except on Linux x64 and arm64, where <c>BROKER_PORTABLE_IO=1</c> forces it. Portable I/O is for

@@ -1,7 +1,7 @@
 namespace Broker.Storage;
 
 /// <summary>Reports every operation of a file system to a <see cref="DiskActivity"/>.</summary>
-public sealed class MonitoredFileSystem(IFileSystem inner, DiskActivity activity) : IFileSystem
+internal sealed class MonitoredFileSystem(IFileSystem inner, DiskActivity activity) : IFileSystem
 {
     public bool SupportsDirectReads => inner.SupportsDirectReads;
 

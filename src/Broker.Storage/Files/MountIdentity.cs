@@ -6,7 +6,7 @@ namespace Broker.Storage;
 /// Identifies the page cache of a mounted file system within one boot. A volume that is detached and attached again
 /// loses its unflushed writes, and often returns with the same device number and the same ordinary mount id.
 /// </summary>
-public static class MountIdentity
+internal static class MountIdentity
 {
     private static readonly string[] Drivers = ["ext4", "xfs", "f2fs"];
 

@@ -8,7 +8,7 @@ namespace Broker.Storage;
 /// does not report the write-back errors of an earlier one. Thread-safe. Sharing a leased file takes no lock, and files
 /// are opened and closed outside the lock.
 /// </summary>
-public sealed class OpenFiles(IFileSystem fileSystem, int capacity = OpenFiles.DefaultCapacity) : IDisposable
+internal sealed class OpenFiles(IFileSystem fileSystem, int capacity = OpenFiles.DefaultCapacity) : IDisposable
 {
     public const int DefaultCapacity = 1024;
 

@@ -7,7 +7,7 @@ namespace Broker.Storage;
 /// The operating system's file system; Storage opens, lists, renames and flushes files only through it. Owns a few
 /// flush threads and one descriptor per used file system until it is disposed. See also <see cref="HostPlatform"/>.
 /// </summary>
-public sealed class PosixFileSystem : IFileSystem, IDisposable
+internal sealed class PosixFileSystem : IFileSystem, IDisposable
 {
     private const FileShare Sharing = FileShare.ReadWrite | FileShare.Delete;
 

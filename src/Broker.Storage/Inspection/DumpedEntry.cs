@@ -3,7 +3,7 @@ using System.Text.Json.Serialization;
 namespace Broker.Storage.Inspection;
 
 /// <summary>One entry, as <c>broker log dump</c> shows it.</summary>
-public sealed record DumpedEntry
+internal sealed record DumpedEntry
 {
     public required long Index { get; init; }
 

@@ -4,7 +4,7 @@ namespace Broker.Storage.Inspection;
 /// The last record of each key, which is what a consumer of a compacted log ends up with. The caller implements it,
 /// since Storage does not parse entries.
 /// </summary>
-public interface IKeyedView
+internal interface IKeyedView
 {
     /// <summary>Adds a data entry, in log order. The entry is valid only during the call.</summary>
     void Take(in LogEntry entry);

@@ -1,7 +1,7 @@
 namespace Broker.Storage.Inspection;
 
 /// <summary>Lists the entries of replicas offline. Changes nothing.</summary>
-public static class LogDump
+internal static class LogDump
 {
     /// <summary>
     /// The entries of all replicas under a data, topic or partition directory, replica by replica. Each replica's

@@ -1,7 +1,7 @@
 namespace Broker.Storage.Inspection;
 
 /// <summary>Verifies replicas offline, and compares the replicas of each partition. Changes nothing.</summary>
-public static class LogVerify
+internal static class LogVerify
 {
     /// <param name="files">The file system that holds the directories.</param>
     /// <param name="paths">Brokers' data directories, or topics' or partitions' directories in them.</param>

@@ -5,7 +5,7 @@ namespace Broker.Storage.Inspection;
 /// some entry on. If two replicas have the same term at an index, they are byte for byte identical up to that index
 /// (Log Matching, figure 3.2 of the Raft dissertation). Up to the known commit index, all terms must agree.
 /// </summary>
-public sealed record PartitionComparison
+internal sealed record PartitionComparison
 {
     public required string Partition { get; init; }
 

@@ -1,7 +1,7 @@
 namespace Broker.Storage.Inspection;
 
 /// <summary>What the files of one replica hold.</summary>
-public sealed record ReplicaReport
+internal sealed record ReplicaReport
 {
     public required string Directory { get; init; }
 

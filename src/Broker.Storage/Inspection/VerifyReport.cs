@@ -1,7 +1,7 @@
 namespace Broker.Storage.Inspection;
 
 /// <summary>What <see cref="LogVerify"/> found.</summary>
-public sealed record VerifyReport
+internal sealed record VerifyReport
 {
     public required IReadOnlyList<ReplicaReport> Replicas { get; init; }
 

@@ -3,7 +3,7 @@ using Broker.Model;
 namespace Broker.Storage;
 
 /// <summary>The data directory, as the <see cref="SharedJournal"/> needs it.</summary>
-public interface IJournalDirectory
+internal interface IJournalDirectory
 {
     string Root { get; }
 

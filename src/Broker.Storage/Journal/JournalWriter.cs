@@ -7,7 +7,7 @@ namespace Broker.Storage;
 /// empty, or sealed and waiting for a checkpoint, which flushes the segments that it covers and then discards it.
 /// Members belong to the disk loop unless noted. Every I/O error is a <see cref="FlushFailedException"/>.
 /// </summary>
-public sealed class JournalWriter
+internal sealed class JournalWriter
 {
     /// <summary>For longer appends, a second write costs more than a flush of the segment.</summary>
     internal const int MaxAppendBytes = 128 << 10;

@@ -4,7 +4,7 @@ namespace Broker.Storage;
 /// A broker's redo journal: one flush makes the small appends of many partitions durable. It owns the files, and gives
 /// two to each disk loop's <see cref="JournalWriter"/>. See docs/decisions/0002.
 /// </summary>
-public sealed class SharedJournal : IDisposable
+internal sealed class SharedJournal : IDisposable
 {
     private const int InitialFileBytes = 256 << 10;
     private const int MinFileBytes = 4 * AlignedMemory.PageSize;

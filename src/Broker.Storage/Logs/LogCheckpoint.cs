@@ -3,4 +3,4 @@ using Broker.Model;
 namespace Broker.Storage;
 
 /// <summary>The state after applying the entry at (Index, Term). Its bytes are opaque to Storage.</summary>
-public sealed record LogCheckpoint(LogIndex Index, Term Term, ReadOnlyMemory<byte> State);
+internal sealed record LogCheckpoint(LogIndex Index, Term Term, ReadOnlyMemory<byte> State);

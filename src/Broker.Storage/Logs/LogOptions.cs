@@ -1,7 +1,7 @@
 namespace Broker.Storage;
 
 /// <summary>The settings of one log. Immutable: a change of the topic's configs creates a new instance.</summary>
-public sealed record LogOptions
+internal sealed record LogOptions
 {
     public static readonly LogOptions Default = new();
 

@@ -5,7 +5,7 @@ using Microsoft.Extensions.Logging;
 namespace Broker.Storage;
 
 /// <summary>What all logs of a broker share. Made once; outlives every log.</summary>
-public sealed record LogResources
+internal sealed record LogResources
 {
     public required IFileSystem FileSystem { get; init; }
 

@@ -6,7 +6,7 @@ namespace Broker.Storage;
 /// Compaction, see <see cref="LogCompaction"/>. It changes only closed, flushed segments that a durable checkpoint
 /// covers, so a restart never has to replay a removed entry.
 /// </content>
-public sealed partial class PartitionLog
+internal sealed partial class PartitionLog
 {
     /// <summary>Any thread. Compaction has passed over every record below this offset, in whole segments.</summary>
     public Offset CompactedBelow

@@ -3,7 +3,7 @@ using Broker.Model;
 namespace Broker.Storage;
 
 /// <content>The disk loop's operations, which bring the files up to date with the log in memory.</content>
-public sealed partial class PartitionLog
+internal sealed partial class PartitionLog
 {
     private volatile LogOptions? _given;
 

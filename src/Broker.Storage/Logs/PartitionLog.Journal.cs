@@ -1,7 +1,7 @@
 namespace Broker.Storage;
 
 /// <content>The log's use of the <see cref="SharedJournal"/>.</content>
-public sealed partial class PartitionLog
+internal sealed partial class PartitionLog
 {
     /// <summary>DISK. Whether an exception came out of the journal, whose state other logs depend on.</summary>
     public bool HasInterruptedJournal => _writer.Journal.IsInCall;

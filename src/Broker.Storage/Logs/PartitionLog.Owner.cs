@@ -3,7 +3,7 @@ using Broker.Model;
 namespace Broker.Storage;
 
 /// <content>The owner's operations, which change the log in memory. The disk loop writes the changes.</content>
-public sealed partial class PartitionLog
+internal sealed partial class PartitionLog
 {
     /// <summary>OWNER. The first entry in the log.</summary>
     public LogIndex FirstIndex => Locked(static state => state.FirstIndex);

@@ -3,7 +3,7 @@ using Broker.Model;
 namespace Broker.Storage;
 
 /// <content>Keeps entries that a backup is reading.</content>
-public sealed partial class PartitionLog
+internal sealed partial class PartitionLog
 {
     private const int PinnedShareOfFreeSpace = 4;
 

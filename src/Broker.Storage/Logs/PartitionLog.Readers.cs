@@ -3,7 +3,7 @@ using Broker.Model;
 namespace Broker.Storage;
 
 /// <content>Reads, from any thread. Clients may see only committed records, so callers pass the limit.</content>
-public sealed partial class PartitionLog
+internal sealed partial class PartitionLog
 {
     /// <summary>
     /// Reads whole frames for a follower: as many from <paramref name="from"/> to <paramref name="last"/> as fit, and

@@ -3,7 +3,7 @@ using Broker.Model;
 namespace Broker.Storage;
 
 /// <content>Creating, transferring and installing snapshots, see <see cref="LogBase"/>.</content>
-public sealed partial class PartitionLog
+internal sealed partial class PartitionLog
 {
     /// <summary>
     /// Any thread. The first entry that can be sent to a follower. Earlier entries were deleted or compacted, so a

@@ -3,7 +3,7 @@ using Broker.Model;
 namespace Broker.Storage;
 
 /// <content>Recovery from the loss of a majority.</content>
-public sealed partial class PartitionLog
+internal sealed partial class PartitionLog
 {
     /// <summary>
     /// DISK. Declares the log complete as it is, giving up entries that it has lost, and moves the replica to a new

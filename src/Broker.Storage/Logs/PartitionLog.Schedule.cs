@@ -3,7 +3,7 @@ using Broker.Model;
 namespace Broker.Storage;
 
 /// <content>What callers need to decide when a flush or a compaction is due.</content>
-public sealed partial class PartitionLog
+internal sealed partial class PartitionLog
 {
     /// <summary>DISK. The options of the last round of writes.</summary>
     public LogOptions WriteOptions => _writer.Options;

@@ -3,7 +3,7 @@ using Broker.Model;
 namespace Broker.Storage;
 
 /// <content>What tiered storage needs to upload records and evict their segments. Any thread.</content>
-public sealed partial class PartitionLog
+internal sealed partial class PartitionLog
 {
     /// <summary>
     /// Records below it were deleted by a log-start entry. Those from here to <see cref="LogStartOffset"/> were

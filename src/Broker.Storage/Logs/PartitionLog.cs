@@ -11,7 +11,7 @@ namespace Broker.Storage;
 /// The owner sees the entries in the files plus those that wait to be written. A disk round is WritePending, then
 /// CollectDirty and the planner's flush, then Flushed. Rounds of one log do not overlap.
 /// </remarks>
-public sealed partial class PartitionLog : IDisposable
+internal sealed partial class PartitionLog : IDisposable
 {
     private readonly LogResources _resources;
     private readonly LogFiles _files;

@@ -5,7 +5,7 @@ namespace Broker.Storage;
 /// cached, whichever log they belong to: an entry is released once the budget's size has been appended after it, or
 /// when it expires. Thread-safe.
 /// </summary>
-public sealed class TailCacheBudget(long bytes = TailCacheBudget.Default)
+internal sealed class TailCacheBudget(long bytes = TailCacheBudget.Default)
 {
     public const long Default = 64L << 20;
     private const int SweptAtOnce = 8;

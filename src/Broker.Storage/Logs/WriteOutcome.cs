@@ -6,7 +6,7 @@ namespace Broker.Storage;
 /// The result of a round of writes. After its flush, the log is durable up to (LastIndex, LastTerm). The term is needed
 /// because a truncation may have put another entry at that index meanwhile.
 /// </summary>
-public readonly record struct WriteOutcome
+internal readonly record struct WriteOutcome
 {
     public required WriteStatus Status { get; init; }
 

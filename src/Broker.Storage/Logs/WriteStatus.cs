@@ -1,7 +1,7 @@
 namespace Broker.Storage;
 
 /// <summary>The status of a round of writes.</summary>
-public enum WriteStatus
+internal enum WriteStatus
 {
     Ok,
 

@@ -7,7 +7,7 @@ namespace Broker.Storage;
 /// The clock of <see cref="LoopMeter"/>: elapsed time or, for benchmarks, the calling thread's CPU time, which leaves
 /// out preemption but costs a system call. Nothing may depend on its readings, because the simulator cannot replace it.
 /// </summary>
-public static class LoopClock
+internal static class LoopClock
 {
     private const int ThreadCpuClock = 3;
 

@@ -5,7 +5,7 @@ namespace Broker.Storage;
 /// first charged, which never happens in a simulation. Thread-safe.
 /// </summary>
 /// <param name="kind">A metric label from a small, fixed set.</param>
-public sealed class LoopMeter(string kind, LoopUsage? usage = null) : IDisposable
+internal sealed class LoopMeter(string kind, LoopUsage? usage = null) : IDisposable
 {
     private readonly LoopUsage _usage = usage ?? LoopUsage.OfProcess;
 

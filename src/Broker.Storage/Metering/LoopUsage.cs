@@ -1,7 +1,7 @@
 namespace Broker.Storage;
 
 /// <summary>Sums <see cref="LoopMeter"/>s by kind, so that a connection needs no series. Thread-safe.</summary>
-public sealed class LoopUsage
+internal sealed class LoopUsage
 {
     private readonly Lock _gate = new();
     private readonly HashSet<LoopMeter> _meters = [];

@@ -10,7 +10,7 @@ namespace Broker.Storage;
 /// <param name="limit">The offset after the last one to return.</param>
 /// <param name="maxBytes">The limit on the total size of the batches.</param>
 /// <param name="atLeastOne">Whether the first batch may exceed that limit.</param>
-public sealed class BatchSelector(Offset from, Offset limit, long maxBytes, bool atLeastOne)
+internal sealed class BatchSelector(Offset from, Offset limit, long maxBytes, bool atLeastOne)
 {
     private readonly ReadRequest _request = ReadRequest.Batches(from, limit, maxBytes, atLeastOne, memoryOnly: true);
 

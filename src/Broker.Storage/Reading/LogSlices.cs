@@ -6,7 +6,7 @@ namespace Broker.Storage;
 /// The result of a read: slices of shared buffers, which it retains until it is cleared. Reusable, by one caller at a
 /// time. Slices that are adjacent in a buffer are merged.
 /// </summary>
-public sealed class LogSlices : IDisposable
+internal sealed class LogSlices : IDisposable
 {
     private const int MaxRetainedPieces = 64;
 

@@ -6,7 +6,7 @@ namespace Broker.Storage;
 /// The read that a lagging consumer is expected to request next. It loads the batches into the
 /// <see cref="ReadAheadCache"/> while the previous response is in flight. Thread-safe.
 /// </summary>
-public sealed class ReadAhead
+internal sealed class ReadAhead
 {
     private readonly ConsumerReads _log;
 

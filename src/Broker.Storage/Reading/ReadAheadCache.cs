@@ -10,7 +10,7 @@ namespace Broker.Storage;
 /// The lock covers the change of one range. Searches run without it: a stale value can only evict the wrong range.
 /// </remarks>
 /// <param name="bytes">The memory for the ranges; 0 disables reading ahead and sharing.</param>
-public sealed class ReadAheadCache(long bytes)
+internal sealed class ReadAheadCache(long bytes)
 {
     /// <summary>A consumer that takes longer between two fetches is not limited by the broker.</summary>
     internal static readonly TimeSpan Expiry = TimeSpan.FromSeconds(5);

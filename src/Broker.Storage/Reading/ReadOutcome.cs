@@ -1,7 +1,7 @@
 namespace Broker.Storage;
 
 /// <summary>The status of a read from a log.</summary>
-public enum ReadOutcome
+internal enum ReadOutcome
 {
     /// <summary>The available entries that fit were returned; there may be none.</summary>
     Ok,

@@ -3,4 +3,4 @@ using Broker.Model;
 namespace Broker.Storage;
 
 /// <summary>The batch that a search by timestamp found.</summary>
-public readonly record struct TimestampHit(Offset Offset, Offset NextOffset, long MaxTimestamp);
+internal readonly record struct TimestampHit(Offset Offset, Offset NextOffset, long MaxTimestamp);

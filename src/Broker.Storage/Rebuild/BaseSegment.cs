@@ -10,7 +10,7 @@ namespace Broker.Storage;
 /// </summary>
 /// <param name="Length">The length of the file.</param>
 /// <param name="Checksum">The checksum of its header.</param>
-public readonly record struct BaseSegment(LogIndex FirstIndex, int Generation, long Length, uint Checksum)
+internal readonly record struct BaseSegment(LogIndex FirstIndex, int Generation, long Length, uint Checksum)
 {
     private const int Size = 24;
     private const int EpochSize = 20;

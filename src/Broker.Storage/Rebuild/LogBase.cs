@@ -14,7 +14,7 @@ namespace Broker.Storage;
 /// <param name="Index">The last included index. The log continues with the next entry.</param>
 /// <param name="NextOffset">The offset of that next entry.</param>
 /// <param name="Checkpoint">Committed state, at or after <paramref name="Index"/>.</param>
-public sealed record LogBase(
+internal sealed record LogBase(
     LogIndex Index,
     Term Term,
     Offset NextOffset,

@@ -6,7 +6,7 @@ namespace Broker.Storage;
 /// <param name="At">The first entry that is lost.</param>
 /// <param name="File">The affected file or directory.</param>
 /// <param name="Position">The byte position in that file.</param>
-public sealed record LogDamage(LogIndex At, string File, long Position, string Reason)
+internal sealed record LogDamage(LogIndex At, string File, long Position, string Reason)
 {
     public override string ToString() => $"entry {At} is lost: {Reason} ({File}, position {Position})";
 }

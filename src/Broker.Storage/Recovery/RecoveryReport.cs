@@ -3,7 +3,7 @@ using Broker.Model;
 namespace Broker.Storage;
 
 /// <summary>The result of recovering a log.</summary>
-public sealed record RecoveryReport
+internal sealed record RecoveryReport
 {
     public required LogIndex FirstIndex { get; init; }
 

@@ -6,7 +6,7 @@ namespace Broker.Storage;
 /// One flush of the file system that makes the previous process's file names and truncations durable, so that the
 /// recovery of an intact log needs no flush of its own. Thread-safe.
 /// </summary>
-public sealed class StartupFlush
+internal sealed class StartupFlush
 {
     private readonly HashSet<PartitionId> _unopened = [];
 

@@ -1,7 +1,7 @@
 namespace Broker.Storage;
 
 /// <summary>The progress of one scrub pass over one log. One caller at a time; it holds no open file.</summary>
-public sealed class ScrubPlace
+internal sealed class ScrubPlace
 {
     /// <summary>Nothing is left to be read in this pass.</summary>
     public bool IsAtEnd { get; internal set; }

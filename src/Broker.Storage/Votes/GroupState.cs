@@ -6,7 +6,7 @@ namespace Broker.Storage;
 /// A broker's persistent state for one partition group, besides its log. Term and vote must be durable before a
 /// response reveals them. The other fields are written with flushes that happen anyway, and may be stale.
 /// </summary>
-public readonly record struct GroupState
+internal readonly record struct GroupState
 {
     public static readonly GroupState Empty = new() { VotedFor = BrokerId.None };
 

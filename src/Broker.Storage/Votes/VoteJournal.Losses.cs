@@ -3,7 +3,7 @@ using Broker.Model;
 namespace Broker.Storage;
 
 /// <content>Records losses in a replica's log, and their repair.</content>
-public sealed partial class VoteJournal
+internal sealed partial class VoteJournal
 {
     /// <summary>Sets or clears <see cref="GroupState.HasUncertainTail"/>.</summary>
     internal void RecordUncertainTail(PartitionId group, bool isUncertain)

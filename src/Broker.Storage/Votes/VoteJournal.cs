@@ -12,7 +12,7 @@ namespace Broker.Storage;
 /// row, so that one bad sector loses nothing. A block is flushed before the next is written, so a gap before a later
 /// block is a loss, and is reported. The loss of the last blocks is detected through the <see cref="ProgressFile"/>.
 /// </remarks>
-public sealed partial class VoteJournal : IDisposable
+internal sealed partial class VoteJournal : IDisposable
 {
     private const int SmallestSlot = 1 << 20;
 

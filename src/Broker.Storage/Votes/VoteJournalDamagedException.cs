@@ -4,4 +4,4 @@ namespace Broker.Storage;
 /// The vote journal is missing or corrupt. The broker may have voted for any candidate, so it must not vote or
 /// acknowledge again under its old incarnation.
 /// </summary>
-public sealed class VoteJournalDamagedException(string message) : StorageException(message);
+internal sealed class VoteJournalDamagedException(string message) : StorageException(message);

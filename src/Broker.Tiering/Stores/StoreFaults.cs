@@ -1,7 +1,7 @@
 namespace Broker.Tiering.Stores;
 
 /// <summary>Faults of remote storage, for tests. They may be changed at any time. Rates are 0 to 1.</summary>
-public sealed class StoreFaults
+internal sealed class StoreFaults
 {
     /// <summary>Added to every call: half before it takes effect, half after.</summary>
     public TimeSpan Latency { get; set; }

@@ -55,7 +55,7 @@ public sealed class TopicConfigPlannerTests
     [InlineData("segment.bytes", Set, null, "is nothing; it must be")]
     [InlineData("cleanup.policy", Subtract, "compct", "is 'compct'; it must be one or more of")]
     [InlineData("retention.ms", Append, "5", "'retention.ms' is not a list: it can only be set or deleted")]
-    public void What_is_no_config_or_no_value_is_refused(
+    internal void What_is_no_config_or_no_value_is_refused(
         string name, ConfigOperation operation, string? value, string why) =>
         Refused(Change(Three, 1, new ConfigChange(name, operation, value)), RefusalReason.InvalidConfig, why);
 

@@ -45,7 +45,7 @@ public sealed class CompressedBatchTests
     [Theory]
     [InlineData(false, BatchFault.None)]
     [InlineData(true, BatchFault.InvalidRecord)]
-    public void Lz4_blocks_must_be_independent(bool linked, BatchFault expected)
+    internal void Lz4_blocks_must_be_independent(bool linked, BatchFault expected)
     {
         var frame = new ArrayBufferWriter<byte>();
         frame.Write(Batch(CompressionType.Lz4, 200, 1000).AsSpan(0, RecordBatchLayout.HeaderSize));
@@ -74,7 +74,7 @@ public sealed class CompressedBatchTests
     [Theory]
     [InlineData(1, BatchFault.None)]
     [InlineData(0, BatchFault.InvalidRecord)]
-    public void An_lz4_match_must_refer_to_earlier_bytes(byte offset, BatchFault expected)
+    internal void An_lz4_match_must_refer_to_earlier_bytes(byte offset, BatchFault expected)
     {
         // One record of 47 bytes: 16 literals, a match of 19 within its value, and 12 literals.
         byte[] record = Batch(CompressionType.None, 1, 40)[RecordBatchLayout.HeaderSize..];

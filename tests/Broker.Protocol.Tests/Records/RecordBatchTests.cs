@@ -153,7 +153,7 @@ public sealed class RecordBatchTests
     [InlineData(RecordBatchLayout.RecordCount + 3, 3, BatchFault.InvalidRecord)]
     [InlineData(RecordBatchLayout.LastOffsetDelta + 3, 3, BatchFault.InvalidRecord)]
     [InlineData(RecordBatchLayout.ProducerId, 0, BatchFault.InvalidRecord)]
-    public void A_wrong_field_is_refused_by_name(int position, byte value, BatchFault expected)
+    internal void A_wrong_field_is_refused_by_name(int position, byte value, BatchFault expected)
     {
         byte[] batch = Sample();
         batch[position] = value;

@@ -3,7 +3,7 @@ using Broker.Model;
 namespace Broker.Raft.Tests.Clusters;
 
 /// <summary>A log of one term that is nothing but a number.</summary>
-public sealed class CountingLog(Term term) : ILogView
+internal sealed class CountingLog(Term term) : ILogView
 {
     public LogIndex FirstIndex => new(1);
 

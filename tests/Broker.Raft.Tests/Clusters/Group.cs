@@ -5,7 +5,7 @@ namespace Broker.Raft.Tests.Clusters;
 /// <summary>
 /// A group of nodes for tests that tell a story: the test decides who ticks, and which messages arrive.
 /// </summary>
-public sealed class Group
+internal sealed class Group
 {
     public const int Patience = 1000;
 

@@ -3,7 +3,7 @@ using Broker.Model;
 namespace Broker.Raft.Tests.Clusters;
 
 /// <summary>A log in memory. Every entry counts as 100 bytes unless told otherwise.</summary>
-public sealed class MemoryLog : ILogView
+internal sealed class MemoryLog : ILogView
 {
     private readonly List<TestEntry> _entries = [];
     private readonly List<long> _fingerprints = [];

@@ -6,7 +6,7 @@ namespace Broker.Raft.Tests.Clusters;
 /// A replica with its disk, as an owner runs it. Nothing becomes durable by itself: the test says when term and vote,
 /// and when the log, are flushed, and a crash keeps only that.
 /// </summary>
-public sealed class Node
+internal sealed class Node
 {
     private readonly RaftOptions _options;
     private readonly Random _random;

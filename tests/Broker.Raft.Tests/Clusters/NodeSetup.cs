@@ -1,7 +1,7 @@
 namespace Broker.Raft.Tests.Clusters;
 
 /// <summary>How a node begins.</summary>
-public sealed record NodeSetup(Random Random)
+internal sealed record NodeSetup(Random Random)
 {
     public RaftOptions Options { get; init; } = RaftOptions.Default;
 

@@ -5,7 +5,7 @@ using Broker.Raft.Tests.Worlds;
 namespace Broker.Raft.Tests.Invariants;
 
 /// <summary>The commit index of a running node only grows.</summary>
-public sealed class CommitNeverGoesBack : Invariant
+internal sealed class CommitNeverGoesBack : Invariant
 {
     private readonly Dictionary<(BrokerId, int Life), LogIndex> _commits = [];
 

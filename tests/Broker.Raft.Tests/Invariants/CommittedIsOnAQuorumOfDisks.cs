@@ -8,7 +8,7 @@ namespace Broker.Raft.Tests.Invariants;
 /// When a leader commits, a majority of the voters have the entry on disk; of either half when the configuration was
 /// joint as it was decided. Learners and removed nodes are not counted.
 /// </summary>
-public sealed class CommittedIsOnAQuorumOfDisks : Invariant
+internal sealed class CommittedIsOnAQuorumOfDisks : Invariant
 {
     private readonly Dictionary<BrokerId, LogIndex> _commits = [];
     private readonly Dictionary<BrokerId, Configuration> _inForce = [];

@@ -5,7 +5,7 @@ using Broker.Raft.Tests.Worlds;
 namespace Broker.Raft.Tests.Invariants;
 
 /// <summary>Nothing is said in a term, about a vote or about entries before it is on disk.</summary>
-public sealed class DurableBeforeAnswered : Invariant
+internal sealed class DurableBeforeAnswered : Invariant
 {
     public override void OnSend(World world, Node node, in RaftMessage message)
     {

@@ -10,7 +10,7 @@ namespace Broker.Raft.Tests.Invariants;
 /// Unless the group is relaxed, "all" may leave out one quarantined voter that responded.
 /// Learners and removed nodes answer, and are not counted.
 /// </summary>
-public sealed class ElectedByAMajority : Invariant
+internal sealed class ElectedByAMajority : Invariant
 {
     private readonly Dictionary<(BrokerId Candidate, Term), List<Vote>> _votes = [];
     private readonly HashSet<(BrokerId, Term)> _checked = [];

@@ -5,7 +5,7 @@ using Broker.Raft.Tests.Worlds;
 namespace Broker.Raft.Tests.Invariants;
 
 /// <summary>At most one leader can be elected in a given term (figure 3.2).</summary>
-public sealed class ElectionSafety : Invariant
+internal sealed class ElectionSafety : Invariant
 {
     private readonly Dictionary<Term, BrokerId> _leaders = [];
 

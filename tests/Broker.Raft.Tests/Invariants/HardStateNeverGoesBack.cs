@@ -5,7 +5,7 @@ using Broker.Raft.Tests.Worlds;
 namespace Broker.Raft.Tests.Invariants;
 
 /// <summary>Term and vote on a disk never go back, across crashes too.</summary>
-public sealed class HardStateNeverGoesBack : Invariant
+internal sealed class HardStateNeverGoesBack : Invariant
 {
     private readonly Dictionary<(BrokerId, int), HardState> _saved = [];
 

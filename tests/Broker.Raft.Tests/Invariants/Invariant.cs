@@ -6,7 +6,7 @@ namespace Broker.Raft.Tests.Invariants;
 /// <summary>
 /// Something that holds after every event. It keeps what it has to remember from one event to the next.
 /// </summary>
-public abstract class Invariant
+internal abstract class Invariant
 {
     /// <summary>One node has taken an input and done all that followed from it.</summary>
     public virtual void AfterEvent(World world, Node node)

@@ -5,7 +5,7 @@ using Broker.Raft.Tests.Worlds;
 namespace Broker.Raft.Tests.Invariants;
 
 /// <summary>A leader never overwrites or deletes entries in its log; it only appends new ones (figure 3.2).</summary>
-public sealed class LeaderAppendOnly : Invariant
+internal sealed class LeaderAppendOnly : Invariant
 {
     private readonly Dictionary<(BrokerId, Term), (LogIndex End, long Fingerprint)> _logs = [];
 

@@ -5,7 +5,7 @@ using Broker.Raft.Tests.Worlds;
 namespace Broker.Raft.Tests.Invariants;
 
 /// <summary>What is committed in a term is in the log of the leader of every later term (figure 3.2).</summary>
-public sealed class LeaderCompleteness : Invariant
+internal sealed class LeaderCompleteness : Invariant
 {
     private LogIndex _known;
 

@@ -7,7 +7,7 @@ namespace Broker.Raft.Tests.Invariants;
 /// <summary>
 /// If two logs contain an entry with the same index and term, they are identical up to it (figure 3.2).
 /// </summary>
-public sealed class LogMatching : Invariant
+internal sealed class LogMatching : Invariant
 {
     private readonly Dictionary<(LogIndex, Term), long> _prefixes = [];
     private readonly Dictionary<BrokerId, (LogIndex End, long Fingerprint)> _seen = [];

@@ -5,7 +5,7 @@ namespace Broker.Raft.Tests.Invariants;
 /// <summary>
 /// The rule of joint consensus (4.3) once more, for the invariants: they don't ask the code under test.
 /// </summary>
-public static class Majorities
+internal static class Majorities
 {
     public static bool Agree(Configuration configuration, Func<BrokerId, bool> agrees) =>
         Agree(configuration.Voters, agrees) && (configuration.Outgoing is not { } old || Agree(old, agrees));

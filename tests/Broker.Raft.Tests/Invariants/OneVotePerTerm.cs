@@ -8,7 +8,7 @@ namespace Broker.Raft.Tests.Invariants;
 /// No node votes twice in a term, across crashes too (3.4), as long as it keeps its disk; and none votes or leads that
 /// must not.
 /// </summary>
-public sealed class OneVotePerTerm : Invariant
+internal sealed class OneVotePerTerm : Invariant
 {
     private readonly Dictionary<(BrokerId, int, Term), BrokerId> _votes = [];
 

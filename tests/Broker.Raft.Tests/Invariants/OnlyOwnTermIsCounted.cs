@@ -5,7 +5,7 @@ using Broker.Raft.Tests.Worlds;
 namespace Broker.Raft.Tests.Invariants;
 
 /// <summary>A leader moves its commit index only to an entry of its own term (3.6.2, figure 3.7).</summary>
-public sealed class OnlyOwnTermIsCounted : Invariant
+internal sealed class OnlyOwnTermIsCounted : Invariant
 {
     private readonly Dictionary<(BrokerId, Term), LogIndex> _commits = [];
 

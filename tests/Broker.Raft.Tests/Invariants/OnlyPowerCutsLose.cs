@@ -8,7 +8,7 @@ namespace Broker.Raft.Tests.Invariants;
 /// filled since, that the others are no majority. So neither the death of any number of processes loses anything, nor
 /// a power cut of a minority.
 /// </summary>
-public sealed class OnlyPowerCutsLose : Invariant
+internal sealed class OnlyPowerCutsLose : Invariant
 {
     public override void AfterEvent(World world, Node node)
     {

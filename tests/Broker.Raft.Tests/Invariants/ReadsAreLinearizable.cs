@@ -5,7 +5,7 @@ using Broker.Raft.Tests.Worlds;
 namespace Broker.Raft.Tests.Invariants;
 
 /// <summary>A read sees all that was committed, anywhere, before it was asked for (6.4, lesson 1).</summary>
-public sealed class ReadsAreLinearizable : Invariant
+internal sealed class ReadsAreLinearizable : Invariant
 {
     public override void AfterEvent(World world, Node node)
     {

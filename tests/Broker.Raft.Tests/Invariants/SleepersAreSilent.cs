@@ -5,7 +5,7 @@ using Broker.Raft.Tests.Worlds;
 namespace Broker.Raft.Tests.Invariants;
 
 /// <summary>A sleeper sends nothing after the notice or acceptance with which it falls asleep.</summary>
-public sealed class SleepersAreSilent : Invariant
+internal sealed class SleepersAreSilent : Invariant
 {
     private readonly HashSet<BrokerId> _asleep = [];
 

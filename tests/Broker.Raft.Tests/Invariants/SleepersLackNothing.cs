@@ -8,7 +8,7 @@ namespace Broker.Raft.Tests.Invariants;
 /// Who sleeps knows all that it has to be committed; and when a leader falls asleep, all of its log is on the disk of
 /// every online voter.
 /// </summary>
-public sealed class SleepersLackNothing : Invariant
+internal sealed class SleepersLackNothing : Invariant
 {
     private readonly HashSet<BrokerId> _asleep = [];
 

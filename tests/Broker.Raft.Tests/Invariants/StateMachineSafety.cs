@@ -8,7 +8,7 @@ namespace Broker.Raft.Tests.Invariants;
 /// No two nodes take different entries for committed at the same index (figure 3.2); so a follower's commit index
 /// never passes what it has verified (lesson 22).
 /// </summary>
-public sealed class StateMachineSafety : Invariant
+internal sealed class StateMachineSafety : Invariant
 {
     public override void AfterEvent(World world, Node node)
     {

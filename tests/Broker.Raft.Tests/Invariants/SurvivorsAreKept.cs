@@ -8,7 +8,7 @@ namespace Broker.Raft.Tests.Invariants;
 /// In a relaxed group what was committed and survives on a single voter, whatever happened to the others, is in the log
 /// of every later leader. Nor has a voter that lives committed anything that its leader lacks.
 /// </summary>
-public sealed class SurvivorsAreKept : Invariant
+internal sealed class SurvivorsAreKept : Invariant
 {
     public override void AfterEvent(World world, Node node)
     {

@@ -27,7 +27,7 @@ public sealed class ConfigurationCodecTests
 
     [Theory]
     [MemberData(nameof(Some))]
-    public void What_is_written_is_read_and_nothing_shorter_or_longer_is(Configuration configuration)
+    internal void What_is_written_is_read_and_nothing_shorter_or_longer_is(Configuration configuration)
     {
         byte[] bytes = Encode(configuration);
         Assert.True(ConfigurationCodec.TryDecode(bytes, out Configuration? read));

@@ -4,7 +4,7 @@ using Broker.Raft.Tests.Clusters;
 namespace Broker.Raft.Tests.Worlds;
 
 /// <summary>What goes wrong, and how it ends.</summary>
-public sealed class Faults(World world, Links links, Sessions sessions, Random random, WorldSetup setup)
+internal sealed class Faults(World world, Links links, Sessions sessions, Random random, WorldSetup setup)
 {
     private Node? _badDisk;
 

@@ -4,7 +4,7 @@ using Broker.Raft.Tests.Clusters;
 namespace Broker.Raft.Tests.Worlds;
 
 /// <summary>What any node has ever known to be committed: the one history that all must agree on.</summary>
-public sealed class Ledger
+internal sealed class Ledger
 {
     private readonly List<Commitment> _committed = [];
 

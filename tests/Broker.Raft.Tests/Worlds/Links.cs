@@ -4,7 +4,7 @@ using Broker.Raft.Tests.Clusters;
 namespace Broker.Raft.Tests.Worlds;
 
 /// <summary>Everything that is under way between nodes, and which directions are cut.</summary>
-public sealed class Links(int nodes, WorldSetup setup, Random random)
+internal sealed class Links(int nodes, WorldSetup setup, Random random)
 {
     private readonly List<Packet>[] _links = [.. Enumerable.Range(0, nodes * nodes).Select(_ => new List<Packet>())];
     private readonly bool[] _cut = new bool[nodes * nodes];

@@ -7,7 +7,7 @@ namespace Broker.Raft.Tests.Worlds;
 /// What relaxed groups may lose, and have lost. Two invariants judge it (<c>OnlyPowerCutsLose</c>,
 /// <c>SurvivorsAreKept</c>); what they let pass is taken out of the ledger, and all others hold for what is left.
 /// </summary>
-public sealed class Losses(World world, bool areAllowed)
+internal sealed class Losses(World world, bool areAllowed)
 {
     private readonly HashSet<BrokerId> _powerless = [];
     private readonly HashSet<(BrokerId, int Life)> _strays = [];

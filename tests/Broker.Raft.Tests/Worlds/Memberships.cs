@@ -4,7 +4,7 @@ using Broker.Raft.Tests.Clusters;
 namespace Broker.Raft.Tests.Worlds;
 
 /// <summary>Somebody who wants other members all the time, sensible or not; and in the end certain ones.</summary>
-public sealed class Memberships(World world, Random random, int leastVoters)
+internal sealed class Memberships(World world, Random random, int leastVoters)
 {
     private VoterSet _end = world.Voters;
 

@@ -5,7 +5,7 @@ using Broker.Raft.Tests.Invariants;
 namespace Broker.Raft.Tests.Worlds;
 
 /// <summary>What the worlds of relaxed groups have shown so far. A kind world proves nothing.</summary>
-public sealed class RelaxedSightings : Invariant
+internal sealed class RelaxedSightings : Invariant
 {
     private readonly HashSet<(World, Term)> _byAll = [];
     private readonly Dictionary<World, int> _losses = [];

@@ -4,7 +4,7 @@ using Broker.Raft.Tests.Invariants.Members;
 namespace Broker.Raft.Tests.Worlds;
 
 /// <summary>Runs one seed, and says what it broke.</summary>
-public static class SeedRun
+internal static class SeedRun
 {
     public static List<Invariant> AllInvariants() =>
     [

@@ -7,7 +7,7 @@ namespace Broker.Raft.Tests.Worlds;
 /// What a broker knows of its connections and tells those who sleep: that something sent to it may be missing, and
 /// that another broker gives no sign of life. Told sooner or later, never in time.
 /// </summary>
-public sealed class Sessions(World world, Links links, WorldSetup setup, Random random)
+internal sealed class Sessions(World world, Links links, WorldSetup setup, Random random)
 {
     private readonly SortedDictionary<(BrokerId From, BrokerId To), int> _silence = [];
     private readonly List<(BrokerId From, BrokerId To)> _lost = [];

@@ -7,7 +7,7 @@ namespace Broker.Raft.Tests.Worlds;
 /// <summary>
 /// What the worlds whose members change have shown so far. A world that never gets there proves nothing about it.
 /// </summary>
-public sealed class Sightings : Invariant
+internal sealed class Sightings : Invariant
 {
     private readonly Dictionary<(int World, BrokerId), Sight> _before = [];
     private int _world;

@@ -8,7 +8,7 @@ namespace Broker.Raft.Tests.Worlds;
 /// A group in a bad world, all of it from one seed: any node may take any step at any time, links lose, repeat and
 /// reorder, disks are slow, nodes crash and lose what was not flushed. After every event every invariant is checked.
 /// </summary>
-public sealed class World
+internal sealed class World
 {
     private readonly WorldSetup _setup;
     private readonly Random _random;

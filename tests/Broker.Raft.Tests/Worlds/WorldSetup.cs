@@ -1,7 +1,7 @@
 namespace Broker.Raft.Tests.Worlds;
 
 /// <summary>What a seed decides before anything happens.</summary>
-public sealed record WorldSetup
+internal sealed record WorldSetup
 {
     public required int Seed { get; init; }
 

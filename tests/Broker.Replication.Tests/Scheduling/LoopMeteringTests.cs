@@ -9,7 +9,7 @@ public sealed class LoopMeteringTests
     [Theory]
     [InlineData(LoopKind.Pool, "metered-pool-12", "metered_pool")]
     [InlineData(LoopKind.Disk, "metered-disk-1-2", "metered_disk")]
-    public async Task A_loop_counts_under_its_kind_until_it_is_disposed(LoopKind kind, string name, string label)
+    internal async Task A_loop_counts_under_its_kind_until_it_is_disposed(LoopKind kind, string name, string label)
     {
         using (ILoop loop = new ThreadScheduler().CreateLoop(name, kind, Work))
         {

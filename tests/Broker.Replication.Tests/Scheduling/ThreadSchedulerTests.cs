@@ -7,7 +7,7 @@ public sealed class ThreadSchedulerTests
     [Theory]
     [InlineData(LoopKind.Pool)]
     [InlineData(LoopKind.Disk)]
-    public async Task Every_signal_is_followed_by_a_round_and_rounds_never_overlap(LoopKind kind)
+    internal async Task Every_signal_is_followed_by_a_round_and_rounds_never_overlap(LoopKind kind)
     {
         const int Threads = 4;
         const int Signals = 50_000;

@@ -22,7 +22,7 @@ public sealed class CandidateTests : IDisposable
     [Theory]
     [InlineData(SchemaFormat.Avro)]
     [InlineData(SchemaFormat.Protobuf)]
-    public async Task Every_file_is_found_by_the_text_that_a_library_prints_for_it(SchemaFormat format)
+    internal async Task Every_file_is_found_by_the_text_that_a_library_prints_for_it(SchemaFormat format)
     {
         await Service.SetConfigAsync(Caller, new("") { Compatibility = CompatibilityLevel.None });
         await _bench.RegisterAsync("bin", Request(Bin));

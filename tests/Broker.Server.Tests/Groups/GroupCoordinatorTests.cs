@@ -93,7 +93,7 @@ public sealed class GroupCoordinatorTests : IDisposable
     [InlineData(ProposalFailure.Unknown, ErrorCode.CoordinatorNotAvailable)]
     [InlineData(ProposalFailure.NotEnoughReplicas, ErrorCode.CoordinatorNotAvailable)]
     [InlineData(ProposalFailure.Truncated, ErrorCode.NotCoordinator)]
-    public async Task Lesson_9_only_what_is_certain_not_to_be_written_sends_to_another_coordinator(
+    internal async Task Lesson_9_only_what_is_certain_not_to_be_written_sends_to_another_coordinator(
         ProposalFailure failure, ErrorCode expected)
     {
         _bench.Group.Lead(1);

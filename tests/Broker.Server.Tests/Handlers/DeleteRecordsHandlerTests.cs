@@ -48,7 +48,7 @@ public sealed class DeleteRecordsHandlerTests : IDisposable
     [InlineData(PartitionFault.Policy, ErrorCode.PolicyViolation)]
     [InlineData(PartitionFault.TimedOut, ErrorCode.RequestTimedOut)]
     [InlineData(PartitionFault.Busy, ErrorCode.ThrottlingQuotaExceeded)]
-    public async Task A_refusal_has_no_low_watermark(PartitionFault fault, ErrorCode code)
+    internal async Task A_refusal_has_no_low_watermark(PartitionFault fault, ErrorCode code)
     {
         _partition.Deletion = new DeleteOutcome(fault, new Offset(-1));
         DeleteRecordsResponse.DeleteRecordsPartitionResult result = await DeleteAsync(0, 40, 2);

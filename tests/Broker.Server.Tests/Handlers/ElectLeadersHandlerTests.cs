@@ -41,7 +41,7 @@ public sealed class ElectLeadersHandlerTests : IDisposable
     [InlineData(ElectionOutcome.NotLeader, ErrorCode.NotLeaderOrFollower)]
     [InlineData(ElectionOutcome.TimedOut, ErrorCode.RequestTimedOut)]
     [InlineData(ElectionOutcome.UnknownPartition, ErrorCode.UnknownTopicOrPartition)]
-    public async Task What_did_not_happen_is_told_with_words(ElectionOutcome outcome, ErrorCode code)
+    internal async Task What_did_not_happen_is_told_with_words(ElectionOutcome outcome, ErrorCode code)
     {
         _bench.Elections.Outcome = _ => outcome;
         ElectLeadersResponse response = await _bench.AskAsync(Request(("nothing", [7])), 2);

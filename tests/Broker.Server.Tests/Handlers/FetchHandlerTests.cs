@@ -210,7 +210,7 @@ public sealed class FetchHandlerTests : IDisposable
     [InlineData(PartitionFault.NotLeader, ErrorCode.NotLeaderOrFollower)]
     [InlineData(PartitionFault.Storage, ErrorCode.KafkaStorageError)]
     [InlineData(PartitionFault.Quarantined, ErrorCode.NotLeaderOrFollower)]
-    public async Task A_fault_is_answered_at_once(PartitionFault fault, ErrorCode code)
+    internal async Task A_fault_is_answered_at_once(PartitionFault fault, ErrorCode code)
     {
         _partition.ReadFault = fault;
         Assert.Equal(code, One(await _bench.AskAsync(Fetching(12, (0, 0)), 12)).ErrorCode);

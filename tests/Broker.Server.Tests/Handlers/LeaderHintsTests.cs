@@ -39,7 +39,7 @@ public sealed class LeaderHintsTests : IDisposable
     [InlineData("librdkafka 2.0.2", ApiKey.Produce, 7, 1, "221221")]
     [InlineData("apache-kafka-java 4.3.1", ApiKey.Fetch, 16, 1, "222222")]
     [InlineData(null, ApiKey.Produce, 7, 1, "222222")]
-    public async Task Only_librdkafka_sees_a_leader_change_after_it_has_ignored_the_leader(
+    internal async Task Only_librdkafka_sees_a_leader_change_after_it_has_ignored_the_leader(
         string? software, ApiKey api, short version, int backoffSeconds, string leaders)
     {
         _bench.Session.Software = software;

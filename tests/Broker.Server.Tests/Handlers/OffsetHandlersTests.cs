@@ -81,7 +81,7 @@ public sealed class OffsetHandlersTests : IDisposable
     [InlineData(PartitionFault.FencedEpoch, ErrorCode.FencedLeaderEpoch)]
     [InlineData(PartitionFault.UnknownEpoch, ErrorCode.UnknownLeaderEpoch)]
     [InlineData(PartitionFault.NotLeader, ErrorCode.NotLeaderOrFollower)]
-    public async Task An_epoch_that_cannot_be_answered_is_refused(PartitionFault fault, ErrorCode code)
+    internal async Task An_epoch_that_cannot_be_answered_is_refused(PartitionFault fault, ErrorCode code)
     {
         _partition.EpochEnd = new EpochEndOutcome(fault, new EpochEnd(new Term(-1), new Offset(-1)));
         Assert.Equal(code, (await EndOfEpochAsync(0, 4)).ErrorCode);

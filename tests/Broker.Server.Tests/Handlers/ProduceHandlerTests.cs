@@ -79,7 +79,7 @@ public sealed class ProduceHandlerTests : IDisposable
     [InlineData(PartitionFault.InvalidProducerEpoch, ErrorCode.InvalidProducerEpoch)]
     [InlineData(PartitionFault.UnknownProducer, ErrorCode.UnknownProducerId)]
     [InlineData(PartitionFault.Unsupported, ErrorCode.UnsupportedForMessageFormat)]
-    public async Task A_fault_becomes_its_error_code_with_a_message(PartitionFault fault, ErrorCode code)
+    internal async Task A_fault_becomes_its_error_code_with_a_message(PartitionFault fault, ErrorCode code)
     {
         _partition.Outcome = new ProduceOutcome(fault);
         PartitionAnswer answer = One(await _bench.AskAsync(Producing(-1, (0, "batch")), 12));

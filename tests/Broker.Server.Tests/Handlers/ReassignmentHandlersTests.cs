@@ -37,7 +37,7 @@ public sealed class ReassignmentHandlersTests : IDisposable
     [InlineData(RefusalReason.NoReassignmentInProgress, ErrorCode.NoReassignmentInProgress)]
     [InlineData(RefusalReason.UnknownTopic, ErrorCode.UnknownTopicOrPartition)]
     [InlineData(RefusalReason.LevelTooOld, ErrorCode.UnsupportedVersion)]
-    public async Task A_refusal_is_passed_on_with_its_code_and_words(RefusalReason reason, ErrorCode code)
+    internal async Task A_refusal_is_passed_on_with_its_code_and_words(RefusalReason reason, ErrorCode code)
     {
         _bench.Controller.Fault = ControllerFault.Refused;
         _bench.Controller.Refusal = new Refusal(reason, "because");

@@ -48,7 +48,7 @@ public sealed class SequenceGapsTests : IDisposable
     [InlineData(PartitionFault.Busy)]
     [InlineData(PartitionFault.TimedOut)]
     [InlineData(PartitionFault.Storage)]
-    public async Task The_batch_after_any_retriable_error_is_retriable_too(PartitionFault fault)
+    internal async Task The_batch_after_any_retriable_error_is_retriable_too(PartitionFault fault)
     {
         await AskAsync(fault, 7, 5);
         Assert.Equal(ErrorCode.NotEnoughReplicas, await AskAsync(PartitionFault.OutOfOrderSequence, 7, 6));

@@ -46,7 +46,7 @@ public sealed class TopicHandlersTests : IDisposable
     [InlineData(RefusalReason.InvalidPartitions, ErrorCode.InvalidPartitions)]
     [InlineData(RefusalReason.InvalidReplicaAssignment, ErrorCode.InvalidReplicaAssignment)]
     [InlineData(RefusalReason.InvalidConfig, ErrorCode.InvalidConfig)]
-    public async Task A_refusal_is_passed_on_with_its_code_and_words(RefusalReason reason, ErrorCode code)
+    internal async Task A_refusal_is_passed_on_with_its_code_and_words(RefusalReason reason, ErrorCode code)
     {
         _bench.Controller.Fault = ControllerFault.Refused;
         _bench.Controller.Refusal = new Refusal(reason, "because");
@@ -57,7 +57,7 @@ public sealed class TopicHandlersTests : IDisposable
     [Theory]
     [InlineData(ControllerFault.TimedOut)]
     [InlineData(ControllerFault.NoController)]
-    public async Task What_is_not_known_in_time_is_said_so(ControllerFault fault)
+    internal async Task What_is_not_known_in_time_is_said_so(ControllerFault fault)
     {
         _bench.Controller.Fault = fault;
         CreateTopicsResponse response = await _bench.AskAsync(Creating("orders"), 7);

@@ -65,7 +65,7 @@ public sealed class VoterHandlersTests : IDisposable
     [InlineData(VoterStatus.NoVoter, ErrorCode.VoterNotFound)]
     [InlineData(VoterStatus.Refused, ErrorCode.InvalidRequest)]
     [InlineData(VoterStatus.Unknown, ErrorCode.RequestTimedOut)]
-    public async Task Refusals_come_with_the_way_out(VoterStatus status, ErrorCode code)
+    internal async Task Refusals_come_with_the_way_out(VoterStatus status, ErrorCode code)
     {
         _bench.Voters.Outcome = new VoterOutcome(status, "do something else");
         AddRaftVoterResponse added =

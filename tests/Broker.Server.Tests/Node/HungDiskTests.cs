@@ -25,7 +25,7 @@ public sealed class HungDiskTests
     [InlineData(true, DiskOperationKind.Access, "")]
     [InlineData(false, DiskOperationKind.Flush, "")]
     [InlineData(false, DiskOperationKind.Write, "/metadata")]
-    public Task Any_hang_of_any_voter_is_survived(bool isLeader, DiskOperationKind kind, string path) =>
+    internal Task Any_hang_of_any_voter_is_survived(bool isLeader, DiskOperationKind kind, string path) =>
         HangVoterAsync(isLeader, kind, path);
 
     [Fact]

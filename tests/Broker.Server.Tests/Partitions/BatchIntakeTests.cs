@@ -38,7 +38,7 @@ public sealed class BatchIntakeTests
     [Theory]
     [InlineData(false, PartitionFault.InvalidTimestamp, new[] { 0, 4 })]
     [InlineData(true, PartitionFault.None, null)]
-    public async Task Timestamp_limits_apply_to_create_time(bool appendTime, PartitionFault fault, int[]? rejected)
+    internal async Task Timestamp_limits_apply_to_create_time(bool appendTime, PartitionFault fault, int[]? rejected)
     {
         using PartitionBench bench = Leader(TopicSettings.Default with
         {

@@ -124,7 +124,7 @@ public sealed class PartitionTests
     [InlineData(ProposalFailure.NotLeader, PartitionFault.NotLeader)]
     [InlineData(ProposalFailure.StorageFull, PartitionFault.Storage)]
     [InlineData(ProposalFailure.Stopping, PartitionFault.Stopping)]
-    public async Task What_was_not_appended_is_told_as_not_written(ProposalFailure failure, PartitionFault fault)
+    internal async Task What_was_not_appended_is_told_as_not_written(ProposalFailure failure, PartitionFault fault)
     {
         using var bench = new PartitionBench();
         bench.Group.Lead(term: 1);
@@ -138,7 +138,7 @@ public sealed class PartitionTests
     [Theory]
     [InlineData(ProposalFailure.Unknown, PartitionFault.TimedOut)]
     [InlineData(ProposalFailure.Truncated, PartitionFault.NotLeader)]
-    public async Task Lesson_9_not_leader_is_said_of_an_appended_batch_only_once_it_is_certainly_gone(
+    internal async Task Lesson_9_not_leader_is_said_of_an_appended_batch_only_once_it_is_certainly_gone(
         ProposalFailure failure, PartitionFault fault)
     {
         using var bench = new PartitionBench();

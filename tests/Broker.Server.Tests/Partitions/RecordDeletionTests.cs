@@ -24,7 +24,7 @@ public sealed class RecordDeletionTests : IDisposable
     [InlineData(DeletionOutcome.NotLeader, PartitionFault.NotLeader)]
     [InlineData(DeletionOutcome.Busy, PartitionFault.Busy)]
     [InlineData(DeletionOutcome.Unknown, PartitionFault.TimedOut)]
-    public async Task What_the_group_says_is_the_answer(DeletionOutcome said, PartitionFault fault)
+    internal async Task What_the_group_says_is_the_answer(DeletionOutcome said, PartitionFault fault)
     {
         _bench.Group.Lead(term: 1);
         _bench.Group.Deletion.SetResult(new DeletionAnswer(said, new Offset(7)));

@@ -115,7 +115,7 @@ public sealed class ApiAuthorizationTests : IDisposable
 
     [Theory]
     [MemberData(nameof(Apis))]
-    public async Task Each_required_acl_is_necessary(ApiKey api)
+    internal async Task Each_required_acl_is_necessary(ApiKey api)
     {
         Assert.True(Rules.ContainsKey(api), $"{api} has no authorization rule");
         foreach ((short version, bool isForwarded) in Variants(api))
@@ -153,7 +153,7 @@ public sealed class ApiAuthorizationTests : IDisposable
 
     [Theory]
     [MemberData(nameof(Apis))]
-    public async Task The_required_acls_are_sufficient(ApiKey api)
+    internal async Task The_required_acls_are_sufficient(ApiKey api)
     {
         Grant(_bench, Rules[api]);
         foreach ((short version, bool isForwarded) in Variants(api))
@@ -164,7 +164,7 @@ public sealed class ApiAuthorizationTests : IDisposable
 
     [Theory]
     [MemberData(nameof(Apis))]
-    public async Task A_denial_does_not_reveal_whether_the_topic_exists(ApiKey api)
+    internal async Task A_denial_does_not_reveal_whether_the_topic_exists(ApiKey api)
     {
         using var empty = new HandlerBench(AuthorizerOn);
         AclBinding[] acls = [OnGroup(All), OnTransaction(All)];
@@ -180,7 +180,7 @@ public sealed class ApiAuthorizationTests : IDisposable
 
     [Theory]
     [MemberData(nameof(Apis))]
-    public async Task A_denial_lists_the_requested_items(ApiKey api)
+    internal async Task A_denial_lists_the_requested_items(ApiKey api)
     {
         Grant(_bench);
         foreach ((short version, bool isForwarded) in Variants(api))

@@ -157,7 +157,7 @@ public sealed class VisibilityTests : IDisposable
     [Theory]
     [InlineData(ApiKey.ConsumerGroupDescribe)]
     [InlineData(ApiKey.DescribeGroups)]
-    public async Task Describing_a_group_does_not_reveal_what_its_pattern_matches(ApiKey api)
+    internal async Task Describing_a_group_does_not_reveal_what_its_pattern_matches(ApiKey api)
     {
         Grant(Handlers, OnGroup(Read), OnTopic(Read));
         var join = new ConsumerGroupHeartbeatRequest { GroupId = Name, MemberId = "m", RebalanceTimeoutMs = 1000 };

@@ -8,7 +8,7 @@ namespace Broker.Simulation.Clients;
 /// <summary>
 /// A batch of records that a client wants stored, of which there is no second in the world, and what it heard of it.
 /// </summary>
-public sealed class ClientBatch
+internal sealed class ClientBatch
 {
     private const int TokenLength = 16;
 

@@ -5,7 +5,7 @@ using Broker.Storage;
 namespace Broker.Simulation.Disks;
 
 /// <summary>Stands in for a data directory without meta.json. The file count is the name of an empty file.</summary>
-public sealed class JournalDirectory(IFileSystem files, string root, Incarnation id, Func<PartitionId, string> pathOf)
+internal sealed class JournalDirectory(IFileSystem files, string root, Incarnation id, Func<PartitionId, string> pathOf)
     : IJournalDirectory
 {
     private const string Prefix = "journal-files-";

@@ -7,7 +7,7 @@ namespace Broker.Simulation.Invariants;
 /// the leader's, if only that was asked for). The disks themselves are asked, not the code that believes to have
 /// flushed. In a relaxed group being written is enough, and to have been it before the power failed.
 /// </summary>
-public sealed class AcknowledgedIsOnDisks(Findings findings, Func<BrokerId, GroupRecord, byte[], bool> isFlushed)
+internal sealed class AcknowledgedIsOnDisks(Findings findings, Func<BrokerId, GroupRecord, byte[], bool> isFlushed)
     : Invariant(findings)
 {
     public override void Acknowledged(GroupRecord group, Acknowledgement what)

@@ -3,7 +3,7 @@ using Broker.Model;
 namespace Broker.Simulation.Invariants;
 
 /// <summary>Commit index and high watermark of a replica only grow, and nothing committed is truncated.</summary>
-public sealed class CommitNeverGoesBack(Findings findings) : Invariant(findings)
+internal sealed class CommitNeverGoesBack(Findings findings) : Invariant(findings)
 {
     public override void CommitMoved(ReplicaRecord replica, LogIndex commit, Offset highWatermark)
     {

@@ -5,7 +5,7 @@ namespace Broker.Simulation.Invariants;
 /// <summary>
 /// Offsets have no gaps and none is given twice: in every log, among what is committed, and in acknowledgements.
 /// </summary>
-public sealed class DenseOffsets(Findings findings) : Invariant(findings)
+internal sealed class DenseOffsets(Findings findings) : Invariant(findings)
 {
     private readonly Dictionary<(PartitionId Group, Offset Offset), Acknowledgement> _acknowledged = [];
 

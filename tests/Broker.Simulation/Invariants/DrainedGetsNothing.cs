@@ -8,7 +8,7 @@ namespace Broker.Simulation.Invariants;
 /// was to come to it already may come. And the mark ends by the record that says so, and by nothing else
 /// (docs/decisions/0010).
 /// </summary>
-public sealed class DrainedGetsNothing(Findings findings)
+internal sealed class DrainedGetsNothing(Findings findings)
 {
     public void Committed(IReadOnlyList<MetadataRecord> records, ClusterImage before, ClusterImage after)
     {

@@ -3,7 +3,7 @@ using Broker.Model;
 namespace Broker.Simulation.Invariants;
 
 /// <summary>At most one leader can be elected in a given term (thesis, figure 3.2).</summary>
-public sealed class ElectionSafety(Findings findings) : Invariant(findings)
+internal sealed class ElectionSafety(Findings findings) : Invariant(findings)
 {
     private readonly Dictionary<(PartitionId Group, Term Term), ReplicaRecord> _leaders = [];
 

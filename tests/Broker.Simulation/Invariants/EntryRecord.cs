@@ -4,7 +4,7 @@ using Broker.Storage;
 namespace Broker.Simulation.Invariants;
 
 /// <summary>An entry as a state machine was told of it.</summary>
-public readonly record struct EntryRecord(
+internal readonly record struct EntryRecord(
     LogIndex Index, Term Term, EntryKind Kind, Offset Offset, Offset NextOffset, ulong Hash)
 {
     /// <summary>Values of clients begin with a token of their own, so no two of them have the same hash.</summary>

@@ -8,7 +8,8 @@ namespace Broker.Simulation.Invariants;
 /// abstains and a leader told it how that ends (docs/decisions/0011-wiped-replicas.md). Seen on the wire.
 /// </summary>
 /// <param name="placedAt">When a replica was placed on a broker, by the metadata log.</param>
-public sealed class ForgottenVotes(Findings findings, Func<PartitionId, BrokerId, long> placedAt) : Invariant(findings)
+internal sealed class ForgottenVotes(Findings findings, Func<PartitionId, BrokerId, long> placedAt)
+    : Invariant(findings)
 {
     private readonly Dictionary<BrokerId, (long At, int Times)> _losses = [];
     private readonly Dictionary<(PartitionId Group, BrokerId Broker), int> _abstained = [];

@@ -6,7 +6,7 @@ namespace Broker.Simulation.Invariants;
 /// <summary>
 /// What is known of a group from the outside of all replicas: what was committed, and what was acknowledged.
 /// </summary>
-public sealed class GroupRecord(PartitionId id, VoterSet voters, string name)
+internal sealed class GroupRecord(PartitionId id, VoterSet voters, string name)
 {
     private readonly List<EntryRecord> _committed = [];
     private readonly List<ulong> _hashes = [];

@@ -7,7 +7,7 @@ namespace Broker.Simulation.Invariants;
 /// One promise, checked whenever something happens that could break it. Each override sees the record as it was before
 /// what it is told of, but for <see cref="Committed"/>, which is told entry by entry.
 /// </summary>
-public abstract class Invariant(Findings findings)
+internal abstract class Invariant(Findings findings)
 {
     public virtual void Started(ReplicaRecord replica)
     {

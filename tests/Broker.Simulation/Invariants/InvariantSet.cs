@@ -9,7 +9,7 @@ namespace Broker.Simulation.Invariants;
 /// All invariants of replicas, told of everything in the same order. Without a way to ask disks for votes, those are
 /// believed.
 /// </summary>
-public sealed class InvariantSet(
+internal sealed class InvariantSet(
     Findings findings,
     EventQueue queue,
     Func<BrokerId, GroupRecord, byte[], bool> isFlushed,

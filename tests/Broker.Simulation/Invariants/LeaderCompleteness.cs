@@ -3,7 +3,7 @@ using Broker.Model;
 namespace Broker.Simulation.Invariants;
 
 /// <summary>What is committed is in the log of every later leader (thesis, figure 3.2).</summary>
-public sealed class LeaderCompleteness(Findings findings) : Invariant(findings)
+internal sealed class LeaderCompleteness(Findings findings) : Invariant(findings)
 {
     public override void Leads(ReplicaRecord replica, Term term)
     {

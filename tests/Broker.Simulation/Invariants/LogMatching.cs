@@ -6,7 +6,7 @@ namespace Broker.Simulation.Invariants;
 /// If two logs contain an entry with the same index and term, they are identical up to it (thesis, figure 3.2): the
 /// entries are equal, and so are the terms before them.
 /// </summary>
-public sealed class LogMatching(Findings findings) : Invariant(findings)
+internal sealed class LogMatching(Findings findings) : Invariant(findings)
 {
     private readonly Dictionary<(PartitionId Group, LogIndex Index, Term Term), (EntryRecord Entry, Term? Before)> _seen
         = [];

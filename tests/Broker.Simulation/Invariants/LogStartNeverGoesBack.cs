@@ -5,7 +5,7 @@ namespace Broker.Simulation.Invariants;
 /// <summary>
 /// A log start that was committed stays, across leaders and restarts, and never passes what is committed.
 /// </summary>
-public sealed class LogStartNeverGoesBack(Findings findings) : Invariant(findings)
+internal sealed class LogStartNeverGoesBack(Findings findings) : Invariant(findings)
 {
     public override void LogStartMoved(ReplicaRecord replica, Offset start)
     {

@@ -7,7 +7,7 @@ namespace Broker.Simulation.Invariants;
 /// A broker votes once in a term (thesis 3.4, 3.8) and never speaks in an older term than in an earlier life, whatever
 /// crashed in between. Seen on the wire: only a vote that was told binds.
 /// </summary>
-public sealed class OneVotePerTerm(Findings findings) : Invariant(findings)
+internal sealed class OneVotePerTerm(Findings findings) : Invariant(findings)
 {
     private readonly Dictionary<(PartitionId Group, BrokerId Voter, Term Term), BrokerId> _votes = [];
     private readonly Dictionary<(PartitionId Group, BrokerId Broker), (int Life, Term Before, Term Newest)> _terms = [];

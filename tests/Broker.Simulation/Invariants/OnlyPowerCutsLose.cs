@@ -7,7 +7,7 @@ namespace Broker.Simulation.Invariants;
 /// filled since, that the others are no majority: neither the death of all processes loses anything, nor a power cut of
 /// a minority.
 /// </summary>
-public sealed class OnlyPowerCutsLose(Findings findings) : Invariant(findings)
+internal sealed class OnlyPowerCutsLose(Findings findings) : Invariant(findings)
 {
     public override void Leads(ReplicaRecord replica, Term term)
     {

@@ -6,7 +6,7 @@ namespace Broker.Simulation.Invariants;
 /// One replica during one life of its broker, as its state machine saw it: a list that mirrors the log above what the
 /// checkpoint covers.
 /// </summary>
-public sealed class ReplicaRecord(BrokerId broker, GroupRecord group, int life)
+internal sealed class ReplicaRecord(BrokerId broker, GroupRecord group, int life)
 {
     private readonly List<EntryRecord> _entries = [];
     private LogIndex _before;

@@ -6,7 +6,7 @@ namespace Broker.Simulation.Invariants;
 /// No two replicas apply different entries at an index (thesis, figure 3.2), and with the same entries comes the same
 /// state, checkpoints included.
 /// </summary>
-public sealed class StateMachineSafety(Findings findings) : Invariant(findings)
+internal sealed class StateMachineSafety(Findings findings) : Invariant(findings)
 {
     public override void Started(ReplicaRecord replica)
     {

@@ -7,7 +7,7 @@ namespace Broker.Simulation.Invariants;
 /// nobody has committed or put into a checkpoint what its leader lacks. What is lost by this rule is taken out of the
 /// group's record: the other invariants hold for what is left.
 /// </summary>
-public sealed class SurvivorsAreKept(Findings findings, Func<GroupRecord, IEnumerable<ReplicaRecord>> alive)
+internal sealed class SurvivorsAreKept(Findings findings, Func<GroupRecord, IEnumerable<ReplicaRecord>> alive)
     : Invariant(findings)
 {
     /// <summary>The first committed entry of an earlier term that a leader of a relaxed group lacks.</summary>

@@ -8,7 +8,7 @@ namespace Broker.Simulation.Invariants;
 /// A vote is durable before it is told (thesis 3.8): the disk itself is asked when the message leaves, not a later life
 /// of the broker that may have forgotten it.
 /// </summary>
-public sealed class VotesAreDurable(Findings findings, Func<BrokerId, GroupRecord, GroupState> durableVote)
+internal sealed class VotesAreDurable(Findings findings, Func<BrokerId, GroupRecord, GroupState> durableVote)
     : Invariant(findings)
 {
     public override void Sent(GroupRecord group, in RaftMessage message, int life)

@@ -6,7 +6,7 @@ using Broker.Simulation.Worlds.Clusters;
 namespace Broker.Simulation.Running;
 
 /// <summary>What the command line asks for.</summary>
-public sealed record SimulationOptions
+internal sealed record SimulationOptions
 {
     public static readonly string Usage = $"""
         usage: scripts/simulate [--world {WorldKind.Names}] SEED [--trace] [--seeds N]

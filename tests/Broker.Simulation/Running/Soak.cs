@@ -7,7 +7,7 @@ namespace Broker.Simulation.Running;
 /// Plays seed after seed until the time is over, on several threads, and always the world that has had least of the
 /// time so far.
 /// </summary>
-public sealed class Soak(SimulationOptions options, TextWriter output)
+internal sealed class Soak(SimulationOptions options, TextWriter output)
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMinutes(1);
 

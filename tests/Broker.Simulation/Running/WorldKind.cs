@@ -9,7 +9,7 @@ namespace Broker.Simulation.Running;
 
 /// <summary>A kind of world that a seed can be played in, as the command line calls it.</summary>
 /// <param name="Run">Plays a seed, and tells it line by line where a writer is given.</param>
-public sealed record WorldKind(string Name, Func<int, TextWriter?, WorldOutcome> Run)
+internal sealed record WorldKind(string Name, Func<int, TextWriter?, WorldOutcome> Run)
 {
     public static readonly IReadOnlyList<WorldKind> All =
     [

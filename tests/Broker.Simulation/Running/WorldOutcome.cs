@@ -6,7 +6,7 @@ namespace Broker.Simulation.Running;
 /// <summary>What came of a seed.</summary>
 /// <param name="Finding">What was found wrong; null for nothing.</param>
 /// <param name="Story">What tells two runs of a seed apart; empty where only the finding does.</param>
-public readonly record struct WorldOutcome(string? Finding, string Story)
+internal readonly record struct WorldOutcome(string? Finding, string Story)
 {
     public static WorldOutcome Of(World world)
     {

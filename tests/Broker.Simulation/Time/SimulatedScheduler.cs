@@ -6,7 +6,7 @@ namespace Broker.Simulation.Time;
 /// Loops as events. Rounds begin a little after they were asked for; a disk round waits in its flushes and writes while
 /// all others go on (<see cref="EventQueue.WaitForDisk"/>).
 /// </summary>
-public sealed class SimulatedScheduler(EventQueue queue, Life life) : IScheduler
+internal sealed class SimulatedScheduler(EventQueue queue, Life life) : IScheduler
 {
     private const int LongestDelay = 500;
 

@@ -9,7 +9,7 @@ using Broker.Storage;
 namespace Broker.Simulation.Worlds;
 
 /// <summary>A machine with a disk on which a broker's process lives, dies and lives again.</summary>
-public abstract class Machine
+internal abstract class Machine
 {
     private readonly SimulatedNetwork _network;
     private readonly Findings _findings;

@@ -8,7 +8,7 @@ using Broker.Storage;
 namespace Broker.Simulation.Worlds;
 
 /// <summary>Machines, wires and clients of one seed, and what was found wrong with them.</summary>
-public abstract class World
+internal abstract class World
 {
     protected World(int seed, WorldOptions options, TextWriter? lines)
     {

@@ -75,7 +75,7 @@ public sealed class LogCacheTests : IDisposable
     [Theory]
     [InlineData(false, ReadOutcome.NotInMemory)]
     [InlineData(true, ReadOutcome.Ok)]
-    public void A_follower_uses_the_whole_tail_cache_only_for_consumers(bool hasConsumer, ReadOutcome expected)
+    internal void A_follower_uses_the_whole_tail_cache_only_for_consumers(bool hasConsumer, ReadOutcome expected)
     {
         Write(1, isFollower: true);
         if (hasConsumer)

@@ -7,7 +7,7 @@ namespace Broker.Metadata;
 /// <param name="Moves">The urgent ones first.</param>
 /// <param name="Hold">Why only urgent moves are planned; null if the plan is complete.</param>
 /// <param name="Obstacle">An urgent problem that the moves do not solve, with its remedy. Names no topic.</param>
-public sealed record BalancerPlan(IReadOnlyList<PlannedMove> Moves, string? Hold, string? Obstacle)
+internal sealed record BalancerPlan(IReadOnlyList<PlannedMove> Moves, string? Hold, string? Obstacle)
 {
     public static readonly BalancerPlan Empty = new([], null, null);
 

@@ -7,7 +7,7 @@ namespace Broker.Metadata;
 // old voter is only removed.
 
 /// <summary>Chooses the next change of the metadata voters. Pure.</summary>
-public static class VoterPlanner
+internal static class VoterPlanner
 {
     /// <param name="lost">The voters that have been down for too long.</param>
     /// <param name="candidates">The healthy observers, the most suitable first.</param>

@@ -5,4 +5,4 @@ namespace Broker.Metadata;
 /// <param name="New">Null if the old voter is only removed.</param>
 /// <param name="IsStuck">A new voter is needed and there is no candidate, so nothing changes.</param>
 /// <param name="Cause">Completes "the old voter …".</param>
-public sealed record VoterReplacement(BrokerId Old, BrokerId? New, bool IsStuck, string Cause);
+internal sealed record VoterReplacement(BrokerId Old, BrokerId? New, bool IsStuck, string Cause);

@@ -13,7 +13,7 @@ namespace Broker.Metadata;
 // not, spread over racks wins over balance. Which replica leads is chosen afterwards (LeaderBalance).
 
 /// <summary>Chooses brokers for new partitions: balanced, spread over racks, the same for the same image.</summary>
-public static class ReplicaPlacer
+internal static class ReplicaPlacer
 {
     /// <summary>
     /// Places <paramref name="count"/> partitions of <paramref name="topic"/>, or of a topic that is not there yet.

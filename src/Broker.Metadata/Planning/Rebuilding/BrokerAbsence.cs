@@ -7,7 +7,7 @@ namespace Broker.Metadata;
 /// metadata leader knows only what it has seen itself, so that for it the time begins anew: too late is safe. Not
 /// shared between threads. Times are readings of one monotonic clock.
 /// </summary>
-public sealed class BrokerAbsence(TimeSpan patience)
+internal sealed class BrokerAbsence(TimeSpan patience)
 {
     private readonly SortedDictionary<BrokerId, (ProcessIncarnation Process, TimeSpan Since)> _away = [];
 

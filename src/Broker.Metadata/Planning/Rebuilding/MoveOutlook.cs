@@ -4,7 +4,7 @@ using Broker.Model;
 namespace Broker.Metadata;
 
 /// <summary>Whether a reassignment can make progress, as far as the metadata leader knows. Pure.</summary>
-public static class MoveOutlook
+internal static class MoveOutlook
 {
     /// <summary>
     /// Whether a reassignment waits for a broker. It then copies nothing, and must not count towards any limit. The

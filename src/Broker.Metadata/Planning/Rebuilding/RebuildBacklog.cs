@@ -6,7 +6,7 @@ namespace Broker.Metadata;
 /// Rebuilds that were planned beyond the concurrency limit. A plan takes time for each partition of the cluster, so a
 /// large cluster cannot make one whenever a slot is free. Immutable.
 /// </summary>
-public sealed class RebuildBacklog(ClusterImage plannedOn, IReadOnlySet<BrokerId> lost, Rebuild plan)
+internal sealed class RebuildBacklog(ClusterImage plannedOn, IReadOnlySet<BrokerId> lost, Rebuild plan)
 {
     /// <summary>How many rebuilds to plan beyond the limit.</summary>
     public static int SizeFor(ClusterImage image) => image.Totals.Partitions / 500;

@@ -1,7 +1,7 @@
 namespace Broker.Metadata;
 
 /// <summary>Why replicas of a broker that is gone are not rebuilt elsewhere.</summary>
-public enum RebuildObstacle
+internal enum RebuildObstacle
 {
     /// <summary>Every broker that lives and takes replicas has one of the partition already.</summary>
     NoRoom,

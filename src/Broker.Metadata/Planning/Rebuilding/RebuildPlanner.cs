@@ -13,7 +13,7 @@ namespace Broker.Metadata;
 // No target can lose records: replicas are deleted only after the group has committed a configuration without them.
 
 /// <summary>Which replicas of brokers that are gone are rebuilt elsewhere now, and where. Pure.</summary>
-public static class RebuildPlanner
+internal static class RebuildPlanner
 {
     /// <param name="overdue">Fenced for so long that nobody waits for them any more.</param>
     /// <param name="doubted">Not fenced, but not to be reached just now: they get nothing.</param>

@@ -5,7 +5,7 @@ namespace Broker.Metadata;
 /// <summary>What a broker tells of the room on its disk.</summary>
 /// <param name="Room">How many bytes of records it may still take; 0 while it refuses them.</param>
 /// <param name="Replicas">How many each replica takes that it has.</param>
-public sealed record RoomReport(long Room, IReadOnlyDictionary<PartitionId, long> Replicas)
+internal sealed record RoomReport(long Room, IReadOnlyDictionary<PartitionId, long> Replicas)
 {
     /// <summary>The size of the disk; 0 if unknown.</summary>
     public long Capacity { get; init; }

@@ -10,7 +10,7 @@ namespace Broker.Metadata;
 /// </summary>
 /// <param name="Broker"><see cref="BrokerId.None"/> for all brokers that have no value of their own.</param>
 [MessagePackObject]
-public sealed record BrokerConfigsChanged(
+internal sealed record BrokerConfigsChanged(
     [property: Key(0)] BrokerId Broker,
     [property: Key(1)] ImmutableSortedDictionary<string, string> Configs) : MetadataRecord
 {

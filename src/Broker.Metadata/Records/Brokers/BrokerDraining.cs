@@ -8,7 +8,7 @@ namespace Broker.Metadata;
 /// after all. Said of its number, whatever process or data directory has it.
 /// </summary>
 [MessagePackObject]
-public sealed record BrokerDraining(
+internal sealed record BrokerDraining(
     [property: Key(0)] BrokerId Broker,
     [property: Key(1)] bool IsDraining) : MetadataRecord
 {

@@ -6,7 +6,7 @@ namespace Broker.Metadata;
 
 /// <summary>A broker process came, or came back. It is alive until it is fenced.</summary>
 [MessagePackObject]
-public sealed record BrokerRegistered(
+internal sealed record BrokerRegistered(
     [property: Key(0)] BrokerId Broker,
     [property: Key(1)] Incarnation Incarnation,
     [property: Key(2)] ProcessIncarnation Process,

@@ -5,6 +5,6 @@ namespace Broker.Metadata;
 
 /// <summary>A broker process that was silent is heard again.</summary>
 [MessagePackObject]
-public sealed record BrokerUnfenced(
+internal sealed record BrokerUnfenced(
     [property: Key(0)] BrokerId Broker,
     [property: Key(1)] ProcessIncarnation Process) : MetadataRecord;

@@ -5,7 +5,7 @@ namespace Broker.Metadata;
 
 /// <summary>A decommissioned broker is forgotten, together with its dynamic configs and its draining mark.</summary>
 [MessagePackObject]
-public sealed record BrokerUnregistered([property: Key(0)] BrokerId Broker) : MetadataRecord
+internal sealed record BrokerUnregistered([property: Key(0)] BrokerId Broker) : MetadataRecord
 {
     [IgnoreMember]
     public override int RequiredLevel => FeatureLevel.UnregisterBroker;

@@ -8,7 +8,7 @@ namespace Broker.Metadata;
 /// <param name="Process">The process of <paramref name="Broker"/> that runs the deletion.</param>
 /// <param name="Index">Of the metadata entry that began it. Identifies it in write fences; 0 in the record.</param>
 [MessagePackObject]
-public sealed record QueueDeletion(
+internal sealed record QueueDeletion(
     [property: Key(0)] TopicId Topic,
     [property: Key(1)] BrokerId Broker,
     [property: Key(2)] ProcessIncarnation Process,

@@ -9,6 +9,6 @@ namespace Broker.Metadata;
 /// <param name="WithGroups">Whether all groups get their positions back, and not only a queue's own.</param>
 /// <param name="AcceptsLoss">Whether missing and corrupt objects are left out.</param>
 [MessagePackObject]
-public sealed record TopicRestore(
+internal sealed record TopicRestore(
     [property: Key(0)] long Point, [property: Key(1)] TopicId Source, [property: Key(2)] bool WithGroups,
     [property: Key(3)] bool AcceptsLoss = false);

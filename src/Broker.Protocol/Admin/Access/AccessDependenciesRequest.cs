@@ -2,4 +2,4 @@ namespace Broker.Protocol.Admin.Access;
 
 /// <summary>Selects the work that depends on ACLs.</summary>
 /// <param name="Principal">Such as <c>User:alice</c>; null for all users.</param>
-public sealed record AccessDependenciesRequest(string? Principal = null);
+internal sealed record AccessDependenciesRequest(string? Principal = null);

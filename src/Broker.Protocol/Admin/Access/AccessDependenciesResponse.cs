@@ -2,4 +2,4 @@ namespace Broker.Protocol.Admin.Access;
 
 /// <summary>The work that depends on ACLs.</summary>
 /// <param name="Dependencies">At most 1,000, the denied ones first.</param>
-public sealed record AccessDependenciesResponse(IReadOnlyList<AccessDependency> Dependencies);
+internal sealed record AccessDependenciesResponse(IReadOnlyList<AccessDependency> Dependencies);

@@ -6,5 +6,5 @@ namespace Broker.Protocol.Admin.Access;
 /// <param name="IsDenied">Whether the user lacks a permission, so that dead letters stay pending.</param>
 /// <param name="Description">The permissions that are used, or missing.</param>
 /// <param name="Remedy">How to end the dependency on this user.</param>
-public sealed record AccessDependency(
+internal sealed record AccessDependency(
     string Principal, string Group, bool IsDenied, string Description, string Remedy);

@@ -3,7 +3,7 @@ using System.Text.Json.Serialization;
 namespace Broker.Protocol.Admin.Access;
 
 /// <summary>The admin operations on access control.</summary>
-public static class AccessOperations
+internal static class AccessOperations
 {
     /// <summary>Lists the work that the broker does with the permissions of a user.</summary>
     public static AdminOperation<AccessDependenciesRequest, AccessDependenciesResponse> ListDependencies { get; } = new(

@@ -3,4 +3,4 @@ namespace Broker.Protocol.Admin.Connections;
 /// <param name="Id">A <see cref="ConnectionDescription.Id"/>.</param>
 /// <param name="ValidateOnly">Returns the effects, and closes nothing.</param>
 /// <param name="Force">Also closes a connection that has exclusive or temporary queues.</param>
-public sealed record CloseConnectionRequest(string Id, bool ValidateOnly = false, bool Force = false);
+internal sealed record CloseConnectionRequest(string Id, bool ValidateOnly = false, bool Force = false);

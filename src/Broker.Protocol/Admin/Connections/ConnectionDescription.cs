@@ -12,7 +12,7 @@ namespace Broker.Protocol.Admin.Connections;
 /// <param name="AgeMs">The time since it was opened.</param>
 /// <param name="IdleMs">The time since the client's latest request or frame.</param>
 /// <param name="RequestsInFlight">Always 0 for AMQP.</param>
-public sealed record ConnectionDescription(
+internal sealed record ConnectionDescription(
     string Id,
     int Broker,
     string Protocol,

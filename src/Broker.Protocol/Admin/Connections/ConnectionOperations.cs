@@ -3,7 +3,7 @@ using System.Text.Json.Serialization;
 namespace Broker.Protocol.Admin.Connections;
 
 /// <summary>The admin operations for the client connections of all protocols.</summary>
-public static class ConnectionOperations
+internal static class ConnectionOperations
 {
     public static AdminOperation<ListConnectionsRequest, ConnectionPage> List { get; } =
         new("ListConnections", Json.ListConnectionsRequest, Json.ConnectionPage) { IsIdempotent = true };

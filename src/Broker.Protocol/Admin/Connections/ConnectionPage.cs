@@ -6,5 +6,5 @@ namespace Broker.Protocol.Admin.Connections;
 /// <param name="Unavailable">
 /// The brokers whose connections may be missing: they did not respond, or below feature level 12 reported only Kafka's.
 /// </param>
-public sealed record ConnectionPage(
+internal sealed record ConnectionPage(
     IReadOnlyList<ConnectionDescription> Items, int Total, string? Next, IReadOnlyList<int> Unavailable);

@@ -12,7 +12,7 @@ namespace Broker.Protocol.Admin.Connections;
 /// </param>
 /// <param name="After">The previous page's <see cref="ConnectionPage.Next"/>.</param>
 /// <param name="Limit">From 1 to 1,000.</param>
-public sealed record ListConnectionsRequest(
+internal sealed record ListConnectionsRequest(
     string? Search = null,
     string? User = null,
     string? ClientId = null,

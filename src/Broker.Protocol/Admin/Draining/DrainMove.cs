@@ -3,4 +3,4 @@ using Broker.Model;
 namespace Broker.Protocol.Admin.Draining;
 
 /// <param name="Replicas">The target, with the preferred leader first.</param>
-public sealed record DrainMove(string Topic, int Partition, IReadOnlyList<BrokerId> Replicas);
+internal sealed record DrainMove(string Topic, int Partition, IReadOnlyList<BrokerId> Replicas);

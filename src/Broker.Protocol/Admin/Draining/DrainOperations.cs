@@ -3,7 +3,7 @@ using System.Text.Json.Serialization;
 namespace Broker.Protocol.Admin.Draining;
 
 /// <summary>The admin operations that decommission a broker. All but <see cref="Cancel"/> need level 10.</summary>
-public static class DrainOperations
+internal static class DrainOperations
 {
     /// <summary>Returns when the drain is committed. The metadata leader then moves the broker's replicas.</summary>
     public static AdminOperation<DrainRequest, DrainResponse> Start { get; } =

@@ -2,4 +2,4 @@ using Broker.Model;
 
 namespace Broker.Protocol.Admin.Draining;
 
-public sealed record DrainRequest(BrokerId Broker);
+internal sealed record DrainRequest(BrokerId Broker);

@@ -1,3 +1,3 @@
 namespace Broker.Protocol.Admin.Draining;
 
-public sealed record DrainResponse(bool IsDraining);
+internal sealed record DrainResponse(bool IsDraining);

@@ -7,7 +7,7 @@ namespace Broker.Protocol.Admin.Draining;
 /// <param name="HiddenPlanned">More such moves, of topics that the caller may not describe.</param>
 /// <param name="NoDestination">Why no broker can take some replica, or null.</param>
 /// <param name="NoMajority">Why some planned move cannot start, or null.</param>
-public sealed record DrainStatus(
+internal sealed record DrainStatus(
     bool IsStarted,
     bool IsAlive,
     bool IsVoter,

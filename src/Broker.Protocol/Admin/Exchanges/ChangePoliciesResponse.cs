@@ -1,4 +1,4 @@
 namespace Broker.Protocol.Admin.Exchanges;
 
 /// <param name="Effects">One for each policy to set, and then one for each to delete.</param>
-public sealed record ChangePoliciesResponse(IReadOnlyList<PolicyEffect> Effects);
+internal sealed record ChangePoliciesResponse(IReadOnlyList<PolicyEffect> Effects);

@@ -2,4 +2,4 @@ namespace Broker.Protocol.Admin.Exchanges;
 
 /// <summary>The result of a declaration or deletion.</summary>
 /// <param name="Changed">False if there was nothing to do, which is also possible after a retry.</param>
-public sealed record DeclarationResponse(bool Changed);
+internal sealed record DeclarationResponse(bool Changed);

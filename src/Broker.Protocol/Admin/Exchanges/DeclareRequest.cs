@@ -2,5 +2,5 @@ namespace Broker.Protocol.Admin.Exchanges;
 
 /// <summary>Creates something, unless an equivalent one exists.</summary>
 /// <param name="ValidateOnly">Checks the request, and changes nothing.</param>
-public sealed record DeclareRequest<T>(T Definition, bool ValidateOnly = false)
+internal sealed record DeclareRequest<T>(T Definition, bool ValidateOnly = false)
     where T : class;

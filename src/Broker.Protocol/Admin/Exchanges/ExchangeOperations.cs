@@ -4,7 +4,7 @@ using System.Text.Json.Serialization.Metadata;
 namespace Broker.Protocol.Admin.Exchanges;
 
 /// <summary>The admin operations for exchanges and what they route to. Changes need feature level 11.</summary>
-public static class ExchangeOperations
+internal static class ExchangeOperations
 {
     public static AdminOperation<ListDefinitionsRequest, TopologyDefinitions> List { get; } =
         new("ListDefinitions", Json.ListDefinitionsRequest, Json.TopologyDefinitions) { IsIdempotent = true };

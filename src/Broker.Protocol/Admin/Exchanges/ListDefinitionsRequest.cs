@@ -2,7 +2,7 @@ namespace Broker.Protocol.Admin.Exchanges;
 
 /// <summary>Lists what is declared.</summary>
 /// <param name="VirtualHost">Null for all.</param>
-public sealed record ListDefinitionsRequest(string? VirtualHost = null)
+internal sealed record ListDefinitionsRequest(string? VirtualHost = null)
 {
     /// <summary>Only this queue of the virtual host, with its bindings and policies. Older brokers list all.</summary>
     public string? Queue { get; init; }

@@ -4,4 +4,4 @@ namespace Broker.Protocol.Admin.Exchanges;
 /// <remarks>Those of another team that is at its byte limit get none, and are left out.</remarks>
 /// <param name="Destinations">Those that the caller may describe.</param>
 /// <param name="Count">All of them, including those that the caller may not describe.</param>
-public sealed record MessageRoute(IReadOnlyList<RouteDestination> Destinations, int Count);
+internal sealed record MessageRoute(IReadOnlyList<RouteDestination> Destinations, int Count);

@@ -6,7 +6,7 @@ namespace Broker.Protocol.Admin.Exchanges;
 /// <summary>A message for an exchange. Each text has at most 255 bytes.</summary>
 /// <param name="Exchange">Empty for the default exchange, whose routing key is the name of a queue.</param>
 /// <param name="Headers">A value keeps its JSON type.</param>
-public sealed record PublishRequest(
+internal sealed record PublishRequest(
     string Exchange,
     string RoutingKey = "",
     string VirtualHost = VirtualHostDefinition.DefaultName,

@@ -6,4 +6,4 @@ namespace Broker.Protocol.Admin.Exchanges;
 /// <c>queue</c>, <c>topic</c>, or <c>delay</c> if the message waits in an exchange and is routed afterwards.
 /// </param>
 /// <param name="Topic">The topic that stores it; null for a transient queue.</param>
-public sealed record RouteDestination(string Name, string Type, string? Topic);
+internal sealed record RouteDestination(string Name, string Type, string? Topic);

@@ -1,4 +1,4 @@
 namespace Broker.Protocol.Admin.Health;
 
 /// <param name="Blockers">Empty if the brokers can be stopped.</param>
-public sealed record CanStopResponse(IReadOnlyList<StopBlocker> Blockers);
+internal sealed record CanStopResponse(IReadOnlyList<StopBlocker> Blockers);

@@ -3,4 +3,4 @@ using Broker.Model;
 namespace Broker.Protocol.Admin.Health;
 
 /// <summary>Only this broker accepts the request.</summary>
-public sealed record DiagnosticsRequest(BrokerId Broker);
+internal sealed record DiagnosticsRequest(BrokerId Broker);

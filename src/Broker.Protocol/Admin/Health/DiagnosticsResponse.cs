@@ -1,7 +1,7 @@
 namespace Broker.Protocol.Admin.Health;
 
 /// <summary>One broker's part of a debug bundle, without secrets. The texts are for people, and may change.</summary>
-public sealed class DiagnosticsResponse
+internal sealed class DiagnosticsResponse
 {
     /// <summary>The build, runtime, host and feature level.</summary>
     public required string Version { get; init; }

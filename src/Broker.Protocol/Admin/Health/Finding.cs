@@ -5,7 +5,7 @@ namespace Broker.Protocol.Admin.Health;
 /// <summary>One result of a health check.</summary>
 /// <param name="Separator">Joins the cause and the remedy in one line; null if the line omits the remedy.</param>
 /// <param name="Condition">Its stable name in the runbooks, if it has one.</param>
-public sealed record Finding(
+internal sealed record Finding(
     FindingSeverity Severity,
     string Cause,
     string Remedy,

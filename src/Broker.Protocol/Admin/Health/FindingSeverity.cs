@@ -1,7 +1,7 @@
 namespace Broker.Protocol.Admin.Health;
 
 /// <summary>The numbers are part of the protocol.</summary>
-public enum FindingSeverity
+internal enum FindingSeverity
 {
     Note = 0,
     Warning = 1,

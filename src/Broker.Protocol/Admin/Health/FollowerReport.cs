@@ -6,5 +6,5 @@ namespace Broker.Protocol.Admin.Health;
 /// <param name="State">probe, replicate or stranded.</param>
 /// <param name="EndOffset">-1 if it is unknown.</param>
 /// <param name="HeardMs">The time since its last response; null if it has not responded in this term.</param>
-public sealed record FollowerReport(
+internal sealed record FollowerReport(
     BrokerId Broker, string State, long Match, long EndOffset, long? HeardMs, bool IsInSync, bool Abstains);

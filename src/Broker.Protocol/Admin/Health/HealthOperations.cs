@@ -3,7 +3,7 @@ using System.Text.Json.Serialization;
 namespace Broker.Protocol.Admin.Health;
 
 /// <summary>The admin operations that inspect the cluster. They need Describe on it, and no metadata quorum.</summary>
-public static class HealthOperations
+internal static class HealthOperations
 {
     public static AdminOperation<HealthRequest, HealthResponse> Check { get; } =
         new("CheckHealth", Json.HealthRequest, Json.HealthResponse) { IsIdempotent = true };

@@ -3,7 +3,7 @@ using Broker.Model;
 namespace Broker.Protocol.Admin.Health;
 
 /// <summary>The health of the whole cluster. It names only the topics that the caller may describe.</summary>
-public sealed class HealthResponse
+internal sealed class HealthResponse
 {
     /// <summary>The highest among the problems and partitions. Note means healthy.</summary>
     public required FindingSeverity Severity { get; init; }

@@ -3,4 +3,4 @@ using Broker.Model;
 namespace Broker.Protocol.Admin.Health;
 
 /// <summary>The feature levels that a broker supports.</summary>
-public sealed record LevelRange(BrokerId Broker, int Oldest, int Newest);
+internal sealed record LevelRange(BrokerId Broker, int Oldest, int Newest);

@@ -3,7 +3,7 @@ using Broker.Model;
 namespace Broker.Protocol.Admin.Health;
 
 /// <summary>A partition that has a problem.</summary>
-public sealed class PartitionFinding
+internal sealed class PartitionFinding
 {
     public required TopicPartition Name { get; init; }
 

@@ -7,7 +7,7 @@ namespace Broker.Protocol.Admin.Health;
 /// <param name="Lost">Why its voters have no majority, or null.</param>
 /// <param name="VotesLost">Live voters that lost their log and have not rejoined.</param>
 /// <param name="Diverged">Brokers whose image differs from the others' at the same index.</param>
-public sealed record QuorumHealth(
+internal sealed record QuorumHealth(
     string? Silent,
     string? Lost,
     IReadOnlyList<BrokerId> VotersDown,

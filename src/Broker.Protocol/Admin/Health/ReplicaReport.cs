@@ -4,7 +4,7 @@ using Broker.Model;
 namespace Broker.Protocol.Admin.Health;
 
 /// <summary>The Raft state of one replica, as its broker reports it.</summary>
-public sealed class ReplicaReport
+internal sealed class ReplicaReport
 {
     public required TopicPartition Partition { get; init; }
 

@@ -3,4 +3,4 @@ using Broker.Model;
 namespace Broker.Protocol.Admin.Health;
 
 /// <param name="Partitions">Those that do not exist, or that the caller may not describe, are ignored.</param>
-public sealed record ReplicasRequest(IReadOnlyList<TopicPartition> Partitions);
+internal sealed record ReplicasRequest(IReadOnlyList<TopicPartition> Partitions);

@@ -3,4 +3,4 @@ using Broker.Model;
 namespace Broker.Protocol.Admin.Health;
 
 /// <param name="Unreachable">The brokers that have such replicas and did not respond.</param>
-public sealed record ReplicasResponse(IReadOnlyList<ReplicaReport> Replicas, IReadOnlyList<BrokerId> Unreachable);
+internal sealed record ReplicasResponse(IReadOnlyList<ReplicaReport> Replicas, IReadOnlyList<BrokerId> Unreachable);

@@ -2,4 +2,4 @@ namespace Broker.Protocol.Admin.Protecting;
 
 /// <summary>Adds or lifts a protection.</summary>
 /// <param name="ValidateOnly">Checks the request, and changes nothing.</param>
-public sealed record ChangeProtectionRequest(Protection Protection, bool ValidateOnly = false);
+internal sealed record ChangeProtectionRequest(Protection Protection, bool ValidateOnly = false);

@@ -1,4 +1,4 @@
 namespace Broker.Protocol.Admin.Protecting;
 
 /// <summary>Requests the protections that the caller may describe.</summary>
-public sealed record ListProtectionsRequest;
+internal sealed record ListProtectionsRequest;

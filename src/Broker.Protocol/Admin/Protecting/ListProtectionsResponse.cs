@@ -1,4 +1,4 @@
 namespace Broker.Protocol.Admin.Protecting;
 
 /// <summary>The protected names, and then the prefixes, each in ordinal order.</summary>
-public sealed record ListProtectionsResponse(IReadOnlyList<ProtectionStatus> Protections);
+internal sealed record ListProtectionsResponse(IReadOnlyList<ProtectionStatus> Protections);

@@ -5,7 +5,7 @@ namespace Broker.Protocol.Admin.Protecting;
 /// topic NAME.dlq too. The name need not exist yet.
 /// </summary>
 /// <param name="IsPrefix">Whether it covers all names that start with <paramref name="Name"/>.</param>
-public sealed record Protection(string Name, bool IsPrefix = false)
+internal sealed record Protection(string Name, bool IsPrefix = false)
 {
     /// <inheritdoc/>
     public override string ToString() => IsPrefix ? $"prefix '{Name}'" : $"'{Name}'";

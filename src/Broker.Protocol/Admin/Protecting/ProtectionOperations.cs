@@ -3,7 +3,7 @@ using System.Text.Json.Serialization;
 namespace Broker.Protocol.Admin.Protecting;
 
 /// <summary>The admin operations that prevent the loss of data by mistake.</summary>
-public static class ProtectionOperations
+internal static class ProtectionOperations
 {
     /// <summary>Lists the protections.</summary>
     public static AdminOperation<ListProtectionsRequest, ListProtectionsResponse> List { get; } = new(

@@ -1,4 +1,4 @@
 namespace Broker.Protocol.Admin.Protecting;
 
 /// <summary>A protection, and the number of topics and queues that it covers.</summary>
-public sealed record ProtectionStatus(Protection Protection, int Topics);
+internal sealed record ProtectionStatus(Protection Protection, int Topics);

@@ -1,4 +1,4 @@
 namespace Broker.Protocol.Admin.Protecting;
 
 /// <summary>A dry run. Its changes are reviewed as if all of them were made.</summary>
-public sealed record ReviewChangesRequest(IReadOnlyList<ProposedChange> Changes);
+internal sealed record ReviewChangesRequest(IReadOnlyList<ProposedChange> Changes);

@@ -1,3 +1,3 @@
 namespace Broker.Protocol.Admin.Replicas;
 
-public sealed record DescribeReplicationRequest(string Topic);
+internal sealed record DescribeReplicationRequest(string Topic);

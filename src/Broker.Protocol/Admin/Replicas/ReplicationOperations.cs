@@ -3,7 +3,7 @@ using System.Text.Json.Serialization;
 namespace Broker.Protocol.Admin.Replicas;
 
 /// <summary>The admin operations for a topic's replication factor.</summary>
-public static class ReplicationOperations
+internal static class ReplicationOperations
 {
     /// <summary>Checks all reassignments, and starts them together. After an error, repeat it.</summary>
     public static AdminOperation<SetReplicationRequest, ReplicationChange> Set { get; } =

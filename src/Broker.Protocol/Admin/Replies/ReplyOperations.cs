@@ -3,7 +3,7 @@ using System.Text.Json.Serialization;
 namespace Broker.Protocol.Admin.Replies;
 
 /// <summary>The operations behind request and reply. They need feature level 11.</summary>
-public static class ReplyOperations
+internal static class ReplyOperations
 {
     /// <summary>Creates a temporary queue that expires once it has had no consumer for a minute.</summary>
     public static AdminOperation<ReplyQueueRequest, ReplyQueueResponse> Open { get; } =

@@ -1,4 +1,4 @@
 namespace Broker.Protocol.Admin.Replies;
 
 /// <param name="Id">Random. The queue's name is derived from it and the caller.</param>
-public sealed record ReplyQueueRequest(Guid Id);
+internal sealed record ReplyQueueRequest(Guid Id);

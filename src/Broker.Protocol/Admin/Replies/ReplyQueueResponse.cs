@@ -1,4 +1,4 @@
 namespace Broker.Protocol.Admin.Replies;
 
 /// <param name="Changed">Whether this call created or deleted the queue.</param>
-public sealed record ReplyQueueResponse(string Name, bool Changed);
+internal sealed record ReplyQueueResponse(string Name, bool Changed);

@@ -8,7 +8,7 @@ namespace Broker.Protocol.Admin.Replies;
 /// <param name="RequestTopic">
 /// Set if an AMQP 0-9-1 client sent the request. The address is then a queue in this topic's virtual host.
 /// </param>
-public sealed record SendReplyRequest(
+internal sealed record SendReplyRequest(
     string ReplyTo, byte[]? CorrelationId = null, string? Error = null, string? RequestTopic = null) : IAdminPayload
 {
     [JsonIgnore]

@@ -1,4 +1,4 @@
 namespace Broker.Protocol.Admin.Replies;
 
 /// <param name="Delivered">False if the address does not exist, as after the requester has left.</param>
-public sealed record SendReplyResponse(bool Delivered);
+internal sealed record SendReplyResponse(bool Delivered);

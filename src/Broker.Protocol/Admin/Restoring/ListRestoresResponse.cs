@@ -1,4 +1,4 @@
 namespace Broker.Protocol.Admin.Restoring;
 
 /// <summary>The restores in progress, by topic name.</summary>
-public sealed record ListRestoresResponse(IReadOnlyList<TopicRestoreStatus> Restores);
+internal sealed record ListRestoresResponse(IReadOnlyList<TopicRestoreStatus> Restores);

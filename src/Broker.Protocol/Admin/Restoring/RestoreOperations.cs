@@ -3,7 +3,7 @@ using System.Text.Json.Serialization;
 namespace Broker.Protocol.Admin.Restoring;
 
 /// <summary>The admin operations that restore a topic from the cluster's backup. They need feature level 10.</summary>
-public static class RestoreOperations
+internal static class RestoreOperations
 {
     /// <summary>Validates a restore, and changes nothing.</summary>
     public static AdminOperation<TopicRestoreRequest, TopicRestorePlan> Plan { get; } =

@@ -2,4 +2,4 @@ namespace Broker.Protocol.Admin.Teams;
 
 /// <summary>The prefix has no limits now.</summary>
 /// <param name="Existed">False if it had none, or if an earlier attempt of this request removed them.</param>
-public sealed record RemoveTeamResponse(bool Existed);
+internal sealed record RemoveTeamResponse(bool Existed);

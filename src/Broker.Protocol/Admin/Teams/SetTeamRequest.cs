@@ -2,4 +2,4 @@ namespace Broker.Protocol.Admin.Teams;
 
 /// <summary>Creates a team, or replaces all of its limits.</summary>
 /// <param name="ValidateOnly">Checks the request, and changes nothing.</param>
-public sealed record SetTeamRequest(TeamLimits Limits, bool ValidateOnly = false);
+internal sealed record SetTeamRequest(TeamLimits Limits, bool ValidateOnly = false);

@@ -5,7 +5,7 @@ namespace Broker.Protocol.Admin.Teams;
 /// limits apply. Internal topics belong to no team.
 /// </summary>
 /// <param name="Prefix">The start of a topic name, such as "billing.". Case-sensitive, and not empty.</param>
-public sealed record TeamLimits(string Prefix)
+internal sealed record TeamLimits(string Prefix)
 {
     /// <summary>The partitions of all its topics, 0 or more; null for no limit.</summary>
     public int? MaxPartitions { get; init; }

@@ -3,7 +3,7 @@ using System.Text.Json.Serialization;
 namespace Broker.Protocol.Admin.Teams;
 
 /// <summary>The admin operations for the limits of teams.</summary>
-public static class TeamOperations
+internal static class TeamOperations
 {
     /// <summary>Returns limits and usage.</summary>
     public static AdminOperation<ListTeamsRequest, ListTeamsResponse> List { get; } =

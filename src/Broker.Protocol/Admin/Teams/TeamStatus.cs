@@ -4,5 +4,5 @@ namespace Broker.Protocol.Admin.Teams;
 /// <param name="Topics">Includes queues and dead-letter topics.</param>
 /// <param name="Bytes">As last measured, which the brokers do about once a second.</param>
 /// <param name="TopicsBelowMinReplicationFactor">Such topics are older than the minimum.</param>
-public sealed record TeamStatus(
+internal sealed record TeamStatus(
     TeamLimits Limits, int Topics, int Partitions, long Bytes, int TopicsBelowMinReplicationFactor);

@@ -3,7 +3,7 @@ using System.Text.Json.Serialization;
 namespace Broker.Protocol.Admin.Tracing;
 
 /// <summary>The admin operation that finds a message.</summary>
-public static class TraceOperations
+internal static class TraceOperations
 {
     /// <summary>Scans for about a second. The broker keeps no state, so a client cancels by not continuing.</summary>
     public static AdminOperation<TraceRequest, TracePage> Trace { get; } =

@@ -3,7 +3,7 @@ using Broker.Metadata;
 namespace Broker.Server.Configuration.Live;
 
 /// <summary>A setting that can be changed while brokers run.</summary>
-public sealed class DynamicSetting
+internal sealed class DynamicSetting
 {
     private readonly DynamicScope _scope;
     private readonly SettingDeclaration? _declared;

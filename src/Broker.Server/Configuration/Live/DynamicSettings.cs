@@ -7,7 +7,7 @@ namespace Broker.Server.Configuration.Live;
 /// The settings that can be changed while brokers run (KIP-226), for one broker or for all. All others are read at
 /// startup. A test compares docs/reference/settings.md with this list.
 /// </summary>
-public static class DynamicSettings
+internal static class DynamicSettings
 {
     public static readonly IReadOnlyList<DynamicSetting> All =
     [

@@ -9,7 +9,7 @@ namespace Broker.Server.Configuration.Live;
 /// configuration. A setting that can discard data has the cluster's value instead: see <see cref="KeptSettings"/>.
 /// Any thread.
 /// </summary>
-public sealed class LiveOptions(BrokerOptions own)
+internal sealed class LiveOptions(BrokerOptions own)
 {
     private ImmutableDictionary<BrokerId, Peer> _peers = ImmutableDictionary<BrokerId, Peer>.Empty;
     private volatile Reading? _last;

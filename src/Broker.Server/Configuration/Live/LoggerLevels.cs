@@ -8,7 +8,7 @@ namespace Broker.Server.Configuration.Live;
 /// </summary>
 /// <param name="sink">Receives the messages and applies its own filters too. The caller disposes it.</param>
 /// <param name="root">The initial root level; null leaves filtering to the sink until a level is set.</param>
-public sealed class LoggerLevels(ILoggerFactory sink, LogLevel? root) : ILoggerFactory
+internal sealed class LoggerLevels(ILoggerFactory sink, LogLevel? root) : ILoggerFactory
 {
     internal const string Root = "root";
 

@@ -25,7 +25,7 @@ namespace Broker.Server.Groups.Classic;
 /// <see cref="NextDeadline"/>. The caller handles invalid ids and unknown groups. An empty group responds as Kafka does
 /// for an unknown one, except to a commit with a generation.
 /// </summary>
-public sealed class ClassicGroup
+internal sealed class ClassicGroup
 {
     private const string RestoredReason = "the group changed its protocol or exceeds group.max.size";
 

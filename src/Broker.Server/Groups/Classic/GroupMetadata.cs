@@ -7,7 +7,7 @@ namespace Broker.Server.Groups.Classic;
 /// <param name="ProtocolName">Null if the group has no members.</param>
 /// <param name="LeaderId">Null if the group has no members, or was just downgraded from the consumer protocol.</param>
 /// <param name="Members">In join order.</param>
-public sealed record GroupMetadata(
+internal sealed record GroupMetadata(
     string GroupId,
     int Generation,
     string? ProtocolType,

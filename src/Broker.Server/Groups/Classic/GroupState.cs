@@ -1,7 +1,7 @@
 namespace Broker.Server.Groups.Classic;
 
 /// <summary>The state of a classic group. The source of <see cref="ClassicGroup"/> shows the transitions.</summary>
-public enum GroupState
+internal enum GroupState
 {
     /// <summary>No members; it may have offsets.</summary>
     Empty,

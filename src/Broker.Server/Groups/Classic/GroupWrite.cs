@@ -5,4 +5,4 @@ namespace Broker.Server.Groups.Classic;
 /// </summary>
 /// <param name="Ticket">Identifies the write to <see cref="ClassicGroup.Persisted"/>.</param>
 /// <param name="Metadata">The metadata to write.</param>
-public readonly record struct GroupWrite(long Ticket, GroupMetadata Metadata);
+internal readonly record struct GroupWrite(long Ticket, GroupMetadata Metadata);

@@ -3,7 +3,7 @@ using Broker.Protocol;
 namespace Broker.Server.Groups.Classic;
 
 /// <summary>The result of JoinGroup: the member's new generation, or an error.</summary>
-public sealed record JoinAnswer
+internal sealed record JoinAnswer
 {
     public required ErrorCode Error { get; init; }
 

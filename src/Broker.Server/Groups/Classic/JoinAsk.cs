@@ -1,7 +1,7 @@
 namespace Broker.Server.Groups.Classic;
 
 /// <summary>A JoinGroup request.</summary>
-public sealed record JoinAsk
+internal sealed record JoinAsk
 {
     /// <summary>Empty for a new member.</summary>
     public required string MemberId { get; init; }

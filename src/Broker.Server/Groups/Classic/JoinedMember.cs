@@ -4,4 +4,4 @@ namespace Broker.Server.Groups.Classic;
 /// <param name="MemberId">The id that the leader uses in the assignment.</param>
 /// <param name="InstanceId">Null: not a static member.</param>
 /// <param name="Metadata">The member's metadata for the selected protocol.</param>
-public readonly record struct JoinedMember(string MemberId, string? InstanceId, ReadOnlyMemory<byte> Metadata);
+internal readonly record struct JoinedMember(string MemberId, string? InstanceId, ReadOnlyMemory<byte> Metadata);

@@ -3,4 +3,4 @@ namespace Broker.Server.Groups.Classic;
 /// <summary>A member that leaves, or that an operator removes (LeaveGroup).</summary>
 /// <param name="MemberId">Empty to identify the member by instance id alone.</param>
 /// <param name="InstanceId">Null: not a static member.</param>
-public readonly record struct LeavingMember(string MemberId, string? InstanceId);
+internal readonly record struct LeavingMember(string MemberId, string? InstanceId);

@@ -1,7 +1,7 @@
 namespace Broker.Server.Groups.Classic;
 
 /// <summary>A member in <see cref="GroupMetadata"/>.</summary>
-public sealed record MemberMetadata
+internal sealed record MemberMetadata
 {
     public required string MemberId { get; init; }
 

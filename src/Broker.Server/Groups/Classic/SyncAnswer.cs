@@ -3,7 +3,7 @@ using Broker.Protocol;
 namespace Broker.Server.Groups.Classic;
 
 /// <summary>The result of SyncGroup: the member's assignment, or an error.</summary>
-public sealed record SyncAnswer
+internal sealed record SyncAnswer
 {
     public required ErrorCode Error { get; init; }
 

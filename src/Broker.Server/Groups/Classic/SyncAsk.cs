@@ -1,7 +1,7 @@
 namespace Broker.Server.Groups.Classic;
 
 /// <summary>A SyncGroup request. The leader's request carries the assignments of all members.</summary>
-public sealed record SyncAsk
+internal sealed record SyncAsk
 {
     public required MemberClaim Claim { get; init; }
 

@@ -11,7 +11,7 @@ using Broker.Server.Timing;
 namespace Broker.Server.Handlers.Dispatch;
 
 /// <summary>Routes each request to the handler of its API.</summary>
-public sealed class ApiDispatcher : IRequestDispatcher
+internal sealed class ApiDispatcher : IRequestDispatcher
 {
     private readonly ApiHandler?[] _handlers;
     private readonly ApiMetrics?[] _metrics;

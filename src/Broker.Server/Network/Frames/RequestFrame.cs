@@ -7,7 +7,7 @@ namespace Broker.Server.Network.Frames;
 /// One received request, without its length prefix. Its owner calls <see cref="Release"/>, which returns its memory to
 /// the budget. The buffer has headroom before the frame, in which a partition may write a log entry's header.
 /// </summary>
-public sealed class RequestFrame
+internal sealed class RequestFrame
 {
     /// <summary>The unused bytes in the buffer before the frame.</summary>
     public const int Headroom = 64;

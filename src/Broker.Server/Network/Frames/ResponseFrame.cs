@@ -7,7 +7,7 @@ namespace Broker.Server.Network.Frames;
 /// An encoded response with its length prefix. It holds the buffers that its segments refer to until it is sent, so
 /// fetched records are not copied into it. Instances are pooled.
 /// </summary>
-public sealed class ResponseFrame
+internal sealed class ResponseFrame
 {
     private const int MaxReusedSegments = 512;
 

@@ -3,7 +3,7 @@ using Broker.Storage;
 namespace Broker.Server.Network.Frames;
 
 /// <summary>A bounded pool of response frames. Thread-safe.</summary>
-public sealed class ResponsePool
+internal sealed class ResponsePool
 {
     private const int MostKept = 512;
 

@@ -4,7 +4,7 @@ using Broker.Protocol.Records;
 namespace Broker.Server.Partitions.Producers;
 
 /// <summary>The producer fields from the header of an idempotent or transactional batch.</summary>
-public readonly record struct ProducerBatch(
+internal readonly record struct ProducerBatch(
     ProducerId Producer, short Epoch, int FirstSequence, int Count, Offset BaseOffset, long Timestamp)
 {
     public bool IsTransactional { get; init; }

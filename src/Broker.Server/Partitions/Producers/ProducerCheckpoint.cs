@@ -16,7 +16,7 @@ namespace Broker.Server.Partitions.Producers;
 /// Version 5, written only if old aborts are omitted: u8 version | i64 offset below which they are omitted | a
 /// checkpoint of an earlier version.
 /// </summary>
-public static class ProducerCheckpoint
+internal static class ProducerCheckpoint
 {
     private const byte Plain = 2;
     private const byte WithTransactions = 3;

@@ -1,7 +1,7 @@
 namespace Broker.Server.Partitions.Producers;
 
 /// <summary>Sequence numbers count records from 0 to int.MaxValue, and then wrap around to 0 (KIP-98).</summary>
-public static class ProducerSequence
+internal static class ProducerSequence
 {
     public static int Add(int sequence, int records) => (int)(((long)sequence + records) & int.MaxValue);
 

@@ -8,7 +8,7 @@ namespace Broker.Server.Partitions.Producers;
 /// new leader needs no replay. Each uncommitted batch has an undo record, which a truncation applies, newest first, and
 /// a commit discards. Only the group's owner uses it; no locks.
 /// </summary>
-public sealed class ProducerTable
+internal sealed class ProducerTable
 {
     private readonly Dictionary<ProducerId, Producer> _producers = [];
 

@@ -7,7 +7,7 @@ namespace Broker.Server.Partitions.Producers;
 /// One producer's state: its epoch and its last five batches, oldest first. It is a value type, so that an undo record
 /// can hold a copy.
 /// </summary>
-public struct ProducerWindow
+internal struct ProducerWindow
 {
     /// <summary>How many batches a client may have in flight and still retry any of them (KIP-98).</summary>
     public const int Size = 5;

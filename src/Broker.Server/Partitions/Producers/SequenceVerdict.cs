@@ -1,7 +1,7 @@
 namespace Broker.Server.Partitions.Producers;
 
 /// <summary>The result of checking a batch or marker against the producer table.</summary>
-public enum SequenceVerdict
+internal enum SequenceVerdict
 {
     /// <summary>
     /// The next expected sequence, or 0 for a new producer or epoch. An expired producer may use any (KIP-360).

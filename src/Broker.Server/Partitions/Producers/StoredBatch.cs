@@ -6,7 +6,7 @@ namespace Broker.Server.Partitions.Producers;
 /// A batch in a producer's window. A duplicate gets its offset, which survives segment deletion and restarts. The index
 /// serves only to wait for an uncommitted batch, and is zero after a restore from a checkpoint.
 /// </summary>
-public readonly record struct StoredBatch(
+internal readonly record struct StoredBatch(
     int FirstSequence, int LastSequence, Offset BaseOffset, long Timestamp, LogIndex Index)
 {
     public Offset LastOffset => BaseOffset + ((LastSequence - FirstSequence) & int.MaxValue);

@@ -9,4 +9,4 @@ namespace Broker.Server.Partitions.Transactions;
 /// The last stable offset after this marker: the start of the first open transaction, or the next offset if none was
 /// open. Every transaction that is aborted later starts at or after it.
 /// </param>
-public readonly record struct AbortedTransaction(ProducerId Producer, Offset First, Offset Last, Offset LastStable);
+internal readonly record struct AbortedTransaction(ProducerId Producer, Offset First, Offset Last, Offset LastStable);

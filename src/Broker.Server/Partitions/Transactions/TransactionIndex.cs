@@ -8,7 +8,7 @@ namespace Broker.Server.Partitions.Transactions;
 /// <summary>
 /// A partition's open and aborted transactions with their offsets, built from committed entries only.
 /// </summary>
-public sealed class TransactionIndex
+internal sealed class TransactionIndex
 {
     private static readonly Comparer<(Offset First, ProducerId Producer)> ByBeginning = Comparer<(Offset First,
         ProducerId Producer)>.Create((one, other) => one.First == other.First

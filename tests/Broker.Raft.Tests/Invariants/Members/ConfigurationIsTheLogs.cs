@@ -6,7 +6,7 @@ namespace Broker.Raft.Tests.Invariants.Members;
 /// <summary>
 /// The latest configuration in the log is in force: from its append on, and not after its truncation (4.1).
 /// </summary>
-public sealed class ConfigurationIsTheLogs : Invariant
+internal sealed class ConfigurationIsTheLogs : Invariant
 {
     public override void AfterEvent(World world, Node node)
     {

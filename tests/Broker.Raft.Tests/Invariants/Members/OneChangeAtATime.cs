@@ -9,7 +9,7 @@ namespace Broker.Raft.Tests.Invariants.Members;
 /// (4.1); voters change through a joint configuration of the old and the new ones (4.3). It leads to the new ones once
 /// it is committed, or back, if it is this leader's own.
 /// </summary>
-public sealed class OneChangeAtATime : Invariant
+internal sealed class OneChangeAtATime : Invariant
 {
     private readonly Dictionary<BrokerId, ConfigurationEntry> _inForce = [];
 

@@ -8,7 +8,7 @@ namespace Broker.Raft.Tests.Invariants.Members;
 /// Who asks for votes is a voter of the configuration in force, or of one before it as long as it does not know that
 /// to be over: until then it may be the only one that can lead (4.2.2). So learners and removed nodes never ask.
 /// </summary>
-public sealed class OnlyVotersCampaign : Invariant
+internal sealed class OnlyVotersCampaign : Invariant
 {
     public override void OnSend(World world, Node node, in RaftMessage message)
     {

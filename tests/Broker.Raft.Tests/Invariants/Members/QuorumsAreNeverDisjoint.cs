@@ -9,7 +9,7 @@ namespace Broker.Raft.Tests.Invariants.Members;
 /// the configuration that it goes by, and by those only whose logs let them vote for it. That one of them would find
 /// the other's configuration in its log a moment later helps nobody.
 /// </summary>
-public sealed class QuorumsAreNeverDisjoint : Invariant
+internal sealed class QuorumsAreNeverDisjoint : Invariant
 {
     private readonly Dictionary<BrokerId, (LogIndex, long, bool Up, bool Abstains)> _seen = [];
 

@@ -7,7 +7,7 @@ namespace Broker.Raft.Tests.Invariants.Members;
 /// A leader that does not vote in a configuration leads until it is committed, and no longer (4.2.2): in a joint one
 /// whoever is of either half votes, and one that is of neither leaves it to them to end it.
 /// </summary>
-public sealed class RemovedLeadersStepDown : Invariant
+internal sealed class RemovedLeadersStepDown : Invariant
 {
     public override void AfterEvent(World world, Node node)
     {

@@ -112,7 +112,8 @@ public sealed class ReadsWithoutLeaderTests : IDisposable
     [InlineData(5, PartitionFault.None)]
     [InlineData(6, PartitionFault.UnknownEpoch)]
     [InlineData(-1, PartitionFault.None)]
-    public async Task Without_a_leader_the_epoch_that_the_client_knows_still_counts(int known, PartitionFault expected)
+    internal async Task Without_a_leader_the_epoch_that_the_client_knows_still_counts(
+        int known, PartitionFault expected)
     {
         Become(StatusOf(BrokerId.None));
         var position = new FetchPosition(Offset.Zero, new Term(known), NotChecked, false);

@@ -25,7 +25,7 @@ public sealed class SaslListenerTests(SecureBroker broker) : IClassFixture<Secur
 
     [Theory]
     [MemberData(nameof(Apis))]
-    public async Task Every_api_is_refused_before_during_and_after_a_failed_login(ApiKey api)
+    internal async Task Every_api_is_refused_before_during_and_after_a_failed_login(ApiKey api)
     {
         IRequest[] steps =
         [

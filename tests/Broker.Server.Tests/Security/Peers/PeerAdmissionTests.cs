@@ -36,7 +36,7 @@ public sealed class PeerAdmissionTests
     [InlineData(PeerProof.Unverified, PeerProof.Unverified, true)]
     [InlineData(PeerProof.Verified, PeerProof.Unverified, false)]
     [InlineData(PeerProof.Verified, PeerProof.Verified, true)]
-    public void A_new_disk_must_show_as_much_as_the_old_one(PeerProof before, PeerProof now, bool expected)
+    internal void A_new_disk_must_show_as_much_as_the_old_one(PeerProof before, PeerProof now, bool expected)
     {
         Register(1, 2, 3, 4);
         Assert.True(Admits(Original(4), before));

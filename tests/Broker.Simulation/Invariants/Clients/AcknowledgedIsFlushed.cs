@@ -7,7 +7,7 @@ namespace Broker.Simulation.Invariants.Clients;
 /// When a client hears that its batch is stored, the batch's bytes are flushed on a quorum of disks, and on as many as
 /// min.insync.replicas says. The disks themselves are asked.
 /// </summary>
-public sealed class AcknowledgedIsFlushed(Findings findings, Func<PartitionId, byte[], int> flushedCopies)
+internal sealed class AcknowledgedIsFlushed(Findings findings, Func<PartitionId, byte[], int> flushedCopies)
     : ClientInvariant(findings)
 {
     public override void Acknowledged(PartitionLedger partition, ClientBatch batch, Offset offset)

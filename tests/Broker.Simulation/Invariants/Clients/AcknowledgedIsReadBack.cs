@@ -6,7 +6,7 @@ namespace Broker.Simulation.Invariants.Clients;
 /// <summary>
 /// Every batch that was acknowledged with acks=all is read back, byte for byte, at the offset that was told.
 /// </summary>
-public sealed class AcknowledgedIsReadBack(Findings findings) : ClientInvariant(findings)
+internal sealed class AcknowledgedIsReadBack(Findings findings) : ClientInvariant(findings)
 {
     public override void Acknowledged(PartitionLedger partition, ClientBatch batch, Offset offset)
     {

@@ -4,7 +4,7 @@ using Broker.Simulation.Clients;
 namespace Broker.Simulation.Invariants.Clients;
 
 /// <summary>No offset is given to two records: acknowledged batches do not overlap.</summary>
-public sealed class AcknowledgedOffsetsDiffer(Findings findings) : ClientInvariant(findings)
+internal sealed class AcknowledgedOffsetsDiffer(Findings findings) : ClientInvariant(findings)
 {
     private readonly Dictionary<(PartitionId Partition, long Offset), ClientBatch> _given = [];
 

@@ -7,7 +7,7 @@ namespace Broker.Simulation.Invariants.Clients;
 /// One promise to clients, checked whenever one of them hears something. Each override sees the ledger as it was before
 /// what it is told of.
 /// </summary>
-public abstract class ClientInvariant(Findings findings)
+internal abstract class ClientInvariant(Findings findings)
 {
     /// <summary>A client is about to send it for the first time.</summary>
     public virtual void Offered(ClientBatch batch)

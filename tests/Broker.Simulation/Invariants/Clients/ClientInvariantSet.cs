@@ -5,7 +5,7 @@ using Broker.Simulation.Time;
 namespace Broker.Simulation.Invariants.Clients;
 
 /// <summary>All invariants of what clients see, told of everything in the same order.</summary>
-public sealed class ClientInvariantSet(
+internal sealed class ClientInvariantSet(
     Findings findings, EventQueue queue, Func<PartitionId, byte[], int> flushedCopies)
 {
     private readonly ClientInvariant[] _all =

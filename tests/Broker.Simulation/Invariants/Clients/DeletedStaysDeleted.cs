@@ -6,7 +6,7 @@ namespace Broker.Simulation.Invariants.Clients;
 /// A partition begins where a deletion that was answered said, or later, and never before what a client was told; and
 /// not behind what anybody wished gone, unless the topic keeps no more than so much.
 /// </summary>
-public sealed class DeletedStaysDeleted(Findings findings) : ClientInvariant(findings)
+internal sealed class DeletedStaysDeleted(Findings findings) : ClientInvariant(findings)
 {
     public override void LogStartHeard(PartitionLedger partition, string client, Offset logStart)
     {

@@ -7,7 +7,7 @@ namespace Broker.Simulation.Invariants.Clients;
 /// whichever broker. (Without an epoch it may ask a leader of long ago, which knows of nothing newer; and where too few
 /// brokers live to elect a leader, one that lives serves what it knows.)
 /// </summary>
-public sealed class HighWatermarkNeverGoesBack(Findings findings) : ClientInvariant(findings)
+internal sealed class HighWatermarkNeverGoesBack(Findings findings) : ClientInvariant(findings)
 {
     public override void Fetched(
         PartitionLedger partition, string? client, Offset from, Offset highWatermark, IReadOnlyList<SeenBatch> batches)

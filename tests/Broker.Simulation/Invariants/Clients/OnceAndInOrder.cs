@@ -6,7 +6,7 @@ namespace Broker.Simulation.Invariants.Clients;
 /// No batch is stored twice, whatever was retried, and those of an idempotent producer stand in the order of their
 /// sequences, without a gap.
 /// </summary>
-public sealed class OnceAndInOrder(Findings findings) : ClientInvariant(findings)
+internal sealed class OnceAndInOrder(Findings findings) : ClientInvariant(findings)
 {
     private readonly Dictionary<ulong, (PartitionId Partition, Offset Offset)> _seenAt = [];
 

@@ -7,7 +7,7 @@ namespace Broker.Simulation.Invariants.Clients;
 /// A partition holds what clients sent to it, byte for byte, and nothing else: not what belongs to another partition,
 /// nor to a deleted topic of the same name.
 /// </summary>
-public sealed class OnlyWhatWasSent(Findings findings) : ClientInvariant(findings)
+internal sealed class OnlyWhatWasSent(Findings findings) : ClientInvariant(findings)
 {
     private readonly Dictionary<ulong, ClientBatch> _sent = [];
 

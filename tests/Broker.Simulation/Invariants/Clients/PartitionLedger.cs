@@ -4,7 +4,7 @@ using Broker.Simulation.Clients;
 namespace Broker.Simulation.Invariants.Clients;
 
 /// <summary>What clients were told of a partition, and what they saw of it.</summary>
-public sealed class PartitionLedger(PartitionId id, TopicLedger topic)
+internal sealed class PartitionLedger(PartitionId id, TopicLedger topic)
 {
     public PartitionId Id => id;
 

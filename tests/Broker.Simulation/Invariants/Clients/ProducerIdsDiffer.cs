@@ -3,7 +3,7 @@ using Broker.Model;
 namespace Broker.Simulation.Invariants.Clients;
 
 /// <summary>No two producers are given the same id.</summary>
-public sealed class ProducerIdsDiffer(Findings findings) : ClientInvariant(findings)
+internal sealed class ProducerIdsDiffer(Findings findings) : ClientInvariant(findings)
 {
     private readonly HashSet<ProducerId> _given = [];
 

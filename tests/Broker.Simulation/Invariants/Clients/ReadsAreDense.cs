@@ -5,7 +5,7 @@ namespace Broker.Simulation.Invariants.Clients;
 /// <summary>
 /// What is read begins where it was asked for and has no gaps, and nothing is read above the high watermark.
 /// </summary>
-public sealed class ReadsAreDense(Findings findings) : ClientInvariant(findings)
+internal sealed class ReadsAreDense(Findings findings) : ClientInvariant(findings)
 {
     public override void Fetched(
         PartitionLedger partition, string? client, Offset from, Offset highWatermark, IReadOnlyList<SeenBatch> batches)

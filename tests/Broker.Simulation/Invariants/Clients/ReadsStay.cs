@@ -6,7 +6,7 @@ namespace Broker.Simulation.Invariants.Clients;
 /// What a consumer read at an offset is what everybody reads there ever after, whoever leads; and all of it is there
 /// in the end.
 /// </summary>
-public sealed class ReadsStay(Findings findings) : ClientInvariant(findings)
+internal sealed class ReadsStay(Findings findings) : ClientInvariant(findings)
 {
     public override void Read(PartitionLedger partition, in SeenBatch batch)
     {

@@ -6,7 +6,7 @@ namespace Broker.Simulation.Invariants.Clients;
 /// A batch whose every attempt was answered with an error that means "not written" is nowhere, then and ever after
 /// (KAFKA-13574).
 /// </summary>
-public sealed class RefusedIsNotWritten(Findings findings) : ClientInvariant(findings)
+internal sealed class RefusedIsNotWritten(Findings findings) : ClientInvariant(findings)
 {
     public override void Refused(PartitionLedger partition, ClientBatch batch)
     {

@@ -3,7 +3,7 @@ using Broker.Model;
 namespace Broker.Simulation.Invariants.Clients;
 
 /// <summary>A topic as its administrator was told of it.</summary>
-public sealed class TopicLedger(string name, TopicId id, int replicas, int minInSync)
+internal sealed class TopicLedger(string name, TopicId id, int replicas, int minInSync)
 {
     public string Name => name;
 

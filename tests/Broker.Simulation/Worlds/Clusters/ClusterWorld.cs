@@ -17,7 +17,7 @@ namespace Broker.Simulation.Worlds.Clusters;
 /// Whole brokers: the nodes as they are, over simulated disks, wires and metadata group, with clients that speak
 /// Kafka's protocol to them.
 /// </summary>
-public sealed class ClusterWorld : World
+internal sealed class ClusterWorld : World
 {
     /// <summary>Of __consumer_offsets.</summary>
     internal const int OffsetsPartitions = 2;

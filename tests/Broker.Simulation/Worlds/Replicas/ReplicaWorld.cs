@@ -12,7 +12,7 @@ namespace Broker.Simulation.Worlds.Replicas;
 /// Brokers reduced to their replication side: real hosts, meshes, logs and vote journals, over simulated disks and
 /// wires, with a state machine and clients of the world's own.
 /// </summary>
-public sealed class ReplicaWorld : World
+internal sealed class ReplicaWorld : World
 {
     private readonly List<ReplicaSeat> _seats = [];
 
