@@ -68,7 +68,7 @@ internal sealed class CoordinatorProposal : Proposal
             End(ErrorCode.CoordinatorNotAvailable);
     }
 
-    protected override ProposalStep Prepare(in AppendPoint point)
+    protected internal override ProposalStep Prepare(in AppendPoint point)
     {
         if (point.Term != _term)
             return Refuse(ErrorCode.NotCoordinator);
@@ -79,9 +79,9 @@ internal sealed class CoordinatorProposal : Proposal
             : ProposalStep.Append(ProduceProposal.Seal(_buffer, 0, _length, _header, point));
     }
 
-    protected override void Completed(LogIndex index) => End(ErrorCode.None);
+    protected internal override void Completed(LogIndex index) => End(ErrorCode.None);
 
-    protected override void Failed(ProposalFailure failure) => End(failure switch
+    protected internal override void Failed(ProposalFailure failure) => End(failure switch
     {
         ProposalFailure.NotLeader or ProposalFailure.Truncated or ProposalFailure.Stopping
             or ProposalFailure.StorageFull => ErrorCode.NotCoordinator,

@@ -129,7 +129,7 @@ internal sealed class ProduceProposal : Proposal, IValueTaskSource<ProduceOutcom
             buffer, frameStart, length, header, batch.Crc, length - RecordBatchLayout.Attributes);
     }
 
-    protected override ProposalStep Prepare(in AppendPoint point)
+    protected internal override ProposalStep Prepare(in AppendPoint point)
     {
         if ((Target.RunningCopy?.Owner ?? 0) != _copyOwner)
         {
@@ -199,9 +199,9 @@ internal sealed class ProduceProposal : Proposal, IValueTaskSource<ProduceOutcom
         return ProposalStep.Append(Seal(point));
     }
 
-    protected override void Completed(LogIndex index) => End(_success);
+    protected internal override void Completed(LogIndex index) => End(_success);
 
-    protected override void Failed(ProposalFailure failure) => End(new ProduceOutcome(failure switch
+    protected internal override void Failed(ProposalFailure failure) => End(new ProduceOutcome(failure switch
     {
         ProposalFailure.NotLeader or ProposalFailure.Truncated => PartitionFault.NotLeader,
         ProposalFailure.StorageFull => PartitionFault.Storage,

@@ -28,7 +28,7 @@ internal sealed class ShareWrite(Term term, Func<byte[]?> takeChanges) : Proposa
 
     public void Abandon() => _committed.TrySetResult(false);
 
-    protected override ProposalStep Prepare(in AppendPoint point)
+    protected internal override ProposalStep Prepare(in AppendPoint point)
     {
         if (point.Term != term || takeChanges() is not { } changes)
         {
@@ -50,9 +50,9 @@ internal sealed class ShareWrite(Term term, Func<byte[]?> takeChanges) : Proposa
         return ProposalStep.Append(EntryFrame.Seal(_buffer, 0, changes.Length, header));
     }
 
-    protected override void Completed(LogIndex index) => End(true);
+    protected internal override void Completed(LogIndex index) => End(true);
 
-    protected override void Failed(ProposalFailure failure) => End(false);
+    protected internal override void Failed(ProposalFailure failure) => End(false);
 
     private void End(bool isCommitted)
     {

@@ -21,7 +21,7 @@ internal sealed class ManifestProposal(RemoteLog log, RemoteManifest? basis, byt
     /// <summary>It lets a full disk evict segments, so it may use the reserve.</summary>
     public override bool TakesRoomOfRecords => false;
 
-    protected override ProposalStep Prepare(in AppendPoint point)
+    protected internal override ProposalStep Prepare(in AppendPoint point)
     {
         if (point.Term != term || !ReferenceEquals(log.Latest, basis))
         {
@@ -43,9 +43,9 @@ internal sealed class ManifestProposal(RemoteLog log, RemoteManifest? basis, byt
         return ProposalStep.Append(EntryFrame.Seal(_frame, 0, manifest.Length, header));
     }
 
-    protected override void Completed(LogIndex index) => End(true);
+    protected internal override void Completed(LogIndex index) => End(true);
 
-    protected override void Failed(ProposalFailure failure) => End(false);
+    protected internal override void Failed(ProposalFailure failure) => End(false);
 
     private void End(bool isCommitted)
     {

@@ -34,7 +34,7 @@ internal sealed class RefillProposal : Proposal
 
     public override int Bytes => EntryFrame.HeaderSize + (int)_header.SizeInBytes;
 
-    protected override ProposalStep Prepare(in AppendPoint point)
+    protected internal override ProposalStep Prepare(in AppendPoint point)
     {
         if (point.Term == _term && point.NextOffset == _offset)
             return ProposalStep.Append(ProduceProposal.Seal(_frame, 0, (int)_header.SizeInBytes, _header, point));
@@ -43,9 +43,9 @@ internal sealed class RefillProposal : Proposal
         return ProposalStep.Done;
     }
 
-    protected override void Completed(LogIndex index) => End(null);
+    protected internal override void Completed(LogIndex index) => End(null);
 
-    protected override void Failed(ProposalFailure failure) => End($"{failure}");
+    protected internal override void Failed(ProposalFailure failure) => End($"{failure}");
 
     private void End(string? error)
     {

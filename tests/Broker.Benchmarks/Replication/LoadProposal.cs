@@ -24,7 +24,7 @@ internal sealed class LoadProposal(Load load, Replica replica, int payloadLength
             throw new InvalidOperationException("The group's mailbox is full: ask for fewer batches in flight.");
     }
 
-    protected override ProposalStep Prepare(in AppendPoint point)
+    protected internal override ProposalStep Prepare(in AppendPoint point)
     {
         int records = payloadLength / 1024;
         var header = new EntryHeader
@@ -40,7 +40,7 @@ internal sealed class LoadProposal(Load load, Replica replica, int payloadLength
         return ProposalStep.Append(EntryFrame.Seal(_buffer!, 0, payloadLength, header));
     }
 
-    protected override void Completed(LogIndex index)
+    protected internal override void Completed(LogIndex index)
     {
         _buffer!.Release();
         load.Count(payloadLength, TimeProvider.System.GetElapsedTime(_begun));
@@ -50,7 +50,7 @@ internal sealed class LoadProposal(Load load, Replica replica, int payloadLength
             Begin();
     }
 
-    protected override void Failed(ProposalFailure failure)
+    protected internal override void Failed(ProposalFailure failure)
     {
         Console.Error.WriteLine($"a batch failed: {failure}");
         load.Ended();

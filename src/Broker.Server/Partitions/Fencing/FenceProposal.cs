@@ -23,7 +23,7 @@ internal sealed class FenceProposal(long deletion) : Proposal
     public Task<bool> ProposeAsync(IPartitionReplica replica) =>
         replica.TryPropose(this) ? _committed.Task : Task.FromResult(false);
 
-    protected override ProposalStep Prepare(in AppendPoint point)
+    protected internal override ProposalStep Prepare(in AppendPoint point)
     {
         _frame = SharedBuffer.Rent(Bytes);
         BinaryPrimitives.WriteInt64LittleEndian(_frame.Span[EntryFrame.HeaderSize..], deletion);
@@ -39,9 +39,9 @@ internal sealed class FenceProposal(long deletion) : Proposal
         return ProposalStep.Append(EntryFrame.Seal(_frame, 0, sizeof(long), header));
     }
 
-    protected override void Completed(LogIndex index) => End(true);
+    protected internal override void Completed(LogIndex index) => End(true);
 
-    protected override void Failed(ProposalFailure failure) => End(false);
+    protected internal override void Failed(ProposalFailure failure) => End(false);
 
     private void End(bool isCommitted)
     {

@@ -24,17 +24,17 @@ internal sealed class ProducersQuery(ProducerTable table) : Proposal
         return _answer.Task;
     }
 
-    protected override ProposalStep Prepare(in AppendPoint point)
+    protected internal override ProposalStep Prepare(in AppendPoint point)
     {
         _answer.SetResult(new ProducersOutcome(PartitionFault.None, table.CommittedState()));
         return ProposalStep.Done;
     }
 
-    protected override void Completed(LogIndex index) =>
+    protected internal override void Completed(LogIndex index) =>
         throw new InvalidOperationException("Nothing was appended that could be committed.");
 
     // A follower rejects every proposal. That callback also runs on the owner, so it may read the table too.
-    protected override void Failed(ProposalFailure failure) => _answer.SetResult(failure == ProposalFailure.NotLeader
+    protected internal override void Failed(ProposalFailure failure) => _answer.SetResult(failure == ProposalFailure.NotLeader
         ? new ProducersOutcome(PartitionFault.None, table.CommittedState())
         : new ProducersOutcome(PartitionFault.NotLeader, []));
 }

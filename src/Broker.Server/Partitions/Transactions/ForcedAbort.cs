@@ -34,7 +34,7 @@ internal sealed class ForcedAbort(Partition partition, ProducerId producer, shor
         return _result.Task;
     }
 
-    protected override ProposalStep Prepare(in AppendPoint point)
+    protected internal override ProposalStep Prepare(in AppendPoint point)
     {
         if (partition.Producers.EpochOf(producer) is not { } current)
             return Finish(ErrorCode.None);
@@ -55,9 +55,9 @@ internal sealed class ForcedAbort(Partition partition, ProducerId producer, shor
         return ProposalStep.Append(ProduceProposal.Seal(_buffer, 0, _length, RecordBatchHeader.Read(batch), point));
     }
 
-    protected override void Completed(LogIndex index) => Finish(ErrorCode.None);
+    protected internal override void Completed(LogIndex index) => Finish(ErrorCode.None);
 
-    protected override void Failed(ProposalFailure failure) => Finish(failure switch
+    protected internal override void Failed(ProposalFailure failure) => Finish(failure switch
     {
         ProposalFailure.NotLeader or ProposalFailure.Truncated or ProposalFailure.Stopping =>
             ErrorCode.NotLeaderOrFollower,

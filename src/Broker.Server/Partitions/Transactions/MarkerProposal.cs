@@ -47,7 +47,7 @@ internal sealed class MarkerProposal : Proposal
         return _answer.Task;
     }
 
-    protected override ProposalStep Prepare(in AppendPoint point)
+    protected internal override ProposalStep Prepare(in AppendPoint point)
     {
         if (point.Term != _end.Term)
             return Refuse(EndOutcome.NotLeader);
@@ -66,9 +66,9 @@ internal sealed class MarkerProposal : Proposal
             : ProposalStep.Append(ProduceProposal.Seal(_buffer, 0, _length, _header, point));
     }
 
-    protected override void Completed(LogIndex index) => Answer(EndOutcome.Ended);
+    protected internal override void Completed(LogIndex index) => Answer(EndOutcome.Ended);
 
-    protected override void Failed(ProposalFailure failure) => Answer(failure switch
+    protected internal override void Failed(ProposalFailure failure) => Answer(failure switch
     {
         ProposalFailure.NotLeader or ProposalFailure.Truncated or ProposalFailure.Stopping => EndOutcome.NotLeader,
         _ => EndOutcome.Unknown,
