@@ -122,25 +122,6 @@ public sealed class BrokerClient : IBrokerClient
     /// <summary>The configs of topics, groups, brokers and loggers.</summary>
     public IConfigClient Configs { get; }
 
-    IAdminClient IBrokerClient.Admin => Admin;
-    IQuorumClient IBrokerClient.Quorum => Quorum;
-    IFeatureClient IBrokerClient.Features => Features;
-    IAclClient IBrokerClient.Acls => Acls;
-    IUserClient IBrokerClient.Users => Users;
-    IQuotaClient IBrokerClient.Quotas => Quotas;
-    IBrokerConfigClient IBrokerClient.BrokerConfigs => BrokerConfigs;
-    IRestoreClient IBrokerClient.Restores => Restores;
-    ITeamClient IBrokerClient.Teams => Teams;
-    IProtectionClient IBrokerClient.Protections => Protections;
-    IConnectionClient IBrokerClient.ClientConnections => ClientConnections;
-    IExchangeClient IBrokerClient.Exchanges => Exchanges;
-    IBalancerClient IBrokerClient.Balancer => Balancer;
-    IReplicaClient IBrokerClient.Replicas => Replicas;
-    IDiskClient IBrokerClient.Disks => Disks;
-    IGroupClient IBrokerClient.Groups => Groups;
-    IQueueClient IBrokerClient.Queues => Queues;
-    IPartitionClient IBrokerClient.Partitions => Partitions;
-    ITransactionClient IBrokerClient.Transactions => Transactions;
     internal AdminClient AdminClient { get; }
 
     internal PartitionClient PartitionClient { get; }

@@ -187,7 +187,7 @@ internal sealed class QueueLifecycle(BrokerClient client)
     private async Task<bool> ValidateTopicAsync(
         string name, TopicSettings settings, string failed, CancellationToken token)
     {
-        CreateTopicsRequest request = new() { TimeoutMs = client.Admin.TimeoutMs, ValidateOnly = true };
+        CreateTopicsRequest request = new() { TimeoutMs = client.AdminClient.TimeoutMs, ValidateOnly = true };
         var topic = request.Topics.Add();
         (topic.Name, topic.NumPartitions) = (name, settings.Partitions ?? -1);
         topic.ReplicationFactor = settings.ReplicationFactor ?? -1;

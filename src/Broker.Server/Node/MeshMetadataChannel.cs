@@ -10,7 +10,7 @@ internal sealed class MeshMetadataChannel(PeerMesh mesh, PeerRoutes book) : IMet
 {
     /// <summary>The quorum encodes its own messages.</summary>
     public static readonly PeerCall<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>> Call = new(
-        PeerMethods.MetadataQuorum, PeerCodec.Bytes, PeerCodec.Bytes);
+        PeerMethods.MetadataQuorum, Replication.PeerCodec.Bytes, Replication.PeerCodec.Bytes);
 
     private volatile IMetadataLog? _log;
 

@@ -76,7 +76,7 @@ internal sealed class EngineNode : IAsyncDisposable
         IStateMachine machine = IStateMachine.CreateNoOp(2000);
         if (!flushed)
             return new WriteAheadLog(options, machine);
-        var files = new LogFiles(new PosixFileSystem(), directory, TimeProvider.System);
+        var files = new MetadataQuorum.LogFiles(new PosixFileSystem(), directory, TimeProvider.System);
         Directory.CreateDirectory(directory);
         files.Create();
 

@@ -15,10 +15,6 @@ namespace Broker.Mutants.Build;
 /// <summary>Copies sources, with the edits of the mutations applied.</summary>
 public sealed class MutateSources : Task
 {
-    // The copies share an assembly with Proposal, so overrides of its protected internal members need both modifiers.
-    private static readonly System.Text.RegularExpressions.Regex ProposalOverride = new(
-        @"protected (?=override (ProposalStep Prepare\(|void Completed\(LogIndex|void Failed\(ProposalFailure))");
-
     public string Root { get; set; } = "";
 
     public ITaskItem[] Sources { get; set; } = [];
@@ -26,9 +22,6 @@ public sealed class MutateSources : Task
     public ITaskItem[] Mutations { get; set; } = [];
 
     public string Into { get; set; } = "";
-
-    /// <summary>Whether the copies are built as the original projects, instead of as one assembly.</summary>
-    public bool KeepsProjects { get; set; }
 
     [Output]
     public ITaskItem[] Mutated { get; set; } = [];
@@ -46,10 +39,9 @@ public sealed class MutateSources : Task
         foreach (KeyValuePair<string, string> source in texts)
         {
             string path = Path.GetFullPath(Path.Combine(Into, source.Key));
-            string text = KeepsProjects ? source.Value : ProposalOverride.Replace(source.Value, "protected internal ");
             Directory.CreateDirectory(Path.GetDirectoryName(path)!);
-            if (!File.Exists(path) || File.ReadAllText(path) != text)
-                File.WriteAllText(path, text);
+            if (!File.Exists(path) || File.ReadAllText(path) != source.Value)
+                File.WriteAllText(path, source.Value);
             outputs.Add(new TaskItem(path));
         }
 

@@ -168,7 +168,7 @@ internal sealed class InstallCommand : Command
     private static async Task<bool> WatchAsync(
         InstallPlan plan, string bundle, bool waits, TimeSpan timeout, TextWriter output, CancellationToken token)
     {
-        using HostProbe probe = new(plan.Keystore, plan.Truststore);
+        using Deployment.Installing.HostProbe probe = new(plan.Keystore, plan.Truststore);
         StartWatch watch = new(plan.Options, probe);
         bool isDone = await Waiting.UntilAsync(
             () => waits ? watch.CheckReadyAsync(token) : watch.CheckStartedAsync(token), timeout, output, token);

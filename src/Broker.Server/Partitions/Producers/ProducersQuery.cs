@@ -34,7 +34,8 @@ internal sealed class ProducersQuery(ProducerTable table) : Proposal
         throw new InvalidOperationException("Nothing was appended that could be committed.");
 
     // A follower rejects every proposal. That callback also runs on the owner, so it may read the table too.
-    protected internal override void Failed(ProposalFailure failure) => _answer.SetResult(failure == ProposalFailure.NotLeader
-        ? new ProducersOutcome(PartitionFault.None, table.CommittedState())
-        : new ProducersOutcome(PartitionFault.NotLeader, []));
+    protected internal override void Failed(ProposalFailure failure) => _answer.SetResult(
+        failure == ProposalFailure.NotLeader
+            ? new ProducersOutcome(PartitionFault.None, table.CommittedState())
+            : new ProducersOutcome(PartitionFault.NotLeader, []));
 }
