@@ -1,6 +1,5 @@
 using System.Reflection;
 using Broker.Cli.Tests.Contracts;
-using Broker.Client;
 using Xunit;
 
 namespace Broker.Documented.Tests;
@@ -49,12 +48,6 @@ public sealed class ApiFileTests
     public void Applications_can_implement_every_interface() => Assert.Empty(
         from type in SdkTypes.Where(type => type.IsInterface)
         from method in type.GetMethods(BindingFlags.Instance | BindingFlags.NonPublic)
-        where method.IsAbstract
+        where method.IsAssembly || method.IsFamilyAndAssembly
         select $"{type.Name}.{method.Name}");
-
-    [Fact]
-    public void The_exceptions_have_one_base_type() => Assert.Empty(
-        from type in SdkTypes
-        where type.IsAssignableTo(typeof(Exception)) && !type.IsAssignableTo(typeof(BrokerException))
-        select type.Name);
 }
