@@ -1,5 +1,6 @@
 using Amqp;
 using Amqp.Framing;
+using Broker.Client;
 using static Broker.Amqp.Tests.Support.AmqpCluster;
 
 namespace Broker.Amqp.Tests;

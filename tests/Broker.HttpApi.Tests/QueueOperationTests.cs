@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Broker.Client;
 using Broker.Client.Queues;
 using Broker.Protocol.Admin;
 using Broker.Testing;

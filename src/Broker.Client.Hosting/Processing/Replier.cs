@@ -40,7 +40,10 @@ internal sealed class Replier<TRequest, TReply>(BrokerClient client, ISerde<TRep
 
     // A broker that hangs must not use up the requester's timeout.
     private readonly SeparateConnections _connections =
-        new(client.Options, client.MetadataCache, client.AdminClient.Operations) { FirstTimeout = TimeSpan.FromSeconds(4) };
+        new(client.Options, client.MetadataCache, client.AdminClient.Operations)
+        {
+            FirstTimeout = TimeSpan.FromSeconds(4),
+        };
 
     public bool HasReplyAddress(QueueRecord<string, TRequest> request) => ReplyTo(request) is not null;
 

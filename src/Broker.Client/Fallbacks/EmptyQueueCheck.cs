@@ -64,7 +64,8 @@ internal sealed class EmptyQueueCheck(BrokerClient client, string name, string d
 
     /// <returns>-1 for a partition that was deleted during the check.</returns>
     private Task<long[]> FindOffsetsAsync(TopicPartition[] partitions, long timestamp) => Task.WhenAll(
-        partitions.Select(each => client.PartitionClient.FindOffsetAsync(each, timestamp, () => IsGoneAsync(each), token)));
+        partitions.Select(
+            each => client.PartitionClient.FindOffsetAsync(each, timestamp, () => IsGoneAsync(each), token)));
 
     private async Task<bool> IsGoneAsync(TopicPartition partition) =>
         !(await ListPartitionsAsync().ConfigureAwait(false))[partition.Topic].Contains(partition);

@@ -130,7 +130,8 @@ internal sealed class QueueLifecycle(BrokerClient client)
 
         if (!force)
             await new EmptyQueueCheck(client, name, DeadLetterTopicOf(name), token).RunAsync().ConfigureAwait(false);
-        await TryAsync(client.QueueClient.DeleteGroupAsync(name, token), ErrorCode.GroupIdNotFound).ConfigureAwait(false);
+        await TryAsync(client.QueueClient.DeleteGroupAsync(name, token), ErrorCode.GroupIdNotFound)
+            .ConfigureAwait(false);
         await client.Configs.ReplaceAsync(ConfigResourceType.Group, name, new ConfigMap(), token).ConfigureAwait(false);
         foreach (string topic in (string[])[DeadLetterTopicOf(name), name])
         {

@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
 using Broker.Client.Metadata;
+using Broker.Model;
 using Broker.Protocol.Records;
 
 namespace Broker.Client.Producing;

@@ -48,9 +48,11 @@ internal sealed record ExchangeDeclaration(
     public bool IsBuiltIn => Name == "" || TopologyNames.IsReserved(Name);
 
     /// <summary>The type by which it matches its bindings.</summary>
+    [IgnoreMember]
     internal string MatchType => Type == Delayed ? Arguments["x-delayed-type"].AsText ?? "" : Type;
 
     /// <summary>Set in the image, and not stored with the declaration.</summary>
+    [IgnoreMember]
     internal AppliedPolicies? Applied { get; init; }
 
     public override string ToString() => TopologyNames.OfExchange(VirtualHost, Name);

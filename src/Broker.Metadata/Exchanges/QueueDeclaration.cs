@@ -59,22 +59,28 @@ internal sealed record QueueDeclaration(
     public QueueArguments Settings => new(Arguments, Policy) { Applied = Applied };
 
     /// <summary>Set in the image, and not stored with the declaration.</summary>
+    [IgnoreMember]
     internal AppliedPolicies? Applied { get; init; }
 
     /// <summary>Set in the image, and not stored with the declaration. Null for none.</summary>
+    [IgnoreMember]
     internal QueueOverrides? Overrides { get; init; }
 
     /// <summary>The waiting messages of a delayed exchange, which is also its dead-letter exchange.</summary>
+    [IgnoreMember]
     internal bool HoldsDelays => Name.StartsWith(DelayQueues.Prefix, StringComparison.Ordinal);
 
     /// <summary>As in RabbitMQ, a queue that cannot be a quorum queue is classic whatever the default.</summary>
+    [IgnoreMember]
     internal bool TakesDefaultType =>
         IsDurable && !IsAutoDelete && !HoldsDelays && Settings[QueueArguments.TypeArgument].IsMissing;
 
     /// <summary>The policy that has set its dead-letter exchange; null if none has.</summary>
+    [IgnoreMember]
     internal PolicyDeclaration? DeadLetterPolicy => Settings.PolicyOf("x-dead-letter-exchange");
 
     /// <summary>The user on whose behalf its dead letters are published.</summary>
+    [IgnoreMember]
     internal string DeadLetterCreator => DeadLetterPolicy?.Creator ?? Creator;
 
     public override string ToString() => TopologyNames.OfQueue(VirtualHost, Name);

@@ -116,7 +116,7 @@ public sealed class ClusterIdentityTests : IDisposable
         if (noticedBy == "refresh")
             await client.MetadataCache.RefreshThroughOutageAsync(null, Token);
         if (noticedBy == "admin request")
-            await client.Admin.AskAnyAsync(new MetadataRequest(), Token);
+            await client.AdminClient.AskAnyAsync(new MetadataRequest(), Token);
         await SendAsync(producer);
         await SendAsync(producer);
 
@@ -285,7 +285,7 @@ public sealed class ClusterIdentityTests : IDisposable
         Assert.Single(log.Containing("Continuing with cluster next"));
 
         async Task AskAsync() => Assert.Equal(
-            "next", (await client.Admin.AskAnyAsync(new MetadataRequest(), CancellationToken.None)).ClusterId);
+            "next", (await client.AdminClient.AskAnyAsync(new MetadataRequest(), CancellationToken.None)).ClusterId);
     });
 
     /// <summary>Otherwise the send could fail on the old connection, and refresh the metadata first.</summary>

@@ -94,7 +94,7 @@ public sealed class LeaderDiscoveryTests : IAsyncDisposable
             new ListOffsetsResponse { Topics = { new() { Name = "t", Partitions = { new() { Offset = 5 } } } } });
         ClientOptions options = _client.Options with { OperationTimeout = TimeSpan.FromMilliseconds(100) };
 
-        var found = await new LogBounds(options, _client.Connections, _client.Admin)
+        var found = await new LogBounds(options, _client.Connections, _client.AdminClient)
             .FindAsync(Both, StartPosition.Latest, Token);
 
         Assert.Equal(KeyValuePair.Create(Both[0], new Offset(5)), Assert.Single(found));

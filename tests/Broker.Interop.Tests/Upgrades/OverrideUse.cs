@@ -1,3 +1,4 @@
+using Broker.Client;
 using Broker.Interop.Tests.Clients;
 using Xunit;
 

@@ -96,7 +96,7 @@ internal static class GroupScenarios
 
         async Task<int> CountTasksAsync(BrokerClient sdk)
         {
-            var joined = await new CoordinatorCalls(sdk.Options, sdk.Connections, sdk.Admin)
+            var joined = await new CoordinatorCalls(sdk.Options, sdk.Connections, sdk.AdminClient)
                 .AskAsync(name, RunStreams.JoinOf(name, name, changelog), response => response.ErrorCode, Token);
             return joined.OrThrow("the join failed").ActiveTasks!.Count;
         }

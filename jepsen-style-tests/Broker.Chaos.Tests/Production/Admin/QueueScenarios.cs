@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using Broker.Chaos.Harness.Production;
+using Broker.Client;
 using Broker.Client.Administration;
 using Broker.Protocol.Admin;
 using Xunit;

@@ -1,4 +1,5 @@
 using Broker.Cli.Setup.Files;
+using Broker.Client;
 using Broker.Protocol.Admin.Protecting;
 
 namespace Broker.Cli.Setup.Kinds;

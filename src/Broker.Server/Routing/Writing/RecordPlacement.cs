@@ -1,5 +1,5 @@
-using Broker.Client.Producing;
 using Broker.Metadata;
+using Broker.Model;
 using Broker.Protocol.Records;
 
 namespace Broker.Server.Routing.Writing;

@@ -1,8 +1,7 @@
 using System.Text;
-using Broker.Client.Producing;
 using Xunit;
 
-namespace Broker.Client.Tests.Producing;
+namespace Broker.Model.Tests;
 
 public sealed class Murmur2Tests
 {

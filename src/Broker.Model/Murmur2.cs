@@ -1,6 +1,6 @@
 using System.Buffers.Binary;
 
-namespace Broker.Client.Producing;
+namespace Broker.Model;
 
 /// <summary>
 /// The hash by which Java clients place a key (MurmurHash2, 32 bits, Kafka's seed): the same key goes to the same
