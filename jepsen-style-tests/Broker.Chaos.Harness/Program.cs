@@ -2,6 +2,7 @@ using System.CommandLine;
 using Broker.Chaos.Clusters;
 using Broker.Chaos.Commands;
 using Broker.Chaos.Harness.Commands;
+using Broker.Client;
 
 const int couldNotRun = 2;
 const int interrupted = 130;
@@ -22,7 +23,7 @@ catch (OperationCanceledException)
 {
     return interrupted;
 }
-catch (Exception failure) when (failure is ClusterException or IOException
+catch (Exception failure) when (failure is ClusterException or UnreachableException or IOException
                                       or InvalidDataException or UnauthorizedAccessException)
 {
     await Console.Error.WriteLineAsync($"chaos: {failure.Message}");

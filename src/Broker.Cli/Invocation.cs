@@ -75,7 +75,8 @@ internal static class Invocation
             return Report(e, Misused);
         }
         catch (Exception e) when (
-            e is RequestException or IOException or UnauthorizedAccessException or ListenerException
+            e is RequestException or UnreachableException or IOException or UnauthorizedAccessException
+                or ListenerException
                 or RefusedByClusterException)
         {
             return Report(e, Failed);

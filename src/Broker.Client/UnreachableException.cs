@@ -4,7 +4,7 @@ namespace Broker.Client;
 /// A broker is unreachable, or the connection failed before the response arrived. In the latter case, the request may
 /// have taken effect.
 /// </summary>
-public sealed class UnreachableException : IOException
+public sealed class UnreachableException : BrokerException
 {
     public UnreachableException(string message, Exception? inner = null)
         : base(message, inner)

@@ -1,5 +1,6 @@
 using System.Reflection;
 using Broker.Cli.Tests.Contracts;
+using Broker.Client;
 using Xunit;
 
 namespace Broker.Documented.Tests;
@@ -50,4 +51,10 @@ public sealed class ApiFileTests
         from method in type.GetMethods(BindingFlags.Instance | BindingFlags.NonPublic)
         where method.IsAssembly || method.IsFamilyAndAssembly
         select $"{type.Name}.{method.Name}");
+
+    [Fact]
+    public void The_exceptions_have_one_base_type() => Assert.Empty(
+        from type in SdkTypes
+        where type.IsAssignableTo(typeof(Exception)) && !type.IsAssignableTo(typeof(BrokerException))
+        select type.Name);
 }

@@ -50,7 +50,8 @@ internal abstract class DrillCommand : Command
             Progress.Say($"PASSED: {await PlayAsync(parsed, folder, token)}");
             return 0;
         }
-        catch (Exception failure) when (failure is ClusterException or RequestException or IOException)
+        catch (Exception failure)
+            when (failure is ClusterException or RequestException or UnreachableException or IOException)
         {
             keeps = true;
             Progress.Say($"FAILED: {failure.Message}");

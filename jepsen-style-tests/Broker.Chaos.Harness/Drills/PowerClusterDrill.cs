@@ -91,7 +91,7 @@ internal sealed partial class PowerClusterDrill : PowerCutDrill
                 created.Add($"{prefix}-{created.Count}");
             }
         }
-        catch (Exception failure) when (failure is RequestException or IOException)
+        catch (Exception failure) when (failure is RequestException or UnreachableException or IOException)
         {
             // The power has failed.
         }

@@ -9,6 +9,7 @@ using Broker.Chaos.Workloads;
 using Broker.Client;
 using Broker.Model;
 using Broker.Protocol;
+using UnreachableException = Broker.Client.UnreachableException;
 
 namespace Broker.Chaos.Canary;
 
@@ -104,7 +105,8 @@ internal sealed class CanaryRun(VerifyOptions options, ClientOptions connection,
             {
                 // The canary is stopping.
             }
-            catch (Exception failure) when (failure is RequestException or IOException or ArgumentOutOfRangeException)
+            catch (Exception failure)
+                when (failure is RequestException or UnreachableException or IOException or ArgumentOutOfRangeException)
             {
                 tracker.Fail();
                 progress.Say($"write failed: {failure.Message}");
@@ -143,7 +145,8 @@ internal sealed class CanaryRun(VerifyOptions options, ClientOptions connection,
                 // The canary is stopping.
             }
             catch (Exception failure) when (
-                failure is RequestException or IOException or ProtocolException or InvalidDataException)
+                failure is RequestException or UnreachableException or IOException or ProtocolException
+                    or InvalidDataException)
             {
                 isOutOfRange = failure is RequestException { Code: ErrorCode.OffsetOutOfRange };
                 progress.Say($"read failed: {failure.Message}");

@@ -70,7 +70,8 @@ internal static class Cleanup
                 cause = denied.Message;
                 break;
             }
-            catch (Exception failure) when (failure is RequestException or IOException or OperationCanceledException)
+            catch (Exception failure)
+                when (failure is RequestException or UnreachableException or IOException or OperationCanceledException)
             {
                 cause = failure is OperationCanceledException ? cause : failure.Message;
             }

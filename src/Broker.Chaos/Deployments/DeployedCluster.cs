@@ -7,6 +7,7 @@ using Broker.Client;
 using Broker.Client.Administration;
 using Broker.Model;
 using Broker.Protocol;
+using UnreachableException = Broker.Client.UnreachableException;
 
 namespace Broker.Chaos.Deployments;
 
@@ -80,7 +81,7 @@ internal sealed class DeployedCluster(Stage stage, TimeSpan healTimeout)
                 await (await BrokerClient.ConnectAsync(once, CancellationToken.None)).DisposeAsync();
             return null;
         }
-        catch (Exception failure) when (failure is RequestException or IOException)
+        catch (Exception failure) when (failure is RequestException or UnreachableException or IOException)
         {
             return $"broker {broker.Id.Value} did not respond";
         }
@@ -183,7 +184,7 @@ internal sealed class DeployedCluster(Stage stage, TimeSpan healTimeout)
                 : each.State.InSync.Count < each.State.Replicas.Count ? $"an in-sync replica of {each.Name}"
                 : null).FirstOrDefault(problem => problem is not null);
         }
-        catch (Exception failure) when (failure is RequestException or IOException)
+        catch (Exception failure) when (failure is RequestException or UnreachableException or IOException)
         {
             return $"{missing} ({failure.Message})";
         }

@@ -90,7 +90,8 @@ internal sealed class CommandFaults(
                 && (await cluster.FindAsync(step, new Random(seed), until)).Brokers[0].Id != before[0].Id;
         }
         catch (Exception failure)
-            when (failure is ClusterException or RequestException or IOException or OperationCanceledException)
+            when (failure is ClusterException or RequestException or UnreachableException or IOException
+                or OperationCanceledException)
         {
             return false;
         }
@@ -124,7 +125,8 @@ internal sealed class CommandFaults(
                 return targets;
             Fail($"{step.Name} was not injected: broker {odd.Id.Value} advertises an invalid host name");
         }
-        catch (Exception failure) when (failure is ClusterException or RequestException or IOException)
+        catch (Exception failure)
+            when (failure is ClusterException or RequestException or UnreachableException or IOException)
         {
             Fail($"{step.Name} was not injected: {failure.Message}");
         }

@@ -76,7 +76,7 @@ internal static class ChangeReviews
         {
             return await client.Protections.ReviewAsync(changes, token).WaitAsync(OptionalTimeout, token);
         }
-        catch (Exception e) when (e is RequestException or IOException or TimeoutException)
+        catch (Exception e) when (e is RequestException or UnreachableException or IOException or TimeoutException)
         {
             return [];
         }

@@ -24,7 +24,7 @@ internal static class ConfirmationWarning
         {
             return null;
         }
-        catch (Exception e) when (e is RequestException or IOException or TimeoutException)
+        catch (Exception e) when (e is RequestException or UnreachableException or IOException or TimeoutException)
         {
             return $"could not check whether every broker has the change; see 'broker cluster health'. {e.Message}";
         }

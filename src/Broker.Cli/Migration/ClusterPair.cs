@@ -161,7 +161,7 @@ internal sealed record ClusterPair(ClusterState Source, ClusterState Target, Top
         {
             return await cluster.Client.SendToControllerAsync(new MetadataRequest { Topics = null }, Token);
         }
-        catch (Exception e) when (e is RequestException or IOException)
+        catch (Exception e) when (e is RequestException or UnreachableException or IOException)
         {
             throw new IOException($"cannot read the {role} cluster: {e.Message}", e);
         }

@@ -117,7 +117,7 @@ internal sealed class SetupPlan
             {
                 await batch[0].Kind.ApplyAsync(this, batch);
             }
-            catch (Exception e) when (e is RequestException or IOException)
+            catch (Exception e) when (e is RequestException or UnreachableException or IOException)
             {
                 Array.ForEach(batch, change => change.Error ??= $"the outcome is unknown: {e.Message}");
             }

@@ -75,7 +75,7 @@ internal sealed class DeclarationService(BrokerClient client, List<Declaration> 
 
     // One broker may not know a new topic yet, although another has described it.
     private static bool IsOutage(Exception error) => AdminOperations.IsTransient(error)
-        || error is IOException or RequestException { Code: ErrorCode.UnknownTopicOrPartition };
+        || error is UnreachableException or IOException or RequestException { Code: ErrorCode.UnknownTopicOrPartition };
 
     private static async Task<T?> OrNullAsync<T>(Task<T> call, ErrorCode code)
         where T : class

@@ -175,7 +175,7 @@ internal sealed class QueueHandlerService<TKey, TValue, THandler>(
                 await foreach (QueueRecord<TKey, TValue> record in consumer.ReadAsync(stopping).ConfigureAwait(false))
                     await ProcessAsync(record, stopping).ConfigureAwait(false);
             }
-            catch (Exception e) when (e is RequestException or ProtocolException or IOException)
+            catch (Exception e) when (e is RequestException or ProtocolException or UnreachableException or IOException)
             {
                 // One loop reports for all, and the others keep reading the partitions that work.
                 if (!status.Failures.TryAdd(this, e.Message))

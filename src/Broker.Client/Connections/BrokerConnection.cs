@@ -93,7 +93,8 @@ internal sealed class BrokerConnection : IAsyncDisposable
         catch (Exception e)
         {
             await connection.DisposeAsync().ConfigureAwait(false);
-            if (e is not (SocketException or OperationCanceledException or IOException or ProtocolException))
+            if (e is not (SocketException or OperationCanceledException or UnreachableException or IOException
+                or ProtocolException))
                 throw;
             if (e.InnerException is RequestException mismatch)
                 ExceptionDispatchInfo.Throw(mismatch);
@@ -302,7 +303,7 @@ internal sealed class BrokerConnection : IAsyncDisposable
             return answer;
         }
         catch (Exception e) when (e is SocketException or ObjectDisposedException or OperationCanceledException
-            or IOException or RequestException)
+            or UnreachableException or IOException or RequestException)
         {
             // After a failed re-authentication, the next connection reports the cause as a final error.
             UnreachableException broken =

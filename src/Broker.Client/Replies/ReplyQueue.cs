@@ -137,7 +137,7 @@ internal sealed class ReplyQueue<TReply>(BrokerClient client, ISerde<TReply> ser
 
                 return;
             }
-            catch (Exception e) when (e is RequestException or ProtocolException or IOException)
+            catch (Exception e) when (e is RequestException or ProtocolException or UnreachableException or IOException)
             {
                 FailAll(e);
                 await Task.Delay(ReadRetryPause, Clock, _closed.Token).ConfigureAwait(false);

@@ -4,6 +4,7 @@ using Broker.Chaos.Clusters;
 using Broker.Chaos.Workloads.Liveness;
 using Broker.Client;
 using Broker.Model;
+using UnreachableException = Broker.Client.UnreachableException;
 
 namespace Broker.Chaos.Faults.Processes;
 
@@ -77,7 +78,8 @@ internal sealed class QuorumLoss : Fault
                     timeout.Token)));
                 return null;
             }
-            catch (Exception failure) when (failure is RequestException or IOException or OperationCanceledException)
+            catch (Exception failure)
+                when (failure is RequestException or UnreachableException or IOException or OperationCanceledException)
             {
                 error = "without the metadata quorum, a new producer could not write for "
                     + $"{rig.RecoveryLimit?.TotalSeconds} s after broker {restarted.Id} restarted: {failure.Message}";

@@ -37,7 +37,8 @@ internal sealed class TopicReader(
                 await ReadAsync(stopsAtEnd, until);
                 return true;
             }
-            catch (Exception failure) when (failure is RequestException or IOException or OperationCanceledException)
+            catch (Exception failure)
+                when (failure is RequestException or UnreachableException or IOException or OperationCanceledException)
             {
                 // A new consumer continues at the same positions.
             }

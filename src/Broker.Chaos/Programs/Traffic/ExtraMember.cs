@@ -85,7 +85,8 @@ internal sealed class ExtraMember : IAsyncDisposable
             await consumer.ReadAsync(_leave.Token).LongCountAsync(_leave.Token);
         }
         catch (Exception failure)
-            when (failure is RequestException or ProtocolException or IOException or OperationCanceledException)
+            when (failure is RequestException or ProtocolException or UnreachableException or IOException
+                or OperationCanceledException)
         {
             // It has left. If it could not join, the fault has no effect, which the report shows.
         }

@@ -120,7 +120,8 @@ internal sealed class ProgramSessions
             await request;
             return true;
         }
-        catch (Exception failure) when (failure is RequestException or IOException or OperationCanceledException)
+        catch (Exception failure)
+            when (failure is RequestException or UnreachableException or IOException or OperationCanceledException)
         {
             // The member has left, or the coordinator is unavailable and its own timeout applies.
             return false;

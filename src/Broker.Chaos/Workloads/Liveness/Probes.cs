@@ -5,6 +5,7 @@ using Broker.Chaos.Histories;
 using Broker.Client;
 using Broker.Client.Health;
 using Broker.Protocol;
+using UnreachableException = Broker.Client.UnreachableException;
 
 namespace Broker.Chaos.Workloads.Liveness;
 
@@ -177,7 +178,7 @@ internal sealed class Probes : IAsyncDisposable
         {
             throw new InDoubtException($"timed out after {limit.TotalSeconds} s");
         }
-        catch (Exception failure) when (failure is RequestException or IOException)
+        catch (Exception failure) when (failure is RequestException or UnreachableException or IOException)
         {
             throw new InDoubtException(failure.Message, failure);
         }

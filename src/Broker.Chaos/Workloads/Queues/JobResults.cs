@@ -60,7 +60,8 @@ internal static class JobResults
             }
         }
         catch (Exception e) when (
-            e is RequestException or IOException or OperationCanceledException && !token.IsCancellationRequested)
+            e is RequestException or UnreachableException or IOException
+                or OperationCanceledException && !token.IsCancellationRequested)
         {
             await process.DoAsync(Jobs.Result, Nothing.Value, () => throw new InDoubtException(e.Message, e));
         }

@@ -9,6 +9,7 @@ using Broker.Client.Groups;
 using Broker.Client.Queues;
 using Broker.Model;
 using Broker.Protocol.Records;
+using UnreachableException = Broker.Client.UnreachableException;
 
 namespace Broker.Chaos.Workloads.Queues;
 
@@ -161,7 +162,7 @@ internal sealed class Share(bool inTransactions = false) : IWorkload
                 if (progress.Count == Partitions && left < least)
                     (least, since) = (left, Stopwatch.GetTimestamp());
             }
-            catch (Exception e) when (e is RequestException or IOException)
+            catch (Exception e) when (e is RequestException or UnreachableException or IOException)
             {
                 // The next round asks again.
             }
@@ -192,7 +193,8 @@ internal sealed class Share(bool inTransactions = false) : IWorkload
             }
         }
         catch (Exception e) when (
-            e is RequestException or IOException or OperationCanceledException && !token.IsCancellationRequested)
+            e is RequestException or UnreachableException or IOException
+                or OperationCanceledException && !token.IsCancellationRequested)
         {
             await process.DoAsync(Jobs.DeadLetter, Nothing.Value, () => throw new InDoubtException(e.Message, e));
         }

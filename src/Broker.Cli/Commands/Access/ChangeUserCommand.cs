@@ -97,7 +97,7 @@ internal sealed class ChangeUserCommand : ClientCommand
             return (await client.Configs.DescribeAsync(ConfigResourceType.Broker, broker, token))
                 .Any(each => each.Name == "sasl.bootstrap.user" && each.Value == user);
         }
-        catch (Exception e) when (e is RequestException or IOException)
+        catch (Exception e) when (e is RequestException or UnreachableException or IOException)
         {
             return false;
         }

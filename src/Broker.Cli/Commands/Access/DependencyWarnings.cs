@@ -25,7 +25,7 @@ internal static class DependencyWarnings
         {
             return [];
         }
-        catch (Exception e) when (e is RequestException or IOException or TimeoutException)
+        catch (Exception e) when (e is RequestException or UnreachableException or IOException or TimeoutException)
         {
             await Console.Error.WriteLineAsync(
                 $"broker: warning: cannot check what depends on this access; see 'broker cluster health'. {e.Message}");

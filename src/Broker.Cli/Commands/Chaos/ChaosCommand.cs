@@ -23,5 +23,6 @@ internal sealed class ChaosCommand : Command
         parsed.CommandResult.Parent is CommandResult { Command: ChaosCommand };
 
     public static bool CouldNotRun(Exception failure) => failure
-        is ClusterException or RequestException or IOException or InvalidDataException or UnauthorizedAccessException;
+        is ClusterException or RequestException or UnreachableException or IOException or InvalidDataException
+            or UnauthorizedAccessException;
 }

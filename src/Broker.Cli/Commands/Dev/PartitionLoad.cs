@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Text;
 using Broker.Client;
 using Broker.Model;
+using UnreachableException = Broker.Client.UnreachableException;
 
 namespace Broker.Cli.Commands.Dev;
 
@@ -115,7 +116,8 @@ internal sealed class PartitionLoad(BrokerClient client, TopicPartition partitio
             Error = null;
             return true;
         }
-        catch (Exception failure) when (failure is RequestException or IOException or TimeoutException)
+        catch (Exception failure)
+            when (failure is RequestException or UnreachableException or IOException or TimeoutException)
         {
             Error = failure.Message;
             return false;

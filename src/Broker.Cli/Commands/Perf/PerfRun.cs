@@ -3,6 +3,7 @@ using Broker.Client;
 using Broker.Client.Groups;
 using Broker.Model;
 using Broker.Protocol;
+using UnreachableException = Broker.Client.UnreachableException;
 
 namespace Broker.Cli.Commands.Perf;
 
@@ -82,7 +83,8 @@ internal sealed class PerfRun(BrokerClient client, ClientOptions connection, Per
             await group.DisposeAsync().AsTask().WaitAsync(timeout.Token);
             await client.Groups.DeleteAsync(group.Id, timeout.Token);
         }
-        catch (Exception e) when (e is RequestException or IOException or OperationCanceledException)
+        catch (Exception e)
+            when (e is RequestException or UnreachableException or IOException or OperationCanceledException)
         {
             await Console.Error.WriteLineAsync($"broker: temporary group '{group.Id}' remains: {e.Message}");
         }

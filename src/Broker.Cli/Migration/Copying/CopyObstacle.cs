@@ -16,7 +16,7 @@ internal sealed record CopyObstacle(string Message, bool IsProblem)
         RequestException { Code: ErrorCode.CorruptMessage } or InvalidDataException or ProtocolException
             or UsageException => new(failure.Message, IsProblem: true),
         RequestException => new(failure.Message, !CopyRequests.IsTransient(failure)),
-        IOException => new(failure.Message, IsProblem: false),
+        UnreachableException or IOException => new(failure.Message, IsProblem: false),
         _ => null,
     };
 }

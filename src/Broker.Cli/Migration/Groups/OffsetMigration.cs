@@ -123,7 +123,7 @@ internal sealed class OffsetMigration(ClusterPair clusters)
         {
             await step();
         }
-        catch (Exception e) when (e is RequestException or IOException)
+        catch (Exception e) when (e is RequestException or UnreachableException or IOException)
         {
             group.Errors.Add(e.Message);
         }

@@ -35,7 +35,7 @@ internal static class SourceScan
                     found[topic.Name] = await ReadAsync(logs, new(topic.Name, index), found[topic.Name]);
             }
             catch (Exception e)
-                when (e is RequestException or ProtocolException or IOException and not UnreachableException)
+                when (e is RequestException or ProtocolException or IOException)
             {
                 failures.Add($"topic '{topic.Name}' was not scanned; plan again, or pass --scan none: {e.Message}");
             }

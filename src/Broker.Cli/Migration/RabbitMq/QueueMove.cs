@@ -61,7 +61,7 @@ internal sealed class QueueMove(RabbitSource source, string name, TargetQueue? t
     private DeliveryLimit Limit => ListedLimit ?? target!.LikelyLimit;
 
     public static bool IsFailure(Exception e) =>
-        e is RequestException or IOException or FormatException or TimeoutException;
+        e is RequestException or UnreachableException or IOException or FormatException or TimeoutException;
 
     public Task CountAsync() => GuardAsync(CountAsync);
 

@@ -60,7 +60,7 @@ internal static class PartitionScan
                     });
                 }
                 catch (Exception e)
-                    when (e is RequestException or ProtocolException or IOException and not UnreachableException)
+                    when (e is RequestException or ProtocolException or IOException)
                 {
                     if (e is not LogChangedException || attempt == Attempts)
                         return failed($"not compared: {e.Message}");
