@@ -17,15 +17,19 @@ namespace Broker.Server;
 /// <summary>Everything that a broker takes from the outside world. The simulator replaces all of it.</summary>
 public sealed partial record BrokerEnvironment
 {
+    /// <summary>An application starts from <see cref="Real"/>.</summary>
+    internal BrokerEnvironment(IScheduler scheduler, OpenMetadataLog openMetadataLog) =>
+        (Scheduler, OpenMetadataLog) = (scheduler, openMetadataLog);
+
     public required TimeProvider Time { get; init; }
 
     /// <summary>
     /// For tests: how far the cluster time is ahead of <see cref="Time"/>. It must be equal on all brokers, and never
     /// decrease. Heartbeats, sessions and request timeouts ignore it. See <see cref="BrokerNode.RunDueWorkAsync"/>.
     /// </summary>
-    public Func<TimeSpan>? SkippedTime { get; init; }
+    internal Func<TimeSpan>? SkippedTime { get; init; }
 
-    public required IScheduler Scheduler { get; init; }
+    internal IScheduler Scheduler { get; init; }
 
     public required IFileSystem Files { get; init; }
 
@@ -44,9 +48,9 @@ public sealed partial record BrokerEnvironment
     public required Func<ListenerOptions, IClientListener> Listen { get; init; }
 
     /// <summary>Wraps the handlers of client requests, so that a test can delay or lose responses.</summary>
-    public Func<IRequestDispatcher, IRequestDispatcher> WrapDispatcher { get; init; } = dispatcher => dispatcher;
+    internal Func<IRequestDispatcher, IRequestDispatcher> WrapDispatcher { get; init; } = dispatcher => dispatcher;
 
-    public required OpenMetadataLog OpenMetadataLog { get; init; }
+    internal OpenMetadataLog OpenMetadataLog { get; init; }
 
     /// <summary>
     /// Not thread-safe, and used only during startup. A component that needs random numbers later seeds its own
@@ -60,10 +64,10 @@ public sealed partial record BrokerEnvironment
     public Func<string, Meter> NewMeter { get; init; } = name => new Meter(name);
 
     /// <summary>The Raft group options that no setting controls. The simulator uses small values.</summary>
-    public ReplicaHostOptions Replicas { get; init; } = ReplicaHostOptions.Default;
+    internal ReplicaHostOptions Replicas { get; init; } = ReplicaHostOptions.Default;
 
     /// <summary>Likewise for the connections between brokers.</summary>
-    public PeerMeshOptions Mesh { get; init; } = PeerMeshOptions.Default;
+    internal PeerMeshOptions Mesh { get; init; } = PeerMeshOptions.Default;
 
     /// <summary>The heap and file descriptors that this broker's default budgets are derived from.</summary>
     public ResourceLimits Limits { get; init; } = ResourceLimits.Unlimited;

@@ -23,7 +23,7 @@ internal static class ApacheKafka
     public static async Task<bool> IsKafkaAsync(BrokerClient client, CancellationToken token)
     {
         var broker = await client.MetadataCache
-            .ThroughOutageAsync(client.Admin.ConnectToControllerAsync, null, token).ConfigureAwait(false);
+            .ThroughOutageAsync(client.AdminClient.ConnectToControllerAsync, null, token).ConfigureAwait(false);
         return broker.IsApacheKafka;
     }
 }

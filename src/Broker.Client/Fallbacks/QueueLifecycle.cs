@@ -129,7 +129,8 @@ internal sealed class QueueLifecycle(BrokerClient client)
 
         if (!force)
             await new EmptyQueueCheck(client, name, DeadLetterConfigs.DefaultNameOf(name), token).RunAsync().ConfigureAwait(false);
-        await TryAsync(client.Queues.DeleteGroupAsync(name, token), ErrorCode.GroupIdNotFound).ConfigureAwait(false);
+        await TryAsync(client.QueueClient.DeleteGroupAsync(name, token), ErrorCode.GroupIdNotFound)
+            .ConfigureAwait(false);
         await client.Configs.ReplaceAsync(ConfigResourceType.Group, name, new ConfigMap(), token).ConfigureAwait(false);
         foreach (string topic in (string[])[DeadLetterConfigs.DefaultNameOf(name), name])
         {
@@ -172,13 +173,13 @@ internal sealed class QueueLifecycle(BrokerClient client)
     private async Task<bool> ValidateTopicAsync(
         string name, TopicSettings settings, string failed, CancellationToken token)
     {
-        CreateTopicsRequest request = new() { TimeoutMs = client.Admin.TimeoutMs, ValidateOnly = true };
+        CreateTopicsRequest request = new() { TimeoutMs = client.AdminClient.TimeoutMs, ValidateOnly = true };
         var topic = request.Topics.Add();
         (topic.Name, topic.NumPartitions) = (name, settings.Partitions ?? -1);
         topic.ReplicationFactor = settings.ReplicationFactor ?? -1;
         foreach ((string key, string? value) in settings.Configs)
             topic.Configs.Add(new() { Name = key, Value = value });
-        var result = (await client.Admin.AskAnyAsync(request, token).ConfigureAwait(false)).Topics.Single();
+        var result = (await client.AdminClient.AskAnyAsync(request, token).ConfigureAwait(false)).Topics.Single();
         if (result.ErrorCode == ErrorCode.TopicAlreadyExists)
             return true;
         AdminClient.ThrowIfFailed(result.ErrorCode, failed, result.ErrorMessage);
@@ -193,7 +194,7 @@ internal sealed class QueueLifecycle(BrokerClient client)
         (resource.ResourceType, resource.ResourceName) = ((sbyte)type, name);
         foreach ((string key, string? value) in configs)
             resource.Configs.Add(new() { Name = key, Value = value });
-        var result = (await client.Admin.AskAnyAsync(request, token).ConfigureAwait(false)).Responses.Single();
+        var result = (await client.AdminClient.AskAnyAsync(request, token).ConfigureAwait(false)).Responses.Single();
         AdminClient.ThrowIfFailed(result.ErrorCode, failed, result.ErrorMessage);
     }
 }

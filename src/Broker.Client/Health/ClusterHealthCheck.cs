@@ -11,7 +11,7 @@ namespace Broker.Client.Health;
 /// all topics, and name only those that the caller may describe. A broker that this client cannot reach counts as not
 /// responding. Thread-safe.
 /// </summary>
-public static class ClusterHealthCheck
+internal static class ClusterHealthCheck
 {
     /// <summary>Checks the brokers, the metadata quorum and every partition. Works without a quorum.</summary>
     /// <exception cref="UnreachableException">No broker responds.</exception>
@@ -80,7 +80,7 @@ public static class ClusterHealthCheck
         BrokerClient client, BrokerDescription broker, CancellationToken token = default)
     {
         string failed = $"cannot read the diagnostics of broker {broker.Id}";
-        return await client.Admin.Operations.TryRunOnAnyAsync(
+        return await client.AdminClient.Operations.TryRunOnAnyAsync(
             [broker.Address], HealthOperations.DescribeDiagnostics, new(broker.Id), failed,
             client.Options.RequestTimeout, token).ConfigureAwait(false)
             ?? throw ApacheKafka.OrOlder(failed, "it runs a release before 1.2.0");

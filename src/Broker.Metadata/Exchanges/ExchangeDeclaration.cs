@@ -11,7 +11,7 @@ namespace Broker.Metadata.Exchanges;
 /// <param name="IsInternal">Only other exchanges may route to it.</param>
 /// <param name="Principal">The user whom the metadata budget charges.</param>
 [MessagePackObject]
-public sealed record ExchangeDeclaration(
+internal sealed record ExchangeDeclaration(
     [property: Key(0)] string VirtualHost,
     [property: Key(1)] string Name,
     [property: Key(2)] string Type,
@@ -48,9 +48,11 @@ public sealed record ExchangeDeclaration(
     public bool IsBuiltIn => Name == "" || TopologyNames.IsReserved(Name);
 
     /// <summary>The type by which it matches its bindings.</summary>
+    [IgnoreMember]
     internal string MatchType => Type == Delayed ? Arguments["x-delayed-type"].AsText ?? "" : Type;
 
     /// <summary>Set in the image, and not stored with the declaration.</summary>
+    [IgnoreMember]
     internal AppliedPolicies? Applied { get; init; }
 
     public override string ToString() => TopologyNames.OfExchange(VirtualHost, Name);

@@ -7,7 +7,7 @@ namespace Broker.Metadata.Exchanges;
 
 /// <summary>A queue under the name by which exchanges and AMQP 0-9-1 clients know it.</summary>
 [MessagePackObject]
-public sealed record QueueDeclaration(
+internal sealed record QueueDeclaration(
     [property: Key(0)] string VirtualHost,
     [property: Key(1)] string Name,
     [property: Key(2)] bool IsDurable = true,
@@ -59,22 +59,28 @@ public sealed record QueueDeclaration(
     public QueueArguments Settings => new(Arguments, Policy) { Applied = Applied };
 
     /// <summary>Set in the image, and not stored with the declaration.</summary>
+    [IgnoreMember]
     internal AppliedPolicies? Applied { get; init; }
 
     /// <summary>Set in the image, and not stored with the declaration. Null for none.</summary>
+    [IgnoreMember]
     internal QueueOverrides? Overrides { get; init; }
 
     /// <summary>The waiting messages of a delayed exchange, which is also its dead-letter exchange.</summary>
+    [IgnoreMember]
     internal bool HoldsDelays => Name.StartsWith(DelayQueues.Prefix, StringComparison.Ordinal);
 
     /// <summary>As in RabbitMQ, a queue that cannot be a quorum queue is classic whatever the default.</summary>
+    [IgnoreMember]
     internal bool TakesDefaultType =>
         IsDurable && !IsAutoDelete && !HoldsDelays && Settings[QueueArguments.TypeArgument].IsMissing;
 
     /// <summary>The policy that has set its dead-letter exchange; null if none has.</summary>
+    [IgnoreMember]
     internal PolicyDeclaration? DeadLetterPolicy => Settings.PolicyOf("x-dead-letter-exchange");
 
     /// <summary>The user on whose behalf its dead letters are published.</summary>
+    [IgnoreMember]
     internal string DeadLetterCreator => DeadLetterPolicy?.Creator ?? Creator;
 
     public override string ToString() => TopologyNames.OfQueue(VirtualHost, Name);

@@ -18,13 +18,14 @@ public sealed class SaslListenerTests(SecureBroker broker) : IClassFixture<Secur
 {
     private static readonly ApiKey[] Handshake = [ApiKey.ApiVersions, ApiKey.SaslHandshake, ApiKey.SaslAuthenticate];
 
-    public static TheoryData<ApiKey> Apis => [.. ApiCatalogue.All.Select(api => api.Key).Except(Handshake)];
+    public static IEnumerable<ITheoryDataRow> Apis =>
+        new TheoryData<ApiKey>(ApiCatalogue.All.Select(api => api.Key).Except(Handshake));
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
     [Theory]
     [MemberData(nameof(Apis))]
-    public async Task Every_api_is_refused_before_during_and_after_a_failed_login(ApiKey api)
+    internal async Task Every_api_is_refused_before_during_and_after_a_failed_login(ApiKey api)
     {
         IRequest[] steps =
         [
