@@ -84,6 +84,9 @@ public sealed class RuleWorldTests
     [InlineData("with races; queue a quorum expires=4000 dead-letter-exchange=z dead-letter-strategy=at-least-once; "
         + "publish a; take a reject; wait a ms=8000")]
     [InlineData("with races; queue a; exchange y delayed; bind y; produce y")]
+    [InlineData("with races; exchange z; queue a; queue c quorum dead-letter-exchange=z "
+        + "dead-letter-strategy=at-least-once; publish c; take c reject; wait c ms=4550; delete-queue a; "
+        + "queue a +overlap; bind z +overlap")]
     public void A_sequence_that_once_broke_the_law_keeps_it(string steps) =>
         Assert.Null(SimulationOptions.Parse(["--world", "rules", "--steps", steps]).Worlds[0].Run(1, null).Finding);
 

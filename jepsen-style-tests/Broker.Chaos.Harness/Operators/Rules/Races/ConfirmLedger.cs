@@ -27,7 +27,7 @@ internal sealed class ConfirmLedger(CopyLedger messages, MessagePaths paths, Tal
         paths.Observe(round);
         List<Promise> open = [];
         List<(int Id, HashSet<string> Queues)> removed = [];
-        ViolationException? pending = null;
+        (ViolationException? pending, bool mayArrive) = (null, false);
         foreach (Promise promise in Open.Concat(round.Confirms.SelectMany(each => PromisesOf(each, round)))
             .SelectMany(each => Split(each, round)))
         {
@@ -42,6 +42,7 @@ internal sealed class ConfirmLedger(CopyLedger messages, MessagePaths paths, Tal
             {
                 if (!mayWait)
                     removed.Add((promise.Message.Id, fates.Removals));
+                mayArrive |= !mayWait && leaving is not [];
             }
             else if (mayWait)
             {
@@ -55,7 +56,12 @@ internal sealed class ConfirmLedger(CopyLedger messages, MessagePaths paths, Tal
             }
         }
 
-        CheckCounts(removed, round);
+        // No queue shows a dead letter on its way, so it looks removed if its target was deleted and declared again.
+        if (FindUnreported(removed, round) is { } unreported)
+            return mayArrive ? unreported : throw unreported;
+
+        tally.Add(Covered, removed.Count);
+        round.IsAudited = true;
         Open = [.. open, .. view.Queues.SelectMany(queue => queue.Messages.DistinctBy(each => each.Id).Select(
             each => new Promise(messages[each.Id], [new(queue.Name)], "was shown by an audit")))];
         return pending;
@@ -87,7 +93,7 @@ internal sealed class ConfirmLedger(CopyLedger messages, MessagePaths paths, Tal
             : [promise];
 
     /// <summary>A message that several removals can have taken needs only one of them to count it.</summary>
-    private void CheckCounts(List<(int Id, HashSet<string> Queues)> removed, Round round)
+    private ViolationException? FindUnreported(List<(int Id, HashSet<string> Queues)> removed, Round round)
     {
         foreach (HashSet<string> queues in removed.Select(each => each.Queues).Append([.. round.Removed.Keys]))
         {
@@ -96,13 +102,13 @@ internal sealed class ConfirmLedger(CopyLedger messages, MessagePaths paths, Tal
             long held = queues.Sum(queue => round.Delivered.GetValueOrDefault(queue) + _held.GetValueOrDefault(queue));
             if (ids.Length > reported + held)
             {
-                throw new ViolationException(
+                return new(
                     "Unreported",
                     $"'{round}' removed the confirmed messages {string.Join(' ', ids)} from "
                     + $"{string.Join(" and ", queues)}, but reported {reported}");
             }
         }
 
-        tally.Add(Covered, removed.Count);
+        return null;
     }
 }

@@ -79,7 +79,8 @@ internal sealed class RaceOperator(RuleContext rules, int seed)
         {
             AddView(await rules.RetryAsync(_reader.ReadAsync));
             ViolationException? pending = _context.Ledger.Audit(_context.Round);
-            _context.Round = new(rules.View, steps);
+            if (_context.Round.IsAudited)
+                _context.Round = new(rules.View, steps);
             return pending;
         });
         if (round.Confirms.SelectMany(each => each.Route(round.Views[0]))

@@ -37,6 +37,9 @@ internal sealed class Round(RuleView before, Step[] steps)
     /// <summary>The queues that may have expired.</summary>
     public HashSet<string> Expired { get; } = [];
 
+    /// <summary>Until an audit has explained its removals, it is audited again with a later view.</summary>
+    public bool IsAudited { get; set; }
+
     public bool HasFault => Array.Exists(steps, each => each.Verb == FaultSteps.Verb);
 
     /// <summary>A queue can then have had a binding that no view shows.</summary>
