@@ -155,7 +155,7 @@ public sealed partial class PartitionLog
             PreviousMaxTimestamp = tail.MaxTimestamp,
         };
 
-        // The journal identifies a segment by its header, so a replay would skip the next segment's entries.
+        // The journal identifies a segment by the header that it first saw, so a replay would skip later entries too.
         _writer.Journal.Discard();
         var split = new SplitFile(_resources.FileSystem, _files);
         split.Write(head.Header, tail.Header, nextHeader);

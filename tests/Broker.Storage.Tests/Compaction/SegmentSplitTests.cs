@@ -87,6 +87,35 @@ public sealed class SegmentSplitTests
     }
 
     [Fact]
+    public void An_entry_that_is_journaled_after_its_segment_got_a_new_header_survives_a_power_failure()
+    {
+        var disk = new SimulatedFileSystem(new Random(1)) { KeepsUnflushed = false };
+        disk.CreateDirectory("/data");
+        disk.FlushDirectory("/");
+        var bench = new LogBench(disk, "/data", Options, 1, isJournaled: true, tracksFreeSpace: true, Reserve);
+        Append(bench, 76);
+        bench.Log.WriteCheckpoint(bench.Log.LastIndex, bench.Log.LastTerm, [1]);
+        bench.Shared!.Maintain();
+        AppendToJournal();
+        (long capacity, disk.Capacity) = (disk.Capacity, disk.UsedBytes);
+        Compact(bench);
+        disk.Capacity = capacity;
+        bench.Resources.Reserve.Look();
+
+        AppendToJournal();
+        disk.Restart();
+
+        using var again = new LogBench(disk, "/data", Options, 1, isJournaled: true);
+        Assert.Equal((null, 78), (again.Log.Damage, again.Log.LastIndex.Value));
+
+        void AppendToJournal()
+        {
+            bench.Append(EntryKind.Data, term: 77, Payload);
+            Assert.True(bench.Round().IsJournaled);
+        }
+    }
+
+    [Fact]
     public void A_file_that_is_not_adopted_frees_its_space()
     {
         SimulatedFileSystem disk = FullDisk(wasCompacted: false);
