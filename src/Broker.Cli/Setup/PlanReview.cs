@@ -124,6 +124,16 @@ internal static class PlanReview
     private static IEnumerable<ProposedChange> NewTargetsOf(SetupPlan plan, ProposedChange[] proposals)
     {
         HashSet<string?> targets = [.. proposals.Select(each => each.Configs?.GetValueOrDefault(DeadLetters.Config))];
+
+        // A new queue may forward the letters to another new target.
+        var next = plan.ChangesOf(ResourceKinds.Queues).Where(each => each.Current is null)
+            .ToLookup(each => each.Name, each => each.Subject[DeadLetters.Config]);
+        for (Queue<string?> open = new(targets); open.TryDequeue(out string? name);)
+        {
+            foreach (string? target in next[name ?? ""].Where(targets.Add))
+                open.Enqueue(target);
+        }
+
         return from change in plan.ChangesOf(ResourceKinds.Topics).Concat(plan.ChangesOf(ResourceKinds.Queues))
                where change.Current is null && targets.Contains(change.Name)
                let kind = change.Kind == ResourceKinds.Queues ? ProposedChange.Queue : ProposedChange.Topic

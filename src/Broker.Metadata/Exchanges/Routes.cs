@@ -69,6 +69,9 @@ internal sealed class Routes
         }
     }
 
+    /// <summary>Whether every message reaches a target other than this one.</summary>
+    public bool IsTotalWithout(TopicId target) => IsTotal && _byConditions[""].Any(each => each != target);
+
     /// <summary>The targets that no longer get some of their messages.</summary>
     public IEnumerable<TopicId> TargetsCutOffIn(Routes later) => _paths
         .Where(path => !later.Reaches(path.Conditions, targets => targets.Contains(path.Target)))

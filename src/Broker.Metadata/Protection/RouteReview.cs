@@ -21,6 +21,10 @@ internal sealed class RouteReview(ClusterImage before, ClusterImage after, bool 
         || after.Topology.FindQueue(rules.Declaration) is not { } queue
         || KeepsUnrouted(queue, rules) || !RoutesOf(after, queue, rules).IsEmpty;
 
+    /// <summary>Whether the queue's dead-letter exchange drops no letter after the change.</summary>
+    public bool ForwardsAll(QueueRules rules) => after.Topology.FindQueue(rules.Declaration) is { } queue
+        && (KeepsUnrouted(queue, rules) || RoutesOf(after, queue, rules).IsTotalWithout(queue.Id));
+
     /// <summary>The losses of all queues and exchanges whose messages can reach an exchange.</summary>
     public IEnumerable<Loss> Through(string host, string exchange)
     {

@@ -7,6 +7,9 @@ internal sealed class RuleReview(ClusterImage before, ClusterImage after, Review
 {
     private const string Extension = "log.retention.extension.ms";
 
+    /// <summary>Of a chain of queues that dead-letter to each other.</summary>
+    private const int MaxDelays = 16;
+
     private RuleDefaults OldDefaults => field ??= context.DefaultsOf(before);
 
     private RuleDefaults NewDefaults => field ??= context.DefaultsOf(after);
@@ -136,17 +139,29 @@ internal sealed class RuleReview(ClusterImage before, ClusterImage after, Review
             && earlier.DeadLetterTopic != rules.DeadLetterTopic
             && after.FindTopic(rules.DeadLetterTopic ?? "") is { } to)
         {
-            // A queue that forwards what its limits remove only delays a letter. But it leads out of a protection.
-            bool isDelay = to.Settings.IsQueue && !ProtectedNames.IsExempt(after, to.Name)
-                && RulesOf(after, to.Name, last) is { KeepsFailedRecords: true } target && routes.HasRoute(target)
-                && !ProtectedNames.Covering(before, name).Any();
-            losses.AddRange(CompareTargets(earlier.DeadLetterTopic, to, first, last)
-                .Where(loss => loss.Config == QueueConfigs.UnusedExpiryMs || !isDelay)
-                .Select(loss => new Loss(
-                    $"dead letters go to '{to.Name}', where {loss.Description}", ShareConfigTable.DeadLetterTopic)));
+            // A delay leads out of a protection.
+            bool allowsDelay = !ProtectedNames.Covering(before, name).Any();
+            losses.AddRange(LossesAt(to, allowsDelay ? [name] : null).Select(loss => new Loss(
+                $"dead letters go to '{to.Name}', where {loss.Description}", ShareConfigTable.DeadLetterTopic)));
         }
 
         return losses;
+
+        IEnumerable<Loss> LossesAt(TopicImage target, HashSet<string>? passed)
+        {
+            bool isDelay = passed is not null && OnlyDelays(target, passed);
+            return CompareTargets(earlier.DeadLetterTopic, target, first, last)
+                .Where(loss => loss.Config == QueueConfigs.UnusedExpiryMs || !isDelay);
+        }
+
+        // A queue only delays a letter if it forwards all that its limits remove, to a target that keeps it.
+        bool OnlyDelays(TopicImage target, HashSet<string> passed) =>
+            target.Settings.IsQueue && !ProtectedNames.IsExempt(after, target.Name)
+            && passed.Add(target.Name) && passed.Count <= MaxDelays
+            && RulesOf(after, target.Name, last) is { KeepsFailedRecords: true, DiscardsLoopingLetters: false } delay
+            && (delay.DeadLetterTopic is not { } next
+                ? routes.ForwardsAll(delay)
+                : passed.Contains(next) || after.FindTopic(next) is not { } end || !LossesAt(end, passed).Any());
     }
 
     /// <summary>What a new dead-letter topic discards, and the old one did not.</summary>

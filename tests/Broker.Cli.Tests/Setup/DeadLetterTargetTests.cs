@@ -61,11 +61,33 @@ public sealed class DeadLetterTargetTests : IAsyncLifetime
     [InlineData("queues: [QUEUE, {name: new, ttl: 1h}]", false)]
     [InlineData(
         "queues: [QUEUE, {name: new, ttl: 1h, configs: {errors.deadletterqueue.copy.record.enable: false}}]", true)]
+    [InlineData("queues: [QUEUE, {name: new, ttl: 1h, deadLetterTopic: jobs}]", false)]
+    [InlineData("topics: [{name: end}]\nqueues: [QUEUE, {name: new, ttl: 1h, deadLetterTopic: end}]", true)]
+    [InlineData("queues: [QUEUE, {name: new, ttl: 1h, deadLetterTopic: end}, {name: end, ttl: 1h}]", false)]
     public async Task A_plan_compares_a_dead_letter_topic_that_it_creates(string file, bool discards)
     {
         await _admin.ApplyAsync("queues: [{name: jobs}]");
 
         SetupPlan plan = await _admin.PlanAsync(file.Replace("QUEUE", "{name: jobs, deadLetterTopic: new}"));
+
+        Assert.True(plan.Text().Contains("dead letters go to 'new'") == discards, plan.Text());
+    }
+
+    [Theory]
+    [InlineData("fanout", "end", false)]
+    [InlineData("fanout", "new", true)]
+    [InlineData("direct", "end", true)]
+    public async Task A_delay_queue_discards_unless_its_exchange_routes_every_key_to_another_queue(
+        string type, string bound, bool discards)
+    {
+        await _admin.ApplyAsync($$$"""
+            queues: [{name: jobs}]
+            exchanges: [{name: x, type: {{{type}}}}]
+            declaredQueues: [{name: end}, {name: new, arguments: {x-message-ttl: 1000, x-dead-letter-exchange: x}}]
+            bindings: [{source: x, queue: {{{bound}}}, routingKey: k}]
+            """);
+
+        SetupPlan plan = await _admin.PlanAsync("queues: [{name: jobs, deadLetterTopic: new}]");
 
         Assert.True(plan.Text().Contains("dead letters go to 'new'") == discards, plan.Text());
     }
