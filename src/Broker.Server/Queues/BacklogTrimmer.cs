@@ -44,8 +44,9 @@ internal static class BacklogTrimmer
         await share.Indexer.CatchUpAsync(null);
         await share.Reader.FindOldestAsync();
         share.Update(machine => purged += machine.Cuts.Purge(Math.Min(end, share.Limit)));
+        long unrouted = await share.DeadLetters.PurgeAsync(end);
         return await share.Flush() && await share.ConfirmLeadershipAsync()
-            ? new(ErrorCode.None) { Purged = purged }
+            ? new(ErrorCode.None) { Purged = purged + unrouted }
             : new(ErrorCode.NotLeaderOrFollower);
     }
 

@@ -241,6 +241,7 @@ internal sealed class DeadLetterRouter(
             else if (Topology.FindExchange(queue.VirtualHost, exchange) is null && !queue.HoldsDelays)
                 monitor.ReportLoss("a queue's dead-letter exchange does not exist; declare it", queue.Topic);
 
+            letter.IsPurgeable = letter.Error is not null && !KeepsUnrouted(queue);
             targets = Array.FindAll(targets, each => !written.Contains(each.Id));
             letter.Destinations = [.. targets.Where(each => !IsCycle(each)).Select(QueueDirectory.DestinationOf)];
             letter.Copies = written.Length + letter.Destinations.Length;

@@ -18,6 +18,7 @@ internal sealed class DeadLetterPump(SharePartition share, QueueResources resour
 
     /// <summary>Letters for a busy target must be read twice, so the next batch waits up to this long.</summary>
     private static readonly TimeSpan WriteWait = TimeSpan.FromMilliseconds(LetterWrites.SlowMs);
+    private static readonly TimeSpan PurgeWait = TimeSpan.FromSeconds(2);
 
     private readonly Pulse _changed = new();
     private int _isRunning;
@@ -25,6 +26,7 @@ internal sealed class DeadLetterPump(SharePartition share, QueueResources resour
     // Under the share-partition's lock.
     private long _firstMoving = long.MaxValue;
     private bool _isFull;
+    private OffsetSet? _purgeable;
 
     // It concerns all letters. Only the running pump changes it, under that lock.
     private (string? Error, int Failures) _failure;
@@ -67,6 +69,26 @@ internal sealed class DeadLetterPump(SharePartition share, QueueResources resour
         long deadline = timeout is { } wait ? deadlines.After(wait) : long.MaxValue;
         for (int ms = 1; IsMoving(end) && deadlines.Now < deadline; ms = Math.Min(2 * ms, 64))
             await Task.Delay(TimeSpan.FromMilliseconds(ms), deadlines.Time);
+    }
+
+    /// <summary>
+    /// Finishes the letters below an offset that are <see cref="RoutedLetter.IsPurgeable"/>, and returns their number.
+    /// </summary>
+    public async Task<long> PurgeAsync(long end)
+    {
+        if (share.Config is not { UsesDeadLetterExchange: true, KeepsUnrouted: false })
+            return 0;
+
+        // A new leader must route the letters first.
+        await DrainAsync(PurgeWait);
+        long purged = 0;
+        share.Update(machine =>
+        {
+            foreach (OffsetRun<bool> run in (_purgeable ?? new()).Within(0, end))
+                purged += machine.Cuts.PurgeDeadLetters(run.First, run.End);
+        });
+        _changed.Fire();
+        return purged;
     }
 
     private bool IsMoving(long end)
@@ -152,7 +174,7 @@ internal sealed class DeadLetterPump(SharePartition share, QueueResources resour
 
             // Under the lock, so that the next dead letter starts the pump again.
             (Error, IsBlocked, _failure, _firstMoving) = (null, false, default, long.MaxValue);
-            (_lanes, _writes, _isRunning) = (null!, null, 0);
+            (_lanes, _writes, _purgeable, _isRunning) = (null!, null, null, 0);
             return false;
         }
     }
@@ -272,7 +294,20 @@ internal sealed class DeadLetterPump(SharePartition share, QueueResources resour
         }
 
         share.Counts.Add(DeliveryEvent.DeadLettered, batch.Count - waiting);
+        NotePurgeable(selection, batch.End, routed);
         Finish(selection.Below(batch.End), done, batch.Looping, batch.Lost);
+    }
+
+    private void NotePurgeable(LetterSelection selection, long end, IReadOnlyList<RoutedLetter> routed)
+    {
+        using (share.Enter(out DeliveryMachine? machine))
+        {
+            _purgeable?.Remove(0, machine?.Ledger.Start ?? 0);
+            foreach (OffsetRun<RecordState> run in selection.Letters.Within(0, end))
+                _purgeable?.Remove(run.First, run.End);
+            foreach (RoutedLetter letter in routed.Where(each => each.IsPurgeable))
+                (_purgeable ??= new()).Add(letter.Offset, letter.Offset + 1);
+        }
     }
 
     /// <summary>For letters that cannot be read or written now, so that the later ones go first.</summary>

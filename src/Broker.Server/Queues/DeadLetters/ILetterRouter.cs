@@ -29,6 +29,9 @@ internal abstract record RoutedLetter(long Offset, string Key, int Bytes)
 
     /// <summary>Why it has no targets, and must wait.</summary>
     public string? Error { get; set; }
+
+    /// <summary>It waits for a route although its queue's rules do not ask for that, as a retry does.</summary>
+    public bool IsPurgeable { get; set; }
 }
 
 /// <param name="IsOfLetter">The target accepts other letters.</param>

@@ -30,6 +30,16 @@ internal sealed class BacklogCuts(DeliveryMachine machine, ReadySet ready, Faile
         return purged;
     }
 
+    /// <summary>Finishes the pending dead letters of a range without a copy, and returns their number.</summary>
+    public long PurgeDeadLetters(long first, long end)
+    {
+        long before = machine.DeadLetters.Length;
+        machine.FinishDeadLetters(first, end);
+        long purged = before - machine.DeadLetters.Length;
+        failures.CountWithdrawn(DeliveryEvent.Purged, purged);
+        return purged;
+    }
+
     /// <summary>Gives up the oldest waiting records, until at most so many wait among the indexed ones.</summary>
     /// <returns>Whether there were too many.</returns>
     public bool DropOldest(long maxWaiting, long limit)

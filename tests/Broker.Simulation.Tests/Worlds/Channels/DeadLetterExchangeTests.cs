@@ -58,13 +58,20 @@ public sealed class DeadLetterExchangeTests
         client.Declare("b", isDurable: true, ("x-message-ttl", 10));
         client.Declare("a", isDurable: true, ("x-message-ttl", 10), ("x-dead-letter-exchange", "amq.fanout"));
         client.BindFanout("b");
-        world.Finish(world.Start(client.Id, QueueOperations.Configure, new(
-            "b", new Dictionary<string, string?> { ["errors.deadletterqueue.topic.name"] = "a" })));
+        SetTopic("a");
 
         client.Send("a", "job");
         world.World.RunFor(TimeSpan.FromSeconds(60));
 
         Assert.True(client.Warns("dead_letters_blocked"));
+        client.Declare("parked", isDurable: true);
+        client.SetPolicy("^b$", "'dead-letter-exchange': '', 'dead-letter-routing-key': 'parked'");
+        SetTopic("");
+        client.Consume("parked");
+        client.Expect("job");
+
+        void SetTopic(string topic) => world.Finish(world.Start(client.Id, QueueOperations.Configure, new(
+            "b", new Dictionary<string, string?> { ["errors.deadletterqueue.topic.name"] = topic })));
     }
 
     [Fact]
@@ -82,6 +89,46 @@ public sealed class DeadLetterExchangeTests
         client.BindFanout("work");
         client.Consume("work");
         client.Expect("job");
+    }
+
+    [Fact]
+    public void A_purge_removes_a_retry_that_has_no_route()
+    {
+        using var world = new RoutedWorld();
+        ChannelClient client = OpenRetryLoop(world, ("x-delivery-limit", 5));
+        Assert.NotNull(client.Get("work"));
+        client.Do(channel => channel.Nack(1, multiple: false, requeue: false));
+        client.Run(() => client.Connection.DeleteQueueAsync("work", false, ifEmpty: true));
+        world.Until(() => client.Warns("dead_letters_blocked"));
+
+        Assert.Equal(1, client.Run(() => client.Connection.PurgeAsync("later")));
+
+        world.Until(() => !client.Warns("dead_letters_blocked"));
+        Assert.Equal(0, client.Run(() => client.Connection.DeleteQueueAsync("later", false, ifEmpty: true)));
+    }
+
+    [Theory]
+    [InlineData("at-least-once", false)]
+    [InlineData("at-most-once", true)]
+    public void A_purge_keeps_the_letters_for_a_full_target_and_of_an_at_least_once_queue(string strategy, bool binds)
+    {
+        using var world = new RoutedWorld();
+        ChannelClient client = new(world, 0);
+        client.Declare("dead", true, ("x-max-length", 1), ("x-overflow", "reject-publish"));
+        client.Declare(
+            "q", true, ("x-queue-type", "quorum"), ("x-overflow", "reject-publish"), ("x-message-ttl", 10),
+            ("x-dead-letter-exchange", "amq.fanout"), ("x-dead-letter-strategy", strategy));
+        client.Send("dead", "first");
+        if (binds)
+            client.BindFanout("dead");
+        client.Send("q", "job");
+        world.Until(() => client.Warns("dead_letters_blocked"));
+
+        Assert.Equal(0, client.Run(() => client.Connection.PurgeAsync("q")));
+
+        client.BindFanout("dead");
+        client.Consume("dead", noAck: true);
+        client.Expect("first job");
     }
 
     [Theory]

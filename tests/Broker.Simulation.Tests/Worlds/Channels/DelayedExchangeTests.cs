@@ -1,5 +1,6 @@
 using Broker.Metadata.Exchanges;
 using Broker.Metadata.Fields;
+using Broker.Protocol.Admin;
 using Broker.Protocol.Admin.Exchanges;
 using Broker.Protocol.Admin.Protecting;
 using Broker.Server.Exchanges.Messaging.Messages;
@@ -50,6 +51,23 @@ public sealed class DelayedExchangeTests
 
         client.Expect("kept");
         Assert.Equal("x-delay=-100", $"{ChannelClient.PropertiesOf(client.Received[0]).Headers}");
+    }
+
+    [Fact]
+    public void A_purge_removes_a_mandatory_message_that_has_no_route()
+    {
+        using var world = new RoutedWorld();
+        ChannelClient client = Open(world, binds: false);
+        client.Send("k", "purged", Delayed(100), "later");
+        world.Until(() => client.Warns("dead_letters_blocked"));
+
+        Assert.Equal(1, world.Finish(world.Start(client.Id, QueueOperations.Purge, new("later.delayed"))).Purged);
+
+        world.Until(() => !client.Warns("dead_letters_blocked"));
+        Bind(world, client);
+        client.Send("k", "next", Delayed(2000), "later");
+        client.Consume("q");
+        client.Expect("next");
     }
 
     [Fact]
