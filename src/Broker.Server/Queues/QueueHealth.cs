@@ -26,7 +26,8 @@ internal static class QueueHealth
         Add(
             "queue_looping",
             () => Shares(share => share.HasLoopingRecord),
-            "have a job that consumers keep returning without a counted delivery; make them fail or reject it");
+            "have a job that consumers keep returning without a counted delivery, or whose headers are too large for "
+                + "AMQP 0-9-1; make them fail or reject it, or take it with `broker queue consume`");
         Add(
             "queue_waits_for_retries",
             () => Shares(share => share.WaitsForRetries),

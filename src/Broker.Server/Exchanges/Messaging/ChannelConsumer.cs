@@ -24,6 +24,11 @@ internal sealed class ChannelConsumer(
     /// <summary>Its approximate memory, including its session and waiting fetch.</summary>
     private const int Cost = 8 << 10;
 
+    private const int MaxWithheld = 100;
+
+    /// <summary>How long a message that fits into no frame is kept locked, so that later ones can pass it.</summary>
+    private static readonly TimeSpan WithholdTime = TimeSpan.FromSeconds(5);
+
     /// <summary>A get fetches only if it has counted a message, but another consumer may take that first.</summary>
     private static readonly TimeSpan GetWait = TimeSpan.FromMilliseconds(50);
 
@@ -32,6 +37,7 @@ internal sealed class ChannelConsumer(
     private readonly CancellationTokenSource _stop = new();
     private readonly TaskCompletionSource _stopped = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly Wake _recheck = new();
+    private readonly List<Delivery> _withheld = [];
     private Consumer _consumer = null!;
     private Task _running = Task.CompletedTask;
     private Task? _detaching;
@@ -110,7 +116,12 @@ internal sealed class ChannelConsumer(
         try
         {
             _isGetting = true;
-            await _consumer.TakeOneAsync(GetWait);
+            for (int withheld = -1; _withheld.Count > withheld;)
+            {
+                withheld = _withheld.Count;
+                await _consumer.TakeOneAsync(GetWait);
+            }
+
             return _oversized is null ? _got : throw _oversized;
         }
         catch (MessagingException failure)
@@ -194,7 +205,9 @@ internal sealed class ChannelConsumer(
 
     ValueTask<SendResult> IDeliverySink.SendAsync(Delivery delivery)
     {
-        if (_encoded!.Properties.Length > connection.MaxPropertyBytes)
+        if (_encoded!.Properties.Length > MessageConnection.LargestProperties && _withheld.Count < MaxWithheld)
+            return new(Withhold(delivery));
+        if (_encoded.Properties.Length > connection.MaxPropertyBytes)
             return new(RefuseOversized(delivery));
 
         ulong number = deliveries.NextTag();
@@ -264,6 +277,34 @@ internal sealed class ChannelConsumer(
         }
     }
 
+    /// <summary>No frame_max would help, so the consumer goes on. Other protocols can take the message.</summary>
+    private SendResult Withhold(Delivery delivery)
+    {
+        _withheld.Add(delivery);
+        if (_withheld.Count == 1)
+            connection.Client.Guard(ReleaseLaterAsync());
+        return SendResult.Withheld;
+
+        async Task ReleaseLaterAsync()
+        {
+            await connection.Client.DelayAsync(WithholdTime, _stop.Token);
+            ReleaseWithheld();
+        }
+    }
+
+    private void ReleaseWithheld()
+    {
+        _withheld.ForEach(SettleOversized);
+        _withheld.Clear();
+    }
+
+    /// <summary>The attempt counts only if the delivery limit leads to a full copy of the message.</summary>
+    private void SettleOversized(Delivery delivery) => _consumer.Settle(
+        delivery,
+        Flow.RulesOf(queue) is { DeadLetterTopic: not null, CopiesDeadLetters: true }
+            ? Settlement.Release
+            : Settlement.Return);
+
     /// <summary>Properties cannot span frames, so the message stays for a consumer that can take it whole.</summary>
     private SendResult RefuseOversized(Delivery delivery)
     {
@@ -271,10 +312,7 @@ internal sealed class ChannelConsumer(
             ReplyCode.PreconditionFailed,
             $"a message's properties have {_encoded!.Properties.Length} bytes, and frame_max allows "
             + $"{connection.MaxPropertyBytes}; raise frame_max, or take it with 'broker queue consume' from {queue}");
-
-        // The attempt counts only if the delivery limit leads to a full copy of the message.
-        if (Flow.RulesOf(queue) is not { DeadLetterTopic: not null, CopiesDeadLetters: true })
-            _consumer.Settle(delivery, Settlement.Return);
+        SettleOversized(delivery);
         Stop();
         if (tag is not null && _unacknowledged > 0)
             sink.OnCancelled(tag);
@@ -309,6 +347,7 @@ internal sealed class ChannelConsumer(
     {
         Serial.Outside(_stop.Cancel);
         _stopped.TrySetResult();
+        ReleaseWithheld();
         deliveries.SetBusy(this, isBusy: false);
     }
 

@@ -20,6 +20,9 @@ internal readonly record struct QueueStatus(string Name, long Messages, int Cons
 internal sealed class MessageConnection(
     MessageFlow flow, ClientContext client, TopologySession topology, Action changed)
 {
+    /// <summary>The largest property list that fits into a frame of any client.</summary>
+    public const int LargestProperties = (128 << 10) - 20;
+
     private const int MaxDeclarations = 5;
 
     private readonly HashSet<MessageChannel> _channels = [];
@@ -50,7 +53,7 @@ internal sealed class MessageConnection(
     public bool HasUnwritten => !Window.IsEmpty;
 
     /// <summary>The largest property list that fits into one of the client's frames.</summary>
-    public int MaxPropertyBytes { get; set; } = (128 << 10) - 20;
+    public int MaxPropertyBytes { get; set; } = LargestProperties;
 
     /// <summary>The only <c>user-id</c> that its messages may have.</summary>
     public string UserName { get; set; } = client.Caller.Principal.Name;

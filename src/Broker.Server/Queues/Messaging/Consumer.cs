@@ -430,6 +430,8 @@ internal sealed class Consumer : IDisposable
         SendResult result = await _sink.SendAsync(delivery);
         if (result == SendResult.Refused)
             Settle(delivery, Settlement.Release);
+        else if (result == SendResult.Withheld)
+            Credit++;
         else if (result == SendResult.Sent && Spec.AutoAccepts)
             Settle(delivery, Settlement.Accept);
         return result;

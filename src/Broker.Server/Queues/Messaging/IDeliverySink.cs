@@ -2,7 +2,7 @@ using Broker.Server.Routing;
 
 namespace Broker.Server.Queues.Messaging;
 
-/// <summary>After a result other than <see cref="Sent"/>, the sink must have stopped its consumer.</summary>
+/// <summary>After <see cref="Refused"/> or <see cref="Incomplete"/>, the sink must have stopped its consumer.</summary>
 internal enum SendResult
 {
     Sent,
@@ -12,6 +12,9 @@ internal enum SendResult
 
     /// <summary>The client got only a part of it.</summary>
     Incomplete,
+
+    /// <summary>The client does not get it, so it uses no credit. The sink settles it later.</summary>
+    Withheld,
 }
 
 /// <summary>The protocol's side of a <see cref="Consumer"/>. It is called in the connection's serial.</summary>
