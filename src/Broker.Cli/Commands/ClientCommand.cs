@@ -68,8 +68,9 @@ internal abstract class ClientCommand : Command
         if (!parsed.IsDryRun() && intent.NameOfLoss is null)
             return false;
 
-        ChangeReview review =
-            intent.Change is { } change ? await ChangeReviews.ReviewAsync(client, change, token) : new([], []);
+        ChangeReview review = intent.Change is { } change
+            ? await ChangeReviews.ReviewAsync(client, change with { SkipsUsage = !parsed.IsDryRun() }, token)
+            : new([], []);
         review = review with { Refusal = review.Refusal ?? review.NeedsForce };
         LossConsent consent = LossConsent.Of(parsed);
         NamedLoss[] refused =

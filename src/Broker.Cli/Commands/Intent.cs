@@ -12,4 +12,8 @@ internal sealed record Intent(string Action, Func<Preflight, Task> Validate)
 
     /// <summary>The name that accepts a loss of the review; null for a loss that is the command's purpose.</summary>
     public Func<DiscardedData, string?>? NameOfLoss { get; init; }
+
+    /// <summary>For a deletion: only the messages of other resources, which lose their route, need consent.</summary>
+    public static Func<DiscardedData, string?> OfSideEffects(string name) =>
+        loss => loss.IsSideEffect is true ? name : null;
 }

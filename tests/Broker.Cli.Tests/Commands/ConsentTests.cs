@@ -48,6 +48,9 @@ public sealed class ConsentTests(CliFixture cli) : IAsyncLifetime
     [InlineData("policy set short --pattern ^dead --set message-ttl=1", "policies/short")]
     [InlineData("exchange unbind parked --queue dead", "bindings/dead")]
     [InlineData("exchange delete parked --force", "exchanges/parked")]
+    [InlineData("queue delete dead", "dead")]
+    [InlineData("queue delete dead --vhost / --force", "dead")]
+    [InlineData("topic delete dead --force", "dead")]
     public async Task A_loss_is_refused_until_it_is_accepted_by_name(string line, string name)
     {
         string before = await _client.ExportAsync();
@@ -69,6 +72,20 @@ public sealed class ConsentTests(CliFixture cli) : IAsyncLifetime
         (await RunAsync("topic alter orders -c retention.ms=1000")).Success();
         (await RunAsync("queue configure jobs --ttl 1s")).Success();
         (await RunAsync("topic delete orders")).Success();
+    }
+
+    [Fact]
+    public async Task A_queue_is_deleted_without_consent_if_the_dead_letters_wait_or_have_another_route()
+    {
+        await _client.ApplyAsync("""
+            queues: [{name: work, deadLetterTopic: later}, {name: later}]
+            declaredQueues: [{name: other}]
+            bindings: [{source: parked, queue: other}]
+            """);
+
+        Assert.Contains("stay pending", (await RunAsync("queue delete later")).Error);
+        (await RunAsync("queue delete dead")).Success();
+        Assert.DoesNotContain("later", await _client.TopicsAsync());
     }
 
     [Fact]

@@ -51,7 +51,7 @@ internal sealed class BindCommand : ClientCommand
                 {
                     BindingDefinition = binding,
                 },
-                NameOfLoss = loss => loss.IsSideEffect is true ? LossNameOf(binding) : null,
+                NameOfLoss = Intent.OfSideEffects(LossNameOf(binding)),
             };
         if (await StopsAtAsync(intent))
             return;

@@ -29,7 +29,7 @@ internal sealed class DeleteExchangeCommand : ClientCommand
         Intent intent = new($"delete {TopologyNames.OfExchange(host, name)}", ValidateAsync)
         {
             Change = new(ProposedChange.Delete, ProposedChange.Exchange, name) { Host = host },
-            NameOfLoss = loss => loss.IsSideEffect is true ? NamedLoss.NameOf("exchanges", host, name) : null,
+            NameOfLoss = Intent.OfSideEffects(NamedLoss.NameOf("exchanges", host, name)),
         };
         if (await StopsAtAsync(intent))
             return;

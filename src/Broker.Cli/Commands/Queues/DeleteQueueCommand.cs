@@ -35,7 +35,7 @@ internal sealed class DeleteQueueCommand : ClientCommand
         : base("delete", "Delete an empty queue with its topics, or another share group's state; stop workers first")
     {
         Arguments.Add(_group);
-        Options.AddAll(_topic, _force, _host, _format, DryRun.Option());
+        Options.AddAll(_topic, _force, _host, _format, DryRun.Option(), LossConsent.Option());
     }
 
     protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
@@ -55,11 +55,15 @@ internal sealed class DeleteQueueCommand : ClientCommand
         ProposedChange change = host is not null
             ? new(ProposedChange.Delete, ProposedChange.DeclaredQueue, group) { Host = host }
             : new(ProposedChange.Delete, ProposedChange.Queue, group);
+        string id = host is null ? group : TopologyNames.PrefixOf(host) + group;
         Intent intent = new(
             topic is null ? $"delete queue or share group '{group}'" : $"delete the state of '{topic}' in '{group}'",
             check => ValidateAsync(check, client, change, parsed, token))
         {
             Change = topic is null ? change with { ChecksContents = !parsed.GetValue(_force) } : null,
+            NameOfLoss = topic is null && (host is not null || await QueueArgument.IsTopicAsync(client, group, token))
+                ? Intent.OfSideEffects(NamedLoss.NameOfTopic(id))
+                : null,
         };
         if (await StopsAtAsync(intent))
             return;

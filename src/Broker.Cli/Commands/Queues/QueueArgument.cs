@@ -57,7 +57,8 @@ internal static class QueueArgument
         $"{TopologyNames.OfQueue(queue.VirtualHost!, queue.Name!)} is transient, and has no topic or share group. Use "
         + "`broker exchange publish` or `broker queue describe`, `peek`, `purge` or `delete`, or a durable queue");
 
-    private static async Task<bool> IsTopicAsync(BrokerClient client, string name, CancellationToken token)
+    /// <summary>False if the topic is missing, or the user may not describe it.</summary>
+    public static async Task<bool> IsTopicAsync(BrokerClient client, string name, CancellationToken token)
     {
         try
         {

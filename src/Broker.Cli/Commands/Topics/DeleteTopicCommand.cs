@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
+using Broker.Cli.Commands.Queues;
 using Broker.Cli.Output;
 using Broker.Client;
 using Broker.Model.Acls;
@@ -25,7 +26,7 @@ internal sealed class DeleteTopicCommand : ClientCommand
         : base("delete", "Delete a topic with all its records")
     {
         Arguments.Add(_topic);
-        Options.AddAll(_ifExists, _force, _format, DryRun.Option());
+        Options.AddAll(_ifExists, _force, _format, DryRun.Option(), LossConsent.Option());
     }
 
     protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
@@ -38,6 +39,9 @@ internal sealed class DeleteTopicCommand : ClientCommand
             Intent intent = new($"delete topic '{name}'", check => check.RequireTopicAsync(name, AclOperation.Delete))
             {
                 Change = new(ProposedChange.Delete, ProposedChange.Topic, name) { ChecksContents = !force },
+                NameOfLoss = await QueueArgument.IsTopicAsync(client, name, token)
+                    ? Intent.OfSideEffects(NamedLoss.NameOfTopic(name))
+                    : null,
             };
             if (await StopsAtAsync(intent))
                 return;
