@@ -19,7 +19,10 @@ internal sealed record Resource(string Name)
     /// <summary>In a cluster: the value that each config has unless it is set.</summary>
     public Dictionary<string, string> Inherited => field ??= [];
 
-    /// <summary>In a cluster: the configs that creating it sets. An omitted one returns to this value.</summary>
+    /// <summary>
+    /// In a cluster: the configs that creating it sets, or that the cluster holds. An omitted one returns to this
+    /// value, and one that is not set stays so if a file declares its effective value.
+    /// </summary>
     public ImmutableDictionary<string, string> Presets { get; init; } = ImmutableDictionary<string, string>.Empty;
 
     /// <summary>In a cluster: whether something else owns it, so that it is neither exported nor pruned.</summary>
@@ -47,6 +50,15 @@ internal sealed record Resource(string Name)
     public long? Number(string key) => this[key] is { } text ? long.Parse(text, CultureInfo.InvariantCulture) : null;
 
     public string? Effective(string key) => this[key] ?? Inherited.GetValueOrDefault(key);
+
+    /// <summary>A copy that states the effective value of each preset, so that it is the same in any cluster.</summary>
+    public Resource WithPresets()
+    {
+        Resource copy = Copy();
+        foreach (string key in Presets.Keys)
+            copy[key] = Effective(key);
+        return copy;
+    }
 
     public Resource Copy() => this with { Values = new(Values, StringComparer.Ordinal) };
 }

@@ -36,6 +36,8 @@ internal sealed class SetupExport(SetupScope scope)
                 var found = (await cluster.ReadAsync(kind)).ToLookup(each => scope.Includes(kind.ScopeName(each)));
                 if (visibility is null && kind == ResourceKinds.Topics)
                     Array.ForEach([.. found[true]], WriteInheritedRetention);
+                else if (kind == ResourceKinds.Topics && !export._isInScope.ContainsKey(ResourceKinds.Cluster))
+                    Array.ForEach([.. found[true]], WriteLongerRetention);
                 export.Add(kind, (export._isInScope[kind] = found)[true]);
             }
             catch (RequestException e) when (ClusterState.IsUnavailable(e) && scope.Only is [])
@@ -86,6 +88,17 @@ internal sealed class SetupExport(SetupScope scope)
         {
             if (TopicConfigTable.Find(key) is { CanDiscard: true } config && value != config.Default)
                 topic[key] ??= ConfigCatalog.Topic.Find(key)?.Type.Parse(value);
+        }
+    }
+
+    /// <summary>For a file without the cluster's configs: what a topic inherits, if a default keeps less.</summary>
+    private static void WriteLongerRetention(Resource topic)
+    {
+        foreach (TopicConfigDefinition config in TopicConfigTable.All.Where(each => topic[each.Name] is null))
+        {
+            string key = config.Name;
+            if (DataLoss.OfConfig(key, topic.Effective, at => at == key ? config.Default : topic.Effective(at)) != null)
+                topic[key] = topic.Effective(key);
         }
     }
 

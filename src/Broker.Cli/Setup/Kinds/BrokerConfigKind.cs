@@ -1,7 +1,9 @@
+using System.Collections.Immutable;
 using Broker.Cli.Setup.Configs;
 using Broker.Cli.Setup.Files;
 using Broker.Client;
 using Broker.Client.Administration;
+using Broker.Metadata;
 using Broker.Model;
 using Broker.Protocol.Admin.Protecting;
 using Broker.Server.Configuration.Live;
@@ -26,6 +28,9 @@ internal sealed class BrokerConfigKind(bool ofAllBrokers)
     public override async Task<IEnumerable<Resource>> ReadAsync(ClusterState cluster) =>
         IsSingle ? [await ReadDefaultsAsync(cluster)] : await ReadBrokersAsync(cluster);
 
+    public override IEnumerable<Resource> ToEntries(Resource[] resources) =>
+        resources.Select(each => each.WithPresets());
+
     public override async Task ValidateAsync(SetupPlan plan, List<Change> changes)
     {
         foreach (Change change in changes.Where(each => each.Current is null))
@@ -47,12 +52,39 @@ internal sealed class BrokerConfigKind(bool ofAllBrokers)
         foreach ((string name, string value) in configured.Inherited)
             defaults.Inherited[name] = value;
 
+        // No broker's file can lower a held value, so a setup file that declares it changes nothing here.
+        Dictionary<string, string> held = [];
+        foreach ((string key, string value) in await ReadHeldAsync(cluster, shared, configured))
+        {
+            if (ConfigCatalog.IsOperational(key) || DynamicSettings.NamesOf(key).Any(shared.Own.ContainsKey))
+                continue;
+            if (Configs.Find(key)?.Type.Parse(value) is { } valid)
+                (defaults.Inherited[key], held[key]) = (valid, valid);
+            else
+                defaults.Remarks.Add($"{key}={value} is not exported: set it in the files of another cluster");
+        }
+
         // Later topics would silently keep less in a cluster with other settings.
         defaults.Remarks.AddRange(
             from each in configured.Own
             where each.Key.Split('.') is ["log", "retention" or "cleanup", _] && each.Value is not null
+                && !held.Keys.SelectMany(DynamicSettings.NamesOf).Contains(each.Key)
             select $"the static setting {each.Key}={each.Value} is not exported, but new topics inherit it");
-        return defaults;
+        return defaults with { Presets = held.ToImmutableDictionary() };
+    }
+
+    /// <summary>The values by which the cluster keeps more than the defaults do. Apache Kafka holds none.</summary>
+    /// <param name="first">The static settings of the first broker.</param>
+    private static async Task<Dictionary<string, string>> ReadHeldAsync(
+        ClusterState cluster, ConfigSet shared, ConfigSet first)
+    {
+        if (!first.Inherited.ContainsKey(KeptValues.Config))
+            return [];
+        List<Dictionary<string, string>> files = [first.Inherited];
+        foreach (BrokerDescription broker in (await cluster.BrokersAsync()).Skip(1))
+            files.Add((await cluster.Configs.DescribeAsync(broker)).Static.Inherited);
+        return DynamicSettings.KeepingMoreThanDefaults(
+            files, KeptValues.Parse(shared.Own.GetValueOrDefault(KeptValues.Config) ?? ""));
     }
 
     private async Task<List<Resource>> ReadBrokersAsync(ClusterState cluster)

@@ -47,16 +47,8 @@ internal sealed class TopicKind() : ResourceKind("topics", "topic")
 
     public override IEnumerable<Resource> Declare(Resource entry, Problems problems) => RefuseReserved(entry, problems);
 
-    public override IEnumerable<Resource> ToEntries(Resource[] resources)
-    {
-        foreach (Resource topic in resources)
-        {
-            foreach (string key in topic.Presets.Keys)
-                topic[key] = topic.Effective(key);
-        }
-
-        return resources;
-    }
+    public override IEnumerable<Resource> ToEntries(Resource[] resources) =>
+        resources.Select(each => each.WithPresets());
 
     public override async Task<IEnumerable<Resource>> ReadAsync(ClusterState cluster)
     {

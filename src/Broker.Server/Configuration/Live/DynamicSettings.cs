@@ -42,6 +42,21 @@ public static class DynamicSettings
         All.Concat(MetadataOnly).Append(BalancerSettings.Maintenance).FirstOrDefault(setting => setting.Key == key)
         ?? ListenerLimits.Find(key) ?? (IgnoredSetting.Find(key) is { } ignored ? StoredOnly(ignored) : null);
 
+    /// <summary>A cluster's values, dynamic or not, that keep data which the defaults would discard.</summary>
+    /// <param name="files">The static values of at least one broker, by key.</param>
+    /// <param name="committed">The <see cref="KeptValues"/>.</param>
+    public static Dictionary<string, string> KeepingMoreThanDefaults(
+        IEnumerable<IReadOnlyDictionary<string, string>> files, IReadOnlyDictionary<string, string> committed)
+    {
+        StaticValues kept = StaticValues.KeepingMost([.. files.Select(each => new StaticValues(each))])
+            .KeepingAlso(committed);
+        return new StaticValues(new Dictionary<string, string>()).KeepingLessThan(kept)
+            .ToDictionary(each => each.Key, each => kept[each]);
+    }
+
+    /// <summary>A setting's key and its aliases.</summary>
+    public static IEnumerable<string> NamesOf(string key) => SettingAlias.NamesOf(key);
+
     /// <summary>The dynamic value that overrides a setting on one broker, or on all; null if there is none.</summary>
     internal static string? ValueIn(ClusterImage image, BrokerId broker, string key) => SettingAlias.NamesOf(key)
         .Where(name => image.ConfigsOf(broker).ContainsKey(name) && Find(name) is { HasEffect: true })
