@@ -97,7 +97,8 @@ internal sealed class SetupExport(SetupScope scope)
         foreach (TopicConfigDefinition config in TopicConfigTable.All.Where(each => topic[each.Name] is null))
         {
             string key = config.Name;
-            if (DataLoss.OfConfig(key, topic.Effective, at => at == key ? config.Default : topic.Effective(at)) != null)
+            string? Reset(string other) => other == key ? config.Default : topic.Effective(other);
+            if (OlderClusterReview.LossOf(key, topic.Effective, Reset) is not null)
                 topic[key] = topic.Effective(key);
         }
     }

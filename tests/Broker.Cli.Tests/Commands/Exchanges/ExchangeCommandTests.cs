@@ -87,7 +87,7 @@ public sealed class ExchangeCommandTests(CliFixture cli)
         Assert.Equal(1, (await RunAsync("vhost delete dry")).Code);
         string[] deletions =
         [
-            "exchange delete x --vhost dry --force", "queue delete q --vhost dry",
+            "exchange delete x --vhost dry --force", "queue delete q --vhost dry --accept-data-loss dry.q",
             "exchange unbind dead --vhost dry --queue parked --accept-data-loss bindings/dry.parked",
         ];
         foreach (string line in deletions)
