@@ -25,7 +25,7 @@ internal sealed class PurgeQueueCommand : ClientCommand
     };
 
     public PurgeQueueCommand()
-        : base("purge", "Discard the waiting and delayed jobs; those that workers hold, and dead letters, stay")
+        : base("purge", "Discard waiting and delayed jobs, and unroutable retries; held jobs and dead letters stay")
     {
         Arguments.Add(_group);
         Options.AddAll(_host, _topic, _before, _format, DryRun.Option());
