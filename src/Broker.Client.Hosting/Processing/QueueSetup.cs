@@ -38,7 +38,8 @@ internal sealed class QueueSetup(BrokerClient client, QueueHandlerOptions option
                 break;
             }
             catch (Exception e) when (AdminOperations.IsTransient(e)
-                || e is IOException or ProtocolException or RequestException { Code: ErrorCode.UnknownTopicOrPartition })
+                || e is UnreachableException or IOException or ProtocolException
+                    or RequestException { Code: ErrorCode.UnknownTopicOrPartition })
             {
                 status.Failures[this] = e.Message;
                 _log.ReadFailed(e, Group);

@@ -18,8 +18,8 @@ internal static class TransactionWatch
         BrokerClient client, Func<IEnumerable<TopicPartition>> assignment, TimeSpan limit, HandlerStatus status,
         CancellationToken stop)
     {
-        LogBounds all = new(client.Options, client.Connections, client.Admin);
-        LogBounds committed = new(client.Options, client.Connections, client.Admin) { Isolation = Isolation.ReadCommitted };
+        LogBounds all = new(client.Options, client.Connections, client.AdminClient);
+        LogBounds committed = new(client.Options, client.Connections, client.AdminClient) { Isolation = Isolation.ReadCommitted };
         HashSet<RecordPosition> earlier = [];
         while (true)
         {
@@ -32,7 +32,7 @@ internal static class TransactionWatch
                 var stable = await committed.FindAsync(ends.Keys, StartPosition.Latest, stop).ConfigureAwait(false);
                 open = [.. from end in stable where end.Value < ends[end.Key] select new RecordPosition(end.Key, end.Value)];
             }
-            catch (Exception e) when (e is RequestException or UnreachableException or ProtocolException or IOException)
+            catch (Exception e) when (e is BrokerException or IOException)
             {
                 // The handler's own reads report an outage.
             }
