@@ -24,7 +24,7 @@ public static class BrokerRegistration
     /// <summary>
     /// Binds <see cref="ClientOptions"/> from a section, and other options from its subsections <c>Producer</c>,
     /// <c>Consumer</c>, <c>Handlers:GROUP</c> and <c>Queues:GROUP</c>. An unknown key is an error.
-    /// Callbacks run after binding. If the section has no servers, the host's setting <c>BROKER_BOOTSTRAP</c> gives them.
+    /// Callbacks run after binding. Without servers, the host's setting <c>BROKER_BOOTSTRAP</c> gives them.
     /// </summary>
     public static BrokerBuilder AddBroker(
         this IServiceCollection services, IConfiguration section, Func<ClientOptions, ClientOptions>? configure = null)

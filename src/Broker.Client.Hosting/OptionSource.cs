@@ -121,7 +121,7 @@ internal sealed record OptionSource(
             if (HasKey(section, "Tls"))
                 options = options with { Tls = options.Tls ?? new() };
             return options.BootstrapServers is { Count: > 0 } ? options : throw new InvalidOperationException(
-                $"{section.GetSection(Servers).Path} is not configured; set it, or {BootstrapVariable}, to a list of host:port");
+                $"{section.GetSection(Servers).Path} is not configured; set it or {BootstrapVariable} to host:port");
         }
 
         HandlerOptions BindHandler(string group)

@@ -19,9 +19,8 @@ public sealed record QueueHandlerOptions : CommonHandlerOptions
         Require(
             MaxProcessingTime is null or { Ticks: > 0, Days: < 23 },
             "MaxProcessingTime must be a positive hh:mm:ss below 23 days");
-        TimeSpan? limit = MaxProcessingTime is null || (CallTimeout != DefaultCallTimeout && CallTimeout < MaxProcessingTime)
-            ? CallTimeout
-            : MaxProcessingTime;
+        bool isShorter = CallTimeout != DefaultCallTimeout && CallTimeout < MaxProcessingTime;
+        TimeSpan? limit = isShorter ? CallTimeout : MaxProcessingTime ?? CallTimeout;
         TimeSpan renewal = (limit ?? TimeSpan.FromDays(23)) + TimeSpan.FromMinutes(1);
         TimeSpan hour = TimeSpan.FromHours(1);
         return this with

@@ -90,8 +90,8 @@ public sealed class Producer : ITransactionalProducer, IAsyncDisposable, IDispos
     /// <exception cref="InvalidOperationException">
     /// The producer is transactional, and no transaction is open.
     /// </exception>
-    public Task<RecordPosition> SendAsync(ProducerRecord record, CancellationToken token = default) =>
-        Track(Output?.AddAsync(Admission, Outgoing(record), null, token) ?? Admission.SendAsync(Outgoing(record), token));
+    public Task<RecordPosition> SendAsync(ProducerRecord record, CancellationToken token = default) => Track(
+        Output?.AddAsync(Admission, Outgoing(record), null, token) ?? Admission.SendAsync(Outgoing(record), token));
 
     /// <summary>
     /// Like <see cref="SendAsync"/>, in two steps: the outer task completes when the record is buffered, and the inner
@@ -101,7 +101,7 @@ public sealed class Producer : ITransactionalProducer, IAsyncDisposable, IDispos
     {
         OutgoingRecord outgoing = Outgoing(record);
         if (Output is { } output)
-            return Task.FromResult(await Track(output.AddAsync(Admission, outgoing, null, token)).ConfigureAwait(false));
+            return Track(output.AddAsync(Admission, outgoing, null, token));
         _ = Track(outgoing.Ack!.Task);
         await Admission.AdmitAsync(outgoing, token).ConfigureAwait(false);
         return outgoing.Ack!.Task;

@@ -42,6 +42,8 @@ if (args is ["sdk", ..])
     StreamProcessing.Librdkafka.UseBundled();
 if (args is ["sdk", "start"])
     return await ClusterStart.RunAsync();
+if (args is ["sdk", "handlers"])
+    return await HandlerComparison.RunAsync();
 if (args is ["sdk", "pipeline"])
     return await PipelineComparison.RunAsync();
 if (args is ["sdk", "idle", string idle])

@@ -65,7 +65,8 @@ public sealed class BrokerRegistrationTests
     [InlineData("RequestTimeout=00:00:09", "variable:1", "Shop")]
     [InlineData("BootstrapServers=own:1 ClientId=till", "own:1", "till")]
     [InlineData("BootstrapServers:0=own:1", "own:1", "Shop")]
-    public async Task The_host_supplies_the_address_and_name_that_a_section_lacks(string section, string address, string id)
+    public async Task The_host_supplies_the_address_and_name_that_a_section_lacks(
+        string section, string address, string id)
     {
         HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(new() { ApplicationName = "Shop" });
         builder.Configuration["BROKER_BOOTSTRAP"] = "variable:1";

@@ -19,7 +19,8 @@ internal sealed class CommitLosingStream(Socket socket, Action lost) : NetworkSt
 
     public override ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default)
     {
-        _hasEnded |= buffer.Length > 6 && (ApiKey)BinaryPrimitives.ReadInt16BigEndian(buffer.Span[4..]) == ApiKey.EndTxn;
+        _hasEnded |= buffer.Length > 6
+            && (ApiKey)BinaryPrimitives.ReadInt16BigEndian(buffer.Span[4..]) == ApiKey.EndTxn;
         return base.WriteAsync(buffer, cancellationToken);
     }
 

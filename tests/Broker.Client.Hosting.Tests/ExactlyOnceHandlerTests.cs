@@ -214,7 +214,8 @@ public sealed class ExactlyOnceHandlerTests
 
     private sealed class Handler(Transform transform, IBrokerProducer<string, int> output) : IRecordHandler<string, int>
     {
-        public Task HandleAsync(ConsumedRecord<string, int> record, CancellationToken token) => transform(record, output);
+        public Task HandleAsync(ConsumedRecord<string, int> record, CancellationToken token) =>
+            transform(record, output);
     }
 
     private sealed class LastPartition : IPartitioner

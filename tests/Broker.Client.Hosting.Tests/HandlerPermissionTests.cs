@@ -17,7 +17,8 @@ public sealed class HandlerPermissionTests
 
     private static readonly AclBinding[] Team =
     [
-        .. from type in (AclResourceType[])[AclResourceType.Topic, AclResourceType.Group, AclResourceType.TransactionalId]
+        .. from type in (AclResourceType[])
+            [AclResourceType.Topic, AclResourceType.Group, AclResourceType.TransactionalId]
            select new AclBinding("User:app", AclOperation.All, type, "shop.") { PatternType = AclPatternType.Prefixed },
     ];
 

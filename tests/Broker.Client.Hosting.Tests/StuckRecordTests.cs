@@ -33,7 +33,8 @@ public sealed class StuckRecordTests
         await test.SendAsync(100, 50, partition: 1);
         await test.UntilCommitted(50);
 
-        Assert.InRange(failed.Count(each => each), hasBreaker ? 5 : concurrency, hasBreaker ? 99 : (2 * concurrency) - 1);
+        Assert.InRange(
+            failed.Count(each => each), hasBreaker ? 5 : concurrency, hasBreaker ? 99 : (2 * concurrency) - 1);
         _gate.SetResult();
         await test.UntilCommitted(150);
         Assert.Equal(Enumerable.Range(0, 150), test.Handled.Order());

@@ -25,6 +25,7 @@ def main() -> None:
     subprocess.run(["bash", "-ec", BUILD], cwd=ROOT, check=True)
     measure("start")
     measure("pipeline")
+    measure("handlers")
     settings = {"group.initial.rebalance.delay.ms": 0, "start.rehearsal.enable": False}
     with fresh_cluster(overrides=settings) as cluster:
         measure("throughput", cluster.bootstrap, options.records)

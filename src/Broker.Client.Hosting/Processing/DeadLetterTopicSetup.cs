@@ -104,7 +104,8 @@ internal sealed class DeadLetterTopicSetup(BrokerClient client, HandlerOptions o
         }
 
         bool isKafka = await ApacheKafka.IsKafkaAsync(client, default).ConfigureAwait(false);
-        Dictionary<string, string?> configs = isKafka ? DeadLetterConfigs.KeepingConfigs() : DeadLetterConfigs.NewConfigs();
+        Dictionary<string, string?> configs =
+            isKafka ? DeadLetterConfigs.KeepingConfigs() : DeadLetterConfigs.NewConfigs();
         configs["max.message.bytes"] = MaxMessageBytes;
         try
         {

@@ -231,7 +231,8 @@ internal sealed class Dispatcher(ConsumerControl consumer, HandlerOptions option
         return [.. all];
     }
 
-    public ValueTask WaitForFinishedAsync(CancellationToken token) => _finished.WaitAsync(Timeout.InfiniteTimeSpan, token);
+    public ValueTask WaitForFinishedAsync(CancellationToken token) =>
+        _finished.WaitAsync(Timeout.InfiniteTimeSpan, token);
 
     public void Committed(FinishedRecords[] finished)
     {

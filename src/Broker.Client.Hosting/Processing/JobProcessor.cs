@@ -86,7 +86,8 @@ internal sealed class JobProcessor<TKey, TValue, THandler>(
         }
 
         // A probe has waited for the circuit, so its request may have too little time left for any call to succeed.
-        TimeSpan? limit = !permit.IsProbe && left < (options.CallTimeout ?? TimeSpan.FromDays(1)) ? left + ReplyGrace : null;
+        TimeSpan? limit =
+            !permit.IsProbe && left < (options.CallTimeout ?? TimeSpan.FromDays(1)) ? left + ReplyGrace : null;
         long started = clock.GetTimestamp();
         Exception? error = record.Error ?? await CallAsync(record, limit, token).ConfigureAwait(false);
         HandlerTelemetry.Duration.Record(

@@ -8,7 +8,8 @@ namespace Broker.Client.Hosting.Processing;
 
 /// <summary>Gives a queue handler's group a dead-letter topic, and the attempts and backoff of its options.</summary>
 /// <param name="verifyOnly">An option that differs from the group's config is an error.</param>
-internal sealed class QueueSetup(BrokerClient client, QueueHandlerOptions options, bool verifyOnly, HandlerStatus status)
+internal sealed class QueueSetup(
+    BrokerClient client, QueueHandlerOptions options, bool verifyOnly, HandlerStatus status)
 {
     private static readonly TimeSpan RetryPause = TimeSpan.FromSeconds(2);
 

@@ -72,7 +72,8 @@ internal sealed class RecordProcessor(
                 else if (!failure.IsExcused && ++attempts < options.Attempts && failure.IsRetriable)
                 {
                     log.Retrying(failure.Error, Group, attempts, record.ToString());
-                    await BackOffAsync(attempts, token = closed, attempts == options.Attempts - 1).ConfigureAwait(false);
+                    token = closed;
+                    await BackOffAsync(attempts, token, attempts == options.Attempts - 1).ConfigureAwait(false);
                 }
                 else if (!failure.IsExcused)
                 {
@@ -102,7 +103,8 @@ internal sealed class RecordProcessor(
         Task BackOffAsync(int failures, CancellationToken token, bool isLast = false) => record.Backoff = Task.WhenAll(
             Task.Delay(options.BackoffAfter(failures), retryClock ?? clock, token),
             isLast && Breaker is not null
-                ? Breaker.WaitBeforeLastAttemptAsync(record.Id, options.MaxBackoff, draining, dispatcher.WhenFollowed(record))
+                ? Breaker.WaitBeforeLastAttemptAsync(
+                    record.Id, options.MaxBackoff, draining, dispatcher.WhenFollowed(record))
                 : Task.CompletedTask);
 
         async Task ResumeAsync(CancellationToken token)
@@ -139,13 +141,14 @@ internal sealed class RecordProcessor(
         CancellationToken token = record.Window.Closed;
         try
         {
-            record.Output =
-                await deadLetters.WriteAsync(record.Raw, error, attempts, isTemporary, token).ConfigureAwait(false) ?? [];
+            record.Output = await deadLetters.WriteAsync(record.Raw, error, attempts, isTemporary, token)
+                .ConfigureAwait(false) ?? [];
         }
         catch (Exception e) when (!token.IsCancellationRequested)
         {
             string subject = record.Raw.IsTombstone ? "this tombstone (a null value)" : "it";
-            ReportBlocked(record, e, $"{subject} failed ({error.Message}) and can't be written to '{deadLetters.Topic}'");
+            ReportBlocked(
+                record, e, $"{subject} failed ({error.Message}) and can't be written to '{deadLetters.Topic}'");
             return false;
         }
 

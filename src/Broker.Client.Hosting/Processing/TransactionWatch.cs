@@ -19,18 +19,21 @@ internal static class TransactionWatch
         CancellationToken stop)
     {
         LogBounds all = new(client.Options, client.Connections, client.AdminClient);
-        LogBounds committed = new(client.Options, client.Connections, client.AdminClient) { Isolation = Isolation.ReadCommitted };
+        LogBounds committed =
+            new(client.Options, client.Connections, client.AdminClient) { Isolation = Isolation.ReadCommitted };
         HashSet<RecordPosition> earlier = [];
         while (true)
         {
-            await Task.Delay(limit > MinInterval ? limit : MinInterval, client.Options.Clock, stop).ConfigureAwait(false);
+            await Task.Delay(limit > MinInterval ? limit : MinInterval, client.Options.Clock, stop)
+                .ConfigureAwait(false);
             HashSet<RecordPosition> open = [];
             try
             {
                 // In this order, a write between the two requests does not look like an open transaction.
                 var ends = await all.FindAsync(assignment(), StartPosition.Latest, stop).ConfigureAwait(false);
                 var stable = await committed.FindAsync(ends.Keys, StartPosition.Latest, stop).ConfigureAwait(false);
-                open = [.. from end in stable where end.Value < ends[end.Key] select new RecordPosition(end.Key, end.Value)];
+                open.UnionWith(
+                    from end in stable where end.Value < ends[end.Key] select new RecordPosition(end.Key, end.Value));
             }
             catch (Exception e) when (e is BrokerException or IOException)
             {

@@ -72,7 +72,8 @@ internal sealed class QueueLifecycle(BrokerClient client)
         string? current = (await client.Queues.DescribeConfigsAsync(name, token).ConfigureAwait(false))
             .FirstOrDefault(config => config is { Name: DeadLetterConfig, IsOverridden: true, Value.Length: > 0 })
             ?.Value;
-        deadLetters = (exists ? current ?? deadLetters : deadLetters ?? current) ?? DeadLetterConfigs.DefaultNameOf(name);
+        deadLetters = (exists ? current ?? deadLetters : deadLetters ?? current)
+            ?? DeadLetterConfigs.DefaultNameOf(name);
         await EnsureDeadLetterTopicAsync(name, deadLetters, settings.ReplicationFactor, token).ConfigureAwait(false);
         if (exists)
             ofGroup.Clear();
@@ -127,12 +128,13 @@ internal sealed class QueueLifecycle(BrokerClient client)
             return false;
         }
 
+        string deadLetters = DeadLetterConfigs.DefaultNameOf(name);
         if (!force)
-            await new EmptyQueueCheck(client, name, DeadLetterConfigs.DefaultNameOf(name), token).RunAsync().ConfigureAwait(false);
+            await new EmptyQueueCheck(client, name, deadLetters, token).RunAsync().ConfigureAwait(false);
         await TryAsync(client.QueueClient.DeleteGroupAsync(name, token), ErrorCode.GroupIdNotFound)
             .ConfigureAwait(false);
         await client.Configs.ReplaceAsync(ConfigResourceType.Group, name, new ConfigMap(), token).ConfigureAwait(false);
-        foreach (string topic in (string[])[DeadLetterConfigs.DefaultNameOf(name), name])
+        foreach (string topic in (string[])[deadLetters, name])
         {
             await TryAsync(client.Admin.DeleteTopicAsync(topic, force: true, token), ErrorCode.UnknownTopicOrPartition)
                 .ConfigureAwait(false);

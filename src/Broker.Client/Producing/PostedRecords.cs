@@ -26,7 +26,7 @@ internal sealed class PostedRecords(CancellationToken callToken)
     /// <summary>Null unless the handler is exactly-once.</summary>
     public CallOutput? Output { get; private init; }
 
-    /// <summary>Makes the running call, if any, wait for a send and fail with it, even if the handler does not.</summary>
+    /// <summary>Makes the running call wait for a send and fail with it, even if the handler does not.</summary>
     public static T Await<T>(T send)
         where T : Task
     {

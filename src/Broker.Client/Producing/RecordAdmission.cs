@@ -176,7 +176,8 @@ internal sealed class RecordAdmission(
         record = ClientTelemetry.WithContext(WithOwnHeaders(record), Activity.Current);
         if (fields is not null)
         {
-            (ReadOnlyMemory<byte>? key, ReadOnlyMemory<byte>? value) = await fields.WaitAsync(token).ConfigureAwait(false);
+            (ReadOnlyMemory<byte>? key, ReadOnlyMemory<byte>? value) =
+                await fields.WaitAsync(token).ConfigureAwait(false);
             record = record with { Key = key, Value = value };
         }
 

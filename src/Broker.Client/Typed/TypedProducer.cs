@@ -210,7 +210,8 @@ internal sealed class TypedProducer<TKey, TValue>(
         return batch;
     }
 
-    private Task<RecordPosition> AddTo(CallOutput output, in ProducerRecord<TKey, TValue> record, CancellationToken token)
+    private Task<RecordPosition> AddTo(
+        CallOutput output, in ProducerRecord<TKey, TValue> record, CancellationToken token)
     {
         ArrayBufferWriter<byte> scratch = TakeScratch();
         OutgoingRecord outgoing = Outgoing(record, scratch, token, out Task<SerializedFields>? pending);
