@@ -4,6 +4,7 @@ using System.Text;
 using Broker.Client.EntityFrameworkCore.Tables;
 using Broker.Client.Hosting;
 using Microsoft.EntityFrameworkCore;
+using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Xunit;

@@ -118,7 +118,8 @@ internal sealed class HandlerService(
             await stop.CancelAsync().ConfigureAwait(false);
 
             // Any unacknowledged dead letter belongs to a record that was not committed.
-            await (deadLetters?.DisposeAsync() ?? default).ConfigureAwait(false);
+            if (deadLetters is not null)
+                await deadLetters.DisposeAsync().ConfigureAwait(false);
         }
     }
 
