@@ -142,7 +142,7 @@ public sealed class HandlerOutageTests
         DeadLetter origin = DeadLetter.From(letter.Headers)!;
         DeadLetter expected = new("work", new("work", 0), new(0), 3, "delivery-limit", origin.Timestamp!.Value);
         Assert.Equal(expected with { Error = "System.IO.IOException: the database is down" }, origin);
-        await Until(async () => (await test.Client.Queues.DescribeUsageAsync("work", Token))!.DeadLetters > 0);
+        Assert.Equal(1, (await test.Client.Queues.DescribeUsageAsync("work", Token))!.DeadLetters);
 
         _firstGood = 0;
         Assert.Equal(1, (await test.Client.Queues.RedriveAsync("work", token: Token)).Redriven);

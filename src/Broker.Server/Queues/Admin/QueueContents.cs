@@ -13,6 +13,9 @@ namespace Broker.Server.Queues.Admin;
 /// <summary>Fences a queue and counts what its deletion would discard. The caller authorizes. Thread-safe.</summary>
 internal sealed class QueueContents(IClusterView cluster, ShareStates states, QueueRequests groups, IRouter router)
 {
+    private static readonly FetchOptions CountedPage =
+        new(10_000, TimeSpan.Zero) { MaxBytes = 1 << 20, SkipsDeleted = true, AllowsLargeRecords = true };
+
     public DeadLetterStates Letters { get; } = new(cluster, states);
 
     /// <summary>On return, the topic accepts no more records until the deletion has ended.</summary>
@@ -24,7 +27,9 @@ internal sealed class QueueContents(IClusterView cluster, ShareStates states, Qu
         states.FenceAsync(deletion.Index, IdsOf(topic), AbandonedDeletions.Limit / 5, call.Cancellation);
 
     /// <summary>The waiting ones. An upper bound if the topic has other records too.</summary>
-    public async Task<long> CountDeadLettersAsync(CallContext call, string group, TopicImage topic)
+    /// <param name="readsFirstPage">Leaves out transaction markers and aborted records within one page.</param>
+    public async Task<long> CountDeadLettersAsync(
+        CallContext call, string group, TopicImage topic, bool readsFirstPage = false)
     {
         long[] firsts = await FindAsync(call, topic, ReadPosition.Earliest);
         long[] ends = await FindAsync(call, topic, ReadPosition.Latest);
@@ -35,8 +40,15 @@ internal sealed class QueueContents(IClusterView cluster, ShareStates states, Qu
         long waiting = 0;
         foreach ((int index, long first) in firsts.Index())
         {
-            long position = redriven.GetValueOrDefault(new(topic.Name, index)).Offset;
-            waiting += await CountLettersAsync(call, topic, index, new(Math.Max(first, position), ends[index]));
+            long position = Math.Max(first, redriven.GetValueOrDefault(new(topic.Name, index)).Offset);
+            if (readsFirstPage && position < ends[index])
+            {
+                (var page, position) =
+                    await ReadLettersAsync(call, DestinationOf(topic), new(index, position), CountedPage);
+                waiting += page.Count;
+            }
+
+            waiting += await CountLettersAsync(call, topic, index, new(position, ends[index]));
         }
 
         return waiting;

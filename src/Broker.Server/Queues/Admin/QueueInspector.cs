@@ -91,8 +91,11 @@ internal sealed class QueueInspector(
         try
         {
             call = call with { IsAuthorized = true, Timeout = CountTimeout };
+
+            // An exactly-once handler of a topic writes its dead letters in transactions.
+            bool isQueue = cluster.Image.FindTopic(group) is { Settings.IsQueue: true };
             return cluster.Image.FindTopic(name) is { } topic
-                ? await contents.CountDeadLettersAsync(call, group, topic)
+                ? await contents.CountDeadLettersAsync(call, group, topic, readsFirstPage: !isQueue)
                 : 0;
         }
         catch (AdminException)

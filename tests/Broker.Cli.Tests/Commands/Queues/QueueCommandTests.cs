@@ -33,6 +33,21 @@ public sealed class QueueCommandTests(CliFixture cli)
     }
 
     [Fact]
+    public async Task A_consumer_groups_description_counts_its_dead_letters()
+    {
+        string topic = await cli.NewTopicAsync(), group = $"{topic}-readers";
+        (await cli.PipeAsync("a\n", "produce", topic)).Success();
+        await RunAsync($"consume {topic} -g {group} --from earliest -n 1");
+        Assert.Null((await JsonAsync($"group describe {group}"))["deadLetters"]);
+
+        await RunAsync($"topic create {group}.dlq");
+        (await cli.PipeAsync("a\nb\n", "produce", $"{group}.dlq")).Success();
+
+        Assert.Equal(2, (int)(await JsonAsync($"group describe {group}"))["deadLetters"]!);
+        Assert.Contains("dead letters 2\n", await RunAsync($"group describe {group}"));
+    }
+
+    [Fact]
     public async Task A_new_group_receives_the_records_that_are_already_in_its_topic()
     {
         string topic = await cli.NewTopicAsync();
