@@ -18,6 +18,7 @@ public sealed class BrokerBuilder
     private readonly HandlerClaims _claims = new();
     private readonly List<Type> _handlerMiddleware = [];
     private readonly List<Type> _sendMiddleware = [];
+    private readonly List<Func<ProducerOptions, ProducerOptions>?> _producers = [];
     private readonly List<Declaration> _declarations = [];
     private Func<DeclarationOptions, DeclarationOptions>? _configureDeclarations;
 
@@ -40,14 +41,17 @@ public sealed class BrokerBuilder
     }
 
     /// <summary>Adds a singleton <see cref="IBrokerProducer{TKey, TValue}"/>. Stopping the host flushes it.</summary>
-    public BrokerBuilder AddProducer<TKey, TValue>(Func<ProducerOptions, ProducerOptions>? configure = null) =>
-        AddEager(provider =>
+    public BrokerBuilder AddProducer<TKey, TValue>(Func<ProducerOptions, ProducerOptions>? configure = null)
+    {
+        _producers.Add(configure);
+        return AddEager(provider =>
         {
             ISendMiddleware[] all = [.. _sendMiddleware.Select(provider.GetRequiredService).Cast<ISendMiddleware>()];
             IBrokerProducer<TKey, TValue> producer = provider.Get<IBrokerClient>(Name).CreateProducer(
                 Apply(configure, _source.Producer()), Serde<TKey>(provider), Serde<TValue>(provider));
             return all.Length == 0 ? producer : new MiddlewareProducer<TKey, TValue>(producer, all, new());
         });
+    }
 
     /// <summary>Wraps the sends of this cluster's <c>AddProducer</c> producers. The first added runs first.</summary>
     public BrokerBuilder AddSendMiddleware<[DynamicallyAccessedMembers(Constructors)] TMiddleware>()
@@ -232,7 +236,7 @@ public sealed class BrokerBuilder
             return new HandlerService(
                 provider.Get<BrokerClient>(Name),
                 provider.Get<ClientOptions>(Name),
-                _source.Producer(),
+                HandlerProducer(),
                 options,
                 bind(provider),
                 provider.GetRequiredService<IServiceScopeFactory>(),
@@ -274,6 +278,17 @@ public sealed class BrokerBuilder
             };
         });
         return this;
+    }
+
+    /// <summary>A handler's own producer compresses if another does, because its records may fit only then.</summary>
+    private ProducerOptions HandlerProducer()
+    {
+        ProducerOptions shared = _source.Producer();
+        return shared with
+        {
+            Compression = _producers.Select(configure => Apply(configure, shared).Compression)
+                .FirstOrDefault(each => each != default, shared.Compression),
+        };
     }
 
     private BrokerBuilder AddEager<T>(Func<IServiceProvider, T> create)

@@ -26,7 +26,7 @@ public abstract record CommonHandlerOptions
 
     /// <summary>
     /// The longest backoff. A last attempt waits this long unless another record succeeds. Positive and below one day;
-    /// default 1 min. A queue handler sets its queue's longest backoff to this value.
+    /// default 1 min. If it is given, a queue handler sets its queue's longest backoff (5 min) to this value.
     /// </summary>
     public TimeSpan? RetryBackoffMax { get; init; }
 

@@ -60,6 +60,20 @@ public sealed class ExactlyOnceHandlerTests
     }
 
     [Fact]
+    public async Task A_result_that_fits_only_compressed_is_committed()
+    {
+        await using Scenario test = await CreateWithOutputAsync();
+        await test.SendAsync(0, 1);
+        await StartAsync(
+            test,
+            (record, output) => output.SendAsync("out", new string('k', 2 << 20), record.Value, Token),
+            producer: new() { Compression = Protocol.Compression.CompressionType.Zstd });
+
+        await test.UntilCommitted(1);
+        Assert.Equal([0], await ReadAsync(test, "out"));
+    }
+
+    [Fact]
     public async Task Output_that_waits_behind_an_unfinished_record_is_limited()
     {
         await using Scenario test = await CreateWithOutputAsync();

@@ -92,6 +92,61 @@ public sealed class HandlerOutageTests
     }
 
     [Theory]
+    [InlineData(HandlerKind.Record)]
+    [InlineData(HandlerKind.Queue)]
+    [InlineData(HandlerKind.ExactlyOnce)]
+    public async Task An_outage_is_noticed_although_some_records_need_no_database(HandlerKind kind)
+    {
+        await using Scenario test = await CreateAsync();
+        Workload work =
+            new(test, kind, "work", (value, token) => value % 3 == 2 ? Task.CompletedTask : HandleAsync(value, token));
+        await work.CreateAsync(48);
+        await work.StartAsync(
+            new() { CircuitBreaker = Breaker, MaxConcurrency = 1, RetryBackoffMax = TimeSpan.FromMinutes(1) });
+        await Until(() => _failures > 32 * 10);
+        _firstGood = 0;
+
+        await work.UntilFinished(48);
+        Assert.Equal(32, _handled.Count);
+    }
+
+    [Theory]
+    [InlineData(HandlerKind.Record)]
+    [InlineData(HandlerKind.Queue)]
+    [InlineData(HandlerKind.ExactlyOnce)]
+    public async Task One_good_record_shows_that_two_failing_ones_are_bad(HandlerKind kind)
+    {
+        await using Scenario test = await CreateAsync();
+        Workload work = await WorkAsync(test, kind, 2);
+        _firstGood = 2;
+        IHost host = await work.StartAsync(new());
+        await UntilDegraded(host, "circuit breaker is open");
+
+        await work.SendAsync(2, 1);
+
+        await work.UntilFinished(3);
+        Assert.Equal(2, (await test.DeadLettersAsync()).Count);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_record_without_a_real_call_does_not_end_the_wait_for_a_last_attempt(bool isTombstone)
+    {
+        await using Scenario test = await CreateAsync();
+        Workload work = await WorkAsync(test, HandlerKind.Routed, 1);
+        await using var producer = test.Client.CreateProducer<string, int>();
+        ProducerRecord<string, int> next = new("work", "0", 9) { AsTombstone = isTombstone };
+        await producer.SendAsync(isTombstone ? next.WithMessageType() : next.WithMessageType("other"), Token);
+        TimeSpan hour = TimeSpan.FromHours(1), stuck = TimeSpan.FromMilliseconds(500);
+        IHost host = await work.StartAsync(new() { MaxAttempts = 2, RetryBackoffMax = hour, StuckAfter = stuck });
+
+        await UntilHealth(host, "offset 0 has been in progress");
+
+        Assert.Equal(1, _failures);
+    }
+
+    [Theory]
     [InlineData(HandlerKind.Record, false)]
     [InlineData(HandlerKind.Record, true)]
     [InlineData(HandlerKind.Batch, false)]

@@ -12,7 +12,6 @@ public sealed class StuckRecordTests
     private readonly TaskCompletionSource _gate = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     [Theory]
-    [InlineData(2, 1, false)]
     [InlineData(16, 1, false)]
     [InlineData(16, int.MaxValue, false)]
     [InlineData(16, int.MaxValue, true)]

@@ -54,7 +54,8 @@ internal sealed class Workload(Scenario test, HandlerKind kind, string name, Fun
             HandlerKind.Record => broker.AddHandler<string, int, Handler>(name, name, _ => options),
             HandlerKind.ExactlyOnce => broker.AddExactlyOnceHandler<string, int, Handler>(name, name, _ => options),
             HandlerKind.Batch => broker.AddBatchHandler<string, int, Handler>(name, name, _ => options),
-            HandlerKind.Routed => broker.AddHandlers<string>(name, name, r => r.On<int, Handler>(), _ => options),
+            HandlerKind.Routed =>
+                broker.AddHandlers<string>(name, name, r => r.On<int, Handler>().IgnoreOthers(), _ => options),
             _ => broker.AddQueueHandler<string, int, Handler>(name, _ => new()
             {
                 MaxConcurrency = options.MaxConcurrency,

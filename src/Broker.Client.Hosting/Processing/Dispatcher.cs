@@ -12,6 +12,9 @@ namespace Broker.Client.Hosting.Processing;
 /// </summary>
 internal sealed class Dispatcher(ConsumerControl consumer, HandlerOptions options, TimeProvider clock)
 {
+    /// <summary>The circuit breaker needs this many failing records to see that most of them fail.</summary>
+    private const int MinFailing = 16;
+
     private static readonly TimeSpan CancellationGrace = TimeSpan.FromSeconds(1);
 
     private readonly Lock _lock = new();
@@ -129,13 +132,13 @@ internal sealed class Dispatcher(ConsumerControl consumer, HandlerOptions option
         _slots.Release();
     }
 
-    /// <summary>Completes when another record waits for this one.</summary>
-    public Task WhenFollowed(PendingRecord record)
+    /// <summary>Completes with the record that waits for this one.</summary>
+    public Task<PendingRecord> WhenFollowed(PendingRecord record)
     {
         lock (_lock)
         {
-            return record.NextOfKey is not null
-                ? Task.CompletedTask
+            return record.NextOfKey is { } next
+                ? Task.FromResult(next)
                 : (record.Followed ??= new(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
         }
     }
@@ -363,7 +366,7 @@ internal sealed class Dispatcher(ConsumerControl consumer, HandlerOptions option
     /// </summary>
     private bool IsThrottled(PartitionWindow window) =>
         window.Failing > 1 && Breaker is not { IsOpen: true }
-        && window.Failing * _failing.Count >= options.MaxConcurrency;
+        && window.Failing * _failing.Count >= Math.Max(options.MaxConcurrency, MinFailing);
 
     private bool HasFullOutput(PartitionWindow window) =>
         window.OutputBytes * _windows.Count >= options.MaxBufferedBytes;

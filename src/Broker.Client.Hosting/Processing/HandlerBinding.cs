@@ -8,6 +8,9 @@ internal interface IHandlerBinding
     /// <summary>If false, every batch has one record.</summary>
     bool TakesBatches { get; }
 
+    /// <summary>Whether the record finishes without a call.</summary>
+    bool Skips(PendingRecord record) => false;
+
     /// <summary>Throws if the handler can't be created.</summary>
     void Resolve(IServiceProvider scope);
 

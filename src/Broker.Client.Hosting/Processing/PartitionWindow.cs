@@ -92,7 +92,7 @@ internal sealed class PartitionWindow(TopicPartition partition, RecordOrdering o
         if (_lastOfKey.TryGetValue(key, out PendingRecord? previous))
         {
             previous.NextOfKey = record;
-            previous.Followed?.TrySetResult();
+            previous.Followed?.TrySetResult(record);
         }
 
         _lastOfKey[key] = record;

@@ -20,7 +20,7 @@ internal sealed class PendingRecord(ConsumedRecord<byte[], byte[]> raw, Partitio
     public PendingRecord? NextOfKey { get; set; }
 
     /// <summary>Set while it waits for <see cref="NextOfKey"/>.</summary>
-    public TaskCompletionSource? Followed { get; set; }
+    public TaskCompletionSource<PendingRecord>? Followed { get; set; }
 
     /// <summary>Set if a call ahead of its turn has shown that no retry can succeed.</summary>
     public CallFailure? Rejection { get; set; }

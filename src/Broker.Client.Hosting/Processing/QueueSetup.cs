@@ -51,10 +51,8 @@ internal sealed class QueueSetup(
             }
             catch (Exception e) when (!stopping.IsCancellationRequested)
             {
-                string remedy = e is RequestException
-                    {
-                        Code: ErrorCode.GroupAuthorizationFailed or ErrorCode.TopicAuthorizationFailed,
-                    }
+                string remedy = (e as RequestException)?.Code
+                    is ErrorCode.GroupAuthorizationFailed or ErrorCode.TopicAuthorizationFailed
                     ? ". Grant the application that permission, or let an operator set the group's configs"
                     : "";
                 status.Refuse(this, new InvalidOperationException($"queue handler '{Group}': {e.Message}{remedy}", e));

@@ -103,9 +103,14 @@ internal sealed class RecordProcessor(
         Task BackOffAsync(int failures, CancellationToken token, bool isLast = false) => record.Backoff = Task.WhenAll(
             Task.Delay(options.BackoffAfter(failures), retryClock ?? clock, token),
             isLast && Breaker is not null
-                ? Breaker.WaitBeforeLastAttemptAsync(
-                    record.Id, options.MaxBackoff, draining, dispatcher.WhenFollowed(record))
+                ? Breaker.WaitBeforeLastAttemptAsync(record.Id, options.MaxBackoff, draining, WhenTriableAsync())
                 : Task.CompletedTask);
+
+        async Task WhenTriableAsync()
+        {
+            if (!IsEvidence(await dispatcher.WhenFollowed(record).ConfigureAwait(false)))
+                await new TaskCompletionSource().Task.ConfigureAwait(false);
+        }
 
         async Task ResumeAsync(CancellationToken token)
         {
@@ -118,7 +123,7 @@ internal sealed class RecordProcessor(
         // The record that waits for this one would overtake it now anyway. Trying it first shows an outage in time.
         async Task<Trial> TryNextAsync()
         {
-            if (Breaker?.IsUndecided(record.Id) != true || record.NextOfKey is not { Raw.IsTombstone: false } next
+            if (Breaker?.IsUndecided(record.Id) != true || record.NextOfKey is not { } next || !IsEvidence(next)
                 || !await deadLetters.IsReadyAsync(closed).ConfigureAwait(false))
             {
                 return Trial.Undecided;
@@ -220,7 +225,6 @@ internal sealed class RecordProcessor(
             return failure;
         _recent.Add(record.Id, failure?.Error);
 
-        // Many handlers ignore tombstones, so those do not show that an outage has ended.
         if (failure is null && Array.Exists(batch, each => !each.Raw.IsTombstone))
             Breaker?.Succeeded(permit, record.Id);
         bool isNearLimit = batch.Length == 1 && attempt >= options.Attempts - 1;
@@ -229,6 +233,9 @@ internal sealed class RecordProcessor(
             ? failure with { IsExcused = true }
             : failure;
     }
+
+    /// <summary>Many handlers ignore tombstones, so their success does not show that an outage has ended.</summary>
+    private bool IsEvidence(PendingRecord record) => !record.Raw.IsTombstone && !binding.Skips(record);
 
     private void ReportStuck(PendingRecord record)
     {

@@ -19,6 +19,18 @@ internal sealed class RoutedBinding(string header, Dictionary<string, IHandlerBi
 
     public bool TakesBatches => false;
 
+    public bool Skips(PendingRecord record)
+    {
+        try
+        {
+            return skipped is not null && !Array.Exists(NamesOf(record.Raw), routes.ContainsKey);
+        }
+        catch (FormatException)
+        {
+            return false;
+        }
+    }
+
     public void Resolve(IServiceProvider scope)
     {
         foreach (IHandlerBinding route in routes.Values)

@@ -7,15 +7,12 @@ namespace Broker.Client.Handling;
 /// is closed, and only probes while it is open. Thread-safe.
 /// </summary>
 /// <remarks>
-/// Only other records show which of the two it is. If they fail too, the circuit opens. If they succeed, the record is
-/// at fault. Until one of them has run, the record's last attempt waits.
+/// Only other records show which of the two it is. If most of them fail too, the circuit opens. If they succeed, the
+/// record is at fault. Until that is clear, the record's last attempt waits.
 /// </remarks>
 internal sealed partial class CircuitBreaker
 {
     private const int MaxRemembered = 20_000;
-
-    /// <summary>A record that still fails after the circuit has closed this often is at fault itself.</summary>
-    private const int MaxRecoveries = 3;
 
     private readonly Lock _lock = new();
     private readonly BreakerSettings _settings;
@@ -30,6 +27,7 @@ internal sealed partial class CircuitBreaker
     private readonly ProbeLine _retried;
 
     private FailureStreak _streak;
+    private RecentRecords _recent;
     private Exception? _lastError;
     private volatile bool _isOpen;
 
@@ -61,10 +59,11 @@ internal sealed partial class CircuitBreaker
         lock (_lock)
         {
             return !_untried.IsEmpty || !_retried.IsEmpty
-                ? $"its circuit breaker is open, because all calls fail: {_lastError!.Message}"
+                ? $"its circuit breaker is open, because most calls fail (if their records are bad, let ShouldRetry "
+                    + $"reject them): {_lastError!.Message}"
                 : _lastAttempts is [{ Record: var record }, ..]
-                    ? $"{record.Partition} offset {record.Offset} waits for its last attempt, because no call has "
-                        + $"succeeded since it failed: {_lastError!.Message}"
+                    ? $"{record.Partition} offset {record.Offset} waits for its last attempt, because few calls "
+                        + $"have succeeded since it failed: {_lastError!.Message}"
                     : null;
         }
     }
@@ -95,9 +94,7 @@ internal sealed partial class CircuitBreaker
         return await waiter.Task.ConfigureAwait(false);
     }
 
-    /// <summary>
-    /// Waits until a call that began after the record's failure has succeeded, the circuit opens, or the time is over.
-    /// </summary>
+    /// <summary>Waits while the record <see cref="IsUndecided"/>, until the time is over.</summary>
     /// <param name="also">Ends the wait too.</param>
     /// <returns>Whether the record's failures no longer count, because there is an outage.</returns>
     public async Task<bool> WaitBeforeLastAttemptAsync(
@@ -107,7 +104,7 @@ internal sealed partial class CircuitBreaker
         lock (_lock)
         {
             if (IsUndecided(record))
-                _lastAttempts.Add(waiter = new(record, _failed[record].LastBeforeFailure));
+                _lastAttempts.Add(waiter = new(record));
         }
 
         if (waiter is not null)
@@ -124,13 +121,15 @@ internal sealed partial class CircuitBreaker
         }
     }
 
-    /// <summary>Whether the record has failed, and no other has shown since then whether there is an outage.</summary>
+    /// <summary>Whether the record has failed, and later ones have not shown whether that is an outage.</summary>
     public bool IsUndecided(RecordPosition record)
     {
         lock (_lock)
         {
             return !IsOpen && _failed.TryGetValue(record, out History history)
-                && _lastSuccess <= history.LastBeforeFailure && history.Probes < _settings.MaxProbesPerRecord;
+                && history.Probes < _settings.MaxProbesPerRecord
+                && (_lastSuccess <= history.LastBeforeFailure
+                    || _recent.Failures - history.Recent.Failures > _recent.Successes - history.Recent.Successes);
         }
     }
 
@@ -138,13 +137,14 @@ internal sealed partial class CircuitBreaker
     {
         lock (_lock)
         {
-            _failed.Remove(record);
+            bool hadFailed = _failed.Remove(record);
             long earlierSuccess = _lastSuccess;
             (_streak, _lastSuccess) = (default, Math.Max(_lastSuccess, call.Number));
-            WakeLastAttempts(call.Number);
+            _recent.Succeeded(hadFailed);
+            WakeLastAttempts();
             if (!IsOpen || call.Number <= _lastBeforeChange)
                 return;
-            Close(earlierSuccess);
+            Close(earlierSuccess, isRecovery: hadFailed);
         }
 
         LogClosed(_log, _group);
@@ -157,7 +157,7 @@ internal sealed partial class CircuitBreaker
         lock (_lock)
         {
             _lastError = error;
-            History history = Remember(record, call.IsProbe);
+            History history = Remember(record, call);
             bool isPoison = history.Probes >= _settings.MaxProbesPerRecord;
             if (IsOpen)
             {
@@ -168,16 +168,12 @@ internal sealed partial class CircuitBreaker
 
             if (call.Number <= _lastBeforeChange)
                 return true;
-            if (isPoison || _lastSuccess > history.LastBeforeFailure)
-                return false;
-            _streak = _streak.With(record);
-            bool isAnyNearLimit = isNearLimit || _lastAttempts.Count > 0;
-            if (!(isAnyNearLimit && _streak.HasSeveralRecords) && !_streak.Reaches(_settings.FailureThreshold))
+            if (isPoison || !IsOutage(record, history, isNearLimit))
                 return false;
             (_isOpen, _lastBeforeChange) = (true, _admitted);
             _untried.Open();
             _retried.Open();
-            WakeLastAttempts(long.MaxValue);
+            WakeLastAttempts();
         }
 
         LogOpened(_log, error, _group);
@@ -202,14 +198,26 @@ internal sealed partial class CircuitBreaker
     [LoggerMessage(41, LogLevel.Information, "Group {Group}: circuit breaker closed; calls resume")]
     private static partial void LogClosed(ILogger log, string group);
 
-    // Apart from Succeeded, whose every call would otherwise allocate this closure.
-    private void Close(long earlierSuccess)
+    private bool IsOutage(RecordPosition record, History history, bool isNearLimit)
     {
-        // The dependency may fail again at once, so this success is no evidence against the held records.
-        foreach (var (id, held) in _failed.Where(each => each.Value.LastBeforeFailure >= earlierSuccess).ToArray())
+        if (isNearLimit && _recent.MostFail)
+            return true;
+        if (_lastSuccess > history.LastBeforeFailure)
+            return false;
+        _streak = _streak.With(record);
+        return _streak.Reaches(_settings.FailureThreshold)
+            || (_streak.HasSeveralRecords && (isNearLimit || _lastAttempts.Count > 0));
+    }
+
+    /// <param name="isRecovery">
+    /// A held record has succeeded. The dependency may fail again at once, so that is no evidence against the others.
+    /// </param>
+    private void Close(long earlierSuccess, bool isRecovery)
+    {
+        foreach (var (id, held) in _failed.Where(each => each.Value.LastFailure > earlierSuccess).ToArray())
         {
-            if (held.Recoveries < MaxRecoveries)
-                _failed[id] = new(_admitted, held.Probes + 1, held.Recoveries + 1);
+            History since = isRecovery ? new(_admitted, _recent) : held;
+            _failed[id] = since with { Probes = held.Probes + 1 };
         }
 
         (_isOpen, _lastBeforeChange) = (false, _admitted);
@@ -217,38 +225,43 @@ internal sealed partial class CircuitBreaker
         _untried.Close();
     }
 
-    private void WakeLastAttempts(long laterCall)
+    private void WakeLastAttempts()
     {
         foreach (LastAttempt waiter in _lastAttempts)
         {
-            if (waiter.LastBeforeFailure < laterCall)
+            if (!IsUndecided(waiter.Record))
                 waiter.TrySetResult();
         }
     }
 
-    private History Remember(RecordPosition record, bool isProbe)
+    private History Remember(RecordPosition record, CallPermit call)
     {
         if (!_failed.TryGetValue(record, out History history))
         {
             // Dead letters, and records that another instance has finished, are removed only here.
             if (_failed.Count >= MaxRemembered)
                 _failed.Clear();
-            history = new(_admitted, 0);
+            _recent.Failed();
+            history = new(_admitted, _recent);
         }
 
-        return _failed[record] = history with { Probes = history.Probes + (isProbe ? 1 : 0) };
+        return _failed[record] = history with
+        {
+            LastFailure = call.Number,
+            Probes = history.Probes + (call.IsProbe ? 1 : 0),
+        };
     }
 
     /// <param name="LastBeforeFailure">The last call that was admitted before the record first failed.</param>
+    /// <param name="Recent">The counts at that time.</param>
+    /// <param name="LastFailure">Its latest failed call.</param>
     /// <param name="Probes">The probes that it has failed.</param>
-    /// <param name="Recoveries">How often another record has closed the circuit while this one was held.</param>
-    private readonly record struct History(long LastBeforeFailure, int Probes, int Recoveries = 0);
+    private readonly record struct History(
+        long LastBeforeFailure, RecentRecords Recent, long LastFailure = 0, int Probes = 0);
 
-    private sealed class LastAttempt(RecordPosition record, long lastBeforeFailure)
+    private sealed class LastAttempt(RecordPosition record)
         : TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)
     {
         public RecordPosition Record => record;
-
-        public long LastBeforeFailure => lastBeforeFailure;
     }
 }

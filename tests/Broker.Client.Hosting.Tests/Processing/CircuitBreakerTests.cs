@@ -45,23 +45,30 @@ public sealed class CircuitBreakerTests
         }
     }
 
-    [Fact]
-    public async Task Records_that_fail_after_four_recoveries_are_at_fault_and_never_delay_a_new_one()
+    [Theory]
+    [InlineData("ffs", false)]
+    [InlineData("ffffs", false)]
+    [InlineData("fffffs", true)]
+    [InlineData("fffffsssssss", true)]
+    [InlineData("fffffssssssss", false)]
+    [InlineData("ffsffsffsffsffsffs", true)]
+    [InlineData("fssfssfssfssfssfssfss", false)]
+    public async Task A_success_shows_that_failed_records_are_bad_unless_most_fail(string records, bool isOutage)
     {
         FakeTimeProvider clock = new();
         CircuitBreaker breaker = new(BreakerSettings.Default, "g", clock, NullLogger.Instance);
-        List<bool> excused = [];
-
-        for (int other = 2; other <= 6; other++)
+        foreach ((int offset, char outcome) in records.Index())
         {
-            breaker.Failed(await breaker.EnterAsync(Id(1), Never), Id(1), Down);
-            excused.Add(breaker.Failed(await breaker.EnterAsync(Id(0), Never), Id(0), Down, isNearLimit: true));
+            // A new record waits for at most one pause, however many have failed.
             clock.Advance(Second);
-            breaker.Failed(await breaker.EnterAsync(Id(0), Never), Id(0), Down);
-            breaker.Succeeded(await breaker.EnterAsync(null, new(true)), Id(other));
+            CallPermit call = await breaker.EnterAsync(null, new(true));
+            if (outcome == 's')
+                breaker.Succeeded(call, Id(offset));
+            else
+                breaker.Failed(call, Id(offset), Down, isNearLimit: offset == 1);
         }
 
-        Assert.Equal([true, true, true, true, false], excused);
+        Assert.Equal(isOutage, breaker.Failed(await breaker.EnterAsync(Id(0), Never), Id(0), Down, isNearLimit: true));
     }
 
     [Theory]

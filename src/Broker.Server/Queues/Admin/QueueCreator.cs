@@ -214,7 +214,8 @@ internal sealed class QueueCreator(
 
     private async Task<SafeDefaultsResponse> TryApplySafeDefaultsAsync(CallContext call, string group)
     {
-        AdminException.ThrowIfFailed(authorizer.Denial(call, AclOperation.Describe, Resource.Group(group)));
+        if (!authorizer.Allows(call, AclOperation.DescribeConfigs, Resource.Group(group)))
+            AdminException.ThrowIfFailed(authorizer.Denial(call, AclOperation.Describe, Resource.Group(group)));
 
         // Workers call this at every start. If nothing is missing, they need no metadata quorum and no other ACL.
         if (MissingDefaults(group).Count > 0)
