@@ -161,10 +161,12 @@ public sealed class FailedRecordTests
         await using var typed = test.Client.CreateProducer<string, int>();
         await using Producer raw = test.Client.CreateProducer();
         int calls = 0;
+        IDisposable? delay = null;
         await test.StartAsync(new(), (_, token) =>
         {
-            // The leader's refusal must not arrive before the handler returns.
-            using IDisposable delay = test.Cluster.PartitionClients();
+            // The leader's refusal arrives after the handler has returned.
+            delay?.Dispose();
+            delay = calls == 0 ? test.Cluster.DelayClients(TimeSpan.FromSeconds(1)) : null;
             ProducerRecord<string, int> output = Output(++calls, isValid: calls > 1);
             Task sent = kind switch
             {

@@ -15,6 +15,10 @@ public sealed class HandlerOutageTests
     private static readonly CircuitBreakerOptions Breaker =
         new() { BreakDuration = Brief, BreakDurationMax = Brief };
 
+    /// <summary>The first record's last attempt waits for the others, however slowly they start.</summary>
+    private static readonly HandlerOptions Patient =
+        new() { CircuitBreaker = Breaker, RetryBackoffMax = TimeSpan.FromMinutes(2) };
+
     private readonly ConcurrentDictionary<int, bool> _handled = [];
     private volatile int _firstGood = int.MaxValue;
     private int _failures;
@@ -42,11 +46,10 @@ public sealed class HandlerOutageTests
     {
         await using Scenario test = await CreateAsync();
         Workload work = await WorkAsync(test, kind, 20);
-        HandlerOptions options = new() { CircuitBreaker = Breaker };
-        IHost host = await work.StartAsync(options);
+        IHost host = await work.StartAsync(Patient);
         await Until(() => _failures > 20 * 5);
         await host.StopAsync(Token);
-        host = await work.StartAsync(options);
+        host = await work.StartAsync(Patient);
 
         await UntilDegraded(host, "circuit breaker is open");
         _firstGood = 0;
@@ -83,7 +86,7 @@ public sealed class HandlerOutageTests
     {
         await using Scenario test = await CreateAsync();
         Workload work = await WorkAsync(test, kind, 2);
-        await work.StartAsync(new() { CircuitBreaker = Breaker, MaxAttempts = 2 });
+        await work.StartAsync(Patient with { MaxAttempts = 2 });
         await Until(() => _failures > 40);
         _firstGood = 0;
 
@@ -98,16 +101,16 @@ public sealed class HandlerOutageTests
     public async Task An_outage_is_noticed_although_some_records_need_no_database(HandlerKind kind)
     {
         await using Scenario test = await CreateAsync();
-        Workload work =
-            new(test, kind, "work", (value, token) => value % 3 == 2 ? Task.CompletedTask : HandleAsync(value, token));
+        Workload work = new(
+            test, kind, "work",
+            (value, token) => value > 5 && value % 3 == 2 ? Task.CompletedTask : HandleAsync(value, token));
         await work.CreateAsync(48);
-        await work.StartAsync(
-            new() { CircuitBreaker = Breaker, MaxConcurrency = 1, RetryBackoffMax = TimeSpan.FromMinutes(1) });
-        await Until(() => _failures > 32 * 10);
+        await work.StartAsync(Patient with { MaxConcurrency = 1 });
+        await Until(() => _failures > 34 * 10);
         _firstGood = 0;
 
         await work.UntilFinished(48);
-        Assert.Equal(32, _handled.Count);
+        Assert.Equal(34, _handled.Count);
     }
 
     [Theory]
@@ -119,7 +122,7 @@ public sealed class HandlerOutageTests
         await using Scenario test = await CreateAsync();
         Workload work = await WorkAsync(test, kind, 2);
         _firstGood = 2;
-        IHost host = await work.StartAsync(new());
+        IHost host = await work.StartAsync(Patient);
         await UntilDegraded(host, "circuit breaker is open");
 
         await work.SendAsync(2, 1);

@@ -19,7 +19,7 @@ public sealed class QueueHandlerTests
             await producer.SendAsync("in", "k", "not a number", Token);
         using IHost host = await StartAsync(
             test,
-            new() { ShouldRetry = error => error is not FormatException, RetryBackoffMax = TimeSpan.FromSeconds(1) },
+            new() { ShouldRetry = error => error is not FormatException, CircuitBreaker = null },
             (record, token) => (record.Value, record.DeliveryCount) switch
             {
                 (0, 1) or (1, _) => throw new IOException("Offline."),
@@ -258,7 +258,9 @@ public sealed class QueueHandlerTests
         await test.Client.Queues.ConfigureAsync("workers", configs, Token);
         int running = 0;
         ConcurrentBag<int> together = [];
-        using IHost host = await StartHostAsync(test, new(), async (record, token) =>
+
+        // The failures of an outage would not raise the delivery count.
+        using IHost host = await StartHostAsync(test, new() { CircuitBreaker = null }, async (record, token) =>
         {
             int atStart = Interlocked.Increment(ref running);
             await Task.Delay(record.Value % 5, token);
