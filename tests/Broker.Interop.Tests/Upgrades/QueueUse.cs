@@ -53,7 +53,8 @@ internal sealed class QueueUse : IFeatureUse
         string[] accepted = [round.Own("accepted"), round.Own("delayed"), .. round.Previous("open")];
         string[] retried = round.Previous("failing");
         string[] expected = [.. accepted, .. retried, round.Own("rejected"), round.Own("failing")];
-        await using var worker = round.Client.CreateQueueConsumer<string, string>(new() { GroupId = Queue });
+        await using var worker =
+            round.Client.CreateQueueConsumer<string, string>(new() { GroupId = Queue, IsolateLastDelivery = false });
         worker.Subscribe(Queue);
 
         // All are received before the first release, so that the failing job returns only in the next round.
