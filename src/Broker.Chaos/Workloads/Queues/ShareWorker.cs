@@ -40,9 +40,10 @@ internal sealed class ShareWorker(Stage stage, Random? dice)
 
         SdkReceiver Subscribe()
         {
-            // The worker renews locks itself, and the lock of a job that it abandons must expire.
+            // The worker renews locks itself, and the lock of a job that it abandons must expire without
+            // holding up its other jobs.
             var consumer = client.CreateQueueConsumer(
-                new() { GroupId = Share.GroupOf(stage), AutoRenewFor = TimeSpan.Zero });
+                new() { GroupId = Share.GroupOf(stage), AutoRenewFor = TimeSpan.Zero, IsolateLastDelivery = false });
             consumer.Subscribe(topic);
             return new SdkReceiver(consumer);
         }
