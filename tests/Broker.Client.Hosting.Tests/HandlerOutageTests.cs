@@ -15,6 +15,10 @@ public sealed class HandlerOutageTests
     private static readonly CircuitBreakerOptions Breaker =
         new() { BreakDuration = Brief, BreakDurationMax = Brief };
 
+    /// <summary>The first record's last attempt waits for the others, however slowly they start.</summary>
+    private static readonly HandlerOptions Patient =
+        new() { CircuitBreaker = Breaker, RetryBackoffMax = TimeSpan.FromMinutes(2) };
+
     private readonly ConcurrentDictionary<int, bool> _handled = [];
     private volatile int _firstGood = int.MaxValue;
     private int _failures;
@@ -42,11 +46,10 @@ public sealed class HandlerOutageTests
     {
         await using Scenario test = await CreateAsync();
         Workload work = await WorkAsync(test, kind, 20);
-        HandlerOptions options = new() { CircuitBreaker = Breaker };
-        IHost host = await work.StartAsync(options);
+        IHost host = await work.StartAsync(Patient);
         await Until(() => _failures > 20 * 5);
         await host.StopAsync(Token);
-        host = await work.StartAsync(options);
+        host = await work.StartAsync(Patient);
 
         await UntilDegraded(host, "circuit breaker is open");
         _firstGood = 0;
@@ -83,12 +86,67 @@ public sealed class HandlerOutageTests
     {
         await using Scenario test = await CreateAsync();
         Workload work = await WorkAsync(test, kind, 2);
-        await work.StartAsync(new() { CircuitBreaker = Breaker, MaxAttempts = 2 });
+        await work.StartAsync(Patient with { MaxAttempts = 2 });
         await Until(() => _failures > 40);
         _firstGood = 0;
 
         await work.UntilFinished(2);
         Assert.Equal([0, 1], _handled.Keys.Order());
+    }
+
+    [Theory]
+    [InlineData(HandlerKind.Record)]
+    [InlineData(HandlerKind.Queue)]
+    [InlineData(HandlerKind.ExactlyOnce)]
+    public async Task An_outage_is_noticed_although_some_records_need_no_database(HandlerKind kind)
+    {
+        await using Scenario test = await CreateAsync();
+        Workload work = new(
+            test, kind, "work",
+            (value, token) => value > 5 && value % 3 == 2 ? Task.CompletedTask : HandleAsync(value, token));
+        await work.CreateAsync(48);
+        await work.StartAsync(Patient with { MaxConcurrency = 1 });
+        await Until(() => _failures > 34 * 10);
+        _firstGood = 0;
+
+        await work.UntilFinished(48);
+        Assert.Equal(34, _handled.Count);
+    }
+
+    [Theory]
+    [InlineData(HandlerKind.Record)]
+    [InlineData(HandlerKind.Queue)]
+    [InlineData(HandlerKind.ExactlyOnce)]
+    public async Task One_good_record_shows_that_two_failing_ones_are_bad(HandlerKind kind)
+    {
+        await using Scenario test = await CreateAsync();
+        Workload work = await WorkAsync(test, kind, 2);
+        _firstGood = 2;
+        IHost host = await work.StartAsync(Patient);
+        await UntilDegraded(host, "circuit breaker is open");
+
+        await work.SendAsync(2, 1);
+
+        await work.UntilFinished(3);
+        Assert.Equal(2, (await test.DeadLettersAsync()).Count);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_record_without_a_real_call_does_not_end_the_wait_for_a_last_attempt(bool isTombstone)
+    {
+        await using Scenario test = await CreateAsync();
+        Workload work = await WorkAsync(test, HandlerKind.Routed, 1);
+        await using var producer = test.Client.CreateProducer<string, int>();
+        ProducerRecord<string, int> next = new("work", "0", 9) { AsTombstone = isTombstone };
+        await producer.SendAsync(isTombstone ? next.WithMessageType() : next.WithMessageType("other"), Token);
+        TimeSpan hour = TimeSpan.FromHours(1), stuck = TimeSpan.FromMilliseconds(500);
+        IHost host = await work.StartAsync(new() { MaxAttempts = 2, RetryBackoffMax = hour, StuckAfter = stuck });
+
+        await UntilHealth(host, "offset 0 has been in progress");
+
+        Assert.Equal(1, _failures);
     }
 
     [Theory]
@@ -142,7 +200,7 @@ public sealed class HandlerOutageTests
         DeadLetter origin = DeadLetter.From(letter.Headers)!;
         DeadLetter expected = new("work", new("work", 0), new(0), 3, "delivery-limit", origin.Timestamp!.Value);
         Assert.Equal(expected with { Error = "System.IO.IOException: the database is down" }, origin);
-        await Until(async () => (await test.Client.Queues.DescribeUsageAsync("work", Token))!.DeadLetters > 0);
+        Assert.Equal(1, (await test.Client.Queues.DescribeUsageAsync("work", Token))!.DeadLetters);
 
         _firstGood = 0;
         Assert.Equal(1, (await test.Client.Queues.RedriveAsync("work", token: Token)).Redriven);
