@@ -29,7 +29,8 @@ public sealed class CliFixture : IAsyncLifetime
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
-    public async ValueTask InitializeAsync() => Cluster = await TestCluster.StartAsync(1);
+    public async ValueTask InitializeAsync() => Cluster = await TestCluster.StartAsync(
+        new TestClusterOptions { Brokers = 1, Settings = { ["auto.create.topics.enable"] = "true" } });
 
     public async ValueTask DisposeAsync()
     {
