@@ -3,8 +3,8 @@ using Broker.Client.Handling;
 namespace Broker.Client.Hosting;
 
 /// <summary>
-/// Pauses a handler whose calls mostly fail, and probes with single calls until one succeeds. Meanwhile failures use up no
-/// attempts. Only temporary errors count. Immutable; validated when the host starts.
+/// Pauses a handler whose calls mostly fail, and probes with single calls until one succeeds. Meanwhile failures use up
+/// no attempts. Only temporary errors count. Immutable; validated when the host starts.
 /// </summary>
 public sealed record CircuitBreakerOptions
 {
