@@ -6,7 +6,14 @@ namespace Broker.Metadata;
 /// </summary>
 internal static class FeatureLevel
 {
+    /// <summary>The oldest level that stored metadata can have.</summary>
     public const int Oldest = 1;
+
+    /// <summary>
+    /// The oldest level at which a broker serves. The metadata leader raises older metadata to it before any replica,
+    /// extension or listener starts, so only code that reads stored data meets a lower level.
+    /// </summary>
+    public const int Floor = 13;
 
     /// <summary>ACLs and client quotas are stored, and forwarded requests carry their principal.</summary>
     public const int AccessControl = 7;
