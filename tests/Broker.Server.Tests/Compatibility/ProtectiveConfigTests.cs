@@ -106,15 +106,13 @@ public sealed class ProtectiveConfigTests
     }
 
     [Theory]
-    [InlineData(FeatureLevel.Newest, "", $"{Cordon}=*")]
-    [InlineData(FeatureLevel.Newest, "1", $"{Cordon}=/another/directory")]
-    [InlineData(FeatureLevel.Newest, "1", $"{Cordon}=*,/another/directory")]
-    [InlineData(FeatureLevel.Newest, "1", "max.connections=0")]
-    [InlineData(FeatureLevel.KafkaLimits - 1, "1", $"{Cordon}=*")]
-    [InlineData(FeatureLevel.KafkaLimits - 1, "1", "max.connections=100")]
-    public async Task A_value_that_cannot_take_effect_is_refused(int level, string broker, string config)
+    [InlineData("", $"{Cordon}=*")]
+    [InlineData("1", $"{Cordon}=/another/directory")]
+    [InlineData("1", $"{Cordon}=*,/another/directory")]
+    [InlineData("1", "max.connections=0")]
+    public async Task A_value_that_cannot_take_effect_is_refused(string broker, string config)
     {
-        await using NodeCluster cluster = await NodeCluster.StartAsync(1, $"--metadata.founding.level={level}");
+        await using NodeCluster cluster = await NodeCluster.StartAsync(1);
         using KafkaClient client = await KafkaClient.ConnectAsync(cluster.Nodes[0].Address);
         Assert.NotEqual(ErrorCode.None, await client.TryAlterAsync(OfBroker, broker, config));
         await client.AlterAsync(OfBroker, broker, config.Split('=')[0]);

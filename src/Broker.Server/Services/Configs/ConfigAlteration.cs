@@ -37,8 +37,8 @@ internal sealed class ConfigAlteration(
     {
         CancellationToken cancellation = AuditLog.Uncancelled;
 
-        // Names and feature levels are validated against an image with every change committed before this request. Log
-        // levels need no image: they are local, and are needed most when the metadata quorum is down.
+        // Names are validated against an image with every change committed before this request. Log levels need no
+        // image: they are local, and are needed most when the metadata quorum is down.
         bool isCurrent = resources.All(resource => resource.Type == ConfigResource.BrokerLogger)
             || await cluster.BarrierAsync(Limit, cancellation);
         HashSet<(sbyte, string)> twice =
@@ -161,30 +161,24 @@ internal sealed class ConfigAlteration(
 
     private TopicConfigWish? WishOf(ConfigResource resource, bool isCurrent, out (ErrorCode, string?) answer)
     {
-        ClusterImage image = cluster.Image;
-        TopicImage? topic = image.FindTopic(resource.Name);
-
-        // Checked here as well as in the planner, because an older metadata leader cannot decode the request.
-        answer = topic is null && !isCurrent
-            ? NoLeader
-            : topic is null
+        if (cluster.Image.FindTopic(resource.Name) is not { } topic)
+        {
+            answer = isCurrent
                 ? (ErrorCode.UnknownTopicOrPartition, $"Topic '{resource.Name}' does not exist.")
-                : TopicConfigPlanner.Require(image) is { } tooOld
-                    ? RefusalCode.Of(ControllerFault.Refused, tooOld)
-                    : (ErrorCode.None, null);
-        return answer.Item1 == ErrorCode.None
-            ? new TopicConfigWish(resource.Name, topic!.Id, resource.ReplacesAll, resource.Changes)
-            : null;
+                : NoLeader;
+            return null;
+        }
+
+        answer = (ErrorCode.None, null);
+        return new TopicConfigWish(resource.Name, topic.Id, resource.ReplacesAll, resource.Changes);
     }
 
     private (ErrorCode, string?)? CheckTopic(in CallContext call, ConfigResource topic) =>
         ShareConfigCheck.OfTopic(call, topic.Name, topic.Changes.ToDictionary(c => c.Name, c => c.Value), authorizer);
 
-    // The level is checked here too, because a metadata leader of an older version cannot decode the request.
     private (ErrorCode, string?)? CheckGroup(in CallContext call, ConfigResource group, ClusterImage image) =>
-        GroupConfigPlanner.Require(image, group.Changes) is { } tooOld
-            ? RefusalCode.Of(ControllerFault.Refused, tooOld)
-            : options.Own.Groups.Streams.Check(group.Changes) is { } excess ? (ErrorCode.InvalidConfig, excess)
+        options.Own.Groups.Streams.Check(group.Changes) is { } excess
+            ? (ErrorCode.InvalidConfig, excess)
             : ShareConfigCheck.Of(call, group, options.At(image).Groups.Share, image, authorizer);
 
     private GroupConfigSpec SpecOf(in CallContext call, ConfigResource group, ClusterImage image) => new(
@@ -207,25 +201,11 @@ internal sealed class ConfigAlteration(
         ConfigResource resource, bool isCurrent, bool validateOnly, CancellationToken cancellation)
     {
         // Kafka returns INVALID_REQUEST for any invalid broker config; INVALID_CONFIG is for topics.
-        ClusterImage image = cluster.Image;
-        string? objection = BrokerConfigRequest.Read(
-            resource, options.Own, image, out BrokerConfigWish wish);
+        string? objection = BrokerConfigRequest.Read(resource, options.Own, cluster.Image, out BrokerConfigWish wish);
         if (objection is not null)
             return (ErrorCode.InvalidRequest, objection);
         if (!isCurrent)
             return NoLeader;
-
-        // The level is checked here too, as above. broker.draining predates that level, so it is exempt.
-        bool isOlder = wish is { Changes: [], IsDraining: not null };
-        if (!isOlder && BrokerConfigPlanner.Require(image) is { } tooOld)
-            return RefusalCode.Of(ControllerFault.Refused, tooOld);
-
-        foreach (ConfigChange change in wish.Changes.Where(change => change.Operation == ConfigOperation.Set))
-        {
-            int level = DynamicSettings.Find(change.Name)!.RequiredLevel;
-            if (FeatureLevelPlanner.Require(image, level, $"Broker config '{change.Name}'") is { } unsupported)
-                return RefusalCode.Of(ControllerFault.Refused, unsupported);
-        }
 
         (ControllerFault fault, Refusal? refusal) = await controller.AlterBrokerConfigsAsync(
             wish, validateOnly, Limit, cancellation);

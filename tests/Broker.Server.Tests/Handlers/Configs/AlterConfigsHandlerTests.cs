@@ -128,18 +128,6 @@ public sealed class AlterConfigsHandlerTests : IDisposable
         Assert.Equal(BrokerId.None, Assert.Single(_bench.Controller.BrokerWishes).Broker);
     }
 
-    [Fact]
-    public async Task Below_the_level_only_the_mark_is_changed()
-    {
-        using var bench = new HandlerBench(FeatureLevel.BrokerConfigs - 1);
-        IncrementalAlterConfigsResponse refused =
-            await bench.AskAsync(Asking(BrokerResource, "3", Retention, Set, "5"), 1);
-        Assert.Equal(ErrorCode.UnsupportedVersion, refused.Responses[0].ErrorCode);
-        Assert.Contains("`broker cluster finalize`", refused.Responses[0].ErrorMessage, StringComparison.Ordinal);
-        await bench.AskAsync(Asking(BrokerResource, "3", Draining, Set, "true"), 1);
-        Assert.Equal((new BrokerId(3), true), Assert.Single(bench.Controller.Marked));
-    }
-
     [Theory]
     [InlineData(0, Set, "5")]
     [InlineData(1, Append, "compact")]
