@@ -62,7 +62,6 @@ internal sealed class AmqpListener(IClientListener listener, ExtensionHost host)
             ReportedVersion = _clients.Options.Amqp.ReportedVersion,
             IdleTimeout = _clients.Options.Amqp.IdleTimeout,
             StallTimeout = _clients.Options.Connections.StallTime,
-            Legacy = _clients.Options.Legacy,
             IsInMinority = () => host.Cluster.IsInMinority,
             Transit = HeapShare.AmqpTransit.NewBudget(limits),
             State = HeapShare.AmqpState.NewBudget(limits),

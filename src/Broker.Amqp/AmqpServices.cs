@@ -47,8 +47,6 @@ internal sealed record AmqpServices(IRouter Router, ConsumerRegistry Consumers, 
     /// <summary>What clients hold for as long as they like, such as links. While it is full, more is refused.</summary>
     public required MemoryBudget State { get; init; }
 
-    public LegacyOptions Legacy { get; init; } = new();
-
     public AmqpCounts Counts { get; } = new();
 }
 

@@ -68,10 +68,7 @@ internal sealed class BrokerRegistry : IBrokerExtension, ISchemaRegistry, ISchem
         };
         if (HeapPressure.OfProcess.Limit > 0)
             host.Run(stop => LoadWhenStateIsLargeAsync(host, view, stop));
-        var parser = new SchemaParser(HeapShare.ParsedSchemas.Of(_options.Resources))
-        {
-            RelaxesProtobuf = _options.Legacy.HasRelaxedProtobufRules,
-        };
+        var parser = new SchemaParser(HeapShare.ParsedSchemas.Of(_options.Resources));
         var validator = new SchemaValidator(view, parser, _time);
         _worker = new Worker(host.Context.Scheduler);
         var writer = new RegistryWriter(host.SchemaLog, view, _worker, maxBytes, _time, _stop.Token)

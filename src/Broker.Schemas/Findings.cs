@@ -11,9 +11,6 @@ internal sealed class Findings
     /// <summary>Whether a JSON property that only one schema declares is taken to be harmless.</summary>
     public bool IsLenient { get; init; }
 
-    /// <summary>Whether Protobuf changes pass that are readable, but that Confluent's registry refuses.</summary>
-    public bool RelaxesProtobuf { get; init; }
-
     /// <summary>Whether further findings would not be reported.</summary>
     public bool IsFull => _found.Count >= SchemaLimits.MaxIncompatibilities;
 

@@ -23,9 +23,6 @@ internal sealed class JsonOutput : IDisposable
 
     public Utf8JsonWriter Writer { get; }
 
-    /// <inheritdoc cref="Records.PayloadConverter.PrintsLegacyAvroBytes"/>
-    public bool HasLegacyBytes { get; init; }
-
     /// <summary>Call before each value. Throws a PayloadException if the output or the stack is exhausted.</summary>
     public void Reserve(long bytes = 0)
     {

@@ -103,17 +103,10 @@ internal abstract class ParsedSchema
     /// <inheritdoc cref="CheckCanRead(ParsedSchema)"/>
     /// <param name="writer">The schema of the data.</param>
     /// <param name="isLenient">Lets a JSON schema add and remove properties, like Confluent's LENIENT.</param>
-    public IReadOnlyList<Incompatibility> CheckCanRead(ParsedSchema writer, bool isLenient) =>
-        CheckCanRead(writer, isLenient, relaxesProtobuf: false);
-
-    /// <inheritdoc cref="CheckCanRead(ParsedSchema)"/>
-    /// <param name="writer">The schema of the data.</param>
-    /// <param name="isLenient">Lets a JSON schema add and remove properties, like Confluent's LENIENT.</param>
-    /// <param name="relaxesProtobuf">Accepts readable Protobuf changes that Confluent's registry refuses.</param>
-    public IReadOnlyList<Incompatibility> CheckCanRead(ParsedSchema writer, bool isLenient, bool relaxesProtobuf)
+    public IReadOnlyList<Incompatibility> CheckCanRead(ParsedSchema writer, bool isLenient)
     {
         ArgumentNullException.ThrowIfNull(writer);
-        var findings = new Findings { IsLenient = isLenient, RelaxesProtobuf = relaxesProtobuf };
+        var findings = new Findings { IsLenient = isLenient };
         if (writer.Format != Format)
         {
             findings.Add(
@@ -162,16 +155,10 @@ internal abstract class ParsedSchema
 
     /// <summary>The payload as compact UTF-8 JSON.</summary>
     /// <exception cref="PayloadException">The payload is invalid, or its JSON exceeds the given size.</exception>
-    public byte[] ToJson(ReadOnlySpan<byte> payload, int maxBytes = SchemaLimits.MaxConvertedBytes) =>
-        Print(payload, maxBytes, hasLegacyBytes: false);
-
-    internal byte[] Print(ReadOnlySpan<byte> payload, int maxBytes, bool hasLegacyBytes)
+    public byte[] ToJson(ReadOnlySpan<byte> payload, int maxBytes = SchemaLimits.MaxConvertedBytes)
     {
         ThrowIfInvalid(payload);
-        using var output = new JsonOutput(Math.Min(maxBytes, SchemaLimits.MaxConvertedBytes))
-        {
-            HasLegacyBytes = hasLegacyBytes,
-        };
+        using var output = new JsonOutput(Math.Min(maxBytes, SchemaLimits.MaxConvertedBytes));
         WriteJson(payload, output);
         return output.ToArray();
     }

@@ -18,10 +18,6 @@ internal sealed class IncomingLink(Session session, Attach request)
 
     private static readonly Accepted Success = new();
 
-    /// <summary>Null if the link shares the partition of its session.</summary>
-    private readonly Publisher? _publisher =
-        session.Connection.Services.Legacy.HasPartitionPerLink ? new(session.Connection.Client) : null;
-
     /// <summary>Both are null on an anonymous link, where each message names its destination.</summary>
     private Destination? _destination;
     private RabbitAddress? _route;
@@ -101,7 +97,7 @@ internal sealed class IncomingLink(Session session, Attach request)
             Transaction? transaction =
                 arrival.State is TransactionalState state ? Connection.Transactions.Find(state.TxnId) : null;
             bool isRelayed = _destination is null && _route is null;
-            var record = new MessageRecord(message, Connection.Origin, isRelayed, Services.Legacy.IgnoresSchedules);
+            var record = new MessageRecord(message, Connection.Origin, isRelayed);
             RabbitAddress? route =
                 isRelayed ? Connection.VirtualHost.Locate(record.Address!, record.IsForQueue) : _route;
             DestinationName? address = record.Address is { } to ? DestinationName.Parse(to, record.IsForQueue) : null;
@@ -111,7 +107,7 @@ internal sealed class IncomingLink(Session session, Attach request)
             {
                 Connection.Inbound.Add(record.Size);
                 if (route is null)
-                    (_publisher ?? Session.Publisher).Publish(publication);
+                    Session.Publisher.Publish(publication);
                 else
                     Session.Exchanges.Publish(new(this, arrival, route, record.Size), record);
                 return;
@@ -138,12 +134,6 @@ internal sealed class IncomingLink(Session session, Attach request)
         Complete(0);
         while (End is null)
             await Changed.WaitAsync();
-    }
-
-    protected override async Task FinishAsync()
-    {
-        await base.FinishAsync();
-        _publisher?.Release();
     }
 
     /// <summary>Directs a transaction's message to a queue of the virtual host, which the commit resolves.</summary>

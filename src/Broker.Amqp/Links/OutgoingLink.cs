@@ -229,7 +229,7 @@ internal sealed class OutgoingLink(Session session, Attach request) : Link(sessi
     /// </summary>
     private bool IsListenerFailure(Delivery released) =>
         Connection.IsQpidJms && _hasDeadLetters && !Session.IsTransacted && !_wasDrained && End is null
-        && (Credit > 0 || !_consumer!.HoldsEarlierThan(released)) && !Services.Legacy.HasUncountedReleases;
+        && (Credit > 0 || !_consumer!.HoldsEarlierThan(released));
 
     /// <summary>Null if the address is the name of a topic or native queue.</summary>
     private async Task<DeclaredSource?> FindDeclaredAsync(string address, bool? wantsQueue)
@@ -249,7 +249,7 @@ internal sealed class OutgoingLink(Session session, Attach request) : Link(sessi
 
     /// <summary>Read on a dead-letter topic alone is enough to subscribe to it.</summary>
     private bool TakesDeadLetters(Destination topic, Source source) => topic.IsDeadLetterTopic
-        && !Services.Legacy.WatchesDeadLetters && source.Durable is null or 0 && !Has(source.Capabilities, "shared")
+        && source.Durable is null or 0 && !Has(source.Capabilities, "shared")
         && Caller.AuthorizeGroup(topic.Name) is null;
 
     private ConsumerSpec QueueSpec(Destination queue, Source source)

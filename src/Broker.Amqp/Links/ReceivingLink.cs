@@ -114,8 +114,6 @@ internal abstract class ReceivingLink(Session session, Attach request, int windo
         arrival = new(arrival.Id, arrival.IsSettled || transfer.Settled == true, transfer.State ?? arrival.State);
         bool isLast = transfer is not { More: true, Aborted: not true };
         AmqpFault? refusal = _refusal ?? Admit(payload.Count, isLast);
-        if (refusal is { Condition: AmqpFault.MessageSizeExceeded } && Services.Legacy.DetachesOnOversize)
-            throw refusal;
         if (!isLast)
         {
             if (refusal is null)

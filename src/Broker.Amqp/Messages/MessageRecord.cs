@@ -25,10 +25,8 @@ internal sealed class MessageRecord
     private const long MaxHeaderNumber = 999_999_999_999_999_999;
 
     /// <param name="isRelayed">The link has no address, so the message must have one.</param>
-    /// <param name="ignoresSchedules">The scheduling properties of ActiveMQ and Artemis have no effect.</param>
     /// <exception cref="AmqpFault">The message is malformed.</exception>
-    public MessageRecord(
-        ReadOnlyMemory<byte> message, long origin, bool isRelayed = false, bool ignoresSchedules = false)
+    public MessageRecord(ReadOnlyMemory<byte> message, long origin, bool isRelayed = false)
     {
         ReadOnlySpan<byte> bytes = message.IsEmpty ? throw AmqpFault.Malformed("The message is empty.") : message.Span;
         var sections = Sections.Parse(bytes);
@@ -41,7 +39,7 @@ internal sealed class MessageRecord
             key = text;
         HasExtraKeys = !sections.Annotations.Find(ExtraKeysAnnotation).IsNull;
 
-        AddApplicationProperties(sections.ApplicationProperties, ignoresSchedules);
+        AddApplicationProperties(sections.ApplicationProperties);
         EncodedItems properties = sections.Properties.Items;
         foreach (string? name in PropertyHeaders)
         {
@@ -54,11 +52,8 @@ internal sealed class MessageRecord
             Headers.Add(new(QueueHeaders.Priority, [(byte)('0' + Math.Min(priority, 9))]));
         AddTime(QueueHeaders.DeliverAt, sections.Annotations.Find("x-opt-delivery-time"u8));
         AddTime(QueueHeaders.Delay, sections.Annotations.Find("x-opt-delivery-delay"u8));
-        if (!ignoresSchedules)
-        {
-            RefuseRepetition(sections.Annotations.Find("x-opt-delivery-repeat"u8));
-            RefuseRepetition(sections.Annotations.Find("x-opt-delivery-cron"u8));
-        }
+        RefuseRepetition(sections.Annotations.Find("x-opt-delivery-repeat"u8));
+        RefuseRepetition(sections.Annotations.Find("x-opt-delivery-cron"u8));
 
         AddTime(QueueHeaders.TimeToLive, sections.Header[Field.TimeToLive]);
         AddTime(QueueHeaders.ExpiresAt, sections.Properties[Field.AbsoluteExpiryTime]);
@@ -133,7 +128,7 @@ internal sealed class MessageRecord
     private static bool IsNumber(ReadOnlySpan<byte> text) =>
         text.Length is > 0 and <= 18 && !text.ContainsAnyExceptInRange((byte)'0', (byte)'9');
 
-    private void AddApplicationProperties(Encoded map, bool ignoresSchedules)
+    private void AddApplicationProperties(Encoded map)
     {
         int count = 0;
         for (EncodedItems items = map.Items; !items.IsEmpty;)
@@ -149,10 +144,10 @@ internal sealed class MessageRecord
 
             string name = Encoding.UTF8.GetString(key.Content);
             byte[]? text = TextOf(value);
-            string? alias = text is null || ignoresSchedules ? null : TimeHeaderOf(name);
+            string? alias = text is null ? null : TimeHeaderOf(name);
             if ((alias is not null || IsTime(name)) && !IsNumber(text))
                 throw new AmqpFault(AmqpFault.InvalidField, $"The property {name} must be a number of milliseconds.");
-            if (!ignoresSchedules && name is "AMQ_SCHEDULED_REPEAT" or "AMQ_SCHEDULED_CRON")
+            if (name is "AMQ_SCHEDULED_REPEAT" or "AMQ_SCHEDULED_CRON")
                 RefuseRepetition(value);
             if (alias is not null)
                 Headers.Add(new(alias, text));

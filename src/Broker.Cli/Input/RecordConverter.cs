@@ -6,20 +6,18 @@ using Broker.Schemas.Records;
 namespace Broker.Cli.Input;
 
 /// <summary>Converts a topic's keys and values to and from JSON.</summary>
-internal sealed class RecordConverter(RegistryConnection connection, string topic, bool hasLegacyBytes = false)
+internal sealed class RecordConverter(RegistryConnection connection, string topic)
 {
-    public PayloadConverter Keys { get; } =
-        new Converter(connection, topic, isKey: true) { PrintsLegacyAvroBytes = hasLegacyBytes };
+    public PayloadConverter Keys { get; } = new Converter(connection, topic, isKey: true);
 
-    public PayloadConverter Values { get; } =
-        new Converter(connection, topic, isKey: false) { PrintsLegacyAvroBytes = hasLegacyBytes };
+    public PayloadConverter Values { get; } = new Converter(connection, topic, isKey: false);
 
     /// <summary>Fails now if there is no registry to use, instead of for every record.</summary>
     public static async Task<RecordConverter> OpenAsync(
-        RegistryConnection connection, string topic, bool hasLegacyBytes, CancellationToken token)
+        RegistryConnection connection, string topic, CancellationToken token)
     {
         await connection.GetAsync(token);
-        return new RecordConverter(connection, topic, hasLegacyBytes);
+        return new RecordConverter(connection, topic);
     }
 
     /// <exception cref="FormatException">The JSON does not match its schema.</exception>

@@ -58,9 +58,5 @@ internal sealed class RecordFormatter(ApiCall call, string topic, PayloadEncodin
         }
     }
 
-    private RegistryConverter NewConverter(bool isKey) => new(call, topic, isKey)
-    {
-        KeepsOriginal = keepsOriginal,
-        PrintsLegacyAvroBytes = call.Node.Options.Legacy.PrintsAvroBytes,
-    };
+    private RegistryConverter NewConverter(bool isKey) => new(call, topic, isKey) { KeepsOriginal = keepsOriginal };
 }

@@ -133,8 +133,7 @@ internal sealed class Candidate
                 ParsedSchema old = parser.Get(state, other);
                 own ??= Parse(state);
                 (ParsedSchema reader, ParsedSchema writer) = isForward ? (old, own) : (own, old);
-                _checked[(other.Hash, isForward, isLenient)] = found =
-                    reader.CheckCanRead(writer, isLenient, parser.RelaxesProtobuf);
+                _checked[(other.Hash, isForward, isLenient)] = found = reader.CheckCanRead(writer, isLenient);
             }
 
             conflicts.AddRange(found.Select(each => new Conflict(version.Version, isForward, each.Path, each.Reason)));

@@ -13,9 +13,6 @@ internal sealed class SchemaParser(long maxBytes)
     private long _bytes;
     private long _insertions;
 
-    /// <summary>Whether the parsed Protobuf schemas are compared by the rules of release 1.0.0.</summary>
-    public bool RelaxesProtobuf { get; init; }
-
     /// <summary>Cheap. Null if the schema would have to be parsed.</summary>
     public ParsedSchema? Find(StoredSchema schema)
     {

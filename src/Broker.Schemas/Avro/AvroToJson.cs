@@ -62,10 +62,6 @@ internal static class AvroToJson
         }
     }
 
-    /// <summary>Whether release 1.0.0 printed the amount as a number.</summary>
-    private static bool IsLegacyNumber(AvroLogicalType logical, Amount amount, int bytes) =>
-        logical.IsDecimal && bytes <= 64 && amount is { Precision: <= 38, Scale: <= 76 };
-
     private static void WriteUnion(AvroType union, ref ByteReader reader, JsonOutput output)
     {
         var branch = union.Children[reader.ZigZag()];
@@ -105,8 +101,7 @@ internal static class AvroToJson
 
     public static void WriteBytes(AvroType type, ReadOnlySpan<byte> bytes, JsonOutput output)
     {
-        if (AvroLogicalValues.ToAmount(type.Logical, bytes) is { } amount &&
-            (!output.HasLegacyBytes || IsLegacyNumber(type.Logical!, amount, bytes.Length)))
+        if (AvroLogicalValues.ToAmount(type.Logical, bytes) is { } amount)
         {
             output.Writer.WriteRawValue(amount.ToString());
             return;
@@ -115,7 +110,7 @@ internal static class AvroToJson
         // The specification maps each byte to the character of the same number.
         output.Reserve(bytes.Length);
         string text = Encoding.Latin1.GetString(bytes);
-        if (output.HasLegacyBytes || !AvroLogicalValues.IsBinary(type) || AvroLogicalValues.LooksLikeBytes(type, text))
+        if (!AvroLogicalValues.IsBinary(type) || AvroLogicalValues.LooksLikeBytes(type, text))
         {
             output.WriteString(Encoding.UTF8.GetBytes(text));
             return;

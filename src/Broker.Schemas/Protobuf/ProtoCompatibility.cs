@@ -44,7 +44,7 @@ internal sealed class ProtoCompatibility(Findings findings)
         _ => type,
     };
 
-    private string? ProblemOf(ProtoField reader, ProtoField writer)
+    private static string? ProblemOf(ProtoField reader, ProtoField writer)
     {
         bool sameEncoding = FamilyOf(reader.Type) == FamilyOf(writer.Type) ||
             (reader.Type == FieldType.Bytes && writer.Type == FieldType.String);
@@ -56,7 +56,7 @@ internal sealed class ProtoCompatibility(Findings findings)
 
         return writer is { IsRepeated: true, IsNumeric: true } && !reader.IsRepeated
             ? "the writer's field is a repeated number, and the reader's is not. Keep it repeated."
-            : !findings.RelaxesProtobuf && writer.IsNumeric && writer.HasLabel && reader.HasLabel &&
+            : writer.IsNumeric && writer.HasLabel && reader.HasLabel &&
                 (writer.IsRepeated != reader.IsRepeated || (writer.IsRequired && !reader.IsRequired))
             ? "the reader's number has another label than the writer's. Keep the label, or use a new field number."
             : null;
@@ -89,8 +89,7 @@ internal sealed class ProtoCompatibility(Findings findings)
             }
         }
 
-        var dropped = writer.Required.Where(each => !findings.RelaxesProtobuf && reader.Find(each.Number) is null);
-        foreach (var field in dropped)
+        foreach (var field in writer.Required.Where(each => reader.Find(each.Number) is null))
         {
             findings.Add(path.Field(field.Name), "the reader lacks this required field of the writer. Keep it.");
         }
@@ -137,8 +136,7 @@ internal sealed class ProtoCompatibility(Findings findings)
 
         // A oneof can only be removed as a whole, whatever its remaining fields are now part of.
         var removed = writer.Fields.Where(each => each.Oneof is not null).GroupBy(each => each.Oneof)
-            .Where(oneof => oneofs.Contains(oneof.Key) ||
-                (!findings.RelaxesProtobuf && oneof.Any(each => reader.Find(each.Number) is not null)))
+            .Where(oneof => oneofs.Contains(oneof.Key) || oneof.Any(each => reader.Find(each.Number) is not null))
             .SelectMany(oneof => oneof).Where(each => reader.Find(each.Number) is null);
         foreach (var field in removed)
         {

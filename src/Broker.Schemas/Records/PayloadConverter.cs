@@ -22,9 +22,6 @@ internal abstract class PayloadConverter(string topic, bool isKey, TimeProvider 
     /// <summary>Whether every decoded payload has its <see cref="DecodedPayload.Original"/>.</summary>
     public bool KeepsOriginal { get; init; }
 
-    /// <summary>Prints Avro bytes as a string, except for a decimal of up to 38 digits, as release 1.0.0 did.</summary>
-    public bool PrintsLegacyAvroBytes { get; init; }
-
     /// <summary>A payload with more JSON than this is not decoded.</summary>
     public virtual int MaxJsonBytes => SchemaLimits.MaxConvertedBytes;
 
@@ -43,7 +40,7 @@ internal abstract class PayloadConverter(string topic, bool isKey, TimeProvider 
         ReadOnlySpan<byte> payload = bytes.Span[WireFormat.HeaderSize..];
         try
         {
-            byte[] json = schema.Print(payload, MaxJsonBytes, PrintsLegacyAvroBytes);
+            byte[] json = schema.ToJson(payload, MaxJsonBytes);
             string? message = (schema as ProtobufSchema)?.MessageNameOf(payload);
             bool needsOriginal = KeepsOriginal || !IsRestored(schema, json, message, payload);
             return new(json) { SchemaId = id, Message = message, Original = needsOriginal ? bytes.ToArray() : null };
@@ -63,15 +60,9 @@ internal abstract class PayloadConverter(string topic, bool isKey, TimeProvider 
         ReadOnlyMemory<byte> json, SchemaChoice choice, byte[]? original, CancellationToken token)
     {
         (int id, ParsedSchema schema) = await ResolveAsync(choice, token);
-        byte[]? before = DecodeOriginal(schema, id, choice.Message, original, hasLegacyBytes: false);
+        byte[]? before = DecodeOriginal(schema, id, choice.Message, original);
         if (before is not null && json.Span.SequenceEqual(before))
             return original!;
-        if (schema is AvroSchema
-            && DecodeOriginal(schema, id, choice.Message, original, hasLegacyBytes: true) is { } old
-            && json.Span.SequenceEqual(old))
-        {
-            return original!;
-        }
 
         try
         {
@@ -124,14 +115,14 @@ internal abstract class PayloadConverter(string topic, bool isKey, TimeProvider 
         }
     }
 
-    private byte[]? DecodeOriginal(ParsedSchema schema, int id, string? message, byte[]? original, bool hasLegacyBytes)
+    private byte[]? DecodeOriginal(ParsedSchema schema, int id, string? message, byte[]? original)
     {
         if (!WireFormat.TryRead(original, out int originalId, out ReadOnlySpan<byte> payload) || originalId != id)
             return null;
         try
         {
             bool isSameMessage = (schema as ProtobufSchema)?.MessageNameOf(payload) == message;
-            return isSameMessage ? schema.Print(payload, MaxJsonBytes, hasLegacyBytes) : null;
+            return isSameMessage ? schema.ToJson(payload, MaxJsonBytes) : null;
         }
         catch (PayloadException)
         {

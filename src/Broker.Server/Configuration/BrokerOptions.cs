@@ -47,8 +47,6 @@ public sealed record BrokerOptions
 
     internal AmqpOptions Amqp { get; init; } = new();
 
-    internal LegacyOptions Legacy { get; init; } = new();
-
     public MetricsOptions Metrics { get; init; } = new();
 
     public LogFormat LogFormat { get; init; }

@@ -599,8 +599,7 @@ internal static class Settings
             Table, TopicDefaultSetting.Table, ThreadSettings.Table, BalancerSettings.Table, RemoteLogSettings.Table,
             StreamsSettings.Table, ShareSettings.Table, RemoteStorageSettings.Table, SiteSettings.Table,
             BackupSettings.Table, BudgetSettings.Table, AuthorizationSettings.Table, MonitoringSettings.Table,
-            HttpApiSettings.Table, AmqpSettings.Table, SchemaRegistrySettings.Table, LegacySettings.Table,
-            SecuritySettings.Table,
+            HttpApiSettings.Table, AmqpSettings.Table, SchemaRegistrySettings.Table, SecuritySettings.Table,
         }.SelectMany(table => table.Declarations),
     ];
 

@@ -123,7 +123,7 @@ internal static class AdminTable
         QueueContents contents = new(cluster, services.ShareStates!, groups, router);
         QueueDeleter deleter = new(
             cluster, changes, check, contents, router.Subscriptions, groups, new(router.Requests, router.Leaders),
-            topics, () => services.Options.Legacy, services.ProtectionGuard, authorizer, audit);
+            topics, services.ProtectionGuard, authorizer, audit);
         QueueCreator creator = new(
             cluster, changes, deleter, groups, router.Subscriptions, topics, services.ConfigAlteration,
             services.LiveOptions, authorizer, audit);

@@ -49,7 +49,6 @@ internal sealed class NodeQueues
             Discards = discards,
             HasQuorumExited = () => control.Liveness.HasQuorumExited,
             Limits = options.Resources,
-            Legacy = options.Legacy,
             TypedProperties = properties,
             Budgets = control.Budgets,
             Deadlines = deadlines,

@@ -36,7 +36,7 @@ internal static class NodeRouting
         var fallback = new TunnelCalls(services.Cluster, pool, mesh);
         var leaders = new LeaderCalls(services.Cluster, local, lanes, fallback, services.Deadlines);
         var subscriptions = new ShareSubscriptions(
-            leaders, services.CoordinatorTopics.Offsets, services.ConfigAlteration, () => services.Options.Legacy,
+            leaders, services.CoordinatorTopics.Offsets, services.ConfigAlteration,
             services.Loggers.CreateLogger("Broker.Queues"));
         var requests = new BrokerRequests(leaders, pool, services.CoordinatorTopics.Offsets);
         var inspection = new LocalInspection(services.Cluster, services.Partitions, services.Health, services.Links);

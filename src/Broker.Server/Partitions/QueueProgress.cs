@@ -13,15 +13,12 @@ internal sealed record QueueProgress(Offset Start, Offset FinishedEnd, long Fini
 
     public static QueueProgress None { get; } = new(Offset.Zero, Offset.Zero, 0);
 
-    /// <summary>Whether finished jobs count against the size limit, as in release 1.0.0.</summary>
-    public bool CountsFinished { get; init; }
-
     /// <summary>
     /// Estimates the size of the finished jobs from their number. They stay on disk behind an unfinished one, so only a
     /// bounded amount is exempt from the size limit.
     /// </summary>
     /// <param name="bytes">The size of the log from <see cref="Start"/> to <see cref="FinishedEnd"/>.</param>
-    public long ExemptBytes(long bytes, long limit) => CountsFinished ? 0 : (long)Math.Min(
+    public long ExemptBytes(long bytes, long limit) => (long)Math.Min(
         (double)bytes * Finished / (FinishedEnd.Value - Start.Value),
         Math.Max(MinExemptBytes, MaxExemptLimits * limit));
 }

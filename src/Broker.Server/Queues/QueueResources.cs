@@ -42,8 +42,6 @@ internal sealed record QueueResources
     /// </summary>
     public Func<bool> HasQuorumExited { get; init; } = () => false;
 
-    public LegacyOptions Legacy { get; init; } = new();
-
     public TypedProperties? TypedProperties { get; init; }
 
     /// <summary>Limits the reads of background indexing, for a broker that takes over many backlogs at once.</summary>

@@ -404,7 +404,7 @@ internal sealed class SharePartition : Deadline
             }
             else if (!_isClosed && (_machine is not { Ledger.IsProvisional: false } || !onlyIfMissing))
             {
-                Install(LedgerRestart.Of(this, _machine, start, IsExtended, _resources.Legacy.WatchesDeadLetters));
+                Install(LedgerRestart.Of(this, _machine, start));
 
                 // Unlike a fetch, a reset has not waited for this broker's metadata to catch up.
                 _machine?.Ledger.ConfigIndex =

@@ -227,9 +227,6 @@ internal sealed class ShareReplica(Partition partition, string topic, QueueResou
         {
             partition.Progress = _committed.GetValueOrDefault(topic) is { } own
                 ? new QueueProgress(new(own.Start), new(own.FinishedEnd), own.Finished)
-                {
-                    CountsFinished = resources.Legacy.CountsFinishedJobs,
-                }
                 : QueueProgress.None;
         }
 

@@ -109,44 +109,6 @@ public sealed class IncomingLinkTests
         Assert.Equal(condition, Assert.IsType<Rejected>(peer.TakeLastOutcome()).Error.Condition.Value);
     }
 
-    [Theory]
-    [InlineData("AMQ_SCHEDULED_DELAY", "soon")]
-    [InlineData("AMQ_SCHEDULED_DELAY", 5000L)]
-    [InlineData("_AMQ_SCHED_DELIVERY", 5000L)]
-    [InlineData("AMQ_SCHEDULED_REPEAT", 9)]
-    [InlineData("AMQ_SCHEDULED_CRON", "0 * * * *")]
-    public void An_ignored_schedule_is_an_ordinary_property(string name, object value)
-    {
-        using var rig = new Rig(legacy: new() { IgnoresSchedules = true });
-        Peer peer = rig.Connect();
-        MessageAnnotations annotations = new();
-        annotations.Map["x-opt-delivery-repeat"] = 3;
-        byte[] message = Sample.Text("a", annotations, Sample.Properties((name, value)));
-
-        peer.Publish(peer.Sender("jobs"), message);
-
-        Assert.IsType<Accepted>(peer.TakeLastOutcome());
-        Assert.Equal(
-            [name, Envelope.Header],
-            new MessageRecord(message, 0, ignoresSchedules: true).Record.Headers!.Select(header => header.Key));
-    }
-
-    [Fact]
-    public void An_oversized_message_can_detach_its_link_which_releases_its_own_publisher()
-    {
-        using var rig = new Rig(legacy: new() { DetachesOnOversize = true, HasPartitionPerLink = true });
-        Peer peer = rig.Connect();
-        int sessions = rig.Router.Sessions;
-        uint link = peer.Sender("jobs");
-
-        peer.Publish(link, Sample.Text("a"));
-        peer.Publish(link, Sample.Text(new string('x', 2 * Rig.MaxMessageBytes)));
-
-        Assert.Equal(AmqpFault.MessageSizeExceeded, peer.Take<Detach>().Error.Condition.Value);
-        Assert.Single(rig.Router.Logs["jobs"]);
-        Assert.Equal(sessions, rig.Router.Sessions);
-    }
-
     [Fact]
     public void Credit_is_renewed_only_as_messages_are_committed()
     {

@@ -45,11 +45,10 @@ public sealed class OutgoingLinkTests
     [InlineData("drained", 9, 0, false)]
     [InlineData("transacted", 2, 0, false)]
     [InlineData("shared", 9, 0, false)]
-    [InlineData("legacy", 9, 1, false)]
     [InlineData("other client", 9, 0, false)]
     public void A_release_counts_only_for_a_failed_JMS_listener(string kind, uint credit, uint released, bool counts)
     {
-        using var rig = new Rig(legacy: new() { HasUncountedReleases = kind == "legacy" });
+        using var rig = new Rig();
         Peer peer = rig.Dial().Open("app", 1000, 65_536, null, kind == "other client" ? "other" : "QpidJMS");
         if (kind == "transacted")
             peer.Sender(new Coordinator());

@@ -1,4 +1,3 @@
-using Broker.Server.Configuration;
 using Broker.Server.Queues.Messaging;
 using Broker.Storage;
 using Microsoft.Extensions.Logging;
@@ -16,7 +15,7 @@ internal sealed class Rig : SynchronizationContext, ILogger, IDisposable
     private readonly List<Peer> _peers = [];
     private readonly List<Exception> _bugs = [];
 
-    public Rig(int stateBytes = 64 << 20, int transitBytes = 64 << 20, LegacyOptions? legacy = null)
+    public Rig(int stateBytes = 64 << 20, int transitBytes = 64 << 20)
     {
         SetSynchronizationContext(this);
         Router = new MemoryRouter(Time);
@@ -29,7 +28,6 @@ internal sealed class Rig : SynchronizationContext, ILogger, IDisposable
             StallTimeout = TimeSpan.FromSeconds(30),
             Transit = new MemoryBudget(transitBytes),
             State = new MemoryBudget(stateBytes),
-            Legacy = legacy ?? new(),
             IsInMinority = () => IsInMinority,
         };
     }

@@ -27,7 +27,6 @@ internal static class SettingPage
         ("Security", @"ssl|sasl|security|authorizer|super|allow|principal|listener\.|peer.secret"),
         ("Monitoring", "metrics|logging"),
         ("HTTP, AMQP and the schema registry", "http|amqp|schema"),
-        ("Behavior of 1.0.0", "legacy"),
     ];
 
     private static readonly (string Task, string Keys)[] MostUsed =

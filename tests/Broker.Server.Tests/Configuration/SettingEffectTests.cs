@@ -90,8 +90,6 @@ public sealed class SettingEffectTests
     // The executable, which this suite does not reference, sets up logging and starts the HTTP server.
     // The suite does not reference the HTTP API either.
     private static bool IsRead(string option) => Read.Contains(option)
-        || RepositoryFiles.Read("src", "Broker.HttpApi", "Records", "RecordFormatter.cs").Contains(
-            option.Replace("LegacyOptions.", "Options.Legacy.", StringComparison.Ordinal), StringComparison.Ordinal)
         || RepositoryFiles.Read("src", "Broker.HttpApi", "Pipeline", "ApiPipeline.cs").Contains(
             option.Replace("HttpApiOptions.", "Options.HttpApi.", StringComparison.Ordinal), StringComparison.Ordinal)
         || (ServingSource("BrokerService.cs") + ServingSource("ServeCommand.cs")).Contains(

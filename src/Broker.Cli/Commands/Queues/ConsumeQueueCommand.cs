@@ -60,7 +60,7 @@ internal sealed class ConsumeQueueCommand : ClientCommand
     {
         Arguments.Add(_topic);
         Options.AddAll(_group, _from, _selector, _ack, _reason, _count, _untilEmpty, _idle, _format, _separator);
-        Options.AddAll(_host, _exclusive, _decoding.Decode, _decoding.LegacyBytes, _registry, DryRun.Option());
+        Options.AddAll(_host, _exclusive, _decoding.Decode, _registry, DryRun.Option());
     }
 
     private enum Outcome

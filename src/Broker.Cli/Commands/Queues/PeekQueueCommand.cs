@@ -37,7 +37,7 @@ internal sealed class PeekQueueCommand : ClientCommand
         : base("peek", "Print unfinished jobs without taking them, by partition and offset")
     {
         Arguments.Add(_group);
-        Options.AddAll(_count, _all, _topic, _format, _separator, _decoding.Decode, _decoding.LegacyBytes, _registry);
+        Options.AddAll(_count, _all, _topic, _format, _separator, _decoding.Decode, _registry);
         Options.Add(_host);
     }
 

@@ -58,7 +58,7 @@ internal sealed class ConsumeCommand : ClientCommand
     {
         Arguments.Add(_topic);
         Option[] options = [_from, _last, _count, _untilEnd, _partition, _group, _isolation, _format, _separator];
-        Options.AddAll([.. options, _decoding.Decode, _decoding.LegacyBytes, _registry, _host, DryRun.Option()]);
+        Options.AddAll([.. options, _decoding.Decode, _registry, _host, DryRun.Option()]);
     }
 
     protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)

@@ -3,7 +3,7 @@ using Broker.Cli.Input;
 
 namespace Broker.Cli.Commands.Records;
 
-/// <summary>The options of commands that can print records as JSON.</summary>
+/// <summary>The option of commands that can print records as JSON.</summary>
 internal sealed class DecodeOptions
 {
     public Option<bool> Decode { get; } = new("--decode")
@@ -11,15 +11,8 @@ internal sealed class DecodeOptions
         Description = "Print keys and values as JSON, using their schemas in the registry",
     };
 
-    public Option<bool> LegacyBytes { get; } = new("--legacy-avro-bytes")
-    {
-        Description = "Decode as 1.0.0 did: Avro bytes are a string, except for a decimal of up to 38 digits",
-    };
-
-    /// <summary>Null if neither option is given.</summary>
+    /// <summary>Null if the option is not given.</summary>
     public async Task<RecordConverter?> OpenAsync(
         ParseResult parsed, RegistryConnection registry, string topic, CancellationToken token) =>
-        parsed.GetValue(Decode) || parsed.GetValue(LegacyBytes)
-            ? await RecordConverter.OpenAsync(registry, topic, parsed.GetValue(LegacyBytes), token)
-            : null;
+        parsed.GetValue(Decode) ? await RecordConverter.OpenAsync(registry, topic, token) : null;
 }

@@ -4,7 +4,6 @@ using Broker.Model;
 using Broker.Model.Acls;
 using Broker.Protocol;
 using Broker.Protocol.Admin;
-using Broker.Server.Configuration;
 using Broker.Server.Controller;
 using Broker.Server.Controller.Messages;
 using Broker.Server.Queues.Routing;
@@ -35,7 +34,6 @@ internal sealed class QueueDeleter(
     QueueRequests groups,
     GroupRequests offsets,
     TopicService topics,
-    Func<LegacyOptions> legacy,
     ProtectionGuard protection,
     Authorizer authorizer,
     AuditLog audit)
@@ -45,9 +43,7 @@ internal sealed class QueueDeleter(
         string name = request.Name;
         AdminException.ThrowIfFailed(authorizer.Denial(call, AclOperation.Delete, Resource.Group(name)));
         await changes.CatchUpAsync(call);
-        if (cluster.Image.FindTopic(name) is not { Settings.IsQueue: true } queue
-            || (legacy().DeletesGroupOnly && !request.KeepsDeadLetters
-                && !authorizer.Allows(call, AclOperation.DescribeConfigs, Resource.Topic(name))))
+        if (cluster.Image.FindTopic(name) is not { Settings.IsQueue: true } queue)
         {
             return request.KeepsDeadLetters
                 ? new(await FinishAsync(call, name))
@@ -85,20 +81,7 @@ internal sealed class QueueDeleter(
         // Checked before the fences too, so that a refused deletion does not pause a busy queue's producers.
         call = call with { IsAuthorized = true, Cancellation = AuditLog.Uncancelled };
         await check.RequireUnusedAsync(call, queue, letters, force);
-        if (image.Level >= FeatureLevel.AtomicQueues)
-        {
-            await DeleteAtomicallyAsync(call, queue, letters, force, confirm);
-        }
-        else
-        {
-            // Older brokers know no fences. The topics come last, so that a retry completes the deletion.
-            if (await subscriptions.DeleteAsync(call, name) is { Code: not ErrorCode.GroupIdNotFound } error)
-                throw QueueRequests.Failure(error.Code, error.Message);
-            var delete = new DeleteTopics(IdsOf(TopicsOf(queue, letters)));
-            await changes.CommitAsync(call, changes.ClearConfigs(name), delete);
-            if (letters?.ReasonToKeep is null && !keepsLetters)
-                await DeleteDeadLetterGroupAsync(call, name);
-        }
+        await DeleteAtomicallyAsync(call, queue, letters, force, confirm);
 
         string? kept = letters?.ReasonToKeep is null ? null : letters.Topic.Name;
         string detail = (force ? "force" : "") + (kept is null ? "" : $" kept={kept}");

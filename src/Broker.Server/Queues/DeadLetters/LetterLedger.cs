@@ -25,14 +25,12 @@ internal static class LetterLedger
     /// ones stay handled unless the group receives them again.
     /// </summary>
     /// <param name="start">The first offset to deliver; null for a deletion.</param>
-    /// <param name="onlyWatches">A new group watches even if it begins at the oldest letter.</param>
-    public static ShareLedger? Restart(ShareLedger? old, long logStart, long? start, bool onlyWatches = false)
+    public static ShareLedger? Restart(ShareLedger? old, long logStart, long? start)
     {
         long first = start ?? logStart;
 
-        // A group that begins after the oldest letter only watches, as in release 1.1.0. So does one from 1.0.0.
-        bool watches = (first > logStart || (onlyWatches && start is not null))
-            && old is not { TakesDeadLetters: true, IsProvisional: false };
+        // A group that begins after the oldest letter only watches.
+        bool watches = first > logStart && old is not { TakesDeadLetters: true, IsProvisional: false };
 
         // A first fetch keeps what purges and running redrives have done.
         bool keepsAll = old is { IsProvisional: true } && start is not null;

@@ -16,7 +16,6 @@ internal sealed class ImplicitQueues(
 {
     /// <summary>Temporary queues and dead-letter topics are created only by their owners.</summary>
     public bool MayCreate(string name) => options.At(cluster.Image).Topics.AutoCreate
-        && !options.Own.Legacy.RefusesMissingQueues
         && !name.StartsWith(Destination.TemporaryPrefix, StringComparison.Ordinal)
         && !DeadLetterTopics.IsDefaultName(name);
 

@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
 using Broker.Metadata;
 using Broker.Protocol;
-using Broker.Server.Configuration;
 using Broker.Server.Coordination;
 using Broker.Server.Routing;
 using Broker.Server.Routing.Calls;
@@ -14,7 +13,7 @@ namespace Broker.Server.Queues.Routing;
 
 /// <summary>Creates, finds and deletes share groups for callers that are already authorized. Thread-safe.</summary>
 internal sealed partial class ShareSubscriptions(
-    LeaderCalls leaders, InternalTopic groupLog, ConfigAlteration configs, Func<LegacyOptions> legacy, ILogger logger)
+    LeaderCalls leaders, InternalTopic groupLog, ConfigAlteration configs, ILogger logger)
 {
     private const string ReadCommitted = "read_committed";
 
@@ -50,7 +49,6 @@ internal sealed partial class ShareSubscriptions(
         return found.Failure is { } error ? error : new Routed<string[]>(found.Topics, null);
     }
 
-    /// <summary>A coordinator of release 1.0.0 reports no members.</summary>
     public async Task<(string[] Topics, bool HasMembers, RouteError? Error)> DescribeAsync(
         CallContext caller, string group)
     {
@@ -77,20 +75,15 @@ internal sealed partial class ShareSubscriptions(
         return null;
     }
 
-    private ImmutableSortedDictionary<string, string> ConfigsOfNew(string group) =>
+    private static ImmutableSortedDictionary<string, string> ConfigsOfNew(string group) =>
         ImmutableSortedDictionary.Create<string, string>(StringComparer.Ordinal)
             .Add(ShareConfigTable.IsolationLevel, ReadCommitted)
-            .AddRange(SubscriptionConfigs.IsDurable(group) && leaders.Cluster.Image.Level >= FeatureLevel.QueueSemantics
-                ? QueueConfigs.NewGroupConfigs
-                : []);
+            .AddRange(SubscriptionConfigs.IsDurable(group) ? QueueConfigs.NewGroupConfigs : []);
 
     /// <summary>Deletes a group that has another filter. One that has stored none keeps its backlog.</summary>
     private async Task<RouteError?> PlanFilterAsync(
         CallContext caller, string group, SubscriptionFilter filter, List<ConfigChange> changes)
     {
-        if (leaders.Cluster.Image.Level < FeatureLevel.QueueSemantics)
-            return null;
-
         // A stale image must not cost a backlog, and an unchanged subscription must work without the quorum.
         bool isCurrent = await leaders.Cluster.BarrierAsync(CatchUpTimeout, CancellationToken.None);
         string wanted = SubscriptionConfigs.HashOf(filter.Id);
@@ -105,7 +98,7 @@ internal sealed partial class ShareSubscriptions(
 
         changes.Add(new(SubscriptionConfigs.Filter, ConfigOperation.Set, wanted));
         changes.Add(new(SubscriptionConfigs.Selector, ConfigOperation.Set, filter.Selector ?? ""));
-        if (isUnchanged || legacy().KeepsBacklog)
+        if (isUnchanged)
             return null;
 
         RouteError? error = await DeleteAsync(caller, group);

@@ -48,7 +48,7 @@ public sealed class SchemaRecordTests(CliFixture cli) : IDisposable
     }
 
     [Fact]
-    public async Task A_big_decimal_is_printed_as_bytes_only_on_request()
+    public async Task A_big_decimal_is_printed_as_a_number()
     {
         string topic = await cli.NewTopicAsync();
         await _registry.RegisterAsync(
@@ -57,7 +57,6 @@ public sealed class SchemaRecordTests(CliFixture cli) : IDisposable
         string[] consume = ["consume", topic, "--from", "earliest", "-e", "--decode"];
 
         Assert.Equal("6.5\n", (await cli.RunAsync(consume)).Success());
-        Assert.Equal("\"\\u0002A\\u0002\"\n", (await cli.RunAsync([.. consume, "--legacy-avro-bytes"])).Success());
     }
 
     [Theory]

@@ -45,8 +45,6 @@ public sealed class AgreedSettingsTests
     [InlineData("backup.retained.points", "9", "10", "10")]
     [InlineData("backup.retained.hours", "0", "-1", "24")]
     [InlineData("backup.retained.days", "9", "-1", "9")]
-    [InlineData("legacy.amqp.keep.backlog", "false", "true", "true")]
-    [InlineData("legacy.queue.delete.group.only", "false", "true", "true")]
     public void Both_brokers_use_the_value_that_keeps_more(string key, string one, string other, string agreed)
     {
         foreach ((string own, string peer) in new[] { (one, other), (other, one) })
