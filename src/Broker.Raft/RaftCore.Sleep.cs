@@ -27,11 +27,8 @@ internal sealed partial class RaftCore
     /// <summary>Whether a leader needs only one idle tick, instead of <see cref="RaftOptions.SleepTicks"/>.</summary>
     public bool SleepsEarly { get; set; }
 
-    /// <summary>
-    /// Whether a leader sends sleep notices, which need no response. Otherwise it sends only offers. Set it only if all
-    /// replicas run release 1.4.0 or later.
-    /// </summary>
-    public bool SendsSleepNotices { get; set; }
+    /// <summary>Whether the owner calls <see cref="TrySleep(bool)"/>. The metadata quorum never does.</summary>
+    internal bool MayHibernate { get; private set; }
 
     private bool IsQuiescent => Options.SleepTicks > 0 && !Abstains && !AppendsRefused && HardStateIsDurable
         && CommitIndex == Log.LastIndex && PersistedIndex == Log.LastIndex
@@ -44,8 +41,11 @@ internal sealed partial class RaftCore
     /// <summary>Advances hibernation and returns <see cref="IsAsleep"/>. Call it once after each tick.</summary>
     /// <param name="isIdle">Whether the owner has no work that needs the group's heartbeats.</param>
     /// <param name="needsTicks">Keeps this replica awake, without any effect on its peers.</param>
-    public bool TrySleep(bool isIdle, bool needsTicks) =>
-        IsAsleep = IsAsleep || (_role.TrySleep(isIdle && IsQuiescent) && !needsTicks);
+    public bool TrySleep(bool isIdle, bool needsTicks)
+    {
+        MayHibernate = true;
+        return IsAsleep = IsAsleep || (_role.TrySleep(isIdle && IsQuiescent) && !needsTicks);
+    }
 
     /// <summary>Wakes the replica because the owner needs ticks again. Its peers keep hibernating.</summary>
     public void Rouse() => IsAsleep = false;

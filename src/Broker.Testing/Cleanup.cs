@@ -1,7 +1,6 @@
 using Broker.Client;
 using Broker.Client.Administration;
 using Broker.Client.Groups;
-using Broker.Metadata;
 using Broker.Protocol.Admin.Exchanges;
 
 namespace Broker.Testing;
@@ -19,8 +18,7 @@ internal sealed class Cleanup(TestCluster cluster, BrokerClient client, TestScop
     {
         _errors.Clear();
         await RemoveProtectionsAsync(token).ConfigureAwait(false);
-        if (cluster.NewestImage is { Level: >= FeatureLevel.Exchanges })
-            await DeleteDefinitionsAsync(token).ConfigureAwait(false);
+        await DeleteDefinitionsAsync(token).ConfigureAwait(false);
 
         // Deleting a queue also deletes its topics and its configs.
         GroupSurvey groups = await client.Groups.ListAsync(token).ConfigureAwait(false);
@@ -40,15 +38,10 @@ internal sealed class Cleanup(TestCluster cluster, BrokerClient client, TestScop
 
     private bool Covers(string name) => scope is null || name.StartsWith(scope.Prefix, StringComparison.Ordinal);
 
-    private async Task RemoveProtectionsAsync(CancellationToken token)
-    {
-        if (cluster.NewestImage is not { Level: >= FeatureLevel.Protections })
-            return;
-        await ForAllAsync(
-            (await client.Protections.ListAsync(token).ConfigureAwait(false))
-                .Where(each => each.Topics > 0 && Covers(each.Protection.Name)),
-            each => client.Protections.RemoveAsync(each.Protection, token)).ConfigureAwait(false);
-    }
+    private async Task RemoveProtectionsAsync(CancellationToken token) => await ForAllAsync(
+        (await client.Protections.ListAsync(token).ConfigureAwait(false))
+            .Where(each => each.Topics > 0 && Covers(each.Protection.Name)),
+        each => client.Protections.RemoveAsync(each.Protection, token)).ConfigureAwait(false);
 
     // A consumer that was disposed without leaving stays in its group until its session times out.
     private async Task DeleteGroupAsync(string group, CancellationToken token)

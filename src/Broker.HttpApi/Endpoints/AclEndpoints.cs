@@ -64,7 +64,7 @@ internal static class AclEndpoints
             call.RequireCluster(AclOperation.Alter);
             foreach (AclBinding acl in acls)
             {
-                if (AclRules.Check(acl, call.Services.Cluster.Image) is { } problem)
+                if (AclRules.Check(acl) is { } problem)
                     AdminException.ThrowIfFailed($"Cannot create ACL '{acl}'", ErrorCode.InvalidRequest, problem);
             }
 

@@ -55,12 +55,9 @@ internal sealed record AccessRules(ImmutableSortedSet<AclBinding> Acls, Immutabl
         static bool IsDeny(AclBinding acl) => acl.Permission == AclPermission.Deny;
     }
 
-    /// <summary>Checks the feature level and the size limit.</summary>
+    /// <summary>Checks the size limit.</summary>
     public static Plan Change(ClusterImage image, AccessChanged change)
     {
-        if (FeatureLevelPlanner.Require(image, change.RequiredLevel, "Changing users, ACLs or quotas") is { } tooOld)
-            return tooOld;
-
         AccessRules next = image.Access.Apply(change);
         if (next.Credentials.Count > MaxCount)
             return Plan.Refuse(RefusalReason.InvalidRequest, $"A cluster can have {MaxCount} SCRAM credentials.");

@@ -6,10 +6,6 @@ namespace Broker.Metadata;
 /// <summary>What is set on a broker, or for all of them, is changed while they run.</summary>
 internal static class BrokerConfigPlanner
 {
-    /// <summary>Null where the cluster is at the level that knows the record.</summary>
-    public static Refusal? Require(ClusterImage image) => FeatureLevelPlanner.Require(
-        image, FeatureLevel.BrokerConfigs, "Changing dynamic broker configs");
-
     /// <summary>The records that make it so, nothing where it is so already, or why not.</summary>
     /// <param name="disks">For <see cref="DrainPlanner"/>, if the broker is to leave.</param>
     public static Plan Change(
@@ -30,7 +26,7 @@ internal static class BrokerConfigPlanner
             return marked;
 
         string[] named = [.. wish.Changes.Select(change => change.Name)];
-        return (Require(image) ?? LeaderRacks.ValidateDefault(image, after)) is { } refusal
+        return LeaderRacks.ValidateDefault(image, after) is { } refusal
             ? refusal
             : Plan.Of([.. marked.Records, .. KeptValues.Configure(image, wish.Broker, after, named)]);
     }

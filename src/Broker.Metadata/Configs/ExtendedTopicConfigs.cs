@@ -5,10 +5,7 @@ using static Broker.Metadata.TopicConfigTable;
 
 namespace Broker.Metadata;
 
-/// <summary>
-/// Topic configs that need <see cref="FeatureLevel.ExtendedConfigs"/> for any value but the default. An older broker
-/// stores them and ignores them, so their effect would depend on which broker leads.
-/// </summary>
+/// <summary>Kafka's topic configs for compression, flushing, compaction lag, timestamps and throttles.</summary>
 internal static class ExtendedTopicConfigs
 {
     private const long Never = long.MaxValue;
@@ -55,23 +52,16 @@ internal static class ExtendedTopicConfigs
             FollowerThrottledReplicas, $"Replicas that catch up at no more than {ReplicationThrottles.FollowerRate}."),
     ];
 
-    /// <summary>Null if the individually valid configs agree with each other and with the feature level.</summary>
-    public static Refusal? Validate(ClusterImage image, ImmutableSortedDictionary<string, string> configs)
+    /// <summary>Null if the individually valid configs agree with each other.</summary>
+    public static Refusal? Validate(ImmutableSortedDictionary<string, string> configs)
     {
         var settings = TopicSettings.From(configs);
-        if (settings.MinCompactionLagMs > settings.MaxCompactionLagMs)
-        {
-            return new Refusal(
+        return settings.MinCompactionLagMs > settings.MaxCompactionLagMs
+            ? new Refusal(
                 RefusalReason.InvalidConfig,
                 $"Topic config '{MinCompactionLagMs}' is {settings.MinCompactionLagMs}; it must not exceed "
-                + $"'{MaxCompactionLagMs}', which is {settings.MaxCompactionLagMs}.");
-        }
-
-        TopicConfigDefinition? used = Definitions.FirstOrDefault(
-            config => configs.TryGetValue(config.Name, out string? value) && value != config.Default);
-        return used is null
-            ? null
-            : FeatureLevelPlanner.Require(image, FeatureLevel.ExtendedConfigs, $"Topic config '{used.Name}'");
+                + $"'{MaxCompactionLagMs}', which is {settings.MaxCompactionLagMs}.")
+            : null;
     }
 
     private static TopicConfigDefinition Replicas(string name, string documentation) => Custom(

@@ -45,13 +45,10 @@ internal sealed class LeaderRacks
     public int RankOf(BrokerId broker) =>
         Array.IndexOf(_names, _image.Brokers.GetValueOrDefault(broker)?.Rack) is >= 0 and var at ? at : _names.Length;
 
-    /// <summary>Unknown racks are accepted here, so that a topic can be mirrored or restored to another site.</summary>
-    internal static Refusal? ValidateTopic(ClusterImage image, ImmutableSortedDictionary<string, string> configs) =>
-        configs.GetValueOrDefault(Config) is { Length: > 0 }
-            ? FeatureLevelPlanner.Require(image, FeatureLevel.LeaderRacks, $"Topic config '{Config}'")
-            : null;
-
-    /// <summary>Refuses an unknown rack that a change adds to the cluster's default.</summary>
+    /// <summary>
+    /// Refuses an unknown rack that a change adds to the cluster's default. A topic may name unknown racks, so that it
+    /// can be mirrored or restored to another site.
+    /// </summary>
     internal static Refusal? ValidateDefault(ClusterImage image, ImmutableSortedDictionary<string, string> configs) =>
         Parse(image, configs.GetValueOrDefault(Config)).Unknown.Except(Of(image, null).Names).FirstOrDefault()
             is { } unknown

@@ -34,11 +34,7 @@ internal static class TieringConfigs
 
     /// <param name="configs">The topic's configs after the change.</param>
     public static Refusal? Validate(
-        ClusterImage image,
-        string topic,
-        bool wasEnabled,
-        ImmutableSortedDictionary<string, string> configs,
-        TopicDefaults defaults)
+        string topic, bool wasEnabled, ImmutableSortedDictionary<string, string> configs, TopicDefaults defaults)
     {
         if (configs.GetValueOrDefault(Enable) != "true")
         {
@@ -51,7 +47,7 @@ internal static class TieringConfigs
 
         ImmutableSortedDictionary<string, string> effective = defaults.Complete(configs);
         var settings = TopicSettings.From(effective);
-        return (wasEnabled ? null : CheckAvailable(image, topic, defaults))
+        return (wasEnabled ? null : CheckAvailable(topic, defaults))
             ?? CheckPolicy(wasEnabled || settings.IsQueue ? configs : effective)
             ?? CheckLimit(
                 LocalRetentionBytes, settings.LocalRetentionBytes, TopicConfigTable.RetentionBytes,
@@ -61,12 +57,12 @@ internal static class TieringConfigs
                 settings.IsCopyDisabled);
     }
 
-    private static Refusal? CheckAvailable(ClusterImage image, string topic, TopicDefaults defaults) =>
+    private static Refusal? CheckAvailable(string topic, TopicDefaults defaults) =>
         InternalTopics.IsInternal(topic) ? Invalid($"The internal topic '{topic}' cannot use tiered storage.")
         : !defaults.HasRemoteStorage ? Invalid(
             $"{Enable} needs remote storage, but the metadata leader has none. Set remote.storage.url on every broker "
             + "and restart them.")
-        : FeatureLevelPlanner.Require(image, FeatureLevel.TieredStorage, "Tiered storage");
+        : null;
 
     private static Refusal? CheckPolicy(ImmutableSortedDictionary<string, string> configs) =>
         ConfigValues.Items(configs.GetValueOrDefault(TopicConfigTable.CleanupPolicy, "")).Contains("compact")

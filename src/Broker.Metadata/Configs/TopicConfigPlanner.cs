@@ -7,18 +7,9 @@ namespace Broker.Metadata;
 /// <summary>What is set on a living topic is changed, one config at a time or all together.</summary>
 internal static class TopicConfigPlanner
 {
-    /// <summary>Null where the cluster is at the level that knows the record.</summary>
-    public static Refusal? Require(ClusterImage image) =>
-        FeatureLevelPlanner.Require(image, FeatureLevel.TopicConfigs, "Changing the configs of a topic");
-
     /// <summary>One <see cref="TopicConfigsChanged"/>, nothing where they are so already, or why not.</summary>
     public static Plan Change(ClusterImage image, TopicConfigWish wish, TopicDefaults defaults)
     {
-        if (Require(image) is { } tooOld)
-        {
-            return tooOld;
-        }
-
         if (image.FindTopic(wish.Id) is not { } topic)
         {
             return Plan.Refuse(RefusalReason.UnknownTopic, $"Topic '{wish.Topic}' was deleted.");
@@ -27,11 +18,10 @@ internal static class TopicConfigPlanner
         Refusal? refusal = Draft(topic, wish, out ImmutableSortedDictionary<string, string> configs)
             ?? CheckFixed(topic, configs)
             ?? SchemaConfigs.Validate(image, configs)
-            ?? ExtendedTopicConfigs.Validate(image, configs)
-            ?? LeaderRacks.ValidateTopic(image, configs)
+            ?? ExtendedTopicConfigs.Validate(configs)
             ?? QueueConfigs.Validate(image, topic.Name, configs)
             ?? OrderedPartitions.Validate(image, topic.Partitions.Count, configs)
-            ?? TieringConfigs.Validate(image, topic.Name, topic.Settings.IsTiered, configs, defaults)
+            ?? TieringConfigs.Validate(topic.Name, topic.Settings.IsTiered, configs, defaults)
             ?? CheckInternal(topic, configs, defaults);
         if (refusal is not null)
         {

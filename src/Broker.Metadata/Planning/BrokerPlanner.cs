@@ -74,14 +74,6 @@ internal static class BrokerPlanner
             return Plan.Refuse(RefusalReason.UnknownBroker, $"Broker {broker} is not registered.");
         }
 
-        if (image.Level < FeatureLevel.UnregisterBroker)
-        {
-            return Plan.Refuse(
-                RefusalReason.LevelTooOld,
-                $"Unregistering a broker needs feature level {FeatureLevel.UnregisterBroker}; this cluster is at "
-                + $"{image.Level}. Upgrade all brokers, then run 'broker cluster finalize'.");
-        }
-
         int replicas = image.Topics.Values.Sum(topic => topic.Partitions.Count(each => each.Replicas.Contains(broker)));
         if (replicas > 0)
         {

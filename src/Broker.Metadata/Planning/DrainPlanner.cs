@@ -14,14 +14,6 @@ internal static class DrainPlanner
         bool isDraining,
         IReadOnlyDictionary<BrokerId, RoomReport> disks)
     {
-        if (image.Level < FeatureLevel.Draining)
-        {
-            return Plan.Refuse(
-                RefusalReason.LevelTooOld,
-                $"Draining a broker needs feature level {FeatureLevel.Draining}; this cluster is at {image.Level}. "
-                + "Upgrade all brokers, then run `broker cluster finalize`.");
-        }
-
         if (!image.Brokers.TryGetValue(broker, out BrokerRegistration? found))
         {
             return NotRegistered(image, broker);
@@ -40,18 +32,12 @@ internal static class DrainPlanner
     /// <summary>Marks the broker, and makes the metadata leader move its replicas. Idempotent.</summary>
     public static Plan Start(ClusterImage image, BrokerId broker, IReadOnlyDictionary<BrokerId, RoomReport> disks)
     {
-        if (RequireManaged(image) is { } tooOld)
-            return tooOld;
-
         Plan marked = Mark(image, broker, isDraining: true, disks);
         var configs = image.ConfigsOf(broker).SetItem(ClusterImage.DrainStartedConfig, "true");
         return marked.Refusal is not null || image.IsDrainStarted(broker)
             ? marked
             : Plan.Of([.. marked.Records, new BrokerConfigsChanged(broker, configs)]);
     }
-
-    public static Refusal? RequireManaged(ClusterImage image) =>
-        FeatureLevelPlanner.Require(image, FeatureLevel.ManagedDrains, "A drain by the metadata leader");
 
     internal static Refusal NotRegistered(ClusterImage image, BrokerId broker) => new(
         RefusalReason.InvalidRequest,

@@ -73,15 +73,6 @@ internal static class InternalTopics
 
     public static int FewestReplicas(TopicImage topic) => topic.Partitions.Min(partition => partition.Target.Length);
 
-    /// <summary>Null if a topic of this name may be created at the cluster's feature level.</summary>
-    internal static Refusal? CheckCreate(ClusterImage image, string name) => name switch
-    {
-        ConsumerOffsets => FeatureLevelPlanner.Require(image, FeatureLevel.Groups, "A consumer group"),
-        TransactionState => FeatureLevelPlanner.Require(image, FeatureLevel.Transactions, "A transaction"),
-        Schemas => FeatureLevelPlanner.Require(image, FeatureLevel.SchemaRegistry, "The schema registry"),
-        _ => null,
-    };
-
     /// <summary>Null if clients may delete or grow a topic of this name.</summary>
     internal static Refusal? CheckChange(string name) => IsInternal(name)
         ? new Refusal(

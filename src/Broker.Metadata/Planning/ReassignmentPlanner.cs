@@ -17,10 +17,6 @@ internal static class ReassignmentPlanner
         ClusterImage image, ReassignmentWish wish, TopicDefaults defaults, out PartitionTarget? target)
     {
         target = null;
-        if (FeatureLevelPlanner.Require(image, FeatureLevel.Reassignments, "Reassigning partitions") is { } tooOld)
-        {
-            return tooOld;
-        }
 
         if (image.FindTopic(wish.Topic) is not { } topic)
         {

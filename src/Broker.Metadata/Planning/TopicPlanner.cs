@@ -23,13 +23,11 @@ internal static class TopicPlanner
 
         Refusal? refusal = TopicConfigTable.Check(wish.Configs, out ImmutableSortedDictionary<string, string> configs)
             ?? SchemaConfigs.Validate(image, configs)
-            ?? ExtendedTopicConfigs.Validate(image, configs)
-            ?? LeaderRacks.ValidateTopic(image, configs)
+            ?? ExtendedTopicConfigs.Validate(configs)
             ?? QueueConfigs.Validate(image, wish.Name, configs)
-            ?? TieringConfigs.Validate(image, wish.Name, wasEnabled: false, configs, defaults)
-            ?? CheckDurability(image, wish.Name, configs)
-            ?? TopicNames.CheckCollision(image, wish.Name)
-            ?? InternalTopics.CheckCreate(image, wish.Name);
+            ?? TieringConfigs.Validate(wish.Name, wasEnabled: false, configs, defaults)
+            ?? CheckDurability(wish.Name, configs)
+            ?? TopicNames.CheckCollision(image, wish.Name);
         if (refusal is not null)
         {
             return refusal;
@@ -110,21 +108,14 @@ internal static class TopicPlanner
     }
 
     /// <summary>What groups and transactions stand on is not left to page caches.</summary>
-    private static Refusal? CheckDurability(
-        ClusterImage image, string name, ImmutableSortedDictionary<string, string> configs)
-    {
-        if (configs.GetValueOrDefault(TopicConfigTable.Durability) != TopicConfigTable.Relaxed)
-        {
-            return null;
-        }
-
-        return InternalTopics.IsAlwaysFlushed(name)
+    private static Refusal? CheckDurability(string name, ImmutableSortedDictionary<string, string> configs) =>
+        InternalTopics.IsAlwaysFlushed(name)
+        && configs.GetValueOrDefault(TopicConfigTable.Durability) == TopicConfigTable.Relaxed
             ? new Refusal(
                 RefusalReason.InvalidConfig,
                 $"Topic '{name}' can't be '{TopicConfigTable.Relaxed}': its writes are always flushed before they are "
                 + "acknowledged.")
-            : FeatureLevelPlanner.Require(image, FeatureLevel.Relaxed, "A relaxed topic");
-    }
+            : null;
 
     private static Refusal? Place(
         ClusterImage image,

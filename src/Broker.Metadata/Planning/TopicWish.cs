@@ -19,11 +19,10 @@ internal sealed record TopicWish(
     ImmutableArray<PartitionAssignment> Assignments,
     ImmutableArray<KeyValuePair<string, string?>> Configs)
 {
-    /// <summary>The user to charge it to, from <see cref="FeatureLevel.Teams"/>.</summary>
+    /// <summary>The user to charge it to.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public string? Principal { get; init; }
 
-    /// <summary>An older metadata leader ignores it.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public TopicPurpose Purpose { get; init; }
 }

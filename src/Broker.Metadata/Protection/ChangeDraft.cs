@@ -136,13 +136,9 @@ internal sealed class ChangeDraft(ClusterImage origin)
 
     private MetadataRecord[] Change(TopologyRecord record) => Apply(TopologyPlanner.Change(Image, record, MayApply));
 
-    /// <summary>A config is reviewed even if the cluster's feature level is too low to set it.</summary>
     private MetadataRecord[] Apply(Plan plan)
     {
-        Image = (Image with { Level = FeatureLevel.Newest }).Apply(plan.Records, Image.Index + 1) with
-        {
-            Level = _origin.Level,
-        };
+        Image = Image.Apply(plan.Records, Image.Index + 1);
         return [.. plan.Records];
     }
 }

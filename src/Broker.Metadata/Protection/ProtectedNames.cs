@@ -30,8 +30,6 @@ internal sealed record ProtectedNames(ImmutableSortedSet<string> Names, Immutabl
     public static Plan Change(ClusterImage image, ProtectionChanged change)
     {
         ProtectedNames current = image.Protections;
-        if (FeatureLevelPlanner.Require(image, FeatureLevel.Protections, "A protection") is { } tooOld)
-            return tooOld;
         if (current.Contains(change) == change.IsProtected)
             return Plan.Nothing;
         string? problem = change switch

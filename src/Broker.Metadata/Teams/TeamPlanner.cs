@@ -9,8 +9,6 @@ internal static class TeamPlanner
     public static Plan Set(ClusterImage image, Team team)
     {
         Team? current = image.Teams.GetValueOrDefault(team.Prefix);
-        if (FeatureLevelPlanner.Require(image, FeatureLevel.Teams, "A team limit") is { } tooOld)
-            return tooOld;
         if (FindProblem(image, team, current) is { } problem)
             return Plan.Refuse(RefusalReason.InvalidRequest, problem);
         return team == current ? Plan.Nothing : Plan.Of(new TeamSet(team));

@@ -83,9 +83,6 @@ internal sealed class EarlyElection(
     /// <summary>Releases the other voters from their leader, then asks one with the whole log to campaign.</summary>
     private async Task NominateAsync(Voter voter, long term, CancellationToken cancellation)
     {
-        if (feed.Image.Level < FeatureLevel.MetadataLeadershipTransfer)
-            return;
-
         BrokerId[] others = [.. voter.Roll.Voters.Remove(options.Self)];
         long[] ends = await Task.WhenAll(others.Select(other => CallAsync(other, QuorumRequest.Resigned)));
         voter.Timer.ForgetLeader();

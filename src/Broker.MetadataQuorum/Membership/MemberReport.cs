@@ -19,7 +19,7 @@ internal sealed record MemberReport(
     /// <summary>Its disk is hung, slow or full.</summary>
     public bool IsImpaired { get; init; }
 
-    /// <summary>The voters that it has a direct link to. Null from release 1.0.0, which does not report them.</summary>
+    /// <summary>The voters that it has a direct link to. Null in an observer's own report.</summary>
     public ImmutableSortedSet<BrokerId>? Reached { get; init; }
 
     public bool Reaches(BrokerId voter) => Reached?.Contains(voter) ?? true;

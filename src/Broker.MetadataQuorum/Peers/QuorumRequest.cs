@@ -23,7 +23,7 @@ internal enum QuorumRequest
     /// <summary>To the leader: adds or removes a voter.</summary>
     Change = 6,
 
-    /// <summary>Requests the hash of the image at an index. Older versions return an empty response.</summary>
+    /// <summary>Requests the hash of the image at an index.</summary>
     ImageHash = 7,
 
     /// <summary>The caller resigned as leader of a term. Returns the voter's log end, or nothing.</summary>

@@ -40,14 +40,13 @@ internal static class VoterCodec
     public static MemberReport ReadReport(ReadOnlyMemory<byte> bytes)
     {
         var reader = new MessagePackReader(bytes);
-        int values = PeerCodec.Expect(ref reader, 6);
-        var report = new MemberReport(
+        PeerCodec.Expect(ref reader, 9);
+        return new MemberReport(
             reader.ReadBoolean(),
             reader.ReadInt64(),
             new Incarnation(PeerCodec.ReadGuid(ref reader)),
             new MetadataLeadership(new BrokerId(reader.ReadInt32()), reader.ReadInt64()),
-            ReadRoll(ref reader));
-        return values < 9 ? report : report with
+            ReadRoll(ref reader))
         {
             Term = reader.ReadInt64(),
             IsImpaired = reader.ReadBoolean(),

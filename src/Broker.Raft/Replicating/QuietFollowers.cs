@@ -84,7 +84,7 @@ internal sealed class QuietFollowers(RaftCore core, Followers followers, ReadRou
     private void Notify(FollowerProgress follower)
     {
         _mayBeReliedOn = true;
-        if (follower.MustAccept || !core.SendsSleepNotices)
+        if (follower.MustAccept)
             follower.OfferRound = rounds.Skip();
         else
             follower.BecomeQuiet(core.Now);

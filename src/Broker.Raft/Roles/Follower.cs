@@ -69,7 +69,7 @@ internal sealed class Follower : RoleState
 
     /// <summary>Whether the leader may regard this replica as caught up, and have sent it a sleep notice.</summary>
     private bool ExpectsNotice =>
-        Core.SendsSleepNotices && _verified == Core.Log.LastIndex && Core.PersistedIndex == _verified;
+        Core.MayHibernate && _verified == Core.Log.LastIndex && Core.PersistedIndex == _verified;
 
     public override void Tick()
     {

@@ -54,11 +54,10 @@ internal static class PeerMethods
     public static readonly PeerMethod ReplicaState = new(185);
     public static readonly PeerMethod LogStart = new(186);
     public static readonly PeerMethod AcceptStateLoss = new(187);
-    public static readonly PeerMethod StateBudgets = new(190);
     public static readonly PeerMethod BudgetOwners = new(191);
     public static readonly PeerMethod TeamSizes = new(192);
 
-    // 193 is retired: release 1.4.0 sends it.
+    // 190 and 193 are retired. Release 1.4.0 still sends 193.
     public static readonly PeerMethod FormerLeader = new(195);
     public static readonly PeerMethod Backup = new(196);
     public static readonly PeerMethod RepairBackup = new(175);

@@ -177,7 +177,7 @@ internal sealed class CompactionTargets(
     {
         try
         {
-            return logs.AllowsTrimming && !replica.Owner.Unflushed.IsRelaxed && replica.Log.NeedsTrim();
+            return !replica.Owner.Unflushed.IsRelaxed && replica.Log.NeedsTrim();
         }
         catch (StorageException failure) when (failure is not FlushFailedException)
         {

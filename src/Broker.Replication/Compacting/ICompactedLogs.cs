@@ -7,7 +7,4 @@ internal interface ICompactedLogs
 {
     /// <summary>Returns null if the log must not be compacted, at least for now.</summary>
     CompactionTerms? TermsOf(PartitionId id);
-
-    /// <summary>Whether every broker can read the compacted segment that removing deleted records leaves.</summary>
-    bool AllowsTrimming => false;
 }

@@ -14,7 +14,7 @@ internal sealed class JournalLane : IDisposable
     private readonly Action<Exception> _fatal;
     private readonly ILoop _loop;
     private Task _rotation = Task.CompletedTask;
-    private volatile bool _isEnabled;
+    private volatile bool _startsJournal;
     private bool _hasFailed;
 
     public JournalLane(int number, SharedJournal journal, WriteLane lane, IScheduler scheduler, Action<Exception> fatal)
@@ -27,19 +27,16 @@ internal sealed class JournalLane : IDisposable
     }
 
     /// <summary>Makes this loop start the journal, for all lanes.</summary>
-    public void Enable()
+    public void StartJournal()
     {
-        if (_isEnabled)
-            return;
-
-        _isEnabled = true;
+        _startsJournal = true;
         _loop.Signal();
     }
 
     /// <summary>Bounds how long segments stay unflushed and open, and retries a start that failed.</summary>
     public void CheckpointSoon()
     {
-        if (_isEnabled && !_journal.IsStarted)
+        if (_startsJournal && !_journal.IsStarted)
             _loop.Signal();
         if (_writer.HasRecords && _rotation.IsCompleted)
             _rotation = _lane.RunAsync(_writer.Rotate);
@@ -54,7 +51,7 @@ internal sealed class JournalLane : IDisposable
 
         try
         {
-            if (_isEnabled)
+            if (_startsJournal)
                 _journal.Start();
             _writer.Maintain();
         }

@@ -26,12 +26,6 @@ internal sealed class GroupContext
     /// <summary>Entries that this broker has appended as a leader and not yet written.</summary>
     public required PeerMemory Unwritten { get; init; }
 
-    /// <summary>See <see cref="ReplicaHost.SpreadElections"/>. Set once, on any thread.</summary>
-    public bool SpreadsElections { get; set; }
-
-    /// <summary>See <see cref="ReplicaHost.EnableSleepNotices"/>. Set once, on any thread.</summary>
-    public bool SendsSleepNotices { get; set; }
-
     public required SuccessorRanking Ranking { get; init; }
 
     /// <summary>See <see cref="ReplicaHost.AvoidLeaders"/>. Replaced as a whole, on any thread.</summary>

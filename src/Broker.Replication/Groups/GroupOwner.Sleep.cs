@@ -79,11 +79,8 @@ internal sealed partial class GroupOwner
 
     private void MarkUsed() => Volatile.Write(ref _usedAt, Loop.Now);
 
-    private void TrySleep()
-    {
-        _core.SendsSleepNotices = _context.SendsSleepNotices;
+    private void TrySleep() =>
         _core.TrySleep(IsIdle, _checkpoints.NeedsTicks || (_core.Role == RaftRole.Leader && !IsInSyncSetSettled()));
-    }
 
     /// <summary>An event can leave work for a component without any input to the core.</summary>
     private void WakeIfBusy()

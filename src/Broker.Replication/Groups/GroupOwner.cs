@@ -60,7 +60,7 @@ internal sealed partial class GroupOwner
         _core.SleepsEarly = true;
         _core.DeclinesLeadership = _avoidance.DeclinesLeadership;
         _core.IsOffline = peer => !loop.Beats.IsHeard(peer);
-        _core.PrefersHigherId = () => context.SpreadsElections && ElectionTies.GoToHigherId(replica.Id);
+        _core.PrefersHigherId = () => ElectionTies.GoToHigherId(replica.Id);
         _proposals = new GroupProposals(_core, Log, replica.Quota, context.Metrics);
         LogStarts = new LogStarts(this, _core, context);
         _spares = new SpareFollowers(this, _core, _proposals.Pending);

@@ -109,6 +109,7 @@ internal sealed class ReplicaHost : IPeerObserver, IAsyncDisposable
         Action tick = environment.Scheduler.Metered("ticker", Tick);
         _ticker = RunQueueContext.Start(() => environment.Ticks.CreateTimer(
             _ => tick(), null, options.Tick, options.Tick));
+        _journals.FirstOrDefault()?.StartJournal();
     }
 
     /// <summary>Raised by the group's owner when a replica's status changes. Handlers must not block.</summary>
@@ -169,21 +170,6 @@ internal sealed class ReplicaHost : IPeerObserver, IAsyncDisposable
                 _environment.Scheduler, _services, _log);
         }
     }
-
-    /// <summary>
-    /// Lets half of the groups break ties in elections in favour of the higher broker id, so that a crashed broker's
-    /// leaderships are spread. Call it only once every broker does the same.
-    /// </summary>
-    public void SpreadElections() => _context.SpreadsElections = true;
-
-    /// <summary>
-    /// Lets caught-up groups hibernate without a response from their followers. Call it only once every broker runs
-    /// release 1.4.0 or later.
-    /// </summary>
-    public void EnableSleepNotices() => _context.SendsSleepNotices = true;
-
-    /// <summary>Starts the shared journal. Older releases cannot open the data directory afterwards.</summary>
-    public void EnableSharedJournal() => _journals.FirstOrDefault()?.Enable();
 
     /// <summary>
     /// Replaces the set of brokers that should not lead, because they are slow or their disks hang. No leadership is

@@ -28,7 +28,7 @@ internal sealed record ReplicaHostEnvironment
     /// <summary>Shared by all logs. The host flushes its vote journal, and the caller disposes it.</summary>
     public required LogResources Storage { get; init; }
 
-    /// <summary>Used after <see cref="ReplicaHost.EnableSharedJournal"/>. The caller disposes it.</summary>
+    /// <summary>The host starts it in the background, and the caller disposes it.</summary>
     public SharedJournal? SharedJournal { get; init; }
 
     /// <summary>A directory on the file system that holds all logs.</summary>

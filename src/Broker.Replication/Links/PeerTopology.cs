@@ -7,7 +7,7 @@ namespace Broker.Replication;
 /// Which brokers reach which, and the routes around this broker's broken links (docs/decisions/0050). A broker with a
 /// broken link exchanges reports with its peers once per ping interval, so a fully connected cluster exchanges nothing.
 /// A route is used and advertised only after a call has succeeded on it, so routes to a dead broker do not linger.
-/// Older releases reject the call, and neither report nor relay. Thread-safe.
+/// Thread-safe.
 /// </summary>
 internal sealed class PeerTopology
 {

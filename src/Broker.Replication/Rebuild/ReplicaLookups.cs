@@ -8,7 +8,7 @@ namespace Broker.Replication;
 
 /// <summary>
 /// Fetches committed facts that a replica cannot get from its log: its state after the checkpoint was lost, and the log
-/// start while its disk is too full to catch up. Older brokers refuse both calls, and the replica waits. Any thread.
+/// start while its disk is too full to catch up. Any thread.
 /// </summary>
 internal sealed class ReplicaLookups
 {

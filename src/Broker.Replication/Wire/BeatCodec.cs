@@ -4,8 +4,7 @@ namespace Broker.Replication;
 
 /// <summary>
 /// The header of a broker heartbeat: three little-endian 32-bit numbers, and then a status of any length. The numbers
-/// are the sender's election backoff in milliseconds, its round, and the receiver's round that it got last. Older
-/// brokers write and read at most the backoff, so the rest needs no feature level.
+/// are the sender's election backoff in milliseconds, its round, and the receiver's round that it got last.
 /// </summary>
 internal static class BeatCodec
 {
@@ -27,7 +26,7 @@ internal static class BeatCodec
     public static TimeSpan Read(ReadOnlySpan<byte> header) =>
         TimeSpan.FromMilliseconds(BinaryPrimitives.TryReadInt32LittleEndian(header, out int backoff) ? backoff : 0);
 
-    /// <summary>Null for an older broker.</summary>
+    /// <summary>Null if the header is too short.</summary>
     public static (uint Round, uint Echo)? ReadRounds(ReadOnlySpan<byte> header) => header.Length < StatusAt
         ? null
         : (BinaryPrimitives.ReadUInt32LittleEndian(header[RoundAt..]),

@@ -75,10 +75,7 @@ internal sealed class BrokerDrains(
     {
         if (!await cluster.BarrierAsync(call.Timeout, call.Cancellation))
             AdminException.ThrowIfFailed(RefusalCode.Of(ControllerFault.NoController, null));
-        ClusterImage image = cluster.Image;
-        return DrainPlanner.RequireManaged(image) is { } tooOld
-            ? throw new AdminException(ErrorCode.UnsupportedVersion, tooOld.Message)
-            : image;
+        return cluster.Image;
     }
 
     // A broker that misses one survey still counts as a destination, because an obstacle ends the client's wait.

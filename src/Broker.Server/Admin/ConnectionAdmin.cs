@@ -1,12 +1,10 @@
 using System.Text.Json.Serialization;
-using Broker.Metadata;
 using Broker.Model;
 using Broker.Model.Acls;
 using Broker.Protocol;
 using Broker.Protocol.Admin.Connections;
 using Broker.Replication;
 using Broker.Server.Controller;
-using Broker.Server.Monitoring;
 using Broker.Server.Monitoring.Connections;
 using Broker.Server.Security;
 using Broker.Server.Services;
@@ -15,26 +13,19 @@ namespace Broker.Server.Admin;
 
 /// <summary>Lists and closes the client connections of all brokers. Thread-safe.</summary>
 internal sealed partial class ConnectionAdmin(
-    IClusterView cluster, PeerMesh mesh, OpenConnections own, Authorizer authorizer, AuditLog audit, TimeProvider time)
+    IClusterView cluster, PeerMesh mesh, OpenConnections own, Authorizer authorizer, AuditLog audit)
 {
     private const int MaxLimit = 1000;
-    private const int MaxOfOlderBroker = 10_000;
 
     public static readonly PeerCall<ListConnectionsRequest, ConnectionPage> ListCall = new(
         PeerMethods.ListConnections,
         PeerCodec.Json(ConnectionOperations.List.Request),
-        PeerCodec.Json(ConnectionOperations.List.Response))
-    {
-        RequiredLevel = FeatureLevel.Operations,
-    };
+        PeerCodec.Json(ConnectionOperations.List.Response));
 
     public static readonly PeerCall<CloseConnectionRequest, CloseResult> CloseCall = new(
         PeerMethods.CloseConnection,
         PeerCodec.Json(ConnectionOperations.Close.Request),
-        PeerCodec.Json(CloseJson.Default.CloseResult))
-    {
-        RequiredLevel = FeatureLevel.Operations,
-    };
+        PeerCodec.Json(CloseJson.Default.CloseResult));
 
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(5);
 
@@ -89,7 +80,6 @@ internal sealed partial class ConnectionAdmin(
 
         async Task<ConnectionPage?> ReadAsync(BrokerId broker) => broker == cluster.Self
             ? own.List(request, cluster.Image.Access)
-            : cluster.Image.Level < FeatureLevel.Operations ? await ListKafkaAsync(call, broker, request)
             : (await mesh.SendAsync(broker, ListCall, request, CallTimeout, call.Cancellation)).Value;
     }
 
@@ -137,28 +127,9 @@ internal sealed partial class ConnectionAdmin(
         }
     }
 
-    /// <summary>The part that every release reports. The broker counts as unavailable, since more may exist.</summary>
-    private async Task<ConnectionPage?> ListKafkaAsync(
-        CallContext call, BrokerId broker, ListConnectionsRequest request)
-    {
-        ConnectionQuery query = new(request.Search ?? "", 0, MaxOfOlderBroker);
-        var report =
-            await mesh.SendAsync(broker, ActivityReports.ConnectionsCall, query, CallTimeout, call.Cancellation);
-        long now = time.GetUtcNow().ToUnixTimeMilliseconds();
-        IEnumerable<ConnectionSummary> open =
-            from each in report.Value?.Connections ?? []
-            where each.Listener != BrokerAddresses.TunnelListener
-            select each with { ConnectedAt = now - each.AgeMs };
-        ConnectionPage page = OpenConnections.PageOf(broker, $"{broker}-0-", open, request, AccessRules.Empty);
-        return page with { Unavailable = [broker.Value] };
-    }
-
     private async Task<ClosedConnection?> CloseOnAsync(
         CallContext call, BrokerId broker, CloseConnectionRequest request)
     {
-        const string Feature = "Closing a connection of another broker";
-        if (FeatureLevelPlanner.Require(cluster.Image, FeatureLevel.Operations, Feature) is { } tooOld)
-            throw new AdminException(ErrorCode.UnsupportedVersion, tooOld.Message);
         if ((await mesh.SendAsync(broker, CloseCall, request, CallTimeout, AuditLog.Uncancelled)).Value is { } result)
             return result.Closed;
 

@@ -123,9 +123,7 @@ internal sealed class CopyAdmin(
     {
         if (!await cluster.BarrierAsync(call.Timeout, call.Cancellation))
             AdminException.ThrowIfFailed(RefusalCode.Of(ControllerFault.NoController, null));
-        return FeatureLevelPlanner.Require(cluster.Image, FeatureLevel.TopicCopies, "Copying a topic") is { } tooOld
-            ? throw new AdminException(ErrorCode.UnsupportedVersion, tooOld.Message)
-            : cluster.Image;
+        return cluster.Image;
     }
 
     /// <summary>Finds the new copies whose topics have ever had a record, and adds their refusals.</summary>

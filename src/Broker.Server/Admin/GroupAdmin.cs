@@ -101,7 +101,7 @@ internal sealed class GroupAdmin(
 
     /// <summary>Null unless the group is a streams group.</summary>
     public async Task<StreamsDetails?> DescribeStreamsAsync(CallContext call, string group, GroupMembership found) =>
-        found.ProtocolType == StreamsState.Type && cluster.Image.Level >= FeatureLevel.StreamsGroups
+        found.ProtocolType == StreamsState.Type
             ? await groups.DescribeStreamsAsync(ForCoordinator(call, group), group)
             : null;
 

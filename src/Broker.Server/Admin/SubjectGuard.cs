@@ -22,7 +22,7 @@ internal sealed class SubjectGuard(
     public async Task<(ErrorCode Code, string? Message)?> CheckAsync(CallContext call, string action, string subject)
     {
         // The guard's lease covers the protections, but not the topics and configs that lead to them.
-        if (cluster.Image.Level >= FeatureLevel.Protections && !cluster.MayMissChanges)
+        if (!cluster.MayMissChanges)
             await cluster.BarrierAsync(RefreshTimeout, call.Cancellation);
         ClusterImage image = cluster.Image;
         if (image.Protections.IsEmpty)

@@ -3,16 +3,14 @@ using Broker.Protocol;
 namespace Broker.Server.Budgets;
 
 /// <summary>What a broker reports of one budget to its peers, which may lead partitions that it follows.</summary>
-/// <param name="Owners">The largest owners. Null below feature level 10, where only the level is reported.</param>
-internal sealed record BudgetReport(
-    BudgetLevel Level, long Limit = 0, long Used = 0, IReadOnlyDictionary<string, long>? Owners = null)
+/// <param name="Owners">The largest owners.</param>
+internal sealed record BudgetReport(BudgetLevel Level, long Limit, long Used, IReadOnlyDictionary<string, long> Owners)
 {
     public const int MaxOwners = 16;
 
     /// <param name="held">What the owner holds on this broker.</param>
-    public bool Allows(string owner, long held, long growth, bool isExisting) => Owners is null
-        ? Level < (isExisting ? BudgetLevel.Exhausted : BudgetLevel.Full)
-        : FairShare.Allows(Limit, Used, Math.Max(held, Owners.GetValueOrDefault(owner)), growth, isExisting);
+    public bool Allows(string owner, long held, long growth, bool isExisting) =>
+        FairShare.Allows(Limit, Used, Math.Max(held, Owners.GetValueOrDefault(owner)), growth, isExisting);
 
     /// <summary>For each budget: i8 level, i64 limit, i64 used, i32 owners, and each one's name and bytes.</summary>
     public static byte[] Encode(IEnumerable<BudgetReport> reports)
@@ -23,7 +21,7 @@ internal sealed record BudgetReport(
             writer.WriteInt8((sbyte)report.Level);
             writer.WriteInt64(report.Limit);
             writer.WriteInt64(report.Used);
-            writer.WriteInt32(report.Owners!.Count);
+            writer.WriteInt32(report.Owners.Count);
             foreach ((string owner, long bytes) in report.Owners)
             {
                 writer.WriteString(owner, flexible: true);

@@ -10,15 +10,11 @@ using Broker.Storage;
 namespace Broker.Server.Compaction;
 
 /// <summary>Derives the compaction parameters of local partitions from their topic configs.</summary>
-internal sealed class CompactedLogs(
-    HostedPartitions partitions, Func<ClusterImage> image, DiscardGate gate, TimeProvider time) : ICompactedLogs
+internal sealed class CompactedLogs(HostedPartitions partitions, DiscardGate gate, TimeProvider time) : ICompactedLogs
 {
-    public bool AllowsTrimming => image().Level >= FeatureLevel.Compaction;
-
     public CompactionTerms? TermsOf(PartitionId id)
     {
-        // An older broker could neither read nor fetch compacted segments.
-        if (image().Level < FeatureLevel.Compaction || partitions.Find(id) is not { } partition)
+        if (partitions.Find(id) is not { } partition)
             return null;
         if (gate.RulesOf(id) is not { Settings: { Compacts: true, IsRelaxed: false } settings } rules)
             return null;

@@ -70,17 +70,10 @@ internal sealed class ControllerClient(
     public async Task<(ControllerFault Fault, Refusal? Refusal)> AlterBrokerConfigsAsync(
         BrokerConfigWish wish, bool validateOnly, TimeSpan timeout, CancellationToken cancellation)
     {
-        // Below the feature level the draining flag is a broker's only setting, and an older leader knows only
-        // MarkDraining.
-        ControllerRequest request =
-            watch.Image.Level < FeatureLevel.BrokerConfigs && wish is { Changes: [], IsDraining: { } isDraining }
-                ? new MarkDraining(wish.Broker, isDraining, validateOnly)
-                : new AlterBrokerConfigs(wish, validateOnly);
-        ControllerReply? reply = await AskAsync(request, timeout, cancellation);
+        ControllerReply? reply = await AskAsync(new AlterBrokerConfigs(wish, validateOnly), timeout, cancellation);
         return (FaultOf(reply), reply?.Refusal);
     }
 
-    /// <summary>Needs <see cref="FeatureLevel.ManagedDrains"/>: an older leader cannot decode the request.</summary>
     public async Task<(ControllerFault Fault, Refusal? Refusal)> StartDrainAsync(
         BrokerId broker, TimeSpan timeout, CancellationToken cancellation)
     {
@@ -98,51 +91,32 @@ internal sealed class ControllerClient(
     public async Task<(ControllerFault Fault, Refusal? Refusal)> UnregisterBrokerAsync(
         BrokerId broker, TimeSpan timeout, CancellationToken cancellation)
     {
-        // Below the level, the leader may be of a release that cannot decode the request.
-        if (watch.Image is { Level: < FeatureLevel.UnregisterBroker } image)
-            return (ControllerFault.Refused, BrokerPlanner.Unregister(image, broker).Refusal);
-
         ControllerReply? reply = await AskAsync(new UnregisterBroker(broker), timeout, cancellation);
         return (FaultOf(reply), reply?.Refusal);
     }
 
-    public async Task<(ControllerFault Fault, Refusal? Refusal)> AlterAccessAsync(
-        AccessChanged change, TimeSpan timeout, CancellationToken cancellation)
-    {
-        // Below the level, the leader may be of a release that cannot decode the request.
-        if (watch.Image is { Level: < FeatureLevel.AccessControl } image)
-            return (ControllerFault.Refused, AccessRules.Change(image, change).Refusal);
-
-        return await ChangeAccessAsync(
-            new AlterAccess(change), watch.Image.Access.IsRevokedBy(change), timeout, cancellation);
-    }
+    public Task<(ControllerFault Fault, Refusal? Refusal)> AlterAccessAsync(
+        AccessChanged change, TimeSpan timeout, CancellationToken cancellation) =>
+        ChangeAccessAsync(new AlterAccess(change), watch.Image.Access.IsRevokedBy(change), timeout, cancellation);
 
     public Task<(ControllerFault Fault, Refusal? Refusal)> ChangePasswordsAsync(
         PasswordRequest request, TimeSpan timeout, CancellationToken cancellation) =>
         ChangeAccessAsync(request, revokes: request is FinishRotation, timeout, cancellation);
 
-    /// <summary>
-    /// Commits the steps together, and waits until the topics that they create have leaders. Below
-    /// <see cref="FeatureLevel.AtomicQueues"/> it commits them one by one, and stops at the first failure.
-    /// </summary>
+    /// <summary>Commits the steps together, and waits until the topics that they create have leaders.</summary>
     public async Task<(ControllerFault Fault, Refusal? Refusal)> ChangeAsync(
         ImmutableArray<ControllerRequest> steps, TimeSpan timeout, CancellationToken cancellation)
     {
         long began = time.GetTimestamp();
-        bool isAtomic = watch.Image.Level >= FeatureLevel.AtomicQueues;
-        foreach (ControllerRequest step in isAtomic ? [new AtomicChange(steps)] : steps)
-        {
-            ControllerReply? reply = await SendAsync(step, timeout - time.GetElapsedTime(began), cancellation);
-            if (reply is not { Status: ControllerStatus.Done })
-                return (FaultOf(reply), reply?.Refusal);
-            if (watch.Image.Index < reply.Index)
-                return (ControllerFault.TimedOut, null);
-            ImmutableArray<TopicAnswer> topics = await UntilLedAsync(reply.Topics, began, timeout, cancellation);
-            if (topics.FirstOrDefault(topic => topic.Fault != ControllerFault.None) is { } failed)
-                return (failed.Fault, failed.Refusal);
-        }
-
-        return (ControllerFault.None, null);
+        ControllerReply? reply = await SendAsync(new AtomicChange(steps), timeout, cancellation);
+        if (reply is not { Status: ControllerStatus.Done })
+            return (FaultOf(reply), reply?.Refusal);
+        if (watch.Image.Index < reply.Index)
+            return (ControllerFault.TimedOut, null);
+        ImmutableArray<TopicAnswer> topics = await UntilLedAsync(reply.Topics, began, timeout, cancellation);
+        return topics.FirstOrDefault(topic => topic.Fault != ControllerFault.None) is { } failed
+            ? (failed.Fault, failed.Refusal)
+            : (ControllerFault.None, null);
     }
 
     /// <summary>Waits until this broker's image meets a condition. Returns false after the timeout.</summary>

@@ -97,10 +97,6 @@ internal sealed class ControllerService
                 image => Decision.Of(
                     _budget.Admit(image, AccessRules.Change(image, alter.Change)), new(ControllerStatus.Done)),
                 cancellation),
-            MarkDraining mark => await AlterAsync(
-                new BrokerConfigWish(mark.Broker, ReplacesAll: false, [], mark.IsDraining),
-                mark.ValidateOnly,
-                cancellation),
             StartDrain drain => await StartDrainAsync(drain.Broker, cancellation),
             DescribeBalancer describe when Balancer is not null => new ControllerReply(ControllerStatus.Done)
             {

@@ -17,10 +17,7 @@ internal sealed class ImageLease(BrokerId self, MetadataWatch watch, IPeerSender
 
     /// <summary>Responds when the peer has applied this index of the metadata log.</summary>
     public static readonly PeerCall<long, NoBody> Call = new(
-        PeerMethods.AwaitMetadata, PeerCodec.Json(ControllerJson.Default.Int64), PeerCodec.Empty)
-    {
-        RequiredLevel = FeatureLevel.QueuePolicies,
-    };
+        PeerMethods.AwaitMetadata, PeerCodec.Json(ControllerJson.Default.Int64), PeerCodec.Empty);
 
     private const long Never = long.MinValue;
 
@@ -28,12 +25,11 @@ internal sealed class ImageLease(BrokerId self, MetadataWatch watch, IPeerSender
     private volatile KnownBrokers _membership = new(null, [], time.GetTimestamp());
     private volatile KnownLeader _leader = new(MetadataLeadership.None, time.GetTimestamp());
 
-    /// <summary>Raised with the timestamp from which the lease counts, at any feature level.</summary>
+    /// <summary>Raised with the timestamp from which the lease counts.</summary>
     public event Action<long>? Renewed;
 
-    /// <summary>Never below the feature level, because an older broker's deletions do not wait.</summary>
-    public bool IsHeld => watch.Image.Level >= Call.RequiredLevel
-        && Volatile.Read(ref _renewedAt) is not Never and long renewedAt && time.GetElapsedTime(renewedAt) < Duration;
+    public bool IsHeld =>
+        Volatile.Read(ref _renewedAt) is not Never and long renewedAt && time.GetElapsedTime(renewedAt) < Duration;
 
     /// <summary>See <see cref="IClusterView.IsAlive"/>. Set once, during startup.</summary>
     public Predicate<BrokerId> IsAlive { private get; set; } = _ => true;
@@ -81,10 +77,6 @@ internal sealed class ImageLease(BrokerId self, MetadataWatch watch, IPeerSender
     /// <summary>The brokers that may serve without an index, after time for a slow one to apply it.</summary>
     public async Task<BrokerId[]> FindLaggingAsync(long index, CancellationToken cancellation)
     {
-        // No peer can confirm below the level.
-        if (watch.Image.Level < Call.RequiredLevel)
-            return [];
-
         for (long began = time.GetTimestamp(); ; await Task.Delay(Duration / 6, time, cancellation))
         {
             BrokerId[] lagging = await AwaitPeersAsync(index, cancellation);
@@ -100,10 +92,6 @@ internal sealed class ImageLease(BrokerId self, MetadataWatch watch, IPeerSender
     /// <summary>Like <see cref="AwaitPeersAsync"/>, but outlasts the lease of an unreachable peer.</summary>
     public async Task SupersedeAsync(long index, CancellationToken cancellation)
     {
-        // No peer can confirm below the level, so every change would take a whole lease.
-        if (watch.Image.Level < Call.RequiredLevel)
-            return;
-
         long began = time.GetTimestamp();
         KnownBrokers brokers = _membership;
         long elected = _leader is var known && known.Leadership == watch.Leadership ? known.Since : began;

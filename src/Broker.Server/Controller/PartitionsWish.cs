@@ -15,7 +15,7 @@ internal sealed record PartitionsWish(string Topic, int Total, ImmutableArray<Im
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool HasOrderedReaders { get; init; }
 
-    /// <summary>The user to charge the topic to, from feature level 11.</summary>
+    /// <summary>The user to charge the topic to.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public string? Principal { get; init; }
 }

@@ -15,11 +15,8 @@ internal sealed class SettingsKeeper(LiveOptions options)
     {
         bool changesBrokers = decision.Records.Any(each => each is BrokerRegistered or StaticSettingsReported
             or BrokerUnregistered);
-        if (image.Level < FeatureLevel.StaticSettings
-            || !(changesBrokers || decision.Records.Any(each => each is BrokerConfigsChanged)))
-        {
+        if (!changesBrokers && !decision.Records.Any(each => each is BrokerConfigsChanged))
             return decision;
-        }
 
         ClusterImage after = image.Apply(decision.Records, image.Index + 1);
         StaticValues values = changesBrokers

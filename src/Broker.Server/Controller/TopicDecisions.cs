@@ -32,9 +32,9 @@ internal static class TopicDecisions
 
             Plan plan = TopicPlanner.Create(draft.Image, wish, defaults, doubted);
             if (!wish.Assignments.IsDefaultOrEmpty)
-                plan = PinPlanner.PinCreated(image, plan);
+                plan = PinPlanner.PinCreated(plan);
             plan = DefaultReplication.RecordOrigin(image, wish, plan);
-            plan = budget.Admit(draft.Image, Charge(draft.Image, plan, wish.Principal), wish.Purpose);
+            plan = budget.Admit(draft.Image, Charge(plan, wish.Principal), wish.Purpose);
             draft.Take(plan, wish.Name, next => next.FindTopic(wish.Name)!);
         }
 
@@ -106,8 +106,8 @@ internal static class TopicDecisions
             Plan plan = TopicPlanner.AddPartitions(
                 draft.Image, wish.Topic, wish.Total, wish.Assignments, defaults, doubted);
             if (!wish.Assignments.IsDefaultOrEmpty)
-                plan = PinPlanner.PinCreated(image, plan);
-            plan = Charge(draft.Image, plan, wish.Principal);
+                plan = PinPlanner.PinCreated(plan);
+            plan = Charge(plan, wish.Principal);
             plan = OrderedPartitions.Keep(draft.Image, plan, wish.HasOrderedReaders);
             draft.Take(budget.Admit(draft.Image, plan), wish.Topic, next => next.FindTopic(wish.Topic)!);
         }
@@ -129,9 +129,9 @@ internal static class TopicDecisions
         return draft.Decide(request.ValidateOnly);
     }
 
-    private static Plan Charge(ClusterImage image, Plan plan, string? principal) => plan.Records switch
+    private static Plan Charge(Plan plan, string? principal) => plan.Records switch
     {
-        _ when principal is null || image.Level < FeatureLevel.Teams => plan,
+        _ when principal is null => plan,
         [TopicCreated created, ..] => Plan.Of([.. plan.Records, new TopicCharged(created.Topic, principal)]),
         [PartitionsAdded added, ..] => Plan.Of([.. plan.Records, new TopicCharged(added.Topic, principal)]),
         _ => plan,

@@ -87,28 +87,18 @@ internal sealed class ApiVersionsHandler : ApiHandler
     {
         answer.FinalizedFeaturesEpoch = image.Index;
         Fill(BrokerFeature.Name, BrokerFeature.Oldest, BrokerFeature.Newest, image.Level);
-        Fill(
-            TransactionFeature.Name,
-            TransactionFeature.Oldest,
-            TransactionFeature.Newest,
-            TransactionFeature.LevelOf(image));
-        Fill(
-            GroupFeature.Name,
-            GroupFeature.ConsumerProtocol,
-            GroupFeature.ConsumerProtocol,
-            image.Level >= FeatureLevel.ConsumerGroups ? GroupFeature.ConsumerProtocol : null);
-        Fill("share.version", 1, 1, image.Level >= FeatureLevel.ShareGroups ? 1 : null);
-        Fill("streams.version", 1, 1, image.Level >= FeatureLevel.StreamsGroups ? 1 : null);
+        Fill(TransactionFeature.Name, TransactionFeature.Oldest, TransactionFeature.Newest, TransactionFeature.Newest);
+        Fill(GroupFeature.Name, 1, 1, GroupFeature.ConsumerProtocol);
+        Fill("share.version", 1, 1, 1);
+        Fill("streams.version", 1, 1, 1);
 
-        void Fill(string name, short oldest, short newest, int? level)
+        void Fill(string name, short oldest, short newest, int level)
         {
             ApiVersionsResponse.SupportedFeatureKey supported = answer.SupportedFeatures.Add();
             (supported.Name, supported.MinVersion, supported.MaxVersion) = (name, oldest, newest);
-            if (level is not { } known)
-                return;
             ApiVersionsResponse.FinalizedFeatureKey finalized = answer.FinalizedFeatures.Add();
             finalized.Name = name;
-            finalized.MinVersionLevel = finalized.MaxVersionLevel = (short)known;
+            finalized.MinVersionLevel = finalized.MaxVersionLevel = (short)level;
         }
     }
 

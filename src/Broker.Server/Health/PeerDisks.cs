@@ -26,7 +26,7 @@ internal sealed record DiskStatus(DiskState State, int Latency)
 
 /// <summary>
 /// The recent status of the other brokers' disks. A broker with a suspect disk sends its status and gets theirs in
-/// response, so a healthy cluster exchanges nothing. Older releases reject the call, and stay unknown. Thread-safe.
+/// response, so a healthy cluster exchanges nothing. Thread-safe.
 /// </summary>
 internal sealed class PeerDisks(PeerMesh mesh, Func<IEnumerable<BrokerId>> brokers, Func<DiskStatus> own)
 {

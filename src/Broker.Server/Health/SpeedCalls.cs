@@ -1,5 +1,4 @@
 using System.Text.Json.Serialization;
-using Broker.Metadata;
 using Broker.Replication;
 
 namespace Broker.Server.Health;
@@ -15,7 +14,6 @@ internal static class SpeedCalls
         PeerCodec.Json(SpeedJson.Default.SpeedStatus))
     {
         Path = PeerCallPath.Urgent,
-        RequiredLevel = FeatureLevel.SlowBrokers,
     };
 
     /// <summary>Its chunks would delay the urgent calls. It may wait behind catch-up: a timeout is a result.</summary>
@@ -23,7 +21,6 @@ internal static class SpeedCalls
         PeerMethods.SpeedEcho, PeerCodec.Bytes, PeerCodec.Bytes)
     {
         Path = PeerCallPath.Bulk,
-        RequiredLevel = FeatureLevel.SlowBrokers,
     };
 
     public static readonly PeerCall<WitnessRequest, WitnessResponse> Witness = new(
@@ -32,7 +29,6 @@ internal static class SpeedCalls
         PeerCodec.Json(SpeedJson.Default.WitnessResponse))
     {
         Path = PeerCallPath.Urgent,
-        RequiredLevel = FeatureLevel.SlowBrokers,
     };
 }
 

@@ -1,5 +1,4 @@
 using System.Text.Json.Serialization;
-using Broker.Metadata;
 using Broker.Model;
 using Broker.Replication;
 using Broker.Server.Monitoring.Connections;
@@ -8,7 +7,7 @@ namespace Broker.Server.Monitoring;
 
 /// <summary>
 /// Reads the topic usage, group lag, queue counters and client connections of any broker. A result is null if the
-/// broker is unreachable or predates these calls. Callers authorize. Thread-safe.
+/// broker is unreachable. Callers authorize. Thread-safe.
 /// </summary>
 internal sealed partial class ActivityReports(
     PeerMesh mesh, TopicActivity topics, QueueActivity queues, Func<ConnectionQuery, ConnectionReport> connections)
@@ -20,10 +19,7 @@ internal sealed partial class ActivityReports(
         PeerMethods.ConsumerLags, PeerCodec.Empty, PeerCodec.Json(ActivityJson.Default.GroupLagArray));
 
     public static readonly PeerCall<NoBody, QueueCounters> QueuesCall = new(
-        PeerMethods.QueueCounters, PeerCodec.Empty, PeerCodec.Json(ActivityJson.Default.QueueCounters))
-    {
-        RequiredLevel = FeatureLevel.QueuePolicies,
-    };
+        PeerMethods.QueueCounters, PeerCodec.Empty, PeerCodec.Json(ActivityJson.Default.QueueCounters));
 
     public static readonly PeerCall<ConnectionQuery, ConnectionReport> ConnectionsCall = new(
         PeerMethods.Connections,

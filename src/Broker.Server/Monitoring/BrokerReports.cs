@@ -5,8 +5,8 @@ using Broker.Replication;
 namespace Broker.Server.Monitoring;
 
 /// <summary>
-/// Reads the statistics and metadata elections of any broker. A result is null if the broker is unreachable or
-/// predates these calls. Callers authorize. Thread-safe.
+/// Reads the statistics and metadata elections of any broker. A result is null if the broker is unreachable.
+/// Callers authorize. Thread-safe.
 /// </summary>
 internal sealed partial class BrokerReports(PeerMesh mesh, Func<BrokerUsage> measure, MetadataElections elections)
 {

@@ -11,24 +11,12 @@ namespace Broker.Server.Monitoring;
 
 /// <summary>
 /// Reports the state budgets to operators, and full ones to the other brokers: a follower cannot refuse entries, so its
-/// leaders must. Below feature level 10, a <see cref="BudgetReport"/> is only its level byte. Nothing is sent while no
-/// budget is full.
+/// leaders must. Nothing is sent while no budget is full.
 /// </summary>
 internal sealed partial class BudgetMonitor : IDisposable
 {
     public static readonly PeerCall<BudgetReport[], NoBody> OwnersCall = new(
-        PeerMethods.BudgetOwners, new(reports => BudgetReport.Encode(reports), BudgetReport.Decode), PeerCodec.Empty)
-    {
-        RequiredLevel = FeatureLevel.DynamicBudgets,
-    };
-
-    public static readonly PeerCall<BudgetReport[], NoBody> LevelsCall = new(
-        PeerMethods.StateBudgets,
-        new(reports => Array.ConvertAll(reports, report => (byte)report.Level), body => ReportsOf(body.ToArray())),
-        PeerCodec.Empty)
-    {
-        RequiredLevel = FeatureLevel.StateBudgets,
-    };
+        PeerMethods.BudgetOwners, new(reports => BudgetReport.Encode(reports), BudgetReport.Decode), PeerCodec.Empty);
 
     /// <summary>Also between urgent reports, because each one reads all owners of the full budgets.</summary>
     public static readonly TimeSpan MinInterval = TimeSpan.FromMilliseconds(10);
@@ -71,7 +59,6 @@ internal sealed partial class BudgetMonitor : IDisposable
         }
 
         mesh.Serve(OwnersCall, Receive);
-        mesh.Serve(LevelsCall, Receive);
         Refresh();
     }
 
@@ -130,9 +117,6 @@ internal sealed partial class BudgetMonitor : IDisposable
             + $"log names. {budget.Remedy}";
     }
 
-    private static BudgetReport[] ReportsOf(byte[] levels) =>
-        Array.ConvertAll(levels, level => new BudgetReport((BudgetLevel)level));
-
     private NoBody Receive(BrokerId peer, BudgetReport[] budgets)
     {
         lock (_gate)
@@ -171,19 +155,17 @@ internal sealed partial class BudgetMonitor : IDisposable
         if (!_hasReportedFull && _sentSteps.All(step => step == 0))
             return;
         Arm();
-        var (call, reports) = image.Level >= OwnersCall.RequiredLevel
-            ? (OwnersCall, _budgets.All.Select(budget => budget.Report()).ToArray())
-            : (LevelsCall, ReportsOf([.. _budgets.All.Select(budget => (byte)budget.LocalLevel)]));
+        BudgetReport[] reports = [.. _budgets.All.Select(budget => budget.Report())];
         _hasReportedFull = reports.Any(report => report.Level > BudgetLevel.Available);
         foreach (BrokerId peer in image.Brokers.Keys)
         {
             if (peer != _cluster.Self)
-                _ = SendAsync(peer, call, reports);
+                _ = SendAsync(peer, reports);
         }
     }
 
-    private async Task SendAsync(BrokerId peer, PeerCall<BudgetReport[], NoBody> call, BudgetReport[] reports) =>
-        await _mesh.SendAsync(peer, call, reports, Interval, CancellationToken.None);
+    private async Task SendAsync(BrokerId peer, BudgetReport[] reports) =>
+        await _mesh.SendAsync(peer, OwnersCall, reports, Interval, CancellationToken.None);
 
     private void ApplyReports()
     {

@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using System.Text.Json.Serialization;
-using Broker.Metadata;
 using Broker.Model;
 using Broker.Protocol.Admin.Exchanges;
 using Broker.Replication;
@@ -18,10 +17,7 @@ internal sealed partial class ExchangeTraffic(TimeProvider time)
     private const int WindowSeconds = 5;
 
     public static readonly PeerCall<NoBody, Counts[]> Call = new(
-        PeerMethods.ExchangeRates, PeerCodec.Empty, PeerCodec.Json(TrafficJson.Default.CountsArray))
-    {
-        RequiredLevel = FeatureLevel.Operations,
-    };
+        PeerMethods.ExchangeRates, PeerCodec.Empty, PeerCodec.Json(TrafficJson.Default.CountsArray));
 
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(5);
 

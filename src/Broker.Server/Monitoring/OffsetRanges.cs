@@ -31,7 +31,7 @@ internal sealed partial class OffsetRanges(PeerMesh mesh, HostedPartitions parti
             : await FetchAsync(broker, wanted);
 
     /// <summary>
-    /// Omits the partitions that the peer does not host, and all if it is down or predates this call.
+    /// Omits the partitions that the peer does not host, and all if it is down.
     /// </summary>
     public async Task<Dictionary<PartitionId, Bounds>> FetchAsync(BrokerId peer, IEnumerable<PartitionId> wanted)
     {

@@ -2,7 +2,7 @@ using System.Text.Json.Serialization;
 
 namespace Broker.Server.Monitoring;
 
-/// <summary>The counts of a queue or partition. A broker of release 1.3.0 reports only the first three.</summary>
+/// <summary>The counts of a queue or partition.</summary>
 /// <param name="Ready">
 /// The count of AMQP's declare-ok. It includes the delayed messages, and those that back off.
 /// </param>

@@ -22,10 +22,7 @@ internal sealed partial class QueueDepths(
     public static readonly PeerCall<QueuePart[], QueueDepth?[]> Call = new(
         PeerMethods.QueueDepths,
         PeerCodec.Json(DepthJson.Default.QueuePartArray),
-        PeerCodec.Json<QueueDepth?[]>(DepthJson.Default.QueueDepthArray!))
-    {
-        RequiredLevel = FeatureLevel.Policies,
-    };
+        PeerCodec.Json<QueueDepth?[]>(DepthJson.Default.QueueDepthArray!));
 
     private const int PartsPerCall = 5_000;
 

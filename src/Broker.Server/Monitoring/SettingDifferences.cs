@@ -14,9 +14,9 @@ internal sealed class SettingDifferences(IClusterView cluster, LiveOptions optio
 {
     public const string Condition = "settings_differ";
 
-    // One broker reports, so that the warning appears once. The metadata leader may run an older release.
-    private bool IsReporter => !cluster.Image.Brokers.Values.Any(each => each.Id.Value < cluster.Self.Value
-        && each.Details.NewestLevel >= FeatureLevel.StaticSettings && cluster.IsAlive(each.Id));
+    // One broker reports, so that the warning appears once.
+    private bool IsReporter =>
+        !cluster.Image.Brokers.Keys.Any(id => id.Value < cluster.Self.Value && cluster.IsAlive(id));
 
     public void Register(HealthConditions health)
     {

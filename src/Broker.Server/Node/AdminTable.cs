@@ -289,8 +289,7 @@ internal static class AdminTable
     private static void AddConnections(NodeServices services, NodeParts parts)
     {
         ConnectionAdmin connections = new(
-            services.Cluster, parts.Peers.Mesh, parts.Listeners.Clients!.Open, services.Authorizer, services.Audit,
-            services.Time);
+            services.Cluster, parts.Peers.Mesh, parts.Listeners.Clients!.Open, services.Authorizer, services.Audit);
         connections.Serve();
         services.Admin.Add(ConnectionOperations.List, connections.ListAsync);
         services.Admin.Add(ConnectionOperations.Close, connections.CloseAsync);

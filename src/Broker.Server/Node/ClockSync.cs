@@ -27,7 +27,6 @@ internal sealed class ClockSync : IPeerObserver
     private readonly TaskCompletionSource _known = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile bool _isAgreed;
 
-    /// <summary>Call before the mesh starts: a peer that finds the method unknown assumes an older release.</summary>
     public ClockSync(ClusterClock clock, PeerMesh mesh, BrokerOptions options, ClockMonitor monitor)
     {
         (_clock, _mesh, _options, _monitor) = (clock, mesh, options, monitor);
@@ -102,24 +101,9 @@ internal sealed class ClockSync : IPeerObserver
     {
         TimeSpan sent = _clock.Uptime;
         PeerResult<Times> reply = await _mesh.SendAsync(peer, Call, default, CallTimeout, cancellation);
-        if (reply.Status == PeerCallStatus.UnknownMethod)
-            return await ReadOlderReleaseAsync(peer, cancellation);
 
-        return reply.Value is { } times ? new(OffsetOf(times.System), OffsetOf(times.Cluster)) : null;
-
-        ClockOffset? OffsetOf(DateTimeOffset? time) => time is { } known ? _clock.OffsetOf(known, sent) : null;
-    }
-
-    // The last traffic sample ends less than one sampling interval before the peer's time.
-    private async Task<ClockReading?> ReadOlderReleaseAsync(BrokerId peer, CancellationToken cancellation)
-    {
-        TimeSpan since = _clock.Uptime - TimeSpan.FromMilliseconds(TrafficHistory.IntervalMs);
-        var reply = await _mesh.SendAsync(peer, BrokerReports.UsageCall, default, CallTimeout, cancellation);
-        if (reply.Status == PeerCallStatus.UnknownMethod)
-            return new ClockReading(SystemClock: null);
-
-        return reply.Value is { Traffic: [.., { } last] }
-            ? new ClockReading(_clock.OffsetOf(DateTimeOffset.FromUnixTimeMilliseconds(last.Time), since))
+        return reply.Value is { System: { } system, Cluster: var cluster }
+            ? new(_clock.OffsetOf(system, sent), cluster is { } agreed ? _clock.OffsetOf(agreed, sent) : null)
             : null;
     }
 

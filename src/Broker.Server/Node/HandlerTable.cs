@@ -124,7 +124,7 @@ internal static class HandlerTable
         new ListGroupsHandler(services.GroupService),
         new DeleteGroupsHandler(services.GroupService),
         new OffsetDeleteHandler(services.OffsetService),
-        new ConsumerGroupHeartbeatHandler(services.MembershipService, services.Cluster),
+        new ConsumerGroupHeartbeatHandler(services.MembershipService),
         new ConsumerGroupDescribeHandler(services.GroupService, services.Cluster, services.Authorizer),
         new ShareGroupHeartbeatHandler(services.ShareGroupService),
         new ShareGroupDescribeHandler(services.ShareGroupService, services.Cluster, services.Authorizer),

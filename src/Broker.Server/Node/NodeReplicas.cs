@@ -106,7 +106,7 @@ internal sealed class NodeReplicas : IAsyncDisposable
         };
         RetentionKeeper.Register(
             parts.Health, () => control.LiveOptions.At(control.Watch.Image).Backup.RetentionExtension);
-        _host.BeginCompacting(new CompactedLogs(Partitions, () => control.Watch.Image, gate, _time));
+        _host.BeginCompacting(new CompactedLogs(Partitions, gate, _time));
         control.Watch.TopicGone += Groups.TopicGone;
         _budgets = new BudgetMonitor(control.Budgets, control.View, parts.Peers.Mesh, _time, logger);
         _budgets.Register(parts.Metrics.Meter, parts.Health);
@@ -117,7 +117,6 @@ internal sealed class NodeReplicas : IAsyncDisposable
         new TeamMonitor(control.View, _teams).Register(parts.Metrics.Meter, parts.Health);
         PaceAs(control);
         CatchUpLimits.Register(parts.Health, _host);
-        EnableFeaturesAtTheirLevels(control);
         Leaders = new LeadershipMover(
             control.View.Self, _host, control.Watch, () => Rank(parts, control),
             id => control.ReportOf(Partitions.Find(id)), control.LiveOptions, _time, logger);
@@ -252,7 +251,6 @@ internal sealed class NodeReplicas : IAsyncDisposable
             Image = () => control.View.Image,
             Deletions = Discards.Gate.Log,
             TeamBytes = control.Teams.Bytes,
-            MayOmitAborts = () => control.View.Image.Level >= FeatureLevel.OmittedAborts,
             HasLostMajority = control.View.HasLostMajority,
             IsLastSurvivor = control.View.IsLastSurvivor,
             MayLag = control.View.MayLag,
@@ -293,27 +291,9 @@ internal sealed class NodeReplicas : IAsyncDisposable
             Deadlines = parts.Listeners.Deadlines,
             NextProducerId = control.Client.NextProducerIdAsync,
             Markers = new MarkerWriter(control.View, parts.Peers.Mesh, markers.WriteAsync, environment.Time),
-            AllowsOverlap = () => control.View.Image.Level >= FeatureLevel.OverlappingTransactions,
-            AllowsEviction = () => control.View.Image.Level >= FeatureLevel.CheckpointIds,
             EvictsEarly = () => control.View.Image.EvictsIdsEarly,
             Logger = environment.Loggers.CreateLogger("Broker.Transactions"),
         });
-    }
-
-    private void EnableFeaturesAtTheirLevels(NodeControl control)
-    {
-        control.Watch.Changed += Check;
-        Check();
-
-        void Check()
-        {
-            if (control.Watch.Image.Level >= FeatureLevel.SharedJournal)
-                _host.EnableSharedJournal();
-            if (control.Watch.Image.Level >= FeatureLevel.Balancer)
-                _host.SpreadElections();
-            if (control.Watch.Image.Level >= FeatureLevel.SleepNotices)
-                _host.EnableSleepNotices();
-        }
     }
 
     // Applies the throttles now and after every change of the image. The image is read under the lock, so that an older

@@ -10,7 +10,7 @@ namespace Broker.Server.Node;
 /// <summary>
 /// Spreads peer addresses without the metadata log, which cannot commit a new address until the voters reach each
 /// other. A request holds the caller's <c>host:port</c>; the response has an <c>id@host:port</c> line for each broker
-/// that the callee is connected to. Older brokers reject the method, which changes nothing.
+/// that the callee is connected to.
 /// </summary>
 internal sealed class PeerDiscovery : IPeerObserver, IDisposable
 {
@@ -75,7 +75,7 @@ internal sealed class PeerDiscovery : IPeerObserver, IDisposable
     {
         string announcement = _announcement;
         var reply = await _mesh.SendAsync(broker, Call, announcement, Interval, CancellationToken.None);
-        if (announcement.Length == 0 || reply.Status is not (PeerCallStatus.Ok or PeerCallStatus.UnknownMethod))
+        if (announcement.Length == 0 || !reply.IsOk)
         {
             lock (_unconfirmed)
                 _unconfirmed.Add(broker);

@@ -1,4 +1,3 @@
-using Broker.Metadata;
 using Broker.Server.Budgets;
 using Broker.Server.Partitions.Producers;
 using Broker.Server.Partitions.Transactions;
@@ -13,7 +12,7 @@ internal sealed class PartitionBudget(Partition partition, PartitionResources re
 {
     internal const int AbortedBytes = 64;
 
-    /// <summary>A partition may always index this many, so that other partitions cannot block it.</summary>
+    /// <summary>A partition may always index this many, however full other partitions have made the budget.</summary>
     internal const int GuaranteedAborted = 64;
 
     private const int MinEvictedPerCheckpoint = 64;
@@ -26,16 +25,14 @@ internal sealed class PartitionBudget(Partition partition, PartitionResources re
     public bool HasProducers => _producers.Bytes > 0;
 
     public bool ShouldEvictProducers => HasProducers && resources.Budgets.Producers is { IsHalfUsed: true } budget
-        && resources.Image() is { Level: >= FeatureLevel.CheckpointIds } image
-        && (image.EvictsIdsEarly || budget.IsNearlyFull || budget.Used > budget.EffectiveLimit / 4 * 3);
+        && (resources.Image().EvictsIdsEarly || budget.IsNearlyFull || budget.Used > budget.EffectiveLimit / 4 * 3);
 
     /// <summary>A restart would load more evicted producers from the log than the partition has now.</summary>
     public bool NeedsCheckpoint => Volatile.Read(ref _evictedSinceCheckpoint)
         >= Math.Max(MinEvictedPerCheckpoint, _producers.Bytes / NewEntries.ProducerBytes);
 
     /// <summary>Whether <see cref="TrimAborted"/> would free anything.</summary>
-    public bool CanTrimAborted =>
-        _aborted.Bytes > 0 && resources.MayOmitAborts() && (IsPressing || CountCompacted() > 0);
+    public bool CanTrimAborted => _aborted.Bytes > 0 && (IsPressing || CountCompacted() > 0);
 
     private TransactionIndex Transactions => partition.Transactions;
 
@@ -47,7 +44,7 @@ internal sealed class PartitionBudget(Partition partition, PartitionResources re
         _producers.Set(partition.Topic, (long)partition.Producers.Count * NewEntries.ProducerBytes);
         long before = _aborted.Bytes;
         CountAborted();
-        if (_aborted.Bytes > before && IsPressing && resources.MayOmitAborts())
+        if (_aborted.Bytes > before && IsPressing)
             TrimAborted();
     }
 
@@ -87,19 +84,9 @@ internal sealed class PartitionBudget(Partition partition, PartitionResources re
     }
 
     /// <summary>Null if the batch may be appended, and otherwise the reason.</summary>
-    public string? Admit(in ProducerBatch batch, in BudgetClient client)
-    {
-        // The coordinator has admitted a transactional producer, and its marker will add it here in any case.
-        ProducerTable producers = partition.Producers;
-        if (!batch.IsTransactional)
-            return producers.Contains(batch.Producer) ? null : AdmitProducer(client);
-
-        // An abort cannot be refused, so while the index must be complete, new transactions are refused instead.
-        return Transactions.AbortedCount < GuaranteedAborted || producers.IsInTransaction(batch.Producer)
-            || resources.MayOmitAborts()
-            ? null
-            : _aborted.Admit(partition.Topic, AbortedBytes, producers.Contains(batch.Producer));
-    }
+    /// <remarks>The coordinator has admitted a transactional producer, and its marker adds it in any case.</remarks>
+    public string? Admit(in ProducerBatch batch, in BudgetClient client) =>
+        batch.IsTransactional || partition.Producers.Contains(batch.Producer) ? null : AdmitProducer(client);
 
     private void EvictProducers()
     {

@@ -40,9 +40,6 @@ internal sealed record PartitionResources
 
     public TeamBytes TeamBytes { get; init; } = new(() => ClusterImage.Empty);
 
-    /// <summary>Whether the feature level lets a partition omit aborted transactions from its index.</summary>
-    public Func<bool> MayOmitAborts { get; init; } = () => false;
-
     public Func<ClusterImage> Image { get; init; } = () => ClusterImage.Empty;
 
     public required TimeProvider Time { get; init; }

@@ -22,7 +22,7 @@ internal static partial class AclRules
         && Enum.IsDefined(filter.PatternType) && Enum.IsDefined(filter.Operation) && Enum.IsDefined(filter.Permission);
 
     /// <summary>Why the ACL cannot be created, or null.</summary>
-    public static string? Check(AclBinding acl, ClusterImage image) => acl switch
+    public static string? Check(AclBinding acl) => acl switch
     {
         _ when !IsDefined(AclFilter.Of(acl)) => "The resource type, pattern type, operation or permission is unknown.",
         { ResourceType: AclResourceType.Any } or { Operation: AclOperation.Any } or { Permission: AclPermission.Any }
@@ -34,21 +34,11 @@ internal static partial class AclRules
         _ when acl.Host != AclBinding.Wildcard && ClientAddress.Normalize(acl.Host) is null
             && ClientAddress.RangeOf(acl.Host) is null =>
             "The host must be an IP address, a range such as 10.0.0.0/8, or *. Host names are not supported.",
-        _ when acl.Host.Contains('/')
-            && FeatureLevelPlanner.Require(image, FeatureLevel.AclRanges, "An address range") is { } refusal =>
-            refusal.Message,
         _ when WhyUnmatched(acl) is { } reason => $"The ACL can never match: {reason}.",
         _ when AclIndex.IsMembership(acl)
             && acl != AclBinding.RoleMember(acl.ResourceName[RolePrefix.Length..], acl.Principal.Split(':', 2)[1]) =>
             "A role membership allows All to a user from every host, on a literal name. Roles cannot be nested.",
-        _ => AclIndex.WithEffectiveType(acl).ResourceType switch
-        {
-            Resource.HostType =>
-                FeatureLevelPlanner.Require(image, FeatureLevel.Protections, "An ACL on a virtual host")?.Message,
-            Resource.DeclaredType =>
-                FeatureLevelPlanner.Require(image, FeatureLevel.DeclaredAcls, "An ACL on AMQP names")?.Message,
-            _ => null,
-        },
+        _ => null,
     };
 
     /// <summary>Why no request can match the ACL, and what to write instead; or null.</summary>

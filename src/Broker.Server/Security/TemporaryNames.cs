@@ -14,7 +14,7 @@ internal static class TemporaryNames
 {
     public const string Prefix = GeneratedTopics.TemporaryPrefix;
 
-    /// <summary>Release 1.1.0 creates only lower-case names, which have no owner, but cleans up both kinds.</summary>
+    /// <summary>Marks a name that has an owner. A stored name of release 1.1.0 is lower-case, and has none.</summary>
     private const char Marker = 'A';
     private const int RandomDigits = 15;
     private const int HashDigits = 16;

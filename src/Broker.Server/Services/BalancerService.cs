@@ -26,10 +26,6 @@ internal sealed class BalancerService(
         if (authorizer.Denial(call, AclOperation.Describe, Resource.Cluster) is { } denial)
             return (denial, null);
 
-        // Below that feature level, the metadata leader may run a release that cannot decode the request.
-        if (FeatureLevelPlanner.Require(cluster.Image, FeatureLevel.Balancer, "The balancer") is { } tooOld)
-            return (RefusalCode.Of(ControllerFault.Refused, tooOld), null);
-
         TimeSpan timeout = call.Timeout < MaxWait ? call.Timeout : MaxWait;
         if (route is null || await route.AskAsync(new DescribeBalancer(isPreview), timeout, call.Cancellation)
             is not { Balancer: { } report })

@@ -1,4 +1,3 @@
-using Broker.Metadata;
 using Broker.Model;
 using Broker.Model.Acls;
 using Broker.Protocol;
@@ -126,18 +125,8 @@ internal sealed class MembershipService(
         return null;
     }
 
-    private (ErrorCode, string?)? Rejection(CallContext call, string group, HeartbeatArgs request)
-    {
-        if (cluster.Image.Level < FeatureLevel.ConsumerGroups)
-        {
-            return (ErrorCode.UnsupportedVersion,
-                $"The consumer group protocol needs feature level {FeatureLevel.ConsumerGroups}; this cluster is at "
-                + $"{cluster.Image.Level}. Upgrade all brokers and run `broker cluster finalize`, or use "
-                + "group.protocol=classic.");
-        }
-
-        return authorizer.Denial(call, AclOperation.Read, Resource.Group(group))
-            ?? request.Topics?.Select(topic => authorizer.Denial(call, AclOperation.Describe, Resource.Topic(topic)))
-                .FirstOrDefault(denial => denial is not null);
-    }
+    private (ErrorCode, string?)? Rejection(CallContext call, string group, HeartbeatArgs request) =>
+        authorizer.Denial(call, AclOperation.Read, Resource.Group(group))
+        ?? request.Topics?.Select(topic => authorizer.Denial(call, AclOperation.Describe, Resource.Topic(topic)))
+            .FirstOrDefault(denial => denial is not null);
 }

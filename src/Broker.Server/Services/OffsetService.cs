@@ -40,7 +40,6 @@ internal sealed class OffsetService(
             return [.. offsets.Select(_ => error)];
 
         long now = time.GetUtcNow().ToUnixTimeMilliseconds();
-        bool storesIds = finder.Image.Level >= FeatureLevel.OffsetTopicIds;
         var results = new ErrorCode[offsets.Count];
         List<OffsetRecord> records = [];
         for (int i = 0; i < results.Length; i++)
@@ -51,7 +50,7 @@ internal sealed class OffsetService(
                 results[i] = ErrorCode.OffsetMetadataTooLarge;
             if (results[i] != ErrorCode.None)
                 continue;
-            CommittedOffset committed = new(offset, epoch, metadata, now) { TopicId = storesIds ? topic!.Id : default };
+            CommittedOffset committed = new(offset, epoch, metadata, now) { TopicId = topic!.Id };
             records.Add(new(group, new(topic!.Name, index), committed));
         }
 

@@ -25,8 +25,7 @@ internal sealed class OrderGuard(IClusterView cluster, ShareStates states)
         List<PartitionsWish> marked = [];
         foreach (PartitionsWish request in requests)
         {
-            bool isRead = cluster.Image.Level >= FeatureLevel.QueuePolicies
-                && cluster.Image.FindTopic(request.Topic) is { } topic && topic.Partitions.Count < request.Total
+            bool isRead = cluster.Image.FindTopic(request.Topic) is { } topic && topic.Partitions.Count < request.Total
                 && await FindAsync(topic, OtherOrderedGroups(), static state => state.StartOffset >= 0) is not null;
             marked.Add(request with { HasOrderedReaders = isRead });
         }
@@ -39,7 +38,7 @@ internal sealed class OrderGuard(IClusterView cluster, ShareStates states)
     {
         ClusterImage image = cluster.Image;
         if (resource.Changes.FirstOrDefault(each => each.Name == OrderedPartitions.Config) is not { } change
-            || image.Level < FeatureLevel.QueuePolicies || image.FindTopic(resource.Name) is not { } topic)
+            || image.FindTopic(resource.Name) is not { } topic)
         {
             return null;
         }

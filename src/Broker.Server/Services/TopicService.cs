@@ -35,7 +35,7 @@ internal sealed class TopicService(
             topic => CheckCreation(call, topic, twice.Contains(topic.Name)) ?? RefuseIfCutOff()
                 ?? mutations.Admit(NewPartitionsOf(topic)),
             valid => controller.CreateTopicsAsync(
-                [.. valid.Select(topic => Charge(call, topic, cluster.Image) with { Id = ids.NewTopicId() })],
+                [.. valid.Select(topic => Charge(call, topic) with { Id = ids.NewTopicId() })],
                 validateOnly,
                 call.Timeout,
                 AuditLog.Uncancelled));
@@ -46,15 +46,14 @@ internal sealed class TopicService(
     }
 
     /// <summary>The user whom the budgets charge. Null without authentication, and for a broker's own work.</summary>
-    public static string? ChargedPrincipal(in CallContext call, ClusterImage image) =>
-        image.Level < FeatureLevel.Teams || call.Principal == Principal.Anonymous
-        || call is { IsAuthorized: true, Address: "" }
+    public static string? ChargedPrincipal(in CallContext call) =>
+        call.Principal == Principal.Anonymous || call is { IsAuthorized: true, Address: "" }
             ? null
             : call.Principal.ToString();
 
     /// <summary>Charges a new topic to the caller. A restore has made that decision itself.</summary>
-    public static TopicWish Charge(in CallContext call, TopicWish topic, ClusterImage image) =>
-        topic.Purpose == TopicPurpose.Restore ? topic : topic with { Principal = ChargedPrincipal(call, image) };
+    public static TopicWish Charge(in CallContext call, TopicWish topic) =>
+        topic.Purpose == TopicPurpose.Restore ? topic : topic with { Principal = ChargedPrincipal(call) };
 
     /// <summary>Throws if topics that are valid one by one exceed a team's limit together.</summary>
     public async Task CheckTeamLimitsAsync(CallContext call, IReadOnlyList<TopicWish> topics)
@@ -78,7 +77,7 @@ internal sealed class TopicService(
         CallContext call, IReadOnlyList<PartitionsWish> topics, bool validateOnly)
     {
         HashSet<string> twice = DuplicateNames.In(topics.Select(each => each.Topic));
-        topics = [.. topics.Select(each => each with { Principal = ChargedPrincipal(call, cluster.Image) })];
+        topics = [.. topics.Select(each => each with { Principal = ChargedPrincipal(call) })];
         var mutations = new PartitionMutations(quotas, call, validateOnly);
         ChangeResult[] results = await ChangeResult.OfBatchAsync(
             topics,

@@ -108,7 +108,7 @@ internal sealed class TransactionService(
     {
         if (Find(call, AclOperation.Write, claim.Id, out ErrorCode error) is not { } coordinator)
             return Failure(error);
-        if (bumpEpoch && cluster.Image.Level >= FeatureLevel.EpochPerTransaction)
+        if (bumpEpoch)
             return await coordinator.EndAndRenewAsync(claim.Id, claim.Producer, claim.Epoch, commit, call.Cancellation);
 
         error = await coordinator.EndAsync(claim.Id, claim.Producer, claim.Epoch, commit);

@@ -1,8 +1,7 @@
 namespace Broker.Server.Timing;
 
-/// <param name="SystemClock">The peer's system clock; null if its release cannot report it.</param>
 /// <param name="Agreed">The peer's cluster time, if a majority has confirmed it.</param>
-internal sealed record ClockReading(ClockOffset? SystemClock, ClockOffset? Agreed = null);
+internal sealed record ClockReading(ClockOffset SystemClock, ClockOffset? Agreed = null);
 
 /// <summary>
 /// Derives the cluster time from rounds of clock readings. The time moves only as far as a majority of the brokers'
@@ -47,7 +46,7 @@ internal sealed class ClockAgreement(TimeSpan stepDelay)
             (Offset, _hasMajority) = (agreed, true);
 
         int majority = (brokers / 2) + 1;
-        ClockOffset[] clocks = [own, .. peers.Select(peer => peer.SystemClock).OfType<ClockOffset>()];
+        ClockOffset[] clocks = [own, .. peers.Select(peer => peer.SystemClock)];
         if (brokers == 1)
             FollowOwnClock(uptime, own.NearestTo(_accepted));
         else if (clocks.Length >= majority)

@@ -57,10 +57,8 @@ internal sealed partial class TransactionCoordinator
         return error == ErrorCode.None ? reply : VerificationReply.Refuse(error);
     }
 
-    private bool IsSingleUse(string id, TransactionState? state) =>
-        state is not { IsReused: true } && _resources.AllowsEviction() && CheckpointId.Parse(id) is not null;
-
-    private bool MayOverlap(string id) => _resources.AllowsOverlap() && !IsSingleUse(id);
+    private static bool IsSingleUse(string id, TransactionState? state) =>
+        state is not { IsReused: true } && CheckpointId.Parse(id) is not null;
 
     private bool IsUnchanged(TransactionState state) =>
         ReferenceEquals(Current(state.Id), state) && !_underway.Contains(state.Id);
@@ -74,7 +72,7 @@ internal sealed partial class TransactionCoordinator
         if (_budget.AllowsId(id))
             return false;
         _wasFull = true;
-        if (!_resources.AllowsEviction() || CheckpointId.Parse(id) is not { Job: var job })
+        if (CheckpointId.Parse(id) is not { Job: var job })
             return false;
 
         // Its older ids may be gone already. Half of the reserve stays for other applications.

@@ -75,7 +75,7 @@ internal sealed partial class TransactionCoordinator : ICoordinator<TransactionR
         TransactionDecision Decide(TransactionState? state, ProducerId? fresh, long now)
         {
             TransactionDecision decision = TransactionRules.EndAndRenew(state, producer, epoch, commit, fresh, now);
-            bool reserves = _backToBack.Contains(id) && MayOverlap(id);
+            bool reserves = _backToBack.Contains(id) && !IsSingleUse(id);
             return reserves ? TransactionRules.Reserve(decision, now) : decision;
         }
     }
@@ -332,8 +332,6 @@ internal sealed partial class TransactionCoordinator : ICoordinator<TransactionR
             deferred.State = deferred.State with { Reserved = null };
         if (record.State is { Status: not TransactionStatus.PrepareCommit, Reserved: not null } reserving)
             record = record with { State = reserving with { Reserved = null } };
-        if (record.State is { IsReused: true } reused && _table.Find(record.Id)?.IsReused != true)
-            record = record with { State = reused with { IsReused = _resources.AllowsEviction() } };
 
         if (record.State is { Status: TransactionStatus.PrepareCommit })
         {

@@ -22,12 +22,6 @@ internal sealed record TransactionResources
 
     public required MarkerWriter Markers { get; init; }
 
-    /// <summary>Whether the feature level lets a transaction begin while the previous one is being ended.</summary>
-    public Func<bool> AllowsOverlap { get; init; } = () => false;
-
-    /// <summary>Whether the feature level lets ids of old checkpoints and their producers be evicted.</summary>
-    public Func<bool> AllowsEviction { get; init; } = () => false;
-
     /// <summary>False in an upgraded cluster, which evicts only Flink's form of id, from a full budget.</summary>
     public Func<bool> EvictsEarly { get; init; } = () => false;
 

@@ -73,10 +73,7 @@ internal sealed class SharedJournal : IDisposable
         _writers.ForEach(writer => writer.Maintain());
     }
 
-    /// <summary>
-    /// DISK, in the background. Starts the journal if it can, after which older releases refuse the directory. Until
-    /// then, writers accept nothing.
-    /// </summary>
+    /// <summary>DISK, in the background. Starts the journal if it can. Until then, writers accept nothing.</summary>
     public void Start()
     {
         lock (_gate)

@@ -140,23 +140,6 @@ public sealed class ConnectionListTests(AmqpCluster cluster) : IClassFixture<Amq
         }
     }
 
-    [Fact]
-    public async Task Below_level_12_other_brokers_report_their_Kafka_clients_and_the_list_says_that_it_is_partial()
-    {
-        await using var older = new AmqpCluster { Size = 2, Settings = { ["metadata.founding.level"] = "11" } };
-        await older.InitializeAsync();
-        await older.Brokers.CreateTopicAsync("both", 2, Token);
-        await older.Client.Partitions.ListOffsetsAsync(
-            [new("both", 0), new("both", 1)], StartPosition.Latest, token: Token);
-        ConnectionClient connections = older.Client.ClientConnections;
-
-        ConnectionPage page = await connections.ListAsync(token: Token);
-
-        string id = page.Items.First(each => each.Broker == Assert.Single(page.Unavailable)).Id;
-        var refusal = await Assert.ThrowsAsync<RequestException>(() => connections.CloseAsync(id, token: Token));
-        Assert.Contains("finalize", refusal.Message);
-    }
-
     [Theory]
     [InlineData("", ErrorCode.InvalidRequest)]
     [InlineData("17", ErrorCode.InvalidRequest)]

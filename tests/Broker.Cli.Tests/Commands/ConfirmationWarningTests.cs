@@ -1,5 +1,4 @@
 using System.Text;
-using Broker.Server.Admin.Checks;
 using Broker.Testing;
 using Xunit;
 
@@ -47,27 +46,6 @@ public sealed class ConfirmationWarningTests(CliFixture cli)
         Assert.Equal([warning], response.EnsureSuccessStatusCode().Headers.GetValues("X-Warning"));
 
         Task<string> RunAsync(string command, string input = "") => ErrorOfAsync(entry, command, input);
-    }
-
-    [Fact]
-    public async Task A_cluster_below_the_feature_level_gives_no_warning()
-    {
-        TestClusterOptions options = new() { Settings = { ["metadata.founding.level"] = "10" } };
-        await using TestCluster cluster = await TestCluster.StartAsync(options, Token);
-        await cluster.CreateTopicAsync("orders", token: Token);
-
-        Assert.Equal("", await ErrorOfAsync(cluster[1], Alter, ""));
-    }
-
-    [Fact]
-    public void The_warning_promises_no_pause_of_an_older_release()
-    {
-        string mixed = ConfirmationCheck.Describe([new(4), new(5)], older: [new(5)]);
-
-        Assert.StartsWith("brokers 4, 5 have not confirmed", mixed);
-        Assert.Contains("broker 4 will delete nothing", mixed);
-        Assert.Contains("older release on broker 5 keeps deleting", mixed);
-        Assert.DoesNotContain("delete nothing", ConfirmationCheck.Describe([new(5)], older: [new(5)]));
     }
 
     private async Task<string> ErrorOfAsync(TestBroker broker, string command, string input)

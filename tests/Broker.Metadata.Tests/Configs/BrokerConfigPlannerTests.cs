@@ -76,19 +76,6 @@ public sealed class BrokerConfigPlannerTests
             new BrokerConfigsChanged(new BrokerId(9), ImmutableSortedDictionary<string, string>.Empty)));
     }
 
-    [Fact]
-    public void Below_the_level_nothing_is_changed_and_the_remedy_is_named()
-    {
-        ClusterImage old = ClusterImage.Empty
-            .Apply([new ClusterCreated(Cluster.Id, FeatureLevel.BrokerConfigs - 1)], 1)
-            .Then(Cluster.Broker(1));
-        Refusal? refusal = Change(old, All, new ConfigChange("a", Set, "1")).Refusal;
-        Assert.Equal(RefusalReason.LevelTooOld, refusal?.Reason);
-        Assert.Contains("`broker cluster finalize`", refusal!.Message, StringComparison.Ordinal);
-        Assert.Throws<MetadataRecordException>(() => old.Then(
-            new BrokerConfigsChanged(All, ImmutableSortedDictionary<string, string>.Empty)));
-    }
-
     private static Plan Change(ClusterImage image, BrokerId broker, params ImmutableArray<ConfigChange> changes) =>
         BrokerConfigPlanner.Change(image, new BrokerConfigWish(broker, false, changes, null), Cluster.NoReports);
 

@@ -47,14 +47,6 @@ public sealed class LeaderRacksTests
         "leader.racks: no broker is in rack 'B'. Choose from a, b, c.", SetDefault(Six, "a,B").Refusal?.Message);
 
     [Fact]
-    public void A_cluster_with_older_brokers_accepts_only_the_empty_list()
-    {
-        ClusterImage old = Six with { Level = FeatureLevel.LeaderRacks - 1 };
-        Assert.NotNull(Cluster.Create(old, Spec("a")).Refusal);
-        Assert.Null(Cluster.Create(old, Spec("")).Refusal);
-    }
-
-    [Fact]
     public void The_second_rack_gets_the_leadership_that_the_first_rejects() =>
         Assert.Equal([1, 2, 1], Offers(Six, leader: 3));
 

@@ -50,22 +50,15 @@ public sealed class TieringConfigsTests
             Change("retention.ms=5", On, WithStore with { Configs = Parse("local.retention.ms=6") }), "which is 5");
     }
 
-    [Fact]
-    public void It_waits_for_its_feature_level() => Assert.Equal(
-        RefusalReason.LevelTooOld,
-        Change("", On, WithStore, level: FeatureLevel.TieredStorage - 1).Refusal?.Reason);
-
     private static void AssertRefused(Plan plan, string reason)
     {
         Assert.Equal(RefusalReason.InvalidConfig, plan.Refusal?.Reason);
         Assert.Contains(reason, plan.Refusal!.Message, StringComparison.Ordinal);
     }
 
-    private static Plan Change(
-        string before, string changes, TopicDefaults defaults, bool replacesAll = false,
-        int level = FeatureLevel.Newest)
+    private static Plan Change(string before, string changes, TopicDefaults defaults, bool replacesAll = false)
     {
-        ClusterImage image = ClusterImage.Empty.Apply([new ClusterCreated(Cluster.Id, level)], 1)
+        ClusterImage image = ClusterImage.Empty.Apply([new ClusterCreated(Cluster.Id, FeatureLevel.Newest)], 1)
             .Then(Cluster.Broker(1)).Then(new TopicCreated(Cluster.Topic(1), "t", [Cluster.Ids(1)], Parse(before)));
         ImmutableArray<ConfigChange> set =
             [.. Parse(changes).Select(config => new ConfigChange(config.Key, ConfigOperation.Set, config.Value))];

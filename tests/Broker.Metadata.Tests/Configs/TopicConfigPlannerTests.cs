@@ -142,20 +142,6 @@ public sealed class TopicConfigPlannerTests
     public void What_is_so_already_needs_no_record() =>
         Assert.Same(Plan.Nothing, Change(Three, 1, new ConfigChange("retention.ms", Set, "5")));
 
-    [Fact]
-    public void Below_the_level_nothing_is_changed_and_the_remedy_is_named()
-    {
-        ClusterImage old = ClusterImage.Empty
-            .Apply([new ClusterCreated(Cluster.Id, FeatureLevel.TopicConfigs - 1)], 1)
-            .Then(Cluster.Broker(1)).Then(Cluster.Broker(2)).Then(Created(1, "t"));
-        Refused(
-            Change(old, 1, new ConfigChange("retention.ms", Set, "7")),
-            RefusalReason.LevelTooOld,
-            "`broker cluster finalize`");
-        Assert.Throws<MetadataRecordException>(() => old.Then(
-            new TopicConfigsChanged(Cluster.Topic(1), ImmutableSortedDictionary<string, string>.Empty)));
-    }
-
     private static void Refused(Plan plan, RefusalReason reason, string why)
     {
         Assert.Equal(reason, plan.Refusal?.Reason);

@@ -48,23 +48,11 @@ public sealed class InternalTopicsTests
     }
 
     [Fact]
-    public void Groups_wait_for_their_feature_level()
-    {
-        ClusterImage old = ClusterImage.Empty.Apply([new ClusterCreated(Cluster.Id, FeatureLevel.Groups - 1)], 1);
-        Assert.Equal(RefusalReason.LevelTooOld, Create(old, 1).Refusal?.Reason);
-    }
-
-    [Fact]
-    public void Transactions_wait_for_theirs()
+    public void The_topic_of_transactions_is_internal_and_compacted()
     {
         TopicWish wish = InternalTopics.TransactionsWish(TopicId.New(new Random(5)), 50, 1, minInSync: 2);
-        Plan Create(ClusterImage image) =>
-            TopicPlanner.Create(image, wish, TopicDefaults.Default, new HashSet<BrokerId>());
-        ClusterImage old = ClusterImage.Empty
-            .Apply([new ClusterCreated(Cluster.Id, FeatureLevel.Transactions - 1)], 1).Then(Cluster.Broker(1));
-        Assert.Equal(RefusalReason.LevelTooOld, Create(old).Refusal?.Reason);
-
-        ClusterImage image = Three.Then(Create(Three));
+        Plan plan = TopicPlanner.Create(Three, wish, TopicDefaults.Default, new HashSet<BrokerId>());
+        ClusterImage image = Three.Then(plan);
         Assert.True(image.Topics[InternalTopics.TransactionState].Settings is { Compacts: true, IsRelaxed: false });
         Assert.True(InternalTopics.IsInternal(InternalTopics.TransactionState));
     }

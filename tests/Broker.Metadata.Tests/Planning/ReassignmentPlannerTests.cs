@@ -151,20 +151,6 @@ public sealed class ReassignmentPlannerTests
         Assert.Equal(RefusalReason.NoReassignmentInProgress, Reassign(_image, null, out _)?.Reason);
     }
 
-    [Fact]
-    public void A_cluster_of_an_older_level_is_not_shown_the_record()
-    {
-        ClusterImage old = ClusterImage.Empty.Apply([new ClusterCreated(Cluster.Id, FeatureLevel.Oldest)], 1)
-            .Then(Cluster.Broker(1)).Then(Cluster.Broker(2))
-            .Then(new TopicCreated(Cluster.Topic(1), "t", [Cluster.Ids(1)], Configs(1)));
-        Refusal? refusal = Reassign(old, Cluster.Ids(2), out PartitionTarget? target);
-        Assert.Equal(RefusalReason.LevelTooOld, refusal?.Reason);
-        Assert.Contains("run `broker cluster finalize`", refusal!.Message, StringComparison.Ordinal);
-        Assert.Null(target);
-        var record = new PartitionsReassigned([new PartitionTarget(Cluster.Topic(1), 0, Cluster.Ids(2))]);
-        Assert.Throws<MetadataRecordException>(() => old.Then(record));
-    }
-
     private static FinishedMove MoveOf(ClusterImage image) =>
         new(Cluster.Topic(1), 0, image.Topics["t"].Partitions[0].Reassignment!.At);
 

@@ -149,16 +149,12 @@ public sealed class TopicPlannerTests
     }
 
     [Fact]
-    public void A_relaxed_topic_needs_a_level_that_all_brokers_know()
+    public void A_topic_is_relaxed_only_on_request()
     {
         TopicWish wish = Configured(("broker.durability", "relaxed"));
         ClusterImage image = Three.Then(Create(Three, wish));
         Assert.True(TopicSettings.From(image.Topics["t"].Configs).IsRelaxed);
         Assert.False(TopicSettings.Default.IsRelaxed);
-
-        ClusterImage old = ClusterImage.Empty
-            .Apply([new ClusterCreated(Cluster.Id, FeatureLevel.Relaxed - 1)], 1).Then(Cluster.Broker(1));
-        AssertRefused(RefusalReason.LevelTooOld, Create(old, wish));
     }
 
     [Theory]
@@ -168,17 +164,6 @@ public sealed class TopicPlannerTests
     {
         Plan plan = Create(Three, Configured(("broker.durability", "relaxed")) with { Name = name });
         AssertRefused(RefusalReason.InvalidConfig, plan);
-    }
-
-    [Theory]
-    [InlineData("broker.queue", "true")]
-    [InlineData("broker.backlog.max.bytes", "1")]
-    public void Queue_configs_need_their_feature_level(string name, string value)
-    {
-        ClusterImage old = ClusterImage.Empty
-            .Apply([new ClusterCreated(Cluster.Id, FeatureLevel.Queues - 1)], 1).Then(Cluster.Broker(1));
-        AssertRefused(RefusalReason.LevelTooOld, Create(old, Configured((name, value))));
-        Assert.Null(Create(Three, Configured((name, value))).Refusal);
     }
 
     [Fact]

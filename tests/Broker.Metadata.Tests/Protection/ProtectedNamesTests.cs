@@ -41,13 +41,12 @@ public sealed class ProtectedNamesTests
     }
 
     [Theory]
-    [InlineData(FeatureLevel.Protections - 1, "orders", "feature level")]
-    [InlineData(FeatureLevel.Protections, "orders.*", "without a wildcard")]
-    [InlineData(FeatureLevel.Protections, "", "1 to 249")]
-    [InlineData(FeatureLevel.Protections, "__consumer_offsets", "internal")]
-    public void A_protection_that_would_have_no_effect_is_refused(int level, string name, string cause)
+    [InlineData("orders.*", "without a wildcard")]
+    [InlineData("", "1 to 249")]
+    [InlineData("__consumer_offsets", "internal")]
+    public void A_protection_that_would_have_no_effect_is_refused(string name, string cause)
     {
-        ClusterImage image = ClusterImage.Empty.Apply([new ClusterCreated(Cluster.Id, level)], 1);
+        ClusterImage image = ClusterImage.Empty.Apply([new ClusterCreated(Cluster.Id, FeatureLevel.Newest)], 1);
         Assert.Contains(cause, ProtectedNames.Change(image, new(name, IsPrefix: false)).Refusal?.Message);
     }
 

@@ -48,17 +48,6 @@ public sealed class LeadershipTransferTests
         Assert.True((await AskToCampaignAsync(quorum, await quorum.NoLeaderAsync(), term: 0)).IsEmpty);
     }
 
-    [Fact]
-    public async Task Below_the_feature_level_a_successor_is_elected_by_timeout()
-    {
-        await using TestQuorum quorum = await TestQuorum.StartAsync(
-            3, options => options with { FoundingLevel = FeatureLevel.MetadataLeadershipTransfer - 1 });
-        TestBroker leader = await quorum.LeaderAsync();
-        long term = leader.Quorum.Leadership.Term;
-        await leader.Quorum.ResignAsync(quorum.Token);
-        await quorum.UntilAsync(() => quorum.Brokers.Any(each => each.Leads && each.Quorum.Leadership.Term > term));
-    }
-
     private static async Task<TestQuorum> StartAsync(int voters)
     {
         var quorum = new TestQuorum(voters)

@@ -50,8 +50,7 @@ internal sealed class ScriptedGroup
     {
         Action action = command switch
         {
-            ["group", "of", var size] => () => Create(Number(size), notices: true),
-            ["group", "of", var size, "with", "offers"] => () => Create(Number(size), notices: false),
+            ["group", "of", var size] => () => Create(Number(size)),
             ["tick", var ticks] => () => Tick(Number(ticks)),
             ["status"] => () => _output.AddRange(_group.Nodes.Select(Describe)),
             ["propose", "on", var id] => () => _group.Propose(Number(id)),
@@ -81,12 +80,12 @@ internal sealed class ScriptedGroup
         action();
     }
 
-    private void Create(int voters, bool notices)
+    private void Create(int voters)
     {
         _group = new Group(voters) { Observer = Print };
         foreach (Node node in _group.Nodes)
         {
-            (node.MaySleep, node.Core.SleepsEarly, node.Core.SendsSleepNotices) = (true, true, notices);
+            (node.MaySleep, node.Core.SleepsEarly) = (true, true);
             node.Core.IsOffline = peer => _silence.ContainsKey((node, peer));
         }
 

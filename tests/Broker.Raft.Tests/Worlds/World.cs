@@ -199,7 +199,6 @@ internal sealed class World
     {
         node.MaySleep = _setup.Sleeps;
         node.IsBusy = _setup.Sleeps && _events < _setup.Events && _random.Next(10) == 0;
-        node.Core.SendsSleepNotices = _setup.SendsNotices;
         node.Core.IsOffline = peer => _sessions.IsOffline(peer, node);
         Do(node, "tick", node.Tick);
         _sessions.Tick(node);

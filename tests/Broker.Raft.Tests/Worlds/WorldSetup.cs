@@ -33,9 +33,6 @@ internal sealed record WorldSetup
     /// <summary>Nodes that have nothing to do sleep, and there are times when they have nothing to do.</summary>
     public bool Sleeps { get; init; }
 
-    /// <summary>Leaders send sleep notices, and not only offers.</summary>
-    public bool SendsNotices => Sleeps && Seed % 4 != 0;
-
     /// <summary>What is written counts, and half of the crashes are power cuts: what is not flushed is lost.</summary>
     public bool IsRelaxed { get; init; }
 

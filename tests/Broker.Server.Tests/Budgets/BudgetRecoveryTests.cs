@@ -48,9 +48,9 @@ public sealed class BudgetRecoveryTests
     }
 
     [Fact]
-    public async Task Compacted_aborts_stay_in_checkpoints_until_the_upgrade_is_finalized()
+    public async Task Compacted_aborts_are_freed()
     {
-        await using TestCluster cluster = await StartAsync(1, [.. QuickCleaner, "metadata.founding.level=9"]);
+        await using TestCluster cluster = await StartAsync(1, QuickCleaner);
         await using BrokerClient client =
             await CreateTopicAsync(cluster, new() { ["cleanup.policy"] = "compact", ["max.compaction.lag.ms"] = "50" });
         await using var producer = client.CreateProducer<string, string>(new() { TransactionalId = "app" });
@@ -58,12 +58,6 @@ public sealed class BudgetRecoveryTests
         await producer.TransactAsync(Topic, "committed", commit: true);
         while (await ReadAsync(client, Isolation.ReadUncommitted) is not ["committed"])
             await Task.Delay(20, Token);
-        Assert.Equal(PartitionBudget.AbortedBytes, cluster[1].Node.Budgets!.AbortedTransactions.Used);
-        RequestException refusal =
-            await Assert.ThrowsAsync<RequestException>(() => SetAsync(cluster, "budget.groups.bytes", "1000000"));
-        Assert.Contains("finalize", refusal.Message);
-
-        await client.Features.RaiseAsync(10, Token);
 
         await Eventually.HoldsAsync(() => cluster[1].Node.Budgets!.AbortedTransactions.Used == 0);
     }

@@ -3,7 +3,6 @@ using Broker.Interop.Tests.Cluster;
 using Broker.Protocol;
 using Broker.Protocol.Messages;
 using Broker.Server.Controller;
-using Broker.Server.Queues.State;
 using Broker.Server.Tests.Queues;
 using Broker.Testing;
 using Xunit;
@@ -76,46 +75,6 @@ public sealed class CarelessClientTests
 
         foreach (IBrokerProducer<string, string> producer in abandoned)
             await producer.DisposeAsync();
-    }
-
-    [Fact(Timeout = 60_000)]
-    public async Task A_fragmented_queue_leaves_space_for_the_delayed_records_of_another()
-    {
-        const int Entries = 20_000;
-        string[] records = [.. Enumerable.Range(0, 400)
-            .Select(i => i % 2 == 0 ? "v broker-delay-ms=3600000" : "v broker-expires-at=1")];
-        await using TestCluster cluster = await TestCluster.StartAsync(
-            new TestClusterOptions
-            {
-                Brokers = 1,
-                Settings =
-                {
-                    ["budget.share.state.bytes"] = $"{Entries * ShareBudget.EntryBytes}",
-
-                    // From level 11, alternating records take too little to fill the budget.
-                    ["metadata.founding.level"] = "10",
-                },
-            },
-            TestContext.Current.CancellationToken);
-        TestQueue full = await TestQueue.CreateAsync(cluster, "full");
-        using ShareWorker holder = await full.JoinAsync();
-        await full.ProduceAsync(default, "held");
-        await holder.ReceiveAsync(1);
-        while (cluster[1].Node.Budgets!.ShareState.Used < Entries * ShareBudget.EntryBytes)
-        {
-            await full.ProduceAsync(default, records);
-            await holder.FetchAsync();
-        }
-
-        TestQueue other = await TestQueue.CreateAsync(cluster, "other");
-        using ShareWorker worker = await other.JoinAsync();
-        await other.ProduceAsync(default, "held");
-        await worker.ReceiveAsync(1);
-        for (int i = 0; i < 3; i++)
-            await other.ProduceAsync(default, records);
-        await other.ProduceAsync(default, "flows");
-
-        Assert.Equal("flows", (await worker.ReceiveAsync(1))[0].Value);
     }
 
     [Fact]

@@ -1,7 +1,6 @@
 using Broker.Client;
 using Broker.Client.Health;
 using Broker.Interop.Tests.Cluster;
-using Broker.Model;
 using Broker.Protocol;
 using Broker.Server.Tests.Node;
 using Broker.Server.Tests.Timing;
@@ -127,29 +126,6 @@ public sealed class ClientStateTests
         // It returns only once no broker stores anything more.
         Assert.NotEqual(0, await flood.FillAsync(Pipelined, StateKind.Offsets));
         Assert.Equal(ErrorCode.None, await flood.AddAsync(StateKind.Producers));
-    }
-
-    [Fact]
-    public async Task Below_level_10_aborted_transactions_stop_new_ones_until_their_records_are_deleted()
-    {
-        await using TestCluster cluster =
-            await BudgetCluster.StartAsync(1, "budget.aborted.transactions.bytes=1000", "metadata.founding.level=9");
-        await PrepareAsync(cluster);
-        await using BrokerClient client = await cluster.ConnectAsync(Token);
-        await using var producer = client.CreateProducer<string, string>(new() { TransactionalId = "id" });
-        for (int i = 0; i < Server.Partitions.PartitionBudget.GuaranteedAborted; i++)
-            await AbortAsync();
-
-        Assert.Equal(ErrorCode.PolicyViolation, (await Assert.ThrowsAsync<RequestException>(AbortAsync)).Code);
-
-        await client.Admin.DeleteRecordsAsync(new TopicPartition(StateFlood.Topic, 0), null, Token);
-        await AbortAsync();
-
-        async Task AbortAsync()
-        {
-            await using IBrokerTransaction transaction = await producer.BeginTransactionAsync(Token);
-            await producer.SendAsync(new(StateFlood.Topic, null, "value") { Partition = 0 }, Token);
-        }
     }
 
     [Fact]

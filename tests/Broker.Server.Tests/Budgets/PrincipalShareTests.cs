@@ -36,11 +36,10 @@ public sealed class PrincipalShareTests
     [Fact]
     public void Topics_without_a_stored_user_count_by_their_ACLs()
     {
-        _image = new FakeCluster(FeatureLevel.Teams - 1).Image;
         Limit("replicas", 100 * Entry);
         _budgets.Attribute(Acls(AclResourceType.Topic));
 
-        Assert.Equal(100, Fill(name => Create($"red.{name}", "User:red")));
+        Assert.Equal(100, Fill(name => Create($"red.{name}", null)));
         Assert.Null(Create("blue.first", null));
         Assert.Empty(_image.ChargedPrincipals);
     }

@@ -61,7 +61,7 @@ public sealed class StateBudgetTests
     }
 
     [Fact]
-    public void A_full_peer_refuses_its_largest_owners_or_all_if_it_does_not_name_them()
+    public void A_full_peer_refuses_its_largest_owners()
     {
         (StateBudget leader, StateBudget follower) = (Small(), Small());
         Fill(follower, "flood", isExisting: false);
@@ -69,10 +69,6 @@ public sealed class StateBudgetTests
         leader.SetPeers(BudgetReport.Decode(BudgetReport.Encode([follower.Report()])));
         Assert.Contains("full on another broker", leader.Admit("flood", 1, isExisting: false));
         Assert.Null(leader.Admit("payments", 1, isExisting: false));
-
-        leader.SetPeers([new BudgetReport(BudgetLevel.Full)]);
-        Assert.NotNull(leader.Admit("payments", 1, isExisting: false));
-        Assert.Null(leader.Admit("payments", 1, isExisting: true));
     }
 
     [Theory]

@@ -114,16 +114,4 @@ public sealed class ConfigApiTests(WireCluster cluster) : IClassFixture<WireClus
             { RetentionMs: 7_200_000, SegmentMs: 9 },
             "the partition uses the settings");
     }
-
-    [Fact]
-    public async Task Values_that_an_older_broker_would_ignore_need_the_feature_level()
-    {
-        await using NodeCluster old = await NodeCluster.StartAsync(1, "--metadata.founding.level=6");
-        await old.CreateTopicAsync("t", 1, 1, 1);
-        using KafkaClient client = await KafkaClient.ConnectAsync(old.Nodes[0].Address);
-        await client.AlterAsync(OfTopic, "t", "preallocate=true", "segment.jitter.ms=0", "flush.ms");
-        Assert.Equal(ErrorCode.UnsupportedVersion, await client.TryAlterAsync(OfTopic, "t", "flush.ms=1"));
-        Assert.Equal(ErrorCode.UnsupportedVersion, await client.TryAlterAsync(OfBroker, "", "log.roll.ms=1"));
-        Assert.Equal(ErrorCode.UnsupportedVersion, await client.TryAlterAsync(OfGroup, "g", $"{Heartbeat}=1"));
-    }
 }

@@ -1,7 +1,6 @@
 using Broker.Comparison;
 using Broker.Comparison.Steps;
 using Broker.Comparison.Wire;
-using Broker.Metadata;
 using Broker.Protocol;
 using Broker.Protocol.Messages;
 using Broker.Server.Tests.Node;
@@ -40,15 +39,12 @@ public sealed class KafkaLimitTests
     }
 
     [Theory]
-    [InlineData(FeatureLevel.Newest, 250, ErrorCode.None)]
-    [InlineData(FeatureLevel.Newest, 400, ErrorCode.InvalidRegularExpression)]
-    [InlineData(FeatureLevel.LongPatterns - 1, 25, ErrorCode.None)]
-    [InlineData(FeatureLevel.LongPatterns - 1, 50, ErrorCode.InvalidRegularExpression)]
-    public async Task A_consumer_can_subscribe_to_many_patterns(int level, int patterns, ErrorCode expected)
+    [InlineData(250, ErrorCode.None)]
+    [InlineData(400, ErrorCode.InvalidRegularExpression)]
+    public async Task A_consumer_can_subscribe_to_many_patterns(int patterns, ErrorCode expected)
     {
         const string Prefix = "company.orders.";
-        await using NodeCluster cluster = await NodeCluster.StartAsync(
-            1, $"--metadata.founding.level={level}", "--offsets.topic.num.partitions=1");
+        await using NodeCluster cluster = await NodeCluster.StartAsync(1, "--offsets.topic.num.partitions=1");
         await cluster.CreateTopicAsync($"{Prefix}a", 2, 1, 1);
         await cluster.CreateTopicAsync($"{Prefix}b", 1, 1, 1);
         Cluster broker = await Cluster.ConnectAsync(cluster.Nodes[0].Address);

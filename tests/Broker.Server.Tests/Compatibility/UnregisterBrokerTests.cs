@@ -1,8 +1,6 @@
-using Broker.Metadata;
 using Broker.Model;
 using Broker.Protocol;
 using Broker.Protocol.Messages;
-using Broker.Server.Tests.Handlers;
 using Broker.Server.Tests.Node;
 using Xunit;
 
@@ -40,12 +38,5 @@ public sealed class UnregisterBrokerTests
 
         async Task<int> CountAsync() =>
             (await client.AskAsync(new DescribeClusterRequest { IncludeFencedBrokers = true }, 2)).Brokers.Count;
-    }
-
-    [Fact]
-    public void Unregistering_waits_for_its_feature_level()
-    {
-        ClusterImage image = new FakeCluster(FeatureLevel.UnregisterBroker - 1).Image;
-        Assert.Equal(RefusalReason.LevelTooOld, BrokerPlanner.Unregister(image, Third).Refusal?.Reason);
     }
 }

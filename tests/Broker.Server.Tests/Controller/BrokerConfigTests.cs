@@ -31,19 +31,6 @@ public sealed class BrokerConfigTests
         Assert.NotEqual(before, watch.Topology);
     });
 
-    [Fact]
-    public void Below_the_level_a_broker_is_marked_and_nothing_else() => OneThread.Run(async () =>
-    {
-        ControllerBench bench = await StartAsync(FeatureLevel.BrokerConfigs - 1);
-        var three = new BrokerId(3);
-        Assert.Equal(
-            (ControllerFault.None, null), await AlterAsync(bench, 2, new BrokerConfigWish(three, true, [], true)));
-        Assert.True(bench.Group.Image.IsDraining(three));
-        (ControllerFault fault, Refusal? refusal) = await AlterAsync(
-            bench, 2, new BrokerConfigWish(three, false, Changes, null));
-        Assert.Equal((ControllerFault.Refused, RefusalReason.LevelTooOld), (fault, refusal?.Reason));
-    });
-
     private static async Task<ControllerBench> StartAsync(int level)
     {
         var bench = new ControllerBench(level);

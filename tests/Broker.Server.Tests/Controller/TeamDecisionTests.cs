@@ -93,9 +93,6 @@ public sealed class TeamDecisionTests
             Assert.Null(Set(new($"t{i}")));
         Assert.Contains("at most", Set(new("a")));
         Assert.Null(Set(new("t0", MaxBytes: 1)));
-
-        _image = new FakeCluster(FeatureLevel.Teams - 1).Image;
-        Assert.Contains("feature level", Set(new("a")));
     }
 
     private TopicWish Spec(string name, int partitions = 1) => new(name, TopicId.New(_random), partitions, -1, [], []);

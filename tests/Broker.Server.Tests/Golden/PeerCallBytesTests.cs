@@ -63,7 +63,6 @@ public sealed class PeerCallBytesTests
         Writes(PeerDisks.Call, new(DiskState.Hung, 300), new(DiskState.Hung, 300));
         Writes(ReplicaLookups.StateCall, new(Partition, new(300), new(2)), snapshot);
         Writes(ReplicaLookups.LogStartCall, Partition, (new LogIndex(1), new Offset(2)));
-        Writes(BudgetMonitor.LevelsCall, [new(BudgetLevel.Full), new(BudgetLevel.Exhausted)], default);
         Writes(BudgetMonitor.OwnersCall, [new(BudgetLevel.Full, 2, 3, owners)], default);
         Writes(TeamUsage.Call, new(Uuid, 1, Measures: true), new(Uuid, 1, [new(Partition, 2, 3)]));
         Writes(ClockSync.Call, default, new(DateTimeOffset.UnixEpoch, null));

@@ -1,6 +1,3 @@
-using Broker.Metadata;
-using Broker.Protocol;
-using Broker.Protocol.Messages;
 using Xunit;
 
 namespace Broker.Server.Tests.Node;
@@ -9,23 +6,14 @@ namespace Broker.Server.Tests.Node;
 public sealed class JournalMigrationTests
 {
     [Fact]
-    public async Task The_journal_starts_when_a_running_cluster_reaches_its_feature_level()
+    public async Task The_journal_starts_with_the_broker_and_its_records_survive_a_kill()
     {
-        await using NodeCluster cluster = await NodeCluster.StartAsync(
-            brokers: 1, $"--metadata.founding.level={FeatureLevel.SharedJournal - 1}");
+        await using NodeCluster cluster = await NodeCluster.StartAsync(brokers: 1);
         NodeUnderTest node = cluster.Nodes[0];
         string journal = Path.Combine(node.Options.DataDirectory, "journal");
         await cluster.CreateTopicAsync("orders", partitions: 1, replicas: 1, minInSync: 1);
         using var client = new TopicClient(cluster, "orders");
         await client.ProduceAsync("before", 5);
-        Assert.True(HasFormat(node, 1));
-        Assert.False(Directory.Exists(journal));
-
-        var request = new UpdateFeaturesRequest();
-        UpdateFeaturesRequest.FeatureUpdateKey update = request.FeatureUpdates.Add();
-        (update.Feature, update.MaxVersionLevel) = ("broker.version", FeatureLevel.SharedJournal);
-        using KafkaClient admin = await KafkaClient.ConnectAsync(node.Address);
-        Assert.Equal(ErrorCode.None, (await admin.AskAsync(request, 1)).ErrorCode);
         await NodeCluster.UntilAsync(() => HasFormat(node, 2), "the journal is registered");
         for (int attempt = 0; !Contains(journal, "after"); attempt++)
         {

@@ -1,4 +1,3 @@
-using Broker.Metadata;
 using Broker.Model.Acls;
 using Broker.Server.Security;
 using Xunit;
@@ -8,8 +7,6 @@ namespace Broker.Server.Tests.Security;
 /// <summary>An ACL is written as PRINCIPAL|OPERATION|TYPE|NAME, with + before a prefix and ! before a DENY.</summary>
 public sealed class AclRulesTests
 {
-    private static readonly ClusterImage Image = ClusterImage.Empty with { Level = FeatureLevel.Newest };
-
     [Theory]
     [InlineData("!user:dave|Read|Topic|a", "write User:NAME")]
     [InlineData("Group:devs|Read|Topic|a", "write User:NAME")]
@@ -37,7 +34,7 @@ public sealed class AclRulesTests
     [InlineData("!User:a|Write|Group|g", "no request needs Write")]
     [InlineData("!User:a|Read|Cluster|kafka-cluster", "no request needs Read")]
     public void An_ACL_that_can_never_match_is_refused(string acl, string reason) =>
-        Assert.Contains(reason, AclRules.Check(Parse(acl), Image));
+        Assert.Contains(reason, AclRules.Check(Parse(acl)));
 
     // What kafka-acls.sh creates: with --producer, --consumer, --idempotent, or an operation that the type supports.
     [Theory]
@@ -51,7 +48,7 @@ public sealed class AclRulesTests
         from operation in operations.Split(' ').Append("All")
         from principal in (string[])["User:*", "!User:CN=a b,O=c"]
         select Parse($"{principal}|{operation}|{resource}"),
-        acl => Assert.Null(AclRules.Check(acl, Image)));
+        acl => Assert.Null(AclRules.Check(acl)));
 
     [Theory]
     [InlineData("User:CN=*.example.com|Read|Topic|+.")]
@@ -61,7 +58,7 @@ public sealed class AclRulesTests
     [InlineData("User:a|Read|Topic|amqp:queues/%2F/a%2A")]
     [InlineData("User:*|All|User|Role:all")]
     public void An_unusual_ACL_that_is_harmless_or_can_match_is_accepted(string acl) =>
-        Assert.Null(AclRules.Check(Parse(acl), Image));
+        Assert.Null(AclRules.Check(Parse(acl)));
 
     [Theory]
     [InlineData("__schema_registry", "", false)]

@@ -100,7 +100,6 @@ public sealed class CoordinatorRaceTests
             Deadlines = bench.Deadlines,
             NextProducerId = _ => ValueTask.FromResult<ProducerId?>(new ProducerId(7)),
             Markers = new MarkerWriter(cluster, new FakeMarkers(), WriteMarkerAsync, run.Time),
-            AllowsOverlap = () => true,
             Logger = NullLogger.Instance,
         });
         bench.Lead(new CoordinatorReplica<TransactionRecord>(bench.Partition, coordinator));

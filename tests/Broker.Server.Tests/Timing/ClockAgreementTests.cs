@@ -69,16 +69,6 @@ public sealed class ClockAgreementTests
     }
 
     [Fact]
-    public void Peers_that_cannot_report_their_clocks_allow_a_start_but_confirm_no_jump()
-    {
-        var older = new ClockReading(SystemClock: null);
-        Assert.Equal((0, 0), Round(3, 0, older, older));
-        Assert.True(_agreement.IsKnown);
-        for (int round = 0; round < 5; round++)
-            Assert.Equal((0, 30), Round(3, 30, older, older));
-    }
-
-    [Fact]
     public void Time_that_passed_in_a_stall_counts_once_a_majority_confirms_it()
     {
         Round(3, [0, 0, 0]);

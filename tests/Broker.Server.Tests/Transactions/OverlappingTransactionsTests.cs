@@ -11,7 +11,7 @@ namespace Broker.Server.Tests.Transactions;
 /// <summary>What a coordinator overlaps, defers or does not write, and what its successor assumes.</summary>
 public sealed class OverlappingTransactionsTests : IDisposable
 {
-    private readonly TransactionCoordinatorBench _bench = new() { AllowsOverlap = true };
+    private readonly TransactionCoordinatorBench _bench = new();
     private ProducerId _producer;
     private short _epoch;
 

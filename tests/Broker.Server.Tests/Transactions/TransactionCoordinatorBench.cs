@@ -45,10 +45,6 @@ internal sealed class TransactionCoordinatorBench : IDisposable
 
     public TransactionCoordinator Coordinator { get; private set; }
 
-    public bool AllowsOverlap { get; set; }
-
-    public bool AllowsEviction { get; set; }
-
     public TransactionResources Resources { get; private set; } = null!;
 
     public StateBudgets Budgets { get; } = new();
@@ -113,8 +109,6 @@ internal sealed class TransactionCoordinatorBench : IDisposable
             Deadlines = Deadlines,
             NextProducerId = _ => ValueTask.FromResult<ProducerId?>(new ProducerId(_producers++)),
             Markers = new MarkerWriter(Cluster, Markers, Markers.WriteLocallyAsync, Time),
-            AllowsOverlap = () => AllowsOverlap,
-            AllowsEviction = () => AllowsEviction,
             Budgets = Budgets,
             Logger = NullLogger.Instance,
         };

@@ -26,7 +26,7 @@ internal static class RebuildPlanner
         IReadOnlyDictionary<BrokerId, RoomReport> disks,
         int most)
     {
-        if (overdue.Count == 0 || image.Level < FeatureLevel.Reassignments)
+        if (overdue.Count == 0)
         {
             return Rebuild.Nothing;
         }

@@ -13,7 +13,7 @@ internal sealed record RoomReport(long Room, IReadOnlyDictionary<PartitionId, lo
     /// <summary>The bytes that clients have written to and read from each replica since it was opened.</summary>
     public IReadOnlyDictionary<PartitionId, long>? Traffic { get; init; }
 
-    /// <summary>The reassignments that the broker cannot advance; null from an older release.</summary>
+    /// <summary>The reassignments that the broker cannot advance.</summary>
     public IReadOnlySet<PartitionId>? BlockedMoves { get; init; }
 
     /// <summary>The fraction of the disk that records cannot use; 0 if unknown.</summary>

@@ -16,10 +16,10 @@ internal sealed record StaticSettingsReported(
     [IgnoreMember]
     public override int RequiredLevel => FeatureLevel.StaticSettings;
 
-    /// <summary>Returns null if the image has these settings, or its feature level cannot store them.</summary>
+    /// <summary>Returns null if the image has these settings.</summary>
     public static StaticSettingsReported? IfChanged(
         ClusterImage image, BrokerId broker, IReadOnlyDictionary<string, string>? settings) =>
-        settings is null || image.Level < FeatureLevel.StaticSettings
+        settings is null
         || (image.StaticSettings.TryGetValue(broker, out var stored)
             && stored.Count == settings.Count && settings.All(stored.Contains))
             ? null

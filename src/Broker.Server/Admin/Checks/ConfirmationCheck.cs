@@ -1,6 +1,5 @@
 using Broker.Metadata;
 using Broker.Model;
-using Broker.Protocol;
 using Broker.Protocol.Admin.Health;
 using Broker.Server.Controller;
 using Broker.Server.Security;
@@ -21,36 +20,15 @@ internal sealed class ConfirmationCheck(IClusterView cluster, ImageLease lease)
         if (!await cluster.BarrierAsync(BarrierTimeout, call.Cancellation))
             AdminException.ThrowIfFailed(RefusalCode.Of(ControllerFault.NoController, null));
         ClusterImage image = cluster.Image;
-        if (FeatureLevelPlanner.Require(image, ImageLease.Call.RequiredLevel, "Confirming a change") is { } tooOld)
-            throw new AdminException(ErrorCode.UnsupportedVersion, tooOld.Message);
 
         BrokerId[] brokers =
             Array.FindAll(await lease.AwaitPeersAsync(image.Index, call.Cancellation), image.Brokers.ContainsKey);
-        BrokerId[] older =
-            Array.FindAll(brokers, each => image.Brokers[each].Details.NewestLevel < FeatureLevel.PausedDeletion);
-        return new(brokers, brokers is [] ? null : Describe(brokers, older));
+        return new(brokers, brokers is [] ? null : Describe(brokers));
     }
 
-    /// <param name="older">Those of the brokers that keep deleting.</param>
-    public static string Describe(BrokerId[] brokers, BrokerId[] older)
-    {
-        string text = brokers is [_]
-            ? $"{Name(brokers)} has not confirmed the change. It is down, stalled or cut off, and applies the change "
-                + "when it returns."
-            : $"{Name(brokers)} have not confirmed the change. They are down, stalled or cut off, and apply it when "
-                + "they return.";
-        if (brokers.Except(older).ToArray() is [_, ..] pausing)
-        {
-            string subject = older is not [] ? Name(pausing) : pausing is [_] ? "it" : "they";
-            text += $" Until then {subject} will delete nothing by the old rules.";
-        }
-
-        return older is []
-            ? text
-            : $"{text} The older release on {Name(older)} keeps deleting by the old rules while it runs; stop or "
-                + "reconnect it.";
-    }
-
-    private static string Name(BrokerId[] brokers) =>
-        $"{(brokers is [_] ? "broker" : "brokers")} {string.Join(", ", brokers)}";
+    public static string Describe(BrokerId[] brokers) => brokers is [var only]
+        ? $"broker {only} has not confirmed the change. It is down, stalled or cut off, and applies the change when it "
+            + "returns. Until then it will delete nothing by the old rules."
+        : $"brokers {string.Join(", ", brokers)} have not confirmed the change. They are down, stalled or cut off, and "
+            + "apply it when they return. Until then they will delete nothing by the old rules.";
 }

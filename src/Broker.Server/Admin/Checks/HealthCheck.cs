@@ -5,7 +5,6 @@ using Broker.Server.Controller;
 using Broker.Server.Health;
 using Broker.Server.Monitoring;
 using Broker.Server.Queues.Admin;
-using Broker.Server.Routing.Inspection;
 using Broker.Server.Security;
 
 namespace Broker.Server.Admin.Checks;
@@ -101,13 +100,6 @@ internal sealed class HealthCheck(
                 else
                     degraded++;
             }
-        }
-
-        // An older broker's counts cover the whole cluster.
-        foreach (BrokerHealth report in survey.Reports.Values)
-        {
-            leaderless = Math.Max(leaderless, report.HiddenLeaderless);
-            degraded = Math.Max(degraded, report.HiddenDegraded);
         }
 
         return (visible, ClusterFindings.OfHiddenPartitions(leaderless, degraded));

@@ -58,7 +58,7 @@ internal sealed class ChangeReviewer(
         return new([.. changes.Zip(records, (change, made) => RefuseAcl(change) ?? Redact(Review(change, made)))]);
 
         ChangeReview? RefuseAcl(ProposedChange change) =>
-            change is { Action: Create, Kind: AclEntry } && AclRules.Check(change.Acl!, image) is { } problem
+            change is { Action: Create, Kind: AclEntry } && AclRules.Check(change.Acl!) is { } problem
                 ? new([], [], problem)
                 : null;
 

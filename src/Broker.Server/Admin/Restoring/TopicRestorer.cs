@@ -73,8 +73,6 @@ internal sealed class TopicRestorer(
         }
 
         await changes.CatchUpAsync(call);
-        if (cluster.Image.Level < FeatureLevel.TopicRestores)
-            throw new AdminException(ErrorCode.UnsupportedVersion, "Restoring a topic needs feature level 10.");
 
         using var expiry = new CancellationTokenSource(call.Timeout, time);
         using var halfway = new CancellationTokenSource(call.Timeout / 2, time);
@@ -235,7 +233,7 @@ internal sealed class TopicRestorer(
     private TopicWish AsRestored(CallContext call, TopicWish spec) => spec with
     {
         Purpose = TopicPurpose.Restore,
-        Principal = IsAdministrator(call) ? null : TopicService.ChargedPrincipal(call, cluster.Image),
+        Principal = IsAdministrator(call) ? null : TopicService.ChargedPrincipal(call),
     };
 
     private async Task AddAsync(CallContext call, Draft draft, TopicRestoreRequest request, CancellationToken token)
@@ -294,7 +292,7 @@ internal sealed class TopicRestorer(
             is { } declared && effective.IsQueue)
         {
             draft.Steps.Add(ChangeTopology.Of(declared));
-            if (declared.Overrides is { } overrides && overrides.RequiredLevel <= cluster.Image.Level)
+            if (declared.Overrides is { } overrides)
                 draft.Steps.Add(ChangeTopology.Of(overrides with { Queue = declared.Id }));
         }
     }

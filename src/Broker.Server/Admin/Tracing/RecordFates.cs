@@ -155,8 +155,6 @@ internal sealed class RecordFates(
 
     private async Task<ShareStateResult> FindJobsAsync(CallContext call, string group, FoundRecord[] found)
     {
-        if (cluster.Image.Level < FeatureLevel.QueuePolicies)
-            return new(ErrorCode.UnsupportedVersion);
         PartitionId partition = new(found[0].Topic.Id, found[0].Record.Partition);
         long[] offsets = Array.ConvertAll(found, each => each.Record.Offset);
         return (await states.DescribeJobsAsync(group, [(partition, offsets)], call.Timeout, call.Cancellation))[0];

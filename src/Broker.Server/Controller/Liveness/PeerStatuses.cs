@@ -21,7 +21,7 @@ internal sealed record PeerStatus(
 
 /// <summary>
 /// Exchanges each <see cref="PeerStatus"/> on request, and keeps the peers' latest. Brokers that have a metadata leader
-/// request none. Older releases reject the call as unknown. Thread-safe.
+/// request none. Thread-safe.
 /// </summary>
 internal sealed partial class PeerStatuses
 {

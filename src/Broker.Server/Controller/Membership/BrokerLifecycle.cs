@@ -1,5 +1,4 @@
 using Broker.Metadata;
-using Broker.Model;
 using Broker.Server.Controller.Messages;
 using Broker.Storage;
 using Microsoft.Extensions.Logging;
@@ -25,7 +24,6 @@ internal sealed class BrokerLifecycle(
     private readonly TaskCompletionSource _registered = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile bool _leaving;
     private (long Since, int Beats) _burst;
-    private long _registeredAt;
     private volatile string? _refusal;
 
     /// <summary>Why the cluster keeps rejecting the registration; otherwise null. Any thread.</summary>
@@ -83,7 +81,7 @@ internal sealed class BrokerLifecycle(
             case ControllerStatus.Done:
                 ControllerLog.Registered(logger, wish().Details.Broker, reply.Index);
                 Acknowledged();
-                (_registeredAt, _refusal) = (reply.Index, null);
+                _refusal = null;
                 _registered.TrySetResult();
                 return true;
             case ControllerStatus.Refused when reply.Refusal is { } refusal && IsForGood(refusal.Reason):
@@ -118,17 +116,10 @@ internal sealed class BrokerLifecycle(
         {
             Acknowledged();
             Lease?.Renew(sentAt, reply.Index);
-
-            // A registration would unfence an impaired broker.
-            return beat.IsImpaired || !LacksSettings(watch.Image, self.Broker);
         }
 
         return reply?.Status != ControllerStatus.RegisterFirst;
     }
-
-    // True if the feature level was raised after the registration.
-    private bool LacksSettings(ClusterImage image, BrokerId self) =>
-        image.Index >= _registeredAt && StaticSettingsReported.IfChanged(image, self, Settings) is not null;
 
     // A heartbeat is sent before the interval ends only if there is a report. Repeated ones are a tick apart.
     private async Task RestAsync(CancellationToken cancellation)

@@ -9,8 +9,7 @@ namespace Broker.Server.Controller.Membership;
 
 /// <summary>
 /// Keeps every broker's <see cref="FormerLeaders"/> and <see cref="UnreportedLeaders"/> up to date with this broker's
-/// leaderships. It calls the peers directly, because the metadata quorum may be down too. Older releases reject the
-/// calls as unknown.
+/// leaderships. It calls the peers directly, because the metadata quorum may be down too.
 /// </summary>
 /// <param name="ownReplica">The leader that this broker's replica knows; null if the replica is not running.</param>
 internal sealed partial class LeadershipAnnouncer(

@@ -35,7 +35,7 @@ internal sealed class BrokerProbe(
             PeerResult<RoomReport> reply = await call;
             if (reply.Value is { } report)
                 reports.Add(broker, report);
-            else if (reply.Status != PeerCallStatus.UnknownMethod)
+            else
                 silent.Add(broker);
         }
 

@@ -27,7 +27,6 @@ namespace Broker.Server.Controller.Messages;
 [JsonDerivedType(typeof(ReassignPartitions), "reassign")]
 [JsonDerivedType(typeof(FinishReassignments), "finish-reassignments")]
 [JsonDerivedType(typeof(RaiseFeatureLevel), "raise-feature-level")]
-[JsonDerivedType(typeof(MarkDraining), "mark-draining")]
 [JsonDerivedType(typeof(StartDrain), "start-drain")]
 [JsonDerivedType(typeof(AlterTopicConfigs), "alter-topic-configs")]
 [JsonDerivedType(typeof(AlterBrokerConfigs), "alter-broker-configs")]
@@ -52,7 +51,7 @@ internal abstract record ControllerRequest
 
 internal sealed record RegisterBroker(BrokerWish Wish) : ControllerRequest
 {
-    /// <summary>See <see cref="StaticSettingsReported"/>. Null from an older release.</summary>
+    /// <summary>See <see cref="StaticSettingsReported"/>.</summary>
     public IReadOnlyDictionary<string, string>? Settings { get; init; }
 }
 
@@ -69,7 +68,7 @@ internal sealed record BrokerHeartbeat(
     BrokerId Broker, ProcessIncarnation Process, ImmutableArray<LeadershipReport> Reports, bool Leaving)
     : ControllerRequest
 {
-    /// <summary>How full the broker's disk is; 0 from an older release.</summary>
+    /// <summary>How full the broker's disk is.</summary>
     public int DiskPercent { get; init; }
 
     /// <summary>The broker asks to be fenced: its disk is hung, or it has no two-way link.</summary>
@@ -117,7 +116,7 @@ internal sealed record CreatePartitions(ImmutableArray<PartitionsWish> Wishes, b
 
 internal sealed record AllocateProducerIds(BrokerId Broker, ProcessIncarnation Process) : ControllerRequest
 {
-    /// <summary>0 for one block. Sent from <see cref="FeatureLevel.ImageCopies"/>.</summary>
+    /// <summary>0 for one block.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public int Count { get; init; }
 }
@@ -136,11 +135,6 @@ internal sealed record ReassignPartitions(ImmutableArray<ReassignmentWish> Wishe
 internal sealed record FinishReassignments(ImmutableArray<FinishedMove> Moves) : ControllerRequest;
 
 internal sealed record RaiseFeatureLevel(int Level, bool ValidateOnly) : ControllerRequest;
-
-/// <summary>
-/// Sets or clears a broker's draining flag, below the feature level of <see cref="AlterBrokerConfigs"/>.
-/// </summary>
-internal sealed record MarkDraining(BrokerId Broker, bool IsDraining, bool ValidateOnly) : ControllerRequest;
 
 internal sealed record StartDrain(BrokerId Broker) : ControllerRequest;
 

@@ -83,7 +83,7 @@ internal sealed class PolicyAdmin(TopologyService topology, TopologyLog log, Top
         if (request.Set.Any(each => each is null) || request.Delete.Any(each => each is null))
             throw Invalid("a policy is null");
         (string? charged, string creator) =
-            (TopicService.ChargedPrincipal(call, log.Image), DeadLetterOwner.Encode(call));
+            (TopicService.ChargedPrincipal(call), DeadLetterOwner.Encode(call));
         return
         [
             .. request.Set.Select(each => new PolicyDeclaration(

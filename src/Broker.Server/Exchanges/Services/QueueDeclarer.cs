@@ -117,7 +117,7 @@ internal sealed class QueueDeclarer(
             Owner = isTransient ? cluster.Self : BrokerId.None,
             Process = isTransient ? process : default,
             Connection = connection,
-            Principal = TopicService.ChargedPrincipal(call, log.Image),
+            Principal = TopicService.ChargedPrincipal(call),
             Creator = wanted.Settings.DeadLetterExchange is null ? "" : DeadLetterOwner.Encode(call),
         };
         access.RequireQueue(call, AclOperation.Create, queue);

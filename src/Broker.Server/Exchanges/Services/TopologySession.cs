@@ -35,7 +35,7 @@ internal sealed class TopologySession(
     public bool IsCurrent => log.IsCurrent;
 
     /// <summary>The user whom budgets charge; null for an anonymous one.</summary>
-    public string? Charged => TopicService.ChargedPrincipal(caller, log.Image);
+    public string? Charged => TopicService.ChargedPrincipal(caller);
 
     public MessageKeyCreated? MessageKey => log.Image.Topology.MessageKey;
 

@@ -12,8 +12,8 @@ internal static class TopicPattern
     /// <summary>In UTF-16 units. Clients join lists of topics or patterns into one.</summary>
     public const int MaxLength = 10_000;
 
-    /// <summary>The limit below <see cref="Metadata.FeatureLevel.LongPatterns"/>.</summary>
-    public const int FormerMaxLength = 1000;
+    /// <summary>A pattern up to this length must also fit .NET's automaton.</summary>
+    private const int ShortLength = 1000;
 
     /// <summary>Of states times names. Above it, .NET's automaton is faster, because it caches transitions.</summary>
     private const long MaxUncachedWork = 1_000_000;
@@ -41,7 +41,7 @@ internal static class TopicPattern
 
     /// <summary>Whether a consumer can subscribe with it. .NET refuses long texts, at about 2,000 states.</summary>
     public static bool IsValid(string text) =>
-        TryParse(text, out _) || (text.Length is > FormerMaxLength and <= MaxLength && Build(text, Validated) != null);
+        TryParse(text, out _) || (text.Length is > ShortLength and <= MaxLength && Build(text, Validated) != null);
 
     /// <summary>Returns a test for topic names, which one thread at a time may use.</summary>
     /// <param name="text">It has passed <see cref="IsValid"/>.</param>

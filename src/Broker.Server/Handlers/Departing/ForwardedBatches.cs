@@ -10,7 +10,7 @@ namespace Broker.Server.Handlers.Departing;
 /// <summary>Encodes a client's batches as a Produce request to their leader, and decodes the response.</summary>
 internal static class ForwardedBatches
 {
-    /// <summary>The newest Produce version that brokers of every release serve.</summary>
+    /// <summary>The newest Produce version that identifies topics by name.</summary>
     private const short MaxVersion = 12;
 
     public static ReadOnlyMemory<byte> Write(

@@ -7,8 +7,8 @@ using Broker.Server.Security;
 namespace Broker.Server.Handlers.Departing;
 
 /// <summary>
-/// Carries the client's principal and address with a forwarded request. It starts like a request header with API key
-/// -1, so an older broker declines it instead of running the request without its principal.
+/// Carries the client's principal and address with a forwarded request.
+/// It starts like a request header with API key -1.
 /// </summary>
 internal static class ForwardingEnvelope
 {
@@ -29,14 +29,12 @@ internal static class ForwardingEnvelope
         return [.. prefix.ToArray(), .. request];
     }
 
-    /// <summary>Strips the envelope. A request without one runs as ANONYMOUS.</summary>
+    /// <summary>Strips the envelope.</summary>
     /// <returns>The client, or null if the bytes are malformed.</returns>
     public static ClientIdentity? Unwrap(BrokerId forwarder, ref ReadOnlyMemory<byte> body)
     {
-        if (body.Length < HeaderBytes)
+        if (body.Length < HeaderBytes || BinaryPrimitives.ReadInt16BigEndian(body.Span) != Marker)
             return null;
-        if (BinaryPrimitives.ReadInt16BigEndian(body.Span) != Marker)
-            return ClientIdentity.Of(forwarder);
 
         ArraySegment<byte> bytes =
             MemoryMarshal.TryGetArray(body, out ArraySegment<byte> array) ? array : body.ToArray();

@@ -6,9 +6,7 @@ using Broker.Protocol.Messages;
 using Broker.Replication;
 using Broker.Server.Controller;
 using Broker.Server.Handlers.Dispatch;
-using Broker.Server.Network;
 using Broker.Server.Partitions;
-using Broker.Server.Security;
 using Broker.Server.Services;
 using Broker.Storage;
 using Late = Broker.Server.Handlers.ProduceEntry;
@@ -123,10 +121,8 @@ internal sealed class LateBatches(
             return [];
         try
         {
-            ReadOnlyMemory<byte> body = ForwardedBatches.Write(batches, request, context);
-            ClientIdentity client = context.Session.Client;
-            if (cluster.Image.Level >= FeatureLevel.AccessControl || client.Principal != Principal.Anonymous)
-                body = ForwardingEnvelope.Wrap(client, body.Span);
+            ReadOnlyMemory<byte> body =
+                ForwardingEnvelope.Wrap(context.Session.Client, ForwardedBatches.Write(batches, request, context).Span);
             PeerResult<ReadOnlyMemory<byte>> reply = await peers.SendAsync(
                 leader, ForwardedRequests.Call, body, shutdown.Options.RequestTimeout, CancellationToken.None);
             return ForwardedBatches.TryRead(reply, batches, context) ? late : [];

@@ -1,6 +1,5 @@
 using Broker.Protocol;
 using Broker.Protocol.Messages;
-using Broker.Server.Controller;
 using Broker.Server.Groups.Consumer;
 using Broker.Server.Handlers.Dispatch;
 using Broker.Server.Services;
@@ -9,11 +8,8 @@ using Answers = Broker.Server.Handlers.Dispatch.Exchange<
 
 namespace Broker.Server.Handlers.Groups;
 
-/// <summary>
-/// ConsumerGroupHeartbeat, versions 0 and 1 (KIP-848). Responds when its changes are committed. Requires the feature
-/// level at which every broker can read the records that it writes.
-/// </summary>
-internal sealed class ConsumerGroupHeartbeatHandler(MembershipService members, IClusterView cluster)
+/// <summary>ConsumerGroupHeartbeat, versions 0 and 1 (KIP-848). Responds when its changes are committed.</summary>
+internal sealed class ConsumerGroupHeartbeatHandler(MembershipService members)
     : MessageHandler<ConsumerGroupHeartbeatRequest, ConsumerGroupHeartbeatResponse>(
         ApiKey.ConsumerGroupHeartbeat)
 {
@@ -24,7 +20,7 @@ internal sealed class ConsumerGroupHeartbeatHandler(MembershipService members, I
             context.Call,
             request.GroupId,
             AskOf(request, context),
-            assignors => HeartbeatCheck.Of(request, context.Version, assignors, cluster.Image));
+            assignors => HeartbeatCheck.Of(request, context.Version, assignors));
         Fill(exchange.Response, request.GroupId, answer);
         return true;
     }

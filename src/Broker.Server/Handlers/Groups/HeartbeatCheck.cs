@@ -1,4 +1,3 @@
-using Broker.Metadata;
 using Broker.Protocol;
 using Broker.Protocol.Messages;
 using Broker.Server.Groups.Consumer;
@@ -8,10 +7,8 @@ namespace Broker.Server.Handlers.Groups;
 /// <summary>Validates the fields of a ConsumerGroupHeartbeat request, independently of the group's state.</summary>
 internal static class HeartbeatCheck
 {
-    private static readonly string LongPattern = $"A pattern of more than {TopicPattern.FormerMaxLength} characters";
-
     public static (ErrorCode Error, string? Why) Of(
-        ConsumerGroupHeartbeatRequest request, short version, IReadOnlyList<string> assignors, ClusterImage image)
+        ConsumerGroupHeartbeatRequest request, short version, IReadOnlyList<string> assignors)
     {
         if (Missing(request, version) is { } missing)
             return (ErrorCode.InvalidRequest, missing);
@@ -19,12 +16,6 @@ internal static class HeartbeatCheck
         {
             return (ErrorCode.UnsupportedAssignor,
                 $"Assignor '{assignor}' is not supported; use one of: {string.Join(", ", assignors)}.");
-        }
-
-        if (request.SubscribedTopicRegex?.Length is > TopicPattern.FormerMaxLength and <= TopicPattern.MaxLength
-            && FeatureLevelPlanner.Require(image, FeatureLevel.LongPatterns, LongPattern) is { } tooOld)
-        {
-            return (ErrorCode.InvalidRegularExpression, tooOld.Message);
         }
 
         return string.IsNullOrEmpty(request.SubscribedTopicRegex)

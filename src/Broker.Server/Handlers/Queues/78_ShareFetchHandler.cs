@@ -143,9 +143,8 @@ internal sealed class ShareFetchHandler(
                 round.StopCompeting = session.Quiet!.StopCompeting;
             }
 
-            ConsumerLifetime lifetime = session.IsTransient ? ConsumerLifetime.Request : ConsumerLifetime.Session;
             (response.ErrorCode, response.ErrorMessage) = queues.Select(round, request.Selector)
-                ?? queues.Identify(round, new(lifetime, request.IsExclusive))
+                ?? queues.Identify(round, new(ConsumerLifetime.Session, request.IsExclusive))
                 ?? (await RunAsync(round, LimitsOf(request, context), context), null);
         }
         finally

@@ -4,7 +4,6 @@ using Broker.Server.Budgets;
 using Broker.Server.Handlers.Departing;
 using Broker.Server.Queues.Services;
 using Broker.Server.Security;
-using Broker.Server.Services;
 
 namespace Broker.Server.Handlers.Queues;
 
@@ -33,11 +32,6 @@ internal sealed class ShareSessions(
         session = null;
         if (Check(call, group, member) is { } refusal)
             return refusal;
-        if (call.Listener == BrokerAddresses.TunnelListener)
-        {
-            session = new Session((group!, member!), call, []) { IsTransient = true };
-            return default;
-        }
 
         Session? evicted = null, known;
         lock (_gate)
@@ -87,9 +81,6 @@ internal sealed class ShareSessions(
     /// <summary>Returns the partitions to fetch, or null after closing a session that grew too large.</summary>
     public PartitionId[]? Update(Session session, IEnumerable<PartitionId> added, IEnumerable<PartitionId> forgotten)
     {
-        if (session.IsTransient)
-            return [.. added];
-
         List<Session>? evicted = null;
         PartitionId[]? partitions;
         lock (_gate)
@@ -120,8 +111,6 @@ internal sealed class ShareSessions(
     /// <summary>Notes where the member fetched. Returns false, and releases its records, if it has left.</summary>
     public bool Delivered(Session session, ShareRound round)
     {
-        if (session.IsTransient)
-            return true;
         PartitionId[] partitions = [.. round.Parts.Where(static part => part is { Fetches: true, Share: not null })
             .Select(part => new PartitionId(part.Wanted.Id, part.Index))];
         lock (_gate)
@@ -217,9 +206,6 @@ internal sealed class ShareSessions(
         public CallContext Caller { get; set; } = caller;
 
         public IDisposable? AccessWatch { get; set; }
-
-        /// <summary>Lasts one request and leaves its locks: below feature level 9, HTTP workers use tunnels.</summary>
-        public bool IsTransient { get; init; }
 
         /// <summary>Whether the member claims its locks from the next leader.</summary>
         public bool MovesLocks { get; set; }

@@ -12,7 +12,7 @@ namespace Broker.Server.Handlers.Transactions;
 /// EndTxn, versions 0 to 5. Responds when the decision is committed, after which it is carried out even if brokers
 /// fail. Consumers see the outcome once the markers are written, soon after. An unknown outcome returns
 /// COORDINATOR_NOT_AVAILABLE, which clients retry. From version 5 on, the producer continues with the epoch in the
-/// response (KIP-890, part 2), which is its old one if the feature level does not allow a bump yet.
+/// response (KIP-890, part 2).
 /// </summary>
 internal sealed class EndTxnHandler(TransactionService transactions)
     : MessageHandler<EndTxnRequest, EndTxnResponse>(ApiKey.EndTxn)

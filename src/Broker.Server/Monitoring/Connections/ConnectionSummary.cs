@@ -59,7 +59,7 @@ internal sealed record ConnectionSummary(
         .Any(text => text?.Contains(search, StringComparison.OrdinalIgnoreCase) == true);
 }
 
-/// <summary>One page of a broker's Kafka connections, oldest first. Brokers up to 1.2.0 know only this list.</summary>
+/// <summary>One page of a broker's Kafka connections, oldest first.</summary>
 /// <param name="Total">The number of matches on all pages.</param>
 internal sealed record ConnectionReport(ConnectionSummary[] Connections, int Total, bool HasMore);
 

@@ -23,14 +23,13 @@ internal sealed class OpenConnections(BrokerId self, TimeProvider time)
             ? new(value)
             : null;
 
-    /// <summary>Filters, sorts and pages one broker's connections.</summary>
-    public static ConnectionPage PageOf(
-        BrokerId broker, string idPrefix, IEnumerable<ConnectionSummary> open, ListConnectionsRequest request,
-        AccessRules access)
+    /// <summary>Filters, sorts and pages this broker's connections. Leaves out the tunnels.</summary>
+    public ConnectionPage List(ListConnectionsRequest request, AccessRules access)
     {
+        IEnumerable<ConnectionSummary> open = Summaries().Where(each => !each.IsTunnel);
         ConnectionDescription[] matches =
         [
-            .. open.Where(each => Matches(each, request)).Select(each => Describe(broker, idPrefix, each) with
+            .. open.Where(each => Matches(each, request)).Select(each => Describe(self, _idPrefix, each) with
             {
                 UsesOldPassword = each.Credential is { } used && access.FormerOf(used.User).Overlapping.Contains(used),
             }),
@@ -48,10 +47,6 @@ internal sealed class OpenConnections(BrokerId self, TimeProvider time)
         };
         return _open[entry.Number] = entry;
     }
-
-    /// <summary>Leaves out the tunnels.</summary>
-    public ConnectionPage List(ListConnectionsRequest request, AccessRules access) =>
-        PageOf(self, _idPrefix, Summaries().Where(each => !each.IsTunnel), request, access);
 
     public ConnectionReport ListKafka(ConnectionQuery query)
     {

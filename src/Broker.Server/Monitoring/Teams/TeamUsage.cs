@@ -18,10 +18,7 @@ internal sealed partial class TeamUsage : IDisposable
     public static readonly PeerCall<SizeRequest, SizeReport> Call = new(
         PeerMethods.TeamSizes,
         PeerCodec.Json(SizeJson.Default.SizeRequest),
-        new(report => report.Encode(), SizeReport.Decode))
-    {
-        RequiredLevel = FeatureLevel.Teams,
-    };
+        new(report => report.Encode(), SizeReport.Decode));
 
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(2);

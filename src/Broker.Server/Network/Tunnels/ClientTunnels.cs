@@ -49,10 +49,7 @@ internal sealed class ClientTunnels(PeerMesh mesh, IClusterView cluster, ClientR
             return near;
         }
 
-        if (cluster.Image.Level < FeatureLevel.ClientTunnels)
-            throw new IOException($"forwarding needs feature level {FeatureLevel.ClientTunnels}");
-        if (cluster.Image.Level >= FeatureLevel.OpenListeners)
-            caller = caller with { UsedOpenListener = LacksLogin(caller) };
+        caller = caller with { UsedOpenListener = LacksLogin(caller) };
         Stream? stream = null;
         try
         {
@@ -119,5 +116,4 @@ internal sealed class ClientTunnels(PeerMesh mesh, IClusterView cluster, ClientR
 }
 
 internal sealed class LoginRequiredException(BrokerId broker) : IOException(
-    $"Broker {broker} requires authentication, and refused this anonymous call. Log in. If every broker has an open "
-    + "listener beside the secured one, run 'broker cluster finalize' to allow such calls.");
+    $"Broker {broker} requires authentication, and refused this anonymous call. Log in.");

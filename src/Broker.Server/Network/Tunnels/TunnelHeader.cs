@@ -4,14 +4,14 @@ using Broker.Server.Security;
 namespace Broker.Server.Network.Tunnels;
 
 /// <summary>The caller, which the opening broker sends first. Later versions may append fields.</summary>
-/// <param name="IsAuthorized">The opening broker has checked the ACLs. Release 1.0.0 ignores this field.</param>
+/// <param name="IsAuthorized">The opening broker has checked the ACLs.</param>
 internal sealed record TunnelHeader(Principal Principal, string Address, bool IsAuthorized = false)
 {
     private const int MaxBytes = 128 << 10;
 
     /// <summary>
     /// The caller is anonymous although the opening broker requires authentication, so it used a Kafka listener that is
-    /// open on purpose. Sent from feature level 11.
+    /// open on purpose.
     /// </summary>
     public bool UsedOpenListener { get; init; }
 

@@ -32,7 +32,7 @@ internal sealed class WriteFence(TopicId topic, Func<ClusterImage> image)
     public void Appended(in LogEntry entry) =>
         _deletion = Math.Max(_deletion, BinaryPrimitives.ReadInt64LittleEndian(entry.Payload.Span));
 
-    /// <summary>Writes nothing without a fence, so that older brokers can read the checkpoint.</summary>
+    /// <summary>Writes nothing without a fence.</summary>
     public void WriteCheckpoint(IBufferWriter<byte> into)
     {
         if (!IsUp())

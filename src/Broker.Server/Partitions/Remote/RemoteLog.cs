@@ -71,7 +71,7 @@ internal sealed class RemoteLog
         }
     }
 
-    /// <summary>Writes nothing without a manifest, so that older brokers can read the checkpoint.</summary>
+    /// <summary>Writes nothing without a manifest.</summary>
     public void WriteCheckpoint(IBufferWriter<byte> into)
     {
         if (_manifest?.ToBytes() is not { } manifest)

@@ -9,6 +9,6 @@ namespace Broker.Server.Partitions.Transactions;
 internal readonly record struct TransactionEnd(
     ProducerId Producer, short Epoch, bool IsCommit, long Number, int CoordinatorEpoch, Term Term)
 {
-    /// <summary>The marker stores the number, which needs its feature level.</summary>
+    /// <summary>The marker stores the number.</summary>
     public bool IsNumbered { get; init; }
 }

@@ -39,7 +39,7 @@ internal sealed class QueueChanges(
     public ControllerRequest ClearConfigs(string group) => Alter(group, replacesAll: true, []);
 
     public ControllerRequest Create(CallContext call, TopicWish topic) => new CreateTopics(
-        [TopicService.Charge(call, topic, cluster.Image) with { Id = ids.NewTopicId() }], ValidateOnly: false);
+        [TopicService.Charge(call, topic) with { Id = ids.NewTopicId() }], ValidateOnly: false);
 
     /// <summary>Waits until this broker's image has every change that was committed before the call.</summary>
     public async Task CatchUpAsync(CallContext call)

@@ -14,10 +14,7 @@ namespace Broker.Server.Recovery.Rollbacks;
 /// </summary>
 internal sealed partial class RollbackGuard
 {
-    /// <summary>
-    /// Both bodies are an exported <see cref="HistoryTable"/>. The callers check the feature level, because the mesh
-    /// does not know it before the metadata log opens.
-    /// </summary>
+    /// <summary>Both bodies are an exported <see cref="HistoryTable"/>.</summary>
     public static readonly PeerCall<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>> Call = new(
         PeerMethods.DirectoryHistories, PeerCodec.Bytes, PeerCodec.Bytes)
     {
@@ -159,13 +156,10 @@ internal sealed partial class RollbackGuard
     {
         // After this point a rollback splits the cluster, so a peer that is only slower than the quorum gets its turn.
         long began = _time.GetTimestamp();
-        if (image().Level >= FeatureLevel.DirectoryHistories)
-        {
-            Task exchanged = ExchangeAsync(image().Brokers.Keys);
-            while (_mesh.IsDialing && _time.GetElapsedTime(began) < ConnectTimeout)
-                await Task.Delay(DialPoll, _time, stop);
-            await exchanged.OrCancelledAsync(stop);
-        }
+        Task exchanged = ExchangeAsync(image().Brokers.Keys);
+        while (_mesh.IsDialing && _time.GetElapsedTime(began) < ConnectTimeout)
+            await Task.Delay(DialPoll, _time, stop);
+        await exchanged.OrCancelledAsync(stop);
 
         if (!_detector.TryBeginServing(image().ClusterId, isRegistered))
             await Task.Delay(Timeout.InfiniteTimeSpan, _time, stop);
@@ -189,12 +183,12 @@ internal sealed partial class RollbackGuard
     private async Task RecordAsync()
     {
         // A recorded run would turn a rollback into a divergence.
-        if (_sources is { } sources && !_detector.IsAlone
-            && sources.Image() is { Level: >= FeatureLevel.DirectoryHistories } image
-            && await _disk.RunAsync(() => TrySave(image, sources.Written())))
-        {
+        if (_sources is not { } sources || _detector.IsAlone)
+            return;
+
+        ClusterImage image = sources.Image();
+        if (await _disk.RunAsync(() => TrySave(image, sources.Written())))
             _ = ExchangeAsync(image.Brokers.Keys);
-        }
     }
 
     private BrokerId[] SilentPeers() =>

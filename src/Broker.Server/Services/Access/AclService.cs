@@ -21,7 +21,7 @@ internal sealed class AclService(IClusterView cluster, IController controller, A
         if (Rejection(call, AclOperation.Alter) is { } rejection)
             return [.. acls.Select(_ => rejection)];
 
-        string?[] problems = [.. acls.Select(acl => AclRules.Check(acl, cluster.Image))];
+        string?[] problems = [.. acls.Select(AclRules.Check)];
         IEnumerable<AclBinding> valid = acls.Where((_, i) => problems[i] is null).OrderBy(IsAllow);
         (ErrorCode, string?) result = await CommitAsync(call, "CreateAcl", valid, chunk => new([.. chunk], [], []));
         return [.. problems.Select(problem => problem is null ? result : (ErrorCode.InvalidRequest, problem))];

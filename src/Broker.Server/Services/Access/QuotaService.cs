@@ -42,14 +42,6 @@ internal sealed class QuotaService(IClusterView cluster, IController controller,
         if ((Validate(entity) ?? Validate(changes, entity.Ip is null ? ClientKeys : AddressKeys)) is { } problem)
             return (ErrorCode.InvalidRequest, problem);
 
-        // An older broker would store this quota without enforcing it.
-        const string Mutations = ClientQuota.ControllerMutationRate;
-        if (changes.Any(each => each is (Mutations, not null))
-            && FeatureLevelPlanner.Require(cluster.Image, FeatureLevel.KafkaLimits, Mutations) is { } tooOld)
-        {
-            return RefusalCode.Of(ControllerFault.Refused, tooOld);
-        }
-
         var change = new AccessChanged([], [], [.. changes.Select(c => new ClientQuota(entity, c.Key, c.Value ?? 0))]);
         if (validateOnly)
         {

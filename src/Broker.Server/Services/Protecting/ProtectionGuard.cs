@@ -39,7 +39,7 @@ internal sealed class ProtectionGuard(IClusterView cluster, ImageLease? lease, A
         CallContext call, string action, string topic, Func<ClusterImage, Refusal?> refuse)
     {
         // A new protection is reported only once every broker has applied it, or has lost its lease.
-        if (lease is { IsHeld: false } && cluster.Image.Level >= FeatureLevel.Protections && !cluster.MayMissChanges)
+        if (lease is { IsHeld: false } && !cluster.MayMissChanges)
             await cluster.BarrierAsync(RefreshTimeout, call.Cancellation);
         if (refuse(cluster.Image) is not { } refusal)
             return null;

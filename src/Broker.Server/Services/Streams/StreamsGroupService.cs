@@ -1,4 +1,3 @@
-using Broker.Metadata;
 using Broker.Model.Acls;
 using Broker.Protocol;
 using Broker.Server.Configuration;
@@ -66,10 +65,8 @@ internal sealed class StreamsGroupService(
         topology is not null && rule(topology) is { } reason ? (ErrorCode.StreamsInvalidTopology, reason) : null;
 
     private (ErrorCode, string?)? Rejection(CallContext call, string group, Topology? topology) =>
-        FeatureLevelPlanner.Require(cluster.Image, FeatureLevel.StreamsGroups, "A streams group") is { } tooOld
-            ? (ErrorCode.UnsupportedVersion, tooOld.Message)
-            : authorizer.Denial(call, AclOperation.Read, Resource.Group(group))
-                ?? Check(topology, TopologyRules.CheckNames) ?? Denial(call, topology, isNameKnown: true);
+        authorizer.Denial(call, AclOperation.Read, Resource.Group(group))
+        ?? Check(topology, TopologyRules.CheckNames) ?? Denial(call, topology, isNameKnown: true);
 
     private (ErrorCode, string?)? Denial(CallContext call, Topology? topology, bool isNameKnown) => topology?.TopicNames
         .Select(topic => authorizer.Denial(call, AclOperation.Describe, Resource.Topic(topic), isNameKnown))

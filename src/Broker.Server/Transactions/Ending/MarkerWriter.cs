@@ -58,7 +58,7 @@ internal sealed class MarkerWriter(
     {
         var calls = new SortedDictionary<BrokerId, List<(TopicPartition Partition, MarkerRequest Wish)>>();
         var gone = new List<TopicPartition>();
-        bool numbers = confirm is null && cluster.Image.Level >= FeatureLevel.OverlappingTransactions;
+        bool numbers = confirm is null;
         foreach (TopicPartition partition in partitions)
         {
             if (FindTopic(partition) is not { } topic)

@@ -25,7 +25,7 @@ internal sealed partial class IdEvictor(IClusterView cluster, TransactionResourc
     {
         StateBudget budget = resources.Budgets.TransactionalIds;
         (long limit, ClusterImage image) = (budget.EffectiveLimit, cluster.Image);
-        if (budget.Used <= limit / 4 * 3 || !resources.AllowsEviction()
+        if (budget.Used <= limit / 4 * 3
             || (_freedLittleAt is { } at && resources.Time.GetElapsedTime(at) < Backoff
                 && budget.Used - _usedAtPlan <= limit / 32))
         {

@@ -225,13 +225,6 @@ public sealed class RebuildPlannerTests
         Assert.Equal([1], Targets(Make(image, 1, 5)).Select(target => target.Partition));
     }
 
-    [Fact]
-    public void It_waits_for_the_level_that_knows_moves()
-    {
-        ClusterImage image = Without(With(Cluster.OfSize(4), [1, 2, 3]), 3) with { Level = 1 };
-        Assert.Same(Rebuild.Nothing, Make(image, Many, 3));
-    }
-
     [Property(MaxTest = 300)]
     public void Whatever_happened_before_only_what_is_gone_is_replaced_by_what_lives(
         (byte Action, byte What, byte Which)[] script, byte choice, byte bound)

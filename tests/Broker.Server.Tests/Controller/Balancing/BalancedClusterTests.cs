@@ -103,17 +103,11 @@ public sealed class BalancedClusterTests
     }
 
     [Fact]
-    public async Task An_upgraded_cluster_balances_only_once_it_is_enabled()
+    public async Task The_balancer_is_switched_off_and_on_and_refuses_invalid_changes()
     {
-        await using TestCluster cluster = await TestCluster.StartAsync(
-            Options(1, ("metadata.founding.level", $"{FeatureLevel.Balancer - 1}")), Token);
+        await using TestCluster cluster = await TestCluster.StartAsync(Options(1), Token);
         await using BrokerClient client = await cluster.ConnectAsync(Token);
-        await RefusedAsync(ErrorCode.UnsupportedVersion, () => client.Balancer.DescribeAsync(Token));
-        await RefusedAsync(ErrorCode.UnsupportedVersion, () => client.Balancer.SetEnabledAsync(true, Token));
-        await RefusedAsync(ErrorCode.UnsupportedVersion, () => client.Balancer.SetMaintenanceAsync(One, true, Token));
-        Assert.Empty(RebalancePlan.Make(await ClusterLayout.ReadAsync(client, Token)).Moves);
-
-        await client.Features.RaiseAsync(FeatureLevel.Balancer, Token);
+        await client.Balancer.SetEnabledAsync(false, Token);
         Assert.Equal(BalancerState.Disabled, (await client.Balancer.DescribeAsync(Token)).State);
         await client.Balancer.SetEnabledAsync(true, Token);
         Assert.Equal(BalancerState.Balanced, (await client.Balancer.DescribeAsync(Token)).State);

@@ -31,12 +31,11 @@ public sealed class SpaceReportJsonTests
     }
 
     [Fact]
-    public void Blocked_moves_are_sent_and_an_older_release_reports_none()
+    public void Blocked_moves_are_sent()
     {
         SortedSet<PartitionId> blocked = [new(TopicId.New(new Random(1)), 7)];
         var report = new RoomReport(1, new Dictionary<PartitionId, long>()) { BlockedMoves = blocked };
         Assert.Equal(blocked.Single(), SpaceReportJson.Decode(SpaceReportJson.Encode(report)).BlockedMoves!.Single());
-        Assert.Null(SpaceReportJson.Decode("""{ "Room": 1, "Topics": [] }"""u8).BlockedMoves);
     }
 
     [Theory]

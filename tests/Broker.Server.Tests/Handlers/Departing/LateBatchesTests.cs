@@ -59,7 +59,7 @@ public sealed class LateBatchesTests : IDisposable
     }
 
     [Fact]
-    public async Task A_batch_sent_by_topic_id_is_forwarded_in_a_version_that_older_brokers_serve()
+    public async Task A_batch_sent_by_topic_id_is_forwarded_by_name()
     {
         Lead(0, 1);
         ProduceRequest request = Producing(-1, (0, "a"));

@@ -288,18 +288,16 @@ public sealed class StreamsGroupHandlersTests : IDisposable
         }
     }
 
-    [Theory]
-    [InlineData(FeatureLevel.StreamsGroups - 1, ErrorCode.UnsupportedVersion, "broker cluster finalize")]
-    [InlineData(FeatureLevel.StreamsGroups, ErrorCode.NotCoordinator, "group.streams.max.standby.replicas")]
-    public async Task The_feature_level_and_the_standby_limit_apply(int level, ErrorCode joined, string remedy)
+    [Fact]
+    public async Task The_standby_limit_applies()
     {
-        using var bench = new HandlerBench(level);
+        using var bench = new HandlerBench();
         var alter = new IncrementalAlterConfigsRequest();
         alter.Resources.Add(new() { ResourceType = 32, ResourceName = Name });
         alter.Resources[0].Configs.Add(new() { Name = GroupConfigTable.StreamsStandbyReplicas, Value = " 3" });
 
-        Assert.Equal(joined, (await bench.AskAsync(Join("a"), 0)).ErrorCode);
-        Assert.Contains(remedy, (await bench.AskAsync(alter, 1)).Responses[0].ErrorMessage, StringComparison.Ordinal);
+        string? refusal = (await bench.AskAsync(alter, 1)).Responses[0].ErrorMessage;
+        Assert.Contains("group.streams.max.standby.replicas", refusal, StringComparison.Ordinal);
     }
 
     private static Request Join(string member, string topology = "orders #log", int epoch = 0)

@@ -84,7 +84,7 @@ public sealed class AclServiceTests : IDisposable
     }
 
     [Fact]
-    public void Acls_and_quotas_survive_a_snapshot_and_need_their_feature_level()
+    public void Acls_and_quotas_survive_a_snapshot()
     {
         AclBinding acl =
             OnTopic(Read) with { Host = "::1", Permission = AclPermission.Deny, PatternType = AclPatternType.Prefixed };
@@ -95,6 +95,5 @@ public sealed class AclServiceTests : IDisposable
         AccessRules restored = ImageCodec.Decode(new(ImageCodec.Encode(_bench.Cluster.Image))).Access;
 
         Assert.Equal((acl, quota), (Assert.Single(restored.Acls), Assert.Single(restored.Quotas)));
-        Assert.Equal(RefusalReason.LevelTooOld, AccessRules.Change(new FakeCluster(6).Image, change).Refusal?.Reason);
     }
 }

@@ -27,13 +27,11 @@ public sealed class PartitionMutationsTests : IDisposable
     public void Dispose() => _bench.Dispose();
 
     [Theory]
-    [InlineData(FeatureLevel.Newest, 0.5, true)]
-    [InlineData(FeatureLevel.Newest, null, true)]
-    [InlineData(FeatureLevel.KafkaLimits - 1, null, true)]
-    [InlineData(FeatureLevel.KafkaLimits - 1, 0.5, false)]
-    public async Task Strimzi_names_it_in_every_change_of_a_users_quotas(int level, double? rate, bool isAccepted)
+    [InlineData(0.5)]
+    [InlineData(null)]
+    public async Task Strimzi_names_it_in_every_change_of_a_users_quotas(double? rate)
     {
-        using var bench = new HandlerBench(level);
+        using var bench = new HandlerBench();
         AlterClientQuotasRequest request = new();
         var entry = request.Entries.Add();
         entry.Entity.Add(new() { EntityType = "user", EntityName = "shop" });
@@ -42,8 +40,8 @@ public sealed class PartitionMutationsTests : IDisposable
         entry.Ops.Add(new() { Key = ClientQuota.RequestPercentage, Remove = true });
         entry.Ops.Add(new() { Key = Key, Value = rate ?? 0, Remove = rate is null });
 
-        Assert.Equal(isAccepted, (await bench.AskAsync(request, 1)).Entries[0].ErrorCode == None);
-        double[] stored = !isAccepted ? [] : rate is null ? [1000] : [rate.Value, 1000];
+        Assert.Equal(None, (await bench.AskAsync(request, 1)).Entries[0].ErrorCode);
+        double[] stored = rate is null ? [1000] : [rate.Value, 1000];
         Assert.Equal(stored, bench.Cluster.Image.Access.Quotas.Select(quota => quota.Value));
     }
 

@@ -15,7 +15,7 @@ public sealed class CoordinatorEvictionTests : IDisposable
     private const int Limit = 20_000;
     private const string First = "sink-0-1";
 
-    private readonly TransactionCoordinatorBench _bench = new() { AllowsOverlap = true, AllowsEviction = true };
+    private readonly TransactionCoordinatorBench _bench = new();
 
     public CoordinatorEvictionTests()
     {
@@ -27,21 +27,18 @@ public sealed class CoordinatorEvictionTests : IDisposable
 
     public void Dispose() => _bench.Dispose();
 
-    [Theory]
-    [InlineData(true, ErrorCode.None)]
-    [InlineData(false, ErrorCode.PolicyViolation)]
-    public async Task From_its_feature_level_a_job_replaces_its_own_ids_in_a_full_budget(bool isAllowed, ErrorCode last)
+    [Fact]
+    public async Task A_job_replaces_its_own_ids_in_a_full_budget()
     {
-        _bench.AllowsEviction = isAllowed;
         await InitAsync("payments");
         await BeginAsync();
         for (int checkpoint = 2; checkpoint < 200; checkpoint++)
             await InitAsync($"sink-0-{checkpoint}");
 
-        Assert.Equal(last, (await InitAsync("sink-0-200")).Error);
+        Assert.Equal(ErrorCode.None, (await InitAsync("sink-0-200")).Error);
         Assert.InRange(_bench.Budgets.TransactionalIds.Used, Limit / 2, Limit * 21 / 20);
-        Assert.Equal(isAllowed, _bench.Budgets.TransactionalIds.Refusals == 0);
-        Assert.Equal(isAllowed, Coordinator.Find("sink-0-2").State is null);
+        Assert.Equal(0, _bench.Budgets.TransactionalIds.Refusals);
+        Assert.Null(Coordinator.Find("sink-0-2").State);
         Assert.NotNull(Coordinator.Find("payments").State);
         Assert.Equal(TransactionStatus.Ongoing, Coordinator.Find(First).State!.Status);
     }
@@ -52,7 +49,8 @@ public sealed class CoordinatorEvictionTests : IDisposable
         await InitAsync(First);
         Assert.Single(Coordinator.Evict(Coordinator.Stored()));
         _bench.Commit();
-        _bench.Budgets.TransactionalIds.SetPeers([new BudgetReport(BudgetLevel.Exhausted)]);
+        _bench.Budgets.TransactionalIds.SetPeers(
+            [new BudgetReport(BudgetLevel.Exhausted, Limit, 2 * Limit, new Dictionary<string, long>())]);
 
         Assert.Equal(ErrorCode.PolicyViolation, (await InitAsync("other-1-20")).Error);
         Assert.Equal(ErrorCode.None, (await InitAsync("sink-1-20")).Error);

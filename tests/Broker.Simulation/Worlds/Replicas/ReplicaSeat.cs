@@ -248,11 +248,6 @@ internal sealed class ReplicaSeat : Machine
             SharedJournal = SharedJournal.Open(storage, directory, _world.JournalBytes),
         });
         ReplicaHost host = _host;
-        host.EnableSharedJournal();
-
-        // The other seeds have the sleep offers of a cluster below feature level 13.
-        if (_world.Seed % 5 != 0)
-            host.EnableSleepNotices();
         host.StatusChanged += replica =>
         {
             if (replica.Status.MustReopen)

@@ -141,7 +141,7 @@ internal static class MemberCodec
             value.MemberEpoch),
         };
 
-    // An absent field means the member's current epoch. Older brokers skip the tag and omit it.
+    // An absent field means the member's current epoch.
     private static List<int>? EpochsOf(CurrentAssignment holding, IGrouping<TopicId, int> topic)
     {
         List<int> epochs = [.. topic.Select(index => holding.EpochOf(new PartitionId(topic.Key, index)))];
