@@ -20,7 +20,7 @@ jobs:
     steps:
       - uses: actions/checkout@v5
         with:
-          fetch-depth: 0 # The upgrade tests build earlier releases.
+          fetch-depth: 0 # The upgrade tests build earlier releases, and recent commits select the jobs.
           persist-credentials: false
       - uses: actions/setup-dotnet@v5
         with:
@@ -31,6 +31,11 @@ jobs:
       - uses: mamba-org/setup-micromamba@v2
         with:
           init-shell: none
+      - uses: actions/cache@v4
+        with:
+          path: .build/jobs.tsv
+          key: gate-${{ github.run_id }}-${{ github.run_attempt }}
+          restore-keys: gate-
       - run: .ci/run
       - if: failure()
         uses: actions/upload-artifact@v5

@@ -24,7 +24,7 @@ jobs:
     steps:
       - uses: actions/checkout@v5
         with:
-          fetch-depth: 0 # The upgrade tests build earlier releases.
+          fetch-depth: 0 # The upgrade tests build earlier releases, and recent commits select the jobs.
           persist-credentials: false
       - uses: actions/setup-dotnet@v5
         with:
@@ -35,15 +35,27 @@ jobs:
       - uses: mamba-org/setup-micromamba@v2
         with:
           init-shell: none
-      # Without a budget, this runs every job of the shard that has not passed on this commit's files.
+      - id: results
+        uses: actions/cache/restore@v4
+        with:
+          path: .build/jobs.tsv
+          key: jobs-${{ matrix.shard }}-${{ github.run_id }}-${{ github.run_attempt }}
+          restore-keys: jobs-${{ matrix.shard }}-
+      # Without a budget, this runs every job of the shard that is due.
       - run: scripts/test --due --shard "$SHARD"
         env:
           SHARD: ${{ matrix.shard }}/${{ strategy.job-total }}
+      # Failures are saved too, so that the next run repeats their seeds.
+      - if: always()
+        uses: actions/cache/save@v4
+        with:
+          path: .build/jobs.tsv
+          key: ${{ steps.results.outputs.cache-primary-key }}
       - if: always()
         uses: actions/upload-artifact@v5
         with:
           name: jobs-${{ matrix.shard }}
           path: |
-            .ci/jobs.tsv
+            .build/jobs.tsv
             .build/tests
           include-hidden-files: true

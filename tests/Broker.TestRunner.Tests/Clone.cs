@@ -37,12 +37,16 @@ internal sealed class Clone : IDisposable
         }
 
         Git("init", "-q");
+        File.AppendAllText($"{Root}/.git/config", "[user]\nname = test\nemail = test\n[maintenance]\nauto = false\n");
         Commit();
     }
 
     public string Root { get; } = Directory.CreateTempSubdirectory("runner-").FullName;
 
     public Job[] MoreJobs { get; set; } = [];
+
+    /// <summary>The folder in which it shares results.</summary>
+    public string? Cache { get; set; }
 
     public void Dispose() => Directory.Delete(Root, recursive: true);
 
@@ -75,11 +79,17 @@ internal sealed class Clone : IDisposable
     public string Commit()
     {
         Git("add", "-A");
-        Git("-c", "user.name=test", "-c", "user.email=test", "commit", "-q", "--allow-empty", "-m", "change");
+        Git("commit", "-q", "--allow-empty", "-m", "change");
         return new Checkout(Root).Commit!;
     }
 
+    public void CommitNothing(int times) => Git(
+        "-c", $"alias.repeat=!for _ in $(seq {times}); do git commit -q --allow-empty -m none || exit; done", "repeat");
+
     public Plan PlanOf(string arguments) => PlanOf(new Checkout(Root), OptionsOf(arguments));
+
+    /// <summary>The jobs that a run would start, in their order, such as "B A".</summary>
+    public string JobsOf(string arguments) => string.Join(' ', PlanOf(arguments).Jobs.Select(job => job.Job.Name));
 
     /// <summary>Such as "A Passed, B Stale".</summary>
     public string States(string arguments = "--due") =>
@@ -95,16 +105,7 @@ internal sealed class Clone : IDisposable
         return $"{output}{(passed ? "passed" : "failed")}";
     }
 
-    private static Options OptionsOf(string arguments) => Options.Parse([.. arguments.Split(' '), "--no-install"]);
-
-    private Plan PlanOf(Checkout checkout, Options options)
-    {
-        List<Suite> suites = Suite.FindAll(checkout);
-        Job[] catalog = [.. suites.SelectMany(suite => SuiteJobs.Of(suite, [])), .. MoreJobs];
-        return new(checkout, options, suites, catalog, _ => null);
-    }
-
-    private void Git(params string[] arguments)
+    public void Git(params string[] arguments)
     {
         var start = new ProcessStartInfo("git", ["-C", Root, .. arguments]);
         foreach (string name in new[] { "GIT_DIR", "GIT_WORK_TREE", "GIT_INDEX_FILE" })
@@ -113,6 +114,15 @@ internal sealed class Clone : IDisposable
         using Process git = Process.Start(start)!;
         git.WaitForExit();
         Assert.Equal(0, git.ExitCode);
+    }
+
+    private static Options OptionsOf(string arguments) => Options.Parse([.. arguments.Split(' '), "--no-install"]);
+
+    private Plan PlanOf(Checkout checkout, Options options)
+    {
+        List<Suite> suites = Suite.FindAll(checkout);
+        Job[] catalog = [.. suites.SelectMany(suite => SuiteJobs.Of(suite, [])), .. MoreJobs];
+        return new(checkout, options, suites, catalog, name => name == JobResults.CacheVariable ? Cache : null);
     }
 
     private static string FindRoot()

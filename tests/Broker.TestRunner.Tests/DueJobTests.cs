@@ -1,4 +1,3 @@
-using Broker.TestRunner.Checkouts;
 using Broker.TestRunner.Jobs;
 using Xunit;
 
@@ -20,7 +19,7 @@ public sealed class DueJobTests : IDisposable
     [InlineData("Directory.Packages.props", "A Stale, B Stale")]
     public async Task A_job_is_stale_once_a_file_that_it_is_built_from_changes(string file, string states)
     {
-        Assert.Equal("A NeverRun, B NeverRun", _clone.States());
+        Assert.Equal("A Changed, B Changed", _clone.States());
         await _clone.RunAsync("--due");
         _clone.Commit();
 
@@ -45,7 +44,7 @@ public sealed class DueJobTests : IDisposable
         _clone.SetTests("B", "report Pass; echo changed >src/Broker.B/New.cs; ln -s absent src/Broker.B/lock");
 
         Assert.Contains("B: not recorded, because its files changed", await _clone.RunAsync("--due"));
-        Assert.Equal("A Passed, B NeverRun", _clone.States());
+        Assert.Equal("A Passed, B Changed", _clone.States());
     }
 
     [Fact]
@@ -77,6 +76,7 @@ public sealed class DueJobTests : IDisposable
     public async Task A_stopped_run_keeps_its_results_kills_its_tests_and_continues_in_another_clone()
     {
         _clone.SetTests("B", "sleep 600 & echo $! >.build/new; mv .build/new .build/child; wait");
+        _clone.Cache = $"{_clone.Root}/.build/cache";
         using var stop = new CancellationTokenSource();
         Task run = _clone.RunAsync("--due --jobs 1", stop.Token);
         while (!File.Exists($"{_clone.Root}/.build/child") && !run.IsCompleted)
@@ -87,9 +87,8 @@ public sealed class DueJobTests : IDisposable
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => run);
         string child = $"/proc/{_clone.Read(".build/child").Trim()}/cmdline";
         Assert.Equal("", File.Exists(child) ? File.ReadAllText(child) : "");
-        using var other = new Clone();
-        other.Write(Checkout.JobTable, _clone.Read(Checkout.JobTable));
-        Assert.Equal("A Passed, B NeverRun", other.States());
+        using var other = new Clone { Cache = _clone.Cache };
+        Assert.Equal("A Passed, B Changed", other.States());
         Assert.EndsWith("1 passed, 0 failed, 0 skipped\npassed", await other.RunAsync("--due"));
     }
 
@@ -127,33 +126,24 @@ public sealed class DueJobTests : IDisposable
         _clone.SetTests("A", "report Pass Skip");
         _clone.SetTests("B", "report Fail");
         await _clone.RunAsync("--job A --job B");
-        _clone.Write(Checkout.JobTable, _clone.Read(Checkout.JobTable) + """
-            recent passed - 2001-01-02T00:00:00Z 1 1 - - -
-            old passed - 2001-01-01T00:00:00Z 1 1 - - -
-            """);
+        _clone.Write(JobResults.OwnFile, _clone.Read(JobResults.OwnFile) + """
+            recent passed - 2001-01-02T00:00:00.000Z 1 1 - - -
+            old passed - 2001-01-01T00:00:00.000Z 1 1 - - -
+            """.Replace(' ', '\t'));
 
-        Assert.Equal(["B", "new", "old", "recent", "A"], _clone.PlanOf("--due").Jobs.Select(job => job.Job.Name));
+        Assert.Equal("B new old recent A", _clone.JobsOf("--due"));
     }
 
     [Fact]
-    public async Task After_a_merge_the_latest_line_counts_and_the_next_result_tidies_the_table()
+    public async Task A_result_replaces_the_last_one_of_its_job_and_a_corrupt_line_is_dropped()
     {
-        _clone.Write(Checkout.JobTable, "A failed - 2001-01-02T00:00:00Z 1 1 - - -\r\n"
-            + "A passed - 2001-01-01T00:00:00Z 1 1 - - -\r\nA never\r\n"
-            + "gone passed - 2001-01-01T00:00:00Z 1 1 - - -\r\n");
+        _clone.Write(JobResults.OwnFile, "A\tpassed\tcorrupt\n");
+        Assert.Equal("A Changed, B Changed", _clone.States());
 
-        await _clone.RunAsync("--job B");
+        await _clone.RunAsync("--full --jobs 1");
+        await _clone.RunAsync("--job A");
 
-        Assert.Matches(
-            "^# job.*\nA\tfailed\t-\t2001-01-02T00:00:00Z.*\nB\tpassed.*\n$", _clone.Read(Checkout.JobTable));
-    }
-
-    [Fact]
-    public void A_corrupt_line_is_refused_with_its_number()
-    {
-        _clone.Write(Checkout.JobTable, "A never\n<<<<<<< HEAD");
-
-        Assert.Contains("line 2 of .ci/jobs.tsv", Assert.Throws<UsageException>(() => _clone.States()).Message);
+        Assert.Matches("^# job.*\nB\tpassed.*\nA\tpassed.*\n$", _clone.Read(JobResults.OwnFile));
     }
 
     [Fact]
@@ -173,6 +163,7 @@ public sealed class DueJobTests : IDisposable
     {
         _clone.MoreJobs =
             [Command("docs", "test ! -f docs/broken") with { Gate = GateRule.IfChanged, Covers = ["docs/"] }];
+        _clone.Write("docs/page.md", "text");
         Assert.Contains("== docs: done", await _clone.RunAsync("--gate"));
 
         _clone.Write("src/Broker.A/New.cs", "changed");
@@ -184,7 +175,7 @@ public sealed class DueJobTests : IDisposable
 
     [Fact]
     public void Shards_divide_the_jobs() => Assert.Equal(
-        ["A NeverRun", "B NeverRun"], [_clone.States("--due --shard 1/2"), _clone.States("--due --shard 2/2")]);
+        ["A Changed", "B Changed"], [_clone.States("--due --shard 1/2"), _clone.States("--due --shard 2/2")]);
 
     private static Job Command(string name, string command) => new(name) { Command = command };
 }

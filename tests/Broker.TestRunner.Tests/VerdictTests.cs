@@ -62,7 +62,7 @@ public sealed class VerdictTests : IDisposable
         _clone.Write("scripts/lib/test-steps.sh", "compiler_server() { :; }; build_most() { false; }");
 
         Assert.EndsWith("0 passed, 1 failed, 0 skipped\nfailed", await _clone.RunAsync("--full"));
-        Assert.Equal("A NeverRun, B NeverRun", _clone.States());
+        Assert.Equal("A Changed, B Changed", _clone.States());
     }
 
     [Fact]

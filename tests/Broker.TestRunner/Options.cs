@@ -26,7 +26,7 @@ internal sealed partial record Options
           --quick         unit tests only, with few seeds (no broker processes, simulation or mutants)
           --standard      every test of the default tier, with all stock clients and a rolling upgrade
           --gate          what a change must pass; .ci/run calls this
-          --due           the jobs that failed, have never run or are stale, in that order
+          --due           the jobs that failed, that have no result but recently changed files, or that are stale
           --full          every job; stock clients and chaos run on the native executable
 
           --suite NAME    only this suite: Raft, Storage.Tests, Broker.Interop.Tests, ... (may be repeated)
@@ -49,7 +49,8 @@ internal sealed partial record Options
                           also run a shell command after the build, and fail if it does (may be repeated)
           --no-install    do not install missing tools
 
-        The result of each job is written to .ci/jobs.tsv as it arrives. Commit that file to continue in another clone.
+        The result of each job is written to .build/jobs.tsv as it arrives. With --gate, --due and --job, the clones on
+        this machine share their results through BROKER_RELEASE_CACHE (default: ~/.cache/broker/releases).
         Output is kept in .build/tests/NAME.log and per-test times in .build/tests/durations.tsv. A suite that crashes,
         exceeds its time limit, leaves processes behind or runs no test counts as a failure.
         """;

@@ -19,6 +19,7 @@ try
         return 0;
     }
 
+    ExportVariables(options);
     var checkout = new Checkout(Environment.CurrentDirectory);
     List<Suite> suites = Suite.FindAll(checkout);
     var plan = new Plan(checkout, options, suites, JobCatalog.Create(suites), Environment.GetEnvironmentVariable);
@@ -28,7 +29,6 @@ try
         return 0;
     }
 
-    ExportVariables(options);
     return await new TestRun(checkout, options, plan, Console.Out).RunAsync(stop.Token) ? 0 : 1;
 }
 catch (UsageException error)
@@ -62,13 +62,13 @@ static void ExportVariables(Options options)
 {
     if (!options.Installs)
         Environment.SetEnvironmentVariable("BROKER_NO_INSTALL", "1");
-    // Jobs continue in other clones, which should not build the same releases and executable again.
+    // Other clones should not build the same releases and executable again, or repeat the jobs that passed.
     if ((options.Selection is Selection.Gate or Selection.Due || options.Jobs.Count > 0)
-        && Environment.GetEnvironmentVariable("BROKER_RELEASE_CACHE") is null)
+        && Environment.GetEnvironmentVariable(JobResults.CacheVariable) is null)
     {
         string cache = Environment.GetEnvironmentVariable("XDG_CACHE_HOME") is { Length: > 0 } given
             ? given
             : Path.Combine(Environment.GetFolderPath(Environment.SpecialFolder.UserProfile), ".cache");
-        Environment.SetEnvironmentVariable("BROKER_RELEASE_CACHE", Path.Combine(cache, "broker", "releases"));
+        Environment.SetEnvironmentVariable(JobResults.CacheVariable, Path.Combine(cache, "broker", "releases"));
     }
 }

@@ -8,13 +8,12 @@ namespace Broker.TestRunner.Checkouts;
 /// <summary>The working tree, with the contents that its files had when they were first hashed.</summary>
 internal sealed class Checkout
 {
-    public const string JobTable = ".ci/jobs.tsv";
-
     /// <summary>Every build reads these.</summary>
     public static readonly string[] BuildFiles =
         ["Directory.Build.props", "Directory.Build.targets", "Directory.Packages.props", "global.json"];
 
     private readonly Lazy<string[]?> _files;
+    private readonly Lazy<RecentChanges> _changes;
     private readonly Dictionary<string, string> _hashes = [];
 
     public Checkout(string root)
@@ -22,12 +21,15 @@ internal sealed class Checkout
         Root = root;
         Commit = Git("rev-parse", "--verify", "--quiet", "HEAD")?.Trim()[..8];
         _files = new(ListFiles);
+        _changes = new(() => RecentChanges.In(this));
     }
 
     public string Root { get; }
 
     /// <summary>Abbreviated. Null outside a clone.</summary>
     public string? Commit { get; }
+
+    public RecentChanges Changes => _changes.Value;
 
     public string PathOf(string path) => Path.Combine(Root, path);
 
@@ -53,29 +55,8 @@ internal sealed class Checkout
     public bool IsAncestor(string ancestor, string commit) =>
         Git("merge-base", "--is-ancestor", "--end-of-options", ancestor, commit) is not null;
 
-    private string HashOf(string path)
-    {
-        if (_hashes.TryGetValue(path, out string? known))
-            return known;
-        try
-        {
-            using FileStream file = File.OpenRead(PathOf(path));
-            return _hashes[path] = Convert.ToHexStringLower(SHA256.HashData(file));
-        }
-        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
-        {
-            return _hashes[path] = "unreadable"; // Such as the dangling link with which an editor locks a file.
-        }
-    }
-
-    private string[]? ListFiles() =>
-        Git("ls-files", "-z", "--cached", "--others", "--exclude-standard")
-            ?.Split('\0', StringSplitOptions.RemoveEmptyEntries)
-            .Where(path => path != JobTable && File.Exists(PathOf(path)))
-            .Distinct().Order(StringComparer.Ordinal).ToArray();
-
     /// <summary>Null if git fails, or if the root is not that of a clone.</summary>
-    private string? Git(params string[] arguments)
+    public string? Git(params string[] arguments)
     {
         if (!Path.Exists(PathOf(".git")))
             return null;
@@ -97,4 +78,25 @@ internal sealed class Checkout
             return null; // git is not installed.
         }
     }
+
+    private string HashOf(string path)
+    {
+        if (_hashes.TryGetValue(path, out string? known))
+            return known;
+        try
+        {
+            using FileStream file = File.OpenRead(PathOf(path));
+            return _hashes[path] = Convert.ToHexStringLower(SHA256.HashData(file));
+        }
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
+        {
+            return _hashes[path] = "unreadable"; // Such as the dangling link with which an editor locks a file.
+        }
+    }
+
+    private string[]? ListFiles() =>
+        Git("ls-files", "-z", "--cached", "--others", "--exclude-standard")
+            ?.Split('\0', StringSplitOptions.RemoveEmptyEntries)
+            .Where(path => File.Exists(PathOf(path)))
+            .Distinct().Order(StringComparer.Ordinal).ToArray();
 }

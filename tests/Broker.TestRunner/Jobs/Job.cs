@@ -9,7 +9,7 @@ internal enum GateRule
 {
     Never,
 
-    /// <summary>Unless it has passed with the present contents of what it covers.</summary>
+    /// <summary>If what it covers has changed since it passed or, without a result, recently.</summary>
     IfChanged,
 
     Always,
@@ -56,8 +56,11 @@ internal sealed record Job(string Name)
     /// <summary>The name that its parts share.</summary>
     public string Family => Tests?.Part is null ? Name : Name[..Name.LastIndexOf('-')];
 
-    /// <summary>A hash of everything that can change its result.</summary>
-    public string? InputsIn(Checkout checkout)
+    /// <summary>Prefixes of the paths whose change adds it to the gate, or makes it more urgent.</summary>
+    public string[] CoveredPaths => [.. Covers, .. Checkout.BuildFiles];
+
+    /// <summary>Prefixes of every path that can change its result.</summary>
+    public string[] InputPathsIn(Checkout checkout)
     {
         string[] prefixes = Tests?.Suite switch
         {
@@ -66,13 +69,16 @@ internal sealed record Job(string Name)
                 [.. ProjectInputs.Of(checkout, suite.Project), .. ProcessInputs],
             var suite => [.. ProjectInputs.Of(checkout, suite.Project)],
         };
-        return Fingerprint(checkout, [.. prefixes, .. Reads, "tests/Tiers/"]);
+        return [.. prefixes, .. Reads, "tests/Tiers/", .. CoveredPaths];
     }
 
+    /// <summary>A hash of everything that can change its result.</summary>
+    public string? InputsIn(Checkout checkout) => Fingerprint(checkout, InputPathsIn(checkout));
+
     /// <summary>A hash of what it covers.</summary>
-    public string? CoveredIn(Checkout checkout) => Fingerprint(checkout, []);
+    public string? CoveredIn(Checkout checkout) => Fingerprint(checkout, CoveredPaths);
 
     // A job that selects other tests than before is a different job.
-    private string? Fingerprint(Checkout checkout, string[] prefixes) => checkout.Fingerprint(
-        [.. prefixes, .. Covers, .. Checkout.BuildFiles], Command ?? string.Join(' ', Tests!.Describe()));
+    private string? Fingerprint(Checkout checkout, string[] prefixes) =>
+        checkout.Fingerprint(prefixes, Command ?? string.Join(' ', Tests!.Describe()));
 }

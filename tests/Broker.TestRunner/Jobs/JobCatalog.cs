@@ -56,14 +56,7 @@ internal static class JobCatalog
         Manual("chaos", "Manual.ChaosPageTests."),
         Manual("guides", "Manual."),
         new("upgrade-faults", "Upgrades.MixedFaultTests.") { Needs = [Steps.Release("1.4.0")] },
-        new("upgrade-1.3", "UpgradeTests.Release_1_3 Upgrades.RestartCommandTests.")
-        {
-            Needs = [Steps.Release("1.3.0")],
-        },
-        new("upgrade-1.2", "UpgradeTests.Release_1_2") { Needs = [Steps.Release("1.2.0")] },
-        new("upgrade-1.1", "UpgradeTests.Release_1_1") { Needs = [Steps.Release("1.1.0")] },
-        new("upgrade-1.0", "UpgradeTests.Release_1_0") { Needs = [Steps.Release("1.0.0")] },
-        new("upgrade-0.1", "UpgradeTests.") { Needs = [Steps.Release("0.1.0-level8"), Steps.Release("0.1.0-level6")] },
+        new("upgrade-old", "OldReleaseTests.") { Needs = [Steps.Release("1.3.0")] },
         new("matrix-kills", "Compatibility.") { Lane = Lane.Alone, Reads = ["docs/reference/compatibility.md"] },
         new("silent-host", "Links.SilentHostTests.")
         {

@@ -30,6 +30,5 @@ internal static class JobListing
 
     public static string Minutes(double seconds) => $"{(int)seconds / 60}:{(int)seconds % 60:00}";
 
-    private static string Word(JobState state) =>
-        state == JobState.NeverRun ? "never run" : $"{state}".ToLowerInvariant();
+    private static string Word(JobState state) => $"{state}".ToLowerInvariant();
 }

@@ -7,23 +7,32 @@ namespace Broker.TestRunner.Jobs;
 internal enum JobState
 {
     Failed,
-    NeverRun,
+
+    /// <summary>It has no result, and one of its inputs has changed recently.</summary>
+    Changed,
+
     Stale,
 
-    /// <summary>Last, because on a machine that lacks a tool it will be skipped again.</summary>
+    /// <summary>The last that is due, because on a machine that lacks a tool it will be skipped again.</summary>
     Skipped,
+
+    /// <summary>It has no result, and none of its inputs has changed recently.</summary>
+    Unchanged,
 
     Passed,
 }
 
 /// <summary>A job, its last result, and what that result says about the working tree.</summary>
-internal sealed record JobStatus(Job Job, JobResult? Last, JobState State, string? Inputs, string? Covered)
+/// <param name="CoveredAge">The <see cref="RecentChanges.AgeOf"/> what it covers. Only set without a result.</param>
+internal sealed record JobStatus(
+    Job Job, JobResult? Last, JobState State, string? Inputs, string? Covered, int? CoveredAge)
 {
-    public bool IsDue => State != JobState.Passed;
+    public bool IsDue => State < JobState.Unchanged;
 
     public bool IsInGate => Job.Gate switch
     {
-        GateRule.IfChanged => Last?.Outcome != Outcome.Passed || Covered is null || Covered != Last.Covered,
+        GateRule.IfChanged when Last is null => CoveredAge is not null,
+        GateRule.IfChanged => Last.Outcome != Outcome.Passed || Covered is null || Covered != Last.Covered,
         _ => Job.Gate == GateRule.Always,
     };
 
@@ -42,21 +51,24 @@ internal sealed record JobStatus(Job Job, JobResult? Last, JobState State, strin
         (string? inputs, string? covered) = (job.InputsIn(checkout), job.CoveredIn(checkout));
         JobState state = last switch
         {
-            null => JobState.NeverRun,
+            null => checkout.Changes.AgeOf(job.InputPathsIn(checkout)) is null ? JobState.Unchanged : JobState.Changed,
             { Outcome: Outcome.Failed } => JobState.Failed,
             _ when !IsCurrent(last) => JobState.Stale,
             { Outcome: Outcome.Skipped } => JobState.Skipped,
             _ => JobState.Passed,
         };
-        return new(job, last, state, inputs, covered);
+        return new(job, last, state, inputs, covered, last is null ? checkout.Changes.AgeOf(job.CoveredPaths) : null);
 
         bool IsCurrent(JobResult result) => inputs is not null && (inputs == result.Inputs
             || (since is not null && covered == result.Covered && checkout.IsAncestor(since, $"{result.Commit}")));
     }
 
-    /// <summary>The most urgent first. Among equals, the oldest result comes first.</summary>
+    /// <summary>
+    /// The most urgent first. Among equals, that is the job with the oldest result or, without results, the one that
+    /// covers the newest change.
+    /// </summary>
     public static IEnumerable<JobStatus> ByUrgency(IEnumerable<JobStatus> jobs) =>
-        jobs.OrderBy(job => job.State).ThenBy(job => job.Last?.Ended);
+        jobs.OrderBy(job => job.State).ThenBy(job => job.Last?.Ended).ThenBy(job => job.CoveredAge ?? int.MaxValue);
 
     /// <summary>
     /// Derived from the commit, and above every fixed seed. A failed search repeats its seeds, or a new commit would

@@ -4,7 +4,7 @@ using Broker.TestRunner.Running;
 
 namespace Broker.TestRunner.Planning;
 
-/// <summary>Decides from the options and the job table what a run consists of, and in which order.</summary>
+/// <summary>Decides from the options and the jobs' results what a run consists of, and in which order.</summary>
 internal sealed class Plan
 {
     private static readonly (string Name, string Command)[] GateChecks =
@@ -20,7 +20,7 @@ internal sealed class Plan
     private readonly Options _options;
     private readonly List<Suite> _allSuites;
     private readonly IReadOnlyList<Job> _catalog;
-    private readonly JobTable _table;
+    private readonly JobResults _results;
     private readonly TestItems _tests;
 
     /// <param name="variable">Reads the environment.</param>
@@ -29,7 +29,8 @@ internal sealed class Plan
         Func<string, string?> variable)
     {
         (_checkout, _options, _allSuites, _catalog) = (checkout, options, suites, catalog);
-        (_table, _tests) = (new JobTable(checkout, catalog), new TestItems(checkout, options, variable));
+        _results = new JobResults(checkout, variable(JobResults.CacheVariable));
+        _tests = new TestItems(checkout, options, variable);
         Validate();
         Suites = options.Suites.Count > 0
             ? suites.FindAll(suite => options.Suites.Any(suite.IsNamed))
@@ -58,14 +59,14 @@ internal sealed class Plan
     /// <summary>The jobs that the options name, with their latest results.</summary>
     public List<JobStatus> Statuses()
     {
-        Dictionary<string, JobResult> results = _table.Read();
+        Func<Job, JobResult?> resultOf = _results.Read();
         return
         [
             .. _catalog
                 .Where((_, index) => _options.Shard is not var (number, count) || index % count == number - 1)
                 .Where(job => _options.Suites.Count == 0 || Suites.Contains(job.Tests?.Suite!))
                 .Where(job => _options.Jobs.Count == 0 || _options.Jobs.Any(name => IsNamed(job, name)))
-                .Select(job => JobStatus.Of(job, results.GetValueOrDefault(job.Name), _checkout, _options.Since)),
+                .Select(job => JobStatus.Of(job, resultOf(job), _checkout, _options.Since)),
         ];
     }
 
@@ -200,24 +201,18 @@ internal sealed class Plan
         };
     }
 
-    /// <summary>Returns why the result is not recorded, if the user should know.</summary>
+    /// <summary>Returns why the result is not recorded or not shared, if the user should know.</summary>
     private string? Record(JobStatus status, WorkResult result, int? seed)
     {
         Outcome outcome = result.Failed > 0 ? Outcome.Failed : result.Skipped > 0 ? Outcome.Skipped : Outcome.Passed;
         if (outcome == Outcome.Skipped && status.State == JobState.Failed)
-            return "it failed before, and skipped tests this time";
+            return "not recorded, because it failed before, and skipped tests this time";
         // Steps and scripts build from the working tree, so the job may have run any mixture of the two states.
         if (outcome != Outcome.Failed && status.Job.InputsIn(new Checkout(_checkout.Root)) != status.Inputs)
-            return "its files changed during the run";
-        // Repeating the gate does not change the working tree.
-        if (_options.Selection != Selection.Gate || outcome != Outcome.Passed || status.IsDue)
-        {
-            _table.Write(status.Job, new JobResult(
-                outcome, _checkout.Commit, DateTime.UtcNow, (int)result.Time.TotalSeconds,
-                (int)result.CpuTime.TotalSeconds, result.FailedSeed ?? seed, status.Inputs, status.Covered));
-        }
-
-        return null;
+            return "not recorded, because its files changed during the run";
+        return _results.Add(new JobResult(
+            status.Job.Name, outcome, _checkout.Commit, DateTime.UtcNow, (int)result.Time.TotalSeconds,
+            (int)result.CpuTime.TotalSeconds, result.FailedSeed ?? seed, status.Inputs, status.Covered));
     }
 
     private static IEnumerable<WorkItem> Checks(Steps steps, IEnumerable<(string Name, string Command)> checks) =>

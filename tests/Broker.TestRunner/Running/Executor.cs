@@ -56,8 +56,8 @@ internal sealed class Executor(Checkout checkout, RunReport report, TextWriter o
     private bool Collect(Schedule schedule, WorkItem item, ProcessEnd end)
     {
         WorkResult result = report.Add(item, end);
-        if (item.Record?.Invoke(result) is { } reason)
-            output.WriteLine($"   {item.Name}: not recorded, because {reason}");
+        if (item.Record?.Invoke(result) is { } note)
+            output.WriteLine($"   {item.Name}: {note}");
         schedule.End(item, succeeded: result.Failed == 0);
         _done++;
         return result.Failed == 0;

@@ -40,7 +40,7 @@ internal sealed record WorkItem(string Name, string[] Command)
     /// <summary>Whether the run ends if it fails.</summary>
     public bool IsFatal { get; init; }
 
-    /// <summary>Called with its result, unless the run is stopped first. Returns why it was not recorded.</summary>
+    /// <summary>Called with its result, unless the run is stopped first. Returns a note for the user, if any.</summary>
     public Func<WorkResult, string?>? Record { get; init; }
 }
 
