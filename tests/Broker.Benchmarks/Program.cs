@@ -27,17 +27,17 @@ if (args is ["metadata", .. string[] records])
 if (args is ["engine", .. string[] engine])
     return await EngineLoad.RunAsync(engine);
 
-// What our SDK's users see while brokers restart: started by scripts/pauses.
+// What our SDK's users see while brokers restart: started by scripts/bench pauses.
 if (args is ["pauses", .. string[] probe])
     return await PauseProbe.RunAsync(probe);
 if (args is ["topics", .. string[] topics])
     return await TopicProbe.RunAsync(topics);
 
-// What many groups of consumers cost: started by scripts/groups.
+// What many groups of consumers cost: started by scripts/bench groups.
 if (args is ["groups", .. string[] groups])
     return await GroupLoad.RunAsync(groups);
 
-// The SDK beside Confluent.Kafka: started by scripts/bench-sdk.
+// The SDK beside Confluent.Kafka: started by scripts/bench sdk.
 if (args is ["sdk", ..])
     StreamProcessing.Librdkafka.UseBundled();
 if (args is ["sdk", "start"])

@@ -12,7 +12,7 @@ public sealed class ChaosTests
     [Trait("Tier", "Full")]
     public async Task A_file_comes_back_whole_after_kills_pauses_and_restarts() => Assert.Contains(
         "PASSED",
-        await RunAsync("chaos-file", "--records", "60000", "--seconds", "120"),
+        await RunAsync("file", "--records", "60000", "--seconds", "120"),
         StringComparison.Ordinal);
 
     [Fact]
@@ -22,9 +22,9 @@ public sealed class ChaosTests
         await RunAsync("kill-all", "--rounds", "2", "--records", "100000"),
         StringComparison.Ordinal);
 
-    private static Task<string> RunAsync(string script, params string[] arguments)
+    private static Task<string> RunAsync(params string[] arguments)
     {
         Requires.Installed("need_load_tools");
-        return ChildProcess.RunAsync(Path.Combine(Tree.Scripts, script), arguments, "", Limit);
+        return ChildProcess.RunAsync(Path.Combine(Tree.Scripts, "chaos"), arguments, "", Limit);
     }
 }

@@ -6,7 +6,7 @@ using Broker.Chaos.Faults.Storage;
 
 namespace Broker.Chaos.Harness.Drills;
 
-/// <summary><c>scripts/disk-full</c></summary>
+/// <summary><c>scripts/chaos disk-full</c></summary>
 internal sealed class DiskFullDrill : DrillCommand
 {
     private const int Records = 20_000;

@@ -5,7 +5,7 @@ using Broker.Chaos.Faults.Processes;
 
 namespace Broker.Chaos.Harness.Drills;
 
-/// <summary><c>scripts/chaos-file</c></summary>
+/// <summary><c>scripts/chaos file</c></summary>
 internal sealed class FileDrill : DrillCommand
 {
     private const string Topic = "file";

@@ -3,7 +3,7 @@ using Broker.Chaos.Faults.Processes;
 
 namespace Broker.Chaos.Harness.Drills;
 
-/// <summary><c>scripts/kill-all</c></summary>
+/// <summary><c>scripts/chaos kill-all</c></summary>
 internal sealed class KillAllDrill : DrillCommand
 {
     private readonly Option<int> _rounds;

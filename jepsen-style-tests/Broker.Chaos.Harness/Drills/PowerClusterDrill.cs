@@ -9,7 +9,7 @@ using Broker.Client;
 
 namespace Broker.Chaos.Harness.Drills;
 
-/// <summary><c>scripts/power-cut cluster</c> and <c>relaxed</c>: all brokers lose power at once.</summary>
+/// <summary><c>scripts/chaos power-cut cluster</c> and <c>relaxed</c>: all brokers lose power at once.</summary>
 internal sealed partial class PowerClusterDrill : PowerCutDrill
 {
     private const int Records = 400_000;

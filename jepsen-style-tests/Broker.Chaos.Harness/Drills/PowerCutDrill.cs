@@ -3,7 +3,7 @@ using Broker.Chaos.Disks;
 
 namespace Broker.Chaos.Harness.Drills;
 
-/// <summary>A subcommand of <c>scripts/power-cut</c>.</summary>
+/// <summary>A subcommand of <c>scripts/chaos power-cut</c>.</summary>
 internal abstract class PowerCutDrill : DrillCommand
 {
     private readonly Option<string> _fileSystem = new("--fs")

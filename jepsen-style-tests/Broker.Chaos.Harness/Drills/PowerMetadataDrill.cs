@@ -5,7 +5,9 @@ using Broker.Chaos.Disks;
 
 namespace Broker.Chaos.Harness.Drills;
 
-/// <summary><c>scripts/power-cut metadata</c>: three nodes of DotNext's engine commit entries until the cut.</summary>
+/// <summary>
+/// <c>scripts/chaos power-cut metadata</c>: three nodes of DotNext's engine commit entries until the cut.
+/// </summary>
 internal sealed class PowerMetadataDrill : PowerCutDrill
 {
     /// <summary>A checkpoint has a version, the commit index and the last index, after which nothing counts.</summary>

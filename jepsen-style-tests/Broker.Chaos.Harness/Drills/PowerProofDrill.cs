@@ -4,7 +4,7 @@ using Broker.Chaos.Disks;
 
 namespace Broker.Chaos.Harness.Drills;
 
-/// <summary><c>scripts/power-cut proof</c></summary>
+/// <summary><c>scripts/chaos power-cut proof</c></summary>
 internal sealed class PowerProofDrill() : PowerCutDrill("proof", "Check that a cut loses exactly the unflushed data")
 {
     private static readonly string Kept = string.Concat(Enumerable.Repeat("flushed ", 4096));

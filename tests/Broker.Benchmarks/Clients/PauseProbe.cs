@@ -8,8 +8,8 @@ using UnreachableException = Broker.Client.UnreachableException;
 namespace Broker.Benchmarks.Clients;
 
 /// <summary>
-/// Our SDK under a fixed rate, for scripts/pauses: one partition after another is written to, and all are read. Each
-/// acknowledgement and each record that was read becomes a line "seconds partition" of the monotonic clock.
+/// Our SDK under a fixed rate, for scripts/bench pauses: it writes to each partition in turn, and reads all.
+/// Each acknowledgement and each record that was read becomes a line "seconds partition" of the monotonic clock.
 /// </summary>
 internal static class PauseProbe
 {

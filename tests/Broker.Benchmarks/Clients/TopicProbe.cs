@@ -7,7 +7,7 @@ namespace Broker.Benchmarks.Clients;
 
 /// <summary>
 /// Creates a topic for each line of standard input, by a client that is connected already, and says how long it took;
-/// for scripts/pauses.
+/// for scripts/bench pauses.
 /// </summary>
 internal static class TopicProbe
 {

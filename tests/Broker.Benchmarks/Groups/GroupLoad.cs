@@ -9,9 +9,9 @@ using UnreachableException = Broker.Client.UnreachableException;
 namespace Broker.Benchmarks.Groups;
 
 /// <summary>
-/// Many groups of many members, for scripts/groups, which kills a broker meanwhile. Says how long it took until all
-/// members were well ("stable SECONDS JOINS"), after its start and after each line "again" of standard input; and for
-/// "commit SECONDS" how many commits of offsets were answered in a second, by 64 clients at once.
+/// Many groups of many members, for scripts/bench groups, which kills a broker meanwhile. Says how long it took until
+/// all members were well ("stable SECONDS JOINS"), after its start and after each line "again" of standard input; and
+/// for "commit SECONDS" how many commits of offsets were answered in a second, by 64 clients at once.
 /// </summary>
 internal static class GroupLoad
 {
