@@ -1,22 +1,12 @@
 using System.Text.RegularExpressions;
-using SiteSources;
 using Xunit;
 
 namespace Broker.Tidy.Tests;
 
-/// <summary>A reader finds the page, heading or term that a message, an alert or a released package names.</summary>
+/// <summary>A reader finds the page, heading or term that a message or an alert names.</summary>
 public sealed class NamedPagesTests
 {
     private const string Address = @"(?<file>docs/[\w/-]+\.md)(#(?<anchor>[\w-]+))?";
-
-    private static readonly Dictionary<string, string> Moved = Redirects.Read(Repository.Root);
-
-    [Fact]
-    public void Pages_that_releases_name_stay_reachable() => Report.None(
-        from line in Repository.Read("tests/Broker.Tidy.Tests/released-pages.txt").TrimEnd().Split('\n')
-        where !line.StartsWith('#') && !IsReachable(Regex.Match(Redirected(line), $"^{Address}( (?<term>.+))?$"))
-        select line,
-        $"keep the heading and the term, or name their new place in {Redirects.Table}");
 
     [Fact]
     public void Pages_that_the_source_names_exist() => Report.None(
@@ -42,10 +32,6 @@ public sealed class NamedPagesTests
         Assert.Contains("../../docs/", Repository.Read("src/Broker.HttpApi/Broker.HttpApi.csproj"));
         Assert.Contains("!docs", Repository.Read("cluster-configs/docker/Dockerfile.dockerignore").Split('\n'));
     }
-
-    private static string Redirected(string line) => Regex.Replace(line, $"^{Address}", address =>
-        Moved.GetValueOrDefault(address.Value)
-        ?? Moved.GetValueOrDefault(address.Groups["file"].Value, address.Groups["file"].Value) + address.Groups[1]);
 
     private static bool IsReachable(Match mention)
     {

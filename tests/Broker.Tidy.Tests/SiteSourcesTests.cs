@@ -35,18 +35,14 @@ public sealed class SiteSourcesTests : IDisposable
     }
 
     [Fact]
-    public void Every_page_keeps_its_path_on_the_site_and_a_moved_one_redirects()
+    public void Every_page_keeps_its_path_on_the_site()
     {
         new SitePages(Repository.Root, _folder, address: null).Write();
-        Redirects.Write(Repository.Root, _folder);
 
         Report.None(
             Repository.FilesBelow("docs", "*.md")
                 .Where(page => !File.Exists(Path.Combine(_folder, page.Replace("README", "index")))),
             "a page that the site lacks");
-        Assert.Contains(
-            """{"#upgrading":"operate/upgrading.html"}[location.hash] ?? "operate/operating.html" + location.hash""",
-            File.ReadAllText($"{_folder}/docs/operating.html"));
     }
 
     private void Write(string path, string text)

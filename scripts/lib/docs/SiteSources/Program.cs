@@ -8,5 +8,4 @@ if (args is not [var root, var output, var repository, var commit])
 
 new SitePages(root, output, RepositoryAddress.OfFiles(repository, commit)).Write();
 Navigation.Write(output);
-Redirects.Write(root, output);
 return 0;

@@ -13,7 +13,8 @@ internal sealed class SitePages(string root, string output, string? address)
     /// <summary>The README leads to the manual's index, and that to every page.</summary>
     public void Write() => Copy("README.md");
 
-    public static string Relative(string folder, string path) => Path.GetRelativePath(folder, path).Replace('\\', '/');
+    private static string Relative(string folder, string path) =>
+        Path.GetRelativePath(folder, path).Replace('\\', '/');
 
     private static bool IsPage(string path) => Path.GetExtension(path) == ".md";
 
