@@ -6,8 +6,11 @@ namespace Broker.Metadata;
 /// <summary>The rules for topics that are created without a replication factor.</summary>
 internal static class DefaultReplication
 {
+    /// <summary>The fewest replicas, or metadata voters, that keep working after the loss of one.</summary>
+    public const int SafeFactor = 3;
+
     /// <summary>The factor that applies unless <c>default.replication.factor</c> is set.</summary>
-    public static int BuiltIn(ClusterImage image, int voters) => Math.Clamp(voters, 1, image.BuiltInReplicationFactor);
+    public static int BuiltIn(int voters) => Math.Clamp(voters, 1, SafeFactor);
 
     public static bool AppliesTo(TopicWish spec) =>
         spec is { ReplicationFactor: -1, Assignments.IsDefaultOrEmpty: true };
@@ -44,10 +47,23 @@ internal static class DefaultReplication
         return refusal;
     }
 
-    /// <summary>Extends a plan that creates a topic with one replica so that it records why.</summary>
-    public static Plan RecordOrigin(ClusterImage image, TopicWish spec, Plan plan) =>
-        image.Level >= FeatureLevel.DefaultReplication
-        && plan.Records is [TopicCreated { Partitions: [[_], ..] } topic, ..]
+    /// <summary>Extends a plan that creates a topic with one or two replicas so that it records why.</summary>
+    public static Plan RecordOrigin(TopicWish spec, Plan plan) =>
+        plan.Records is [TopicCreated { Partitions: [{ Length: < SafeFactor }, ..] } topic, ..]
             ? Plan.Of([.. plan.Records, new SingleReplicaCreated(topic.Topic, AppliesTo(spec))])
             : plan;
+
+    /// <summary>Whether a topic has so few replicas because of a default, and not by request.</summary>
+    public static bool Caused(ClusterImage image, TopicImage topic, int replicas)
+    {
+        // Brokers create their own topics with an explicit factor, which they take from a default.
+        if (InternalTopics.IsInternal(topic.Name))
+            return true;
+        if (image.SingleReplicaByDefault.TryGetValue(topic.Id, out bool isDefault))
+            return isDefault;
+
+        // A cluster that began with release 1.1.0 or later has every origin, so it was a user or a restore onto fewer
+        // brokers that removed replicas. In an older cluster the origin is unknown, and a default is the safe reading.
+        return replicas == 1 && (image.BuiltInReplicationFactor == 1 || image.Generation > 0);
+    }
 }

@@ -3,7 +3,7 @@ using MessagePack;
 
 namespace Broker.Metadata;
 
-/// <summary>Follows the <see cref="TopicCreated"/> of a topic with one replica, and records why it has one.</summary>
+/// <summary>Records why a topic has one or two replicas. A later record for the topic replaces it.</summary>
 /// <param name="IsDefault">The request had neither a replication factor nor a replica assignment.</param>
 [MessagePackObject]
 internal sealed record SingleReplicaCreated(

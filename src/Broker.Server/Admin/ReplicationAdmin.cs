@@ -26,7 +26,8 @@ internal sealed class ReplicationAdmin(
         // The image is read after the survey, which may take seconds.
         IReadOnlyDictionary<BrokerId, RoomReport> disks = await SurveyAsync(call);
         ClusterImage image = cluster.Image;
-        List<PlannedMove> moves = Plan(image, Find(image, name), factor, disks);
+        TopicImage topic = Find(image, name);
+        List<PlannedMove> moves = Plan(image, topic, factor, disks);
         ReassignmentWish[] targets =
             [.. moves.Select(move => new ReassignmentWish(name, move.Partition.Partition, [.. move.To])
             {
@@ -39,7 +40,7 @@ internal sealed class ReplicationAdmin(
         {
             if (refusal is not null)
                 throw new AdminException(RefusalCode.Of(refusal.Reason), refusal.Message);
-            await StartAsync(call, targets);
+            await StartAsync(call, targets is [] ? Confirmation(image, topic, factor) : targets);
             audit.Changed(call, ReplicationOperations.Set.Name, $"{Resource.Topic(name)}", $"factor={factor}");
         }
 
@@ -72,6 +73,13 @@ internal sealed class ReplicationAdmin(
 
         return new(moves);
     }
+
+    /// <summary>A request that moves nothing, but records that a default's low factor is now the user's.</summary>
+    private static ReassignmentWish[] Confirmation(ClusterImage image, TopicImage topic, int factor) =>
+        factor < DefaultReplication.SafeFactor && !InternalTopics.IsInternal(topic.Name)
+        && DefaultReplication.Caused(image, topic, factor)
+            ? [new(topic.Name, 0, topic.Partitions[0].Target) { Pin = PinChange.Keep }]
+            : [];
 
     private static int[] IdsOf(IEnumerable<BrokerId> brokers) => [.. brokers.Select(each => each.Value)];
 

@@ -6,6 +6,7 @@ namespace Broker.Server.Configuration;
 internal sealed record BackupOptions
 {
     public const int DefaultRetainedPoints = 120;
+    public const long DefaultVerifyRate = 1 << 20;
 
     public bool IsEnabled { get; init; } = true;
 
@@ -14,7 +15,7 @@ internal sealed record BackupOptions
 
     public int RetainedPoints { get; init; } = DefaultRetainedPoints;
 
-    /// <summary>-1 for the cluster's default, as is <see cref="RetainedDays"/>.</summary>
+    /// <summary>-1 for the default, as is <see cref="RetainedDays"/>.</summary>
     public int RetainedHours { get; init; } = -1;
 
     public int RetainedDays { get; init; } = -1;
@@ -23,21 +24,14 @@ internal sealed record BackupOptions
 
     public TimeSpan VerifyInterval { get; init; } = TimeSpan.FromDays(7);
 
-    /// <summary>-1 for the cluster's default; see <see cref="At"/>.</summary>
-    public long VerifyBytesPerSecond { get; init; } = -1;
+    public long VerifyBytesPerSecond { get; init; } = DefaultVerifyRate;
 
     public TimeSpan RetentionExtension { get; init; }
 
     /// <summary>The hourly and daily points to keep. A chosen number of points is a bound, so it adds none.</summary>
-    public (int Hours, int Days) HistoryIn(ClusterImage image)
-    {
-        (int hours, int days) = image.KeepsBackupHistory && RetainedPoints == DefaultRetainedPoints ? (24, 7) : (0, 0);
-        return (RetainedHours < 0 ? hours : RetainedHours, RetainedDays < 0 ? days : RetainedDays);
-    }
-
-    /// <summary>With the effective verification rate. Downloads may be billed, so an older cluster opts in.</summary>
-    public BackupOptions At(ClusterImage image) =>
-        VerifyBytesPerSecond >= 0 ? this : this with { VerifyBytesPerSecond = image.KeepsBackupHistory ? 1 << 20 : 0 };
+    public (int Hours, int Days) History => (
+        RetainedHours >= 0 ? RetainedHours : RetainedPoints == DefaultRetainedPoints ? 24 : 0,
+        RetainedDays >= 0 ? RetainedDays : RetainedPoints == DefaultRetainedPoints ? 7 : 0);
 }
 
 /// <summary>The settings of continuous backup. They are bound after <see cref="SiteSettings"/>.</summary>
@@ -101,10 +95,9 @@ internal static class BackupSettings
 
     public static readonly Setting<long> VerifyRate = SettingKind.Long(
         "backup.verify.bytes.per.second", -1, -1, long.MaxValue,
-        "The rate of that check. With 0, it checks only that the data objects exist; "
-        + "-1: the [default](backup.md#verify), 1 MiB or 0.")
+        "The rate of that [check](backup.md#verify). With 0, it checks only that the data objects exist; -1: 1 MiB.")
         .Declare(
-            Section, (o, v) => o with { VerifyBytesPerSecond = v }, Local,
+            Section, (o, v) => o with { VerifyBytesPerSecond = v < 0 ? BackupOptions.DefaultVerifyRate : v }, Local,
             DynamicScope.ClusterWide(FeatureLevel.VerifiedBackups));
 
     public static readonly Setting<TimeSpan> RetentionExtension = SettingKind.Milliseconds(

@@ -20,7 +20,7 @@ internal sealed record RemoteLogOptions
 
     internal long FetchBytesPerSecond { get; init; } = long.MaxValue;
 
-    /// <summary>-1 for the cluster's default.</summary>
+    /// <summary>-1 for the default.</summary>
     public int SmallUploadsPerMinute { get; init; } = -1;
 
     /// <summary>Null for the default, which is true unless version 1.0.0 made the copy.</summary>
@@ -85,6 +85,6 @@ internal static class RemoteLogSettings
     public static readonly Setting<int> SmallUploads = SettingKind.Integer(
         "remote.log.small.uploads.per.minute", Defaults.SmallUploadsPerMinute, -1, 1_000_000,
         "How many small objects a broker uploads a minute, if "
-        + "[backups cover them](tiered-storage.md#request-costs); 0: no limit; -1: the default, 10 or 0.")
+        + "[backups cover them](tiered-storage.md#request-costs); 0: no limit; -1: 10.")
         .Declare(Section, (o, v) => o with { SmallUploadsPerMinute = v }, Local);
 }

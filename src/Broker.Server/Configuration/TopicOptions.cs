@@ -24,7 +24,7 @@ public sealed record TopicOptions
 
     internal bool HasReplicationFactor { get; init; }
 
-    /// <summary>Topics that may have one replica without a health warning: names, or prefixes with a star.</summary>
+    /// <summary>Topics that are not replicated automatically: names, or prefixes with a star.</summary>
     internal string AllowedUnreplicated { get; init; } = "";
 
     public required int MinInSyncReplicas { get; init; }
@@ -62,6 +62,6 @@ public sealed record TopicOptions
     internal TopicConfigDefaults Configs => ConfigsByInstance.GetValue(this, static options => new(options));
 
     /// <summary>The replication factor of a topic that is created without one.</summary>
-    internal int ReplicationFactorIn(ClusterImage image, int voters) =>
-        HasReplicationFactor ? ReplicationFactor : DefaultReplication.BuiltIn(image, voters);
+    internal int ReplicationFactorFor(int voters) =>
+        HasReplicationFactor ? ReplicationFactor : DefaultReplication.BuiltIn(voters);
 }

@@ -23,6 +23,10 @@ internal static partial class ControllerLog
         + "starting with {First}.")]
     public static partial void Rebuilds(ILogger logger, string brokers, TimeSpan delay, int count, string first);
 
+    [LoggerMessage(2009, LogLevel.Information,
+        "Adding replicas to {Count} partitions that had too few because of a default, starting with {First}.")]
+    public static partial void AddsReplicas(ILogger logger, int count, string first);
+
     [LoggerMessage(2030, LogLevel.Warning,
         "{Partition}: the reassignment no longer waits for offline broker {Brokers}; its target is now {Replicas}.")]
     public static partial void MoveReverted(ILogger logger, string partition, string brokers, string replicas);

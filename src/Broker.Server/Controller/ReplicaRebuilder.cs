@@ -44,6 +44,9 @@ internal sealed class ReplicaRebuilder(
     private RebuildBacklog? _backlog;
     private TimeSpan _backlogAt;
 
+    /// <summary>Adds the replicas that partitions never had.</summary>
+    public ReplicaGrowth? Growth { get; init; }
+
     private TimeSpan Now => time.GetElapsedTime(_epoch);
 
     public async Task RunAsync(CancellationToken cancellation)
@@ -51,10 +54,15 @@ internal sealed class ReplicaRebuilder(
         using var timer = new PeriodicTimer(Pause, SharedTick.Of(time));
         while (await timer.WaitForNextTickAsync(cancellation))
         {
-            if (options().IsOn && decisions.Leads)
-                await LookAsync(cancellation);
-            else
+            if (!options().IsOn || !decisions.Leads)
+            {
                 ForgetPlans();
+                continue;
+            }
+
+            await LookAsync(cancellation);
+            if (Growth is not null)
+                await Growth.AdvanceAsync(cancellation);
         }
     }
 

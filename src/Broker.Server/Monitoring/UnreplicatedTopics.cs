@@ -7,11 +7,10 @@ using Broker.Server.Health;
 namespace Broker.Server.Monitoring;
 
 /// <summary>
-/// Warns about topics that have one replica because of a default. Only the metadata leader reports them, so that the
-/// warning appears once.
+/// Warns about topics that have one replica because of a default, and reports why they have not grown yet. Only the
+/// metadata leader reports them, so that the warning appears once.
 /// </summary>
-internal sealed class UnreplicatedTopics(
-    IClusterView cluster, LiveOptions options, Func<ClusterImage, TopicDefaults> defaults)
+internal sealed class UnreplicatedTopics(IClusterView cluster, LiveOptions options, ReplicaGrowth growth)
 {
     public const string Condition = "unreplicated_topics";
 
@@ -19,7 +18,7 @@ internal sealed class UnreplicatedTopics(
     {
         health.Add(
             Condition, Severity.Warning, () => cluster.Controller == cluster.Self ? Describe() : null,
-            (image, _) => Find(image, options.At(image), DefaultsToOne(image)).Select(topic => Affected.Of(topic)));
+            (image, _) => Find(image).Select(topic => Affected.Of(topic)));
         health.Add(
             Condition, Severity.Warning, () => cluster.Controller == cluster.Self ? DescribeUnwritable() : null,
             (image, _) => FindUnwritable(image).Select(topic => Affected.Of(topic)));
@@ -30,7 +29,7 @@ internal sealed class UnreplicatedTopics(
         TopicConfigDefaults configs = options.At(image).Topics.Configs;
 
         // Whoever chose one replica may write to it with acks=1.
-        HashSet<string> single = [.. Find(image, options.At(image), DefaultsToOne(image)).Select(each => each.Name)];
+        HashSet<string> single = [.. Find(image).Select(each => each.Name)];
         return image.Topics.Values.Where(topic =>
             configs.SettingsOf(topic).MinInSyncReplicas is > 1 and int required
             && InternalTopics.FewestReplicas(topic) is var replicas && replicas < required
@@ -42,39 +41,48 @@ internal sealed class UnreplicatedTopics(
             + "every write with acks=all. Run broker topic set-replication-factor TOPIC 3, or lower that config."
         : null;
 
-    private bool DefaultsToOne(ClusterImage image) => defaults(image).ReplicationFactor == 1;
-
     private string? Describe()
     {
         ClusterImage image = cluster.Image;
-        if (image.Brokers.Count < 2)
+        if (image.Brokers.Count < 2 || Find(image).ToList() is not [_, ..] topics)
             return null;
 
-        bool defaultsToOne = DefaultsToOne(image);
-        int topics = Find(image, options.At(image), defaultsToOne).Count();
-        if (topics == 0)
-            return null;
-
-        return $"{topics} topic(s) have one replica by default, so one failed disk loses their records. "
-            + (image.Brokers.Count < 3 ? "Add a third broker and run" : "Run")
-            + " broker topic set-replication-factor TOPIC 3"
-            + (defaultsToOne ? $", then set {Settings.ReplicationFactor.Key}=3" : "")
-            + $". To keep one replica, list the topic in {Settings.AllowedUnreplicated.Key}.";
+        return $"{topics.Count} topic(s) have one replica by default, so one failed disk loses their records. "
+            + $"{DescribeRemedy(image, topics)}. To keep one replica, list the topic in "
+            + $"{Settings.AllowedUnreplicated.Key}.";
     }
 
-    private static IEnumerable<TopicImage> Find(ClusterImage image, BrokerOptions options, bool defaultsToOne)
+    private string DescribeRemedy(ClusterImage image, List<TopicImage> topics)
     {
-        var allowed = new TopicPatterns(options.Topics.AllowedUnreplicated);
+        const string Manually = "run broker topic set-replication-factor TOPIC 3";
+        BrokerOptions now = options.At(image);
+        GrowthTargets targets = growth.TargetsIn(image);
+        bool lacksTarget = topics.Exists(topic => targets.Of(topic.Name) == 1);
+        return lacksTarget && image.Brokers.Count < DefaultReplication.SafeFactor ? "Add a third broker"
+            : !now.Rebuilds.IsOn ? $"Set {Settings.RebuildReplicas.Key}=true, or {Manually}"
+            : growth.Obstacle is { } obstacle ? $"They cannot be replicated, because {obstacle}"
+            : lacksTarget && now.Topics is { HasReplicationFactor: true, ReplicationFactor: 1 }
+                ? $"Set {Settings.ReplicationFactor.Key}=3, and they are replicated automatically"
+            : lacksTarget ? "They are replicated once the cluster has three metadata voters, which it adds unless the "
+                + "balancer is paused; see broker cluster voters list"
+            : topics.Exists(topic => topic.Partitions.Any(each => each is { IsPinned: true, Target.Length: 1 }))
+                ? $"Partitions that were placed manually are not replicated automatically, so {Manually}"
+            : "They are being replicated; see broker cluster reassignments";
+    }
+
+    private IEnumerable<TopicImage> Find(ClusterImage image)
+    {
+        BrokerOptions now = options.At(image);
+        var allowed = new TopicPatterns(now.Topics.AllowedUnreplicated);
         return from topic in image.Topics.Values
-               where IsByDefault(topic) && InternalTopics.FewestReplicas(topic) == 1 && !allowed.Matches(topic.Name)
+               where InternalTopics.FewestReplicas(topic) == 1 && IsByDefault(topic) && !allowed.Matches(topic.Name)
                select topic;
 
-        // A topic whose origin was not recorded counts as long as the default would give it one replica.
         bool IsByDefault(TopicImage topic) => topic.Name switch
         {
-            InternalTopics.ConsumerOffsets or InternalTopics.Schemas => options.Offsets.TopicReplicas != 1,
-            InternalTopics.TransactionState => options.Transactions.TopicReplicas != 1,
-            _ => image.SingleReplicaByDefault.TryGetValue(topic.Id, out bool isDefault) ? isDefault : defaultsToOne,
+            InternalTopics.ConsumerOffsets or InternalTopics.Schemas => now.Offsets.TopicReplicas != 1,
+            InternalTopics.TransactionState => now.Transactions.TopicReplicas != 1,
+            _ => DefaultReplication.Caused(image, topic, replicas: 1),
         };
     }
 }

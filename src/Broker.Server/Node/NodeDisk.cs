@@ -40,8 +40,7 @@ internal static class NodeDisk
         var speed = new SpeedMonitor(
             parts.Peers.Mesh, () => parts.Log.Image, environment.Time, environment.Loggers.CreateLogger("Broker.Node"))
         {
-            // Both defaults belong to the clusters that were created at the same feature level.
-            IsEnabled = () => options.At(parts.Log.Image).DemotesSlowBroker ?? parts.Log.Image.AdaptsCatchUp,
+            IsEnabled = () => options.At(parts.Log.Image).DemotesSlowBroker ?? true,
             ClientBytes = () => replicas.Partitions.All().Sum(partition => partition.ClientBytes),
             CpuTimePerCore = environment.CpuTimePerCore,
             Changed = slow =>

@@ -23,7 +23,7 @@ internal sealed class CoordinatorTopics(
         () => InternalTopics.OffsetsWish(
             ids.NewTopicId(),
             Options.Offsets.TopicPartitions,
-            Replicas(Settings.OffsetsReplicas, Options.Offsets.TopicReplicas),
+            InternalReplicas.OfOffsets(Options, Voters),
             Options.Topics.MinInSyncReplicas),
         Settings.OffsetsReplicas.Key,
         logger);
@@ -35,7 +35,7 @@ internal sealed class CoordinatorTopics(
         () => InternalTopics.TransactionsWish(
             ids.NewTopicId(),
             Options.Transactions.TopicPartitions,
-            Replicas(Settings.TransactionReplicas, Options.Transactions.TopicReplicas),
+            InternalReplicas.OfTransactions(Options, Voters),
             Options.Topics.MinInSyncReplicas),
         Settings.TransactionReplicas.Key,
         logger);
@@ -47,20 +47,15 @@ internal sealed class CoordinatorTopics(
         InternalTopics.Schemas,
         () => InternalTopics.SchemasWish(
             ids.NewTopicId(),
-            Replicas(Settings.OffsetsReplicas, Options.Offsets.TopicReplicas),
+            InternalReplicas.OfOffsets(Options, Voters),
             Options.Topics.MinInSyncReplicas),
         Settings.OffsetsReplicas.Key,
         logger);
 
-    /// <summary>The replication factor of an internal topic for which none is configured.</summary>
-    public int DefaultReplicas =>
-        Math.Min(3, voters?.Voters.Count is > 0 and int count ? count : Options.MetadataVoters.Count);
+    /// <summary>The replication factor of a topic for which none is configured.</summary>
+    public int DefaultReplicas => DefaultReplication.BuiltIn(Voters);
+
+    private int Voters => voters?.Voters.Count is > 0 and int count ? count : Options.MetadataVoters.Count;
 
     private BrokerOptions Options => options.At(cluster.Image);
-
-    // An embedding program may have changed the option without going through the settings.
-    private int Replicas(Setting<int> setting, int configured) =>
-        Options.Given.ContainsKey(setting.Key) || !configured.Equals(setting.Read(setting.Default!))
-            ? configured
-            : DefaultReplicas;
 }

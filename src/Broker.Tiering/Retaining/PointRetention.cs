@@ -18,10 +18,7 @@ internal sealed record PointRetention(int Newest, int Hours = 0, int Days = 0)
 
     public static PointRetention Of(BackupOptions options, ClusterImage image)
     {
-        if (image.Level < FeatureLevel.VerifiedBackups)
-            return new(options.RetainedPoints);
-
-        (int hours, int days) = options.HistoryIn(image);
+        (int hours, int days) = options.History;
         return new(options.RetainedPoints, hours, days)
         {
             InUse = [.. image.TopicRestores.Values.Select(restore => restore.Point)],

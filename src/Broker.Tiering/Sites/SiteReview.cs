@@ -94,8 +94,8 @@ internal sealed record SiteReview(StandbySite Standby, ClusterImage Image, HostR
         static int CountRacks(IEnumerable<string?> racks) => Math.Max(1, racks.Distinct().Count());
     }
 
-    private int FactorOf(RestoreHost? host, int voters) =>
-        int.TryParse(host?.Settings[Factor], out int factor) ? factor : DefaultReplication.BuiltIn(Image, voters);
+    private static int FactorOf(RestoreHost? host, int voters) =>
+        int.TryParse(host?.Settings[Factor], out int factor) ? factor : DefaultReplication.BuiltIn(voters);
 
     private IEnumerable<(BrokerId Broker, string Subject, string Text)> OfHosts()
     {

@@ -1,4 +1,3 @@
-using Broker.Metadata;
 using Broker.Server.Configuration;
 
 namespace Broker.Tiering.Uploads;
@@ -23,11 +22,9 @@ internal sealed class QuietPartitions(RemoteLogOptions options, bool hasBackups,
 
     public bool MustWait(long bytes) => _isOn && bytes < options.ObjectBytes / SmallShareOfObject;
 
-    // An operator who has shortened the interval wants prompt uploads, and an older cluster opts in.
-    public void Update(ClusterImage image, DiskPressure pressure) => _isOn = hasBackups
-        && options is { SmallUploadsPerMinute: not 0, UploadInterval.TotalMinutes: >= 1 }
-        && (options.SmallUploadsPerMinute > 0 || image.KeepsBackupHistory)
-        && image.Level >= FeatureLevel.PackedBackups && pressure == DiskPressure.None;
+    // An operator who has shortened the interval wants prompt uploads.
+    public void Update(DiskPressure pressure) => _isOn = hasBackups && pressure == DiskPressure.None
+        && options is { SmallUploadsPerMinute: not 0, UploadInterval.TotalMinutes: >= 1 };
 
     /// <summary>Gives the turns that are due to those who have waited longest.</summary>
     public void Grant(IReadOnlyCollection<TieredLeader> leaders)

@@ -168,7 +168,7 @@ internal sealed class UploadService
 
             versions += partition.Remote.Manifest?.Version ?? 0;
             if (pressure is null)
-                _shared.Quiet.Update(_shared.Cluster.Image, (pressure = PressureOf(replicas)).Value);
+                _shared.Quiet.Update((pressure = PressureOf(replicas)).Value);
             Evictor evictor = EvictorOf(replica, partition);
             if (evictor.Tick(pressure.Value, now, cancellation) is { } check)
                 _ending.Add(check);

@@ -9,12 +9,8 @@ public sealed class DefaultReplicationTests
     [InlineData(1, 1)]
     [InlineData(2, 2)]
     [InlineData(5, 3)]
-    public void Only_a_new_cluster_replicates_by_default_also_after_a_snapshot(int voters, int factor)
-    {
-        ClusterImage old = Cluster.OfSize(3);
-        Assert.Equal(1, DefaultReplication.BuiltIn(Reload(old), voters));
-        Assert.Equal(factor, DefaultReplication.BuiltIn(Reload(old.Then(new ReplicationDefaultSet(3))), voters));
-    }
+    public void The_built_in_factor_is_three_or_the_number_of_voters(int voters, int factor) =>
+        Assert.Equal(factor, DefaultReplication.BuiltIn(voters));
 
     [Fact]
     public void Unregistered_voters_get_only_a_minority_of_the_default_replicas()
@@ -35,7 +31,7 @@ public sealed class DefaultReplicationTests
     {
         ClusterImage empty = Cluster.OfSize(3);
         Plan plan = Cluster.Create(empty, Cluster.Wish("t"), new TopicDefaults(1, 1, 10));
-        ClusterImage image = Reload(empty.Then(DefaultReplication.RecordOrigin(empty, Cluster.Wish("t"), plan)));
+        ClusterImage image = Reload(empty.Then(DefaultReplication.RecordOrigin(Cluster.Wish("t"), plan)));
         Assert.True(image.SingleReplicaByDefault[Cluster.Topic(1)]);
         Assert.NotEqual(ImageHash.Of(empty.Then(plan)), ImageHash.Of(image));
         Assert.Empty(image.Then(new TopicDeleted(Cluster.Topic(1))).SingleReplicaByDefault);

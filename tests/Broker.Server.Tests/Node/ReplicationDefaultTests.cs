@@ -20,18 +20,16 @@ public sealed class ReplicationDefaultTests
     [Fact]
     public void A_configured_or_assigned_factor_wins_even_if_it_is_one()
     {
-        ClusterImage image = ClusterImage.Empty.Apply(
-            [new ClusterCreated(new(Guid.NewGuid()), FeatureLevel.Newest), new ReplicationDefaultSet(3)], 1);
         TopicOptions unset = TestOptions.With().Topics with { Partitions = 2 };
-        Assert.Equal(3, unset.ReplicationFactorIn(image, 3));
-        Assert.Equal(1, (unset with { ReplicationFactor = 1 }).ReplicationFactorIn(image, 3));
-        Assert.Equal(1, TestOptions.With($"--{Factor}=1").Topics.ReplicationFactorIn(image, 3));
+        Assert.Equal(3, unset.ReplicationFactorFor(3));
+        Assert.Equal(1, (unset with { ReplicationFactor = 1 }).ReplicationFactorFor(3));
+        Assert.Equal(1, TestOptions.With($"--{Factor}=1").Topics.ReplicationFactorFor(3));
     }
 
     [Fact]
     public async Task Health_reports_a_topic_with_fewer_replicas_than_a_write_needs()
     {
-        await using TestCluster cluster = await StartAsync(1, FeatureLevel.Newest);
+        await using TestCluster cluster = await StartAsync(1);
         await using BrokerClient client = await cluster.ConnectAsync(Token);
         await CreateAsync(cluster, client, "orders");
 
@@ -45,7 +43,7 @@ public sealed class ReplicationDefaultTests
     [Fact]
     public async Task A_new_cluster_gives_topics_three_replicas_even_before_its_third_broker_registers()
     {
-        await using TestCluster cluster = await StartAsync(3, FeatureLevel.Newest);
+        await using TestCluster cluster = await StartAsync(3);
         await cluster[3].StopAsync();
         await UntilAsync(() => !cluster[1].Node.Cluster!.Image.IsAlive(new(3)), "broker 3 is fenced");
         IController controller = cluster[1].Node.Services!.Controller;
@@ -73,16 +71,19 @@ public sealed class ReplicationDefaultTests
     }
 
     [Fact]
-    public async Task An_upgraded_cluster_keeps_one_replica_and_warns_unless_that_was_requested()
+    public async Task Topics_grow_when_the_default_is_no_longer_one_unless_one_replica_was_requested()
     {
-        await using TestCluster cluster = await StartAsync(3, FeatureLevel.DefaultReplication - 1);
+        await using TestCluster cluster = await StartAsync(3);
         await using BrokerClient client = await cluster.ConnectAsync(Token);
-        Assert.Equal(1, await CreateAsync(cluster, client, "old"));
-        await client.Features.RaiseAsync(FeatureLevel.Newest, Token);
+        await SetAsync(client, Factor, "1");
         Assert.Equal(1, await CreateAsync(cluster, client, "chosen", 1));
-        Assert.Equal(1, await CreateAsync(cluster, client, "new"));
-        Assert.Equal("1", await DescribeFactorAsync(client));
-        await UntilWarnedAsync(client, "Run broker topic set-replication-factor TOPIC 3, then set");
+        Assert.Equal(3, await CreateAsync(cluster, client, "shrunk", 3));
+        foreach (string topic in new[] { "confirmed", "listed", "new", "old" })
+            Assert.Equal(1, await CreateAsync(cluster, client, topic));
+        await client.Balancer.SetReplicationFactorAsync("confirmed", 1, false, Token);
+        await client.Balancer.SetReplicationFactorAsync("shrunk", 1, false, Token);
+        await SetAsync(client, "unreplicated.topics.allowed", "other, li*");
+        await UntilWarnedAsync(client, "Set default.replication.factor=3");
         await UntilWarnedAsync(client, "Affected: topic 'new', topic 'old'.");
         await UntilAsync(
             () => cluster.Brokers.SelectMany(each => each.Node.Services!.Health.Current(each.Node.Cluster!.Image))
@@ -91,29 +92,72 @@ public sealed class ReplicationDefaultTests
             "a topic that the caller may not see is only counted");
 
         await SetAsync(client, Factor, "3");
-        Assert.Equal(3, await CreateAsync(cluster, client, "replicated"));
-        await UntilWarnedAsync(client, "Affected: topic 'new'.");
-        await SetAsync(client, "unreplicated.topics.allowed", "other, ne*");
+        await UntilGrownAsync(cluster, "new", "old");
         await UntilWarnedAsync(client, null);
+        foreach (string topic in new[] { "chosen", "confirmed", "listed", "shrunk" })
+            Assert.Equal(1, await ReplicasAsync(cluster, client, topic));
+    }
+
+    [Fact]
+    public async Task A_cluster_that_grew_from_one_broker_survives_the_loss_of_the_first_disk()
+    {
+        await using TestCluster cluster = await StartAsync(3);
+        await Task.WhenAll(cluster.Brokers.Select(broker => broker.StopAsync()));
+        string[] hosts = [.. cluster.Brokers.Select(broker => $"{broker.Id}@{broker.Options.PeerBind}")];
+        foreach (TestBroker broker in cluster.Brokers)
+            Directory.Delete(broker.Options.DataDirectory, recursive: true);
+        cluster[1].Configure(
+            new Dictionary<string, string> { ["metadata.voters"] = hosts[0], ["balancer.delay.ms"] = "0" });
+        cluster[1].Start();
+        await UntilAsync(() => cluster[1].Node.IsReady, "the single broker is ready");
+        await using (BrokerClient alone = await cluster.ConnectAsync(Token))
+        {
+            Assert.Equal(1, await CreateAsync(cluster, alone, "orders"));
+            await using var producer = alone.CreateProducer<string, string>();
+            await producer.SendAsync("orders", "key", "on one disk", token: Token);
+            await using var consumer = alone.CreateConsumer<string, string>(new() { GroupId = "billing" });
+            consumer.Subscribe("orders");
+            await consumer.ReadAsync(Token).FirstAsync(Token);
+            await consumer.CommitAsync(Token);
+        }
+
+        await cluster.HealAsync(Token);
+        await UntilGrownAsync(cluster, "orders", InternalTopics.ConsumerOffsets);
+        await cluster[1].KillAsync();
+        Directory.Delete(cluster[1].Options.DataDirectory, recursive: true);
+
+        await using BrokerClient client = await cluster.ConnectAsync(Token);
+        await cluster.WaitForMetadataLeaderAsync(Token);
+        await using var reader = client.CreateConsumer<string, string>(new() { GroupId = "audit" });
+        reader.Subscribe("orders");
+        Assert.Equal("on one disk", (await reader.ReadAsync(Token).FirstAsync(Token)).Value);
+        var offsets = await client.Groups.ListOffsetsAsync("billing", Token);
+        Assert.Equal(1, Assert.Single(offsets).Value.Value);
+        Assert.Equal(3, await CreateAsync(cluster, client, "later"));
     }
 
     [Fact]
     public async Task A_single_broker_gives_one_replica_without_a_warning()
     {
-        await using TestCluster cluster = await StartAsync(1, FeatureLevel.Newest);
+        await using TestCluster cluster = await StartAsync(1);
         await using BrokerClient client = await cluster.ConnectAsync(Token);
         Assert.Equal(1, await CreateAsync(cluster, client, "orders"));
         await UntilWarnedAsync(client, null);
     }
 
-    private static Task<TestCluster> StartAsync(int brokers, int level) => TestCluster.StartAsync(
+    private static Task<TestCluster> StartAsync(int brokers) => TestCluster.StartAsync(
         new TestClusterOptions
         {
             Brokers = brokers,
             UsesBuiltInReplication = true,
-            Settings = { ["metadata.founding.level"] = $"{level}", ["auto.create.topics.enable"] = "true" },
+            Settings = { ["auto.create.topics.enable"] = "true" },
         },
         Token);
+
+    private static Task UntilGrownAsync(TestCluster cluster, params string[] topics) => UntilAsync(
+        () => cluster.Brokers.All(broker => topics.All(name => broker.Node.Cluster?.Image.FindTopic(name)?.Partitions
+            .All(each => each is { Replicas.Length: 3, Reassignment: null }) == true)),
+        $"{string.Join(" and ", topics)} have three replicas");
 
     private static async Task<int> CreateAsync(
         TestCluster cluster, BrokerClient client, string topic, short? factor = null)

@@ -100,38 +100,35 @@ public sealed class BackupSweepTests
     }
 
     [Fact]
-    public void Only_a_new_cluster_keeps_history_by_default()
-    {
-        ClusterImage old = ClaimingCluster.NewImage(9), upgraded = old with { Level = FeatureLevel.Newest };
-        Assert.Equal(new(120, 24, 7), Of(new(), ImageCodec.Decode(new(ImageCodec.Encode(Image)))));
-        Assert.Equal(new(5), Of(new() { RetainedPoints = 5 }, Image));
-        Assert.Equal(new(120), Of(new(), upgraded));
-        Assert.Equal(new(120, 0, 3), Of(new() { RetainedDays = 3 }, upgraded));
-        Assert.Equal(new(120), Of(new() { RetainedDays = 3 }, old));
-
-        static PointRetention Of(BackupOptions options, ClusterImage image) =>
-            PointRetention.Of(options, image) with { InUse = [] };
-    }
-
-    [Fact]
-    public void Only_a_new_cluster_downloads_its_backup_and_limits_small_uploads_by_default()
+    public void An_upgraded_cluster_keeps_history_by_default_too()
     {
         ClusterImage upgraded = ClaimingCluster.NewImage(9) with { Level = FeatureLevel.Newest };
+        Assert.Equal(new(120, 24, 7), Of(new()));
+        Assert.Equal(new(5), Of(new() { RetainedPoints = 5 }));
+        Assert.Equal(new(120, 24, 3), Of(new() { RetainedDays = 3 }));
+
+        PointRetention Of(BackupOptions options) => PointRetention.Of(options, upgraded) with { InUse = [] };
+    }
+
+    [Theory]
+    [InlineData(null, 1 << 20, true)]
+    [InlineData("-1", 1 << 20, true)]
+    [InlineData("10", 10, true)]
+    [InlineData("0", 0, false)]
+    public void A_cluster_downloads_its_backup_and_limits_small_uploads_by_default(string? set, long rate, bool limits)
+    {
         using var site = new Backups.BackupSite();
         site.Settings.Clear();
-        Assert.Equal([(1 << 20, true), (0, false)], Effects());
-        site.Settings["backup.verify.bytes.per.second"] = site.Settings["remote.log.small.uploads.per.minute"] = "10";
-        Assert.Equal([(10, true), (10, true)], Effects());
-        site.Settings["backup.verify.bytes.per.second"] = site.Settings["remote.log.small.uploads.per.minute"] = "0";
-        Assert.Equal([(0, false), (0, false)], Effects());
-
-        IEnumerable<(long, bool)> Effects() => new[] { Image, upgraded }.Select(image =>
+        if (set is not null)
         {
-            BrokerOptions options = site.OptionsOf("unused", 1, 1, "bucket");
-            var quiet = new QuietPartitions(options.RemoteLog, hasBackups: true, _time);
-            quiet.Update(image, DiskPressure.None);
-            return (options.Backup.At(image).VerifyBytesPerSecond, quiet.MustWait(1));
-        });
+            site.Settings["backup.verify.bytes.per.second"] = set;
+            site.Settings["remote.log.small.uploads.per.minute"] = set;
+        }
+
+        BrokerOptions options = site.OptionsOf("unused", 1, 1, "bucket");
+        var quiet = new QuietPartitions(options.RemoteLog, hasBackups: true, _time);
+        quiet.Update(DiskPressure.None);
+        Assert.Equal((rate, limits), (options.Backup.VerifyBytesPerSecond, quiet.MustWait(1)));
     }
 
     [Fact]

@@ -129,8 +129,7 @@ public sealed class ReadinessTests
     {
         SiteReview review = Review(Three, $"{size} {standby}", FeatureLevel.Newest);
 
-        string? found = (review with { Image = review.Image with { BuiltInReplicationFactor = 3 } })
-            .Shortfalls.SingleOrDefault();
+        string? found = review.Shortfalls.SingleOrDefault();
 
         Assert.Equal(expected is null, found is null);
         Assert.Contains(expected ?? "", found ?? "");

@@ -235,7 +235,7 @@ internal sealed class PrepareCommand : Command
             if (cluster.Hosts[0].Voters.Length < 3)
                 Console.Error.WriteLine("warning: with fewer than three voters, the cluster tolerates no failed host");
             else if (hadOneVoter)
-                Console.Error.WriteLine("warning: run 'broker cluster voters add ID' for each new voter once it runs");
+                Console.Error.WriteLine("warning: install the first host's updated bundle too");
             if (cluster.Hosts.Count > 1 && change.Settings.GetValueOrDefault("remote.storage.url") is { } store
                 && $"{store}".StartsWith("file:", StringComparison.OrdinalIgnoreCase))
             {

@@ -9,6 +9,28 @@ namespace Broker.Metadata;
 /// <summary>Chooses the next change of the metadata voters. Pure.</summary>
 internal static class VoterPlanner
 {
+    /// <summary>
+    /// The observers that complete a quorum of three, from other racks if possible. None unless there are enough,
+    /// because two voters tolerate no more failures than one.
+    /// </summary>
+    /// <param name="candidates">The healthy observers, the most suitable first.</param>
+    public static IEnumerable<BrokerId> Additions(
+        ClusterImage image, IReadOnlyCollection<BrokerId> voters, IReadOnlyCollection<BrokerId> candidates)
+    {
+        if (voters.Count >= DefaultReplication.SafeFactor
+            || voters.Count + candidates.Count < DefaultReplication.SafeFactor
+            || !voters.All(voter => image.IsAlive(voter) && image.MayLead(voter)))
+        {
+            return [];
+        }
+
+        RackMap racks = image.Racks;
+        List<BrokerId> all = [.. voters];
+        while (all.Count < DefaultReplication.SafeFactor)
+            all.Add(candidates.Except(all).MinBy(broker => all.Count(voter => racks.AreTogether(voter, broker))));
+        return all.Skip(voters.Count);
+    }
+
     /// <param name="lost">The voters that have been down for too long.</param>
     /// <param name="candidates">The healthy observers, the most suitable first.</param>
     /// <param name="repairsRacks">Whether to break up a rack whose loss would end the quorum.</param>

@@ -27,7 +27,7 @@ internal static class KeptSettings
             StaticValues.Discarding.ToDictionary(each => each.Key, each => each.ValueIn(options));
 
         // The meaning of -1 depends on backup.retained.points, so only the resulting numbers can be compared.
-        (int hours, int days) = options.Backup.HistoryIn(image);
+        (int hours, int days) = options.Backup.History;
         values[BackupSettings.RetainedHours.Key] = hours.ToString(CultureInfo.InvariantCulture);
         values[BackupSettings.RetainedDays.Key] = days.ToString(CultureInfo.InvariantCulture);
         return new(values);

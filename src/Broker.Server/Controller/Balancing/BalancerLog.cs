@@ -25,4 +25,10 @@ internal static partial class BalancerLog
 
     [LoggerMessage(2056, LogLevel.Information, "Draining broker {Broker}: started {Count} reassignment(s).")]
     public static partial void Draining(ILogger logger, BrokerId broker, int count);
+
+    [LoggerMessage(2057, LogLevel.Information, "Added broker {Broker} as a metadata voter, to have three of them.")]
+    public static partial void QuorumGrown(ILogger logger, BrokerId broker);
+
+    [LoggerMessage(2058, LogLevel.Warning, "Broker {Broker} could not be added as a metadata voter: {Cause}.")]
+    public static partial void VoterNotAdded(ILogger logger, BrokerId broker, string? cause);
 }

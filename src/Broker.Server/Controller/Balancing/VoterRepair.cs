@@ -8,7 +8,7 @@ namespace Broker.Server.Controller.Balancing;
 
 /// <summary>
 /// On the metadata leader, replaces a voter that has been down for too long, and later restores the voters' rack
-/// spread. A new leader starts the delays again.
+/// spread. It also adds voters up to three, even if the balancer is disabled. A new leader starts the delays again.
 /// </summary>
 internal sealed class VoterRepair(
     DecisionQueue decisions,
@@ -41,20 +41,19 @@ internal sealed class VoterRepair(
         while (true)
         {
             await Task.Delay(_obstacle is null ? Tick : RetryDelay, SharedTick.Of(time), cancellation);
-            _obstacle = decisions.Leads && Next() is { } replacement
-                ? await ReplaceAsync(replacement, cancellation)
-                : null;
+            _obstacle = decisions.Leads ? await RepairAsync(cancellation) : null;
         }
     }
 
-    private VoterReplacement? Next()
+    /// <summary>Returns the obstacle, if any.</summary>
+    private async Task<string?> RepairAsync(CancellationToken cancellation)
     {
         ClusterImage image = log.Image;
         BalancerOptions settings = options(image);
         BrokerId[] voters = [.. quorum.Voters];
         TimeSpan now = time.GetElapsedTime(_epoch);
         Observe(image, voters, now);
-        if (!settings.IsActive(image))
+        if (settings.IsPaused || (voters.Length >= DefaultReplication.SafeFactor && !settings.IsOn(image)))
             return null;
 
         bool IsSettled(BrokerId broker) => now - _seen[broker].Since >= settings.VoterDelay;
@@ -64,11 +63,43 @@ internal sealed class VoterRepair(
             [.. voters.Where(each => !image.IsAlive(each) && !image.IsInMaintenance(each) && IsSettled(each))];
         BrokerId[] observers = [.. image.Brokers.Keys.Except(voters)
             .Where(broker => image.IsAlive(broker) && !image.IsDraining(broker) && !image.IsInMaintenance(broker))];
-        if (observers.All(_refused.Contains))
+        if (observers.Except(_refused).Count() < Math.Max(1, DefaultReplication.SafeFactor - voters.Length))
             _refused.Clear();
         BrokerId[] candidates =
             [.. observers.Except(_refused).OrderBy(crowded.Contains).ThenByDescending(IsSettled)];
-        return VoterPlanner.Next(image, voters, lost, candidates, voters.Concat(observers).All(IsSettled));
+
+        // The delay leaves time for a manual change of the voters, which passes through fewer than three.
+        if (voters.Length < DefaultReplication.SafeFactor)
+        {
+            bool IsStable(BrokerId broker) => now - _seen[broker].Since >= settings.Delay;
+            BrokerId[] stable = voters.All(IsStable) ? [.. candidates.Where(IsStable)] : [];
+            if (VoterPlanner.Additions(image, voters, stable).ToArray() is [_, ..] additions)
+                return await AddAsync(additions, cancellation);
+        }
+
+        return settings.IsOn(image)
+            && VoterPlanner.Next(image, voters, lost, candidates, voters.Concat(observers).All(IsSettled)) is { } next
+            ? await ReplaceAsync(next, cancellation)
+            : null;
+    }
+
+    /// <summary>Returns the obstacle, if any.</summary>
+    private async Task<string?> AddAsync(BrokerId[] brokers, CancellationToken cancellation)
+    {
+        foreach (BrokerId broker in brokers)
+        {
+            VoterOutcome outcome = await quorum.AddAsync(broker, ChangeTimeout, cancellation);
+            if (outcome.Status is not (VoterStatus.Done or VoterStatus.AlreadyVotes))
+            {
+                _refused.Add(broker);
+                BalancerLog.VoterNotAdded(logger, broker, outcome.Message);
+                return $"Broker {broker} could not be added as a metadata voter: {outcome.Message}.";
+            }
+
+            BalancerLog.QuorumGrown(logger, broker);
+        }
+
+        return null;
     }
 
     // A voter that has never registered is down too.

@@ -27,12 +27,12 @@ internal static class BrokerConfigEntries
         }
     }
 
-    /// <param name="internalReplicas">The default replication factor of the internal topics: min(3, voters).</param>
-    public static IEnumerable<ConfigEntry> OfBroker(BrokerOptions own, ClusterImage image, int internalReplicas)
+    /// <param name="defaultReplicas">The built-in replication factor: min(3, voters).</param>
+    public static IEnumerable<ConfigEntry> OfBroker(BrokerOptions own, ClusterImage image, int defaultReplicas)
     {
         image = AsDescribed(image);
         return DefinitionsIn(image, own.Id)
-            .Select(setting => Entry(setting, SynonymsOf(setting, own, image, internalReplicas)))
+            .Select(setting => Entry(setting, SynonymsOf(setting, own, image, defaultReplicas)))
             .Where(entry => entry.Synonyms.Count > 0)
             .Prepend(Draining(own.Id, image))
             .Concat(Derived(own, image))
@@ -61,7 +61,7 @@ internal static class BrokerConfigEntries
             .Concat(Definitions).DistinctBy(setting => setting.Key);
 
     private static ConfigSynonym[] SynonymsOf(
-        SettingDefinition setting, BrokerOptions own, ClusterImage image, int internalReplicas)
+        SettingDefinition setting, BrokerOptions own, ClusterImage image, int defaultReplicas)
     {
         // Tools write back whatever has a dynamic source, so an alias has one only if it was set by that name.
         ConfigSynonym[] synonyms =
@@ -69,12 +69,10 @@ internal static class BrokerConfigEntries
             .. ConfigSynonym.Of(setting, own, image).Where(synonym => setting is not SettingAlias
                 || synonym.Name == setting.Key || synonym.Source == ConfigSynonym.InConfiguration),
         ];
-        if (setting == Settings.OffsetsReplicas || setting == Settings.TransactionReplicas)
-            synonyms[^1] = synonyms[^1] with { Value = internalReplicas.ToString(CultureInfo.InvariantCulture) };
-        if (setting == Settings.ReplicationFactor)
+        if (setting == Settings.ReplicationFactor || setting == Settings.OffsetsReplicas
+            || setting == Settings.TransactionReplicas)
         {
-            int factor = DefaultReplication.BuiltIn(image, internalReplicas);
-            synonyms[^1] = synonyms[^1] with { Value = factor.ToString(CultureInfo.InvariantCulture) };
+            synonyms[^1] = synonyms[^1] with { Value = defaultReplicas.ToString(CultureInfo.InvariantCulture) };
         }
 
         return synonyms;

@@ -44,6 +44,15 @@ public sealed class VoterPlannerTests
     public void Two_voters_in_one_rack_are_not_reduced_to_one() =>
         Assert.Null(Next(Racked, [1, 4], lost: [], candidates: [2, 3]));
 
+    [Fact]
+    public void A_quorum_grows_to_three_voters_in_other_racks_once_there_are_enough_observers()
+    {
+        Assert.Equal(Cluster.Ids(2, 5), VoterPlanner.Additions(Racked, Cluster.Ids(1), Cluster.Ids(4, 2, 6, 5)));
+        Assert.Equal(Cluster.Ids(4), VoterPlanner.Additions(Racked, Cluster.Ids(1, 2), Cluster.Ids(4)));
+        Assert.Empty(VoterPlanner.Additions(Racked, Cluster.Ids(1), Cluster.Ids(2)));
+        Assert.Empty(VoterPlanner.Additions(Racked, Cluster.Ids(1, 2, 3), Cluster.Ids(4, 5)));
+    }
+
     private static string? Next(ClusterImage image, int[] voters, int[] lost, int[] candidates) =>
         VoterPlanner.Next(image, Cluster.Ids(voters), Cluster.Ids(lost), Cluster.Ids(candidates), true) is { } next
             ? $"-{next.Old} +{next.New}".TrimEnd(' ', '+')
