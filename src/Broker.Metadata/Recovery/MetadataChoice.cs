@@ -17,10 +17,8 @@ internal sealed record MetadataChoice(BrokerId Broker, StoredMetadata Metadata, 
     {
         SurvivorInventory[] survivors =
             [.. inventories.OrderByDescending(each => each.Metadata.Position).ThenBy(each => each.Broker)];
-        SurvivorInventory newest = survivors.MaxBy(each => each.Copy?.Image.Index ?? 0)!;
-
-        // All survivors must compute the same plan, and releases before 1.4.0 compute it from the logs alone.
-        if (survivors.Any(each => each.Copy is null) || newest.Copy is not { Image.Index: > 0 } copy)
+        SurvivorInventory newest = survivors.MaxBy(each => each.Copy.Image.Index)!;
+        if (newest.Copy is not { Image.Index: > 0 } copy)
             return new MetadataChoice(survivors[0].Broker, survivors[0].Metadata, IsCopy: false);
 
         SurvivorInventory? voter = survivors.FirstOrDefault(each => each.Metadata.Includes(copy.Image));

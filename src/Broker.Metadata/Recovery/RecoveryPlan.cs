@@ -52,6 +52,8 @@ internal sealed record RecoveryPlan(
         {
             Index = index,
             ClusterId = cluster,
+
+            // A survivor of release 1.4.0 derives this level too. The metadata leader then raises it to the floor.
             Level = Math.Max(old.Level, FeatureLevel.Reassignments),
             Topics = topics.ToImmutable(),
             Topology = old.Topology.RemoveTransient(_ => true),

@@ -8,7 +8,7 @@ internal sealed record SurvivorInventory(
 {
     /// <summary>
     /// The committed image in the broker's copy of the metadata, with the configured voters and no term.
-    /// <see cref="StoredMetadata.None"/> if there is no copy, and null if the broker's release does not report it.
+    /// <see cref="StoredMetadata.None"/> if there is no copy.
     /// </summary>
-    internal StoredMetadata? Copy { get; init; }
+    internal StoredMetadata Copy { get; init; } = StoredMetadata.None;
 }

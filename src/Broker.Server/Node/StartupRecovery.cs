@@ -144,8 +144,6 @@ internal sealed partial class StartupRecovery
     {
         (BrokerId broker, StoredMetadata metadata, bool isCopy) = MetadataChoice.Of(inventories);
         LogMetadataChosen(_logger, isCopy ? "copy" : "log", broker, metadata.Image.Index);
-        foreach (SurvivorInventory older in inventories.Where(each => each.Copy is null))
-            LogCopiesIgnored(_logger, older.Broker);
     }
 
     private void ApplyToReplicas(RecoveryPlan plan, CancellationToken stop)
@@ -191,9 +189,4 @@ internal sealed partial class StartupRecovery
     [LoggerMessage(2704, LogLevel.Warning,
         "Recovering from the metadata {Store} of broker {Broker}. Changes after entry {Index}, if any, are lost")]
     private static partial void LogMetadataChosen(ILogger log, string store, BrokerId broker, long index);
-
-    [LoggerMessage(2705, LogLevel.Warning,
-        "Broker {Broker} began this recovery with a release before 1.4.0, so only the voters' metadata logs are used. "
-        + "Check topics, configs, users and ACLs for missing changes, and stray/ for replicas of missing topics")]
-    private static partial void LogCopiesIgnored(ILogger log, BrokerId broker);
 }

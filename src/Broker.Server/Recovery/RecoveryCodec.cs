@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Collections.Immutable;
 using Broker.Metadata;
 using Broker.Model;
+using Broker.Storage;
 
 namespace Broker.Server.Recovery;
 
@@ -34,10 +35,6 @@ internal static class RecoveryCodec
             writer.Write(position.CurrentTerm.Value);
         }
 
-        // Releases before 1.4.0 neither write nor read the rest.
-        if (inventory.Copy is null)
-            return;
-
         WriteMetadata(writer, inventory.Copy);
         writer.Write(inventory.Metadata.CommitIndex);
         writer.Write(inventory.Metadata.Tail.Length);
@@ -48,6 +45,7 @@ internal static class RecoveryCodec
         }
     });
 
+    /// <exception cref="DataDirectoryException">A release before 1.4.0 wrote it.</exception>
     public static SurvivorInventory DecodeInventory(byte[] bytes) => Read(bytes, reader =>
     {
         var broker = new BrokerId(reader.ReadInt32());
@@ -60,8 +58,14 @@ internal static class RecoveryCodec
                 new Term(reader.ReadInt32()), new LogIndex(reader.ReadInt64()), new Term(reader.ReadInt32()));
         }
 
+        // All survivors must compute the same plan, and such a release computes it without the rest.
         if (reader.BaseStream.Position == bytes.Length)
-            return new SurvivorInventory(broker, metadata, replicas);
+        {
+            throw new DataDirectoryException(
+                $"Broker {broker} began this recovery with a release before 1.4.0, so this release cannot continue it. "
+                + "Start all survivors with that release, and upgrade afterwards. If the other survivors have "
+                + "finished and are upgraded, move this data directory away and start with an empty one.");
+        }
 
         StoredMetadata copy = ReadMetadata(reader);
         metadata = metadata with

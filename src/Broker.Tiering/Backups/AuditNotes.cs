@@ -29,8 +29,7 @@ internal sealed class AuditNotes(BackupArchive archive)
     {
         try
         {
-            if (await archive.FindReadableAsync(cancellation) is not { } latest
-                || latest.DecodeImage().Level < FeatureLevel.AuditNotes
+            if (await archive.FindReadableAsync(cancellation) is null
                 || (await archive.Store.ListAllAsync(Prefix, cancellation)).OrThrow().Count >= MaxNotes)
             {
                 return false;

@@ -100,8 +100,7 @@ internal sealed class BackupAgent(
         {
             BackupPoint? previous =
                 request.Previous == 0 ? null : await resources.Archive.ReadPointAsync(request.Previous, stopping);
-            repairs.IsErasing = cluster.Image.Level >= FeatureLevel.VerifiedBackups
-                && request.Number <= await resources.Archive.ReadMarkAsync(RecordErasure.Key, stopping);
+            repairs.IsErasing = request.Number <= await resources.Archive.ReadMarkAsync(RecordErasure.Key, stopping);
             _uploader = NewUploader(request.Number, previous);
         }
 
@@ -127,7 +126,6 @@ internal sealed class BackupAgent(
             previous?.Partitions.Values.Where(each => image.FindTopic(each.Id.Topic) is not null) ?? [];
         return new PointUploader(resources, number, previous)
         {
-            Packs = image.Level >= FeatureLevel.PackedBackups,
             Erases = repairs.IsErasing,
             FollowsAnotherCluster = previous?.Cluster != image.ClusterId,
             Repacked = Packer.WithGarbage(live, number - age),
@@ -195,7 +193,7 @@ internal sealed class BackupAgent(
         if (stage == CutStage.Records)
             await ExtendQueuesAsync(round);
 
-        bool extends = stage == CutStage.Queues && image.Level >= FeatureLevel.VerifiedBackups;
+        bool extends = stage == CutStage.Queues;
         var cuts = new PartitionCut?[due.Length];
         try
         {

@@ -29,9 +29,7 @@ internal enum BackupStep : byte
 
     End,
 
-    /// <summary>
-    /// Replaces <see cref="Pause"/> if markers may wait for a partition without a leader. From feature level 10.
-    /// </summary>
+    /// <summary>Replaces <see cref="Pause"/> if markers may wait for a partition without a leader.</summary>
     TryPause,
 }
 
@@ -45,10 +43,7 @@ internal sealed record BackupRequest(Guid Round, long Number, long Previous, Dat
     public static readonly PeerCall<BackupRequest, BackupResponse> Call = new(
         PeerMethods.Backup,
         new(request => request.Encode(), Decode),
-        new(response => response.Encode(), BackupResponse.Decode))
-    {
-        RequiredLevel = FeatureLevel.Backups,
-    };
+        new(response => response.Encode(), BackupResponse.Decode));
 
     public BackupStep Step { get; init; }
 

@@ -211,9 +211,6 @@ internal sealed class BackupService : IBackupCluster
     {
         try
         {
-            if (_host.Cluster.Image.Level < FeatureLevel.Backups)
-                throw new BackupException("Backups need a newer feature level: run 'broker cluster finalize'.");
-
             long latest = await _archive.LatestNumberAsync(stopping);
             TimeSpan failing = _failingSince is { } since ? _time.GetElapsedTime(since) : TimeSpan.Zero;
 
@@ -230,11 +227,8 @@ internal sealed class BackupService : IBackupCluster
             else if (_latest is not null)
                 await RequireSuccessorAsync(_latest, stopping);
 
-            // Below this level the other brokers learn of no lost objects, so they must reuse nothing.
-            bool isVerified = _host.Cluster.Image.Level >= FeatureLevel.VerifiedBackups;
-            BackupPoint? previous = !isVerified && _latest?.Objects.Any(_repairs.IsLost) == true ? null : _latest;
-
             // An earlier point than the latest may have lost objects, so it serves only to carry partitions.
+            BackupPoint? previous = _latest;
             if (previous is { IsComplete: true } && previous.Number != latest && failing < CarryDelay)
                 previous = null;
             var request = new BackupRequest(NewId(), latest + 1, previous?.Number ?? 0, _monitor.Latest)
@@ -244,7 +238,7 @@ internal sealed class BackupService : IBackupCluster
             var round = new BackupRound(this, request, previous, _time)
             {
                 // Without the previous point, the only backup of a leaderless partition would expire.
-                MayBeUnproven = isVerified && (previous is not null || latest == 0)
+                MayBeUnproven = (previous is not null || latest == 0)
                     && (previous is { IsUnproven: true } || failing >= UnprovenDelay),
             };
             BackupPoint point = await round.RunAsync(stopping);

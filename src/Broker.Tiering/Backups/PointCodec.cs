@@ -18,7 +18,7 @@ internal static class PointCodec
         WriteMap(writer, point.Carried, writer.WriteTime);
         writer.Write7BitEncodedInt64(point.LastComplete ?? 0);
 
-        // Only from feature level 10, whose metadata an older version refuses.
+        // An optional tail, which the points of release 1.0.0 lack.
         if (point.IsUnproven)
             writer.Write(true);
     });

@@ -38,9 +38,6 @@ internal sealed class PointUploader(UploadResources resources, long number, Back
 
     public int Width => resources.Width;
 
-    /// <summary>Small objects share packs, and a backup is complete only after <see cref="FinishAsync"/>.</summary>
-    public bool Packs { get; init; }
-
     /// <summary>The packs of the previous point whose objects move to new ones, so that their garbage goes.</summary>
     public HashSet<Guid> Repacked { get; init; } = [];
 
@@ -64,6 +61,7 @@ internal sealed class PointUploader(UploadResources resources, long number, Back
         return [.. uploaded.Select(backup => backup.WithObjects(_packer.Seal))];
     }
 
+    /// <summary>Small objects share packs, so the result is complete only after <see cref="FinishAsync"/>.</summary>
     /// <exception cref="StorageException">Neither tier has the entries of the cut any more.</exception>
     public async Task<PartitionBackup> UploadAsync(PartitionCut cut, LogBase snapshot, CancellationToken cancellation)
     {
@@ -280,7 +278,7 @@ internal sealed class PointUploader(UploadResources resources, long number, Back
 
     private async Task<BackupObject> PutAsync(ReadOnlyMemory<byte> bytes, CancellationToken cancellation)
     {
-        if (Packs && bytes.Length <= Packer.MaxObjectBytes)
+        if (bytes.Length <= Packer.MaxObjectBytes)
             return await _packer.AddAsync(bytes, cancellation);
 
         BackupObject stored = await resources.Archive.WriteAsync(number, resources.NewId(), bytes, cancellation);

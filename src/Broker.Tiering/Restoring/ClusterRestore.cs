@@ -127,6 +127,13 @@ internal sealed class ClusterRestore
         BrokerOptions options, BrokerEnvironment environment, IObjectStore store, RestoreTarget target,
         Takeover takeover, CancellationToken cancellation)
     {
+        if (takeover.Restore.IsOfEarlierRelease)
+        {
+            throw new BackupException(
+                "An earlier release began this promotion. Finish it with that release, and upgrade afterwards. Or "
+                + "stop the site's brokers, empty their data directories, and run 'broker restore --force' on each.");
+        }
+
         RestoreRequest request = new() { Force = true, AcceptsLoss = takeover.AcceptsLoss };
         var restore = new ClusterRestore(options, environment, store, store, request)
         {
@@ -185,7 +192,8 @@ internal sealed class ClusterRestore
             throw Abandoned();
 
         RestoreRecord? open = begun ?? (last is not null && await IsOpenAsync(last, cancellation) ? last : null);
-        bool matches = open is not null && open.Source == Source
+        bool isOutdated = open is { IsOfEarlierRelease: true } && !IsComplete;
+        bool matches = open is not null && !isOutdated && open.Source == Source
             && (_request.Point == open.Point || (_request.Point is null && open.IsTransferred))
             && open.Brokers.SequenceEqual(brokers) && open.Voters.SequenceEqual(voters);
         if (IsComplete && (!matches || await _source.FindPointAsync(open!.Point!.Value, cancellation) is null))
@@ -222,7 +230,7 @@ internal sealed class ClusterRestore
         int generation = 1 + Math.Max(last?.Generation ?? 0, origin?.Generation ?? 0);
         var cluster = ClusterId.New(_environment.Random);
         var record = new RestoreRecord(generation, cluster, now, Source, _request.Point, brokers, voters)
-            .WithHosts([RestoreHost.Of(_options)], point.DecodeImage());
+            .WithHosts([RestoreHost.Of(_options)]);
         Plan = new RestorePlan(record with { FormerClaim = claim?.Generation ?? 0 }, point);
         if (open is not null)
             Objection = $"{Describe(open)} To abandon it, add --force.";
@@ -473,8 +481,10 @@ internal sealed class ClusterRestore
     private static string Describe(RestoreRecord record) =>
         $"A restore of {(record.Point is { } point ? $"point {point}" : "the latest point")}"
         + $"{(record.Source.Length > 0 ? " from " + record.Source : "")} to the brokers "
-        + $"{string.Join(',', record.Brokers)} with the metadata voters {string.Join(',', record.Voters)} has begun. "
-        + "Use the same on every broker.";
+        + $"{string.Join(',', record.Brokers)} with the metadata voters {string.Join(',', record.Voters)} has begun"
+        + (record.IsOfEarlierRelease
+            ? " under an earlier release, which this one cannot continue. Finish it with that release on every broker."
+            : ". Use the same on every broker.");
 
     private DataDirectory OpenDirectory() =>
         DataDirectory.Open(_environment.Files, _root, _options.Id, _environment.Random);

@@ -40,12 +40,12 @@ internal static class OffsetLimits
         return GroupBatch.Split(moved, plan.Record.Time.ToUnixTimeMilliseconds(), BatchBytes);
     }
 
-    // The log end is the only progress of a topic restore or a copy. Below the level, the failover refuses the gap.
+    // The log end is the only progress of a topic restore or a copy. For an older point, the failover refuses the gap.
     private static bool IsBeingFilled(RestorePlan plan, TopicImage topic) =>
         plan.Original.Level >= FeatureLevel.OffsetsPastGaps
         && (plan.Original.TopicRestores.ContainsKey(topic.Id) || plan.Original.RunningCopyOf(topic.Id) is not null);
 
-    // Below the level, another host may run a release that does not move these offsets.
+    // A standby host of release 1.4.0 does not move the offsets of an older point, and all must write the same log.
     private static bool MovesPastGaps(RestorePlan plan) =>
         plan.Record.OffsetGap > 0 && plan.Original.Level >= FeatureLevel.OffsetsPastGaps;
 

@@ -30,7 +30,7 @@ internal sealed class RestorePlan
     {
         (Record, Point, Original) = (record, point, point.DecodeImage());
         _index = Original.Index + IndexGap;
-        FormerLayout former = record.Hosts.IsEmpty ? FormerLayout.None : FormerLayout.Decode(Original.FormerLayout);
+        FormerLayout former = FormerLayout.Decode(Original.FormerLayout);
         (FormerLayout last, string site) =
             (LayoutOf(Original), SiteOf(record.Hosts.FirstOrDefault()?.Settings.NonDefault));
 
@@ -56,7 +56,7 @@ internal sealed class RestorePlan
             BrokerConfigs = configs.IsEmpty ? brokerConfigs : brokerConfigs.SetItem(BrokerId.None, configs),
             Topics = Original.Topics.SetItems(
                 [.. Original.Topics.Values.Select(topic => KeyValuePair.Create(topic.Name, Place(topic, placement)))]),
-            FormerLayout = record.Hosts.IsEmpty ? null : (kept with { Lowered = [.. placement.Lowered] }).Encode(),
+            FormerLayout = (kept with { Lowered = [.. placement.Lowered] }).Encode(),
         };
     }
 
@@ -92,13 +92,12 @@ internal sealed class RestorePlan
         // In milliseconds, as the other brokers read both times.
         long age = Record.Time.ToUnixTimeMilliseconds() - Point.Time.ToUnixTimeMilliseconds();
 
-        // Without hosts, an older release may derive this plan too, and it ignores the brokers' defaults.
-        BrokerOptions? rules = Record.Hosts.IsEmpty ? null : RestoredRules.OptionsIn(Original);
+        BrokerOptions? rules = RestoredRules.OptionsIn(Original);
         long negligible = Original.Topics.Values
             .Select(topic => rules?.Topics.Configs.SettingsOf(topic) ?? topic.Settings)
             .Where(settings => settings is { Deletes: true, RetentionMs: >= 0 })
             .Select(settings => settings.RetentionMs / 10).Append((long)ExtensionMargin.TotalMilliseconds).Min();
-        if (Original.Level < FeatureLevel.VerifiedBackups || age <= negligible)
+        if (age <= negligible)
             return null;
 
         Setting<TimeSpan> setting = BackupSettings.RetentionExtension;

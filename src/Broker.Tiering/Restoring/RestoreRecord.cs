@@ -30,10 +30,13 @@ internal sealed record RestoreRecord(
     public int OffsetGap { get; init; }
 
     /// <summary>
-    /// The new brokers whose configuration was known when the restore was planned. Empty if the point's feature level
-    /// lets older releases take part, which would derive another plan.
+    /// The new brokers whose configuration was known when the restore was planned. Empty if an earlier release
+    /// planned it, for a point below <see cref="FeatureLevel.Floor"/>.
     /// </summary>
     public ImmutableArray<RestoreHost> Hosts { get; init; } = [];
+
+    /// <summary>That release derives other logs and metadata, so this one must not continue the restore.</summary>
+    public bool IsOfEarlierRelease => Hosts.IsEmpty;
 
     /// <summary>The restore has taken the prefix, and its point is final. Not stored.</summary>
     public bool IsTransferred { get; init; }
@@ -61,8 +64,8 @@ internal sealed record RestoreRecord(
         };
     }
 
-    public RestoreRecord WithHosts(IEnumerable<RestoreHost> hosts, ClusterImage image) =>
-        image.Level < FeatureLevel.ReviewedMoves ? this : this with { Hosts = [.. hosts.OrderBy(each => each.Broker)] };
+    public RestoreRecord WithHosts(IEnumerable<RestoreHost> hosts) =>
+        this with { Hosts = [.. hosts.OrderBy(each => each.Broker)] };
 
     public byte[] Encode() => BinaryFields.Seal(writer =>
     {

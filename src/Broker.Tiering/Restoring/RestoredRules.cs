@@ -3,7 +3,6 @@ using Broker.Metadata;
 using Broker.Model;
 using Broker.Server.Configuration;
 using Broker.Server.Configuration.Live;
-using Broker.Tiering.Retaining;
 using BrokerConfigs = System.Collections.Immutable.ImmutableSortedDictionary<
     Broker.Model.BrokerId, System.Collections.Immutable.ImmutableSortedDictionary<string, string>>;
 
@@ -28,11 +27,10 @@ internal static class RestoredRules
     /// <param name="returning">The configs that single brokers had when the cluster was last at this site.</param>
     public static BrokerConfigs ConfigsAfter(ClusterImage old, RestoreRecord record, BrokerConfigs returning)
     {
-        // Only a controller of 2.0.0 or later commits all values, and a standby site is upgraded first.
         IReadOnlyDictionary<string, string> stored = KeptValues.In(old);
         IEnumerable<(string Key, string Value)> committed =
             from setting in StaticValues.Discarding
-            where StaticValues.Discarding.All(each => stored.ContainsKey(each.Key)) && IsInherited(setting, record)
+            where CommitsAllValues(old) && IsInherited(setting, record)
             select (setting.Key, stored[setting.Key]);
         ImmutableSortedDictionary<string, string> shared = KeptValues.With(
             old.ConfigsOf(BrokerId.None), BeyondFiles(old, record).UnionBy(committed, each => each.Key));
@@ -84,6 +82,10 @@ internal static class RestoredRules
                select (setting.Key, agreed[setting]);
     }
 
+    // Only a controller of 2.0.0 or later commits all values, and a standby site is upgraded first.
+    private static bool CommitsAllValues(ClusterImage image) =>
+        KeptValues.In(image) is var stored && StaticValues.Discarding.All(each => stored.ContainsKey(each.Key));
+
     // A copy has backups of its own.
     private static bool IsInherited(SettingDeclaration setting, RestoreRecord record) =>
         record.Source.Length == 0 || !setting.Key.StartsWith("backup.", StringComparison.Ordinal);
@@ -91,11 +93,15 @@ internal static class RestoredRules
     // The meaning of -1 depends on backup.retained.points, so only the resulting numbers can be compared.
     private static StaticValues Resolve(StaticValues values, ClusterImage image)
     {
-        PointRetention kept = PointRetention.Of(values.ApplyTo(SettingBinding.Defaults).Backup, image);
+        // Under release 1.4.0, it means 0 in a cluster that began before 1.1.0.
+        BackupOptions options = values.ApplyTo(SettingBinding.Defaults).Backup;
+        (int hours, int days) = image.KeepsBackupHistory || CommitsAllValues(image)
+            ? options.History
+            : (Math.Max(0, options.RetainedHours), Math.Max(0, options.RetainedDays));
         return new(new Dictionary<string, string>(values.NonDefault)
         {
-            [BackupSettings.RetainedHours.Key] = $"{kept.Hours}",
-            [BackupSettings.RetainedDays.Key] = $"{kept.Days}",
+            [BackupSettings.RetainedHours.Key] = $"{hours}",
+            [BackupSettings.RetainedDays.Key] = $"{days}",
         });
     }
 

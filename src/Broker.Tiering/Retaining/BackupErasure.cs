@@ -41,8 +41,7 @@ internal static class BackupErasure
         BackupArchive archive, BackupPoint oldest, long[] points, CancellationToken cancellation)
     {
         BackupPoint latest = await archive.ReadPointAsync(null, cancellation);
-        if (latest.DecodeImage().Level >= FeatureLevel.VerifiedBackups)
-            await new ExpectedPoints(archive).RecordPruneAsync(oldest.Number, cancellation);
+        await new ExpectedPoints(archive).RecordPruneAsync(oldest.Number, cancellation);
         long[] left = await new PointPins(archive).DeleteUnpinnedAsync(points, latest, cancellation);
         await BackupSweep.DeleteObjectsAsync(archive, left, oldest.Number, latest, cancellation);
 

@@ -26,8 +26,7 @@ internal static class BackupSweep
         // A partial point keeps the last complete one. If it is corrupt, a later sweep asks its successor.
         if (await archive.FindPointAsync(first, cancellation) is not { } oldest || isCurrent?.Invoke() == false)
             return;
-        if (latest.DecodeImage().Level >= FeatureLevel.VerifiedBackups)
-            await new ExpectedPoints(archive).RecordSweepAsync(points, retention, latest.Number, cancellation);
+        await new ExpectedPoints(archive).RecordSweepAsync(points, retention, latest.Number, cancellation);
         IEnumerable<long> expired =
             numbers.Except(retention.Select(points, latest.Number)).Where(number => number != oldest.LastComplete);
         long[] left = await new PointPins(archive).DeleteUnpinnedAsync(expired, latest, cancellation);

@@ -34,13 +34,6 @@ internal sealed class PointPins(BackupArchive archive)
     /// <summary>Throws if the point cannot be pinned.</summary>
     public async Task ValidateAsync(BackupPoint point, CancellationToken cancellation)
     {
-        if ((await archive.ReadPointAsync(null, cancellation)).DecodeImage().Level < FeatureLevel.VerifiedBackups)
-        {
-            throw new BackupException(
-                $"Pins need feature level {FeatureLevel.VerifiedBackups}. Run 'broker cluster finalize', and wait for "
-                + "the next backup point.");
-        }
-
         if (await ListAsync(cancellation) is { Count: >= MaxPins } pinned && !pinned.Contains(point.Number))
             throw new BackupException($"{MaxPins} points are pinned already. Unpin one with 'broker backup unpin'.");
     }

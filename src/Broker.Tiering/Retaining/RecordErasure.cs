@@ -42,11 +42,6 @@ internal sealed class RecordErasure(BackupArchive archive, BrokerOptions options
     public async Task<BackupPoint> RewriteAsync(CancellationToken cancellation)
     {
         BackupPoint point = await archive.ReadPointAsync(null, cancellation);
-        if (point.DecodeImage().Level < FeatureLevel.VerifiedBackups)
-        {
-            throw new BackupException(
-                $"Erasing records needs feature level {FeatureLevel.VerifiedBackups}. Run 'broker cluster finalize'.");
-        }
 
         // The next point may be in flight. The second rewrites the chunks, and the third the packs that held them.
         long last = point.Number + MaxPoints;

@@ -128,8 +128,6 @@ internal sealed partial class ActiveSite
         {
             try
             {
-                if (_host.Watch.Image.Level < FeatureLevel.Sites)
-                    _standbyProblem = $"sites need feature level {FeatureLevel.Sites}; run `broker cluster finalize`";
                 if (!Leads || _follower.Record is null || !_follower.IsConfirmed)
                     continue;
                 HostReport report = Describe();
@@ -166,7 +164,7 @@ internal sealed partial class ActiveSite
                     await CancelAsync(record, "the store was unreachable", stop);
                 else if (record?.Phase == SitePhase.Closing && left < TimeSpan.Zero)
                     await CancelAsync(record, _error ?? "the metadata leader has not completed it in time", stop);
-                else if (Leads && _host.Watch.Image.Level >= FeatureLevel.Sites && _follower.IsConfirmed)
+                else if (Leads && _follower.IsConfirmed)
                     await StepAsync(record, left, stop);
             }
             catch (IOException failure)
@@ -189,7 +187,9 @@ internal sealed partial class ActiveSite
             return;
         if (record?.Phase == SitePhase.Closing)
         {
-            await CompleteAsync(record, timeout, stop);
+            await (record.Vote == ClosingVote.None
+                ? CancelAsync(record, "an earlier release began it; repeat it", stop)
+                : CompleteAsync(record, timeout, stop));
         }
         else if (record?.Phase == SitePhase.Requested)
         {
@@ -237,7 +237,7 @@ internal sealed partial class ActiveSite
     private async Task CompleteAsync(SiteRecord closing, TimeSpan timeout, CancellationToken stop)
     {
         // The leader's own vote is not part of the record.
-        closing = closing with { Vote = closing.Vote == ClosingVote.None ? ClosingVote.None : ClosingVote.Undecided };
+        closing = closing with { Vote = ClosingVote.Undecided };
         if (closing.Participants.Except(LiveBrokers).Any())
         {
             await CloseAsync(closing, stop);
@@ -260,7 +260,7 @@ internal sealed partial class ActiveSite
         var takeover = new Takeover(closing.Site, closing.Cluster, IsSwitch: doubt.Length == 0, restore)
         {
             Doubt = doubt,
-            IsProvisional = !restore.Hosts.IsEmpty,
+            IsProvisional = true,
         };
         if (await _log.TryTransferAsync(closing, target.Name, takeover, point, stop) is { } promoting)
             await _follower.ApplyAsync(promoting);
@@ -328,7 +328,7 @@ internal sealed partial class ActiveSite
         {
             Target = record.Target,
             Participants = LiveBrokers,
-            Vote = _host.Watch.Image.Level >= FeatureLevel.ReviewedMoves ? ClosingVote.Undecided : ClosingVote.None,
+            Vote = ClosingVote.Undecided,
         },
         stop);
 

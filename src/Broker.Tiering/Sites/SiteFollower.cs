@@ -203,7 +203,7 @@ internal sealed partial class SiteFollower(
                 _record = record with { Vote = vote };
             }
 
-            return _record.Vote == vote || (_record.Vote, vote) is (ClosingVote.None, ClosingVote.Prepared);
+            return _record.Vote == vote;
         }
     }
 

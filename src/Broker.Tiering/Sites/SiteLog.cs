@@ -145,7 +145,7 @@ internal sealed class SiteLog(IObjectStore store)
         {
             FormerClaim = claim?.Generation ?? 0,
             IsPromotion = true,
-        }.WithHosts(target.Profiles, point.DecodeImage());
+        }.WithHosts(target.Profiles);
     }
 
     /// <summary>Retires the cluster of the current record. Null if another record has come first.</summary>

@@ -350,6 +350,5 @@ internal sealed class SiteOperations(IObjectStore store, TimeProvider time, Rand
         await _log.LatestAsync(known, cancellation) ?? throw NoSites();
 
     private BackupException NoSites() => new(
-        $"{store.Url} has no sites. Check remote.storage.url, and give the running brokers a site.name. They need "
-        + $"feature level {FeatureLevel.Sites}.");
+        $"{store.Url} has no sites. Check remote.storage.url, and give the running brokers a site.name.");
 }

@@ -28,7 +28,7 @@ internal enum SitePhase : byte
 /// <summary>A broker's vote on completing a <see cref="SitePhase.Closing"/>. The numbers are stored.</summary>
 internal enum ClosingVote : byte
 {
-    /// <summary>The leader needs no votes, so only a later record lets the broker serve again.</summary>
+    /// <summary>In the other phases, and in a switch that an earlier release began, which is cancelled.</summary>
     None = 0,
 
     /// <summary>The value in the store. The next two are in a broker's own copy, and are final.</summary>

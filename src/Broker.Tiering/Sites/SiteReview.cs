@@ -31,23 +31,25 @@ internal sealed record SiteReview(StandbySite Standby, ClusterImage Image, HostR
 
     /// <summary>The settings that the cluster would inherit, because the standby's own keep less data.</summary>
     public string Inherited => KeptValues.Format(RestoredRules.Inherited(
-        Image, new RestoreRecord(0, default, default, "", null, [], []).WithHosts(Standby.Profiles, Image)));
+        Image, new RestoreRecord(0, default, default, "", null, [], []).WithHosts(Standby.Profiles)));
 
-    /// <summary>Why the standby would delete data; null if it would not. Only where nothing can be inherited.</summary>
-    public string? Loss => Image.Level >= FeatureLevel.ReviewedMoves || Active is null ? null : (
+    /// <summary>Why the standby would delete data; null if it would not. Only an old point has no settings.</summary>
+    public string? Loss => Image.Level >= FeatureLevel.Floor || Active is null ? null : (
         from host in Standby.Profiles
         from setting in host.Settings.KeepingLessThan(Active.Host.Settings)
         where !IsOverridden(setting)
         select $"broker {host.Broker} of site '{Standby.Name}' would delete data that the active site keeps: "
-            + $"{Contrast(setting, host)}. Correct that, or run 'broker cluster finalize', after which the cluster "
-            + "keeps its own value").FirstOrDefault();
+            + $"{Contrast(setting, host)}. Correct that").FirstOrDefault();
 
     /// <summary>How the cluster would lose durability, or change who can use it. These do not prevent a move.</summary>
     public IEnumerable<string> Shortfalls => OfSize().Concat(OfHosts().DistinctBy(each => each.Subject)
         .Select(each => $"broker {each.Broker} of site '{Standby.Name}' {each.Text}"));
 
     /// <summary>Why a switch is refused; null if it is not.</summary>
-    public string? SwitchProblem => Standby.SwitchProblem ?? Loss;
+    public string? SwitchProblem => Standby.SwitchProblem ?? (Image.Level is > 0 and < FeatureLevel.Floor
+        ? $"the active site is at feature level {Image.Level}, and a switch needs level {FeatureLevel.Floor}. Upgrade "
+            + "it, and wait for its next backup point. If it is lost, run 'broker site failover'"
+        : null);
 
     private HostProfile? Active => Leader?.Profile;
 

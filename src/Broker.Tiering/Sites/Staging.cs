@@ -34,7 +34,7 @@ internal sealed class Staging(
         var record = new RestoreRecord(1, point.Cluster, point.Time, "", point.Number, host.Brokers, host.Voters)
         {
             IsPromotion = true,
-        }.WithHosts(Hosts().Where(each => host.Brokers.Contains(each.Broker)), point.DecodeImage());
+        }.WithHosts(Hosts().Where(each => host.Brokers.Contains(each.Broker)));
         var plan = new RestorePlan(record, point);
         Target.Prepare(plan, stages: true);
         if (point.Cluster != _source)

@@ -25,6 +25,10 @@ internal sealed record StandbySite(string Name, IReadOnlyList<HostReport> Hosts)
                     + "site.brokers; make them equal";
             }
 
+            // Such a host would derive other logs and metadata from the same point.
+            if (Hosts.FirstOrDefault(each => each is { IsCurrent: true, Profile: null }) is { } old)
+                return $"broker {old.Broker} of site '{Name}' runs a release before 1.4.0; upgrade it";
+
             BrokerId[] absent = [.. Voters.Where(id => HostOf(id) is not { IsCurrent: true, Role: HostRole.Standby })];
             return 2 * absent.Length >= Voters.Length ? ProblemOf(absent[0]) : null;
         }

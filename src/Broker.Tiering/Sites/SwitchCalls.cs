@@ -34,7 +34,7 @@ internal sealed class SwitchCalls(StorageHost host, SiteFollower follower)
 
     /// <summary>Sends a record. The response is the number of the newest one, or <see cref="LaggingText"/>.</summary>
     private static readonly PeerCall<ReadOnlyMemory<byte>, string> ApplyCall =
-        new(PeerMethods.ApplySiteRecord, PeerCodec.Bytes, PeerCodec.Text) { RequiredLevel = FeatureLevel.Sites };
+        new(PeerMethods.ApplySiteRecord, PeerCodec.Bytes, PeerCodec.Text);
 
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(8);
 
@@ -90,9 +90,6 @@ internal sealed class SwitchCalls(StorageHost host, SiteFollower follower)
         return stopped.Select(broker => $"broker {broker} stopped or restarted during the switch")
             .Concat(votes.Where(each => each.Value != SwitchResponse.Done)
                 .Select(each => $"broker {each.Key} had records that were not replicated"))
-            .Concat(image.Brokers.Values
-                .Where(each => votes.ContainsKey(each.Id) && each.Details.NewestLevel < FeatureLevel.ReviewedMoves)
-                .Select(each => $"broker {each.Id} runs a release that does not check its records"))
             .FirstOrDefault("");
     }
 

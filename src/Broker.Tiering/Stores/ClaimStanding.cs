@@ -25,8 +25,7 @@ internal enum ClaimStanding
 internal static class ClaimRules
 {
     /// <summary>The first claim, or the first after a transfer. It allows no write until its successor.</summary>
-    public static bool IsProvisional(ClusterImage image) =>
-        image is { Level: >= FeatureLevel.ConfirmedClaims, RemoteStorageClaim.PreviousToken: 0 };
+    public static bool IsProvisional(ClusterImage image) => image.RemoteStorageClaim?.PreviousToken == 0;
 
     /// <param name="proposed">The token that this process has proposed last.</param>
     public static ClaimStanding Compare(StoreClaim? stored, ClusterImage image, long proposed)

@@ -13,10 +13,7 @@ namespace Broker.Tiering.Stores;
 internal sealed class ClaimWitnesses
 {
     /// <summary>The request is a generation. The response is that claim's content, or empty.</summary>
-    private static readonly PeerCall<string, string> Call = new(PeerMethods.ReadClaim, PeerCodec.Text, PeerCodec.Text)
-    {
-        RequiredLevel = FeatureLevel.ConfirmedClaims,
-    };
+    private static readonly PeerCall<string, string> Call = new(PeerMethods.ReadClaim, PeerCodec.Text, PeerCodec.Text);
 
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(2);
 

@@ -179,7 +179,7 @@ internal sealed partial class StoreOwnership(
         TimeSpan retry = FirstRetry;
         while (true)
         {
-            (bool, bool, long?, int) before = SituationAt(watch.Image);
+            (bool, bool, long?) before = SituationAt(watch.Image);
             bool isSettled = await StepAsync(stop);
             bool hasChanged = await watch.UntilAsync(
                 image => SituationAt(image) != before, isSettled ? CheckInterval : retry, stop);
@@ -194,19 +194,12 @@ internal sealed partial class StoreOwnership(
     private static bool ListsAllProcesses(ClusterImage image) => image.RemoteStorageClaim is { } claim
         && image.Brokers.Values.All(broker => claim.Processes.Contains(broker.Process));
 
-    private (bool Leads, bool MustRenew, long? Sequence, int Level) SituationAt(ClusterImage image) =>
-        (Leads, Leads && !ListsAllProcesses(image), image.RemoteStorageClaim?.Sequence, image.Level);
+    private (bool Leads, bool MustRenew, long? Sequence) SituationAt(ClusterImage image) =>
+        (Leads, Leads && !ListsAllProcesses(image), image.RemoteStorageClaim?.Sequence);
 
     /// <summary>Returns true if nothing needs to be done soon.</summary>
     private async Task<bool> StepAsync(CancellationToken stop)
     {
-        if (watch.Image.Level < FeatureLevel.RemoteStorageClaims)
-        {
-            Refuse($"remote storage needs feature level {FeatureLevel.RemoteStorageClaims}. Finish the upgrade with "
-                + "`broker cluster finalize`");
-            return true;
-        }
-
         StoreResult<Survey> refreshed;
         await _refreshing.EnterAsync(stop);
         try

@@ -16,10 +16,7 @@ namespace Broker.Tiering.TopicRestores;
 internal sealed class Refills(StorageHost host, BackupArchive archive, PointCache points)
 {
     public static readonly PeerCall<NoBody, IReadOnlyList<PartitionProgress>> ProgressCall = new(
-        PeerMethods.RestoreProgress, PeerCodec.Empty, new(reports => Encode(reports), bytes => Decode(bytes)))
-    {
-        RequiredLevel = FeatureLevel.TopicRestores,
-    };
+        PeerMethods.RestoreProgress, PeerCodec.Empty, new(reports => Encode(reports), bytes => Decode(bytes)));
 
     private const int Width = 2;
 

@@ -110,9 +110,6 @@ internal sealed class UploadService
                 TimeSpan least = MinIntervalPerReplica * replicas.Count;
                 TimeSpan wanted = IsBusy && BusyInterval < interval ? BusyInterval : interval;
                 await Task.Delay(least > wanted ? least : wanted, _shared.Time, cancellation);
-                if (_shared.Cluster.Image.Level < FeatureLevel.TieredStorage)
-                    continue;
-
                 FindOrigin(cancellation);
                 Tick(replicas = _replicas.Replicas, cancellation);
                 if (_leadsMetadata())

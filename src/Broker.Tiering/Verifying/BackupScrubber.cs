@@ -18,7 +18,6 @@ internal sealed partial class BackupScrubber(
     BackupArchive archive,
     Func<BackupPoint> latest,
     Func<BackupOptions> options,
-    Func<bool> mayStoreState,
     Func<NeededObject[], CancellationToken, Task> repair,
     TimeProvider time,
     ILogger logger)
@@ -133,7 +132,7 @@ internal sealed partial class BackupScrubber(
                 await repair([.. current.Select(each => each.Object)], stop);
         }
 
-        if (State is var now && now != _stored && mayStoreState())
+        if (State is var now && now != _stored)
         {
             (await archive.Store.PutAsync(ScrubState.Key, now.Encode(), stop)).ThrowIfFailed();
             _stored = now;

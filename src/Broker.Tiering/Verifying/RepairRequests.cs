@@ -18,10 +18,7 @@ internal sealed class RepairRequests
 
     /// <summary>The response has the tiered objects whose records are on the broker's disk.</summary>
     public static readonly PeerCall<IReadOnlyList<NeededObject>, IReadOnlyList<NeededObject>> Call = new(
-        PeerMethods.RepairBackup, Codec, Codec)
-    {
-        RequiredLevel = FeatureLevel.VerifiedBackups,
-    };
+        PeerMethods.RepairBackup, Codec, Codec);
 
     private readonly Lock _gate = new();
     private volatile HashSet<Guid> _stored = [];

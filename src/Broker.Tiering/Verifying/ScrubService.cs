@@ -47,8 +47,8 @@ internal sealed class ScrubService(
 
             using var ending = CancellationTokenSource.CreateLinkedTokenSource(stopping);
             _scrubber = new BackupScrubber(
-                archive, () => known = latest() ?? known, () => host.Options.Backup,
-                () => host.Cluster.Image.Level >= FeatureLevel.VerifiedBackups, _dispatch.RunAsync, host.Time, logger);
+                archive, () => known = latest() ?? known, () => host.Options.Backup, _dispatch.RunAsync, host.Time,
+                logger);
             Task running = _scrubber.RunAsync(ending.Token);
             try
             {

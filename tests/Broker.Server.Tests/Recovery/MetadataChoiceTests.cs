@@ -48,12 +48,24 @@ public sealed class MetadataChoiceTests
     }
 
     [Fact]
-    public void Beside_an_older_release_all_survivors_ignore_the_copies()
+    public void A_survivor_without_a_copy_uses_that_of_another()
     {
         SurvivorInventory voter = Survivor(1, Log("a|"), "a"), observer = Survivor(4, null, "ab");
 
-        Assert.Equal("a", TopicsOf(PlanOf(voter with { Copy = null }, observer)));
         Assert.Equal("ab", TopicsOf(PlanOf(voter with { Copy = StoredMetadata.None }, observer)));
+    }
+
+    [Fact]
+    public void A_recovery_that_a_release_before_1_4_began_is_refused()
+    {
+        // The copy, the commit index and the length of the tail came with 1.4.0.
+        byte[] bytes = RecoveryCodec.Encode(Survivor(4, null, "a") with { Copy = StoredMetadata.None });
+        int added = 4 + ImageCodec.Encode(StoredMetadata.None.Image).Length + 8 + 4 + 8 + 4;
+
+        var refusal = Assert.Throws<Storage.DataDirectoryException>(
+            () => RecoveryCodec.DecodeInventory(bytes[..^added]));
+
+        Assert.Contains("Broker 4 began this recovery with a release before 1.4.0", refusal.Message);
     }
 
     private static ImmutableArray<BrokerId> Ids(params int[] ids) => [.. ids.Select(id => new BrokerId(id))];

@@ -19,7 +19,7 @@ public sealed class BackupRoundTests : IBackupCluster
 
     private ClusterImage _image = ClusterImage.Empty.Apply(
         [
-            new ClusterCreated(new ClusterId(Orders.Topic.Value), FeatureLevel.Backups),
+            new ClusterCreated(new ClusterId(Orders.Topic.Value), FeatureLevel.Floor),
             .. Brokers.Select(id => new BrokerRegistered(id, default, default, new("127.0.0.1", 1), [], null, 1, 9)),
             new TopicCreated(Orders.Topic, "orders", [Brokers], ImmutableSortedDictionary<string, string>.Empty),
         ],

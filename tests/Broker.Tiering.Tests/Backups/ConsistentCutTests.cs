@@ -15,7 +15,7 @@ public sealed class ConsistentCutTests
 
     private static readonly ClusterImage Image = ClusterImage.Empty.Apply(
         [
-            new ClusterCreated(new ClusterId(Orders.Topic.Value), FeatureLevel.Backups),
+            new ClusterCreated(new ClusterId(Orders.Topic.Value), FeatureLevel.Floor),
             new TopicCreated(Orders.Topic, "orders", [Brokers], ImmutableSortedDictionary<string, string>.Empty),
             new TopicCreated(
                 Coordinator.Topic,

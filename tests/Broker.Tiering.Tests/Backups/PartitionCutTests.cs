@@ -197,7 +197,7 @@ public sealed class PartitionCutTests
 
             using var disk = new DiskReads(new ThreadScheduler(), 1);
             var uploader = new PointUploader(new(site.Archive, disk, 2, Guid.NewGuid, _ => { }), 1, null);
-            PartitionBackup backup = await uploader.UploadAsync(cut, cut.Snapshot, Token);
+            PartitionBackup backup = await UploadAsync(uploader, cut);
             Assert.True(backup.Chunks[0].HasPlaceholders);
             var image = cluster[1].Node.Cluster!.Image;
             var partitions = ImmutableSortedDictionary<PartitionId, PartitionBackup>.Empty.Add(id, backup);
@@ -281,7 +281,7 @@ public sealed class PartitionCutTests
             using var disk = new DiskReads(new ThreadScheduler(), 1);
             var uploader = new PointUploader(new(site.Archive, disk, 2, Guid.NewGuid, _ => { }), 1, null);
             var partitions = ImmutableSortedDictionary<PartitionId, PartitionBackup>.Empty
-                .Add(id, await uploader.UploadAsync(cut, cut.Snapshot!, Token));
+                .Add(id, await UploadAsync(uploader, cut));
             await site.Archive.WritePointAsync(
                 new(1, TimeProvider.System.GetUtcNow(), image.ClusterId, Metadata.ImageCodec.Encode(image), partitions),
                 Token);
@@ -331,6 +331,9 @@ public sealed class PartitionCutTests
         Assert.Equal((chunks, backup.Last), (backup.Chunks.Length, backup.Chunks[^1].Last));
         Assert.Equal(new Offset(perObject), first.Entry.Next);
     }
+
+    private static async Task<PartitionBackup> UploadAsync(PointUploader uploader, PartitionCut cut) =>
+        (await uploader.FinishAsync([await uploader.UploadAsync(cut, cut.Snapshot!, Token)], Token))[0];
 
     private static NodeReplicas ReplicasOf(TestCluster cluster) => (NodeReplicas)typeof(BrokerNode)
         .GetField("_replicas", BindingFlags.Instance | BindingFlags.NonPublic)!.GetValue(cluster[1].Node)!;

@@ -17,13 +17,10 @@ public sealed class RequestCostTests
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
-    [Theory]
-    [InlineData(9)]
-    [InlineData(10)]
-    public async Task Quiet_partitions_share_requests_from_level_10_and_a_deleted_topic_can_be_erased(int level)
+    [Fact]
+    public async Task Quiet_partitions_share_requests_and_a_deleted_topic_can_be_erased()
     {
         using var site = new BackupSite();
-        site.Settings["metadata.founding.level"] = $"{level}";
         site.Settings["remote.log.upload.interval.ms"] = "60000";
         site.Settings["remote.log.small.uploads.per.minute"] = "1";
         await using TestCluster cluster = await site.StartAsync("live", 1);
@@ -37,21 +34,18 @@ public sealed class RequestCostTests
             await producer.SendAsync(new("quiet", "k", $"{i}") { Partition = i }, Token);
         }
 
-        // 1.0.0 reads only version 1, and one object for each key.
         BackupPoint point = await site.NextPointAsync();
-        Assert.Equal(level - 8, PointCodec.Encode(point)[8]);
-        Assert.InRange(
-            point.Objects.DistinctBy(each => each.Key).Count(), level == 9 ? point.Objects.Count() : 1,
-            level == 9 ? int.MaxValue : point.Number);
+        Assert.Equal(2, PointCodec.Encode(point)[8]);
+        Assert.InRange(point.Objects.DistinctBy(each => each.Key).Count(), 1, point.Number);
 
         var tiered = new Dictionary<string, string?> { ["remote.storage.enable"] = "true" };
         await client.Admin.AlterTopicConfigsAsync("quiet", tiered, [], Token);
         await client.Admin.AlterTopicConfigsAsync("secret", tiered, [], Token);
-        await UntilAsync("the uploads", async () => await TieredObjectsAsync() >= (level == 9 ? Partitions + 1 : 2));
+        await UntilAsync("the uploads", async () => await TieredObjectsAsync() >= 2);
         await client.Admin.DeleteTopicAsync("secret", Token);
         await site.NextPointAsync();
         point = await site.NextPointAsync();
-        Assert.Equal(level == 10, await TieredObjectsAsync() < Partitions);
+        Assert.True(await TieredObjectsAsync() < Partitions);
 
         await cluster[1].KillAsync();
         Assert.True(site.Holds("erase me"));

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Broker.Metadata;
 using Broker.Model;
+using Broker.Server.Configuration.Live;
 using Broker.Tiering.Backups;
 using Broker.Tiering.Restoring;
 using Broker.Tiering.Stores;
@@ -164,6 +165,33 @@ public sealed class TakeoverTests : IDisposable
         Assert.Contains("A restore of point 1", (await RefusalAsync(restore)).Message);
     }
 
+    [Fact]
+    public async Task A_restore_that_an_earlier_release_began_is_not_continued()
+    {
+        await WritePointAsync();
+        RestoreRecord begun = (await _site.PlanAsync("old", 1, 2, new() { Point = 1 })).Plan.Record with { Hosts = [] };
+        Assert.True(await new RestoreLog(_site.Archive.Store).TryCreateAsync(begun, Token));
+
+        ClusterRestore restore = await _site.PlanAsync("new", 2, 2, new() { Point = 1 });
+        Assert.Contains("Finish it with that release", (await RefusalAsync(restore)).Message);
+
+        ClusterRestore forced = await _site.PlanAsync("new", 2, 2, new() { Point = 1, Force = true });
+        await forced.RunAsync(_ => { }, null, Token);
+        Assert.Equal(begun.Generation + 1, forced.Plan.Record.Generation);
+    }
+
+    [Fact]
+    public async Task Retention_is_extended_for_a_point_of_release_1_0_and_stays_so_after_the_raise()
+    {
+        await WritePointAsync(time: DateTimeOffset.UtcNow.AddDays(-8));
+
+        RestorePlan plan = (await _site.PlanAsync("new", 1, 1, new())).Plan;
+
+        ClusterImage raised = plan.Image.Apply([new FeatureLevelRaised(FeatureLevel.Floor)], plan.Image.Index + 1);
+        var options = new LiveOptions(_site.OptionsOf("new", 1, 1, "bucket"));
+        Assert.True(options.At(raised).Backup.RetentionExtension > TimeSpan.FromDays(8));
+    }
+
     public void Dispose() => _site.Dispose();
 
     private static Task<BackupException> RefusalAsync(ClusterRestore restore) =>
@@ -175,12 +203,12 @@ public sealed class TakeoverTests : IDisposable
     private async Task<ClusterId?> OwnerAsync() =>
         (await StoreOwnership.ReadAsync(_site.Archive.Store, Token)).OrThrow()?.Cluster;
 
-    private Task WritePointAsync(ClusterId? cluster = null)
+    private Task WritePointAsync(ClusterId? cluster = null, DateTimeOffset time = default)
     {
-        ClusterImage image = ClusterImage.Empty.Apply([new ClusterCreated(cluster ?? Old, FeatureLevel.Backups)], 1);
+        ClusterImage image = ClusterImage.Empty.Apply([new ClusterCreated(cluster ?? Old, 9)], 1);
         var partitions = ImmutableSortedDictionary<PartitionId, PartitionBackup>.Empty;
         return _site.Archive.WritePointAsync(
-            new(++_points, default, image.ClusterId, ImageCodec.Encode(image), partitions), Token);
+            new(++_points, time, image.ClusterId, ImageCodec.Encode(image), partitions), Token);
     }
 
     /// <summary>Has a wrong time of day, and ends each pause as soon as <see cref="Pausing"/> has run.</summary>

@@ -40,12 +40,11 @@ public sealed class OffsetGapTests
     }
 
     [Theory]
-    [InlineData(13, Gap, true)]
-    [InlineData(13, 0, false)]
-    [InlineData(12, Gap, false)]
-    public async Task A_group_that_had_caught_up_has_no_lag_and_no_group_skips_a_record(int level, int gap, bool moves)
+    [InlineData(Gap)]
+    [InlineData(0)]
+    public async Task A_group_that_had_caught_up_has_no_lag_and_no_group_skips_a_record(int gap)
     {
-        await using TwoSites sites = await TwoSites.StartAsync(1, $"metadata.founding.level={level}");
+        await using TwoSites sites = await TwoSites.StartAsync(1);
         await using BrokerClient client = sites.Connect();
         await client.Admin.CreateTopicAsync(Orders.Topic, new() { Partitions = 2 }, Token);
         await client.Admin.CreateTopicAsync(Ledger.Topic, new() { Partitions = 1 }, Token);
@@ -72,15 +71,15 @@ public sealed class OffsetGapTests
         Assert.Equal(
             new Dictionary<TopicPartition, long?>
             {
-                [Orders] = moves ? 0 : gap,
-                [Empty] = moves ? 0 : gap,
-                [Ledger] = moves ? 0 : gap + 1,
+                [Orders] = 0,
+                [Empty] = 0,
+                [Ledger] = gap > 0 ? 0 : 1,
                 [Letters] = 0,
             },
             current.ToDictionary(each => each.Partition, each => each.Lag));
         Assert.Equal(1, await CommittedAsync("current", Letters));
         Assert.Equal(1, await CommittedAsync("lagging", Orders));
-        Assert.Equal(moves ? 2 + gap : 50, await CommittedAsync("ahead", Orders));
+        Assert.Equal(gap > 0 ? 2 + gap : 50, await CommittedAsync("ahead", Orders));
         Assert.Equal(2 * Gap, await CommittedAsync("ahead", Empty));
 
         await producer.SendAsync(new(Orders.Topic, "key", "new") { Partition = 0 }, Token);

@@ -139,14 +139,29 @@ public sealed class ReadinessTests
     [InlineData("log.retention.ms=-1", "", "log.retention.ms is 604800000, not -1")]
     [InlineData("", "log.retention.hours=1", "log.retention.ms is 3600000, not 604800000")]
     [InlineData("", "log.retention.ms=-1", null)]
-    public void Below_the_level_that_inherits_settings_a_standby_that_keeps_less_is_refused(
+    public void A_failover_from_an_old_point_is_refused_only_if_the_standby_keeps_less(
         string active, string standby, string? expected)
     {
-        string? problem = Review(active, standby, FeatureLevel.Sites).SwitchProblem;
+        string? problem = Review(active, standby, FeatureLevel.Floor - 1).Loss;
 
         Assert.Equal(expected is null, problem is null);
         Assert.Contains(expected ?? "", problem ?? "");
     }
+
+    [Fact]
+    public void A_switch_is_refused_below_the_floor()
+    {
+        SiteReview old = Review("", "", FeatureLevel.Floor - 1);
+
+        Assert.Contains("a switch needs level 13", old.SwitchProblem);
+        Assert.Null(old.Standby.FailoverProblem);
+        Assert.Null(Review("", "", FeatureLevel.Floor).SwitchProblem);
+    }
+
+    [Fact]
+    public void A_standby_host_of_a_release_before_1_4_prevents_a_promotion() => Assert.Contains(
+        "runs a release before 1.4.0",
+        new StandbySite("b", [Report("b", HostRole.Standby, "") with { Profile = null }]).FailoverProblem);
 
     [Theory]
     [InlineData(14, false)]

@@ -154,9 +154,6 @@ public sealed class StoreOwnershipTests
         _bucket.Find(OwnerObjects.KeyOf(3))![^2] ^= 1;
         await using ClaimingCluster restarted = new(_bucket, image);
         await restarted.UntilRefusedAsync($"{OwnerObjects.KeyOf(3)}: it is corrupt");
-
-        await using ClaimingCluster upgraded = new(_bucket, ClaimingCluster.NewImage(8));
-        await upgraded.UntilRefusedAsync("needs feature level 9");
     }
 
     [Fact]
