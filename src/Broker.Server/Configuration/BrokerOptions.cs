@@ -67,10 +67,10 @@ public sealed record BrokerOptions
     internal RemoteLogOptions RemoteLog { get; init; } = new();
 
     /// <summary>The defaults that the controller needs to plan topics and validate their configs.</summary>
-    internal TopicDefaults TopicDefaultsIn(ClusterImage image, IReadOnlyCollection<BrokerId> voters) =>
+    internal TopicDefaults TopicDefaultsFor(IReadOnlyCollection<BrokerId> voters) =>
         Topics.Defaults with
         {
-            ReplicationFactor = Topics.ReplicationFactorIn(image, voters.Count),
+            ReplicationFactor = Topics.ReplicationFactorFor(voters.Count),
             ExpectedBrokers = Topics.HasReplicationFactor ? [] : voters,
             Configs = Topics.Configs.Values,
             HasRemoteStorage = RemoteStorage.IsEnabled,

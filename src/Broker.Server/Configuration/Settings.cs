@@ -138,8 +138,8 @@ internal static class Settings
 
     public static readonly Setting<int> ReplicationFactor = SettingKind.Integer(
         "default.replication.factor", 1, 1, 100,
-        "The default replication factor of a new topic. If not set, a cluster bootstrapped at feature level 10 or "
-        + "later uses 3, or the number of metadata voters if that is less.")
+        "The [default replication factor](concepts.md#default-replication-factor) of a new topic. If not set, it is 3, "
+        + "or less in a cluster of fewer brokers.")
         .Declare(
             OfTopics, (o, v) => o with { ReplicationFactor = v },
             MustAgree(o => o.Topics.HasReplicationFactor ? o.Topics.ReplicationFactor : ""),
@@ -148,7 +148,8 @@ internal static class Settings
 
     public static readonly Setting<string> AllowedUnreplicated = new Setting<string>(
         "unreplicated.topics.allowed", "", "a list of topic names, each of which may end with `*`",
-        "Topics that may have one replica without a [health warning](runbooks.md#unreplicated-topics).",
+        "Topics that keep the replicas that a default gave them, instead of being "
+        + "[replicated automatically](runbooks.md#unreplicated-topics).",
         text => TopicPatterns.IsValid(text) ? text : null)
         .Declare(
             OfTopics, (o, v) => o with { AllowedUnreplicated = v }, Local,
@@ -365,7 +366,7 @@ internal static class Settings
     public static readonly Setting<string> DemotesSlowBroker = SettingKind.FlagOrAuto(
         "slow.broker.demotion.enable",
         "Whether this broker gives up its leaderships while its network or CPU makes it far slower than its peers. "
-        + "`auto`: unless the cluster was upgraded from a release before 1.2.0.")
+        + "`auto` is the same as `true`.")
         .Declare(
             Table.Root, (o, v) => o with { DemotesSlowBroker = SettingKind.FlagOrNull(v) }, Local,
             DynamicScope.PerBroker(FeatureLevel.SlowBrokers));

@@ -82,8 +82,9 @@ internal sealed class NodeControl
         _drainer = new Drainer(decisions, log, Probe, balancing, time, logger);
         parts.Health.Add("drain_stuck", Severity.Warning, _drainer.DescribeStuck, (image, message) =>
             [.. Affected.MentionedBrokers(image, message), .. Affected.Partitions(image, _drainer.Remaining(image))]);
-        Func<ClusterImage, TopicDefaults> defaults = image => LiveOptions.At(image).TopicDefaultsIn(
-            image, (log as IMetadataVoters)?.Voters ?? [.. options.MetadataVoters.Select(voter => voter.Id)]);
+        Func<IReadOnlyCollection<BrokerId>> voterIds =
+            () => (log as IMetadataVoters)?.Voters ?? [.. options.MetadataVoters.Select(voter => voter.Id)];
+        Func<ClusterImage, TopicDefaults> defaults = image => LiveOptions.At(image).TopicDefaultsFor(voterIds());
         _service = new ControllerService(decisions, log, defaults, sight, timings, time, logger, new(Budgets))
         {
             Disks = disks,
@@ -92,8 +93,11 @@ internal sealed class NodeControl
             IsLeftOut = () => Liveness!.SeemsLeftOut,
             FindFrozen = peers.FindFrozenAsync,
         };
-        _rebuilder = new ReplicaRebuilder(
-            decisions, log, sight, () => LiveOptions.At(log.Image).Rebuilds, time, logger);
+        var growth = new ReplicaGrowth(decisions, log, Probe, LiveOptions.At, () => voterIds().Count, time, logger);
+        _rebuilder = new ReplicaRebuilder(decisions, log, sight, () => LiveOptions.At(log.Image).Rebuilds, time, logger)
+        {
+            Growth = growth,
+        };
         _policies = new PolicyEnforcer(
             decisions, log, Reviews, policy => $"{TopologyAccess.AuthorOf(policy).Principal}", time, logger);
         _policies.Register(parts.Health);
@@ -144,7 +148,7 @@ internal sealed class NodeControl
             Settings = LiveOptions.Access.Reported,
         };
         Teams = new TeamUsage(View, identity.Process, id => hosted()?.Find(id), peers.Mesh, time);
-        new UnreplicatedTopics(View, LiveOptions, defaults).Register(parts.Health);
+        new UnreplicatedTopics(View, LiveOptions, growth).Register(parts.Health);
         var returned = new ReturnedBroker(identity.Broker, identity.Incarnation, identity.Process, time, logger);
         returned.Register(parts.Health, Watch, parts.Copy.Stored);
         var differences = new SettingDifferences(

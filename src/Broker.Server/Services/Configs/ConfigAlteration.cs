@@ -116,7 +116,7 @@ internal sealed class ConfigAlteration(
                 return denial;
             if (WishOf(resource, isCurrent: true, out (ErrorCode, string?) error) is not { } spec)
                 return error;
-            plan = TopicConfigPlanner.Change(image, spec, options.At(image).TopicDefaultsIn(image, []));
+            plan = TopicConfigPlanner.Change(image, spec, options.At(image).TopicDefaultsFor([]));
         }
 
         return plan.Refusal is null ? null : RefusalCode.Of(ControllerFault.Refused, plan.Refusal);
