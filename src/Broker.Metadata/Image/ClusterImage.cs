@@ -82,26 +82,20 @@ internal sealed record ClusterImage
     /// <summary>The cluster was created at a level that has the balancer, and not upgraded to it.</summary>
     public bool BalancesByDefault { get; init; }
 
-    /// <summary>
-    /// The cluster was created at a level whose defaults keep hourly and daily backup points, download them for
-    /// verification, and limit small uploads.
-    /// </summary>
+    /// <summary>A default of release 1.4.0, which compares <see cref="ImageHash"/>. This release ignores it.</summary>
     public bool KeepsBackupHistory { get; init; }
 
-    /// <summary>The cluster was created at <see cref="FeatureLevel.AdaptiveCatchUp"/> or later.</summary>
+    /// <summary>A default of release 1.4.0, like <see cref="KeepsBackupHistory"/>.</summary>
     public bool AdaptsCatchUp { get; init; }
-
-    /// <summary>The cluster was created at <see cref="FeatureLevel.CheckpointIds"/>, which is the same level.</summary>
-    public bool EvictsIdsEarly => AdaptsCatchUp;
 
     /// <summary>Selects later defaults. 0 below <see cref="FeatureLevel.CreationLevels"/>.</summary>
     internal int CreatedAtLevel { get; init; }
 
-    /// <summary>The default replication factor if none is configured and there are that many voters.</summary>
+    /// <summary>A default of release 1.4.0. Above 1, <see cref="SingleReplicaByDefault"/> lacks no topic.</summary>
     internal int BuiltInReplicationFactor { get; init; } = 1;
 
     /// <summary>
-    /// Whether each topic that was created with one replica got it by default. Topics from before
+    /// Whether each topic with one or two replicas got them by default. Topics from before
     /// <see cref="FeatureLevel.DefaultReplication"/> are missing.
     /// </summary>
     public ImmutableDictionary<TopicId, bool> SingleReplicaByDefault { get; init; } =

@@ -14,8 +14,6 @@ internal static class DefaultReplication
 
     public static int BuiltIn(ClusterImage _, int voters) => BuiltIn(voters);
 
-    public static Plan RecordOrigin(ClusterImage _, TopicWish spec, Plan plan) => RecordOrigin(spec, plan);
-
     public static bool AppliesTo(TopicWish spec) =>
         spec is { ReplicationFactor: -1, Assignments.IsDefaultOrEmpty: true };
 

@@ -33,7 +33,7 @@ internal static class TopicDecisions
             Plan plan = TopicPlanner.Create(draft.Image, wish, defaults, doubted);
             if (!wish.Assignments.IsDefaultOrEmpty)
                 plan = PinPlanner.PinCreated(plan);
-            plan = DefaultReplication.RecordOrigin(image, wish, plan);
+            plan = DefaultReplication.RecordOrigin(wish, plan);
             plan = budget.Admit(draft.Image, Charge(plan, wish.Principal), wish.Purpose);
             draft.Take(plan, wish.Name, next => next.FindTopic(wish.Name)!);
         }

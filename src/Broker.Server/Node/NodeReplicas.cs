@@ -291,7 +291,6 @@ internal sealed class NodeReplicas : IAsyncDisposable
             Deadlines = parts.Listeners.Deadlines,
             NextProducerId = control.Client.NextProducerIdAsync,
             Markers = new MarkerWriter(control.View, parts.Peers.Mesh, markers.WriteAsync, environment.Time),
-            EvictsEarly = () => control.View.Image.EvictsIdsEarly,
             Logger = environment.Loggers.CreateLogger("Broker.Transactions"),
         });
     }

@@ -24,8 +24,7 @@ internal sealed class PartitionBudget(Partition partition, PartitionResources re
 
     public bool HasProducers => _producers.Bytes > 0;
 
-    public bool ShouldEvictProducers => HasProducers && resources.Budgets.Producers is { IsHalfUsed: true } budget
-        && (resources.Image().EvictsIdsEarly || budget.IsNearlyFull || budget.Used > budget.EffectiveLimit / 4 * 3);
+    public bool ShouldEvictProducers => HasProducers && resources.Budgets.Producers.IsHalfUsed;
 
     /// <summary>A restart would load more evicted producers from the log than the partition has now.</summary>
     public bool NeedsCheckpoint => Volatile.Read(ref _evictedSinceCheckpoint)

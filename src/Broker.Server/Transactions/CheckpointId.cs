@@ -12,8 +12,6 @@ internal readonly record struct CheckpointId(string Job, string Series, long Che
     /// <summary>A lower or zero-padded number on its own usually names an instance, as in <c>payments-3</c>.</summary>
     private const int MinWithoutSubtask = 100;
 
-    public bool HasSubtask => Job != Series;
-
     /// <summary>Null if the id has another form, or is one of the broker's own.</summary>
     public static CheckpointId? Parse(string id)
     {

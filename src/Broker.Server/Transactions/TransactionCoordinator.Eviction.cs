@@ -12,10 +12,6 @@ internal sealed partial class TransactionCoordinator
     private const int MaxEvictionBatchBytes = 512 << 10;
 
     private readonly FreedIds _freed = new();
-    private volatile bool _wasFull;
-
-    /// <summary>Whether the budget has ever had no space for a new id of this coordinator.</summary>
-    public bool WasFull => _wasFull;
 
     /// <summary>The committed states, also on a follower.</summary>
     public TransactionState[] Stored()
@@ -71,7 +67,6 @@ internal sealed partial class TransactionCoordinator
     {
         if (_budget.AllowsId(id))
             return false;
-        _wasFull = true;
         if (CheckpointId.Parse(id) is not { Job: var job })
             return false;
 
@@ -88,7 +83,7 @@ internal sealed partial class TransactionCoordinator
         // A small application has not filled the budget, and its numbers may name running instances.
         if (own.Length < _table.All.Count / 32)
             return false;
-        List<TransactionState> older = EvictionPlan.Superseded(own, needsSubtask: !_resources.EvictsEarly());
+        List<TransactionState> older = EvictionPlan.Superseded(own);
         return Delete(older.Where(IsUnchanged).Take(1 + (older.Count / 16))).Length > 0;
     }
 

@@ -22,9 +22,6 @@ internal sealed record TransactionResources
 
     public required MarkerWriter Markers { get; init; }
 
-    /// <summary>False in an upgraded cluster, which evicts only Flink's form of id, from a full budget.</summary>
-    public Func<bool> EvictsEarly { get; init; } = () => false;
-
     /// <summary>Delays EndTxn requests.</summary>
     public BackupPause Pause { get; } = new();
 

@@ -13,11 +13,10 @@ internal static class EvictionPlan
     /// The ids that reduce a budget's use to five eighths: the oldest of the jobs that have more than an equal share.
     /// Superseded ids may always use a sixteenth, so a flood of other names does not evict those of a small job.
     /// </summary>
-    public static List<TransactionState> Choose(
-        IReadOnlyCollection<TransactionState> states, long limit, long now, bool needsSubtask)
+    public static List<TransactionState> Choose(IReadOnlyCollection<TransactionState> states, long limit, long now)
     {
         // With a new prefix for each run, the last checkpoints of the finished runs add up.
-        List<TransactionState> superseded = Superseded(states, needsSubtask);
+        List<TransactionState> superseded = Superseded(states);
         HashSet<string> large = [.. states.ExceptBy(superseded.Select(state => state.Id), state => state.Id)
             .GroupBy(state => FairShare.OwnerOf(state.Id)).Where(owner => owner.Sum(SizeOf) > limit / 4)
             .Select(owner => owner.Key)];
@@ -25,7 +24,6 @@ internal static class EvictionPlan
         {
             superseded = Superseded(
                 states,
-                needsSubtask,
                 state => now - state.UpdatedAt > StaleAfterMs && large.Contains(FairShare.OwnerOf(state.Id)));
         }
 
@@ -55,15 +53,14 @@ internal static class EvictionPlan
     /// The finished single-use ids whose series has since advanced by <see cref="KeptCheckpoints"/>, oldest first.
     /// </summary>
     /// <param name="states">Any subset of the cluster's ids.</param>
-    /// <param name="needsSubtask">Leaves out ids that end in only one number.</param>
     /// <param name="isStale">The ids for which one later checkpoint is enough.</param>
     public static List<TransactionState> Superseded(
-        IEnumerable<TransactionState> states, bool needsSubtask, Predicate<TransactionState>? isStale = null)
+        IEnumerable<TransactionState> states, Predicate<TransactionState>? isStale = null)
     {
         List<(TransactionState State, CheckpointId Id)> candidates = [];
         foreach (TransactionState state in states)
         {
-            if (!state.IsReused && CheckpointId.Parse(state.Id) is { } id && (id.HasSubtask || !needsSubtask))
+            if (!state.IsReused && CheckpointId.Parse(state.Id) is { } id)
                 candidates.Add((state, id));
         }
 

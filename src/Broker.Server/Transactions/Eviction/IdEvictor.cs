@@ -19,7 +19,6 @@ internal sealed partial class IdEvictor(IClusterView cluster, TransactionResourc
 
     private long? _freedLittleAt;
     private long _usedAtPlan;
-    private bool _wasFull;
 
     public void Step(Func<IReadOnlyList<TransactionCoordinator>> local)
     {
@@ -32,17 +31,9 @@ internal sealed partial class IdEvictor(IClusterView cluster, TransactionResourc
             return;
         }
 
-        // An upgraded cluster keeps every id up to the point where earlier releases refused new ones.
         IReadOnlyList<TransactionCoordinator> coordinators = local();
-        _wasFull |= budget.Used >= limit || coordinators.Any(each => each.WasFull);
-        if (!_wasFull && !resources.EvictsEarly())
-            return;
-
-        List<TransactionState> chosen = EvictionPlan.Choose(
-            [.. coordinators.SelectMany(each => each.Stored())],
-            limit,
-            resources.Time.ExpiryNow(),
-            needsSubtask: !resources.EvictsEarly());
+        List<TransactionState> chosen =
+            EvictionPlan.Choose([.. coordinators.SelectMany(each => each.Stored())], limit, resources.Time.ExpiryNow());
         _usedAtPlan = budget.Used;
         int partitions = image.FindTopic(InternalTopics.TransactionState)?.Partitions.Count ?? 1;
         var byPartition = chosen.ToLookup(state => KeyPartitions.Of(state.Id, partitions));

@@ -108,18 +108,16 @@ public sealed class CoordinatorEvictionTests : IDisposable
         Assert.Equal(ErrorCode.None, await _bench.DoneAsync(Coordinator.AddAsync(First, producer, 0, Accounts(1))));
     }
 
-    [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public async Task Only_a_new_cluster_evicts_before_the_budget_is_full(bool isNew)
+    [Fact]
+    public async Task Ids_are_evicted_before_the_budget_is_full()
     {
         for (int checkpoint = 1; _bench.Budgets.TransactionalIds.Used < Limit * 9 / 10; checkpoint++)
             await InitAsync($"sink-0-{checkpoint}");
 
-        new IdEvictor(_bench.Cluster, _bench.Resources with { EvictsEarly = () => isNew }).Step(() => [Coordinator]);
+        new IdEvictor(_bench.Cluster, _bench.Resources).Step(() => [Coordinator]);
         _bench.Commit();
 
-        Assert.Equal(isNew, Coordinator.Find(First).State is null);
+        Assert.Null(Coordinator.Find(First).State);
     }
 
     [Fact]

@@ -91,8 +91,7 @@ public sealed class EvictionPlanTests
     {
         Add("sink-0", 101, 15);
 
-        Assert.Empty(EvictionPlan.Superseded(
-            _states.Select(state => state with { UpdatedAt = state.UpdatedAt + 15 }), needsSubtask: false));
+        Assert.Empty(EvictionPlan.Superseded(_states.Select(state => state with { UpdatedAt = state.UpdatedAt + 15 })));
     }
 
     [Fact]
@@ -103,14 +102,6 @@ public sealed class EvictionPlanTests
         Add("sink-0", 140, 1, Ongoing);
 
         Assert.Empty(Superseded());
-    }
-
-    [Fact]
-    public void An_upgraded_cluster_keeps_ids_with_one_number()
-    {
-        Add("account", 100, 50);
-
-        Assert.Empty(EvictionPlan.Superseded(_states, needsSubtask: true));
     }
 
     [Fact]
@@ -127,9 +118,9 @@ public sealed class EvictionPlanTests
         Assert.All(evicted, state => Assert.Matches("^run.*[^9]$", state.Id));
     }
 
-    private List<TransactionState> Choose(long now = 0) => EvictionPlan.Choose(_states, Used, now, needsSubtask: false);
+    private List<TransactionState> Choose(long now = 0) => EvictionPlan.Choose(_states, Used, now);
 
-    private string[] Superseded() => [.. EvictionPlan.Superseded(_states, false).Select(state => state.Id)];
+    private string[] Superseded() => [.. EvictionPlan.Superseded(_states).Select(state => state.Id)];
 
     private void Add(string series, int first, int count, TransactionStatus status = CompleteCommit)
     {
