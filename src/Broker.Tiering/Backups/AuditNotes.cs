@@ -1,5 +1,4 @@
 using System.Globalization;
-using Broker.Metadata;
 using Broker.Server.Security;
 using Broker.Tiering.Stores;
 

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using Broker.Metadata;
 using Broker.Model;
 using Broker.Raft;
 using Broker.Replication;

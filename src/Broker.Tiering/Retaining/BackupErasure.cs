@@ -1,4 +1,3 @@
-using Broker.Metadata;
 using Broker.Model;
 using Broker.Tiering.Backups;
 using Broker.Tiering.Manifests;

@@ -1,4 +1,3 @@
-using Broker.Metadata;
 using Broker.Tiering.Backups;
 using Broker.Tiering.Objects;
 

@@ -1,5 +1,4 @@
 using System.Runtime.CompilerServices;
-using Broker.Metadata;
 using Broker.Model;
 using Broker.Replication;
 using Broker.Server.Configuration;

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using Broker.Metadata;
 using Broker.Model;
 using Broker.Replication;
 using Broker.Server.Partitions.Remote;

@@ -1,4 +1,3 @@
-using Broker.Metadata;
 using Broker.Replication;
 using Broker.Server.Extensions;
 using Broker.Server.Health;
