@@ -40,6 +40,7 @@ namespace Broker.Server;
 //   start the peer mesh        other brokers can connect; no vote is granted yet
 //   meet the peers             they may have seen a later state of this data directory
 //   open the metadata log      bootstrap or join the quorum, and learn the cluster id
+//   reach the floor            the metadata leader raises the feature level of an old release's data
 //   register                   the cluster knows this process, and the local image has all earlier records;
 //                              without a metadata leader, use the newest image that this broker or a peer has
 //   record this run            so that peers can tell this data directory from an older copy
@@ -66,6 +67,7 @@ public sealed class BrokerNode
     private volatile MeshMetadataChannel? _metadataChannel;
     private volatile NodeReplicas? _replicas;
     private volatile RollbackGuard? _rollbacks;
+    private volatile FeatureFloor? _floor;
     private volatile bool _isReady;
     private volatile bool _hasBeenReady;
     private volatile StrongBox<string?>? _standbyProblem;
@@ -169,10 +171,10 @@ public sealed class BrokerNode
         : Clients.Reason is { } closed ? closed
         : _isReady ? Readiness!.Obstacle
         : _hasBeenReady ? "shutting down"
-        : MetadataLeader == BrokerId.None ? MetadataObstacle
+        : MetadataLeader == BrokerId.None || _floor?.Obstacle is not null ? MetadataObstacle
         : Readiness?.Obstacle ?? _control?.Lifecycle.Refusal ?? "registering with the cluster and recovering logs";
 
-    private string MetadataObstacle => _rollbacks?.Obstacle
+    private string MetadataObstacle => _floor?.Obstacle ?? _rollbacks?.Obstacle
         ?? _metadataChannel?.Obstacle ?? "starting, or waiting for a majority of the metadata voters";
 
     /// <summary>Set before the broker serves clients.</summary>
@@ -339,14 +341,15 @@ public sealed class BrokerNode
         {
             ConnectTimeout = _options.PeerConnectTimeout,
         };
+        (ImageCopy copy, ClusterId cluster) = (ReadCopy(), directory.Cluster);
+        FeatureFloor floor = _floor =
+            new(StoredLevel.Of(directory.Root, copy.Stored, _environment), peers.Mesh, _environment.Time, _logger);
         HostAndPort bound = peers.Start(_options.PeerBind);
         identity = identity with { Peer = NodeListeners.WithPort(_options.PeerAdvertised, bound) };
 
         await recovery.RunAsync(peers, stop);
-        var copy = new ImageCopy(_environment.Files, directory, stateFiles, _environment.Time, _logger, Fail)
-        {
-            MaxStaleness = _options.MaxMetadataStaleness,
-        };
+        if (directory.Cluster != cluster)
+            copy = ReadCopy();
         if (copy.Stored is { } stored)
             peers.Follow(stored);
         await rollbacks.MeetPeersAsync(() => peers.HasMetadataLeaderAsync(stop), stop);
@@ -371,6 +374,8 @@ public sealed class BrokerNode
                     Failures = _failures,
                     Rollbacks = rollbacks,
                     Copy = copy,
+                    Floor = floor,
+                    StateFiles = stateFiles,
                 },
                 stop);
         }
@@ -379,6 +384,11 @@ public sealed class BrokerNode
             if (log is IAsyncDisposable disposable)
                 await disposable.DisposeAsync();
         }
+
+        ImageCopy ReadCopy() => new(_environment.Files, directory, stateFiles, _environment.Time, _logger, Fail)
+        {
+            MaxStaleness = _options.MaxMetadataStaleness,
+        };
     }
 
     private async Task ServeAsync(NodeParts parts, CancellationToken stop)
@@ -400,7 +410,8 @@ public sealed class BrokerNode
         MonitorHeap(parts, control, work);
         work.Add(control.Liveness.RunAsync);
         work.Add(control.Images.RunAsync);
-        await JoinClusterAsync(parts, control, stop);
+        work.Add(stopping => parts.Floor.RunAsync(parts.Log, control.Watch, stopping));
+        await JoinClusterAsync(parts, control, admission, work, stop);
         await using (replicas = new NodeReplicas(parts, control, _options, _environment, Fail))
         {
             _replicas = replicas;
@@ -463,15 +474,26 @@ public sealed class BrokerNode
             work.Add(monitor.RunAsync);
     }
 
-    private async Task JoinClusterAsync(NodeParts parts, NodeControl control, CancellationToken stop)
+    private async Task JoinClusterAsync(
+        NodeParts parts, NodeControl control, NodeAdmission admission, NodeWork work, CancellationToken stop)
     {
-        Task known = control.Watch.UntilAsync(image => !image.ClusterId.IsEmpty, Timeout.InfiniteTimeSpan, stop);
-        if (await UntilAsync(known) is { } failure)
-            ExceptionDispatchInfo.Throw(failure);
+        await StepAsync(control.Watch.UntilAsync(image => !image.ClusterId.IsEmpty, Timeout.InfiniteTimeSpan, stop));
         ClusterId cluster = control.Watch.Image.ClusterId;
         parts.Directory.JoinCluster(cluster);
         parts.Peers.Mesh.SetClusterId(cluster);
         NodeLog.Joined(_logger, _options.Id, cluster);
+        await StepAsync(admission.WaitForFloorAsync(() => MetadataObstacle, stop));
+
+        // Without the quorum, the logs open in a format that the level of the metadata does not show.
+        if (control.Watch.Image.Level < FeatureLevel.Floor)
+            parts.Directory.SetAheadOfMetadata(true);
+
+        async Task StepAsync(Task step)
+        {
+            if (await Waiting.FirstAsync(step, _fatal.Task, work.Ended) is Task<Exception> failure)
+                ExceptionDispatchInfo.Throw(await failure);
+            await step;
+        }
     }
 
     private async Task UntilReadyAsync(
@@ -484,6 +506,8 @@ public sealed class BrokerNode
             control.Lifecycle.Registered.IsCompleted, stop);
         work.Add(parts.Rollbacks.RunAsync);
         work.Add(parts.Copy.RunAsync);
+        if (parts.Directory.IsAheadOfMetadata)
+            work.Add(admission.ClearAheadMarkAsync);
         work.Add(control.ReservedIds.RunAsync);
         await parts.Clock.StartAsync(parts.Log, isCurrent ? null : parts.Copy.StoredAt, work, stop);
         Task rejoined = QuorumMembership.RestoreAsync(parts.Log, control.Lifecycle.Registered, work, _environment.Time);

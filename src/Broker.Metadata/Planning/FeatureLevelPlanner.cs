@@ -36,7 +36,7 @@ internal static class FeatureLevelPlanner
             ? Plan.Of(new FeatureLevelRaised(level))
             : Plan.Refuse(
                 RefusalReason.UnsupportedLevel,
-                $"This version supports feature levels {FeatureLevel.Oldest} to {FeatureLevel.Newest}, not {level}.");
+                $"This version supports feature levels {FeatureLevel.Floor} to {FeatureLevel.Newest}, not {level}.");
     }
 
     /// <summary>Null where the cluster is at the level that something needs.</summary>

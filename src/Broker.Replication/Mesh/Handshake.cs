@@ -6,15 +6,12 @@ namespace Broker.Replication;
 
 /// <summary>
 /// The first frame in each direction: the sender's identity, the lane and the peer protocol versions. The
-/// bytes of an <see cref="IPeerHistory"/> follow those fields, where older releases ignore them.
+/// bytes of an <see cref="IPeerHistory"/> follow those fields.
 /// </summary>
 internal static class Handshake
 {
     /// <summary>Part of the protocol: a refusal is only text, and the refused broker looks for these words.</summary>
     public const string TwinReason = "is connected with a copy of the same data directory";
-
-    public const int OldestVersion = 1;
-    public const int NewestVersion = 1;
 
     /// <summary>Handshake frames are small, so a longer first frame belongs to another protocol.</summary>
     public const int MaxLength = 4096;
@@ -28,20 +25,21 @@ internal static class Handshake
         PeerIdentity From, BrokerId Target, PeerLane Lane, int Oldest, int Newest, byte[]? History = null);
 
     /// <summary>The listener's response. A null refusal accepts the connection.</summary>
+    /// <param name="Version">The lower one of the two sides' newest versions, also in a refusal.</param>
     public readonly record struct Welcome(PeerIdentity From, int Version, string? Refusal, byte[]? History = null);
 
-    public static byte[] WriteHello(PeerIdentity self, BrokerId target, PeerLane lane, byte[]? history = null)
+    public static byte[] WriteHello(in Hello hello)
     {
         var header = new ArrayBufferWriter<byte>();
         var writer = new MessagePackWriter(header);
         writer.WriteArrayHeader(HelloFields);
         writer.Write(Magic);
-        WriteIdentity(ref writer, self);
-        writer.Write(target.Value);
-        writer.Write((int)lane);
-        writer.Write(OldestVersion);
-        writer.Write(NewestVersion);
-        writer.WriteRaw(history.AsSpan());
+        WriteIdentity(ref writer, hello.From);
+        writer.Write(hello.Target.Value);
+        writer.Write((int)hello.Lane);
+        writer.Write(hello.Oldest);
+        writer.Write(hello.Newest);
+        writer.WriteRaw(hello.History.AsSpan());
         writer.Flush();
         return header.WrittenSpan.ToArray();
     }
@@ -98,12 +96,6 @@ internal static class Handshake
     /// <summary>Returns the reason for the listener to reject this dialer, or null to accept it.</summary>
     public static string? Refusal(PeerIdentity self, in Hello hello)
     {
-        if (hello.Oldest > NewestVersion || hello.Newest < OldestVersion)
-        {
-            return $"broker {self.Broker} supports peer protocol versions {OldestVersion} to {NewestVersion}, broker "
-                + $"{hello.From.Broker} {hello.Oldest} to {hello.Newest}; upgrade the older broker";
-        }
-
         if (!Enum.IsDefined(hello.Lane))
             return $"unknown peer lane {(int)hello.Lane}";
 

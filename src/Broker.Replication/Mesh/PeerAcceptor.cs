@@ -219,6 +219,7 @@ internal sealed class PeerAcceptor(PeerMeshContext context, PeerDirectory direct
             {
                 context.ClusterObserver?.Invoke(context.Self.Cluster, hello.From.Cluster);
                 ObserveProcess(hello.From, connection.Remote);
+                context.ObserveVersion(hello.From, hello.Newest);
                 refusal = RefusalOf(hello);
                 if (refusal is null)
                 {
@@ -233,7 +234,7 @@ internal sealed class PeerAcceptor(PeerMeshContext context, PeerDirectory direct
             }
 
             byte[] welcome = Handshake.WriteWelcome(
-                new Handshake.Welcome(shown, Math.Min(hello.Newest, Handshake.NewestVersion), refusal, history));
+                new Handshake.Welcome(shown, Math.Min(hello.Newest, PeerVersions.Newest), refusal, history));
             if (refusal is not null && context.Refusals.IsNews(hello.From.Process, refusal))
                 context.Log.Refused(hello.From, connection.Remote, refusal);
             await frames.SendAsync(PeerFrameKind.Welcome, welcome, challenge?.ProveListener(welcome) ?? []);
@@ -273,7 +274,8 @@ internal sealed class PeerAcceptor(PeerMeshContext context, PeerDirectory direct
     }
 
     private string? RefusalOf(in Handshake.Hello hello) =>
-        Handshake.Refusal(context.Self, hello)
+        context.Versions.Refusal(context.Self.Broker, hello.From.Broker, hello.Oldest, hello.Newest)
+        ?? Handshake.Refusal(context.Self, hello)
         ?? Handshake.Twin(directory.SessionWith(hello.From.Broker), hello.From)
         ?? (context.Admitted?.Contains(hello.From.Broker) == false ? "the site is being switched without it" : null)
         ?? (hello.Lane == PeerLane.Metadata && directory.Streams is null

@@ -45,7 +45,8 @@ internal sealed class PeerDialer(PeerMeshContext context)
         using var expiry = new CancellationTokenSource(context.Options.HandshakeTimeout, context.Time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(expiry.Token, token);
         var frames = new HandshakeFrames(connection, context.Frames, either.Token);
-        byte[] hello = Handshake.WriteHello(context.Self, target, lane, context.History?.Export(target));
+        byte[] hello = Handshake.WriteHello(new(
+            context.Self, target, lane, context.Versions.Oldest, PeerVersions.Newest, context.History?.Export(target)));
         byte[] nonce = context.Authenticator?.NewNonce(PeerChallenge.NonceBytes) ?? [];
         try
         {
@@ -81,7 +82,11 @@ internal sealed class PeerDialer(PeerMeshContext context)
         // The observer can fence this broker permanently, and a history can cost it its votes.
         bool isTrusted = proof == PeerProof.Verified || context.Authenticator is not { RequiresProof: true };
         if (isTrusted)
+        {
             context.ClusterObserver?.Invoke(context.Self.Cluster, welcome.From.Cluster);
+            context.ObserveVersion(welcome.From, welcome.Version);
+        }
+
         string? refusal = welcome.Refusal;
         if (refusal is null && target != BrokerId.None && welcome.From.Broker != target)
             refusal = $"the address belongs to broker {welcome.From.Broker}, not broker {target}";

@@ -55,6 +55,11 @@ internal sealed class PeerMesh : IPeerSender, IPeerObserver, IAsyncDisposable
     /// <summary>Returns the cluster's feature level. Until it is set, no call that requires a level is sent.</summary>
     public Func<int> ClusterLevel { get; set; } = () => 0;
 
+    public PeerVersions Versions => _context.Versions;
+
+    /// <summary>The running peers whose release is 1.4.0 or older, in ascending order.</summary>
+    public BrokerId[] OldPeers => Versions.OldPeers(SessionWith);
+
     /// <summary>Whether the first attempt to dial some peer is still in flight.</summary>
     public bool IsDialing => _links.Any(links => links.Main.IsDialing);
 
@@ -106,7 +111,7 @@ internal sealed class PeerMesh : IPeerSender, IPeerObserver, IAsyncDisposable
 
     /// <summary>Adds a status to the broker heartbeats. Both callbacks must be thread-safe, and not block.</summary>
     /// <param name="write">Called for each round of heartbeats. Returns how many of the 64 bytes it wrote.</param>
-    /// <param name="received">Gets a peer's status, which is empty if it has none or runs an older release.</param>
+    /// <param name="received">Gets a peer's status, which is empty if it has none.</param>
     public void CarryStatus(Func<Span<byte>, int> write, Action<BrokerId, ReadOnlySpan<byte>> received) =>
         (_writeStatus, _statusReceived) = (write, received);
 

@@ -40,6 +40,8 @@ internal sealed class PeerMeshContext(PeerIdentity self, PeerMeshOptions options
     public DuplicateProcesses Duplicates { get; } =
         new(options.SilenceLimit, environment.Time, environment.Loggers.CreateLogger<PeerMesh>());
 
+    public PeerVersions Versions { get; } = new(options.SilenceLimit, environment.Time);
+
     public LoggedRejections Refusals { get; } = new();
 
     public PeerMetrics Metrics { get; } = new(self.Broker, environment.NewMeter("Broker.Replication"));
@@ -57,6 +59,12 @@ internal sealed class PeerMeshContext(PeerIdentity self, PeerMeshOptions options
     {
         lock (environment.Random)
             return delay * (0.5 + (0.5 * environment.Random.NextDouble()));
+    }
+
+    public void ObserveVersion(PeerIdentity peer, int newest)
+    {
+        if (peer.Broker != Self.Broker && Handshake.ClusterMismatch(Self, peer) is null)
+            Versions.Observe(peer, newest);
     }
 
     /// <summary>Brokers exchange Raft messages only once both know that they belong to the same cluster.</summary>

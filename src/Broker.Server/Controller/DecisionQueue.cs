@@ -26,7 +26,8 @@ internal sealed class DecisionQueue(BrokerId self, IMetadataLog log, RecordRevie
     /// <summary>The requests that no batch has taken, in order of arrival.</summary>
     private readonly LinkedList<Request> _waiting = [];
 
-    public bool Leads => log.Leadership.Leader == self;
+    /// <summary>False below <see cref="FeatureLevel.Floor"/>, where the leader commits only the raise.</summary>
+    public bool Leads => IsLeader(log.Leadership);
 
     /// <summary>Completes every decision before its review.</summary>
     public SettingsKeeper? Keeper { private get; init; }
@@ -64,6 +65,9 @@ internal sealed class DecisionQueue(BrokerId self, IMetadataLog log, RecordRevie
         }
     }
 
+    private bool IsLeader(MetadataLeadership leadership) =>
+        leadership.Leader == self && log.Image.Level >= FeatureLevel.Floor;
+
     private Decision Reviewed(ClusterImage image, Decision decision) =>
         (Keeper?.Complete(image, decision) ?? decision).Reviewed(image, review);
 
@@ -100,7 +104,7 @@ internal sealed class DecisionQueue(BrokerId self, IMetadataLog log, RecordRevie
         for (int left = Tries; left > 0; left--)
         {
             MetadataLeadership leadership = log.Leadership;
-            if (leadership.Leader != self)
+            if (!IsLeader(leadership))
             {
                 batch.ForEach(each => each.Reply = new(ControllerStatus.NotLeader));
                 return;

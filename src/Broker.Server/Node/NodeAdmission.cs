@@ -6,6 +6,7 @@ using Broker.Server.Controller;
 using Broker.Server.Controller.Copies;
 using Broker.Server.Controller.Liveness;
 using Broker.Server.Health;
+using Broker.Storage;
 using Microsoft.Extensions.Logging;
 
 namespace Broker.Server.Node;
@@ -48,16 +49,35 @@ internal sealed partial class NodeAdmission
         : _options.MaxMetadataStaleness > TimeSpan.Zero ? _options.MaxMetadataStaleness
         : DefaultMaxStaleness;
 
+    /// <summary>
+    /// Completes when replicas may be created: at <see cref="FeatureLevel.Floor"/>, or from a copy of the metadata that
+    /// no quorum can raise.
+    /// </summary>
+    /// <param name="cause">Returns why no metadata leader is known.</param>
+    public Task WaitForFloorAsync(Func<string> cause, CancellationToken stop) =>
+        WaitOrStartStaleAsync(_parts.Floor.Reached, cause, stop);
+
+    /// <summary>
+    /// Lets 1.4.0 open the data directory again, once the stored metadata keeps older releases out. Call it while the
+    /// <see cref="ImageCopy"/> is running.
+    /// </summary>
+    public async Task ClearAheadMarkAsync(CancellationToken stopping)
+    {
+        await _parts.Floor.Reached.OrCancelledAsync(stopping);
+        while (!await _parts.Copy.RequireAsync(_control.Watch.Image.Index)
+            || !await _parts.StateFiles.RunAsync(TryClearAheadMark))
+        {
+            await Task.Delay(LogInterval, _time, stopping);
+        }
+
+        await Task.Delay(Timeout.InfiniteTimeSpan, _time, stopping);
+    }
+
     /// <summary>Returns true if the image is current, and false if the broker starts without the quorum.</summary>
     /// <param name="cause">Returns why no metadata leader is known.</param>
     public async Task<bool> WaitAsync(Func<string> cause, CancellationToken stop)
     {
-        Task decided = Waiting.FirstAsync(_control.Lifecycle.Registered, _mayServeStale.Task);
-        while (!await decided.WithinAsync(LogInterval, _time, stop))
-        {
-            if (_control.Watch.Leadership.Leader == BrokerId.None)
-                NodeLog.WaitsForMetadataLeader(_logger, cause());
-        }
+        await WaitOrStartStaleAsync(_control.Lifecycle.Registered, cause, stop);
 
         // The quorum can be lost right after the registration.
         bool isCurrent = false;
@@ -72,6 +92,30 @@ internal sealed partial class NodeAdmission
         if (!isCurrent)
             LogStartingStale(_logger, _control.Watch.Image.Index, ConfirmedAt);
         return isCurrent;
+    }
+
+    private async Task WaitOrStartStaleAsync(Task step, Func<string> cause, CancellationToken stop)
+    {
+        Task decided = Waiting.FirstAsync(step, _mayServeStale.Task);
+        while (!await decided.WithinAsync(LogInterval, _time, stop))
+        {
+            if (_control.Watch.Leadership.Leader == BrokerId.None)
+                NodeLog.WaitsForMetadataLeader(_logger, cause());
+        }
+    }
+
+    private bool TryClearAheadMark()
+    {
+        try
+        {
+            _parts.Directory.SetAheadOfMetadata(false);
+            return true;
+        }
+        catch (StorageException failure) when (failure is not FlushFailedException)
+        {
+            // The logs report a full or read-only disk.
+            return false;
+        }
     }
 
     private void Review(long newestIndex)
@@ -98,6 +142,7 @@ internal sealed partial class NodeAdmission
             [.. links.Where(link => link.IsTwoWay).Select(link => link.Peer)])
         {
             HasTwin = links.Any(link => link.HasTwin),
+            MayHaveOldPeers = _parts.Floor.MayHaveOldPeers,
             IsExpired = isExpired,
         };
         if (start.Obstacle is not { } obstacle)

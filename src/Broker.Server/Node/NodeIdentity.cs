@@ -20,6 +20,6 @@ internal sealed record NodeIdentity(BrokerId Broker, Incarnation Incarnation, Pr
         Peer,
         Listeners,
         Rack,
-        FeatureLevel.Oldest,
+        FeatureLevel.Floor,
         FeatureLevel.Newest));
 }

@@ -1,6 +1,7 @@
 using Broker.Metadata;
 using Broker.Server.Controller.Copies;
 using Broker.Server.Health;
+using Broker.Server.Partitions.Reading;
 using Broker.Server.Recovery.Rollbacks;
 using Broker.Storage;
 
@@ -25,4 +26,9 @@ internal sealed record NodeParts(
     public required RollbackGuard Rollbacks { get; init; }
 
     public required ImageCopy Copy { get; init; }
+
+    public required FeatureFloor Floor { get; init; }
+
+    /// <summary>The disk loop for the small files in the data directory's root.</summary>
+    public required DiskReads StateFiles { get; init; }
 }

@@ -15,6 +15,9 @@ internal sealed class NodeWork : IDisposable
     /// <summary>For work that starts on demand, and may end.</summary>
     public CancellationToken Stopping => _stopping.Token;
 
+    /// <summary>Completes with the error of the first task that ends.</summary>
+    public Task<Exception> Ended => _ended.Task;
+
     public void Add(Func<CancellationToken, Task> work)
     {
         Task running = WatchAsync(work);

@@ -37,6 +37,7 @@ internal sealed class DataDirectory : IJournalDirectory, IDisposable
 
     private readonly IFileSystem _files;
     private readonly IDisposable _lock;
+    private readonly Lock _identityGate = new();
 
     // Deleted or stray replicas whose directory stays, because it is a link or a mount point.
     private ImmutableHashSet<PartitionId> _emptied = [];
@@ -75,11 +76,19 @@ internal sealed class DataDirectory : IJournalDirectory, IDisposable
 
     public int JournalFiles => _identity.JournalFiles;
 
-    public string MetadataPath => Path.Combine(Root, "metadata");
+    /// <summary>
+    /// Whether replicas have run here at a higher feature level than the stored metadata shows. An old release would
+    /// trust that metadata, so meta.json then has a format that it refuses.
+    /// </summary>
+    public bool IsAheadOfMetadata => _identity.IsAheadOfMetadata;
+
+    public string MetadataPath => MetadataPathIn(Root);
 
     private string VotesPath => Path.Combine(Root, "votes");
 
     private string TopicsPath => Path.Combine(Root, "topics");
+
+    public static string MetadataPathIn(string root) => Path.Combine(root, "metadata");
 
     /// <summary>Locks the directory and reads its identity, or initializes it for this broker if it is empty.</summary>
     /// <exception cref="DataDirectoryException">It is locked, is not this broker's, or has lost topics/.</exception>
@@ -156,21 +165,12 @@ internal sealed class DataDirectory : IJournalDirectory, IDisposable
     }
 
     /// <summary>Moves this directory to a cluster that was recovered from its own; durable on return.</summary>
-    public void ReplaceCluster(ClusterId cluster)
-    {
-        _identity = _identity with { Cluster = cluster };
-        Write(_files, Root, _identity);
-    }
+    public void ReplaceCluster(ClusterId cluster) => Change(identity => identity with { Cluster = cluster });
 
-    public void SetJournalFiles(int count)
-    {
-        if (count == JournalFiles)
-            return;
+    public void SetJournalFiles(int count) => Change(identity => identity with { JournalFiles = count });
 
-        DirectoryIdentity changed = _identity with { JournalFiles = count };
-        Write(_files, Root, changed);
-        _identity = changed;
-    }
+    /// <summary>Durable on return. Any thread.</summary>
+    public void SetAheadOfMetadata(bool isAhead) => Change(identity => identity with { IsAheadOfMetadata = isAhead });
 
     /// <summary>Reads the shared journal without the lock; null if there is no readable meta.json.</summary>
     internal static JournalContents? ReadJournal(IFileSystem files, string root)
@@ -217,8 +217,7 @@ internal sealed class DataDirectory : IJournalDirectory, IDisposable
     public string? BeginNewLife(Random random)
     {
         // The identity changes first, so that the old votes are never trusted again, even if they become readable.
-        _identity = _identity with { Incarnation = Incarnation.New(random), Former = Former.Add(Incarnation) };
-        Write(_files, Root, _identity);
+        Change(identity => identity with { Incarnation = Incarnation.New(random), Former = Former.Add(Incarnation) });
         string? kept = _files.DirectoryExists(VotesPath) ? KeptDirectories.MoveDamaged(_files, VotesPath) : null;
         KeptDirectories.Make(_files, VotesPath);
         VoteJournal.Create(_files, VotesPath, Incarnation).Dispose();
@@ -365,6 +364,17 @@ internal sealed class DataDirectory : IJournalDirectory, IDisposable
     }
 
     private static string MetaPath(string root) => Path.Combine(root, "meta.json");
+
+    private void Change(Func<DirectoryIdentity, DirectoryIdentity> change)
+    {
+        lock (_identityGate)
+        {
+            DirectoryIdentity changed = change(_identity);
+            if (changed != _identity)
+                Write(_files, Root, changed);
+            _identity = changed;
+        }
+    }
 
     // Flushing each further volume covers what the previous process left there, and includes it in all later flushes.
     private void AttachVolumes()

@@ -18,9 +18,15 @@ internal sealed record DirectoryIdentity(ClusterId Cluster, BrokerId Broker, Inc
     /// <summary>The directory has a shared journal. A release that would ignore it refuses this format.</summary>
     private const int JournalFormat = 2;
 
+    /// <summary>See <see cref="IsAheadOfMetadata"/>. The releases up to 1.4.0 refuse this format.</summary>
+    private const int AheadFormat = 3;
+
     public int JournalFiles { get; init; }
 
-    private int Format => JournalFiles > 0 ? JournalFormat : FirstFormat;
+    /// <inheritdoc cref="DataDirectory.IsAheadOfMetadata"/>
+    public bool IsAheadOfMetadata { get; init; }
+
+    private int Format => IsAheadOfMetadata ? AheadFormat : JournalFiles > 0 ? JournalFormat : FirstFormat;
 
     /// <summary>Earlier incarnations of the directory, oldest first. Each ended with a lost vote journal.</summary>
     public ImmutableArray<Incarnation> Former { get; init; } = [];
@@ -62,12 +68,12 @@ internal sealed record DirectoryIdentity(ClusterId Cluster, BrokerId Broker, Inc
             using JsonDocument document = JsonDocument.ParseValue(ref reader);
             JsonElement root = document.RootElement;
             int format = root.GetProperty("format").GetInt32();
-            if (format > JournalFormat)
+            if (format > AheadFormat)
             {
                 throw new DataDirectoryException(string.Create(
                     CultureInfo.InvariantCulture,
                     $"The data directory has format {format}, written by a newer version of the broker; this one "
-                    + $"supports format {JournalFormat}. Run the newer version."));
+                    + $"supports format {AheadFormat}. Run the newer version."));
             }
 
             if (format < FirstFormat)
@@ -81,8 +87,10 @@ internal sealed record DirectoryIdentity(ClusterId Cluster, BrokerId Broker, Inc
             var identity = new DirectoryIdentity(
                 clusterId, new BrokerId(root.GetProperty("broker").GetInt32()), incarnation)
             {
-                JournalFiles = format == JournalFormat ? root.GetProperty("journalFiles").GetInt32() : 0,
+                JournalFiles = root.TryGetProperty("journalFiles", out JsonElement count) ? count.GetInt32() : 0,
+                IsAheadOfMetadata = format == AheadFormat,
             };
+            reads &= format == identity.Format;
             return reads && root.GetProperty("checksum").GetString() == identity.Checksum()
                 ? identity with { Former = ReadFormer(root) }
                 : throw new FormatException("its checksum does not match");

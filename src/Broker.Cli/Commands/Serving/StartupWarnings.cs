@@ -32,6 +32,8 @@ internal sealed class StartupWarnings : ILoggerFactory, ILogger
                 $"data.dir: {problem}. If the broker will run on another machine, add --skip-startup-checks.");
         }
 
+        if (StoredLevel.DescribeRaise(options.DataDirectory, environment) is { } raise)
+            log._warnings.Add(raise);
         return [.. GcVariables.Warnings(), .. log._warnings, .. StartupCheck.Run(options, environment)];
     }
 

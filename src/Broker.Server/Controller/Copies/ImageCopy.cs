@@ -9,7 +9,7 @@ namespace Broker.Server.Controller.Copies;
 
 /// <summary>
 /// Keeps the metadata image in the data directory, so that the broker can start without the quorum (decision 0122).
-/// Writes nothing below <see cref="FeatureLevel.ImageCopies"/>. Thread-safe.
+/// Thread-safe.
 /// </summary>
 internal sealed partial class ImageCopy : IMetadataSubscriber
 {
@@ -86,14 +86,12 @@ internal sealed partial class ImageCopy : IMetadataSubscriber
         : MaxStaleness == TimeSpan.Zero ? SecuredConfirmationInterval
         : new(Math.Clamp(MaxStaleness.Ticks / 10, WriteDelay.Ticks, SecuredConfirmationInterval.Ticks));
 
-    private bool IsEnabled => _isActive && _image.Level >= FeatureLevel.ImageCopies;
-
     private bool IsDue
     {
         get
         {
             lock (_gate)
-                return IsEnabled && (_isUrgent || _pending is not []);
+                return _isActive && (_isUrgent || _pending is not []);
         }
     }
 
@@ -129,7 +127,7 @@ internal sealed partial class ImageCopy : IMetadataSubscriber
     /// Call before creating or deleting replicas. From then on, no start uses an image from before the index. Returns
     /// false if the disk failed.
     /// </summary>
-    public async Task<bool> RequireAsync(long index) => !IsEnabled || _header.MinIndex >= index
+    public async Task<bool> RequireAsync(long index) => !_isActive || _header.MinIndex >= index
         || await SaveAsync(header => header with { MinIndex = Math.Max(header.MinIndex, index) });
 
     /// <summary>Stores the last changes in a controlled shutdown, without waiting long for a hung disk.</summary>
@@ -182,9 +180,9 @@ internal sealed partial class ImageCopy : IMetadataSubscriber
     {
         try
         {
-            if (IsEnabled)
+            if (_isActive)
                 Save(change(_header) with { Cluster = _image.ClusterId, ConfirmedAt = ConfirmationOf(_image) });
-            return IsEnabled;
+            return _isActive;
         }
         catch (StorageException failure)
         {

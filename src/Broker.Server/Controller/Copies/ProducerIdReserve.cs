@@ -29,7 +29,7 @@ internal sealed class ProducerIdReserve(
     {
         while (true)
         {
-            await watch.UntilAsync(IsDue, Timeout.InfiniteTimeSpan, cancellation);
+            await watch.UntilAsync(_ => IsDue, Timeout.InfiniteTimeSpan, cancellation);
             if (await route.AskAsync(request with { Count = Size }, Interval, cancellation)
                 is { Status: ControllerStatus.Done } reply)
             {
@@ -72,6 +72,5 @@ internal sealed class ProducerIdReserve(
             : (new(all.First, taken), new(all.First + taken, left));
     }
 
-    private bool IsDue(ClusterImage image) => image.Level >= FeatureLevel.ImageCopies
-        && copy.ProducerIds.Count < Size && watch.Leadership.Leader != BrokerId.None;
+    private bool IsDue => copy.ProducerIds.Count < Size && watch.Leadership.Leader != BrokerId.None;
 }

@@ -13,18 +13,21 @@ internal sealed record StaleStart(
     /// <summary>A peer is connected to another process with a copy of this data directory.</summary>
     public bool HasTwin { get; init; }
 
+    /// <summary>The image is below <see cref="FeatureLevel.Floor"/>, and the upgrade may be a rolling one.</summary>
+    public bool MayHaveOldPeers { get; init; }
+
     public bool IsExpired { get; init; }
 
     /// <summary>Why the broker must wait for the quorum; null if it may serve.</summary>
     public string? Obstacle =>
-        MinIndex is null || Image.Level < FeatureLevel.ImageCopies
-            ? $"it has no copy of the metadata, which it keeps from feature level {FeatureLevel.ImageCopies}"
+        MinIndex is null ? "it has no copy of the metadata"
         : Image.Index < MinIndex ? "its copy of the metadata is incomplete, and no peer has sent a newer one"
         : Image.Brokers.GetValueOrDefault(Self.Broker) is not { } known || known.Incarnation != Self.Incarnation
             ? "its data directory is not the registered one"
         : known.Peer != Self.Peer || !known.Listeners.ToHashSet().SetEquals(Self.Listeners)
             ? "its advertised addresses are not the registered ones"
         : HasTwin ? "another process is running with a copy of its data directory"
+        : MayHaveOldPeers ? "a broker with an older release may be running"
         : IsExpired ? "its metadata may lack revocations for longer than metadata.max.staleness.ms allows"
         : !CanServe(Image, [Self.Broker, .. Reached]) ? "it reaches no majority of any partition's replicas"
         : null;

@@ -9,6 +9,6 @@ namespace Broker.Server.Handlers.Dispatch;
 internal static class BrokerFeature
 {
     public const string Name = "broker.version";
-    public const short Oldest = FeatureLevel.Oldest;
+    public const short Oldest = FeatureLevel.Floor;
     public const short Newest = FeatureLevel.Newest;
 }

@@ -76,7 +76,8 @@ public sealed class PeerHandshakeTests
     public async Task A_replayed_proof_is_rejected_and_gets_no_proof_or_incarnation_in_return()
     {
         await using SecuredMesh listener = new(1, Password + "pw"), dialer = new(Unknown, Password + "pw");
-        byte[] hello = Handshake.WriteHello(dialer.Mesh.Self, new BrokerId(1), PeerLane.Main);
+        byte[] hello = Handshake.WriteHello(
+            new(dialer.Mesh.Self, new BrokerId(1), PeerLane.Main, PeerVersions.First, PeerVersions.Newest));
         byte[] nonce = new byte[PeerChallenge.NonceBytes];
         byte[]? proof = null;
 

@@ -103,7 +103,7 @@ internal static class SeatOptions
     // A cluster in which replicas move may be younger than its brokers, and grows up while it is tormented.
     public static int FoundingLevelOf(WorldOptions options, int seed) =>
         options is { HasMoves: true, HasOperators: true }
-            ? FeatureLevel.Reassignments + (seed % (FeatureLevel.ManagedDrains - FeatureLevel.Reassignments))
+            ? FeatureLevel.Oldest + (seed % FeatureLevel.Floor)
             : FeatureLevel.Newest;
 
     // Where logs are compacted, that goes on without those who are away, and they are built anew.
