@@ -21,7 +21,6 @@ internal sealed class ProductionCluster : IAsyncDisposable
     /// <summary>Each broker has the heap limit that it would have in a container of this size.</summary>
     public const long MemoryLimit = 512 << 20;
 
-    /// <summary>The settings that release 0.1.0-level8 has too.</summary>
     private static readonly Dictionary<string, string> BaseSettings = new()
     {
         ["http.api.enable"] = "true",
@@ -77,7 +76,6 @@ internal sealed class ProductionCluster : IAsyncDisposable
             foreach (Node node in profile.Cluster.All)
                 configure?.Invoke(node);
             await profile.StartAsync(release: null, [], token);
-            await profile.GrantSubjectsAsync(token);
             await profile.WatchAsync(test(profile), token);
             await profile.WatchAsync(profile.Cluster.StopAsync(), token);
         }
@@ -90,24 +88,16 @@ internal sealed class ProductionCluster : IAsyncDisposable
         Directory.Delete(folder, recursive: true);
     }
 
-    /// <param name="release">An older executable to start on. The newer features then begin at the next start.</param>
-    /// <param name="settings">Further settings of the newer features.</param>
+    /// <param name="release">The executable of the last release, to start on; null for this version.</param>
+    /// <param name="settings">Further settings of every broker.</param>
     public async Task StartAsync(
         string? release, IReadOnlyCollection<KeyValuePair<string, string>> settings, CancellationToken token)
     {
         foreach (Node node in Cluster.Nodes)
             node.Executable = release is null ? node.Executable : [release];
-        if (release is null)
-            AddNewSettings(settings);
+        AddFeatures(settings);
         await Cluster.BootstrapAsync(token);
         await WaitForUserAsync(Connection, token);
-        if (release is not null)
-            AddNewSettings(settings);
-    }
-
-    /// <summary>Gives <see cref="Connection"/> all subjects, which release 0.1.0-level8 does not know.</summary>
-    public async Task GrantSubjectsAsync(CancellationToken token)
-    {
         await using BrokerClient client = BrokerClient.Create(Connection);
         await client.Acls.CreateAsync([.. Grant.Subject("*", AclOperation.All).For(Connection.Sasl!.Username!)], token);
     }
@@ -146,7 +136,7 @@ internal sealed class ProductionCluster : IAsyncDisposable
         await test.WaitAsync(token);
     }
 
-    private void AddNewSettings(IReadOnlyCollection<KeyValuePair<string, string>> settings)
+    private void AddFeatures(IReadOnlyCollection<KeyValuePair<string, string>> settings)
     {
         foreach (Node node in Cluster.All)
         {

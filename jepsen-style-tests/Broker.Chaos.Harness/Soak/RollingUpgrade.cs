@@ -43,7 +43,6 @@ internal sealed class RollingUpgrade(NodeCluster cluster, IRecorder recorder, st
         await Deadline.UntilAsync("the newest feature level", cluster.HealTimeout, IsFinalizedAsync, token);
         Record(Functions.Stop, "");
 
-        // The old release may have the newest level already.
         async Task<bool> IsFinalizedAsync() =>
             await FeaturesAsync(token) is { Level: { } level } features
             && features.Brokers.All(broker => broker.Newest == level);

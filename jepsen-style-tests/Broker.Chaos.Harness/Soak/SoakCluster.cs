@@ -20,9 +20,6 @@ internal static class SoakCluster
         ["remote.log.upload.interval.ms"] = "5000",
         ["remote.log.manager.task.interval.ms"] = "5000",
 
-        // The default is off after an upgrade.
-        ["slow.broker.demotion.enable"] = "true",
-
         // A sole consumer is replaced only by a leader that lasts this long, and faults are a few seconds apart.
         ["group.share.record.lock.duration.ms"] = "6000",
 

@@ -11,7 +11,7 @@ using Microsoft.Azure.Amqp;
 
 namespace Broker.Chaos.Harness.Soak;
 
-/// <summary>Turns on the features that release 0.1.0-level8 lacks, and creates the guards.</summary>
+/// <summary>Turns on schema validation, tiering and the balancer, and creates the guards.</summary>
 internal sealed class SoakFeatures(ProductionCluster profile, SoakWorkloads workloads)
 {
     /// <summary>A user who can log in, and has no ACL.</summary>
@@ -22,12 +22,9 @@ internal sealed class SoakFeatures(ProductionCluster profile, SoakWorkloads work
 
     public ImmutableArray<Guard> Guards { get; } = CreateGuards(profile.Cluster, workloads);
 
-    /// <summary>Needs the newest feature level.</summary>
     public async Task EnableAsync(CancellationToken token)
     {
-        await workloads.PrepareAsync(areNew: true, token);
         await using BrokerClient client = await BrokerClient.ConnectAsync(profile.Connection, token);
-        await profile.GrantSubjectsAsync(token);
         await profile.AddUserAsync(Guest, [], token);
         foreach (string topic in workloads.Validated.Stage.Names.Topics)
         {

@@ -12,8 +12,8 @@ using Stopwatch = System.Diagnostics.Stopwatch;
 namespace Broker.Chaos.Harness.Soak;
 
 /// <summary>
-/// A run with all features and several workloads at once. The workloads that 0.1.0-level8 supports start first.
-/// After the upgrade, if there is one, the other features and workloads follow, and then the faults.
+/// A run with all features and several workloads at once. The operator and the faults follow the upgrade, if there is
+/// one, because the operator uses the newest feature level.
 /// </summary>
 /// <param name="release">The executable to start on; null for no upgrade.</param>
 /// <param name="cgroups">Null to limit only the heap.</param>
@@ -71,9 +71,10 @@ internal sealed class SoakRun(
         NodeCluster cluster = rig.Cluster;
         progress.Say($"starting {options.Nodes} brokers of {release ?? options.Broker[0]}; seed {options.Seed}");
         await profile.StartAsync(release, SoakCluster.Settings, token);
-        await workloads.PrepareAsync(areNew: false, token);
+        await workloads.PrepareAsync(token);
 
         SoakFeatures features = new(profile, workloads);
+        await features.EnableAsync(token);
         ISoakActivity[] activities = Activities(profile);
         Drains drains = new(cluster, progress);
         Demotions demotions = new(() => _clock.Elapsed);
@@ -81,7 +82,7 @@ internal sealed class SoakRun(
         Evidence evidence = new(cluster, workloads, features.Guards, activities, drains, counters);
         ResourceSampler sampler = new(cluster, counters.HeapOf);
         FinalChecks final = new(cluster, _monitor, progress);
-        TaskCompletionSource enabled = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        TaskCompletionSource upgraded = new(TaskCreationOptions.RunContinuationsAsynchronously);
         (TimeSpan From, TimeSpan To) steady = default;
 
         _monitor.Status = () => "history entries: "
@@ -120,19 +121,18 @@ internal sealed class SoakRun(
             ProcessNumbers numbers = new();
             return
             [
-                .. from each in workloads.All
-                   from client in Load.ClientsOf(each.Workload, each.Stage, each.Clients)
-                   select each.IsNew ? OnceEnabled(client) : client,
-                .. features.Guards.Select(guard => OnceEnabled(until => guard.RunAsync(new(_monitor, numbers), until))),
-                .. activities.Select(activity => OnceEnabled(activity.RunAsync)),
-                OnceEnabled(drains.RunAsync),
-                OnceEnabled(counters.RunAsync),
+                .. workloads.All.SelectMany(each => Load.ClientsOf(each.Workload, each.Stage, each.Clients)),
+                .. from guard in features.Guards
+                   select AfterUpgrade(until => guard.RunAsync(new(_monitor, numbers), until)),
+                .. activities.Select(activity => AfterUpgrade(activity.RunAsync)),
+                AfterUpgrade(drains.RunAsync),
+                AfterUpgrade(counters.RunAsync),
             ];
         }
 
-        Func<CancellationToken, Task> OnceEnabled(Func<CancellationToken, Task> run) => async until =>
+        Func<CancellationToken, Task> AfterUpgrade(Func<CancellationToken, Task> run) => async until =>
         {
-            await enabled.Task.WaitAsync(until);
+            await upgraded.Task.WaitAsync(until);
             await run(until);
         };
 
@@ -140,10 +140,9 @@ internal sealed class SoakRun(
         {
             if (release is not null)
                 await new RollingUpgrade(cluster, workloads, _brokers).RunAsync(until);
-            await features.EnableAsync(until);
             foreach (ISoakActivity activity in activities)
                 await activity.PrepareAsync(until);
-            enabled.SetResult();
+            upgraded.SetResult();
             steady.From = sampler.Now;
             await InjectAsync(rig, workloads, until);
             steady.To = sampler.Now;

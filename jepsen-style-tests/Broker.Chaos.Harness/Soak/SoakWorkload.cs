@@ -27,9 +27,6 @@ internal sealed class SoakWorkload
     /// <summary>The operation that proves the workload's feature, and what to call its successes.</summary>
     public required (string Function, string Meaning) Proof { get; init; }
 
-    /// <summary>Whether it needs features that release 0.1.0-level8 lacks.</summary>
-    public bool IsNew { get; init; }
-
     /// <summary>A transaction counts only if it wrote.</summary>
     public int CountSuccesses() => Recorder.ToHistory().CompletionsOf(kind =>
         kind.Type == OperationType.Ok && kind.Function == Proof.Function

@@ -27,7 +27,6 @@ internal sealed class SoakWorkloads : IRecorder
         {
             Clients = 4,
             Proof = (Functions.Send, "validated records acknowledged"),
-            IsNew = true,
         };
         All =
         [
@@ -50,13 +49,11 @@ internal sealed class SoakWorkloads : IRecorder
             {
                 Clients = 7,
                 Proof = (Jobs.Process, "queued jobs accepted in transactions"),
-                IsNew = true,
             },
             new("amqp", Choices.Workload("share"), amqp, options)
             {
                 Clients = 7,
                 Proof = (Jobs.Accept, "AMQP messages settled"),
-                IsNew = true,
             },
             Validated,
         ];
@@ -75,9 +72,9 @@ internal sealed class SoakWorkloads : IRecorder
     /// <summary>The partitions of all prepared workloads, under the keys of the cluster's history.</summary>
     public KeyTable Keys { get; } = new();
 
-    public async Task PrepareAsync(bool areNew, CancellationToken token)
+    public async Task PrepareAsync(CancellationToken token)
     {
-        foreach (SoakWorkload each in All.Where(each => each.IsNew == areNew))
+        foreach (SoakWorkload each in All)
         {
             await each.Workload.PrepareAsync(each.Stage, token);
             foreach (int key in each.Stage.Keys.All)

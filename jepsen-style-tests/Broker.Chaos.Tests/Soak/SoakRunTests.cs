@@ -17,7 +17,7 @@ public sealed class SoakRunTests
     [Fact]
     [Trait("Tier", "Full")]
     public Task All_features_work_together_after_an_upgrade_under_load() =>
-        SoakAsync(1, "--upgrade-from", "0.1.0-level8", "--time", "45s");
+        SoakAsync(1, "--upgrade-from", "1.4.0", "--time", "45s");
 
     [Theory]
     [Trait("Tier", "Full")]

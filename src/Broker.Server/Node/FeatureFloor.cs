@@ -48,7 +48,7 @@ internal sealed partial class FeatureFloor
             + $"{(old.Length == 1 ? "broker" : "brokers")} {string.Join(", ", old)}. {Remedy}"
         : null;
 
-    /// <summary>Whether the level is below the floor, and an old peer is running or may not have answered yet.</summary>
+    /// <summary>Whether the level is below the floor, and an old peer is running or may not have responded.</summary>
     public bool MayHaveOldPeers => IsBelow && (_mesh.IsDialing || _mesh.OldPeers.Length > 0);
 
     private bool IsBelow => _mesh.Versions.RefusesOldPeers;
@@ -94,7 +94,8 @@ internal sealed partial class FeatureFloor
     // A broker appears as the leader only once it has applied its whole log, which may end with an earlier raise.
     private async Task RaiseAsync(IMetadataLog log, CancellationToken stopping)
     {
-        if (log.Leadership is not { } leadership || leadership.Leader != _mesh.Self.Broker || IsAtFloor(log.Image))
+        MetadataLeadership leadership = log.Leadership;
+        if (leadership.Leader != _mesh.Self.Broker || IsAtFloor(log.Image))
             return;
 
         int from = log.Image.Level;

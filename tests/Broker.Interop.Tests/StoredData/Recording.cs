@@ -25,8 +25,17 @@ internal sealed class Recording(string release) : IDisposable
 
     public string Folder { get; } = Directory.CreateTempSubdirectory("stored-").FullName;
 
+    public int Level => LevelOf(release);
+
+    /// <summary>The <see cref="Inventory"/> that the release itself served.</summary>
+    public string[] Contents => File.ReadAllLines(Path.Combine(Archives, $"{release}.txt"));
+
+    public Ending Ending => JsonSerializer.Deserialize<Ending>(File.ReadAllText(PathOf("ending.json")))!;
+
+    private string Archive => Path.Combine(Archives, $"{release}.tar.gz");
+
     /// <summary>The newest feature level that the release has and the workload uses.</summary>
-    public int Level { get; } = release switch
+    public static int LevelOf(string release) => release switch
     {
         "0.1.0-level6" => 6,
         "0.1.0-level8" => 8,
@@ -36,13 +45,6 @@ internal sealed class Recording(string release) : IDisposable
         "1.3.0" => 12,
         _ => 13,
     };
-
-    /// <summary>The <see cref="Inventory"/> that the release itself served.</summary>
-    public string[] Contents => File.ReadAllLines(Path.Combine(Archives, $"{release}.txt"));
-
-    public Ending Ending => JsonSerializer.Deserialize<Ending>(File.ReadAllText(PathOf("ending.json")))!;
-
-    private string Archive => Path.Combine(Archives, $"{release}.tar.gz");
 
     public static async Task<Recording> UnpackAsync(string release)
     {

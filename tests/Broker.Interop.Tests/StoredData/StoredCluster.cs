@@ -54,6 +54,15 @@ internal sealed class StoredCluster : IAsyncDisposable
         return cluster;
     }
 
+    /// <summary>Gives three brokers the recording's data directories, and starts none.</summary>
+    public static async Task<StoredCluster> CreateOnDataAsync(Recording recording, Action<JsonObject>? configure = null)
+    {
+        StoredCluster cluster = await CreateAsync(recording, brokers: 3, configure);
+        foreach (BrokerProcess broker in cluster.Processes.Brokers)
+            Directory.Move(recording.DataOf(broker.Id), cluster.Processes.DataOf(broker.Id));
+        return cluster;
+    }
+
     public static Task UntilAsync(string what, Func<Task<bool>> holds) => Deadline.UntilAsync(what, Round.Limit, holds);
 
     public bool Has(int level) => Recording.Level >= level;
@@ -98,6 +107,27 @@ internal sealed class StoredCluster : IAsyncDisposable
         await use(channel);
     }
 
+    public async Task AssertContentsAsync()
+    {
+        (string[] recorded, string[] found) = (Recording.Contents, await new Inventory(this).ReadAsync());
+        IEnumerable<string> differences = recorded.Except(found).Select(line => $"- {line}")
+            .Concat(found.Except(recorded).Select(line => $"+ {line}"));
+        Assert.True(recorded.SequenceEqual(found), $"The contents differ:\n{string.Join('\n', differences)}");
+    }
+
+    /// <summary>No broker has set files aside, and replaced them with another broker's.</summary>
+    public async Task AssertIntactAsync()
+    {
+        await Verdict.AgreeAsync(Processes, Processes.Brokers);
+        Assert.Empty(
+            from broker in Processes.Brokers
+            from name in (string[])["damaged", "stray"]
+            let folder = Path.Combine(Processes.DataOf(broker.Id), name)
+            where Directory.Exists(folder)
+            from entry in Directory.GetFileSystemEntries(folder)
+            select entry);
+    }
+
     public async ValueTask DisposeAsync()
     {
         await Client.DisposeAsync();
@@ -117,8 +147,6 @@ internal sealed class StoredCluster : IAsyncDisposable
         settings["transaction.state.log.num.partitions"] = 1;
         settings["group.initial.rebalance.delay.ms"] = 0;
         settings["disk.reserve.bytes"] = 16 << 20;
-        if (!Has(StoreLevel))
-            settings.Remove("balancer.enable");
         if (Has(AccessLevel))
         {
             settings["authorizer.class.name"] = "StandardAuthorizer";

@@ -35,13 +35,14 @@ public sealed class StoredDataTests
         await using StoredCluster cluster = await OpenAsync(recording, first: [ending.Leader, ending.Follower]);
 
         Assert.True(await HasTailAsync(cluster));
-        await AssertContentsAsync(cluster);
+        Assert.Equal(Math.Max(recording.Level, 13), (await cluster.Client.Features.DescribeAsync(Token)).Level);
+        await cluster.AssertContentsAsync();
         await cluster.Processes.RunAsync("cluster", "finalize");
-        await AssertContentsAsync(cluster);
+        await cluster.AssertContentsAsync();
         if (cluster.Has(PolicyLevel))
             await new QueueWorkload(cluster).ApplySavedPlanAsync();
         await ContinueAsync(cluster);
-        await AssertIntactAsync(cluster);
+        await cluster.AssertIntactAsync();
     }
 
     [Fact]
@@ -53,8 +54,8 @@ public sealed class StoredDataTests
             await OpenAsync(recording, first: [.. Enumerable.Range(1, 3).Except([recording.Ending.Leader])]);
 
         Assert.False(await HasTailAsync(cluster));
-        await AssertContentsAsync(cluster);
-        await AssertIntactAsync(cluster);
+        await cluster.AssertContentsAsync();
+        await cluster.AssertIntactAsync();
         Assert.DoesNotContain(cluster.Processes.Brokers, each => MetadataTail.IsIn(cluster.Processes.DataOf(each.Id)));
     }
 
@@ -71,9 +72,9 @@ public sealed class StoredDataTests
         await recording.RunAsync(Tree.Executable, ["restore", "--yes", "--force", .. point]);
         await cluster.StartAsync([1]);
 
-        await AssertContentsAsync(cluster);
+        await cluster.AssertContentsAsync();
         await ContinueAsync(cluster);
-        await AssertIntactAsync(cluster);
+        await cluster.AssertIntactAsync();
     }
 
     [Fact]
@@ -101,11 +102,9 @@ public sealed class StoredDataTests
     {
         int[] all = [1, 2, 3];
         Assert.Equal([recording.Ending.Leader], all.Where(id => MetadataTail.IsIn(recording.DataOf(id))));
-        StoredCluster cluster = await CreateAsync(recording, brokers: 3);
+        StoredCluster cluster = await CreateOnDataAsync(recording);
         try
         {
-            foreach (int id in all)
-                Directory.Move(recording.DataOf(id), cluster.Processes.DataOf(id));
             await cluster.StartAsync(first);
             await cluster.Client.Quorum.DescribeAsync(Token);
             await cluster.StartAsync(all.Except(first));
@@ -121,14 +120,6 @@ public sealed class StoredDataTests
 
     private static async Task<bool> HasTailAsync(StoredCluster cluster) =>
         (await cluster.Client.Admin.ListTopicsAsync(Token)).Any(topic => topic.Name == MetadataTail.Topic);
-
-    private static async Task AssertContentsAsync(StoredCluster cluster)
-    {
-        (string[] recorded, string[] found) = (cluster.Recording.Contents, await new Inventory(cluster).ReadAsync());
-        IEnumerable<string> differences = recorded.Except(found).Select(line => $"- {line}")
-            .Concat(found.Except(recorded).Select(line => $"+ {line}"));
-        Assert.True(recorded.SequenceEqual(found), $"The contents differ:\n{string.Join('\n', differences)}");
-    }
 
     /// <summary>Uses the state that no listing shows.</summary>
     private static async Task ContinueAsync(StoredCluster cluster)
@@ -164,18 +155,5 @@ public sealed class StoredDataTests
                 Token);
             Assert.Equal(["alice.altered"], (await alice.Admin.ListTopicsAsync(Token)).Select(topic => topic.Name));
         }
-    }
-
-    /// <summary>No broker has set files aside, and replaced them with another broker's.</summary>
-    private static async Task AssertIntactAsync(StoredCluster cluster)
-    {
-        await Verdict.AgreeAsync(cluster.Processes, cluster.Processes.Brokers);
-        Assert.Empty(
-            from broker in cluster.Processes.Brokers
-            from name in (string[])["damaged", "stray"]
-            let folder = Path.Combine(cluster.Processes.DataOf(broker.Id), name)
-            where Directory.Exists(folder)
-            from entry in Directory.GetFileSystemEntries(folder)
-            select entry);
     }
 }

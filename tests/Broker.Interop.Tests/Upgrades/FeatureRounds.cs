@@ -17,7 +17,7 @@ internal sealed class FeatureRounds : IDisposable
     private readonly BackupStore _store = new();
     private int _rounds;
 
-    /// <param name="release">The version that the old brokers must report, 1.0.0 or later.</param>
+    /// <param name="release">The version that the old brokers must report.</param>
     /// <param name="loadTopic">Its leaders stay spread over the brokers.</param>
     public FeatureRounds(string release, string oldExecutable, string loadTopic)
     {
@@ -25,21 +25,11 @@ internal sealed class FeatureRounds : IDisposable
         _uses =
         [
             new QueueUse(), new SubscriptionUse(_amqp), new ConsumerGroupUse(), new SchemaUse(), new TieredTopicUse(),
-            new AdminUse(oldExecutable),
+            new AdminUse(oldExecutable), new ExchangeUse(_amqp), new QueuePolicyUse(), new TeamUse(),
+            new SetupFileUse(oldExecutable), new SavedPlanUse(oldExecutable), new DelayedExchangeUse(_amqp),
+            new OverrideUse(oldExecutable),
         ];
-        if (HasLevel11)
-        {
-            _uses.AddRange(
-                new ExchangeUse(_amqp), new QueuePolicyUse(), new TeamUse(), new SetupFileUse(oldExecutable));
-        }
-
-        if (Version.Parse(release) >= new Version(1, 3, 0))
-            _uses.AddRange(new SavedPlanUse(oldExecutable), new DelayedExchangeUse(_amqp));
-        if (Version.Parse(release) >= new Version(1, 4, 0))
-            _uses.Add(new OverrideUse(oldExecutable));
     }
-
-    private bool HasLevel11 => Version.Parse(_release) >= new Version(1, 2, 0);
 
     public void Configure(JsonObject settings)
     {
@@ -47,8 +37,7 @@ internal sealed class FeatureRounds : IDisposable
         settings["balancer.enable"] = false;
         settings["raft.election.min.ms"] = 3000;
         settings["raft.election.max.ms"] = 6000;
-        if (HasLevel11)
-            settings["slow.broker.demotion.enable"] = false;
+        settings["slow.broker.demotion.enable"] = false;
         _amqp.Configure(settings);
         _store.Configure(settings);
         foreach (IFeatureUse use in _uses)

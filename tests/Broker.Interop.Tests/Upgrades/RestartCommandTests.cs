@@ -4,24 +4,19 @@ using Xunit;
 
 namespace Broker.Interop.Tests.Upgrades;
 
-/// <summary>Release 1.3.0 reports no start time, by which <c>broker deploy restart</c> confirms a restart.</summary>
 [Trait("Tier", "Full")]
 public sealed class RestartCommandTests
 {
     [Fact]
-    public async Task It_upgrades_release_1_3_one_broker_at_a_time()
+    public async Task It_upgrades_the_last_release_one_broker_at_a_time()
     {
         await using ProcessCluster cluster =
-            await ProcessCluster.StartAsync(executable: await UpgradeTests.ExecutableOfAsync("1.3.0"));
+            await ProcessCluster.StartAsync(executable: await UpgradeTests.ExecutableOfAsync("1.4.0"));
         await cluster.RunAsync("topic", "create", "kept", "-p", "1", "-r", "3");
         await ChildProcess.RunAsync("kcat", ["-b", cluster.Bootstrap, "-P", "-t", "kept"], "before\n");
 
         // The host's command only requests the upgrade, because this test owns the processes.
         string[] restart = ["deploy", "restart", "-b", cluster.Bootstrap];
-        var unconfirmed = await Assert.ThrowsAsync<StockClientException>(() =>
-            ChildProcess.RunAsync(Tree.Executable, [.. restart, "--timeout", "15s", "--", "true", "{id}"]));
-        Assert.Contains("cannot be confirmed", unconfirmed.Message, StringComparison.Ordinal);
-
         string prefix = cluster.DataOf(0);
         Task<string> command = ChildProcess.RunAsync(
             Tree.Executable, [.. restart, "--", "touch", $"{prefix}{{id}}"], "", TimeSpan.FromMinutes(5));
@@ -34,7 +29,7 @@ public sealed class RestartCommandTests
             broker.Start();
         }
 
-        Assert.Matches(@"(?s)( instead of 1\.3\.0.*){3}Restarted 3 brokers.*finalize", await command);
+        Assert.Matches(@"(?s)( instead of 1\.4\.0.*){3}Restarted 3 brokers.*finalize", await command);
         Assert.Equal("before\n", await ChildProcess.RunAsync("kcat", ["-b", cluster.Bootstrap, "-Ceq", "-t", "kept"]));
     }
 }

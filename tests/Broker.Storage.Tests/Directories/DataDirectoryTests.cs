@@ -82,12 +82,35 @@ public sealed class DataDirectoryTests : IDisposable
         Open().Dispose();
         string meta = Path.Combine(Place, "meta.json");
         string text = File.ReadAllText(meta);
-        File.WriteAllText(meta, text.Replace("\"format\": 1", "\"format\": 3", StringComparison.Ordinal));
+        File.WriteAllText(meta, text.Replace("\"format\": 1", "\"format\": 4", StringComparison.Ordinal));
         string message = Assert.Throws<DataDirectoryException>(Open).Message;
-        Assert.Contains("format 3, written by a newer version", message, StringComparison.Ordinal);
+        Assert.Contains("format 4, written by a newer version", message, StringComparison.Ordinal);
         Assert.DoesNotContain("empty data.dir", message, StringComparison.Ordinal);
         Assert.Equal(
-            text.Replace("\"format\": 1", "\"format\": 3", StringComparison.Ordinal), File.ReadAllText(meta));
+            text.Replace("\"format\": 1", "\"format\": 4", StringComparison.Ordinal), File.ReadAllText(meta));
+    }
+
+    [Theory]
+    [InlineData(0, 1)]
+    [InlineData(4, 2)]
+    public void A_directory_has_format_3_only_while_it_is_ahead_of_its_metadata(int journalFiles, int usualFormat)
+    {
+        var disk = new SimulatedFileSystem(new Random(1));
+        foreach (bool isAhead in (bool[])[true, false])
+        {
+            using (DataDirectory directory = DataDirectory.Open(disk, "/data", Self, _random))
+            {
+                directory.SetAheadOfMetadata(isAhead);
+                directory.SetJournalFiles(journalFiles);
+            }
+
+            disk.Crash();
+            disk.Restart();
+            using DataDirectory reopened = DataDirectory.Open(disk, "/data", Self, _random);
+            Assert.Equal((isAhead, journalFiles), (reopened.IsAheadOfMetadata, reopened.JournalFiles));
+            string meta = System.Text.Encoding.UTF8.GetString(disk.Contents("/data/meta.json"));
+            Assert.Contains($"\"format\": {(isAhead ? 3 : usualFormat)}", meta, StringComparison.Ordinal);
+        }
     }
 
     [Fact]

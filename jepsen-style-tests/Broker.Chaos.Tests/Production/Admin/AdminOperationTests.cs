@@ -50,7 +50,7 @@ public sealed class AdminOperationTests(ITestOutputHelper output)
     {
         node.AddSettings(
         [
-            new("metadata.founding.level", "9"), new("backup.retained.points", "100"), new("balancer.enable", "false"),
+            new("metadata.founding.level", "13"), new("backup.retained.points", "100"), new("balancer.enable", "false"),
             new("auto.leader.rebalance.enable", "false"), new("http.api.rabbitmq.enable", "true"),
         ]);
     }

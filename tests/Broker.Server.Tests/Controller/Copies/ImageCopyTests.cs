@@ -33,7 +33,7 @@ public sealed class ImageCopyTests : IDisposable
         {
             _disk = new SimulatedFileSystem(new Random(crashAt));
             _images.RemoveRange(1, _images.Count - 1);
-            ImageCopy copy = await StartAsync(FeatureLevel.Newest);
+            ImageCopy copy = await StartAsync();
             Assert.True(await copy.ChangeProducerIdsAsync(_ => new(0, 1000)));
             (long required, long issued) = (Image.Index, 0);
             _disk.CrashAt = _disk.Operations + crashAt;
@@ -58,7 +58,7 @@ public sealed class ImageCopyTests : IDisposable
     [Fact]
     public async Task A_corrupt_or_truncated_file_never_passes_for_a_complete_one()
     {
-        ImageCopy copy = await StartAsync(FeatureLevel.Newest);
+        ImageCopy copy = await StartAsync();
         Assert.True(await copy.RequireAsync(AddTopic(copy)));
 
         // The reconciler does not require this entry.
@@ -85,7 +85,7 @@ public sealed class ImageCopyTests : IDisposable
     [Fact]
     public async Task A_full_disk_blocks_no_deletion_and_leaves_no_usable_older_image()
     {
-        ImageCopy copy = await StartAsync(FeatureLevel.Newest);
+        ImageCopy copy = await StartAsync();
         _disk.Capacity = _disk.UsedBytes;
 
         Assert.True(await copy.RequireAsync(AddTopic(copy, bytes: 25_000)));
@@ -115,7 +115,7 @@ public sealed class ImageCopyTests : IDisposable
     [Fact]
     public async Task The_file_stays_in_proportion_to_the_image()
     {
-        ImageCopy copy = await StartAsync(FeatureLevel.Newest);
+        ImageCopy copy = await StartAsync();
         for (int i = 0; i < 100; i++)
         {
             AddTopic(copy, bytes: 5000);
@@ -126,21 +126,9 @@ public sealed class ImageCopyTests : IDisposable
     }
 
     [Fact]
-    public async Task Nothing_is_stored_below_the_feature_level()
-    {
-        ImageCopy copy = await StartAsync(FeatureLevel.ImageCopies - 1);
-        Assert.True(await copy.RequireAsync(AddTopic(copy)));
-        await copy.EndAsync();
-        Assert.False(_disk.FileExists(CopyPath));
-
-        Assert.True(await copy.RequireAsync(Commit(copy, new FeatureLevelRaised(FeatureLevel.ImageCopies))));
-        Assert.Equal(Image.Index, Open().Stored!.Index);
-    }
-
-    [Fact]
     public async Task A_broker_that_stops_before_it_is_admitted_keeps_the_newer_image()
     {
-        ImageCopy first = await StartAsync(FeatureLevel.Newest);
+        ImageCopy first = await StartAsync();
         Assert.True(await first.RequireAsync(AddTopic(first)));
 
         ImageCopy second = Open();
@@ -155,7 +143,7 @@ public sealed class ImageCopyTests : IDisposable
     [InlineData(false)]
     public async Task A_recovery_or_a_new_incarnation_discards_the_image_and_the_ids(bool isRecovery)
     {
-        Assert.True(await (await StartAsync(FeatureLevel.Newest)).ChangeProducerIdsAsync(_ => new(0, 1000)));
+        Assert.True(await (await StartAsync()).ChangeProducerIdsAsync(_ => new(0, 1000)));
         using (DataDirectory directory = OpenDirectory())
         {
             if (isRecovery)
@@ -186,7 +174,7 @@ public sealed class ImageCopyTests : IDisposable
     [Fact]
     public async Task A_recovery_uses_the_intact_start_of_a_copy_of_its_own_cluster()
     {
-        ImageCopy copy = await StartAsync(FeatureLevel.Newest);
+        ImageCopy copy = await StartAsync();
         Assert.True(await copy.RequireAsync(AddTopic(copy)));
         using DataDirectory directory = OpenDirectory();
         directory.BeginNewLife(new Random(2));
@@ -237,10 +225,10 @@ public sealed class ImageCopyTests : IDisposable
     }
 
     // The background task is cancelled, so only the test's own calls write.
-    private async Task<ImageCopy> StartAsync(int level)
+    private async Task<ImageCopy> StartAsync()
     {
         ImageCopy copy = Open();
-        Commit(copy, new ClusterCreated(Cluster, level));
+        Commit(copy, new ClusterCreated(Cluster, FeatureLevel.Newest));
         Commit(copy, new BrokerRegistered(new(1), default, default, new("host", 1), [], null, 1, FeatureLevel.Newest));
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => copy.RunAsync(new(canceled: true)));
         await copy.EndAsync();

@@ -18,7 +18,8 @@ public sealed class StaleStartTests
     [Theory]
     [InlineData("usual", null)]
     [InlineData("another rack", null)]
-    [InlineData("old level", "no copy")]
+    [InlineData("old level", null)]
+    [InlineData("old peers", "older release")]
     [InlineData("lost file", "no copy")]
     [InlineData("torn file", "incomplete")]
     [InlineData("new disk", "data directory")]
@@ -34,7 +35,8 @@ public sealed class StaleStartTests
         StaleStart start = situation switch
         {
             "another rack" => Start with { Self = Start.Self with { Rack = "b" } },
-            "old level" => Start with { Image = ImageAt(FeatureLevel.ImageCopies - 1) },
+            "old level" => Start with { Image = ImageAt(FeatureLevel.Floor - 1) },
+            "old peers" => Start with { MayHaveOldPeers = true },
             "lost file" => Start with { MinIndex = null },
             "torn file" => Start with { MinIndex = 6 },
             "new disk" => Start with { Self = Start.Self with { Incarnation = new(Guid.NewGuid()) } },
