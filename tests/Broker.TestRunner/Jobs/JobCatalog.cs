@@ -34,7 +34,11 @@ internal static class JobCatalog
 
     private static readonly Entry[] Interop =
     [
-        Default("upgrade", "UpgradeTests.") with { IsAlwaysInGate = true, Needs = [Steps.Release("1.4.0")] },
+        Default("upgrade", "UpgradeTests. Upgrades.UnfinalizedReleaseTests.") with
+        {
+            IsAlwaysInGate = true,
+            Needs = [Steps.Release("1.4.0")],
+        },
         Default("stored-data", "StoredData.") with { IsAlwaysInGate = true },
         // The .NET tool is the JIT build, so one cluster runs on that.
         Default("jit", "Installation.PortableIoTests.") with { IsAlwaysInGate = true, IsRepeat = true, UsesJit = true },
@@ -55,8 +59,8 @@ internal static class JobCatalog
         Manual("cluster", "Manual.ClusterPageTests. Manual.AccessPageTests. Manual.MigrationPageTests."),
         Manual("chaos", "Manual.ChaosPageTests."),
         Manual("guides", "Manual."),
-        new("upgrade-faults", "Upgrades.MixedFaultTests.") { Needs = [Steps.Release("1.4.0")] },
-        new("upgrade-old", "OldReleaseTests.") { Needs = [Steps.Release("1.3.0")] },
+        new("upgrade-faults", "Upgrades.") { Needs = [Steps.Release("1.4.0")] },
+        new("upgrade-old", "Upgrades.OldReleaseTests.") { Needs = [Steps.Release("1.3.0")] },
         new("matrix-kills", "Compatibility.") { Lane = Lane.Alone, Reads = ["docs/reference/compatibility.md"] },
         new("silent-host", "Links.SilentHostTests.")
         {
@@ -119,7 +123,7 @@ internal static class JobCatalog
         },
         new("stress", "Production.Stress.") { RepeatsDefaultTier = true, Lane = Lane.Alone },
         // Its TLS handshakes time out beside a job with several clusters.
-        new("soak", "Soak.") { Needs = [Steps.Release("0.1.0-level8")], Lane = Lane.Alone },
+        new("soak", "Soak.") { Needs = [Steps.Release("1.4.0")], Lane = Lane.Alone },
         new("runs", "Runs.") { Parts = 2 },
         new("availability", "Commands.AvailabilityCommandTests.") { Parts = 3 },
         new("production-sites", "Production.Sites."),
