@@ -47,9 +47,6 @@ internal abstract class ParsedSchema
     /// <summary>The fields of the outermost record or object, or of the top-level Protobuf messages.</summary>
     public abstract IEnumerable<string> FieldNames { get; }
 
-    /// <summary>Something in the schema or its references that version 1.0.0 cannot parse, or null.</summary>
-    public string? NewerFeature { get; private protected set; }
-
     /// <summary>An estimate of the memory that this object retains, references included.</summary>
     public long EstimatedBytes { get; }
 
@@ -62,15 +59,13 @@ internal abstract class ParsedSchema
     {
         ArgumentNullException.ThrowIfNull(text);
         var (main, others) = SchemaSource.Of(text, references ?? []);
-        ParsedSchema parsed = format switch
+        return format switch
         {
             SchemaFormat.Avro => AvroSchema.Create(main, others),
             SchemaFormat.Protobuf => ProtobufSchema.Create(main, others),
             SchemaFormat.Json => JsonSchemaDocument.Create(main, others),
             _ => throw new ArgumentOutOfRangeException(nameof(format)),
         };
-        parsed.NewerFeature ??= others.Count > 100 ? "more than 100 references" : null;
-        return parsed;
     }
 
     /// <summary>The text of a schema file in UTF-8 or UTF-16, with or without a byte order mark.</summary>

@@ -63,47 +63,6 @@ public sealed class SettingTests
         (await cluster.Api.SendAsync("GET topics")).Problem(401);
     }
 
-    [Fact]
-    public async Task An_upgraded_cluster_must_be_finalized_first()
-    {
-        await using ApiCluster cluster = await StartAsync(2, new() { ["metadata.founding.level"] = "6" });
-
-        (await cluster.Api.UntilAsync("GET topics", reply => reply.Status != 200)).Problem(503, "cluster finalize");
-    }
-
-    [Fact]
-    public async Task Records_and_queues_work_on_all_leaders_before_an_upgrade_is_finalized()
-    {
-        await using ApiCluster cluster = await StartAsync(
-            3, new() { ["metadata.founding.level"] = "8", ["offsets.topic.num.partitions"] = "1" });
-        ApiClient api = cluster.Api;
-        await api.CreateAsync("jobs", 3);
-        await api.CreateAsync("dead", 3);
-        await api.OkAsync(
-            "PATCH groups/g/configs",
-            "{'configs':{'share.auto.offset.reset':'earliest','errors.deadletterqueue.topic.name':'dead'}}");
-        await using (Producer producer = cluster.Sdk.CreateProducer(new() { TransactionalId = "t" }))
-        await using (await producer.BeginTransactionAsync(Token))
-        {
-            for (int partition = 0; partition < 3; partition++)
-                await producer.SendAsync(new() { Topic = "dead", Partition = partition, Value = new byte[1] }, Token);
-        }
-
-        await api.ProduceAsync("jobs", Enumerable.Range(0, 3).Select(i => $"{{'value':{i},'partition':{i}}}"));
-        for (int left = 3; left > 0; left--)
-        {
-            JsonNode received = await api.OkAsync("POST queues/g/receive", "{'topic':'jobs','waitMs':60000}");
-            JsonNode job = received["records"]![0]!;
-            await api.OkAsync("POST queues/g/acknowledge", $"{{'receipts':['{job["receipt"]}'],'outcome':'reject'}}");
-        }
-
-        Reply dead = await api.UntilAsync("GET topics/dead/records", reply => Values(reply).Distinct().Count() >= 3);
-        Assert.Equal(["0", "1", "2"], Values(dead).Distinct().Order());
-        Assert.Equal(8, cluster.Cluster[1].Node.Cluster!.Image.Level);
-
-        static string[] Values(Reply reply) => Column(reply.Json["records"], "value");
-    }
-
     private static async Task<ApiCluster> StartAsync(int brokers, Dictionary<string, string> settings)
     {
         var cluster = new ApiCluster { Options = new() { Brokers = brokers, Settings = settings } };

@@ -131,24 +131,15 @@ public sealed class BrokerRegistryTests
     }
 
     [Fact]
-    public async Task Registration_and_validation_wait_for_the_feature_level_and_clients_cannot_touch_the_log()
+    public async Task Clients_cannot_create_write_or_delete_the_log()
     {
-        var options = new TestClusterOptions
-        {
-            Brokers = 1,
-            Settings = { ["metadata.founding.level"] = $"{FeatureLevel.SchemaRegistry - 1}" },
-        };
-        await using TestCluster cluster = await TestCluster.StartAsync(options, Token);
+        await using TestCluster cluster = await TestCluster.StartAsync(1, Token);
         await using BrokerClient client = await cluster.ConnectAsync(Token);
         using var rest = new RestClient(cluster[1].SchemaRegistryUrl);
 
-        string body = Body(AvroOf("R"));
-        Assert.Contains("finalize", $"{await rest.RefusedAsync(42205, "POST /subjects/s/versions", body)}");
-        await RefusedAsync(ErrorCode.UnsupportedVersion, () => client.Admin.CreateTopicAsync("t", Validated, Token));
         await RefusedAsync(
             ErrorCode.InvalidTopicException, () => client.Admin.CreateTopicAsync(InternalTopics.Schemas, new(), Token));
 
-        await client.Features.RaiseAsync(FeatureLevel.SchemaRegistry, Token);
         Assert.Equal(1, await rest.RegisterAsync("s", AvroOf("R")));
         await using Producer producer = client.CreateProducer();
         var record = new ProducerRecord { Topic = InternalTopics.Schemas, Key = new byte[1], Value = new byte[1] };

@@ -11,7 +11,7 @@ namespace Broker.Amqp.Connections;
 
 /// <summary>
 /// The virtual host of an AMQP 1.0 connection, which decides what its addresses mean. A connection that uses only
-/// topics and native queues never opens the topology, so it needs neither its feature level nor a current image.
+/// topics and native queues never opens the topology, so it needs no current image.
 /// </summary>
 /// <param name="hostname">The field of the client's open frame.</param>
 internal sealed class VirtualHost(Connection connection, string? hostname)

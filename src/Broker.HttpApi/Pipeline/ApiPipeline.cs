@@ -83,8 +83,6 @@ internal sealed partial class ApiPipeline(HttpApiHost host) : IAsyncDisposable
         using CancellationTokenRegistration closing =
             node.Clients.Closed.UnsafeRegister(static state => ((HttpContext)state!).Abort(), http);
         Principal principal = await HttpAuthentication.AuthenticateAsync(http, node);
-        ClusterImage image = node.Cluster!.Image;
-        RequireFeatureLevel(image);
         RouteParameters.Prepare(http);
         var context = new CallContext(
             principal, HttpAuthentication.AddressOf(http), ClientIdOf(http), BrokerAddresses.TunnelListener,
@@ -143,17 +141,6 @@ internal sealed partial class ApiPipeline(HttpApiHost host) : IAsyncDisposable
         {
             RetryAfter = TimeSpan.FromSeconds(1),
         };
-
-    private static void RequireFeatureLevel(ClusterImage image)
-    {
-        if (image.Level < FeatureLevel.ClientTunnels && image.Brokers.Count > 1)
-        {
-            throw new ProblemException(
-                503, "UNSUPPORTED_VERSION",
-                $"The HTTP API needs feature level {FeatureLevel.ClientTunnels}; the cluster is at {image.Level}.",
-                "Upgrade every broker, then run 'broker cluster finalize'.");
-        }
-    }
 
     private static string ClientIdOf(HttpContext http) => http.Request.Headers["X-Client-Id"].ToString() switch
     {

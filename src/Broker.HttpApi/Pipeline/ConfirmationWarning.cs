@@ -1,4 +1,3 @@
-using Broker.Protocol;
 using Broker.Protocol.Admin.Health;
 using Broker.Server.Services;
 using Microsoft.AspNetCore.Http;
@@ -23,11 +22,9 @@ internal static class ConfirmationWarning
         {
             return (await call.RunAsync(HealthOperations.ListUnconfirmedBrokers, new())).Warning;
         }
-        catch (AdminException e)
+        catch (AdminException)
         {
-            return e.Code == ErrorCode.UnsupportedVersion
-                ? null
-                : "could not check whether every broker has the change; see the cluster's health";
+            return "could not check whether every broker has the change; see the cluster's health";
         }
     }
 }

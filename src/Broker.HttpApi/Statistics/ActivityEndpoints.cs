@@ -60,7 +60,7 @@ internal static class ActivityEndpoints
         ConnectionQuery query = new(search ?? "", after ?? 0, Paging.SizeOf(limit));
         ConnectionReport report = await call.Services.Activity.ConnectionsAsync(broker, query, call.Token)
             ?? throw KafkaErrors.Of(
-                ErrorCode.BrokerNotAvailable, $"Broker {id} is unreachable, or too old to list its connections.");
+                ErrorCode.BrokerNotAvailable, $"Broker {id} is unreachable.");
         string? next = report.HasMore ? report.Connections[^1].Id.ToString(CultureInfo.InvariantCulture) : null;
         return new(report.Connections, report.Total, next);
     }
@@ -70,7 +70,7 @@ internal static class ActivityEndpoints
         call.Require(AclOperation.Describe, Resource.Group(group));
         LagSampler sampler = call.Resolve<LagSampler>();
         LagPoint[] points = sampler.History.Read(group, isShare, IsVisible);
-        RatePoint[]? rates = isShare && call.Services.Cluster.Image.Level >= FeatureLevel.QueuePolicies
+        RatePoint[]? rates = isShare
             ? sampler.Rates.Read(group, points.FirstOrDefault()?.Time ?? long.MaxValue, IsVisible)
             : null;
         return new(call.Services.Time.GetUtcNow().ToUnixTimeMilliseconds(), LagSampler.IntervalMs, points, rates);
@@ -85,4 +85,4 @@ internal sealed record LagHistoryInfo(
     [property: Description("The current time on the clock of the points.")] long Time,
     int IntervalMs,
     IReadOnlyList<LagPoint> Points,
-    [property: Description("Only for a queue, from feature level 11.")] IReadOnlyList<RatePoint>? Rates);
+    [property: Description("Only for a queue.")] IReadOnlyList<RatePoint>? Rates);

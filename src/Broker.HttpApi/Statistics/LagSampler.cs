@@ -56,8 +56,6 @@ internal sealed partial class LagSampler(HttpApiHost host, ClusterActivity activ
             time,
             survey.ByTopic.SelectMany(lags => lags)
                 .Select(each => new LagSample(each.Group, each.IsShare, each.Topic, each.Lag)));
-        if (node.Cluster.Image.Level < FeatureLevel.QueuePolicies)
-            return;
 
         CounterSurvey counters = await ClusterActivity.QueueCountersAsync(node, token);
         Rates.Add(time, counters.Reports, counters.IsComplete, GroupsOf);

@@ -7,35 +7,8 @@ namespace Broker.Metadata;
 /// <summary>Validates a change to a group's configs and turns it into a record.</summary>
 internal static class GroupConfigPlanner
 {
-    /// <summary>Null if the cluster's feature level supports group configs.</summary>
-    public static Refusal? Require(ClusterImage image) =>
-        FeatureLevelPlanner.Require(image, FeatureLevel.ExtendedConfigs, "Changing the configs of a group");
-
-    /// <summary>Null if the cluster's feature level supports all of these changes.</summary>
-    public static Refusal? Require(ClusterImage image, IEnumerable<ConfigChange> changes)
-    {
-        ConfigChange[] sets = [.. changes.Where(each => each.Operation == ConfigOperation.Set)];
-        if (Array.Find(sets, each => each.Name == ShareConfigTable.DeduplicationWindowMs) is { } window)
-            return FeatureLevelPlanner.Require(image, FeatureLevel.Deduplication, $"Group config '{window.Name}'");
-        if (Array.Find(sets, IsQueuePolicy) is { } policy)
-            return FeatureLevelPlanner.Require(image, FeatureLevel.QueuePolicies, $"Group config '{policy.Name}'");
-        string[] names = Array.ConvertAll(sets, each => each.Name);
-        if (Array.Find(names, name => name.StartsWith("streams.", StringComparison.Ordinal)) is { } streams)
-            return FeatureLevelPlanner.Require(image, FeatureLevel.StreamsGroups, $"Group config '{streams}'");
-        if (Array.Find(names, name => name == ShareConfigTable.ConsumerTimeoutMs) is { } timeout)
-            return FeatureLevelPlanner.Require(image, FeatureLevel.ConsumerTimeouts, $"Group config '{timeout}'");
-        if (Array.Find(names, name => name is ShareConfigTable.Ordering or ShareConfigTable.PriorityEnable) is { } set)
-            return FeatureLevelPlanner.Require(image, FeatureLevel.QueueSemantics, $"Group config '{set}'");
-        return ShareConfigTable.All.Any(config => names.Contains(config.Name))
-            ? FeatureLevelPlanner.Require(image, FeatureLevel.ShareGroups, "A share group config")
-            : Require(image);
-    }
-
     public static Plan Change(ClusterImage image, GroupConfigSpec spec)
     {
-        if (Require(image, spec.Changes) is { } tooOld)
-            return tooOld;
-
         ImmutableSortedDictionary<string, string> before = image.ConfigsOfGroup(spec.Group);
         ImmutableSortedDictionary<string, string> configs = spec.ReplacesAll ? before.Clear() : before;
         foreach (ConfigChange change in spec.Changes)
@@ -65,15 +38,6 @@ internal static class GroupConfigPlanner
                 ?? GroupConfigTable.Find(name)!.Default,
             CultureInfo.InvariantCulture);
     }
-
-    private static bool IsQueuePolicy(ConfigChange change) => change.Name switch
-    {
-        ShareConfigTable.RecordTtlMs or ShareConfigTable.RetryOvertaking or ShareConfigTable.SingleActiveConsumer =>
-            true,
-        ShareConfigTable.RemoteIndexEnable or ShareConfigTable.DeadLetterLoopAction => true,
-        ShareConfigTable.MaxRecordLocks => change.Value?.Trim().StartsWith('-') == true,
-        _ => false,
-    };
 
     private static string? Apply(ConfigChange change, ref ImmutableSortedDictionary<string, string> configs)
     {

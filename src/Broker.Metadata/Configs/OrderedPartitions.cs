@@ -42,7 +42,7 @@ internal static class OrderedPartitions
     /// <param name="hasOrderedReaders">Whether an ordered share group other than a queue's own reads the topic.</param>
     public static Plan Keep(ClusterImage image, Plan plan, bool hasOrderedReaders)
     {
-        if (image.Level < FeatureLevel.QueuePolicies || plan.Records is not [PartitionsAdded added, ..]
+        if (plan.Records is not [PartitionsAdded added, ..]
             || image.FindTopic(added.Topic) is not { } topic || topic.Settings.OrderedPartitions == Of(topic))
         {
             return plan;
@@ -55,14 +55,13 @@ internal static class OrderedPartitions
     }
 
     /// <param name="partitions">The topic's partition count.</param>
-    internal static Refusal? Validate(
-        ClusterImage image, int partitions, ImmutableSortedDictionary<string, string> configs)
+    internal static Refusal? Validate(int partitions, ImmutableSortedDictionary<string, string> configs)
     {
         if (!configs.TryGetValue(Config, out string? text))
             return null;
         return int.Parse(text, CultureInfo.InvariantCulture) > partitions
             ? new Refusal(RefusalReason.InvalidConfig, $"{Config} cannot exceed the topic's "
                 + $"{CountText.Of(partitions, "partition")}.")
-            : FeatureLevelPlanner.Require(image, FeatureLevel.QueuePolicies, $"Topic config '{Config}'");
+            : null;
     }
 }

@@ -98,17 +98,8 @@ internal static class QueueConfigs
         if (DelayQueues.RefuseConfigs(image, topic, image.FindTopic(topic)?.Configs ?? configs, configs) is { } delay)
             return delay;
         var settings = TopicSettings.From(configs);
-        if (Array.Find([MaxBacklogRecords, Overflow, UnusedExpiryMs], configs.ContainsKey) is { } policy)
-        {
-            if (!settings.IsQueue && settings is not { MaxBacklogRecords: < 0, UnusedExpiryMs: < 0 })
-            {
-                return new Refusal(
-                    RefusalReason.InvalidConfig, $"Only a queue can have {MaxBacklogRecords} or {UnusedExpiryMs}.");
-            }
-
-            if (FeatureLevelPlanner.Require(image, FeatureLevel.QueuePolicies, $"Topic config '{policy}'") is { } old)
-                return old;
-        }
+        if (!settings.IsQueue && settings is not { MaxBacklogRecords: < 0, UnusedExpiryMs: < 0 })
+            return new(RefusalReason.InvalidConfig, $"Only a queue can have {MaxBacklogRecords} or {UnusedExpiryMs}.");
 
         if (settings is { IsQueue: false, MaxBacklogBytes: < 0 })
             return null;
@@ -121,9 +112,7 @@ internal static class QueueConfigs
             : configs.GetValueOrDefault(TopicConfigTable.CleanupPolicy, "delete") != "delete"
                 ? $"A queue needs {TopicConfigTable.CleanupPolicy}=delete: compaction would remove unfinished jobs."
             : null;
-        return error is not null
-            ? new Refusal(RefusalReason.InvalidConfig, error)
-            : FeatureLevelPlanner.Require(image, FeatureLevel.Queues, settings.IsQueue ? "A queue" : "A backlog limit");
+        return error is null ? null : new Refusal(RefusalReason.InvalidConfig, error);
     }
 
     private static ImmutableDictionary<string, string> DefaultsOfOtherGroup(string group, ClusterImage image) =>

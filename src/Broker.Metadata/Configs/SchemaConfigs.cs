@@ -22,12 +22,6 @@ internal static class SchemaConfigs
         },
         ParseStrategy(configs.GetValueOrDefault(StrategyName(part))) ?? SubjectNameStrategy.TopicName);
 
-    /// <summary>An older broker would ignore these configs, and accept any record while it leads.</summary>
-    public static Refusal? Validate(ClusterImage image, ImmutableSortedDictionary<string, string> configs) =>
-        Read(configs, Key) == default && Read(configs, Value) == default
-            ? null
-            : FeatureLevelPlanner.Require(image, FeatureLevel.SchemaRegistry, "Schema validation");
-
     private static string LevelName(string part) => part == Key
         ? "broker.key.schema.validation"
         : "broker.value.schema.validation";

@@ -17,10 +17,9 @@ internal static class TopicConfigPlanner
 
         Refusal? refusal = Draft(topic, wish, out ImmutableSortedDictionary<string, string> configs)
             ?? CheckFixed(topic, configs)
-            ?? SchemaConfigs.Validate(image, configs)
             ?? ExtendedTopicConfigs.Validate(configs)
             ?? QueueConfigs.Validate(image, topic.Name, configs)
-            ?? OrderedPartitions.Validate(image, topic.Partitions.Count, configs)
+            ?? OrderedPartitions.Validate(topic.Partitions.Count, configs)
             ?? TieringConfigs.Validate(topic.Name, topic.Settings.IsTiered, configs, defaults)
             ?? CheckInternal(topic, configs, defaults);
         if (refusal is not null)

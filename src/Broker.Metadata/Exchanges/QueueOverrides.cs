@@ -52,7 +52,7 @@ internal sealed record QueueOverrides(
 
         ImmutableArray<string> before = queue.Overrides?.Configs ?? [];
         ImmutableArray<string> after = [.. before.Union(named).Where(Overrides).Order(StringComparer.Ordinal)];
-        if (image.Level >= FeatureLevel.QueueOverrides && !after.SequenceEqual(before))
+        if (!after.SequenceEqual(before))
             records.Add(new QueueOverrides(topic.Id, after));
         return Plan.Of([.. records]);
 

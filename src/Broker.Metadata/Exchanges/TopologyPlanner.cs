@@ -8,17 +8,12 @@ namespace Broker.Metadata.Exchanges;
 /// </summary>
 internal static class TopologyPlanner
 {
-    public static Refusal? RequireLevel(ClusterImage image) =>
-        FeatureLevelPlanner.Require(image, FeatureLevel.Exchanges, "Using exchanges or AMQP 0-9-1");
-
     public static Plan Change(ClusterImage image, TopologyRecord record, PolicyFilter? filter = null)
     {
-        if ((RequireLevel(image) ?? Invalid(FindProblem(image.Topology, record))) is { } refusal)
+        if (Invalid(FindProblem(image.Topology, record)) is { } refusal)
             return refusal;
         if (record is VirtualHostConfigured set)
             return set.PlanFor(image);
-        if (record is ExchangeDeclaration { Type: var type } && record.RequiredLevel > image.Level)
-            return FeatureLevelPlanner.Require(image, record.RequiredLevel, $"The exchange type {type}")!;
         if (IsDone(image.Topology, record))
             return Plan.Nothing;
         return FindConflict(image, record) is { } conflict ? conflict

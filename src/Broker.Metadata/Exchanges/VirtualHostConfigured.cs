@@ -44,9 +44,7 @@ internal sealed record VirtualHostConfigured(
         Plan host = TopologyPlanner.Change(image, new VirtualHostDeclaration(VirtualHost));
         if (host.Refusal is not null || TopologyPlanner.IsDone(image.Topology, this))
             return host;
-        return FeatureLevelPlanner.Require(image, RequiredLevel, "A default queue type") is { } tooOld
-            ? tooOld
-            : Plan.Of([.. host.Records, this]);
+        return Plan.Of([.. host.Records, this]);
     }
 
     private static bool IsTag(string? text) =>

@@ -22,7 +22,6 @@ internal static class TopicPlanner
         }
 
         Refusal? refusal = TopicConfigTable.Check(wish.Configs, out ImmutableSortedDictionary<string, string> configs)
-            ?? SchemaConfigs.Validate(image, configs)
             ?? ExtendedTopicConfigs.Validate(configs)
             ?? QueueConfigs.Validate(image, wish.Name, configs)
             ?? TieringConfigs.Validate(wish.Name, wasEnabled: false, configs, defaults)
@@ -43,7 +42,7 @@ internal static class TopicPlanner
         refusal = wish.Assignments.IsDefaultOrEmpty
             ? Place(image, wish, defaults, doubted, racks, out ImmutableArray<ImmutableArray<BrokerId>> partitions)
             : TakeAssignments(image, wish, defaults, out partitions);
-        refusal ??= OrderedPartitions.Validate(image, partitions.Length, configs)
+        refusal ??= OrderedPartitions.Validate(partitions.Length, configs)
             ?? TeamPlanner.CheckReplicas(image, wish.Name, partitions[0].Length);
         if (wish.Purpose != TopicPurpose.PendingDeadLetters)
         {

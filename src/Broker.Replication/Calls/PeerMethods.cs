@@ -38,8 +38,7 @@ internal static class PeerMethods
     public static readonly PeerMethod QueueCounters = new(157);
     public static readonly PeerMethod ShareState = new(160);
 
-    /// <summary>Called only below feature level 9.</summary>
-    public static readonly PeerMethod AppendDeadLetters = new(161);
+    // 161 is retired.
 
     public static readonly PeerMethod SubscriptionClaim = new(169);
     public static readonly PeerMethod RegisterShareGroup = new(170);

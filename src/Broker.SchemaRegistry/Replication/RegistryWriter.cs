@@ -148,7 +148,6 @@ internal sealed class RegistryWriter(
     {
         var draft = new Draft(state, log.Cluster, log.Recoveries, time.GetUtcNow().ToUnixTimeSeconds(), maxBytes())
         {
-            CheckNewer = log.CheckNewer,
             Principals = new(
                 Acls().Where(acl => acl.ResourceName.StartsWith(AclBinding.SubjectPrefix, StringComparison.Ordinal)),
                 AclResourceType.Topic),
@@ -183,9 +182,6 @@ internal sealed class RegistryWriter(
                 view.StartFollowing();
                 return true;
             }
-
-            if (error.Code == ErrorCode.UnsupportedVersion)
-                throw new RegistryException(RegistryException.NotPermitted, error.Message);
 
             _lastError = error.Code == ErrorCode.OffsetOutOfRange ? null : error.Message;
             if ((await view.SyncAsync(RegistryService.Timeout)).Offset > offset)

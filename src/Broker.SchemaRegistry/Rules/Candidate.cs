@@ -42,7 +42,7 @@ internal sealed class Candidate
             throw SchemaParser.Invalid($"its references have over {MaxReferencesLength} characters. Use fewer.");
 
         ParsedSchema parsed = SchemaParser.Parse(state, request.Format, request.Text, references);
-        (_warning, NewerFeature) = (parsed.Warning, parsed.NewerFeature);
+        _warning = parsed.Warning;
         _isDescriptor = parsed is ProtobufSchema { IsFromDescriptor: true };
         _parsed = parsed.EstimatedBytes <= MaxRetainedBytes ? parsed : null;
         _text = _isNormalized ? parsed.Normalized : parsed.Canonical;
@@ -63,9 +63,6 @@ internal sealed class Candidate
 
     /// <summary>Without an id and a text.</summary>
     public StoredSchema Schema { get; }
-
-    /// <inheritdoc cref="ParsedSchema.NewerFeature"/>
-    public string? NewerFeature { get; }
 
     public StoredSchema ToStored(int id) => (Schema with { Id = id }).WithText(_text);
 

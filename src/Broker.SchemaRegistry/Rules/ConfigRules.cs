@@ -27,14 +27,6 @@ internal static class ConfigRules
     public static SubjectConfig SetConfig(Draft draft, SubjectConfig change)
     {
         RequireWritable(draft.State, change.Subject);
-        if (change.HasPolicies && draft.CheckNewer("Setting validateFields or compatibilityPolicy") is { } tooEarly)
-        {
-            // Until then, the defaults apply everywhere.
-            change = change is { ValidateFields: true } or { IsLenient: true }
-                ? throw new RegistryException(NotPermitted, tooEarly)
-                : change with { ValidateFields = null, IsLenient = null };
-        }
-
         return Store(draft, change.Or(draft.State.OwnConfig(change.Subject)));
     }
 

@@ -29,9 +29,6 @@ internal sealed class Draft
 
     public RegistryState State { get; private set; }
 
-    /// <inheritdoc cref="Server.Routing.Schemas.ISchemaLog.CheckNewer"/>
-    public Func<string, string?> CheckNewer { get; init; } = _ => null;
-
     /// <summary>The subjects of one principal share their part of the reserve.</summary>
     public PrefixPrincipals? Principals { get; init; }
 

@@ -51,9 +51,6 @@ internal static class Registration
                 throw Candidate.MissingReference(name, target, number);
         }
 
-        if (candidate.NewerFeature is { } feature && draft.CheckNewer($"A schema with {feature}") is { } tooEarly)
-            throw new RegistryException(InvalidSchema, tooEarly);
-
         int version = ChooseVersion(state, candidate, isImport);
         if (!isImport && candidate.FindConflicts(state, parser, only: null, token) is [_, ..] conflicts)
         {

@@ -13,7 +13,7 @@ internal static class RegistryCodec
     private const sbyte FormatVersion = 1;
     private const sbyte Unset = -1;
 
-    /// <summary>Only for a config that needs its two further settings, from feature level 10.</summary>
+    /// <summary>Only for a config that needs its two further settings.</summary>
     private const sbyte PolicyFormatVersion = 2;
 
     private static readonly SchemaFormat[] Formats = [SchemaFormat.Avro, SchemaFormat.Protobuf, SchemaFormat.Json];

@@ -111,7 +111,6 @@ internal sealed class AvroParser : IDisposable
     {
         foreach (var repeated in _replaced.GroupBy(each => each.FullName))
         {
-            Definitions.NewerFeature = "a type that is defined again in a reference";
             var last = Declarations[repeated.Key];
             var identity = AvroIdentity.Of(Declarations, last);
             if (repeated.FirstOrDefault(each => AvroIdentity.Of(Declarations, each) != identity) is { } other)

@@ -31,7 +31,6 @@ internal sealed class AvroSchema : ParsedSchema
         return new AvroSchema(root, references, AvroPrinter.Print(json, sorted: false), bytes)
         {
             Warning = parser.Warning,
-            NewerFeature = parser.Definitions.NewerFeature,
         };
     }
 

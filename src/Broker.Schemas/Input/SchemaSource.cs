@@ -103,9 +103,6 @@ internal sealed class Definitions
             "Use fewer or smaller constants, defaults and patterns.");
     }
 
-    /// <inheritdoc cref="ParsedSchema.NewerFeature"/>
-    public string? NewerFeature { get; set; }
-
     public void Add(long bytes)
     {
         Bytes += bytes;

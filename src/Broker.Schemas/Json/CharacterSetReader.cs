@@ -14,9 +14,6 @@ internal sealed partial class CharacterSetReader(string source, bool ignoresCase
     /// <summary>Whether the pattern names half of a surrogate pair, and so was written for UTF-16 code units.</summary>
     public bool HasSurrogate { get; private set; }
 
-    /// <summary>Whether the pattern has syntax that version 1.0.0 refuses.</summary>
-    public bool IsNewer { get; private set; }
-
     /// <summary>Reads a class, or a character that .NET would match differently. Null for anything else.</summary>
     public CharacterSet? Read(ref int at)
     {
@@ -59,7 +56,6 @@ internal sealed partial class CharacterSetReader(string source, bool ignoresCase
             // Beside a class such as \d, a hyphen stands for itself.
             at++;
             var end = ReadAtom(ref at);
-            IsNewer |= end.Single is null || first > char.MaxValue;
             set.Add(end);
             set.Ranges.AddRange(end.Single is not { } last ? [(first, first), ('-', '-')]
                 : first <= last ? [(first, last)]
@@ -104,8 +100,6 @@ internal sealed partial class CharacterSetReader(string source, bool ignoresCase
         {
             return new CharacterSet { Blocks = "\\" + escape };
         }
-
-        IsNewer |= name is "LC" or { Length: > 2 };
         var set = UnicodeProperties.Find(name) ?? throw new ArgumentException(
             $"the Unicode property {Excerpt.Of(name)} is not supported, unlike general categories and ranges");
         return escape[0] == 'P' ? set.Complement() : set;
@@ -125,7 +119,6 @@ internal sealed partial class CharacterSetReader(string source, bool ignoresCase
                 ? "\a\b\t\n\v\f\r\e"[control]
                 : char.ConvertToUtf32(escape, 0),
         };
-        IsNewer |= escape is ['u', '{', ..];
         HasSurrogate |= value is >= 0xD800 and <= 0xDFFF;
         return value <= CharacterSet.MaxCodePoint ? value : throw new ArgumentException("an escape is beyond Unicode");
     }

@@ -137,7 +137,6 @@ internal sealed class JsonAssertions(Definitions definitions)
             throw json.Error(at, "the schema's patterns are too complex together. Use fewer or simpler ones.");
         }
 
-        definitions.NewerFeature ??= pattern.IsNewer ? $"the pattern '{Excerpt.Of(source)}'" : null;
         definitions.Add(pattern.EstimatedBytes);
         return pattern;
     }

@@ -57,9 +57,6 @@ internal sealed class JsonPattern
     /// </summary>
     public long Cost { get; private set; }
 
-    /// <inheritdoc cref="CharacterSetReader.IsNewer"/>
-    public bool IsNewer { get; private set; }
-
     public long EstimatedBytes =>
         2_000 + (36L * Source.Length) + (4L * _translated.Length) +
         (_statesPerCharacter > 0 ? 24 * MaxRetainedStates : 0);
@@ -196,7 +193,6 @@ internal sealed class JsonPattern
 
         _fixedStates = states;
         Cost += quantifiers * (quantifiers + source.AsSpan().Count('|')) * (source.Length + 300);
-        IsNewer = reader.IsNewer;
 
         // A backreference must tell all characters apart.
         var alphabet = new PatternAlphabet(

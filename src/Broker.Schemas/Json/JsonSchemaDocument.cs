@@ -37,7 +37,6 @@ internal sealed class JsonSchemaDocument : ParsedSchema
         return new JsonSchemaDocument(root, Print(json, sorted: false), title, compiler.Definitions.Bytes)
         {
             ReferencesHash = digest.Value,
-            NewerFeature = compiler.Definitions.NewerFeature,
         };
     }
 

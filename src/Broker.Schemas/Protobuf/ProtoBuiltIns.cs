@@ -68,7 +68,7 @@ internal static class ProtoBuiltIns
             Message("TimeOfDay", "int32 hours, int32 minutes, int32 seconds, int32 nanos"),
     };
 
-    /// <summary>Whole files, which version 1.0.0 lacks: mostly the languages' features for editions.</summary>
+    /// <summary>Whole files, which other registries may lack: mostly the languages' features for editions.</summary>
     private static readonly Dictionary<string, string> Newer = new()
     {
         ["confluent/type/variant.proto"] =

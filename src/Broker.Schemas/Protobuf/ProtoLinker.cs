@@ -27,9 +27,6 @@ internal sealed class ProtoLinker(List<SchemaSource> references)
 
     public Definitions Definitions { get; } = new();
 
-    /// <inheritdoc cref="ParsedSchema.NewerFeature"/>
-    public string? NewerFeature => _parsed.NewerFeature;
-
     public static string InvalidName(string name) =>
         $"'{Excerpt.Of(name)}' is not a valid name. Use letters, digits and underscores, and at most " +
         $"{SchemaLimits.MaxNameLength} characters with the enclosing names.";
@@ -126,7 +123,6 @@ internal sealed class ProtoLinker(List<SchemaSource> references)
             return ProtoFile.Read(source, _parsed);
         }
 
-        _parsed.NewerFeature ??= ProtoBuiltIns.IsNewer(path) ? $"the built-in import {path}" : null;
         return ProtoBuiltIns.Load(path) ?? throw importer.Error(
             path,
             $"the import '{Excerpt.Of(path)}' is unknown. Register that file, and add a reference with this name.");
@@ -173,7 +169,6 @@ internal sealed class ProtoLinker(List<SchemaSource> references)
                     file.Error(declared, $"enum {Excerpt.Of(declared.Name)} needs a first value of 0. Add one.");
                 bool isSorted = declared.Value.FirstOrDefault(value => value.Number >= 0)?.Number == 0;
                 file.Warning = isSorted ? error.Message : throw error;
-                _parsed.NewerFeature = "an enum that starts with a negative value";
             }
 
             var reserved = new Reserved(

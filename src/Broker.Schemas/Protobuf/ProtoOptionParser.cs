@@ -64,7 +64,6 @@ internal sealed class ProtoOptionParser(ProtoLexer lexer, Definitions definition
         bool isCustom = option.Name.Any(part => part.IsExtension) || (lexer.Text == "{" && first != "features");
         if (isCustom || (first == "feature_support" && option.Name.Count == 2 && type.ByName.ContainsKey(first)))
         {
-            definitions.NewerFeature ??= isCustom ? null : "the option feature_support without braces";
             ParseValue(option);
             custom.Add(option);
         }

@@ -114,13 +114,9 @@ internal sealed class ProtoParser
         _lexer.Expect(";");
     }
 
-    private string NextOfEdition2024()
-    {
-        _definitions.NewerFeature = "the syntax of edition 2024";
-        return _file.Edition == Edition._2024
-            ? _lexer.Next()
-            : throw _lexer.Error($"'{_lexer.Text}' needs edition 2024 here. Remove it, or change the edition.");
-    }
+    private string NextOfEdition2024() => _file.Edition == Edition._2024
+        ? _lexer.Next()
+        : throw _lexer.Error($"'{_lexer.Text}' needs edition 2024 here. Remove it, or change the edition.");
 
     /// <summary>The same words can be a field's type and name, as in "local message = 1".</summary>
     private SymbolVisibility? ParseVisibility() =>

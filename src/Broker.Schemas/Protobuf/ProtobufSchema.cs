@@ -83,11 +83,7 @@ internal sealed class ProtobufSchema : ParsedSchema
         if (!file.IsBinary)
         {
             long bytes = linker.Definitions.Bytes + SchemaSource.BytesOf(references);
-            return new ProtobufSchema(file, references, canonical, bytes)
-            {
-                NewerFeature = linker.NewerFeature,
-                Warning = file.Warning,
-            };
+            return new ProtobufSchema(file, references, canonical, bytes) { Warning = file.Warning };
         }
 
         // The text is what gets stored, so the schema is built from it and not from the descriptor.

@@ -81,7 +81,7 @@ internal static class AdminTable
         services.Admin.Add(ProtectionOperations.Add, protections.AddAsync);
         services.Admin.Add(ProtectionOperations.Remove, protections.RemoveAsync);
         QueueRequests groups = new(router.Requests);
-        QueueContents contents = new(services.Cluster, services.ShareStates!, groups, router);
+        QueueContents contents = new(services.ShareStates!, groups, router);
         DeletionCheck check = new(
             services.Cluster, contents, new(services.Cluster, readers, contents, router, services.Time),
             router.Subscriptions, groups, services.Authorizer, services.Time);
@@ -120,7 +120,7 @@ internal static class AdminTable
         QueueRequests groups = new(router.Requests);
         QueueChanges changes =
             new(cluster, control.Client, services.LiveOptions, services.Ids, services.Authorizer, audit);
-        QueueContents contents = new(cluster, services.ShareStates!, groups, router);
+        QueueContents contents = new(services.ShareStates!, groups, router);
         QueueDeleter deleter = new(
             cluster, changes, check, contents, router.Subscriptions, groups, new(router.Requests, router.Leaders),
             topics, services.ProtectionGuard, authorizer, audit);
@@ -197,8 +197,8 @@ internal static class AdminTable
     {
         JobTopics topics = new(services.Cluster, router.Subscriptions, services.Authorizer);
         JobPurger purger = new(
-            services.Cluster, names, topics, services.ShareGroupService, services.ShareStates!, router.Leaders,
-            services.ProtectionGuard, services.Audit);
+            names, topics, services.ShareGroupService, services.ShareStates!, router.Leaders, services.ProtectionGuard,
+            services.Audit);
         QueueTrimmer trimmer = new(services.Cluster, services.ShareStates!, services.Authorizer, services.Audit);
         services.Admin.Add(QueueOperations.Trim, trimmer.TrimAsync);
         JobBrowser browser = new(
@@ -214,7 +214,7 @@ internal static class AdminTable
     {
         (IClusterView cluster, Authorizer authorizer) = (services.Cluster, services.Authorizer);
         QueueRequests groups = new(router.Requests);
-        QueueContents contents = new(cluster, services.ShareStates!, groups, router);
+        QueueContents contents = new(services.ShareStates!, groups, router);
         LogRequests logs = new(router.Requests, router.Leaders);
         DeadLetterSpace space = new(cluster, services.ShareStates!, groups, logs, authorizer);
         RedriveCapacity capacity = new(cluster, flow);

@@ -33,8 +33,7 @@ internal static class NodeRouting
         Func<EntryChecks> checks = () => new(authenticates, authorizer.IsEnabled);
         var lanes = new PeerLanes(mesh, services.Cluster, checks, services.Options.Resources.LaneBytes, services.Time);
         var pool = new TunnelPool(tunnels, () => authorizer.IsEnabled, services.Time);
-        var fallback = new TunnelCalls(services.Cluster, pool, mesh);
-        var leaders = new LeaderCalls(services.Cluster, local, lanes, fallback, services.Deadlines);
+        var leaders = new LeaderCalls(services.Cluster, local, lanes, services.Deadlines);
         var subscriptions = new ShareSubscriptions(
             leaders, services.CoordinatorTopics.Offsets, services.ConfigAlteration,
             services.Loggers.CreateLogger("Broker.Queues"));
@@ -44,7 +43,7 @@ internal static class NodeRouting
         {
             Leaders = leaders,
             Requests = requests,
-            Inspector = new BrokerInspector(mesh, inspection, new TunnelInspection(requests), services.Time),
+            Inspector = new BrokerInspector(mesh, inspection, services.Time),
             Authorizer = services.Authorizer,
             Quotas = services.QuotaLimiter,
             Metadata = services.MetadataService,
@@ -65,7 +64,6 @@ internal static class NodeRouting
         router.Inspector.Serve();
         services.QueueService.SoleConsumers.Leaders.Serve(mesh);
         lanes.Serve(local);
-        fallback.Serve(queues.DeadLetters);
         queues.DeadLetters.Route = router.AppendDeadLettersAsync;
         queues.DeadLetters.CreateTopic = router.ImplicitQueues.CreateDeadLetterTopicAsync;
         work.Add(router.RunAsync);

@@ -183,7 +183,7 @@ internal sealed class NodeServices
 
     private OrderGuard? OrderGuard => field ??= ShareStates is null ? null : new(Cluster, ShareStates);
 
-    private ShareGroupFinder ShareGroupFinder => field ??= new(Cluster, Groups, Authorizer);
+    private ShareGroupFinder ShareGroupFinder => field ??= new(Groups, Authorizer);
 
     private LoggerConfigs LoggerConfigs => field ??= new(Loggers as LoggerLevels, Options.Id);
 }

@@ -89,7 +89,7 @@ internal sealed class SharePartition : Deadline
     /// <summary>The last purge that was started.</summary>
     public Task<ShareStateResult>? Purge { get; set; }
 
-    public bool NeedsIndex => !_isClosed && (_machine?.Index is not null || (IsQueue && IsExtended));
+    public bool NeedsIndex => !_isClosed && (_machine?.Index is not null || IsQueue);
 
     public bool IsClosed => _isClosed;
 
@@ -100,8 +100,7 @@ internal sealed class SharePartition : Deadline
     public bool IsQueue => Store.Settings.IsQueue && Group == Topic;
 
     /// <summary>Whether this is a dead-letter topic's own group, whose ledger has the state of each letter.</summary>
-    public bool ReceivesDeadLetters => Group == Topic && !IsQueue && DeadLetterTopics.IsDefaultName(Topic)
-        && _resources.Cluster.Image.Level >= FeatureLevel.QueuePolicies;
+    public bool ReceivesDeadLetters => Group == Topic && !IsQueue && DeadLetterTopics.IsDefaultName(Topic);
 
     public bool DropsOldest => IsQueue && Config.DropsOldest;
 
@@ -224,8 +223,6 @@ internal sealed class SharePartition : Deadline
     /// <summary>Whether all readable records are finished. Under the lock.</summary>
     private bool IsDrained => !_isClosed && Store.IsAttached && _machine is { Ledger.IsProvisional: false } machine
         && machine.Ledger.FirstOpen >= Limit && !machine.TryFindReady(0, Limit, out _);
-
-    private bool IsExtended => _resources.Cluster.Image.Level >= FeatureLevel.QueueSemantics;
 
     /// <summary>The members that compete for a fetch's records. Use it only inside <see cref="Enter"/>.</summary>
     public List<string> FetchingLike(Acquisition fetch) => _watches is { Count: > 0 } && fetch.Selector is null
@@ -703,9 +700,9 @@ internal sealed class SharePartition : Deadline
             Arm(0);
         if (config != machine.Config && IsReplicated)
             machine.Ledger.ConfigIndex = Math.Max(machine.Ledger.ConfigIndex, _configImage!.Index);
-        machine.Configure(config, IsQueue, IsExtended);
+        machine.Configure(config, IsQueue);
         machine.KeepsLetters = machine.Ledger.TakesDeadLetters && ReceivesDeadLetters;
-        machine.Ledger.SelectForm(allowsDense: _configImage!.Level >= FeatureLevel.DenseShareState);
+        machine.Ledger.SelectForm();
         LimitMemory(machine);
         if (_resources.Skipped - _skipped is { Ticks: > 0 } skipped)
         {

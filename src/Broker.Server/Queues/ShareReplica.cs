@@ -270,7 +270,6 @@ internal sealed class ShareReplica(Partition partition, string topic, QueueResou
 
     void IReplicaStateMachine.WriteCheckpoint(IBufferWriter<byte> into)
     {
-        // Without share state, the checkpoint stays readable by brokers below the feature level.
         if (_committed is not { Count: > 0 })
         {
             Inner.WriteCheckpoint(into);

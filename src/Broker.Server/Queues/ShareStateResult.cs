@@ -36,11 +36,11 @@ internal sealed record ShareStateResult(ErrorCode Error, long StartOffset = -1, 
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public long[]? Jobs { get; init; }
 
-    /// <summary>More about each of <see cref="Jobs"/>. Null from a leader before release 1.3.0.</summary>
+    /// <summary>More about each of <see cref="Jobs"/>.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public JobDetail[]? Details { get; init; }
 
-    /// <summary>For each requested message id, whether it is known. Null from a leader before release 1.4.0.</summary>
+    /// <summary>For each requested message id, whether it is known.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public bool[]? KnownIds { get; init; }
 

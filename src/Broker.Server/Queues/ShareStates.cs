@@ -21,10 +21,7 @@ internal sealed class ShareStates(IClusterView cluster, PeerMesh mesh, ShareRepl
     public static readonly PeerCall<ShareStateCall, ShareStateResult[]> Call = new(
         PeerMethods.ShareState,
         PeerCodec.Json(ShareStateJson.Default.ShareStateCall),
-        PeerCodec.Json(ShareStateJson.Default.ShareStateResultArray))
-    {
-        RequiredLevel = FeatureLevel.ShareGroups,
-    };
+        PeerCodec.Json(ShareStateJson.Default.ShareStateResultArray));
 
     private static readonly TimeSpan AttemptTimeout = TimeSpan.FromSeconds(3);
     private static readonly ShareStateResult NotLeader = new(ErrorCode.NotLeaderOrFollower);
@@ -45,7 +42,7 @@ internal sealed class ShareStates(IClusterView cluster, PeerMesh mesh, ShareRepl
         CancellationToken cancellation) => RouteAsync(
             group, [.. offsets.Select(each => (each.Partition, new Reset(each.StartOffset)))], timeout, cancellation);
 
-    /// <summary>Starts the group at the first offset wherever it has no state. From level 11.</summary>
+    /// <summary>Starts the group at the first offset wherever it has no state.</summary>
     public Task<ShareStateResult[]> StartAsync(
         string group, IReadOnlyList<PartitionId> partitions, TimeSpan timeout, CancellationToken cancellation) =>
         RouteAsync(group, partitions, new Start(), timeout, cancellation);
@@ -60,7 +57,7 @@ internal sealed class ShareStates(IClusterView cluster, PeerMesh mesh, ShareRepl
         long deletion, IReadOnlyList<PartitionId> partitions, TimeSpan timeout, CancellationToken cancellation) =>
         RouteAsync("", partitions, new Fence(deletion), timeout, cancellation);
 
-    /// <summary>Sets <see cref="ShareStateResult.Jobs"/> where there is state. From feature level 11.</summary>
+    /// <summary>Sets <see cref="ShareStateResult.Jobs"/> where there is state.</summary>
     public Task<ShareStateResult[]> DescribeJobsAsync(
         string group,
         IReadOnlyList<(PartitionId Partition, long[] Offsets)> jobs,
@@ -68,7 +65,7 @@ internal sealed class ShareStates(IClusterView cluster, PeerMesh mesh, ShareRepl
         CancellationToken cancellation) => RouteAsync(
             group, [.. jobs.Select(each => (each.Partition, new DescribeJobs(each.Offsets)))], timeout, cancellation);
 
-    /// <summary>Finishes all records that are not locked, held or pending dead letters. From level 11.</summary>
+    /// <summary>Finishes all records that are not locked, held or pending dead letters.</summary>
     /// <param name="before">Ends at the first record with at least this timestamp.</param>
     public Task<ShareStateResult[]> PurgeAsync(
         string group,
@@ -77,12 +74,12 @@ internal sealed class ShareStates(IClusterView cluster, PeerMesh mesh, ShareRepl
         TimeSpan timeout,
         CancellationToken cancellation) => RouteAsync(group, partitions, new Purge(before), timeout, cancellation);
 
-    /// <summary>Deletes the records of a queue that precede its first unfinished job. From level 12.</summary>
+    /// <summary>Deletes the records of a queue that precede its first unfinished job.</summary>
     public Task<ShareStateResult[]> TrimAsync(
         string queue, IReadOnlyList<PartitionId> partitions, TimeSpan timeout, CancellationToken cancellation) =>
         RouteAsync(queue, partitions, new Trim(), timeout, cancellation);
 
-    /// <summary>Sets <see cref="ShareStateResult.Letters"/> for a topic NAME.dlq. From level 11.</summary>
+    /// <summary>Sets <see cref="ShareStateResult.Letters"/> for a topic NAME.dlq.</summary>
     public Task<ShareStateResult[]> LettersAsync(
         IReadOnlyList<(PartitionId Partition, LetterRequest Request)> requests,
         TimeSpan timeout,
@@ -150,7 +147,7 @@ internal sealed class ShareStates(IClusterView cluster, PeerMesh mesh, ShareRepl
         if (share.IsQueue && replica.SlowestReader is { } reader)
             described = described with { SlowestReader = reader };
 
-        // A redrive that has not seen level 11 yet would browse, and pass parked dead letters for good.
+        // A redrive that takes this topic for a queue would browse, and pass parked dead letters for good.
         if (share.ReceivesDeadLetters)
             described = described with { TakesDeadLetters = false };
         return await share.Flush() && await share.ConfirmLeadershipAsync() ? described : NotLeader;
@@ -175,8 +172,6 @@ internal sealed class ShareStates(IClusterView cluster, PeerMesh mesh, ShareRepl
     private async Task<ShareStateResult[]> RouteAsync(
         string group, Step[] steps, TimeSpan timeout, CancellationToken cancellation)
     {
-        if (cluster.Image.Level < Call.RequiredLevel)
-            return [.. steps.Select(_ => new ShareStateResult(ErrorCode.UnsupportedVersion))];
         ShareStateResult[] results = await new Retries(time, timeout, cancellation).RunAsync(
             steps, each => LeaderOf(each) ?? BrokerId.None, SendAsync, each => each.Error == NotLeader.Error);
         cancellation.ThrowIfCancellationRequested();

@@ -6,16 +6,14 @@ namespace Broker.Server.Queues;
 /// <param name="Committed">By partition, the lowest offset of any consumer group; long.MaxValue without one.</param>
 internal sealed record TopicReaders(long[] Committed, List<string> ShareGroups)
 {
-    /// <summary>The offsets of each consumer group. Null if a coordinator is older than 1.3.0.</summary>
-    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
-    public Dictionary<string, long[]>? Offsets { get; set; }
+    /// <summary>The offsets of each consumer group.</summary>
+    public Dictionary<string, long[]> Offsets { get; set; } = [];
 
     /// <summary>The group of the Kafka Streams application whose internal topic it is.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Generator { get; set; }
 
-    public static TopicReaders None(int partitions) =>
-        new([.. Enumerable.Repeat(long.MaxValue, partitions)], []) { Offsets = [] };
+    public static TopicReaders None(int partitions) => new([.. Enumerable.Repeat(long.MaxValue, partitions)], []);
 
     public void Add(TopicReaders other)
     {
@@ -23,14 +21,13 @@ internal sealed record TopicReaders(long[] Committed, List<string> ShareGroups)
         for (int i = 0; i < Committed.Length; i++)
             Committed[i] = Math.Min(Committed[i], other.Committed[i]);
         Generator ??= other.Generator;
-        Offsets = other.Offsets is null ? null : Offsets;
-        foreach ((string group, long[] offsets) in other.Offsets ?? [])
-            Offsets?.TryAdd(group, offsets);
+        foreach ((string group, long[] offsets) in other.Offsets)
+            Offsets.TryAdd(group, offsets);
     }
 
-    /// <summary>The consumer group that has the <see cref="Committed"/> offset; null if that is unknown.</summary>
+    /// <summary>The consumer group that has the <see cref="Committed"/> offset; null if there is none.</summary>
     public string? SlowestIn(int partition) =>
-        Offsets?.Where(each => each.Value[partition] == Committed[partition]).Select(each => each.Key)
+        Offsets.Where(each => each.Value[partition] == Committed[partition]).Select(each => each.Key)
             .Min(StringComparer.Ordinal);
 }
 

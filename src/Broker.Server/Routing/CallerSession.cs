@@ -44,11 +44,6 @@ internal sealed class CallerSession(Router router, CallerAccess access, IHeldRec
 
     private ClusterImage Image => Leaders.Cluster.Image;
 
-    private RouteError? LevelError =>
-        FeatureLevelPlanner.Require(Image, FeatureLevel.RoutingLanes, "This operation") is { } old
-            ? new(ErrorCode.UnsupportedVersion, old.Message)
-            : null;
-
     public async ValueTask<Routed<Destination>> ResolveAsync(
         string name, AclOperation operation, bool autoCreate = false)
     {
@@ -156,39 +151,19 @@ internal sealed class CallerSession(Router router, CallerAccess access, IHeldRec
         Destination topic, string group, ReadPosition[] positions, FetchOptions options)
     {
         options = options with { Wait = TimeSpan.Zero };
-        return LevelError is { } error
-            ? Task.FromResult(new FetchResult([], error))
-            : PollAsync(new TopicPoll(Leaders, access, topic, group, positions, options, NewPage(options)), default);
+        return PollAsync(new TopicPoll(Leaders, access, topic, group, positions, options, NewPage(options)), default);
     }
 
-    public RouteError? Identify(ConsumerTraits traits, string? name = null, int priority = 0)
+    public void Identify(ConsumerTraits traits, string? name = null, int priority = 0)
     {
         traits |= name is null ? ConsumerTraits.None : ConsumerTraits.Named;
-        string feature = traits.HasFlag(ConsumerTraits.Exclusive) ? "An exclusive consumer"
-            : name is null ? "A concurrent consumer"
-            : "A named consumer";
-        if (traits != ConsumerTraits.None
-            && FeatureLevelPlanner.Require(Image, FeatureLevel.QueuePolicies, feature) is { } old)
-        {
-            return new(ErrorCode.UnsupportedVersion, old.Message);
-        }
-
-        if (priority != 0
-            && FeatureLevelPlanner.Require(Image, FeatureLevel.ConsumerPriorities, "A consumer priority") is { } lower)
-        {
-            return new(ErrorCode.InvalidRequest, lower.Message);
-        }
-
         (_member.Traits, _member.Priority) = (traits, priority);
         if (name is not null)
             _member.Id = NamedHolders.Create(access.Caller.Principal.Name, name, _member.Id);
-        return null;
     }
 
     public async Task<RouteError?> AttachAsync(Destination topic, string group)
     {
-        if (Image.Level < FeatureLevel.QueuePolicies)
-            return null;
         (Destination? found, RouteError? error) = access.Refresh(topic, AclOperation.Read);
         if ((error ?? AuthorizeGroup(group)) is { } denial)
             return _member.Traits.HasFlag(ConsumerTraits.Exclusive) ? denial : null;
@@ -216,7 +191,7 @@ internal sealed class CallerSession(Router router, CallerAccess access, IHeldRec
     public Task<FetchResult> ReceiveAsync(
         Destination topic, string group, FetchOptions options, CancellationToken stop)
     {
-        if (QueueService.Parse(options.Selector, Image, out Selector? selector) is { } invalid)
+        if (QueueService.Parse(options.Selector, out Selector? selector) is { } invalid)
             return Task.FromResult(new FetchResult([], new(invalid.Code, invalid.Message!)));
 
         options = options with { Selector = selector?.Text };
@@ -224,9 +199,7 @@ internal sealed class CallerSession(Router router, CallerAccess access, IHeldRec
         {
             HasStandbys = () => MayBeSole(topic, group),
         };
-        return _member.HasSessionLocks && LevelError is { } error
-            ? Task.FromResult(new FetchResult([], error))
-            : PollAsync(poll, stop);
+        return PollAsync(poll, stop);
     }
 
     public async Task<RouteError?[]> AcknowledgeAsync(
@@ -257,20 +230,20 @@ internal sealed class CallerSession(Router router, CallerAccess access, IHeldRec
     public async Task<RouteError?> SubscribeAsync(Destination topic, string group, SubscriptionFilter? filter = null)
     {
         (TopicImage? found, RouteError? error) = access.Find(topic, AclOperation.Read);
-        return error ?? AuthorizeGroup(group) ?? LevelError
+        return error ?? AuthorizeGroup(group)
             ?? await router.Subscriptions.CreateAsync(access.Authorized, found!, group, filter, router.Ids.NewGuid());
     }
 
     public async Task<Routed<string[]>> FindSubscriptionAsync(string group)
     {
-        if ((access.AuthorizeGroup(AclOperation.Describe, group) ?? LevelError) is { } error)
+        if (access.AuthorizeGroup(AclOperation.Describe, group) is { } error)
             return error;
         (string[]? topics, RouteError? failure) = await router.Subscriptions.FindAsync(access.Authorized, group);
         return new(topics?.Where(topic => router.Authorizer.CanSeeTopic(access.Caller, topic)).ToArray(), failure);
     }
 
     public async Task<RouteError?> UnsubscribeAsync(string group) =>
-        access.AuthorizeGroup(AclOperation.Delete, group) ?? LevelError
+        access.AuthorizeGroup(AclOperation.Delete, group)
         ?? await router.Subscriptions.DeleteAsync(access.Authorized, group);
 
     public Task<Routed<Destination>> CreateTemporaryQueueAsync() => CreateTemporaryAsync(isQueue: true);
@@ -300,8 +273,6 @@ internal sealed class CallerSession(Router router, CallerAccess access, IHeldRec
 
     public async Task<Routed<ICallerTransaction>> BeginTransactionAsync(TimeSpan timeout)
     {
-        if (LevelError is { } old)
-            return old;
         if (!_calls.TryEnter())
             return Closed;
         try

@@ -73,10 +73,10 @@ internal interface ICallerSession : IDisposable
     /// </summary>
     Task<FetchResult> BrowseAsync(Destination topic, string group, ReadPosition[] positions, FetchOptions options);
 
-    /// <summary>Describes the session as a consumer before it receives. Returns why it cannot be, or null.</summary>
+    /// <summary>Describes the session as a consumer before it receives.</summary>
     /// <param name="name">With timed locks: a caller's sessions of the same name are one consumer.</param>
     /// <param name="priority">It gets records only while no consumer with a higher one can take them.</param>
-    RouteError? Identify(ConsumerTraits traits, string? name = null, int priority = 0);
+    void Identify(ConsumerTraits traits, string? name = null, int priority = 0);
 
     /// <summary>
     /// With session locks: makes the session count as a consumer before it receives, until it is disposed.
@@ -87,7 +87,7 @@ internal interface ICallerSession : IDisposable
     /// </returns>
     Task<RouteError?> AttachAsync(Destination topic, string group);
 
-    /// <summary>The session stops counting as a consumer, and keeps its locks. Needs feature level 11.</summary>
+    /// <summary>The session stops counting as a consumer, and keeps its locks.</summary>
     Task DetachAsync(Destination topic, string group);
 
     /// <summary>

@@ -14,7 +14,7 @@ internal interface IRouter
     /// </param>
     /// <param name="held">
     /// Null gives timed locks: they last for the group's lock duration, and any session can acknowledge them.
-    /// Otherwise the session receives from one group and topic, with session locks, which need feature level 9. They
+    /// Otherwise the session receives from one group and topic, with session locks. They
     /// last until it is disposed or the leader loses contact with this broker; the delivery then counts, without a
     /// backoff.
     /// </param>

@@ -147,19 +147,6 @@ public sealed class RabbitLoginTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task An_older_feature_level_is_refused_with_the_remedy()
-    {
-        await StartAsync(("metadata.founding.level", "10"));
-        RawClient client = await DialAsync();
-        await client.LogInAsync();
-
-        Reply refusal = await client.OpenAsync();
-
-        Assert.Equal(Method.ConnectionClose, refusal.Method);
-        Assert.Contains("broker cluster finalize", refusal.Text);
-    }
-
-    [Fact]
     public async Task A_controlled_shutdown_closes_connections_and_requeues_their_messages()
     {
         await StartAsync();

@@ -126,7 +126,9 @@ internal sealed class MemoryRouter(TimeProvider time) : IRouter
         public Task<RouteError?> WhenRevokedAsync(AclOperation operation, string topic, string? group) =>
             Task.FromResult<RouteError?>(null);
 
-        public RouteError? Identify(ConsumerTraits traits, string? name, int priority) => null;
+        public void Identify(ConsumerTraits traits, string? name, int priority)
+        {
+        }
 
         public Task DetachAsync(Destination topic, string group) => Task.CompletedTask;
 

@@ -174,15 +174,12 @@ public sealed class PolicyTests
     [InlineData("^orders.(?!parked)", "orders.parked", false)]
     [InlineData(@"^(?!amq\.)shop(?!.*\.dlq$)|^x", "shop.a.dlq", false)]
     [InlineData("^(?=(a+)+b)", "aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa", false)]
-    public void A_lookaround_after_a_prefix_needs_no_backtracking_but_a_feature_level(
-        string pattern, string name, bool matches)
+    public void A_lookaround_after_a_prefix_needs_no_backtracking(string pattern, string name, bool matches)
     {
         TopologyRecord[] policy = [Policy("p", "'expires':5") with { Pattern = pattern }];
-        ClusterImage older = _bench.Image with { Level = FeatureLevel.Lookarounds - 1 };
 
         Assert.Null(PolicyPlanner.Change(_bench.Image, policy, out _).Refusal);
         Assert.Equal(matches, PolicyPattern.Matches(pattern, name));
-        Assert.Equal(RefusalReason.LevelTooOld, PolicyPlanner.Change(older, policy, out _).Refusal?.Reason);
     }
 
     [Fact]

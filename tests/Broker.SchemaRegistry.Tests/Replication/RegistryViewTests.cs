@@ -87,8 +87,6 @@ public sealed class RegistryViewTests
 
         public int Recoveries => log.Recoveries;
 
-        public string? CheckNewer(string feature) => log.CheckNewer(feature);
-
         public Task<(long End, RouteError? Error)> FindEndAsync() => log.FindEndAsync();
 
         public async Task<(FetchResult Page, long Next)> ReadAsync(long offset, CancellationToken stop)

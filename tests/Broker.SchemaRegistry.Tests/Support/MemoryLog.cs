@@ -22,16 +22,12 @@ internal sealed class MemoryLog : ISchemaLog
 
     public int Recoveries { get; init; }
 
-    public bool IsFinalized { get; set; } = true;
-
     public bool IsDown { get; set; }
 
     /// <summary>Decides per append whether its request, or else its response, is lost.</summary>
     public Func<(bool Request, bool Response)> Losses { get; set; } = () => default;
 
     public int Count => _records.Count;
-
-    public string? CheckNewer(string feature) => IsFinalized ? null : $"{feature} needs feature level 10.";
 
     public Task<(long End, RouteError? Error)> FindEndAsync()
     {

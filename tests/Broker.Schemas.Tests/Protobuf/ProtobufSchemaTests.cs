@@ -123,17 +123,13 @@ public sealed class ProtobufSchemaTests
     }
 
     [Theory]
-    [InlineData("option features = { enum_type: CLOSED, [pb.go] {} };", "features.enum_type = CLOSED;", false)]
-    [InlineData("import 'google/protobuf/go_features.proto';", "go_features", true)]
-    [InlineData("import option 'absent.proto';", "import option \"absent.proto\";", true)]
-    [InlineData("local message M { export enum E { A = 0; } }", "local message M {\n  export enum E", true)]
-    [InlineData("message local { local message = 1; }", "local message = 1;", false)]
-    public void The_forms_of_editions_are_kept(string text, string expected, bool isNewer)
-    {
-        var schema = Proto(Proto("edition = '2024'; " + text).ToBase64Descriptor());
-        Assert.Contains(expected, schema.Canonical);
-        Assert.Equal(isNewer, schema.NewerFeature is not null);
-    }
+    [InlineData("option features = { enum_type: CLOSED, [pb.go] {} };", "features.enum_type = CLOSED;")]
+    [InlineData("import 'google/protobuf/go_features.proto';", "go_features")]
+    [InlineData("import option 'absent.proto';", "import option \"absent.proto\";")]
+    [InlineData("local message M { export enum E { A = 0; } }", "local message M {\n  export enum E")]
+    [InlineData("message local { local message = 1; }", "local message = 1;")]
+    public void The_forms_of_editions_are_kept(string text, string expected) =>
+        Assert.Contains(expected, Proto(Proto("edition = '2024'; " + text).ToBase64Descriptor()).Canonical);
 
     [Fact]
     public void An_enum_that_Confluent_has_sorted_is_only_a_warning() =>

@@ -40,7 +40,7 @@ public sealed class PausedQueueTests
         var bench = new MachineBench(new() { TtlMs = 1 }) { End = 4 };
         var fetch = new Acquisition("a");
         bench.Machine.Begin(fetch, 10, false, ["a"], 4);
-        bench.Machine.Configure(new QueueRules(), false, false);
+        bench.Machine.Configure(new QueueRules(), isQueue: false);
         bench.Machine.Offer(new(0, 4, 1), [new(0, 4, Expired)], fetch);
 
         bench.Machine.PauseDiscards(false);

@@ -57,7 +57,6 @@ public sealed class PeerCallBytesTests
         Writes(LinkReport.Call, links, links);
         Writes(CallRelay.Call, new(origin, new(2), new(100), TimeSpan.FromSeconds(1), 4, true, Raw), new(default, Raw));
         Writes(PeerDiscovery.Call, "a:1", [new(new(2), new("b", 3)), new(new(4), new("c", 5))]);
-        Writes(TunnelCalls.Call, (Partition, Raw), PartitionFault.TimedOut);
         Writes(ShareRegistrar.Call, ("jobs", "a/b"), new(ErrorCode.None) { Initial = new(Partition.Topic, 7) });
         Writes(ConsumerPeers.ClaimCall, "gü", new(IsChanging: false, 300));
         Writes(PeerDisks.Call, new(DiskState.Hung, 300), new(DiskState.Hung, 300));

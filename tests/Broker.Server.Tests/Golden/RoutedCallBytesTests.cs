@@ -73,7 +73,7 @@ public sealed class RoutedCallBytesTests : IDisposable
     }
 
     [Fact]
-    public void A_transient_queue_sends_a_batch_and_a_range_for_each_message_in_any_order()
+    public void A_transient_queue_sends_a_batch_and_a_range_for_each_message()
     {
         OutgoingRecord[] records = [.. "abc".Select(c => new OutgoingRecord(null, new[] { (byte)c }))];
         ProduceBatch batches = TransientWire.Encode(records, isForPeer: true);
@@ -82,15 +82,15 @@ public sealed class RoutedCallBytesTests : IDisposable
         ReceiveResult sent = new(0, ErrorCode.None)
         {
             Records = (ReadOnlyMemory<byte>)batches.Buffer.Memory,
-            Ranges = [new(7, 7, 0), new(9, 9, 2), new(3, 3, 0)],
+            Ranges = [new(3, 3, 0), new(7, 7, 0), new(9, 9, 2)],
         };
 
-        ReceiveResult[] runs = [.. TransientWire.Decode(call, new([sent])).Parts.Cast<ReceiveResult>()];
-        ReceiveResult[] again = [.. runs.Select(run => (ReceiveResult)TransientWire.Encode(call, new([run])).Parts[0])];
+        var decoded = (ReceiveResult)Assert.Single(TransientWire.Decode(call, new([sent])).Parts);
+        var again = (ReceiveResult)TransientWire.Encode(call, new([decoded])).Parts[0];
 
-        Assert.Equal([[new(7, 7, 1), new(9, 9, 3)], [new(3, 3, 1)]], runs.Select(run => run.Ranges.ToArray()));
-        Assert.Equal(sent.Ranges, again.SelectMany(run => run.Ranges));
-        Assert.Equal(batches.Buffer.Memory.ToArray(), again.SelectMany(run => run.Records.Memory.ToArray()));
+        Assert.Equal([new(3, 3, 1), new(7, 7, 1), new(9, 9, 3)], decoded.Ranges);
+        Assert.Equal(sent.Ranges, again.Ranges);
+        Assert.Equal(batches.Buffer.Memory.ToArray(), again.Records.Memory.ToArray());
     }
 
     [Fact]

@@ -95,22 +95,6 @@ public sealed class AddedPartitionTests
                 Caller, [new(ConfigResource.Topic, "jobs", replacesAll, [.. changes])], validateOnly: false))[0].Code;
     }
 
-    [Fact(Timeout = 120_000)]
-    public async Task Beside_older_brokers_partitions_are_added_without_the_config()
-    {
-        CancellationToken token = TestContext.Current.CancellationToken;
-        TestClusterOptions options = new() { Brokers = 1, Settings = { ["metadata.founding.level"] = "10" } };
-        await using TestCluster cluster = await TestCluster.StartAsync(options, token);
-        await using BrokerClient client = await cluster.ConnectAsync(token);
-        await TestQueue.CreateAsync(cluster, "jobs", "broker.queue=true", "share.ordering=group");
-        await client.Admin.AddPartitionsAsync("jobs", 3, token);
-        Assert.Equal(3, await CountAsync(cluster, "jobs", hasKey: false, hasGroup: true));
-
-        var refusal = await Assert.ThrowsAsync<RequestException>(() => client.Admin.AlterTopicConfigsAsync(
-            "jobs", new Dictionary<string, string?> { [OrderedPartitions.Config] = "1" }, [], token));
-        Assert.Contains("finalize", refusal.Message, StringComparison.Ordinal);
-    }
-
     /// <summary>Requires that the SDK and the broker choose alike, and returns how many partitions they use.</summary>
     private static async Task<int> CountAsync(TestCluster cluster, string topic, bool hasKey, bool hasGroup)
     {

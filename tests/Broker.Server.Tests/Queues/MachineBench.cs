@@ -19,7 +19,7 @@ internal sealed class MachineBench
     {
         _isQueue = isQueue;
         Machine = new DeliveryMachine(new ShareLedger(0), new DeliveryCounts(), maxEntries);
-        Machine.Configure(config, isQueue, isQueue);
+        Machine.Configure(config, isQueue);
         Advance(0);
     }
 
@@ -65,7 +65,7 @@ internal sealed class MachineBench
         List<string>? fetching = null,
         Func<long, bool>? matches = null)
     {
-        Machine.Ledger.SelectForm(allowsDense: IsCompact);
+        Machine.Ledger.SelectForm();
         if (IsCompact)
             Machine.Index?.LimitUnpacked(UnpackedEntries);
         while (Machine.Index?.End is { } from && from < End)
@@ -137,7 +137,7 @@ internal sealed class MachineBench
         QueueRules config = Machine.Config;
         Machine = new(_follower[Group].Clone(), new DeliveryCounts(), int.MaxValue);
         Machine.Succession.TakeOver(End);
-        Machine.Configure(config, _isQueue, _isQueue);
+        Machine.Configure(config, _isQueue);
         Advance(0);
     }
 

@@ -9,14 +9,11 @@ namespace Broker.Server.Tests.Queues;
 [Trait("Tier", "Default")]
 public sealed class MarkerSkipperTests
 {
-    [Theory(Timeout = 60_000)]
-    [InlineData("9")]
-    [InlineData("10")]
-    public async Task Markers_and_aborted_records_are_not_jobs_of_an_unordered_queue(string level)
+    [Fact(Timeout = 60_000)]
+    public async Task Markers_and_aborted_records_are_not_jobs_of_an_unordered_queue()
     {
         CancellationToken token = TestContext.Current.CancellationToken;
-        TestClusterOptions options = new() { Brokers = 1, Settings = { ["metadata.founding.level"] = level } };
-        await using TestCluster cluster = await TestCluster.StartAsync(options, token);
+        await using TestCluster cluster = await TestCluster.StartAsync(1, token);
         await using BrokerClient client = await cluster.ConnectAsync(token);
         TestQueue queue = await TestQueue.CreateAsync(cluster, "jobs", "broker.queue=true");
         await using var producer = client.CreateProducer<string, string>(new() { TransactionalId = "sender" });

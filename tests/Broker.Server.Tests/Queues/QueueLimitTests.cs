@@ -16,15 +16,12 @@ public sealed class QueueLimitTests
     public async Task A_full_broker_budget_pauses_only_queues_with_much_state_until_it_is_freed()
     {
         CancellationToken token = TestContext.Current.CancellationToken;
-        await using TestCluster cluster = await StartAsync(token, FeatureLevel.DenseShareState - 1);
+        await using TestCluster cluster = await StartAsync(token);
         await using BrokerClient client = await cluster.ConnectAsync(token);
 
-        // Each leaves 24,000 runs, which count twice. A partition may have 65,536 entries, and the broker 87,381.
-        string[] records = [.. Enumerable.Range(0, 2_000)
-            .Select(i => i % 2 == 0 ? "v broker-delay-ms=3600000" : "v broker-expires-at=1")];
+        // A queue of 24,000 jobs that back off fits in its partition's 65,536 entries, but two exceed the broker's.
         await FragmentAsync("first");
         TestQueue second = await FragmentAsync("second");
-        await second.ProduceAsync(default, "waits");
         using ShareWorker paused = await second.JoinAsync();
         Assert.Empty((await paused.FetchAsync(maxWaitMs: 100)).AcquiredRecords);
         Assert.Contains(cluster[1].Node.Host!.Health.Current(), each => each.Kind == "queue_saturated");
@@ -36,20 +33,25 @@ public sealed class QueueLimitTests
         Assert.Equal("flows", (await other.ReceiveAsync(1))[0].Value);
 
         await client.Admin.DeleteTopicAsync("first", token);
-        Assert.Equal("waits", (await waiting)[0].Value);
+        Assert.Equal("job", (await waiting)[0].Value);
 
         async Task<TestQueue> FragmentAsync(string name)
         {
-            TestQueue queue = await TestQueue.CreateAsync(cluster, name);
+            TestQueue queue = await TestQueue.CreateAsync(
+                cluster, name, "share.retry.backoff.ms=300000", "share.retry.overtaking.enable=true");
             using ShareWorker worker = await queue.JoinAsync();
-            await queue.ProduceAsync(default, "held");
-            await worker.ReceiveAsync(1);
             for (int i = 0; i < 24; i++)
-                await queue.ProduceAsync(default, records);
-            await worker.FetchAsync();
+                await queue.ProduceAsync(default, [.. Enumerable.Repeat("job", 2_000)]);
+            while ((await worker.FetchAsync(2_000)).AcquiredRecords is [var range])
+            {
+                AcknowledgeType[] types =
+                [
+                    .. Enumerable.Range(0, (int)(range.LastOffset - range.FirstOffset + 1))
+                        .Select(i => i % 2 == 0 ? AcknowledgeType.Release : AcknowledgeType.Accept),
+                ];
+                Assert.Equal(ErrorCode.None, await worker.AcknowledgeAsync(range.FirstOffset, range.LastOffset, types));
+            }
 
-            // The acknowledgement also commits the runs.
-            Assert.Equal(ErrorCode.None, await worker.AcknowledgeAsync(0, 0, AcknowledgeType.Accept));
             return queue;
         }
     }
@@ -110,18 +112,6 @@ public sealed class QueueLimitTests
     public void Finished_jobs_behind_an_unfinished_one_have_a_bound(long limit, long exempt) => Assert.Equal(
         exempt, new Server.Partitions.QueueProgress(new(0), new(1000), 999).ExemptBytes(1L << 40, limit));
 
-    [Theory]
-    [InlineData(false, 0x01)]
-    [InlineData(true, 0x21)]
-    public void Entries_keep_their_old_format_below_the_feature_level(bool isExtended, byte operation)
-    {
-        var bench = new MachineBench(new() { DeadLetterTopic = "dead" }) { End = 2 };
-        bench.Machine.Configure(bench.Machine.Config, isQueue: true, isExtended);
-        bench.Fetch(new Acquisition("a") { Kind = LockKind.Session }, 2);
-        bench.Machine.Acknowledge("a", [new(0, 0, AcknowledgeType.Reject) { Error = "bad" }]);
-        Assert.Equal(operation, LedgerCodec.Update("g", bench.Machine.Ledger, bench.Machine.Changes)[0]);
-    }
-
     [Fact]
     public void A_partition_at_its_budget_fits_a_peer_frame()
     {
@@ -152,12 +142,11 @@ public sealed class QueueLimitTests
         Assert.Equal(ErrorCode.InvalidRequest, (await invalid.FetchAsync()).ErrorCode);
     }
 
-    private static Task<TestCluster> StartAsync(CancellationToken token, int level = FeatureLevel.Newest) =>
+    private static Task<TestCluster> StartAsync(CancellationToken token) =>
         TestCluster.StartAsync(
             new TestClusterOptions
             {
                 Brokers = 1,
-                Settings = { ["metadata.founding.level"] = $"{level}" },
                 ConfigureEnvironment = (_, environment) => environment with { Limits = new(HeapBytes, 4096) },
             },
             token);

@@ -24,8 +24,6 @@ internal static class PolicyPlanner
         ClusterImage image, IReadOnlyList<TopologyRecord> changes, out PolicyMove[] moves, PolicyFilter? filter = null)
     {
         moves = [];
-        if (FeatureLevelPlanner.Require(image, FeatureLevel.Policies, "A policy") is { } tooOld)
-            return tooOld;
         (ExchangeTopology next, List<TopologyRecord> needed) = (image.Topology, []);
         foreach (TopologyRecord change in changes)
         {
@@ -64,7 +62,7 @@ internal static class PolicyPlanner
         !image.Topology.Hosts.ContainsKey(policy.VirtualHost)
             ? new(RefusalReason.UnknownTopic, $"no vhost '{policy.VirtualHost}'")
         : PolicyRules.Check(policy) is { } problem ? new(RefusalReason.InvalidRequest, $"{policy}: {problem}")
-        : FeatureLevelPlanner.Require(image, PolicyPattern.LevelOf(policy.Pattern), $"The lookaround in {policy}");
+        : null;
 
     private static bool HasTooManyAutomata(ExchangeTopology topology, string host) => topology.PoliciesOf(host)
         .SelectMany(each => PolicyPattern.AutomataOf(each.Pattern)).Distinct().Count() > PolicyPattern.MaxCompiled;

@@ -45,7 +45,7 @@ internal sealed class DeletionReviewer(
         {
             (string name, TopicReaders? used) = (change.Name, found?.GetValueOrDefault(change.Name));
             bool isQueue = image.FindTopic(name) is { Settings.IsQueue: true };
-            bool isUnknown = found is null || used is { Offsets: null };
+            bool isUnknown = found is null;
             string[] warnings = (change.Kind == ProposedChange.Topic ? topics.ContainsKey(name) : isQueue)
                 ? [.. WarningsOf(call, name, used)]
                 : [$"there is no such {change.Kind}"];
@@ -88,7 +88,7 @@ internal sealed class DeletionReviewer(
 
     private IEnumerable<string> WarningsOf(CallContext call, string topic, TopicReaders? used)
     {
-        string[] groups = [.. (used?.ShareGroups ?? []).Concat(used?.Offsets?.Keys.AsEnumerable() ?? [])
+        string[] groups = [.. (used?.ShareGroups ?? []).Concat(used?.Offsets.Keys.AsEnumerable() ?? [])
             .Where(group => group != topic).Order(StringComparer.Ordinal)];
         string[] names = [.. groups.Select(group => NameOf(call, group)).Distinct()];
         string more = names.Length > MaxNames ? $" and {names.Length - MaxNames} more" : "";

@@ -119,7 +119,7 @@ internal sealed class RecordFates(
             : null;
         await Waiting.AllAsync([.. jobs, .. redrives]);
 
-        string[] consumers = [.. Visible(call, groups?.Offsets?.Keys.Except(failedIn.Select(Redriver.IdOf)) ?? [])];
+        string[] consumers = [.. Visible(call, groups?.Offsets.Keys.Except(failedIn.Select(Redriver.IdOf)) ?? [])];
         QueueDeclaration? queue = cluster.Image.Topology.FindQueue(topic.Id);
         var described = new TracedRecord[found.Length];
         for (int i = 0; i < found.Length; i++)
@@ -129,7 +129,7 @@ internal sealed class RecordFates(
             for (int group = 0; group < jobs.Length; group++)
                 fates.Add(FateOf(shares[group], await jobs[group], i, found[i]));
             fates.AddRange(consumers.Take(MaxGroups).Select(group => new TracedGroup(
-                group, false, record.Offset < groups!.Offsets![group][partition] ? "passed" : NotReached)));
+                group, false, record.Offset < groups!.Offsets[group][partition] ? "passed" : NotReached)));
             if (letter is { State: not FoundRecord.Routed })
             {
                 long? position = await redrives[Array.IndexOf(failedIn, letter.Group)];
@@ -141,7 +141,7 @@ internal sealed class RecordFates(
                 Queue = queue?.Name,
                 VirtualHost = queue?.VirtualHost,
                 Groups = fates,
-                HasAllGroups = groups?.Offsets is not null && Math.Max(shares.Length, consumers.Length) <= MaxGroups,
+                HasAllGroups = groups is not null && Math.Max(shares.Length, consumers.Length) <= MaxGroups,
                 DeadLetter = letter,
             };
         }

@@ -97,9 +97,7 @@ internal sealed class TraceStep(
         catch (AdminException failure)
         {
             // A queue that has ended has no messages.
-            if (failure.Code == TransientReader.TooOld)
-                AddUnsearched(named, "too-old", failure.Message);
-            else if (failure.Code != ErrorCode.UnknownTopicOrPartition)
+            if (failure.Code != ErrorCode.UnknownTopicOrPartition)
                 AddGap(named, "unavailable", $"{failure.Message} Search again.");
         }
 

@@ -39,20 +39,20 @@ internal sealed class DefinitionListing(
         return new(
             [
                 .. from host in selected.Hosts()
-                   let settings = image.Level < FeatureLevel.DefaultQueueTypes ? null : topology.SettingsOf(host.Key)
+                   let settings = topology.SettingsOf(host.Key)
                    select new VirtualHostDefinition(host.Key)
                    {
                        Prefix = host.Value,
-                       DefaultQueueType = settings?.DefaultQueueType,
-                       Description = settings?.Description,
-                       Tags = settings?.Tags,
+                       DefaultQueueType = settings.DefaultQueueType,
+                       Description = settings.Description,
+                       Tags = settings.Tags,
                    },
             ],
             [.. selected.Exchanges.Select(each => Describe(each.Declaration, ratesOf))],
             [.. selected.Queues.Select(each => Describe(image, each, PolicyOf(each)))],
             [.. selected.Bindings().Select(Describe)])
         {
-            Policies = image.Level < FeatureLevel.Policies ? null : [.. selected.Policies().Select(Describe)],
+            Policies = [.. selected.Policies().Select(Describe)],
         };
 
         FieldTable PolicyOf(QueueDeclaration queue) =>

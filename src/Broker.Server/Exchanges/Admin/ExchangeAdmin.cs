@@ -33,7 +33,7 @@ internal sealed class ExchangeAdmin(
         Add(ExchangeOperations.DeleteQueue, DeleteQueueAsync);
         Declare(ExchangeOperations.Bind, BindAsync);
         Add(ExchangeOperations.Unbind, UnbindAsync);
-        PolicyAdmin policies = new(topology, log, access);
+        PolicyAdmin policies = new(log, access);
         admin.Add(ExchangeOperations.ChangePolicies, (call, change) => TranslateAsync(policies.RunAsync(call, change)));
 
         void Add<T>(AdminOperation<T, DeclarationResponse> operation, Func<CallContext, T, Task<bool>> run)
@@ -104,24 +104,17 @@ internal sealed class ExchangeAdmin(
     private async Task<bool> DeclareHostAsync(CallContext call, VirtualHostDefinition host, bool validateOnly)
     {
         access.Require(call, AclOperation.Alter, Resource.Cluster);
-        await topology.PrepareAsync(call);
-        bool hasSettings = host is not { DefaultQueueType: null, Description: null, Tags: null };
-        if (hasSettings && log.Image.Level < FeatureLevel.DefaultQueueTypes)
-            await log.CatchUpAsync(call);
-
-        // An older metadata leader cannot decode the settings. Its cluster has the type classic, and ignores the rest.
-        bool isStored = log.Image.Level >= FeatureLevel.DefaultQueueTypes;
-        TopologyRecord change = host.DefaultQueueType is not (null or DeclarationRules.Classic)
-            || (hasSettings && isStored)
-                ? new VirtualHostConfigured(host.Name, host.DefaultQueueType, host.Description, host.Tags?.ToArray())
-                : new VirtualHostDeclaration(host.Name);
+        await log.RefreshAsync(call);
+        TopologyRecord change = host is { DefaultQueueType: null, Description: null, Tags: null }
+            ? new VirtualHostDeclaration(host.Name)
+            : new VirtualHostConfigured(host.Name, host.DefaultQueueType, host.Description, host.Tags?.ToArray());
         return await log.ChangeAsync(call, change, validateOnly);
     }
 
     private async Task<bool> DeleteHostAsync(CallContext call, VirtualHostDefinition host)
     {
         access.Require(call, AclOperation.Alter, Resource.Cluster);
-        await topology.PrepareAsync(call);
+        await log.RefreshAsync(call);
         return await log.ChangeAsync(call, new DeclarationRemoved(new VirtualHostDeclaration(host.Name)));
     }
 

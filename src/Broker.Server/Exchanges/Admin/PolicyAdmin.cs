@@ -13,7 +13,7 @@ using Broker.Server.Services;
 namespace Broker.Server.Exchanges.Admin;
 
 /// <summary>Authorizes and commits changes of policies, and reports their effects. Thread-safe.</summary>
-internal sealed class PolicyAdmin(TopologyService topology, TopologyLog log, TopologyAccess access)
+internal sealed class PolicyAdmin(TopologyLog log, TopologyAccess access)
 {
     private const int MaxChanges = 10_000;
 
@@ -29,9 +29,7 @@ internal sealed class PolicyAdmin(TopologyService topology, TopologyLog log, Top
                 access.Require(call, AclOperation.Alter, Resource.Cluster);
         }
 
-        if (log.Image.Level < FeatureLevel.Policies)
-            await log.CatchUpAsync(call);
-        await topology.PrepareAsync(call);
+        await log.RefreshAsync(call);
         ClusterImage image = log.Image;
 
         // The caller's own policies are not filtered, so that a denial refuses the change instead of hiding a queue.

@@ -67,7 +67,7 @@ internal sealed class TopologyLog(
         }
     }
 
-    /// <summary>A barrier, for changes that do not wait for leases: new topics, and the feature level.</summary>
+    /// <summary>A barrier, for changes that do not wait for leases, such as new topics.</summary>
     public async Task<bool> CatchUpAsync(CallContext call)
     {
         long sentAt = time.GetTimestamp();

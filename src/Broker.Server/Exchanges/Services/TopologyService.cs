@@ -19,16 +19,6 @@ internal sealed class TopologyService(
     /// <exception cref="ReplyException">The broker cannot reach the metadata leader. A later call may work.</exception>
     public ValueTask RefreshAsync(CallContext call) => log.RefreshAsync(call);
 
-    /// <summary>Checks the feature level, and refreshes the image.</summary>
-    public async Task PrepareAsync(CallContext call)
-    {
-        if (log.Image.Level < FeatureLevel.Exchanges)
-            await log.CatchUpAsync(call);
-        if (TopologyPlanner.RequireLevel(log.Image) is { } tooOld)
-            throw ReplyException.Of(tooOld);
-        await log.RefreshAsync(call);
-    }
-
     /// <summary>For a connection, whose user needs a permission on some name in the virtual host.</summary>
     public async Task<TopologySession> OpenAsync(CallContext call, string host) => access.MayEnter(call, host)
         ? await OpenForAdminAsync(call, host)
@@ -38,10 +28,10 @@ internal sealed class TopologyService(
             + $"'{TopologyNames.PrefixOf(host)}' with 'broker acl add'");
 
     /// <param name="validateOnly">The session's declarations are checked, and change nothing.</param>
-    /// <exception cref="ReplyException">The virtual host does not exist, or the feature level is too low.</exception>
+    /// <exception cref="ReplyException">The virtual host does not exist.</exception>
     public async Task<TopologySession> OpenForAdminAsync(CallContext call, string host, bool validateOnly = false)
     {
-        await PrepareAsync(call);
+        await log.RefreshAsync(call);
         return log.Image.Topology.Hosts.ContainsKey(host)
             ? new(call, host, log, access, queues, cleanup) { ValidateOnly = validateOnly }
             : throw new ReplyException(

@@ -24,8 +24,6 @@ internal sealed class AddedPartitions(
 
     public async Task SweepAsync(CancellationToken stop)
     {
-        if (cluster.Image.Level < FeatureLevel.QueuePolicies)
-            return;
         Dictionary<string, HashSet<PartitionId>> before = _started;
         _started = [];
         List<(GroupCoordinator Coordinator, string Group)> due = [];

@@ -169,7 +169,7 @@ internal sealed class ShareGroups(
     }
 
     private ShareGroup TrackTopics(ShareGroup before, ShareGroup after) =>
-        resources.Image().Level < FeatureLevel.Queues ? after : ShareRules.TrackTopics(before, after, topics.Current);
+        ShareRules.TrackTopics(before, after, topics.Current);
 
     private void Write(Active active, GroupRecord[] records, Action<ErrorCode> done)
     {

@@ -9,8 +9,7 @@ namespace Broker.Server.Groups.Share;
 
 /// <summary>
 /// Calls <see cref="GroupCoordinator.RegisterShareAsync"/> on any broker. The request is "topic/group" in UTF-8, and
-/// the response an error code and, from feature level 9, the initial topic id and partition count. The caller
-/// authorizes.
+/// the response an error code, the initial topic id and the partition count. The caller authorizes.
 /// </summary>
 internal sealed class ShareRegistrar(IClusterView cluster, GroupCoordinators groups)
 {
@@ -76,9 +75,8 @@ internal sealed class ShareRegistrar(IClusterView cluster, GroupCoordinators gro
         ErrorCode error = groups.Find(group, out GroupCoordinator? coordinator);
         if (coordinator is null)
             return new(error);
-        bool isTracked = cluster.Image.Level >= FeatureLevel.Queues;
         ShareResult result = await coordinator.RegisterShareAsync(group, topic);
-        return new(result.Error) { Initial = isTracked ? result.Group.InitialTopics.GetValueOrDefault(topic) : null };
+        return new(result.Error) { Initial = result.Group.InitialTopics.GetValueOrDefault(topic) };
     }
 }
 

@@ -124,7 +124,7 @@ internal sealed class ShareFetchHandler(
             return;
         }
 
-        bool movesLocks = session.MovesLocks = request.MovesLocks && queues.SupportsClaims;
+        bool movesLocks = session.MovesLocks = request.MovesLocks;
         bool canSkip = fetched.Length >= QuietShares.MinPartitions && IsOrdinary(request);
         if (!canSkip)
             session.Quiet?.Reset(round);
@@ -143,8 +143,8 @@ internal sealed class ShareFetchHandler(
                 round.StopCompeting = session.Quiet!.StopCompeting;
             }
 
-            (response.ErrorCode, response.ErrorMessage) = queues.Select(round, request.Selector)
-                ?? queues.Identify(round, new(ConsumerLifetime.Session, request.IsExclusive))
+            round.Consumer = new(ConsumerLifetime.Session, request.IsExclusive);
+            (response.ErrorCode, response.ErrorMessage) = QueueService.Select(round, request.Selector)
                 ?? (await RunAsync(round, LimitsOf(request, context), context), null);
         }
         finally
@@ -166,9 +166,7 @@ internal sealed class ShareFetchHandler(
         {
             response.DeliveryLimit = config.DeliveryCountLimit;
             response.HasDeadLetterTopic = config.DeadLetterTopic is not null;
-            response.SupportsTransactions = queues.SupportsTransactions;
-            response.SupportsSelectors = queues.SupportsSelectors;
-            response.SupportsExclusive = queues.SoleConsumers.IsSupported;
+            response.SupportsTransactions = response.SupportsSelectors = response.SupportsExclusive = true;
         }
 
         response.MovesLocks = movesLocks;

@@ -1,7 +1,5 @@
-using Broker.Metadata;
 using Broker.Model;
 using Broker.Protocol;
-using Broker.Server.Controller;
 using Broker.Server.Queues.DeadLetters;
 using Broker.Server.Routing;
 using Broker.Server.Security;
@@ -13,13 +11,8 @@ namespace Broker.Server.Queues.Admin;
 /// Reads and changes the state of single dead letters. A topic without such state, for which only the position of the
 /// redrive group counts, has no settled records and ignores changes. The caller authorizes. Thread-safe.
 /// </summary>
-internal sealed class DeadLetterStates(IClusterView cluster, ShareStates states)
+internal sealed class DeadLetterStates(ShareStates states)
 {
-    public bool HasLeases => cluster.Image.Level >= FeatureLevel.RedriveLeases;
-
-    public bool AreKeptFor(Destination topic) =>
-        topic.IsDeadLetterTopic && cluster.Image.Level >= FeatureLevel.QueuePolicies;
-
     /// <exception cref="AdminException">The partition has no reachable leader.</exception>
     public Task<LetterReport> SendAsync(
         CallContext call, Destination topic, int partition, LetterAction action, params LetterRange[] ranges) =>
@@ -28,7 +21,7 @@ internal sealed class DeadLetterStates(IClusterView cluster, ShareStates states)
     /// <exception cref="AdminException">The partition has no reachable leader.</exception>
     public async Task<LetterReport> SendAsync(CallContext call, Destination topic, int partition, LetterRequest request)
     {
-        if (!AreKeptFor(topic) || request.Ranges.All(range => range.First >= range.End))
+        if (!topic.IsDeadLetterTopic || request.Ranges.All(range => range.First >= range.End))
             return new(request.Ranges.Sum(range => Math.Max(0, range.End - range.First)), []);
 
         (PartitionId, LetterRequest) step = (new(topic.Id, partition), request);

@@ -144,8 +144,7 @@ internal sealed class ExchangeRedriver(
         await ByteRates.AwaitAsync(call, session, ClientQuota.ProducerByteRate, time);
 
         // Neither an auto-delete queue nor an exclusive consumer takes a passive receiver for a consumer.
-        RouteError? error = session.Identify(ConsumerTraits.Passive);
-        AdminException.ThrowIfFailed(error?.Code ?? default, error?.Message);
+        session.Identify(ConsumerTraits.Passive);
         IReadOnlyList<IncomingRecord> letters = QueueContents.RecordsOf(
             await session.ReceiveAsync(source, source.Name, options, CancellationToken.None));
         if (letters.Count == 0)

@@ -153,7 +153,7 @@ internal sealed class JobBrowser(
         CallContext call, string group, TopicImage topic, List<IncomingRecord> records)
     {
         long[] found = new long[records.Count];
-        if (records.Count > 0 && cluster.Image.Level >= FeatureLevel.QueuePolicies)
+        if (records.Count > 0)
         {
             (PartitionId Partition, long[] Offsets)[] parts =
             [

@@ -4,7 +4,6 @@ using Broker.Model;
 using Broker.Model.Acls;
 using Broker.Protocol;
 using Broker.Protocol.Admin;
-using Broker.Server.Controller;
 using Broker.Server.Queues.Services;
 using Broker.Server.Routing;
 using Broker.Server.Routing.Calls;
@@ -17,8 +16,8 @@ namespace Broker.Server.Queues.Admin;
 
 /// <summary>Discards the jobs that no worker holds, of a share group or a queue in either store. Thread-safe.</summary>
 internal sealed class JobPurger(
-    IClusterView cluster, QueueNames names, JobTopics topics, ShareGroupService groups, ShareStates states,
-    LeaderCalls leaders, ProtectionGuard protection, AuditLog audit)
+    QueueNames names, JobTopics topics, ShareGroupService groups, ShareStates states, LeaderCalls leaders,
+    ProtectionGuard protection, AuditLog audit)
 {
     public async Task<PurgeJobsResponse> PurgeAsync(CallContext call, PurgeJobsRequest request)
     {
@@ -45,9 +44,6 @@ internal sealed class JobPurger(
     private async Task<PurgeJobsResponse> PurgeTopicsAsync(CallContext call, string group, PurgeJobsRequest request)
     {
         TopicImage[] found = await topics.FindAsync(call, AclOperation.Read, group, request.Topic);
-        if (FeatureLevelPlanner.Require(cluster.Image, FeatureLevel.QueuePolicies, "Purging jobs") is { } old)
-            throw new AdminException(ErrorCode.UnsupportedVersion, old.Message);
-
         if (request.Before < 0)
             throw new AdminException(ErrorCode.InvalidRequest, "The time of a purge must not be before 1970.");
 

@@ -36,8 +36,6 @@ internal sealed class QueueChanges(
     public ControllerRequest ReplaceConfigs(string group, Dictionary<string, string?> configs) =>
         Alter(group, replacesAll: true, Set(configs));
 
-    public ControllerRequest ClearConfigs(string group) => Alter(group, replacesAll: true, []);
-
     public ControllerRequest Create(CallContext call, TopicWish topic) => new CreateTopics(
         [TopicService.Charge(call, topic) with { Id = ids.NewTopicId() }], ValidateOnly: false);
 

@@ -1,7 +1,6 @@
 using Broker.Metadata;
 using Broker.Model;
 using Broker.Protocol;
-using Broker.Server.Controller;
 using Broker.Server.Queues.DeadLetters;
 using Broker.Server.Queues.Routing;
 using Broker.Server.Routing;
@@ -11,12 +10,12 @@ using Broker.Server.Services;
 namespace Broker.Server.Queues.Admin;
 
 /// <summary>Fences a queue and counts what its deletion would discard. The caller authorizes. Thread-safe.</summary>
-internal sealed class QueueContents(IClusterView cluster, ShareStates states, QueueRequests groups, IRouter router)
+internal sealed class QueueContents(ShareStates states, QueueRequests groups, IRouter router)
 {
     private static readonly FetchOptions CountedPage =
         new(10_000, TimeSpan.Zero) { MaxBytes = 1 << 20, SkipsDeleted = true, AllowsLargeRecords = true };
 
-    public DeadLetterStates Letters { get; } = new(cluster, states);
+    public DeadLetterStates Letters { get; } = new(states);
 
     /// <summary>On return, the topic accepts no more records until the deletion has ended.</summary>
     public async Task FenceAsync(CallContext call, TopicImage topic, QueueDeletion deletion) =>
@@ -92,16 +91,13 @@ internal sealed class QueueContents(IClusterView cluster, ShareStates states, Qu
         page.Error is { } error ? throw new AdminException(error.Code, error.Message) : page.Records;
 
     /// <summary>
-    /// Without <see cref="Letters"/>, as at feature level 10 or in a queue: the state of the group with the topic's
-    /// name, if the dead letters that it has finished count as handled.
+    /// For a queue named NAME.dlq, which has no <see cref="Letters"/>: the state of the group with the topic's name, if
+    /// the dead letters that it has finished count as handled.
     /// </summary>
     private async Task<ShareStateResult?> FindReceiversAsync(CallContext call, Destination topic, int partition)
     {
-        if (!DeadLetterTopics.IsDefaultName(topic.Name) || cluster.Image.Level < FeatureLevel.QueueSemantics
-            || Letters.AreKeptFor(topic))
-        {
+        if (!DeadLetterTopics.IsDefaultName(topic.Name) || topic.IsDeadLetterTopic)
             return null;
-        }
 
         return await states.DescribeAsync(topic.Name, [new(topic.Id, partition)], call.Timeout, call.Cancellation)
             is [{ Error: ErrorCode.None } state]

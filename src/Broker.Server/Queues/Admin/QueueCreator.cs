@@ -131,15 +131,14 @@ internal sealed class QueueCreator(
             Validate(call, ConfigResource.Topic, name, ofTopic);
         if (exists)
             ofGroup.Clear();
-        if (!exists && image.Level >= FeatureLevel.QueueSemantics)
+        if (!exists)
         {
             foreach ((string key, string value) in QueueConfigs.NewGroupConfigs)
                 ofGroup.TryAdd(key, image.ConfigsOfGroup(name).GetValueOrDefault(key, value));
         }
 
         // A limit that an operator has chosen for the brokers also applies to new queues.
-        if (!exists && image.Level >= FeatureLevel.QueuePolicies
-            && !image.ConfigsOfGroup(name).ContainsKey(ShareConfigTable.MaxRecordLocks)
+        if (!exists && !image.ConfigsOfGroup(name).ContainsKey(ShareConfigTable.MaxRecordLocks)
             && options.Own.Groups.Share.HasDefaultLockLimits)
         {
             ofGroup.TryAdd(ShareConfigTable.MaxRecordLocks, ShareConfigTable.LocksByMemory);
@@ -163,7 +162,6 @@ internal sealed class QueueCreator(
         if (deadLetters != current)
             ofGroup[DeadLetterConfig] = deadLetters;
 
-        // Below the feature level the steps are separate. The queue's topic is last, so a retry completes them.
         List<ControllerRequest> steps = await PlanGroupAsync(call, name, ofGroup, deadLetters, replicas);
         if (topic is null)
             steps.Add(changes.Create(call, WithSizeLimit(spec)));

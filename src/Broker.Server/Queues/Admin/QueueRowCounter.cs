@@ -41,10 +41,9 @@ internal sealed class QueueRowCounter(
             await SurveyAsync(call, rows, findsOldest);
             await ReadTopicsAsync(call, rows);
 
-            // A queue's group may also read other topics, and an older leader reports only some counts in bulk.
+            // A queue's group may also read other topics.
             await DescribeAsync(call, rows.Where(row => row is { IsTransient: false, Topics: { } topics }
-                && (!IsSurveyed(row) ? row.Depth is null
-                    : row.Depth is { Backlog: null } || Array.Exists(topics, topic => topic != row.Id))));
+                && (IsSurveyed(row) ? Array.Exists(topics, topic => topic != row.Id) : row.Depth is null)));
             await CountConsumersAsync(call, rows);
         }
     }
@@ -105,8 +104,7 @@ internal sealed class QueueRowCounter(
     }
 
     /// <summary>Leaders report in bulk only the group that owns a queue's topic.</summary>
-    private bool IsSurveyed(QueueRow row) =>
-        row.IsTransient || (row.Store is not null && cluster.Image.Level >= FeatureLevel.Policies);
+    private static bool IsSurveyed(QueueRow row) => row.IsTransient || row.Store is not null;
 
     private async Task SurveyAsync(CallContext call, IEnumerable<QueueRow> rows, bool findsOldest)
     {

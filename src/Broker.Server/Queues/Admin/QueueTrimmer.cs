@@ -21,8 +21,6 @@ internal sealed class QueueTrimmer(IClusterView cluster, ShareStates states, Aut
         string name = request.Name;
         AdminException.ThrowIfFailed(authorizer.Denial(call, AclOperation.Delete, Resource.Topic(name)));
         await cluster.BarrierAsync(CatchUpTimeout, call.Cancellation);
-        if (FeatureLevelPlanner.Require(cluster.Image, FeatureLevel.Protections, "Trimming a queue") is { } tooOld)
-            throw new AdminException(ErrorCode.UnsupportedVersion, tooOld.Message);
         if (cluster.Image.FindTopic(name) is not { Settings.IsQueue: true } queue)
             throw new AdminException(ErrorCode.UnknownTopicOrPartition, $"No queue is named '{name}'.");
 

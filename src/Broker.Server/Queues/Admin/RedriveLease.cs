@@ -18,7 +18,7 @@ internal sealed class RedriveLease(
     /// <param name="ranges">In ascending order.</param>
     public async Task<bool> TryTakeAsync(LetterAction kind, params LetterRange[] ranges)
     {
-        if (ranges is [] || !letters.HasLeases)
+        if (ranges is [])
             return true;
         _request = new(kind, [new(ranges[0].First, ranges[^1].End)], holder);
         if ((await letters.SendAsync(call, topic, partition, _request)).IsHeld)

@@ -175,7 +175,7 @@ internal sealed class Redriver(
         CallContext call, ICallerSession session, string group, Destination source, int partition, RedriveBatch batch)
     {
         LetterRange[] letter = batch.Ranges();
-        bool isPassed = contents.Letters.AreKeptFor(source)
+        bool isPassed = source.IsDeadLetterTopic
             && await IsPassedAsync(call, group, source, partition, letter[0].First, requireStable: false);
 
         // Unlike a step, this write can be refused by a full queue, so a claim would often be left behind.

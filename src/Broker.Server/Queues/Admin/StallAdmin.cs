@@ -20,8 +20,6 @@ internal sealed class StallAdmin(
         AdminException.ThrowIfFailed(authorizer.Denial(call, AclOperation.Read, group));
         if (request.HeldMs < 1000)
             throw new AdminException(ErrorCode.InvalidRequest, "The time held must be at least one second.");
-        if (FeatureLevelPlanner.Require(cluster.Image, FeatureLevel.ConsumerTimeouts, "Releasing jobs") is { } old)
-            throw new AdminException(ErrorCode.UnsupportedVersion, old.Message);
 
         var query = new StallQuery(request.Group, request.HeldMs, Releases: true);
         var calls = cluster.Image.Brokers.Keys.Where(id => id == cluster.Self || cluster.IsAlive(id))

@@ -28,9 +28,6 @@ internal sealed partial class TransientReader(PeerMesh mesh, TransientQueues tra
     /// <summary>A larger message is listed without its content, which would not fit in a call.</summary>
     public const int MaxMessageBytes = 4 << 20;
 
-    /// <summary>For an owner without the call. Clients take UNSUPPORTED_VERSION for an unknown operation.</summary>
-    public const ErrorCode TooOld = ErrorCode.InvalidRequest;
-
     /// <summary>What one call reads from the store, unless a single batch is larger.</summary>
     private const int PageBytes = 1 << 20;
 
@@ -41,7 +38,7 @@ internal sealed partial class TransientReader(PeerMesh mesh, TransientQueues tra
         return await ReadLocallyAsync(read);
     });
 
-    /// <exception cref="AdminException">The queue has ended, or its owner is unavailable or too old.</exception>
+    /// <exception cref="AdminException">The queue has ended, or its owner is unavailable.</exception>
     public async Task<TransientPage> ReadAsync(CallContext call, QueueDeclaration queue, TransientRead read)
     {
         PeerResult<TransientPage> result = queue.Owner == mesh.Self.Broker
@@ -54,8 +51,6 @@ internal sealed partial class TransientReader(PeerMesh mesh, TransientQueues tra
             { Value.Error: ErrorCode.UnknownTopicOrPartition } =>
                 throw new AdminException(ErrorCode.UnknownTopicOrPartition, $"Transient {queue} has ended."),
             { Value.Error: var error } => throw new AdminException(error, $"{owner} cannot read its files."),
-            { Status: PeerCallStatus.UnknownMethod } =>
-                throw new AdminException(TooOld, $"{owner} is too old to show it; upgrade it."),
             _ => throw new AdminException(ErrorCode.BrokerNotAvailable, $"{owner} did not respond."),
         };
     }

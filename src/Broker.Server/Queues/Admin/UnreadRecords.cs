@@ -33,7 +33,7 @@ internal sealed class UnreadRecords(
                 return (group, jobs);
         }
 
-        foreach (string group in found.Offsets!.Keys.Except(own).Order(StringComparer.Ordinal))
+        foreach (string group in found.Offsets.Keys.Except(own).Order(StringComparer.Ordinal))
         {
             long unread = 0;
             foreach ((int index, long committed) in found.Offsets[group].Index())
@@ -66,7 +66,7 @@ internal sealed class UnreadRecords(
         for (long began = time.GetTimestamp(); time.GetElapsedTime(began) < call.Timeout / 3;)
         {
             var found = await readers.FindAsync(new() { [topic.Name] = topic.Partitions.Count }, call.Cancellation);
-            if (found?[topic.Name] is { Offsets: not null } all)
+            if (found?[topic.Name] is { } all)
                 return all;
             await Task.Delay(RetryPause, time, call.Cancellation);
         }

@@ -6,7 +6,7 @@ namespace Broker.Server.Queues.Consumers;
 
 /// <summary>
 /// The lock holders of a named consumer. Each of its requests has its own, so that an old receipt cannot settle a later
-/// delivery. They share a prefix, which identifies the consumer. It is stored from feature level 11.
+/// delivery. They share a prefix, which identifies the consumer.
 /// </summary>
 internal static class NamedHolders
 {

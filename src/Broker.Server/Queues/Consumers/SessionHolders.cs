@@ -21,7 +21,7 @@ internal static class SessionHolders
         return new Guid(bytes, bigEndian: true);
     }
 
-    /// <summary>False if the member names no process, like those of Kafka clients and of release 1.2.0.</summary>
+    /// <summary>False if the member names no process, like those of Kafka clients.</summary>
     public static bool HasEnded(string member, IClusterView cluster) =>
         Guid.TryParse(member, out Guid holder) && holder.ToByteArray(bigEndian: true) is var bytes
         && BinaryPrimitives.ReadUInt32BigEndian(bytes) == Marker

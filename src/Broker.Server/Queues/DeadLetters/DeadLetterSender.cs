@@ -12,7 +12,7 @@ namespace Broker.Server.Queues.DeadLetters;
 /// <summary>Sends dead letters to the leader of their partition, and appends them there. Thread-safe.</summary>
 internal sealed class DeadLetterSender(HostedPartitions partitions, Authorizer authorizer, Deadlines deadlines)
 {
-    /// <summary>A redrive recognizes this text, also from the brokers of 1.0.0.</summary>
+    /// <summary>A redrive recognizes this text in stored dead letters, so it must not change.</summary>
     public const string Full = "is full.";
 
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);

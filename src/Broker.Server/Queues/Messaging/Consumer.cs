@@ -119,7 +119,7 @@ internal sealed class Consumer : IDisposable
             MessagingException.ThrowIf(group is null ? null : session.AuthorizeGroup(group));
             if (spec.TakesLocks)
             {
-                MessagingException.ThrowIf(session.Identify(TraitsOf(spec), priority: spec.Priority));
+                session.Identify(TraitsOf(spec), priority: spec.Priority);
                 if (!spec.IsPassive)
                     MessagingException.ThrowIf(await Serial.Outside(() => session.AttachAsync(topic, group!)));
             }

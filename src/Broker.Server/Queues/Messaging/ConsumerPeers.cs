@@ -1,6 +1,5 @@
 using System.Buffers.Binary;
 using System.Text.Json.Serialization;
-using Broker.Metadata;
 using Broker.Model;
 using Broker.Protocol.Admin;
 using Broker.Replication;
@@ -21,19 +20,13 @@ internal sealed partial class ConsumerPeers(PeerMesh mesh, IClusterView cluster)
     public static readonly PeerCall<StallQuery, StallReport> StallCall = new(
         PeerMethods.StalledConsumers,
         PeerCodec.Json(ReceiverJson.Default.StallQuery),
-        PeerCodec.Json(ReceiverJson.Default.StallReport))
-    {
-        RequiredLevel = FeatureLevel.ConsumerTimeouts,
-    };
+        PeerCodec.Json(ReceiverJson.Default.StallReport));
 
     /// <summary>The request names queues, and the response has the milliseconds since the last use of each.</summary>
     public static readonly PeerCall<string[], long[]> UseCall = new(
         PeerMethods.QueueUse,
         PeerCodec.Json(ReceiverJson.Default.StringArray),
-        PeerCodec.Json(ReceiverJson.Default.Int64Array))
-    {
-        RequiredLevel = FeatureLevel.QueuePolicies,
-    };
+        PeerCodec.Json(ReceiverJson.Default.Int64Array));
 
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(2);
 
@@ -71,7 +64,7 @@ internal sealed partial class ConsumerPeers(PeerMesh mesh, IClusterView cluster)
         List<Claim> claims = [];
         foreach (Task<PeerResult<Claim>> call in SendToAll(ClaimCall, group))
         {
-            // An older broker without an AMQP listener does not know the method, and has no claims.
+            // A broker that is still starting does not serve the method yet, and has no claims.
             PeerResult<Claim> reply = await call;
             if (reply.IsOk)
                 claims.Add(reply.Value);

@@ -12,12 +12,12 @@ internal interface IConsumerPeers
     /// <returns>For each queue, the time since the broker saw it in use; null if it did not respond.</returns>
     Task<long[]?> QueryIdleMsAsync(BrokerId broker, string[] queues, CancellationToken stop);
 
-    /// <summary>Omits the brokers that do not respond, or that predate this call.</summary>
+    /// <summary>Omits the brokers that do not respond.</summary>
     Task<QueueReceiver[]> FindAsync(string group);
 
     /// <returns>Null if a broker did not respond.</returns>
     Task<Claim[]?> DescribeAsync(string group);
 
-    /// <returns>Null if the broker did not respond, or the feature level is too low.</returns>
+    /// <returns>Null if the broker did not respond.</returns>
     Task<StallReport?> QueryStallsAsync(BrokerId broker, StallQuery query);
 }

@@ -25,7 +25,7 @@ internal sealed class LocalTransaction(ClientContext client, ICallerSession owne
 
     /// <summary>
     /// Rejections are atomic too, so one that fails rolls the transaction back. Otherwise they follow the commit, as
-    /// AMQP 1.0 clients of release 1.1.0 expect.
+    /// AMQP 1.0 clients expect.
     /// </summary>
     public bool IncludesRejections { get; init; }
 

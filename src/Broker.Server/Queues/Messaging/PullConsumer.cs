@@ -21,8 +21,7 @@ internal sealed class PullConsumer(
     /// <param name="gone">Cancelled if the worker disconnects. Its records then return uncounted.</param>
     public async Task<FetchResult> ReceiveAsync(Destination topic, FetchOptions options, CancellationToken gone)
     {
-        if (session.Identify(IsExclusive ? ConsumerTraits.Exclusive : ConsumerTraits.None, Name) is { } old)
-            return new([], old);
+        session.Identify(IsExclusive ? ConsumerTraits.Exclusive : ConsumerTraits.None, Name);
         using IDisposable listing = consumers.List(group, protocol, caller, lingers: true);
         FetchResult result = await session.ReceiveAsync(topic, group, options, gone);
         if (!gone.IsCancellationRequested)

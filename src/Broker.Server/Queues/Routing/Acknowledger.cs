@@ -49,14 +49,12 @@ internal sealed class Acknowledger(LeaderCalls leaders, CallerAccess access, boo
         }
     }
 
-    private List<Acknowledgement> RangesOf(IEnumerable<Receipt> receipts, Settlement settlement)
+    private static List<Acknowledgement> RangesOf(IEnumerable<Receipt> receipts, Settlement settlement)
     {
-        bool isExtended = leaders.Cluster.Image.Level >= FeatureLevel.QueueSemantics;
-        settlement = settlement == Settlement.Interrupt && !isExtended ? Settlement.Return : settlement;
         List<Acknowledgement> ranges = [];
         foreach (Receipt receipt in receipts.OrderBy(static each => each.Offset))
         {
-            (long offset, string? error) = (receipt.Offset, isExtended ? WorkerError.Truncate(receipt.Error) : null);
+            (long offset, string? error) = (receipt.Offset, WorkerError.Truncate(receipt.Error));
             if (ranges is [.., var last] && (offset == last.Last || (offset - 1 == last.Last && error == last.Error)))
                 ranges[^1] = last with { Last = offset };
             else

@@ -45,8 +45,7 @@ internal sealed class LeaderWatch
                     return;
             }
 
-            if (leaders.Cluster.Image.Level >= FeatureLevel.QueueSemantics)
-                Array.ForEach(members, static member => member.ClaimLocks());
+            Array.ForEach(members, static member => member.ClaimLocks());
             await Task.Delay(LeaderCheckInterval, SharedTick.Of(leaders.Deadlines.Time), CancellationToken.None);
         }
     }

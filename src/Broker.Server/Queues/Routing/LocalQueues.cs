@@ -123,10 +123,9 @@ internal sealed class LocalQueues(
                     part.Delivery.Acquisition.IsSequential = false;
             }
 
-            if (queues.Select(round, call.Selector) is { } invalid)
+            if (QueueService.Select(round, call.Selector) is { } invalid)
                 return RoutedResult.Of(call, invalid.Code, invalid.Message);
 
-            // The calling broker has checked the feature level, and may know a newer one.
             round.Consumer = unlocks ? null : IdentityOf(call);
             (int maxRecords, int maxBytes, TimeSpan wait) = call.Limits;
             ValueTask<ErrorCode> running = queues.RunAsync(call.Caller, round, new(maxRecords, maxBytes, wait));
@@ -166,7 +165,7 @@ internal sealed class LocalQueues(
         if (queue is null)
             return result;
 
-        // A broker of release 1.2.0 expects the owner to skip lost locks, and does not repeat the others.
+        // The owner of a transient queue skips lost locks, so the calling broker need not repeat the others.
         bool hasFailed = result.Error != ErrorCode.None;
         foreach (Acknowledgement each in hasFailed ? TransientWire.Singly(call.Acknowledgements) : [])
             await ApplyAsync(call with { Acknowledgements = [each] }, queue);

@@ -131,30 +131,21 @@ internal static class TransientWire
         return new([part with { Records = bytes.WrittenMemory, Ranges = messages }]);
     }
 
-    /// <summary>Copies the records. A priority queue of release 1.2.0 sends them in several ascending runs.</summary>
+    /// <summary>Copies the records.</summary>
     public static RoutedResult Decode(RoutedCall call, RoutedResult result)
     {
         if (call.Owner is null || result.Parts is not [ReceiveResult { Ranges.Count: > 0 } part])
             return result;
-        (List<PartResult> runs, List<AcquiredRange> ranges) = ([], []);
-        (byte[] bytes, int start, int end) = (part.Records.Memory.ToArray(), 0, 0);
+        List<AcquiredRange> ranges = [];
+        (byte[] bytes, int end) = (part.Records.Memory.ToArray(), 0);
         foreach (AcquiredRange message in part.Ranges)
         {
-            if (ranges is [.., var last] && last.Last > message.First)
-                EndRun();
             ranges.Add(message with { DeliveryCount = (short)Math.Min(message.DeliveryCount + 1, short.MaxValue) });
             StoredBatches.SetBaseOffset(bytes.AsSpan(end), message.First);
             end += (int)RecordBatchHeader.Read(bytes.AsSpan(end)).SizeInBytes;
         }
 
-        EndRun();
-        return new([.. runs]);
-
-        void EndRun()
-        {
-            ReadOnlyMemory<byte> run = bytes.AsMemory(start..end);
-            runs.Add(part with { Records = run, Ranges = ranges, IsIsolated = false });
-            (ranges, start) = ([], end);
-        }
+        ReadOnlyMemory<byte> records = bytes.AsMemory(0, end);
+        return new([part with { Records = records, Ranges = ranges, IsIsolated = false }]);
     }
 }

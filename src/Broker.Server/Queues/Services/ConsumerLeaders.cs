@@ -18,10 +18,7 @@ internal sealed partial class ConsumerLeaders(IClusterView cluster, ShareReplica
     public static readonly PeerCall<Request, PartitionView[]> Call = new(
         PeerMethods.SoleConsumers,
         PeerCodec.Json(SoleJson.Default.Request),
-        PeerCodec.Json(SoleJson.Default.PartitionViewArray))
-    {
-        RequiredLevel = FeatureLevel.QueuePolicies,
-    };
+        PeerCodec.Json(SoleJson.Default.PartitionViewArray));
 
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(2);
 

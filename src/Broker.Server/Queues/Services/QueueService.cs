@@ -47,21 +47,12 @@ internal sealed class QueueService(
 
     public RenewalWatch Renewals { get; } = new(replicas);
 
-    /// <summary>Whether every possible leader understands a share session's claim of its locks.</summary>
-    public bool SupportsClaims => cluster.Image.Level >= FeatureLevel.QueuePolicies;
-
-    public bool SupportsTransactions => cluster.Image.Level >= FeatureLevel.TransactionalAcknowledgements;
-
-    public bool SupportsSelectors => cluster.Image.Level >= FeatureLevel.QueueSemantics;
-
     /// <summary>Returns why a selector cannot be used, or null. A blank one selects all records.</summary>
-    public static (ErrorCode Code, string? Message)? Parse(string? text, ClusterImage image, out Selector? selector)
+    public static (ErrorCode Code, string? Message)? Parse(string? text, out Selector? selector)
     {
         selector = null;
         if (string.IsNullOrWhiteSpace(text))
             return null;
-        if (FeatureLevelPlanner.Require(image, FeatureLevel.QueueSemantics, "A selector") is { } old)
-            return (ErrorCode.UnsupportedVersion, old.Message);
         try
         {
             selector = Selector.Parse(text);
@@ -74,19 +65,12 @@ internal sealed class QueueService(
     }
 
     /// <summary>Applies a selector to the round's parts. Returns why it cannot be used, or null.</summary>
-    public (ErrorCode Code, string? Message)? Select(ShareRound round, string? text)
+    public static (ErrorCode Code, string? Message)? Select(ShareRound round, string? text)
     {
-        (ErrorCode, string?)? error = Parse(text, cluster.Image, out Selector? selector);
+        (ErrorCode, string?)? error = Parse(text, out Selector? selector);
         foreach (SharePart part in round.Parts)
             part.Delivery.Acquisition.Selector = selector;
         return error;
-    }
-
-    /// <summary>Makes the round's member a consumer where it fetches. Returns why it cannot be, or null.</summary>
-    public (ErrorCode Code, string? Message)? Identify(ShareRound round, ConsumerIdentity identity)
-    {
-        round.Consumer = identity;
-        return identity.IsExclusive ? SoleConsumers.CheckExclusive(cluster.Image) : null;
     }
 
     public QuietShares NewQuietShares(string member) => new(member, deadlines);
@@ -101,10 +85,7 @@ internal sealed class QueueService(
     public (ErrorCode Code, string? Message)? Check(in CallContext call, string? group) =>
         string.IsNullOrEmpty(group)
             ? (ErrorCode.InvalidRequest, "The group id is empty.")
-            : authorizer.Denial(call, AclOperation.Read, Resource.Group(group))
-                ?? (FeatureLevelPlanner.Require(cluster.Image, FeatureLevel.ShareGroups, "A share group") is { } old
-                    ? (ErrorCode.UnsupportedVersion, old.Message)
-                    : null);
+            : authorizer.Denial(call, AclOperation.Read, Resource.Group(group));
 
     /// <summary>
     /// Applies the acknowledgements before it first yields, unless they are transactional, and fetches while they are
@@ -283,13 +264,7 @@ internal sealed class QueueService(
     {
         if (transaction.Id.Length == 0 || transaction.Producer.Value < 0 || transaction.Epoch < 0)
             return (ErrorCode.InvalidRequest, "A transaction needs its transactional id, producer id and epoch.");
-        if (authorizer.Denial(call, AclOperation.Write, Resource.TransactionalId(transaction.Id)) is { } denial)
-            return denial;
-
-        const int Level = FeatureLevel.TransactionalAcknowledgements;
-        return FeatureLevelPlanner.Require(cluster.Image, Level, "An acknowledgement in a transaction") is { } old
-            ? (ErrorCode.UnsupportedVersion, old.Message)
-            : null;
+        return authorizer.Denial(call, AclOperation.Write, Resource.TransactionalId(transaction.Id));
     }
 
     private ErrorCode Locate(in CallContext call, string group, SharePart part)

@@ -1,7 +1,5 @@
-using Broker.Metadata;
 using Broker.Model.Acls;
 using Broker.Protocol;
-using Broker.Server.Controller;
 using Broker.Server.Groups;
 using Broker.Server.Groups.Share;
 using Broker.Server.Security;
@@ -9,16 +7,14 @@ using Broker.Server.Security;
 namespace Broker.Server.Queues.Services;
 
 /// <summary>The checks that precede every share group operation, and the lookup of its local coordinator.</summary>
-internal sealed class ShareGroupFinder(IClusterView cluster, GroupCoordinators groups, Authorizer authorizer)
+internal sealed class ShareGroupFinder(GroupCoordinators groups, Authorizer authorizer)
 {
     /// <summary>For ids that are stored once per member.</summary>
     public const int MaxIdLength = 1_000;
 
-    /// <returns>Null if the feature level, the ACLs and the group id allow the operation.</returns>
+    /// <returns>Null if the ACLs and the group id allow the operation.</returns>
     public ShareResult? Reject(in CallContext call, AclOperation operation, string group)
     {
-        if (FeatureLevelPlanner.Require(cluster.Image, FeatureLevel.ShareGroups, "A share group") is { } tooOld)
-            return ShareResult.Failed(group, ErrorCode.UnsupportedVersion, tooOld.Message);
         if (authorizer.Denial(call, operation, Resource.Group(group)) is { } denial)
             return ShareResult.Failed(group, denial.Code, denial.Message);
         return string.IsNullOrWhiteSpace(group) || group.Length > MaxIdLength

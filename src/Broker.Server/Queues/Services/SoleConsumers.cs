@@ -24,14 +24,6 @@ internal sealed class SoleConsumers(IClusterView cluster, ConsumerLeaders leader
 
     public ConsumerLeaders Leaders => leaders;
 
-    public bool IsSupported => cluster.Image.Level >= FeatureLevel.QueuePolicies;
-
-    /// <summary>Returns why the cluster cannot have an exclusive consumer, or null.</summary>
-    public static (ErrorCode Code, string? Message)? CheckExclusive(ClusterImage image) =>
-        FeatureLevelPlanner.Require(image, FeatureLevel.QueuePolicies, "An exclusive consumer") is { } old
-            ? (ErrorCode.UnsupportedVersion, old.Message)
-            : null;
-
     /// <summary>Whether the member may acquire now. If so, call <see cref="EndAcquisition"/> afterwards.</summary>
     public static bool TryBeginAcquisition(SharePart part) =>
         part.IsAdmitted && (part.Presence is null || part.Share!.Consumers.Admits(part.Presence, begins: true));
@@ -45,7 +37,7 @@ internal sealed class SoleConsumers(IClusterView cluster, ConsumerLeaders leader
     /// <summary>Registers the round's member in the partitions that it fetches, until <see cref="Exit"/>.</summary>
     public void Enter(in CallContext call, ShareRound round, List<SharePart> parts)
     {
-        if (round.Consumer is not { } identity || !IsSupported)
+        if (round.Consumer is not { } identity)
             return;
         foreach (SharePart part in parts)
         {
@@ -79,7 +71,7 @@ internal sealed class SoleConsumers(IClusterView cluster, ConsumerLeaders leader
     /// <summary>The queue's exclusive or single active consumer; null if it has none, or that is unknown.</summary>
     public async Task<PartitionView?> DescribeAsync(string queue)
     {
-        if (!IsSupported || cluster.Image.FindTopic(queue) is not { } topic)
+        if (cluster.Image.FindTopic(queue) is not { } topic)
             return null;
         PartitionView[] views = await leaders.SurveyAsync(queue, topic, "");
         return PartitionView.IncumbentOf(views) is { } active
@@ -111,7 +103,7 @@ internal sealed class SoleConsumers(IClusterView cluster, ConsumerLeaders leader
         }
 
         if (part.Presence is not { } presence)
-            return !IsSupported || !part.Share!.Consumers.IsReserved;
+            return !part.Share!.Consumers.IsReserved;
 
         // The jobs that it does not match would wait for ever, while a standby could take them.
         if (part.Delivery.Acquisition.Selector is not null && part.Share!.Config.HasSingleActiveConsumer)

@@ -12,7 +12,7 @@ internal sealed class Acquisition(string member)
 
     public string Member => member;
 
-    /// <summary>Null below feature level 11.</summary>
+    /// <summary>Null if the fetch does not count as a consumer.</summary>
     public PartitionConsumers.Presence? Consumer { get; set; }
 
     /// <summary>In ascending order.</summary>

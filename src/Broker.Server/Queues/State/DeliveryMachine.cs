@@ -31,7 +31,6 @@ internal sealed class DeliveryMachine
     private long _uptime;
     private long _logStart;
     private bool _isQueue;
-    private bool _isExtended;
 
     // Fetches have taken records out of the ready set that a possibly stale config would have given up.
     private bool _hasWithheld;
@@ -156,18 +155,17 @@ internal sealed class DeliveryMachine
 
     private long LockExpiry => _uptime + (long)Config.LockDuration.TotalMilliseconds;
 
-    /// <param name="isExtended">The cluster has reached <see cref="Metadata.FeatureLevel.QueueSemantics"/>.</param>
-    public void Configure(QueueRules config, bool isQueue, bool isExtended)
+    public void Configure(QueueRules config, bool isQueue)
     {
         bool keepsIndex = (config.Ordering, config.HasPriorities, config.ReadCommitted, config.TtlMs)
             == (Config.Ordering, Config.HasPriorities, Config.ReadCommitted, Config.TtlMs)
             && config.Deduplicates == Config.Deduplicates;
         keepsIndex &= (config.Declaration, config.MaxBytes) == (Config.Declaration, Config.MaxBytes);
         _failures.Rules = config;
-        (_retries.Config, Allowance.Config, _isQueue, _isExtended) = (config, config, isQueue, isExtended);
-        Ids = isExtended && config.Deduplicates ? Ids ?? new() : null;
+        (_retries.Config, Allowance.Config, _isQueue) = (config, config, isQueue);
+        Ids = config.Deduplicates ? Ids ?? new() : null;
         Ids?.WindowMs = config.DeduplicationWindowMs;
-        if (!isExtended || !(isQueue || config.Reorders || config.Deduplicates))
+        if (!(isQueue || config.Reorders || config.Deduplicates))
             Index = null;
         else if (Index is null || !keepsIndex)
             Index = new BacklogIndex(Ledger, _locks, _ready);
@@ -190,7 +188,7 @@ internal sealed class DeliveryMachine
 
     /// <summary>Kafka consumers of a plain, unordered share group keep Kafka's delivery counts.</summary>
     public bool MarksRepeats(Acquisition fetch) =>
-        _isExtended && (_isQueue || fetch.NeverExpires || Config.Ordering != ShareOrdering.None);
+        _isQueue || fetch.NeverExpires || Config.Ordering != ShareOrdering.None;
 
     /// <summary>Expires locks and ends backoffs.</summary>
     /// <param name="now">Unix milliseconds, for the times that outlive this leader.</param>
@@ -502,7 +500,7 @@ internal sealed class DeliveryMachine
         foreach (OffsetRun<RecordLock> run in _locks.Runs)
         {
             if (run.Value.Member == member)
-                Release(_isExtended ? _retries.Spare(run) : run, backsOff: false);
+                Release(_retries.Spare(run), backsOff: false);
         }
     }
 
@@ -584,7 +582,7 @@ internal sealed class DeliveryMachine
 
     private void KeepError(in Acknowledgement failure)
     {
-        if (!_isExtended || WorkerError.Truncate(failure.Error) is not { } text)
+        if (WorkerError.Truncate(failure.Error) is not { } text)
             return;
         foreach (OffsetRun<RecordState> run in Ledger.Unfinished(failure.First, failure.Last + 1))
         {

@@ -61,7 +61,7 @@ internal sealed class FailedRecords(ShareLedger ledger, DeliveryCounts counts)
         counts.Add(kind, records);
         LastLoss = records > 0 ? uptime : LastLoss;
 
-        // Below feature level 11, a discarded dead letter looks accepted, so all count again.
+        // In a queue named NAME.dlq, a discarded dead letter looks accepted, so all count again.
         if (kind == DeliveryEvent.Discarded && records > 0)
             ledger.TakesDeadLetters = false;
     }

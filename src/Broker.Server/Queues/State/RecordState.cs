@@ -12,10 +12,10 @@ internal enum RecordStatus
     /// <summary>Acknowledged in an open transaction.</summary>
     Held = 5,
 
-    /// <summary>A dead letter that its topic's own group does not receive again. From feature level 11.</summary>
+    /// <summary>A dead letter that its topic's own group does not receive again.</summary>
     Parked = 6,
 
-    /// <summary>Displaced by the queue's length limit. From feature level 11.</summary>
+    /// <summary>Displaced by the queue's length limit.</summary>
     Dropped = 7,
 }
 

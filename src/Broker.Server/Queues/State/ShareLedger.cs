@@ -41,7 +41,7 @@ internal sealed class ShareLedger(long start)
         }
     }
 
-    /// <summary>Whether <see cref="FinishedOffsets"/> is stored as bitmaps. From feature level 11.</summary>
+    /// <summary>Whether <see cref="FinishedOffsets"/> is stored as bitmaps.</summary>
     public bool IsDense { get; set; }
 
     public SoleConsumer? SoleConsumer { get; set; }
@@ -54,7 +54,7 @@ internal sealed class ShareLedger(long start)
 
     /// <summary>
     /// The dead letters that it finishes count as handled. It is set when the group named after a dead-letter topic
-    /// starts at the oldest record, from feature level 10. Any other group only watches.
+    /// starts at the oldest record. Any other group only watches.
     /// </summary>
     public bool TakesDeadLetters { get; set; }
 
@@ -87,8 +87,7 @@ internal sealed class ShareLedger(long start)
         + _holdEntries + (EntriesPerError * Errors.Count) + (Transfer?.Entries ?? 0);
 
     /// <summary>For the leader: selects the smaller stored form.</summary>
-    public void SelectForm(bool allowsDense) =>
-        IsDense = IsDense ? FinishedOffsets.Count > 0 : allowsDense && FinishedOffsets.Count > MaxSparseRuns;
+    public void SelectForm() => IsDense = FinishedOffsets.Count > (IsDense ? 0 : MaxSparseRuns);
 
     public void Set(long first, long end, RecordState state)
     {

@@ -62,7 +62,7 @@ internal static class CallCodec
 
         WriteTransaction(writer, fields.Transaction);
 
-        // From feature level 10, the calls that have no batch may end with texts.
+        // The calls that have no batch may end with texts.
         bool hasTraits = fields.Traits != ConsumerTraits.None || fields.Priority != 0;
         if (fields.Selector is not null || hasTraits)
             writer.WriteString(fields.Selector ?? "", flexible: true);

@@ -4,15 +4,14 @@ using Broker.Protocol;
 using Broker.Server.Controller;
 using Broker.Server.Coordination;
 using Broker.Server.Queues.Routing;
+using Broker.Server.Routing.Lanes;
 using Broker.Server.Routing.Operations;
 using Broker.Server.Timing;
 
 namespace Broker.Server.Routing.Calls;
 
 /// <summary>Sends calls to leaders: directly to this broker, and over a lane to the others. Thread-safe.</summary>
-/// <param name="tunnels">Replaces the lanes until the cluster has their feature level.</param>
-internal sealed class LeaderCalls(
-    IClusterView cluster, LocalCalls local, IRemoteCalls lanes, IRemoteCalls tunnels, Deadlines deadlines)
+internal sealed class LeaderCalls(IClusterView cluster, LocalCalls local, PeerLanes lanes, Deadlines deadlines)
 {
     /// <summary>The longest that one attempt waits for a quorum.</summary>
     public static readonly TimeSpan AttemptTimeout = TimeSpan.FromSeconds(5);
@@ -27,9 +26,6 @@ internal sealed class LeaderCalls(
     public LeaderWatch Watch { get; } = new();
 
     public CancellationToken Stopping => _stopping.Token;
-
-    /// <summary>Without lanes, remote calls neither keep their order nor wait for records.</summary>
-    public bool HasLanes => cluster.Image.Level >= FeatureLevel.RoutingLanes;
 
     /// <summary>None if the topic or partition is unknown, or has no leader.</summary>
     public static BrokerId LeaderOf(IClusterView view, CallKind kind, TopicId id, int partition) =>
@@ -60,7 +56,7 @@ internal sealed class LeaderCalls(
         if (broker == cluster.Self)
             return local.RunAsync(call, _locks);
         return cluster.Image.Brokers.TryGetValue(broker, out BrokerRegistration? remote)
-            ? (HasLanes ? lanes : tunnels).CallAsync(remote, call)
+            ? lanes.CallAsync(remote, call)
             : Task.FromResult(RoutedResult.Of(call, ErrorCode.LeaderNotAvailable, "The partition has no leader."));
     }
 

@@ -105,7 +105,7 @@ internal sealed class LocalReads(
             if (machine is null)
                 return share.IsClosed ? new(part.Index, ErrorCode.NotLeaderOrFollower) : read with { Ranges = ranges };
 
-            // Below feature level 11 a redrive passes for good what it does not see here, and a transaction may abort.
+            // In a queue, a redrive passes for good what it does not see here, and a transaction may abort.
             bool showsAll = machine.Ledger.TakesDeadLetters && !share.ReceivesDeadLetters;
             ranges.Clear();
             for (long at = Math.Max(first, machine.Ledger.Start); at < end;)

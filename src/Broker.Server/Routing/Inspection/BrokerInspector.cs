@@ -10,11 +10,10 @@ using Broker.Server.Services;
 namespace Broker.Server.Routing.Inspection;
 
 /// <summary>
-/// Gets the reports of any broker, or throws an <see cref="AdminException"/> within the call's timeout. It uses peer
-/// calls, or tunnels for a broker before 1.1.0. Callers authorize. Thread-safe.
+/// Gets the reports of any broker, or throws an <see cref="AdminException"/> within the call's timeout. Callers
+/// authorize. Thread-safe.
 /// </summary>
-internal sealed partial class BrokerInspector(
-    PeerMesh mesh, LocalInspection local, TunnelInspection older, TimeProvider time)
+internal sealed partial class BrokerInspector(PeerMesh mesh, LocalInspection local, TimeProvider time)
 {
     private static readonly PeerCall<NoBody, BrokerHealth> HealthCall =
         new(PeerMethods.BrokerHealth, PeerCodec.Empty, PeerCodec.Json(InspectionJson.Default.BrokerHealth));
@@ -35,9 +34,7 @@ internal sealed partial class BrokerInspector(
             return local.DescribeHealth();
 
         var reply = await mesh.SendAsync(broker, HealthCall, default, call.Timeout, call.Cancellation);
-        return reply.Value is { } health ? health
-            : reply.Status == PeerCallStatus.UnknownMethod ? await older.DescribeHealthAsync(call, broker)
-            : throw Failure(call, reply.Status);
+        return reply.Value ?? throw Failure(call, reply.Status);
     }
 
     public async Task<ReplicaReport[]> DescribeReplicasAsync(CallContext call, BrokerId broker, ReplicaQuery query)
@@ -46,9 +43,7 @@ internal sealed partial class BrokerInspector(
             return await DescribeOwnReplicasAsync(call, query);
 
         var reply = await mesh.SendAsync(broker, ReplicasCall, query, call.Timeout, call.Cancellation);
-        return reply.Value is { } reports ? reports
-            : reply.Status == PeerCallStatus.UnknownMethod ? await older.DescribeReplicasAsync(call, broker, query)
-            : throw Failure(call, reply.Status);
+        return reply.Value ?? throw Failure(call, reply.Status);
     }
 
     // A leader may read its log to describe a lagging follower, and the disk may hang.
@@ -64,6 +59,7 @@ internal sealed partial class BrokerInspector(
         new(ErrorCode.BrokerNotAvailable, status switch
         {
             PeerCallStatus.TimedOut => $"it did not report within {call.Timeout.TotalSeconds:0} s",
+            PeerCallStatus.UnknownMethod => "it is still starting",
             PeerCallStatus.Busy => "it has too many calls in flight",
             PeerCallStatus.Failed => "its report failed; see its log",
             _ => $"broker {mesh.Self.Broker} has no connection to it",

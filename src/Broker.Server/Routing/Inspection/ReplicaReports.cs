@@ -20,7 +20,8 @@ internal static class ReplicaReports
         return Of(name, broker, partition);
     }
 
-    public static ReplicaReport Of(TopicPartition name, BrokerId broker, DescribeQuorumResponse.PartitionData partition)
+    private static ReplicaReport Of(
+        TopicPartition name, BrokerId broker, DescribeQuorumResponse.PartitionData partition)
     {
         DescribeQuorumResponse.RaftState raft = partition.Raft!;
         return new ReplicaReport

@@ -11,7 +11,6 @@ namespace Broker.Server.Routing.Lanes;
 /// <summary>This broker's routing lanes: one to each peer, opened on first use, and those from its peers.</summary>
 internal sealed class PeerLanes(
     PeerMesh mesh, IClusterView cluster, Func<EntryChecks> checks, long windowBytes, TimeProvider time)
-    : IRemoteCalls
 {
     private readonly Lock _gate = new();
     private readonly Dictionary<BrokerId, LaneClient> _clients = [];
@@ -20,6 +19,7 @@ internal sealed class PeerLanes(
     public void Serve(LocalCalls local) => mesh.AcceptRoutingLanes(
         connection => new LaneServer(cluster.Self, local, checks(), time).RunAsync(connection, _closing.Token));
 
+    /// <summary>Always returns a result, with an error if the broker did not respond.</summary>
     public Task<RoutedResult> CallAsync(BrokerRegistration broker, RoutedCall call)
     {
         ProtocolWriter request;

@@ -29,7 +29,7 @@ internal sealed record AppendSchemasCall(
 }
 
 /// <summary>
-/// Appends to a transient queue, from feature level 11. A peer expects one batch per message. The result's ranges are
+/// Appends to a transient queue. A peer expects one batch per message. The result's ranges are
 /// the positions that a length limit refused.
 /// </summary>
 internal sealed record TransientAppendCall(

@@ -1,6 +1,6 @@
 namespace Broker.Server.Routing.Operations;
 
-/// <summary>The numbers are part of the peer protocol. Only feature level 11 and later send any.</summary>
+/// <summary>The numbers are part of the peer protocol.</summary>
 [Flags]
 internal enum ConsumerTraits : sbyte
 {

@@ -4,13 +4,13 @@ using Broker.Server.Security;
 
 namespace Broker.Server.Routing.Operations;
 
-/// <summary>Counts a group's waiting records and consumers, without a quorum. From feature level 11.</summary>
+/// <summary>Counts a group's waiting records and consumers, without a quorum.</summary>
 /// <param name="AwaitsPending">First waits briefly for open transactions and pending dead letters.</param>
 internal sealed record CountCall(
     CallContext Caller, TopicId Topic, ReadPosition[] Partitions, string Group, bool AwaitsPending)
     : RoutedCall(CallKind.Count, Caller, Topic, Partitions);
 
-/// <summary>The holder stops counting as a consumer, and keeps its locks. From feature level 11.</summary>
+/// <summary>The holder stops counting as a consumer, and keeps its locks.</summary>
 internal sealed record DetachCall(
     CallContext Caller, TopicId Topic, ReadPosition[] Partitions, string Group, Guid Holder)
     : RoutedCall(CallKind.Detach, Caller, Topic, Partitions);

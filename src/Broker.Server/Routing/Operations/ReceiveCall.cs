@@ -17,7 +17,7 @@ internal sealed record ReceiveCall(
 
     public ConsumerTraits Traits { get; init; }
 
-    /// <summary>The consumer's priority. Only feature level 12 and later send one.</summary>
+    /// <summary>The consumer's priority.</summary>
     public int Priority { get; init; }
 
     /// <summary>Takes ownership of a result that arrives after the call was abandoned. Not serialized.</summary>
@@ -39,7 +39,7 @@ internal sealed record AcknowledgeCall(
     IReadOnlyList<Acknowledgement> Acknowledgements, TransactionClaim? Transaction = null)
     : RoutedCall(CallKind.Acknowledge, Caller, Topic, Partitions);
 
-/// <summary>Lists all records that a session holds in one partition, for a new leader. From feature level 10.</summary>
+/// <summary>Lists all records that a session holds in one partition, for a new leader.</summary>
 internal sealed record ClaimLocksCall(
     CallContext Caller, TopicId Topic, ReadPosition[] Partitions, string Group, Guid Holder,
     IReadOnlyList<Acknowledgement> Held) : RoutedCall(CallKind.ClaimLocks, Caller, Topic, Partitions);

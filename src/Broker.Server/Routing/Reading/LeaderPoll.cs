@@ -21,8 +21,6 @@ internal abstract class LeaderPoll<TCall, TResult>(LeaderCalls leaders, FetchOpt
     /// <summary>After each such wait, the poll sees changed ACLs and added partitions.</summary>
     private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(5);
 
-    private static readonly TimeSpan WaitWithoutLanes = TimeSpan.FromMilliseconds(100);
-
     /// <summary>How long an empty poll may exceed its wait time because of an election, memory or a download.</summary>
     private static readonly TimeSpan FailoverTimeout = TimeSpan.FromSeconds(10);
 
@@ -130,8 +128,7 @@ internal abstract class LeaderPoll<TCall, TResult>(LeaderCalls leaders, FetchOpt
         Unavailable.UnionWith(calls.Where(each => each.Leader == BrokerId.None)
             .SelectMany(each => each.Call.Partitions, (_, position) => position.Partition));
         calls.RemoveAll(each => each.Leader == BrokerId.None);
-        bool canWait = leaders.HasLanes || calls.TrueForAll(each => each.Leader == leaders.Cluster.Self);
-        if (calls.Count > 1 || !canWait || Remaining(end) == TimeSpan.Zero)
+        if (calls.Count > 1 || Remaining(end) == TimeSpan.Zero)
         {
             foreach ((BrokerId leader, TCall call) in calls.TakeWhile(_ => !IsDecided && !_isThrottled))
                 await TakeAllAsync(leader, call, await CallAsync(leader, Limit(call, TimeSpan.Zero)), stop);
@@ -139,18 +136,14 @@ internal abstract class LeaderPoll<TCall, TResult>(LeaderCalls leaders, FetchOpt
 
         // A leader whose partitions all failed would end the wait at once.
         calls.RemoveAll(each => Array.TrueForAll(each.Call.Partitions, one => Unavailable.Contains(one.Partition)));
-        TimeSpan longest = !canWait ? WaitWithoutLanes
-            : Unavailable.Count > 0 ? TimeSpan.FromMilliseconds(MaxPauseMs)
-            : MaxWait;
+        TimeSpan longest = Unavailable.Count > 0 ? TimeSpan.FromMilliseconds(MaxPauseMs) : MaxWait;
         TimeSpan wait = Remaining(end) is var left && left < longest ? left : longest;
         if (page.Records.Count > 0 || Error is not null || HasSkipped || _isThrottled || stop.IsCancellationRequested)
             return;
         if (wait == TimeSpan.Zero || calls.Count == 0)
             _needsPause |= Unavailable.Count > 0 || calls.Count == 0;
-        else if (canWait)
-            await WaitAsync(calls, wait, stop);
         else
-            await Task.Delay(wait, leaders.Deadlines.Time, CancellationToken.None);
+            await WaitAsync(calls, wait, stop);
     }
 
     private async Task WaitAsync(List<(BrokerId Leader, TCall Call)> calls, TimeSpan wait, CancellationToken stop)

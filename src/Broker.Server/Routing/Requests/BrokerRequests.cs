@@ -12,24 +12,16 @@ namespace Broker.Server.Routing.Requests;
 
 /// <summary>
 /// Sends a Kafka request to a broker on behalf of a caller, for the steps of an admin operation that belong to a leader
-/// or coordinator. Every release serves these, so they work during a rolling upgrade. The receiver checks the caller's
-/// ACLs unless <see cref="CallContext.IsAuthorized"/> is set; release 1.0.0 always checks them. Thread-safe.
+/// or coordinator. The receiver checks the caller's ACLs unless <see cref="CallContext.IsAuthorized"/> is set.
+/// Thread-safe.
 /// </summary>
 /// <remarks>
-/// The <c>To</c> methods ignore the caller's cancellation, and throw if there is no response. The <c>Try</c> methods
-/// can be cancelled, and return such a failure.
+/// <see cref="ToCoordinatorAsync"/> ignores the caller's cancellation, and throws if there is no response. The
+/// <c>Try</c> methods can be cancelled, and return such a failure.
 /// </remarks>
 internal sealed class BrokerRequests(LeaderCalls leaders, TunnelPool tunnels, InternalTopic groupLog)
 {
     private static readonly TimeSpan WatchInterval = TimeSpan.FromMilliseconds(250);
-
-    /// <summary>One attempt, within the caller's timeout.</summary>
-    /// <param name="version">One that every supported release serves.</param>
-    /// <exception cref="AdminException">BROKER_NOT_AVAILABLE: there was no response.</exception>
-    public async Task<TResponse> ToBrokerAsync<TResponse>(
-        CallContext caller, BrokerId broker, IRequestFor<TResponse> request, short version)
-        where TResponse : class, IResponse, new() =>
-        (await AttemptAsync(Uncancelled(caller), broker, request, version, () => false)).OrThrow();
 
     /// <summary>Retries an idempotent request until the caller's timeout, while its error is retriable.</summary>
     /// <returns>The last response of the group's coordinator, which may hold an error.</returns>

@@ -11,9 +11,6 @@ internal interface ISchemaLog
     /// <summary>The restores and recoveries so far. After one, all of the log may be missing.</summary>
     int Recoveries { get; }
 
-    /// <summary>Why something that brokers of 1.0.0 cannot read must not be stored yet, or null if it may.</summary>
-    string? CheckNewer(string feature);
-
     /// <summary>One attempt to find the end offset of all records committed before the call; 0 without a log.</summary>
     Task<(long End, RouteError? Error)> FindEndAsync();
 

@@ -29,9 +29,6 @@ internal sealed class SchemaLog(Router router, InternalTopic log) : ISchemaLog
 
     private TopicImage? Topic => Image.FindTopic(InternalTopics.Schemas);
 
-    public string? CheckNewer(string feature) =>
-        FeatureLevelPlanner.Require(Image, FeatureLevel.SchemaPolicies, feature)?.Message;
-
     public async Task<(long End, RouteError? Error)> FindEndAsync()
     {
         if (Topic is null && !await router.Leaders.Cluster.BarrierAsync(Self.Timeout, CancellationToken.None))
@@ -54,8 +51,6 @@ internal sealed class SchemaLog(Router router, InternalTopic log) : ISchemaLog
 
     public async Task<RouteError?> AppendAsync(long expectedEnd, IReadOnlyList<(byte[] Key, byte[]? Value)> records)
     {
-        if (FeatureLevelPlanner.Require(Image, FeatureLevel.SchemaRegistry, "The schema registry") is { } old)
-            return new(ErrorCode.UnsupportedVersion, old.Message);
         (TopicImage? topic, string? reason) = await log.EnsureAsync();
         if (topic is null)
             return new(ErrorCode.LeaderNotAvailable, reason!);

@@ -128,8 +128,7 @@ internal sealed class PartitionWriter(
             _maxRecords = (int)Math.Clamp(limit, 1, _maxRecords);
 
         FailQueued(_lastError, onlyExpired: true);
-        bool overlaps = leaders.HasLanes
-            && stream.ConfirmedAt is { } confirmed && leaders.Deadlines.Since(confirmed) < ConfirmationLasts;
+        bool overlaps = stream.ConfirmedAt is { } confirmed && leaders.Deadlines.Since(confirmed) < ConfirmationLasts;
         while (_inFlight.Count < (overlaps ? ProducerWindow.Size : 1)
             && Take(stream.BatchLimit.Bytes, onlyFull: _inFlight.Count >= PartialBatches) is { } records)
         {

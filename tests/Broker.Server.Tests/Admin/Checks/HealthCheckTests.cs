@@ -30,25 +30,4 @@ public sealed class HealthCheckTests
         Assert.Equal("minority_view", (await health).Problems[0].Condition);
         Assert.DoesNotMatch("quorum lost|recover|decommission|remove", string.Join(' ', (await health).Problems));
     }
-
-    [Fact]
-    public async Task The_requests_for_older_brokers_return_the_same_reports()
-    {
-        await using TestCluster cluster = await TestCluster.StartAsync(1, Token);
-        await cluster.CreateTopicAsync("t", 1, Token);
-        var router = (Router)cluster[1].Node.Host!.Router;
-        var older = new TunnelInspection(router.Requests);
-        (BrokerId broker, ReplicaQuery query) = (new(1), new([new("t", 0), new("missing", 0)], AbnormalOnly: false));
-
-        Assert.Equal(
-            StablePart(Assert.Single(await router.Inspector.DescribeReplicasAsync(Call, broker, query))),
-            StablePart(Assert.Single(await older.DescribeReplicasAsync(Call, broker, query))));
-        cluster[1].Node.Services!.Health.AddOwn("test", Server.Health.Severity.Failure, () => "failed");
-        Assert.Contains(
-            (await older.DescribeHealthAsync(Call, broker)).Conditions,
-            each => each is ("test", Server.Health.Severity.Failure, "failed"));
-
-        static string StablePart(ReplicaReport each) =>
-            JsonSerializer.Serialize(new { each.Partition, each.Role, each.Leader, each.Term, each.Voters });
-    }
 }

@@ -132,15 +132,6 @@ public sealed class TopologySessionTests
     }
 
     [Fact]
-    public async Task Nothing_is_declared_below_the_feature_level()
-    {
-        await using TestCluster cluster = await BudgetCluster.StartAsync(1, "metadata.founding.level=10");
-        await using BrokerClient client = await cluster.ConnectAsync(Token);
-        await RefusedAsync(() => client.Exchanges.DeclareVirtualHostAsync("v", token: Token), "feature level 11");
-        Assert.Contains("finalize", (await Assert.ThrowsAsync<ReplyException>(() => OpenAsync(cluster, "a"))).Message);
-    }
-
-    [Fact]
     public async Task A_restored_queue_has_its_name_and_arguments_again_and_a_copy_keeps_its_messages()
     {
         TestClusterOptions options = new()

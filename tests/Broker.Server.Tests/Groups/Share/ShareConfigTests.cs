@@ -55,19 +55,6 @@ public sealed class ShareConfigTests
         Assert.Equal([expected], (await SendAsync(bench, Set(name, value), 1)).Errors);
     }
 
-    [Fact]
-    public async Task Share_groups_and_their_configs_need_the_feature_level()
-    {
-        using var bench = new HandlerBench(FeatureLevel.ShareGroups - 1);
-        foreach (IRequest request in (IRequest[])
-            [Set(ShareConfigTable.RetryBackoffMs, "1"), RequestOf(ApiKey.ShareGroupHeartbeat, 1, default)])
-        {
-            (List<ErrorCode> errors, byte[] response) = await SendAsync(bench, request, 1);
-            Assert.Equal([ErrorCode.UnsupportedVersion], errors);
-            Assert.NotEqual(-1, response.AsSpan().IndexOf("broker cluster finalize"u8));
-        }
-    }
-
     private static IncrementalAlterConfigsRequest Set(string name, string value) => new()
     {
         Resources =

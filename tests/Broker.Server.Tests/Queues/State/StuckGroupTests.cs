@@ -78,20 +78,20 @@ public sealed class StuckGroupTests
     }
 
     [Fact]
-    public void Bitmaps_are_stored_only_once_the_leader_allows_them()
+    public void Finished_offsets_are_read_from_runs_and_from_bitmaps()
     {
         var ledger = new ShareLedger(0);
         for (int i = 1; i < 1000; i += 2)
             ledger.Set(i, i + 1, RecordState.Finished);
 
-        foreach ((bool allowsDense, byte operation) in (ReadOnlySpan<(bool, byte)>)[(false, 0x02), (true, 0x42)])
+        foreach ((bool isDense, byte operation) in (ReadOnlySpan<(bool, byte)>)[(false, 0x02), (true, 0x42)])
         {
-            ledger.SelectForm(allowsDense);
+            ledger.IsDense = isDense;
             byte[] stored = LedgerCodec.Replace("g", ledger);
             Dictionary<string, ShareLedger> read = [];
             LedgerCodec.Apply(stored, read);
             Assert.Equal((operation, 500, 1000), (stored[0], read["g"].Finished, read["g"].FinishedEnd));
-            Assert.Equal(allowsDense ? 5 : 500, read["g"].Entries);
+            Assert.Equal(isDense ? 5 : 500, read["g"].Entries);
         }
     }
 

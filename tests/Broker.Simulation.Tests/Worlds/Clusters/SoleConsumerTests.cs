@@ -220,7 +220,7 @@ public sealed class SoleConsumerTests
     private static ICallerSession Named(QueueWorld world, string name, ConsumerTraits traits = ConsumerTraits.None)
     {
         ICallerSession session = world.Open(LockLifetime.Timed);
-        Assert.Null(session.Identify(traits, name));
+        session.Identify(traits, name);
         return session;
     }
 

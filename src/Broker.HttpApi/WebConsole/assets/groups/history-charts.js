@@ -47,9 +47,6 @@ export function historyCharts(lifetime, route) {
         rates() {
             const samples = poll.data?.rates;
             if (!poll.data && poll.error) return card(RATES_TITLE, failure(poll.error));
-            if (samples === null) {
-                return card(RATES_TITLE, muted("Rates need feature level 11. Run broker cluster finalize."));
-            }
             const series = RATES.map(({ name, field, style }) =>
                 ({ name, style, points: pointsOf(samples ?? [], each => each[field]) }));
             return chart(RATES_TITLE, series, compact, Date.now(), SCALE);

@@ -90,8 +90,8 @@ export const policyFields = (values, current = {}, ownsTopic = true) => [
 ];
 
 /**
- * Only what the user has changed, so that a request needs no other permission or feature level, and does not undo
- * another user's change.
+ * Only what the user has changed, so that a request needs no other permission, and does not undo another user's
+ * change.
  * @param {Values} values @param {Policies} current @returns {Policies}
  */
 export const changedPolicies = (values, current = {}) => Object.fromEntries(POLICIES

@@ -16,7 +16,7 @@ const FATES = {
     "in-transaction": ["In a transaction", "warn", "Its acknowledgement is not committed yet."],
     "dead-lettering": ["Becoming a dead letter", "bad"],
     "finished": ["Finished", "good", "Acknowledged, dead-lettered, discarded or skipped. Which one is not stored."],
-    "unknown": ["Unknown", "plain", "The partition's leader is unavailable, or is not upgraded yet."],
+    "unknown": ["Unknown", "plain", "The partition's leader is unavailable."],
 };
 
 /** @type {Record<string, [label: string, tone: Tone]>} */
@@ -76,7 +76,7 @@ export function matchCard(match, all) {
                 ["Detail", fate => detailOf(fate, match, all), "words"],
             ]),
             !match.hasAllGroups
-                && muted("Groups may be missing: a coordinator is unavailable or too old, or there are too many."),
+                && muted("Groups may be missing: a coordinator is unavailable, or there are too many."),
             match.hasAllGroups && match.groups.length === 0 && !deadLetter
                 && muted("No group that you may view reads this topic.")));
 }
