@@ -575,7 +575,6 @@ public sealed class BrokerNode
         var tunnels = new ClientTunnels(parts.Peers.Mesh, control.View, parts.Listeners.Clients!);
         work.Add(Clients.Guard(stopping => tunnels.RunAsync(_shutdown.Options.RequestTimeout, stopping)));
         Router router = NodeRouting.Start(services, parts.Peers.Mesh, tunnels, replicas.Queues, work);
-        NodeRouting.ReadPeerSettings(services, control.Watch, router, tunnels, work);
         ConsumerRegistry consumers = NodeRouting.StartConsumers(services, parts.Peers.Mesh);
         NodeSweeps.Start(services, router, consumers);
         NodeAccess.Start(services, control.Watch, router, work);

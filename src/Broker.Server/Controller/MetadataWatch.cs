@@ -65,18 +65,6 @@ internal sealed class MetadataWatch(IMetadataLog log, TimeProvider time) : IMeta
     /// <summary>Makes waiters check their conditions again, after a change outside the image.</summary>
     public void Nudge() => _changes.Fire();
 
-    /// <summary>Reports that the topics' default configs may have changed outside the image.</summary>
-    public void DefaultsChanged()
-    {
-        lock (_gate)
-        {
-            _topics.Add(records: null);
-            Interlocked.Increment(ref _topology);
-        }
-
-        Nudge();
-    }
-
     public Task<bool> UntilAsync(
         Func<ClusterImage, bool> condition, TimeSpan patience, CancellationToken cancellation) =>
         _changes.UntilAsync(() => condition(_image), patience, time, cancellation);

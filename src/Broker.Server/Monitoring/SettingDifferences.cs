@@ -37,8 +37,7 @@ internal sealed class SettingDifferences(IClusterView cluster, LiveOptions optio
                where byValue.Any(each => each.Key != kept[setting])
                select Describe(setting, byValue, $"the cluster keeps {Show(setting, kept[setting])}"),
             .. from setting in StaticValues.Compared.Except(StaticValues.Discarding)
-               let byValue = brokers.Where(each => each.Value.HasEffects || !setting.Role.IsEffect)
-                   .ToLookup(each => ValueOf(setting, each.Value, image), each => each.Key)
+               let byValue = brokers.ToLookup(each => ValueOf(setting, each.Value, image), each => each.Key)
                where byValue.Count > 1 && DynamicSettings.ValueIn(image, BrokerId.None, setting.Key) is null
                select Describe(setting, byValue, AgreedAccess.Resolves(setting.Definition)
                    ? "all use the cluster's value"

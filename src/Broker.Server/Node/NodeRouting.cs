@@ -1,5 +1,4 @@
 using Broker.Replication;
-using Broker.Server.Controller;
 using Broker.Server.Network.Tunnels;
 using Broker.Server.Queues.Messaging;
 using Broker.Server.Queues.Routing;
@@ -68,15 +67,6 @@ internal static class NodeRouting
         queues.DeadLetters.CreateTopic = router.ImplicitQueues.CreateDeadLetterTopicAsync;
         work.Add(router.RunAsync);
         return router;
-    }
-
-    public static void ReadPeerSettings(
-        NodeServices services, MetadataWatch watch, Router router, ClientTunnels tunnels, NodeWork work)
-    {
-        // These tunnels carry no client's request, so they are authorized even if this broker checks no ACLs.
-        var pool = new TunnelPool(tunnels, authorizes: () => true, services.Time);
-        var requests = new BrokerRequests(router.Leaders, pool, services.CoordinatorTopics.Offsets);
-        work.Add(new PeerSettingsReader(requests, pool, watch, services.LiveOptions, services.Time).RunAsync);
     }
 
     public static ConsumerRegistry StartConsumers(NodeServices services, PeerMesh mesh)

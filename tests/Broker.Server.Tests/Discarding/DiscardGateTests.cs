@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Broker.Metadata;
 using Broker.Model;
 using Broker.Server.Compaction;
@@ -24,7 +25,7 @@ public sealed class DiscardGateTests
     {
         _gate = new(() => _cluster.Image, _options, () => _isCurrent, new(_time, NullLogger.Instance), _time);
         _topic = _cluster.AddTopic("t", 1, ("cleanup.policy", "compact,delete"), ("retention.bytes", "5000"));
-        Learn(2);
+        Report(2);
     }
 
     private PartitionId Id => new(_topic.Id, 0);
@@ -36,7 +37,7 @@ public sealed class DiscardGateTests
         Assert.Null(_gate.RulesOf(Id));
         Assert.Contains("broker(s) 3 are unknown", _gate.Obstacle);
 
-        Learn(3, "--log.retention.ms=-1");
+        Report(3, "--log.retention.ms=-1");
         PartitionRules rules = _gate.RulesOf(Id)!;
         Assert.Equal(-1, rules.OlderThan);
         Assert.Equal("log.retention.ms=-1 (static setting of broker 3)", rules.Explain("retention.ms"));
@@ -45,7 +46,7 @@ public sealed class DiscardGateTests
     [Fact]
     public void Rules_stop_applying_when_they_change_or_may_be_stale()
     {
-        Learn(3);
+        Report(3);
         PartitionRules rules = _gate.RulesOf(Id)!;
         _cluster.AddTopic("other", 1);
         Assert.True(rules.StillApply(_gate.RulesOf(Id)));
@@ -61,7 +62,7 @@ public sealed class DiscardGateTests
     [Fact]
     public void Retention_counts_each_record_for_the_limit_that_deleted_it()
     {
-        Learn(3);
+        Report(3);
         _gate.RulesOf(Id)!.ReportRetention(new(10), new(50), expiredBelow: new(25));
         Assert.Equal(15, _gate.Log.TotalOf(DiscardReason.RetentionTime));
         Assert.Equal(25, _gate.Log.TotalOf(DiscardReason.RetentionSize));
@@ -95,7 +96,7 @@ public sealed class DiscardGateTests
 
     private GatedCompaction BeginPass()
     {
-        Learn(3);
+        Report(3);
         var policy = new RecordCompaction(new KeyTable(KeyTable.SmallestBytes), AbortedRecords.None, 0, 0, 0);
         return new(policy, Id, _gate.RulesOf(Id)!, _gate);
     }
@@ -103,6 +104,6 @@ public sealed class DiscardGateTests
     private void Configure(string key, string value) =>
         _cluster.Apply(new TopicConfigsChanged(_topic.Id, _topic.Configs.SetItem(key, value)));
 
-    private void Learn(int broker, params string[] settings) => _options.Learn(
-        new(broker), _cluster.Image.Brokers[new(broker)].Process, StaticValues.Of(TestOptions.With(settings)));
+    private void Report(int broker, params string[] settings) => _cluster.Apply(new StaticSettingsReported(
+        new(broker), StaticValues.Of(TestOptions.With(settings)).NonDefault.ToImmutableSortedDictionary()));
 }

@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using Broker.Metadata;
 using Broker.Model;
 
@@ -11,7 +10,6 @@ namespace Broker.Server.Configuration.Live;
 /// </summary>
 internal sealed class LiveOptions(BrokerOptions own)
 {
-    private ImmutableDictionary<BrokerId, Peer> _peers = ImmutableDictionary<BrokerId, Peer>.Empty;
     private volatile Reading? _last;
 
     /// <summary>The static configuration that the broker was started with.</summary>
@@ -59,11 +57,6 @@ internal sealed class LiveOptions(BrokerOptions own)
             options.Backup.RetentionExtension);
     }
 
-    /// <summary>Stores what a process described. It counts while the image has no values for that broker.</summary>
-    /// <param name="values">Null if the process cannot describe them.</param>
-    internal void Learn(BrokerId broker, ProcessIncarnation process, StaticValues? values) =>
-        ImmutableInterlocked.Update(ref _peers, peers => peers.SetItem(broker, new(process, values)));
-
     /// <summary>The effective value of a setting and its source, for a log line.</summary>
     internal string Explain(string key, ClusterImage image)
     {
@@ -96,8 +89,7 @@ internal sealed class LiveOptions(BrokerOptions own)
     private Reading Read(ClusterImage image)
     {
         Reading? last = _last;
-        var sources = new Sources(
-            image.Level, image.Brokers, image.StaticSettings, image.BrokerConfigs, Volatile.Read(ref _peers));
+        var sources = new Sources(image.Brokers, image.StaticSettings, image.BrokerConfigs);
         return last is not null && last.Sources.AreSame(sources) ? last : _last = Compute(image, sources, last);
     }
 
@@ -108,16 +100,8 @@ internal sealed class LiveOptions(BrokerOptions own)
         foreach (BrokerRegistration broker in image.Brokers.Values.Where(each => each.Id != own.Id))
         {
             if (image.StaticSettings.TryGetValue(broker.Id, out var stored))
-            {
                 byBroker[broker.Id] = new(stored);
-                continue;
-            }
-
-            // The values of an earlier process count until the new one has described its own.
-            Peer? peer = sources.Peers.GetValueOrDefault(broker.Id);
-            if (peer?.Values is { } described)
-                byBroker[broker.Id] = described;
-            if (broker.IsAlive && peer?.Process != broker.Process && image.Level >= FeatureLevel.ClientTunnels)
+            else if (broker.IsAlive)
                 unknown.Add(broker.Id);
         }
 
@@ -147,14 +131,11 @@ internal sealed class LiveOptions(BrokerOptions own)
         configs.Aggregate(
             start, (options, config) => DynamicSettings.Find(config.Key)?.Set(options, config.Value) ?? options);
 
-    private sealed record Peer(ProcessIncarnation Process, StaticValues? Values);
-
     /// <summary>The immutable inputs of a reading, each of which is replaced when it changes.</summary>
-    private readonly record struct Sources(
-        int Level, object Brokers, object Stored, object Configs, ImmutableDictionary<BrokerId, Peer> Peers)
+    private readonly record struct Sources(object Brokers, object Stored, object Configs)
     {
-        public bool AreSame(in Sources other) => Level == other.Level && Brokers == other.Brokers
-            && Stored == other.Stored && Configs == other.Configs && Peers == other.Peers;
+        public bool AreSame(in Sources other) =>
+            Brokers == other.Brokers && Stored == other.Stored && Configs == other.Configs;
     }
 
     private sealed record Reading(

@@ -13,9 +13,6 @@ internal sealed class StaticValues(IReadOnlyDictionary<string, string> nonDefaul
 
     public IReadOnlyDictionary<string, string> NonDefault => nonDefault;
 
-    /// <summary>False if the values of settings with <see cref="SettingRole.IsEffect"/> are unknown.</summary>
-    public bool HasEffects { get; private init; } = true;
-
     public string this[SettingDeclaration setting] => nonDefault.GetValueOrDefault(setting.Key) ?? DefaultOf(setting);
 
     public static string DefaultOf(SettingDeclaration setting) => Defaults[setting.Key];
@@ -34,7 +31,7 @@ internal sealed class StaticValues(IReadOnlyDictionary<string, string> nonDefaul
                 options = setting.With(options, SettingAlias.Convert(given[name], name, setting.Key)!);
         }
 
-        return new(Of(options).NonDefault) { HasEffects = false };
+        return Of(options);
     }
 
     /// <summary>Makes <see cref="BrokerOptions.Given"/> match the values that were not loaded from it.</summary>

@@ -192,21 +192,17 @@ public sealed class AgreedSettingsTests
     }
 
     [Fact]
-    public void A_live_broker_is_unknown_until_its_current_process_has_responded()
+    public void A_live_broker_is_unknown_until_the_metadata_has_its_settings()
     {
         LiveOptions live = new(Load($"--{Retention}=5"));
         Assert.Equal([Second, Third], live.UnknownBrokers(_cluster.Image));
-        Assert.Empty(live.UnknownBrokers(new FakeCluster(FeatureLevel.ClientTunnels - 1).Image));
 
-        live.Learn(Second, _cluster.Image.Brokers[Second].Process, StaticValues.Of(Load($"--{Retention}=6")));
-        live.Learn(Third, _cluster.Image.Brokers[Third].Process, null);
+        Report(_cluster, $"--{Retention}=6");
         BrokerOptions agreed = live.At(_cluster.Image);
         Assert.Equal(6, agreed.Topics.RetentionTime.TotalMilliseconds);
-        Assert.Empty(live.UnknownBrokers(_cluster.Image));
+        Assert.Equal([Third], live.UnknownBrokers(_cluster.Image));
 
-        _cluster.Apply(_cluster.Image.Brokers[Second].Details with { Process = default });
-        Assert.Equal([Second], live.UnknownBrokers(_cluster.Image));
-        _cluster.Apply(new BrokerFenced(Second, default));
+        _cluster.Apply(new BrokerFenced(Third, _cluster.Image.Brokers[Third].Process));
         Assert.Empty(live.UnknownBrokers(_cluster.Image));
         Assert.Same(agreed, live.At(_cluster.Image));
     }
@@ -220,11 +216,10 @@ public sealed class AgreedSettingsTests
             Topics = loaded.Topics with { RetentionTime = TimeSpan.FromDays(-1) },
             Transactions = loaded.Transactions with { IdExpiration = TimeSpan.FromDays(90) },
         });
-        LiveOptions live = new(loaded);
-        live.Learn(Second, default, StaticValues.OfGiven(peer.Described.Given));
+        StaticValues described = StaticValues.OfGiven(peer.Described.Given);
 
-        Assert.Equal(-1, live.At(_cluster.Image).Topics.RetentionTime.TotalMilliseconds);
-        Assert.Equal(90, live.At(_cluster.Image).Transactions.IdExpiration.TotalDays);
+        Assert.Equal("-1", described.NonDefault[Retention]);
+        Assert.Equal("7776000000", described.NonDefault["transactional.id.expiration.ms"]);
     }
 
     [Fact]
