@@ -261,42 +261,6 @@ internal sealed class AdminClient : IAdminClient
         ThrowIfFailed(response.ErrorCode, $"unregistering broker {broker} failed", response.ErrorMessage);
     }
 
-    /// <summary>
-    /// Returns every partition that these topics had when the call began, and none for a topic that does not exist.
-    /// The caller needs the permission to describe the configs of the first topic.
-    /// </summary>
-    internal async Task<ILookup<string, TopicPartition>> ListCurrentPartitionsAsync(
-        string[] topics, CancellationToken token)
-    {
-        DescribeConfigsRequest barrier = new();
-        barrier.Resources.Add(new() { ResourceType = (sbyte)ConfigResourceType.Topic, ResourceName = topics[0] });
-        MetadataRequest request = new() { AllowAutoTopicCreation = false };
-        foreach (string topic in topics)
-            request.Topics!.Add().Name = topic;
-        MetadataResponse response = await _metadata.ThroughOutageAsync(SendAsync, null, token).ConfigureAwait(false);
-        foreach (var topic in response.Topics)
-            ThrowUnlessMissing(topic.ErrorCode, topic.Name, null);
-        return response.Topics
-            .SelectMany(topic => topic.Partitions.Select(each => new TopicPartition(topic.Name!, each.PartitionIndex)))
-            .ToLookup(each => each.Topic, StringComparer.Ordinal);
-
-        // A Metadata response can be stale, but a broker catches up before it responds to DescribeConfigs.
-        async Task<MetadataResponse> SendAsync(CancellationToken cancel)
-        {
-            BrokerConnection broker = await ConnectToControllerAsync(cancel).ConfigureAwait(false);
-            var result = (await broker.SendAsync(barrier, _options.RequestTimeout, cancel).ConfigureAwait(false))
-                .Results.Single();
-            ThrowUnlessMissing(result.ErrorCode, topics[0], result.ErrorMessage);
-            return await broker.SendAsync(request, _options.RequestTimeout, cancel).ConfigureAwait(false);
-        }
-
-        static void ThrowUnlessMissing(ErrorCode code, string? topic, string? message)
-        {
-            if (code != ErrorCode.UnknownTopicOrPartition)
-                ThrowIfFailed(code, $"topic '{topic}' can't be described", message);
-        }
-    }
-
     /// <summary>What the broker may take; less than this side waits, so that its answer still arrives.</summary>
     internal int TimeoutMs => (int)(_options.RequestTimeout.TotalMilliseconds * 0.8);
 

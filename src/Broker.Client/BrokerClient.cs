@@ -50,7 +50,7 @@ public sealed class BrokerClient : IBrokerClient
         Protections = new ProtectionClient(AdminClient);
         ClientConnections = new ConnectionClient(AdminClient);
         Exchanges = new ExchangeClient(AdminClient);
-        Balancer = new BalancerClient(this, _pool, AdminClient, BrokerConfigs);
+        Balancer = new BalancerClient(this, AdminClient, BrokerConfigs);
         Replicas = new ReplicaClient(options, _pool);
         Disks = new DiskClient(options, _pool);
         PartitionClient = new PartitionClient(options, _pool, _metadata, AdminClient);

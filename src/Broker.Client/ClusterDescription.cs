@@ -12,8 +12,8 @@ public sealed record ClusterDescription(
 )
 {
     /// <summary>
-    /// The metadata leader, or <see cref="BrokerId.None"/> if the responding broker knows none. With Kafka, and with
-    /// brokers before release 1.4.0, it is always the <see cref="Controller"/>.
+    /// The metadata leader, or <see cref="BrokerId.None"/> if the responding broker knows none. With Kafka, it is
+    /// always the <see cref="Controller"/>.
     /// </summary>
     public BrokerId MetadataLeader { get; init; } = Controller;
 }

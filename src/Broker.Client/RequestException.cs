@@ -45,6 +45,12 @@ public sealed class RequestException : BrokerException
     /// <summary>The cause alone, without the operation that failed.</summary>
     internal string? Detail { get; }
 
+    /// <summary>Whether the cluster is too old for this release.</summary>
+    internal bool IsBelowLevelFloor { get; init; }
+
+    /// <summary>Whether a supported cluster, such as Apache Kafka, lacks the feature.</summary>
+    internal bool IsFeatureMissing => Code == ErrorCode.UnsupportedVersion && !IsBelowLevelFloor;
+
     internal bool IsRetriable => Retriable.Is(Code)
         || Code is ErrorCode.BrokerNotAvailable or ErrorCode.TransactionAbortable or ErrorCode.RebalanceInProgress;
 

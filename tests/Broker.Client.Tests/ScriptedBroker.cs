@@ -44,6 +44,9 @@ internal sealed class ScriptedBroker : IAsyncDisposable
 
     public bool IsApacheKafka { get; init; }
 
+    /// <summary>If they are set, it reports these feature levels, and lists the Admin API.</summary>
+    public (short Supported, short Finalized)? Levels { get; set; }
+
     /// <summary>Of all of them.</summary>
     public TopicId TopicId { get; set; }
 
@@ -148,7 +151,15 @@ internal sealed class ScriptedBroker : IAsyncDisposable
         var response = new ApiVersionsResponse();
         if (IsApacheKafka)
             response.SupportedFeatures.Add().Name = "metadata.version";
-        foreach (var api in ApiCatalogue.All.Where(a => a.Key is not ApiKey.SaslHandshake and < ApiKey.Admin))
+        if (Levels is var (supported, finalized))
+        {
+            response.SupportedFeatures.Add(new() { Name = "broker.version", MinVersion = 1, MaxVersion = supported });
+            response.FinalizedFeatures.Add(new() { Name = "broker.version", MaxVersionLevel = finalized });
+            response.FinalizedFeaturesEpoch = 1;
+        }
+
+        foreach (var api in ApiCatalogue.All.Where(a => a.Key is not ApiKey.SaslHandshake and < ApiKey.Admin
+            || (a.Key == ApiKey.Admin && Levels is not null)))
         {
             ApiVersionsResponse.ApiVersion served = response.ApiKeys.Add();
             (served.ApiKey, served.MinVersion) = ((short)api.Key, api.MinVersion);

@@ -24,7 +24,7 @@ internal sealed class ScriptedCluster(string id, params int[] hosts)
 
     public ErrorCode Login { get; set; }
 
-    /// <summary>Null for a release before 1.3.0.</summary>
+    /// <summary>Null for Apache Kafka.</summary>
     public (string Lineage, string Origin, int Generation)? Ancestry { get; init; }
 
     public string? Site { get; init; }

@@ -25,12 +25,6 @@ internal static class VerdictJson
         ["report"] = Path.Combine(folder, ReportFolder.PageName),
         ["operations"] = report.History.Completions.Count(),
         ["recordsFed"] = report.Facts.Fed,
-        ["unavailability"] = Array(report.Faults.IsEmpty ? [] : report.Failovers, row => new JsonObject
-        {
-            ["fault"] = row.Fault,
-            ["times"] = row.Times,
-            ["longestMs"] = row.Total.Max.TotalMilliseconds,
-        }),
         ["failover"] = Array(report.Failovers, Write),
         ["findings"] = Array(report.Verdict.Findings, Write),
         ["checked"] = Array(report.Verdict.Checked, name => name),

@@ -13,11 +13,8 @@ internal static class BrokerFolder
     public static IDisposable Claim(string folder)
     {
         string marker = Path.Combine(folder, Marker);
-        if (Directory.Exists(folder) && !File.Exists(marker) && Directory.EnumerateFileSystemEntries(folder).Any()
-            && !IsFromOlderRelease(folder))
-        {
+        if (Directory.Exists(folder) && !File.Exists(marker) && Directory.EnumerateFileSystemEntries(folder).Any())
             throw new ClusterException($"{folder} is not from a chaos run; choose another --report folder");
-        }
 
         Directory.CreateDirectory(folder);
         FileStream claim;
@@ -36,14 +33,6 @@ internal static class BrokerFolder
 
     /// <summary>Deletes everything except the logs and configuration files.</summary>
     public static void KeepLogs(string folder) => Delete(folder, file => Path.GetExtension(file) is ".log" or ".json");
-
-    // Older releases wrote no marker, but a verdict, and a scrub interval that no deployment would use.
-    private static bool IsFromOlderRelease(string folder)
-    {
-        string config = Path.Combine(folder, "broker-1.json");
-        return File.Exists(Path.Combine(folder, "..", ReportFolder.VerdictName)) && File.Exists(config)
-            && File.ReadAllText(config).Contains("\"log.scrub.interval.ms\": 1000,", StringComparison.Ordinal);
-    }
 
     private static void Delete(string folder, Func<string, bool> keeps)
     {

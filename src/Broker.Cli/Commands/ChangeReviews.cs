@@ -3,7 +3,6 @@ using Broker.Cli.Setup.Configs;
 using Broker.Client;
 using Broker.Client.Administration;
 using Broker.Metadata;
-using Broker.Protocol;
 using Broker.Protocol.Admin.Protecting;
 
 namespace Broker.Cli.Commands;
@@ -30,7 +29,7 @@ internal static class ChangeReviews
     /// </summary>
     public static string? LossOfConversion(string key, Func<string, string?> configs) =>
         key is ShareConfigTable.RecordTtlMs or QueueConfigs.MaxBacklogRecords or QueueConfigs.UnusedExpiryMs
-            ? OlderClusterReview.LossOf(key, _ => null, configs)
+            ? KafkaReview.LossOf(key, _ => null, configs)
             : null;
 
     /// <summary>A broker of 1.4.0 marks no side effects. It lists a binding's own loss first.</summary>
@@ -52,7 +51,7 @@ internal static class ChangeReviews
         {
             return MarkSideEffects((await client.Protections.ReviewAsync([change], token))[0], change);
         }
-        catch (RequestException e) when (e.Code == ErrorCode.UnsupportedVersion)
+        catch (RequestException e) when (e.IsFeatureMissing)
         {
             return new([.. await ReviewInKafkaAsync(client, change, token)], []);
         }
@@ -68,7 +67,7 @@ internal static class ChangeReviews
         }
     }
 
-    /// <summary>Empty if the cluster is older or unavailable, or the caller lacks the permission.</summary>
+    /// <summary>Empty if the cluster has no review or is unavailable, or the caller lacks the permission.</summary>
     public static async Task<IReadOnlyList<ChangeReview>> TryReviewAsync(
         BrokerClient client, ProposedChange[] changes, CancellationToken token)
     {
@@ -95,6 +94,6 @@ internal static class ChangeReviews
                 .GetValueOrDefault(change.Name)?.AddTo(new(change.Name), ConfigCatalog.Topic)
             : (await cluster.ReadAsync(change.Name == "" ? ResourceKinds.Cluster : ResourceKinds.Brokers))
                 .FirstOrDefault(each => each.Name == change.Name);
-        return OlderClusterReview.Discards(before ?? new(""), configs, _ => null);
+        return KafkaReview.Discards(before ?? new(""), configs, _ => null);
     }
 }

@@ -1,5 +1,4 @@
 using Broker.Client;
-using Broker.Protocol;
 
 namespace Broker.Cli.Commands;
 
@@ -20,7 +19,7 @@ internal static class ConfirmationWarning
         {
             return (await client.Configs.ListUnconfirmedBrokersAsync(token).WaitAsync(Timeout, token)).Warning;
         }
-        catch (RequestException e) when (e.Code == ErrorCode.UnsupportedVersion)
+        catch (RequestException e) when (e.IsFeatureMissing)
         {
             return null;
         }

@@ -1,6 +1,7 @@
 using Broker.Cli.Setup;
 using Broker.Client;
 using Broker.Client.Administration;
+using Broker.Client.Features;
 using Broker.Model;
 using Broker.Model.Acls;
 using Broker.Model.Quotas;
@@ -109,7 +110,7 @@ internal sealed class Preflight(BrokerClient client, CancellationToken token)
     public async Task RaiseFeatureLevelAsync(int level)
     {
         UpdateFeaturesRequest request = new() { TimeoutMs = TimeoutMs, ValidateOnly = true };
-        request.FeatureUpdates.Add(new() { Feature = "broker.version", MaxVersionLevel = (short)level });
+        request.FeatureUpdates.Add(new() { Feature = FeatureClient.Feature, MaxVersionLevel = (short)level });
         UpdateFeaturesResponse response = await client.SendToControllerAsync(request, token);
         ThrowIfFailed(response.ErrorCode, response.ErrorMessage);
     }
@@ -170,7 +171,7 @@ internal sealed class Preflight(BrokerClient client, CancellationToken token)
             await client.Protections.ReviewAsync(
                 [new(ProposedChange.Authorize, kind, name) { Operation = operation, Host = host }], token);
         }
-        catch (RequestException e) when (e.Code is ErrorCode.InvalidRequest or ErrorCode.UnsupportedVersion)
+        catch (RequestException e) when (e.Code == ErrorCode.InvalidRequest || e.IsFeatureMissing)
         {
             Warn($"this cluster cannot check your permission on {kind} '{name}'");
         }

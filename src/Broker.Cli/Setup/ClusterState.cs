@@ -45,7 +45,7 @@ internal sealed class ClusterState(BrokerClient client, SetupFile? file, Cancell
 
     /// <summary>Whether the cluster lacks the feature, or the caller the permission.</summary>
     public static bool IsUnavailable(RequestException e) =>
-        e.Code is ErrorCode.ClusterAuthorizationFailed or ErrorCode.SecurityDisabled or ErrorCode.UnsupportedVersion;
+        e.IsFeatureMissing || e.Code is ErrorCode.ClusterAuthorizationFailed or ErrorCode.SecurityDisabled;
 
     /// <param name="operations">Kafka's bit field of authorized operations, which is negative if unknown.</param>
     public static bool Allows(int operations, AclOperation operation) =>

@@ -10,9 +10,6 @@ internal sealed record PlanOptions
     /// <summary>Whether a topic that the file declares as a queue becomes one.</summary>
     public bool ConvertsTopics { get; init; }
 
-    /// <summary>Whether an import creates policies, although an earlier one has copied their values.</summary>
-    public bool CreatesPolicies { get; init; }
-
     /// <summary>Whether an import may leave out what could lose messages, as in a cluster for trials.</summary>
     public bool AcceptsOmissions { get; init; }
 

@@ -114,9 +114,9 @@ internal static class PlanReview
             // A creation has only warnings.
             return [];
         }
-        catch (RequestException e) when (e.Code == ErrorCode.UnsupportedVersion)
+        catch (RequestException e) when (e.IsFeatureMissing)
         {
-            return await OlderClusterReview.RunAsync(plan, batch);
+            return KafkaReview.Run(plan, batch);
         }
     }
 

@@ -23,7 +23,7 @@ internal abstract class ResourceKind(string section, string noun)
     /// <summary>Whether no prefix includes it.</summary>
     public virtual bool IsClusterWide => false;
 
-    /// <summary>Whether an export omits it if it is empty, because releases before 1.3.0 do not know it.</summary>
+    /// <summary>Whether an export omits it if it is empty, as in most clusters.</summary>
     public virtual bool IsOptional => false;
 
     /// <summary>The most changes that one call of <see cref="ApplyAsync"/> gets.</summary>

@@ -130,20 +130,17 @@ internal sealed partial record SavedPlan(
 /// <summary>The <see cref="PlanOptions"/> that come from the command line.</summary>
 /// <param name="AcceptDataLoss">The losses of the reviewed plan.</param>
 internal sealed record SavedOptions(
-    string[] Prefixes, string[] Only, bool Prune, bool ConvertTopics, string[] RotatePasswords, string[] AcceptDataLoss,
-    bool CreatePolicies)
+    string[] Prefixes, string[] Only, bool Prune, bool ConvertTopics, string[] RotatePasswords, string[] AcceptDataLoss)
 {
     public static SavedOptions Of(SetupPlan plan) => new(
         plan.Options.Scope.Prefixes, Array.ConvertAll(plan.Options.Scope.Only, kind => kind.Section),
-        plan.Options.Prune, plan.Options.ConvertsTopics, plan.Options.Rotate, [.. plan.LossNames],
-        plan.Options.CreatesPolicies);
+        plan.Options.Prune, plan.Options.ConvertsTopics, plan.Options.Rotate, [.. plan.LossNames]);
 
     public PlanOptions ApplyTo(PlanOptions given) => given with
     {
         Scope = new(Prefixes, Array.FindAll(ResourceKinds.All, kind => Only.Contains(kind.Section))),
         Prune = Prune,
         ConvertsTopics = ConvertTopics,
-        CreatesPolicies = CreatePolicies,
         Rotate = RotatePasswords,
         Consent = given.Consent.With(AcceptDataLoss),
     };

@@ -98,7 +98,7 @@ internal sealed class SetupExport(SetupScope scope)
         {
             string key = config.Name;
             string? Reset(string other) => other == key ? config.Default : topic.Effective(other);
-            if (OlderClusterReview.LossOf(key, topic.Effective, Reset) is not null)
+            if (KafkaReview.LossOf(key, topic.Effective, Reset) is not null)
                 topic[key] = topic.Effective(key);
         }
     }

@@ -57,7 +57,7 @@ internal sealed class SetupPlan
         SetupPlan plan = new(new(client, file, token), file, options);
         if (file.Import is { } import)
         {
-            await import.AdaptAsync(plan.Cluster, options.CreatesPolicies);
+            await import.AdaptAsync(plan.Cluster);
             plan.AddOmissions(import);
         }
 

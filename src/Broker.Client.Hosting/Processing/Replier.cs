@@ -101,8 +101,7 @@ internal sealed class Replier<TRequest, TReply>(BrokerClient client, ISerde<TRep
         string failed = $"the reply to '{reply.ReplyTo}' can't be sent";
         try
         {
-            _ = await _connections.TryRunAsync(ReplyOperations.Send, reply, failed, token).ConfigureAwait(false)
-                ?? throw ApacheKafka.OrOlder(failed, "replies need brokers of release 1.3.0; upgrade them");
+            await _connections.RunAsync(ReplyOperations.Send, reply, failed, token).ConfigureAwait(false);
         }
         catch (Exception e) when (SeparateConnections.IsTransient(e)
             || e is RequestException { Code: ErrorCode.UnsupportedVersion or ErrorCode.UnknownTopicOrPartition })

@@ -69,15 +69,14 @@ internal sealed class AclClient : IAclClient
     /// </summary>
     /// <param name="principal">Such as <c>User:alice</c>; null for all users.</param>
     /// <param name="token">Cancels the call.</param>
-    /// <exception cref="RequestException">The caller is not authorized, or the broker is too old.</exception>
+    /// <exception cref="RequestException">The caller is not authorized, or the cluster is Apache Kafka.</exception>
     public async Task<IReadOnlyList<AccessDependency>> ListDependenciesAsync(
         string? principal = null, CancellationToken token = default)
     {
         const string Failed = "cannot list what depends on ACLs";
-        AccessDependenciesResponse? response = await _admin.Operations
-            .TryRunAsync(AccessOperations.ListDependencies, new(principal), Failed, token).ConfigureAwait(false);
-        return response?.Dependencies
-            ?? throw ApacheKafka.OrOlder(Failed, "the broker is too old; upgrade it");
+        AccessDependenciesResponse response = await _admin.Operations
+            .RunAsync(AccessOperations.ListDependencies, new(principal), Failed, token).ConfigureAwait(false);
+        return response.Dependencies;
     }
 
     private static DeleteAclsRequest.DeleteAclsFilter Encode(AclFilter filter) =>

@@ -4,7 +4,7 @@ using Broker.Protocol.Admin.Protecting;
 namespace Broker.Client.Access;
 
 /// <summary>
-/// Runs dry runs of changes. Against Apache Kafka and brokers up to 1.2.0, a call throws a
+/// Runs dry runs of changes. Against Apache Kafka, a call throws a
 /// <see cref="RequestException"/> with <see cref="ErrorCode.UnsupportedVersion"/>. Thread-safe.
 /// </summary>
 public interface IProtectionClient

@@ -1,6 +1,5 @@
 using Broker.Client.Administration;
 using Broker.Protocol;
-using Broker.Protocol.Admin;
 using Broker.Protocol.Admin.Protecting;
 
 namespace Broker.Client.Access;
@@ -8,18 +7,18 @@ namespace Broker.Client.Access;
 /// <inheritdoc cref="IProtectionClient"/>
 internal sealed class ProtectionClient : IProtectionClient
 {
-    private readonly AdminClient _admin;
+    private readonly AdminOperations _operations;
 
-    internal ProtectionClient(AdminClient admin) => _admin = admin;
+    internal ProtectionClient(AdminClient admin) => _operations = admin.Operations;
 
     /// <summary>Lists the protections. Without Describe on the cluster, only those of the caller's topics.</summary>
     public async Task<IReadOnlyList<ProtectionStatus>> ListAsync(CancellationToken token = default) =>
-        (await RunAsync(ProtectionOperations.List, new(), "cannot list protections", token).ConfigureAwait(false))
-        .Protections;
+        (await _operations.RunAsync(ProtectionOperations.List, new(), "cannot list protections", token)
+            .ConfigureAwait(false)).Protections;
 
     /// <summary>
     /// Makes the brokers refuse deletions, purges and changes of configs that discard data, with
-    /// <see cref="ErrorCode.PolicyViolation"/>. Needs Alter on the names or the cluster, and feature level 12.
+    /// <see cref="ErrorCode.PolicyViolation"/>. Needs Alter on the names or the cluster.
     /// </summary>
     /// <param name="protection">The name or prefix.</param>
     /// <param name="validateOnly">Fails in the same way, and changes nothing.</param>
@@ -29,7 +28,8 @@ internal sealed class ProtectionClient : IProtectionClient
         Protection protection, bool validateOnly = false, CancellationToken token = default)
     {
         ArgumentNullException.ThrowIfNull(protection);
-        return RunAsync(ProtectionOperations.Add, new(protection, validateOnly), $"cannot protect {protection}", token);
+        string failed = $"cannot protect {protection}";
+        return _operations.RunAsync(ProtectionOperations.Add, new(protection, validateOnly), failed, token);
     }
 
     /// <summary>Lifts a protection, if it exists. Needs Alter on the names or the cluster.</summary>
@@ -37,21 +37,14 @@ internal sealed class ProtectionClient : IProtectionClient
     {
         ArgumentNullException.ThrowIfNull(protection);
         string failed = $"cannot lift the protection of {protection}";
-        return RunAsync(ProtectionOperations.Remove, new(protection), failed, token);
+        return _operations.RunAsync(ProtectionOperations.Remove, new(protection), failed, token);
     }
 
     public async Task<IReadOnlyList<ChangeReview>> ReviewAsync(
         IReadOnlyList<ProposedChange> changes, CancellationToken token = default)
     {
         ArgumentNullException.ThrowIfNull(changes);
-        return (await RunAsync(ProtectionOperations.Review, new(changes), "the dry run failed", token)
+        return (await _operations.RunAsync(ProtectionOperations.Review, new(changes), "the dry run failed", token)
             .ConfigureAwait(false)).Reviews;
     }
-
-    private async Task<TResponse> RunAsync<TRequest, TResponse>(
-        AdminOperation<TRequest, TResponse> operation, TRequest request, string failed, CancellationToken token)
-        where TRequest : class
-        where TResponse : class =>
-        await _admin.Operations.TryRunAsync(operation, request, failed, token).ConfigureAwait(false)
-        ?? throw ApacheKafka.OrOlder(failed, "protections and dry runs need brokers of release 1.3.0; upgrade them");
 }

@@ -8,9 +8,18 @@ namespace Broker.Client.Access;
 internal sealed class RotationClient(AdminClient admin)
 {
     /// <summary>Needs Describe on the cluster. Empty if the broker cannot rotate passwords.</summary>
-    public async Task<PasswordStates> DescribeAsync(CancellationToken token) =>
-        await admin.Operations.TryRunAsync(AccessOperations.DescribePasswords, new(), "cannot list users", token)
-            .ConfigureAwait(false) ?? new([], []);
+    public async Task<PasswordStates> DescribeAsync(CancellationToken token)
+    {
+        try
+        {
+            return await admin.Operations
+                .RunAsync(AccessOperations.DescribePasswords, new(), "cannot list users", token).ConfigureAwait(false);
+        }
+        catch (RequestException e) when (e.IsFeatureMissing)
+        {
+            return new([], []);
+        }
+    }
 
     /// <summary>Needs Alter on the cluster.</summary>
     public Task<Rotation> StartAsync(RotatePasswordRequest request, CancellationToken token) =>
@@ -23,8 +32,20 @@ internal sealed class RotationClient(AdminClient admin)
     private async Task<TResponse> RunAsync<TRequest, TResponse>(
         AdminOperation<TRequest, TResponse> operation, TRequest request, string failed, CancellationToken token)
         where TRequest : class
-        where TResponse : class =>
-        await admin.Operations.TryRunAsync(operation, request, failed, token).ConfigureAwait(false)
-        ?? throw ApacheKafka.OrOlder(
-            failed, "it needs feature level 14: upgrade all brokers, and run 'broker cluster finalize'");
+        where TResponse : class
+    {
+        TResponse? response;
+        try
+        {
+            response = await admin.Operations.TryRunAsync(operation, request, failed, token).ConfigureAwait(false);
+        }
+        catch (RequestException e) when (e.IsFeatureMissing)
+        {
+            // A broker of 1.4.0 does not know the operation, so it cannot name the level.
+            throw new RequestException(
+                e.Code, failed, "it needs feature level 14: upgrade all brokers, and run 'broker cluster finalize'", e);
+        }
+
+        return response ?? throw ApacheKafka.Lacks(failed);
+    }
 }

@@ -1,30 +1,30 @@
 using Broker.Client.Administration;
 using Broker.Protocol;
-using Broker.Protocol.Admin;
 using Broker.Protocol.Admin.Teams;
 
 namespace Broker.Client.Access;
 
 /// <summary>
-/// Manages the limits of name prefixes. Against Apache Kafka and brokers up to 1.1.0, every method throws a
+/// Manages the limits of name prefixes. Against Apache Kafka, every method throws a
 /// <see cref="RequestException"/> with <see cref="ErrorCode.UnsupportedVersion"/>. Thread-safe.
 /// </summary>
 internal sealed class TeamClient
 {
-    private readonly AdminClient _admin;
+    private readonly AdminOperations _operations;
 
-    internal TeamClient(AdminClient admin) => _admin = admin;
+    internal TeamClient(AdminClient admin) => _operations = admin.Operations;
 
     /// <summary>
     /// Lists limits and usage by prefix. Without Describe on the cluster, it lists only the teams in which the caller
     /// may describe a topic.
     /// </summary>
     public async Task<IReadOnlyList<TeamStatus>> ListAsync(CancellationToken token = default) =>
-        (await RunAsync(TeamOperations.List, new(), "cannot list teams", token).ConfigureAwait(false)).Teams;
+        (await _operations.RunAsync(TeamOperations.List, new(), "cannot list teams", token).ConfigureAwait(false))
+        .Teams;
 
     /// <summary>
     /// Creates a team, or replaces all of its limits. A limit below the usage stops growth, and deletes nothing.
-    /// Needs Alter on the cluster, and feature level 11.
+    /// Needs Alter on the cluster.
     /// </summary>
     /// <exception cref="RequestException">A limit or the prefix is invalid, or access is denied.</exception>
     public Task<TeamStatus> SetAsync(TeamLimits limits, CancellationToken token = default) =>
@@ -40,22 +40,14 @@ internal sealed class TeamClient
     {
         ArgumentNullException.ThrowIfNull(prefix);
         string failed = $"cannot remove the limits of team '{prefix}'";
-        return (await RunAsync(TeamOperations.Remove, new(prefix), failed, token).ConfigureAwait(false)).Existed;
+        return (await _operations.RunAsync(TeamOperations.Remove, new(prefix), failed, token).ConfigureAwait(false))
+            .Existed;
     }
 
     private Task<TeamStatus> ChangeAsync(TeamLimits limits, bool validateOnly, CancellationToken token)
     {
         ArgumentNullException.ThrowIfNull(limits);
         string failed = $"cannot set the limits of team '{limits.Prefix}'";
-        return RunAsync(TeamOperations.Set, new(limits, validateOnly), failed, token);
+        return _operations.RunAsync(TeamOperations.Set, new(limits, validateOnly), failed, token);
     }
-
-    private async Task<TResponse> RunAsync<TRequest, TResponse>(
-        AdminOperation<TRequest, TResponse> operation, TRequest request, string failed, CancellationToken token)
-        where TRequest : class
-        where TResponse : class =>
-        await _admin.Operations.TryRunAsync(operation, request, failed, token).ConfigureAwait(false)
-        ?? throw ApacheKafka.OrOlder(
-            failed,
-            "team limits need feature level 11: upgrade all brokers, and run 'broker cluster finalize'");
 }

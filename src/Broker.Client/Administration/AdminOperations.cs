@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Broker.Client.Connections;
+using Broker.Client.Features;
 using Broker.Client.Metadata;
 using Broker.Model;
 using Broker.Protocol;
@@ -13,7 +14,16 @@ internal sealed class AdminOperations(ClientOptions options, MetadataCache metad
 {
     /// <summary>Sends to the metadata leader or, if that is unreachable, to any other broker.</summary>
     /// <param name="failed">Begins the message of an error, such as "queue 'jobs' was not deleted".</param>
-    /// <returns>Null if the broker is too old for the operation. The caller then uses its fallback.</returns>
+    /// <exception cref="RequestException">
+    /// With <see cref="ErrorCode.UnsupportedVersion"/> if the broker is Apache Kafka, or too old for the operation.
+    /// </exception>
+    public async Task<TResponse> RunAsync<TRequest, TResponse>(
+        AdminOperation<TRequest, TResponse> operation, TRequest request, string failed, CancellationToken token)
+        where TRequest : class
+        where TResponse : class =>
+        await TryRunAsync(operation, request, failed, token).ConfigureAwait(false) ?? throw ApacheKafka.Lacks(failed);
+
+    /// <summary>Like <see cref="RunAsync"/>, but returns null if the broker is Apache Kafka.</summary>
     public async Task<TResponse?> TryRunAsync<TRequest, TResponse>(
         AdminOperation<TRequest, TResponse> operation, TRequest request, string failed, CancellationToken token)
         where TRequest : class
@@ -43,34 +53,10 @@ internal sealed class AdminOperations(ClientOptions options, MetadataCache metad
     }
 
     /// <summary>
-    /// For an idempotent operation whose fallback knows less. During an upgrade, another broker may have the operation
-    /// before the metadata leader does.
-    /// </summary>
-    /// <returns>Null if all brokers are too old for the operation.</returns>
-    public async Task<TResponse?> TryRunOnNewestAsync<TRequest, TResponse>(
-        AdminOperation<TRequest, TResponse> operation, TRequest request, string failed, CancellationToken token)
-        where TRequest : class
-        where TResponse : class
-    {
-        if (await TryRunAsync(operation, request, failed, token).ConfigureAwait(false) is { } response)
-            return response;
-        if (metadata.Current.Brokers.Count < 2
-            || !(await admin.ConnectToControllerAsync(token).ConfigureAwait(false)).Supports(ApiKey.Admin))
-        {
-            return null;
-        }
-
-        SeparateConnections others = new(options, metadata, this);
-        await using (others.ConfigureAwait(false))
-            return await others.TryRunAsync(operation, request, failed, token).ConfigureAwait(false);
-    }
-
-    /// <summary>
     /// Runs a slow, read-only operation on the first of these brokers that responds. It opens its own connection,
     /// because it would delay the later responses on a shared one.
     /// </summary>
-    /// <returns>Null if that broker is too old for the operation.</returns>
-    public async Task<TResponse?> TryRunOnAnyAsync<TRequest, TResponse>(
+    public async Task<TResponse> RunOnAnyAsync<TRequest, TResponse>(
         IReadOnlyList<HostAndPort> brokers,
         AdminOperation<TRequest, TResponse> operation,
         TRequest request,
@@ -88,7 +74,8 @@ internal sealed class AdminOperations(ClientOptions options, MetadataCache metad
                 try
                 {
                     BrokerConnection broker = await own.GetAnyAsync(brokers[i], token).ConfigureAwait(false);
-                    return await SendAsync(broker, operation, request, failed, timeout, token).ConfigureAwait(false);
+                    return await SendAsync(broker, operation, request, failed, timeout, token).ConfigureAwait(false)
+                        ?? throw ApacheKafka.Lacks(failed);
                 }
                 catch (Exception e) when (e is UnreachableException or RequestException && i + 1 < brokers.Count)
                 {
@@ -98,7 +85,7 @@ internal sealed class AdminOperations(ClientOptions options, MetadataCache metad
         }
     }
 
-    /// <summary>Makes one attempt. Returns null if the broker is too old for the operation.</summary>
+    /// <summary>Makes one attempt. Returns null if the broker is Apache Kafka.</summary>
     public async Task<TResponse?> SendAsync<TRequest, TResponse>(
         BrokerConnection connection,
         AdminOperation<TRequest, TResponse> operation,
@@ -110,6 +97,10 @@ internal sealed class AdminOperations(ClientOptions options, MetadataCache metad
         where TRequest : class
         where TResponse : class
     {
+        await LevelFloor.RequireAsync(connection, failed, timeout, token).ConfigureAwait(false);
+        if (!connection.Supports(ApiKey.Admin))
+            return null;
+
         AdminRequest message = new()
         {
             Operation = operation.Name,
@@ -117,16 +108,9 @@ internal sealed class AdminOperations(ClientOptions options, MetadataCache metad
             Body = JsonSerializer.SerializeToUtf8Bytes(request, operation.Request),
             Payload = (request as IAdminPayload)?.Payload,
         };
-        try
-        {
-            AdminResponse response = await connection.SendAsync(message, timeout, token).ConfigureAwait(false);
-            AdminClient.ThrowIfFailed(response.ErrorCode, failed, response.ErrorMessage);
-            return JsonSerializer.Deserialize(response.Body.Span, operation.Response);
-        }
-        catch (RequestException e) when (e.Code == ErrorCode.UnsupportedVersion)
-        {
-            return null;
-        }
+        AdminResponse response = await connection.SendAsync(message, timeout, token).ConfigureAwait(false);
+        AdminClient.ThrowIfFailed(response.ErrorCode, failed, response.ErrorMessage);
+        return JsonSerializer.Deserialize(response.Body.Span, operation.Response);
     }
 
     public static bool IsTransient(Exception error) => error is UnreachableException or RequestException

@@ -5,19 +5,16 @@ namespace Broker.Client.Administration;
 /// <summary>The errors for operations that Apache Kafka does not have.</summary>
 internal static class ApacheKafka
 {
-    private const string Lacks = "Apache Kafka does not support this";
-
-    /// <summary>For an operation that the broker does not know, because it is Kafka or an older release.</summary>
-    /// <param name="ifOlder">The cause and remedy for an older release.</param>
-    public static RequestException OrOlder(string failed, string ifOlder) =>
-        new(ErrorCode.UnsupportedVersion, failed, $"{ifOlder}. {Lacks}");
+    public static RequestException Lacks(string failed) => new(
+        ErrorCode.UnsupportedVersion,
+        failed,
+        "Apache Kafka does not support this; it needs release 1.4.0 or later, after 'broker cluster finalize'");
 
     /// <summary>For an operation that Kafka would misread: it stores an unknown broker config without effect.</summary>
-    public static async Task ThrowIfKafkaAsync(
-        BrokerClient client, string failed, CancellationToken token, ErrorCode code = ErrorCode.UnsupportedVersion)
+    public static async Task ThrowIfKafkaAsync(BrokerClient client, string failed, CancellationToken token)
     {
         if (await IsKafkaAsync(client, token).ConfigureAwait(false))
-            throw new RequestException(code, failed, Lacks);
+            throw Lacks(failed);
     }
 
     public static async Task<bool> IsKafkaAsync(BrokerClient client, CancellationToken token)

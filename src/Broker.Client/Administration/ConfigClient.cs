@@ -75,14 +75,8 @@ internal sealed class ConfigClient : IConfigClient
         AdminClient.ThrowIfFailed(result.ErrorCode, $"{type} '{name}': replacing configs failed", result.ErrorMessage);
     }
 
-    public async Task<UnconfirmedBrokers> ListUnconfirmedBrokersAsync(CancellationToken token = default)
-    {
-        const string Failed = "cannot list the unconfirmed brokers";
-        return await _admin.Operations.TryRunAsync(HealthOperations.ListUnconfirmedBrokers, new(), Failed, token)
-            .ConfigureAwait(false)
-            ?? throw new RequestException(
-                ErrorCode.UnsupportedVersion, Failed, "upgrade every broker, then run 'broker cluster finalize'");
-    }
+    public Task<UnconfirmedBrokers> ListUnconfirmedBrokersAsync(CancellationToken token = default) => _admin.Operations
+        .RunAsync(HealthOperations.ListUnconfirmedBrokers, new(), "cannot list the unconfirmed brokers", token);
 
     private async Task<TResponse> SendAsync<TResponse>(
         ConfigResourceType type, string name, IRequestFor<TResponse> request, CancellationToken token)

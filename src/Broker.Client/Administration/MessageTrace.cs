@@ -33,9 +33,7 @@ internal static class MessageTrace
         {
             try
             {
-                return await connections.TryRunAsync(TraceOperations.Trace, request, Failed, token)
-                        .ConfigureAwait(false)
-                    ?? throw ApacheKafka.OrOlder(Failed, "a trace needs brokers of release 1.3.0; upgrade them");
+                return await connections.RunAsync(TraceOperations.Trace, request, Failed, token).ConfigureAwait(false);
             }
             catch (RequestException e) when (e.Code == ErrorCode.ThrottlingQuotaExceeded)
             {

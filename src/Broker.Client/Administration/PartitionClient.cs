@@ -16,12 +16,11 @@ internal sealed class PartitionClient : IPartitionClient
     private const long EarliestPendingUpload = -6;
 
     private readonly AdminClient _admin;
-    private readonly MetadataCache _metadata;
     private readonly Func<Isolation, OffsetLookup> _lookup;
 
     internal PartitionClient(ClientOptions options, ConnectionPool pool, MetadataCache metadata, AdminClient admin)
     {
-        (_admin, _metadata) = (admin, metadata);
+        _admin = admin;
         _lookup = isolation => new OffsetLookup(options, pool, metadata, isolation);
     }
 
@@ -62,18 +61,6 @@ internal sealed class PartitionClient : IPartitionClient
 
     public async Task<bool> AcceptStateLossAsync(TopicPartition partition, CancellationToken token = default) =>
         (await ElectAsync([partition], UncleanElection, token).ConfigureAwait(false)).Count > 0;
-
-    /// <summary>
-    /// Looks up an offset of a partition that existed a moment ago. A broker that does not know the partition yet
-    /// causes a retry, until <paramref name="isGone"/> returns true; the result is then -1.
-    /// </summary>
-    internal async Task<long> FindOffsetAsync(
-        TopicPartition partition, long timestamp, Func<Task<bool>> isGone, CancellationToken token)
-    {
-        await _metadata.GetAsync(partition.Topic, token).ConfigureAwait(false);
-        OffsetLookup lookup = _lookup(Isolation.ReadUncommitted);
-        return (await lookup.AskAsync(partition, timestamp, isGone, token).ConfigureAwait(false)).Value;
-    }
 
     private async Task<IReadOnlyList<TopicPartition>> ElectAsync(
         IEnumerable<TopicPartition>? partitions, sbyte type, CancellationToken token)

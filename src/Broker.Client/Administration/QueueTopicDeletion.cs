@@ -1,4 +1,4 @@
-using Broker.Client.Fallbacks;
+using Broker.Client.Queues;
 using Broker.Protocol;
 using Broker.Protocol.Admin;
 using Broker.Protocol.Admin.Protecting;
@@ -17,8 +17,8 @@ internal static class QueueTopicDeletion
 
         // A broker of 1.4.0 also deletes the dead-letter topic, but refuses while it has waiting dead letters.
         DeleteQueueRequest request = new(name) { KeepsDeadLetters = true };
-        return await admin.Operations.TryRunAsync(QueueOperations.Delete, request, failed, token).ConfigureAwait(false)
-            is { WasQueue: true };
+        return (await admin.Operations.RunAsync(QueueOperations.Delete, request, failed, token).ConfigureAwait(false))
+            .WasQueue;
     }
 
     private static async Task<bool> IsQueueAsync(AdminClient admin, string name, string failed, CancellationToken token)
@@ -30,7 +30,7 @@ internal static class QueueTopicDeletion
                 .TryRunAsync(ProtectionOperations.Review, new([change]), failed, token).ConfigureAwait(false);
             return response is { Reviews: [var review] } && (review.IsQueue
                 ?? (await admin.DescribeTopicConfigsAsync(name, token).ConfigureAwait(false))
-                    .GetValueOrDefault(QueueLifecycle.QueueConfig) == "true");
+                    .GetValueOrDefault(QueueClient.QueueConfig) == "true");
         }
         catch (RequestException e) when (e.Code is ErrorCode.TopicAuthorizationFailed or ErrorCode.InvalidRequest
             or ErrorCode.UnknownTopicOrPartition or ErrorCode.InvalidTopicException)

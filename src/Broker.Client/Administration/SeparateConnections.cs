@@ -27,8 +27,7 @@ internal sealed class SeparateConnections(ClientOptions options, MetadataCache m
         || (Retriable.Is(error) && error is not RequestException { Code: ErrorCode.UnknownTopicOrPartition });
 
     /// <summary>Retries transient errors for up to the client's operation timeout.</summary>
-    /// <returns>Null if all brokers are too old for the operation.</returns>
-    public async Task<TResponse?> TryRunAsync<TRequest, TResponse>(
+    public async Task<TResponse> RunAsync<TRequest, TResponse>(
         AdminOperation<TRequest, TResponse> operation, TRequest request, string failed, CancellationToken token)
         where TRequest : class
         where TResponse : class
@@ -40,24 +39,19 @@ internal sealed class SeparateConnections(ClientOptions options, MetadataCache m
         {
             Backoff backoff = new(options);
             long deadline = Deadlines.After(options, options.OperationTimeout);
-            for (int attempt = 0, tooOld = 0; tooOld < Math.Max(1, metadata.Current.Brokers.Count); lane.Choice++)
+            for (int attempt = 0; ; attempt++, lane.Choice++)
             {
                 if (attempt > 0 || metadata.Current.Brokers.Count == 0)
                     await metadata.RefreshThroughOutageAsync(deadline, token).ConfigureAwait(false);
                 try
                 {
-                    if (await SendAsync(lane, attempt).ConfigureAwait(false) is { } response)
-                        return response;
-                    tooOld++;
+                    return await SendAsync(lane, attempt).ConfigureAwait(false) ?? throw ApacheKafka.Lacks(failed);
                 }
                 catch (Exception e) when (IsTransient(e) && !Deadlines.HasPassed(options, deadline))
                 {
-                    attempt++;
                     await Task.Delay(backoff.Next(), options.Clock, token).ConfigureAwait(false);
                 }
             }
-
-            return null;
         }
         finally
         {

@@ -6,7 +6,7 @@ namespace Broker.Client.Connections;
 /// <summary>How another cluster relates to the one that a client uses.</summary>
 internal enum Kinship
 {
-    /// <summary>It has other data, or neither cluster reports a lineage.</summary>
+    /// <summary>It has other data.</summary>
     Unrelated,
 
     /// <summary>It was recovered or restored from the client's cluster, and has replaced it.</summary>
@@ -17,7 +17,7 @@ internal enum Kinship
 }
 
 /// <summary>Where a cluster's data comes from, as its metadata reports (decision 0125).</summary>
-/// <param name="Lineage">Null before release 1.3.0, like <paramref name="Origin"/>.</param>
+/// <param name="Lineage">Null for Apache Kafka, like <paramref name="Origin"/>.</param>
 /// <param name="Site">Null unless the cluster is one of several sites.</param>
 internal sealed record Ancestry(string? Cluster, string? Lineage, string? Origin, int Generation, string? Site)
 {
@@ -33,10 +33,6 @@ internal sealed record Ancestry(string? Cluster, string? Lineage, string? Origin
     {
         if (Root == other.Root)
             return other.Id.Supersedes(Id) ? Kinship.Successor : Kinship.Copy;
-
-        // An older release gives a restored cluster and a copy the same kind of id.
-        if (Lineage is null && other.Lineage is null)
-            return sharesTopics ? Kinship.Successor : Kinship.Unrelated;
         if ((Lineage ?? Root) == (other.Lineage ?? other.Root))
             return other.Generation > Generation ? Kinship.Successor : Kinship.Copy;
         return sharesTopics || (Origin ?? Root) == (other.Origin ?? other.Root) ? Kinship.Copy : Kinship.Unrelated;

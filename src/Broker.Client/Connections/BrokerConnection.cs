@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Buffers.Binary;
 using System.Net.Sockets;
 using System.Runtime.ExceptionServices;
+using Broker.Client.Features;
 using Broker.Client.Security;
 using Broker.Client.Telemetry;
 using Broker.Model;
@@ -62,6 +63,9 @@ internal sealed class BrokerConnection : IAsyncDisposable
         _options.Clock.GetElapsedTime(Volatile.Read(ref _activeAt)) >= IdleTime && !HasRequestsInFlight;
 
     public bool IsApacheKafka => _versions.IsApacheKafka;
+
+    /// <summary>Whether the cluster was below the <see cref="LevelFloor"/> when the connection was opened.</summary>
+    public bool WasBelowLevelFloor { get; private set; }
 
     public bool HasProduced { get; private set; }
 
@@ -322,6 +326,7 @@ internal sealed class BrokerConnection : IAsyncDisposable
 
         _roundTrip = _options.Clock.GetElapsedTime(start);
         _versions.Learn(response, Address);
+        WasBelowLevelFloor = LevelFloor.FindLowerLevel(response) is not null;
         TransactionVersion = response.FinalizedFeatures
             .FirstOrDefault(feature => feature.Name == "transaction.version")?.MaxVersionLevel ?? 0;
     }

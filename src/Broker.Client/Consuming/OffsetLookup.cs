@@ -53,12 +53,7 @@ internal sealed class OffsetLookup(
     }
 
     /// <summary>Returns the leader's response as it is: -1 if there is no such offset.</summary>
-    public Task<Offset> AskAsync(TopicPartition partition, long timestamp, CancellationToken token) =>
-        AskAsync(partition, timestamp, isGone: null, token);
-
-    /// <param name="isGone">Called while the metadata lacks the partition. True ends the retries with -1.</param>
-    public async Task<Offset> AskAsync(
-        TopicPartition partition, long timestamp, Func<Task<bool>>? isGone, CancellationToken token)
+    public async Task<Offset> AskAsync(TopicPartition partition, long timestamp, CancellationToken token)
     {
         Backoff backoff = new(options);
         long giveUp = Deadlines.After(options, options.OperationTimeout);
@@ -76,11 +71,7 @@ internal sealed class OffsetLookup(
             }
 
             await Task.Delay(backoff.Next(), options.Clock, token).ConfigureAwait(false);
-            ClusterSnapshot snapshot = await metadata.RefreshThroughOutageAsync(giveUp, token).ConfigureAwait(false);
-            if (isGone is not null && snapshot.LeaderOf(partition) is null && await isGone().ConfigureAwait(false))
-            {
-                return new Offset(-1);
-            }
+            await metadata.RefreshThroughOutageAsync(giveUp, token).ConfigureAwait(false);
         }
     }
 

@@ -29,39 +29,26 @@ internal sealed class ExchangeClient : IExchangeClient
     /// <param name="message">Its <see cref="PublishRequest.Payload"/> is the body.</param>
     /// <param name="validateOnly">Returns the destinations, and publishes nothing.</param>
     /// <param name="token">Cancels the wait.</param>
-    public async Task<MessageRoute> PublishAsync(
+    public Task<MessageRoute> PublishAsync(
         PublishRequest message, bool validateOnly = false, CancellationToken token = default)
     {
         ArgumentNullException.ThrowIfNull(message);
         string failed = $"cannot publish to exchange '{message.Exchange}'";
         var operation = validateOnly ? ExchangeOperations.Route : ExchangeOperations.Publish;
-        return await _admin.Operations.TryRunAsync(operation, message, failed, token).ConfigureAwait(false)
-            ?? throw ApacheKafka.OrOlder(failed, "that needs brokers of release 1.3.0, and feature level 11");
+        return _admin.Operations.RunAsync(operation, message, failed, token);
     }
 
     public Task<bool> DeclareVirtualHostAsync(
         string name, bool validateOnly = false, CancellationToken token = default) =>
         ChangeAsync(ExchangeOperations.DeclareHost, new(new(name), validateOnly), $"create vhost '{name}'", token);
 
-    public async Task<bool> SetDefaultQueueTypeAsync(
+    public Task<bool> SetDefaultQueueTypeAsync(
         string virtualHost, string type, bool validateOnly = false, CancellationToken token = default)
     {
         ArgumentNullException.ThrowIfNull(type);
         string action = $"set the default queue type of vhost '{virtualHost}'";
-
-        // An older broker would ignore the type. Naming a queue keeps the listing short.
-        ListDefinitionsRequest probe = new(VirtualHostDefinition.DefaultName) { Queue = "" };
-        TopologyDefinitions root = await RunAsync(ExchangeOperations.List, probe, action, token).ConfigureAwait(false);
-        if (root.VirtualHosts is not [{ DefaultQueueType: not null }])
-        {
-            throw ApacheKafka.OrOlder(
-                $"cannot {action}",
-                "that needs feature level 13: upgrade all brokers, and run 'broker cluster finalize'");
-        }
-
         VirtualHostDefinition host = new(virtualHost) { DefaultQueueType = type };
-        return await ChangeAsync(ExchangeOperations.DeclareHost, new(host, validateOnly), action, token)
-            .ConfigureAwait(false);
+        return ChangeAsync(ExchangeOperations.DeclareHost, new(host, validateOnly), action, token);
     }
 
     public Task<bool> DeleteVirtualHostAsync(string name, CancellationToken token = default) =>
@@ -108,22 +95,17 @@ internal sealed class ExchangeClient : IExchangeClient
         ChangePoliciesRequest request, CancellationToken token = default)
     {
         ArgumentNullException.ThrowIfNull(request);
-        const string Failed = "cannot change policies";
-        return (await _admin.Operations.TryRunAsync(ExchangeOperations.ChangePolicies, request, Failed, token)
-            .ConfigureAwait(false))?.Effects
-            ?? throw ApacheKafka.OrOlder(Failed, "policies need brokers of release 1.3.0; upgrade them");
+        return (await RunAsync(ExchangeOperations.ChangePolicies, request, "change policies", token)
+            .ConfigureAwait(false)).Effects;
     }
 
     private async Task<bool> ChangeAsync<T>(
         AdminOperation<T, DeclarationResponse> operation, T request, string action, CancellationToken token)
         where T : class => (await RunAsync(operation, request, action, token).ConfigureAwait(false)).Changed;
 
-    private async Task<TResponse> RunAsync<TRequest, TResponse>(
+    private Task<TResponse> RunAsync<TRequest, TResponse>(
         AdminOperation<TRequest, TResponse> operation, TRequest request, string action, CancellationToken token)
         where TRequest : class
         where TResponse : class =>
-        await _admin.Operations.TryRunAsync(operation, request, $"cannot {action}", token).ConfigureAwait(false)
-        ?? throw ApacheKafka.OrOlder(
-            $"cannot {action}",
-            "exchanges need feature level 11: upgrade all brokers, and run 'broker cluster finalize'");
+        _admin.Operations.RunAsync(operation, request, $"cannot {action}", token);
 }

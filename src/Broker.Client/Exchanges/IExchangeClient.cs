@@ -11,7 +11,7 @@ namespace Broker.Client.Exchanges;
 /// possible after an internal retry. With <c>validateOnly</c>, a call has the same outcome but changes nothing.
 /// A failure is a <see cref="RequestException"/>: <see cref="ErrorCode.InvalidRequest"/> for an invalid or conflicting
 /// definition, <see cref="ErrorCode.UnknownTopicOrPartition"/> for anything missing, and
-/// <see cref="ErrorCode.UnsupportedVersion"/> against Apache Kafka or below feature level 11.
+/// <see cref="ErrorCode.UnsupportedVersion"/> against Apache Kafka.
 /// </remarks>
 public interface IExchangeClient
 {
@@ -24,7 +24,7 @@ public interface IExchangeClient
 
     /// <summary>
     /// Sets the type of the durable queues that are later declared without <c>x-queue-type</c>, and creates the virtual
-    /// host if it is missing. Needs Alter on the cluster, and feature level 13.
+    /// host if it is missing. Needs Alter on the cluster.
     /// </summary>
     /// <param name="virtualHost">Its existing queues keep their types.</param>
     /// <param name="type"><c>classic</c> or <c>quorum</c>.</param>
@@ -61,7 +61,7 @@ public interface IExchangeClient
 
     /// <summary>
     /// Creates, replaces and deletes policies in one atomic change, and returns the effect of each, in that order.
-    /// Needs feature level 12, and Alter on the cluster or, except for operator policies, all permissions on the
+    /// Needs Alter on the cluster or, except for operator policies, all permissions on the
     /// virtual host. A protection refuses it with <see cref="ErrorCode.PolicyViolation"/>.
     /// </summary>
     Task<IReadOnlyList<PolicyEffect>> ChangePoliciesAsync(

@@ -11,7 +11,8 @@ namespace Broker.Client.Features;
 /// </summary>
 internal sealed class FeatureClient
 {
-    private const string Feature = "broker.version";
+    public const string Feature = "broker.version";
+
     private const sbyte UpOnly = 1;
 
     private readonly ClientOptions _options;
@@ -69,13 +70,19 @@ internal sealed class FeatureClient
             response.ErrorCode, $"the feature level was not raised to {level}", response.ErrorMessage);
     }
 
+    /// <summary>Throws if the cluster is below the <see cref="LevelFloor"/>.</summary>
+    /// <param name="failed">Begins the message of the error.</param>
+    public async Task RequireFloorAsync(string failed, CancellationToken token)
+    {
+        BrokerConnection connection = await _admin.ConnectToControllerAsync(token).ConfigureAwait(false);
+        await LevelFloor.RequireAsync(connection, failed, _options.RequestTimeout, token).ConfigureAwait(false);
+    }
+
     private async Task<ApiVersionsResponse> AskAsync(HostAndPort address, CancellationToken token)
     {
-        ApiVersionsRequest request =
-            new() { ClientSoftwareName = ClientSoftware.Sdk, ClientSoftwareVersion = SdkVersion.Number };
         BrokerConnection connection = await _pool.GetAsync(address, token).ConfigureAwait(false);
         ApiVersionsResponse response = await connection
-            .SendAsync(request, _options.RequestTimeout, token)
+            .SendAsync(VersionTable.Request(), _options.RequestTimeout, token)
             .ConfigureAwait(false);
         AdminClient.ThrowIfFailed(response.ErrorCode, $"{address} did not report its feature levels", null);
         return response;

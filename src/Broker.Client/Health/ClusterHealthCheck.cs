@@ -1,5 +1,3 @@
-using Broker.Client.Administration;
-using Broker.Client.Fallbacks;
 using Broker.Model;
 using Broker.Protocol;
 using Broker.Protocol.Admin.Health;
@@ -20,12 +18,10 @@ internal static class ClusterHealthCheck
         ListenerProbe probe = await ListenerProbe.RunAsync(client, token).ConfigureAwait(false);
         try
         {
-            HealthResponse? response = await probe
-                .TryRunAsync(HealthOperations.Check, new(probe.Unreachable), "cannot check the cluster's health", token)
+            HealthResponse response = await probe
+                .RunAsync(HealthOperations.Check, new(probe.Unreachable), "cannot check the cluster's health", token)
                 .ConfigureAwait(false);
-            return response is null
-                ? await HealthFallback.RunAsync(client, probe, token).ConfigureAwait(false)
-                : HealthReports.Of(response);
+            return HealthReports.Of(response);
         }
         catch (RequestException denial) when (denial.Code == ErrorCode.ClusterAuthorizationFailed)
         {
@@ -40,15 +36,15 @@ internal static class ClusterHealthCheck
         BrokerClient client, CancellationToken token = default)
     {
         ListenerProbe probe = await ListenerProbe.RunAsync(client, token).ConfigureAwait(false);
-        IReadOnlyList<LinkStatus>? links = await probe
-            .TryRunAsync(HealthOperations.DescribeLinks, new(), "cannot describe the links", token)
+        IReadOnlyList<LinkStatus> links = await probe
+            .RunAsync(HealthOperations.DescribeLinks, new(), "cannot describe the links", token)
             .ConfigureAwait(false);
-        return [.. links?.Select(HealthReports.Of) ?? new BrokerFindings(probe).Links];
+        return [.. links.Select(HealthReports.Of)];
     }
 
     /// <summary>
     /// Checks whether every partition and the metadata quorum would stay writable without these brokers. It reserves
-    /// nothing. While a broker runs a release before 1.1.0, it also needs Describe and DescribeConfigs on all topics.
+    /// nothing.
     /// </summary>
     /// <returns>An empty list if the brokers can be stopped together.</returns>
     /// <exception cref="ArgumentException">No broker is given.</exception>
@@ -61,28 +57,24 @@ internal static class ClusterHealthCheck
     {
         ArgumentOutOfRangeException.ThrowIfZero(brokers.Count);
         ListenerProbe probe = await ListenerProbe.RunAsync(client, token).ConfigureAwait(false);
-        CanStopResponse? response = await probe
-            .TryRunAsync(HealthOperations.CanStop, new(brokers, probe.Unreachable), "cannot check the brokers", token)
+        CanStopResponse response = await probe
+            .RunAsync(HealthOperations.CanStop, new(brokers, probe.Unreachable), "cannot check the brokers", token)
             .ConfigureAwait(false);
-        return response?.Blockers
-            ?? await StopCheckFallback.RunAsync(client, probe, [.. brokers], token).ConfigureAwait(false);
+        return response.Blockers;
     }
 
     /// <summary>
     /// Returns one broker's version, configs without secrets, metrics and crash reports. It takes about a second, works
     /// without a quorum, and also needs DescribeConfigs on the cluster.
     /// </summary>
-    /// <exception cref="RequestException">
-    /// The broker is older than 1.2.0 (<see cref="ErrorCode.UnsupportedVersion"/>), or the caller is not authorized.
-    /// </exception>
+    /// <exception cref="RequestException">The caller is not authorized.</exception>
     /// <exception cref="UnreachableException">The broker does not respond.</exception>
-    public static async Task<DiagnosticsResponse> DescribeDiagnosticsAsync(
+    public static Task<DiagnosticsResponse> DescribeDiagnosticsAsync(
         BrokerClient client, BrokerDescription broker, CancellationToken token = default)
     {
         string failed = $"cannot read the diagnostics of broker {broker.Id}";
-        return await client.AdminClient.Operations.TryRunOnAnyAsync(
+        return client.AdminClient.Operations.RunOnAnyAsync(
             [broker.Address], HealthOperations.DescribeDiagnostics, new(broker.Id), failed,
-            client.Options.RequestTimeout, token).ConfigureAwait(false)
-            ?? throw ApacheKafka.OrOlder(failed, "it runs a release before 1.2.0");
+            client.Options.RequestTimeout, token);
     }
 }

@@ -22,10 +22,7 @@ internal sealed class ClusterHealthReport
     /// </summary>
     public IReadOnlyList<HealthProblem> Warnings { get; internal init; } = [];
 
-    /// <summary>
-    /// The links between brokers, ordered by their ids. A link is missing if neither end responded, or both run a
-    /// release before 1.1.0.
-    /// </summary>
+    /// <summary>The links between brokers, ordered by their ids. A link is missing if neither end responded.</summary>
     public IReadOnlyList<BrokerLink> Links { get; internal init; } = [];
 
     /// <summary>Brokers that have replicas and are not alive.</summary>
@@ -52,7 +49,7 @@ internal sealed class ClusterHealthReport
     /// <summary>Brokers that are being drained, with the number of replicas left.</summary>
     public IReadOnlyList<KeyValuePair<BrokerId, int>> Draining { get; internal init; } = [];
 
-    /// <summary>Null if the feature levels could not be described.</summary>
+    /// <summary>Null if the check was denied.</summary>
     public FeatureDescription? Features { get; internal init; }
 
     /// <summary>A higher feature level that all brokers support, or null.</summary>
@@ -63,7 +60,7 @@ internal sealed class ClusterHealthReport
     public HealthSeverity Severity =>
         Partitions.Count > 0 ? Error : ClusterProblems().Select(problem => problem.Severity).Append(Note).Max();
 
-    internal IReadOnlyList<HealthProblem> Problems { get; set; } = [];
+    internal IReadOnlyList<HealthProblem> Problems { get; init; } = [];
 
     /// <summary>The findings about brokers and the metadata quorum.</summary>
     public IEnumerable<HealthProblem> ClusterProblems() => Problems;

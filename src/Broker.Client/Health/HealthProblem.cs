@@ -16,7 +16,7 @@ internal sealed record HealthProblem(HealthSeverity Severity, string Cause, stri
 
     /// <summary>
     /// The first affected resources that the caller may describe, besides <see cref="Broker"/> and
-    /// <see cref="Partition"/>. Brokers before 1.4.0 report none.
+    /// <see cref="Partition"/>.
     /// </summary>
     public IReadOnlyList<AffectedResource> Resources { get; init; } = [];
 

@@ -28,7 +28,7 @@ internal static class HealthReports
             [.. response.SupportedLevels.Select(each => new BrokerLevels(each.Broker, each.Oldest, each.Newest))]),
     };
 
-    /// <summary>A denied check returns an unhealthy report instead of throwing, as it does on older brokers.</summary>
+    /// <summary>A denied check returns an unhealthy report instead of throwing.</summary>
     public static ClusterHealthReport OfDenial(RequestException denial, Dictionary<int, string> unreachable) => new()
     {
         Problems = [new(HealthSeverity.Error, denial.Message, "Allow Describe on the cluster") { Separator = ". " }],

@@ -1,9 +1,7 @@
 using Broker.Client.Connections;
 using Broker.Model;
-using Broker.Protocol;
 using Broker.Protocol.Admin;
 using Broker.Protocol.Messages;
-using BrokerHealth = Broker.Protocol.Messages.DescribeClusterResponse.BrokerHealth;
 
 namespace Broker.Client.Health;
 
@@ -18,10 +16,6 @@ internal sealed class ListenerProbe(BrokerClient client, ClusterDescription clus
     /// <summary>How long a broker's check may wait for hung peers, whatever the request timeout.</summary>
     private static readonly TimeSpan CheckTime = TimeSpan.FromSeconds(30);
 
-    public IReadOnlyList<BrokerDescription> Brokers => cluster.Brokers;
-
-    public IEnumerable<BrokerHealth> Reports => results.Select(each => each.Report).OfType<BrokerHealth>();
-
     /// <summary>The reasons, by broker id.</summary>
     public Dictionary<int, string> Unreachable =>
         results.Where(each => each.Error is not null).ToDictionary(each => each.Broker.Id.Value, each => each.Error!);
@@ -34,22 +28,16 @@ internal sealed class ListenerProbe(BrokerClient client, ClusterDescription clus
         return new ListenerProbe(client, cluster, results);
     }
 
-    /// <returns>
-    /// Null if any broker is too old. Its peers may be unable to inspect it, for example at a low feature level.
-    /// </returns>
-    public async Task<TResponse?> TryRunAsync<TRequest, TResponse>(
+    public async Task<TResponse> RunAsync<TRequest, TResponse>(
         AdminOperation<TRequest, TResponse> operation, TRequest request, string failed, CancellationToken token)
         where TRequest : class
         where TResponse : class
     {
-        if (results.Any(each => each.IsOlder))
-            return null;
-
         // The controller first, because it is the least likely to be cut off from the others.
         HostAndPort[] responding = [.. results.Where(each => each.Error is null)
             .OrderBy(each => each.Broker.Id != cluster.Controller).Select(each => each.Broker.Address)];
         return await client.MetadataCache.ThroughOutageAsync(
-            each => client.AdminClient.Operations.TryRunOnAnyAsync(
+            each => client.AdminClient.Operations.RunOnAnyAsync(
                 responding.Length > 0 ? responding : client.Options.BootstrapServers,
                 operation, request, failed, client.Options.RequestTimeout + CheckTime, each),
             null,
@@ -69,7 +57,7 @@ internal sealed class ListenerProbe(BrokerClient client, ClusterDescription clus
                 response.ErrorCode, $"cannot describe the health of broker {broker.Id}", response.ErrorMessage);
             return response.Health is { } report && report.BrokerId != broker.Id
                 ? new(broker, $"its advertised address {broker.Address} leads to broker {report.BrokerId}")
-                : new(broker, null, response.Health, IsOlder: !connection.Supports(ApiKey.Admin));
+                : new(broker, null);
         }
         catch (Exception e) when (e is UnreachableException or RequestException)
         {
@@ -77,6 +65,5 @@ internal sealed class ListenerProbe(BrokerClient client, ClusterDescription clus
         }
     }
 
-    internal sealed record Result(
-        BrokerDescription Broker, string? Error, BrokerHealth? Report = null, bool IsOlder = false);
+    internal sealed record Result(BrokerDescription Broker, string? Error);
 }

@@ -109,7 +109,7 @@ internal sealed class GroupOffsets(
     public Task<PartitionOffset[]> AddToTransactionAsync(
         TransactionProtocol transaction, Func<IEnumerable<RecordPosition>>? positions, CancellationToken token)
     {
-        // Only brokers from 1.2.0 on check the topic ids, and the response does not show whether they did.
+        // Apache Kafka ignores the topic ids, and the response does not show whether a broker checked them.
         return AsMemberAsync(positions is null ? Select : SelectGiven, SendAsync, byId: false, token);
 
         // An offset beyond the position is from before a truncation.

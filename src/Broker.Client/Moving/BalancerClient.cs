@@ -1,7 +1,6 @@
 using Broker.Client.Administration;
 using Broker.Client.Configs;
-using Broker.Client.Connections;
-using Broker.Client.Fallbacks;
+using Broker.Client.Kafka;
 using Broker.Model;
 using Broker.Protocol;
 using Broker.Protocol.Admin.Replicas;
@@ -13,7 +12,7 @@ namespace Broker.Client.Moving;
 /// <summary>
 /// Observes and controls the cluster's balancer, and maintenance mode. Thread-safe. A method throws
 /// <see cref="RequestException"/> if the cluster rejects it, with <see cref="ErrorCode.UnsupportedVersion"/> if the
-/// cluster has no balancer yet, and <see cref="UnreachableException"/> if no broker responds.
+/// cluster is Apache Kafka, and <see cref="UnreachableException"/> if no broker responds.
 /// </summary>
 internal sealed class BalancerClient
 {
@@ -21,12 +20,11 @@ internal sealed class BalancerClient
     private const sbyte Unpin = 2;
 
     private readonly BrokerClient _client;
-    private readonly ConnectionPool _pool;
     private readonly AdminClient _admin;
     private readonly BrokerConfigClient _configs;
 
-    internal BalancerClient(BrokerClient client, ConnectionPool pool, AdminClient admin, BrokerConfigClient configs) =>
-        (_client, _pool, _admin, _configs) = (client, pool, admin, configs);
+    internal BalancerClient(BrokerClient client, AdminClient admin, BrokerConfigClient configs) =>
+        (_client, _admin, _configs) = (client, admin, configs);
 
     /// <summary>Returns the state, the brokers' loads and the moves. Needs Describe on the cluster.</summary>
     public Task<BalancerStatus> DescribeAsync(CancellationToken token = default) => QueryAsync(false, token);
@@ -86,7 +84,7 @@ internal sealed class BalancerClient
         string failed = $"cannot change the replication factor of '{topic}'";
         return await _admin.Operations.TryRunAsync(ReplicationOperations.Set, request, failed, token)
                 .ConfigureAwait(false)
-            ?? await ReplicationFallback.RunAsync(_client, request, failed, token).ConfigureAwait(false);
+            ?? await ReplicationFactorChange.RunAsync(_client, request, failed, token).ConfigureAwait(false);
     }
 
     /// <summary>Lists a topic's reassignments in progress, with their bytes. Needs Describe on the cluster.</summary>
@@ -95,23 +93,20 @@ internal sealed class BalancerClient
     {
         ArgumentNullException.ThrowIfNull(topic);
         string failed = $"cannot describe the reassignments of '{topic}'";
-        return (await _admin.Operations.TryRunAsync(ReplicationOperations.Describe, new(topic), failed, token)
-            .ConfigureAwait(false))?.Moves
-            ?? throw ApacheKafka.OrOlder(failed, "that needs brokers of release 1.3.0; upgrade them");
+        return (await _admin.Operations.RunAsync(ReplicationOperations.Describe, new(topic), failed, token)
+            .ConfigureAwait(false)).Moves;
     }
 
     /// <summary>
     /// Counts a broker's replicas in the latest metadata, including those of topics that the caller may not describe.
     /// Needs Describe on the cluster.
     /// </summary>
-    /// <returns>Null if all reachable brokers are older than 1.0.</returns>
-    public async Task<ReplicaCount?> CountReplicasAsync(BrokerId broker, CancellationToken token = default)
+    public async Task<int> CountReplicasAsync(BrokerId broker, CancellationToken token = default)
     {
-        ListPartitionReassignmentsResponse? response = await ReadLimitsAsync(token).ConfigureAwait(false);
-        if (response.ReplicaCounts.Count == 0)
-            response = await FindReplicaCountsAsync(token).ConfigureAwait(false);
-        var found = response?.ReplicaCounts.FirstOrDefault(each => each.BrokerId == broker);
-        return response is null ? null : new ReplicaCount(found?.Total ?? 0, found?.Hidden ?? 0);
+        ListPartitionReassignmentsResponse response = await ReadLimitsAsync(token).ConfigureAwait(false);
+        return response.ReplicaCounts.Count > 0
+            ? response.ReplicaCounts.FirstOrDefault(each => each.BrokerId == broker)?.Total ?? 0
+            : throw ApacheKafka.Lacks("cannot count the replicas");
     }
 
     /// <summary>Lets the balancer move a topic's manually placed partitions. Needs Alter on the cluster.</summary>
@@ -121,13 +116,11 @@ internal sealed class BalancerClient
         ListPartitionReassignmentsResponse limits = await ReadLimitsAsync(token).ConfigureAwait(false);
         int[] partitions =
             [.. limits.Pinned.Where(each => each.Name == topic).SelectMany(each => each.PartitionIndexes)];
-
-        // A broker that ignores the tagged field refuses the empty list, whereas null would cancel a reassignment.
         if (partitions.Length > 0)
             await _admin.ReassignAsync(topic, partitions, [], Unpin, true, token).ConfigureAwait(false);
     }
 
-    /// <summary>The pins, maintenance marks, disk threshold and replica counts; all empty before 1.0.</summary>
+    /// <summary>The pins, maintenance marks, disk threshold and replica counts; all empty for Kafka.</summary>
     internal Task<ListPartitionReassignmentsResponse> ReadLimitsAsync(CancellationToken token) =>
         SendAsync(new() { IncludePins = true }, token);
 
@@ -169,35 +162,6 @@ internal sealed class BalancerClient
         ];
     }
 
-    /// <summary>During a rolling upgrade only some brokers report the counts, and any one of them is enough.</summary>
-    private async Task<ListPartitionReassignmentsResponse?> FindReplicaCountsAsync(CancellationToken token)
-    {
-        var request = new ListPartitionReassignmentsRequest
-        {
-            IncludePins = true,
-            TimeoutMs = _admin.TimeoutMs,
-            Topics = [],
-        };
-        foreach (BrokerDescription broker in (await _admin.DescribeClusterAsync(token).ConfigureAwait(false)).Brokers)
-        {
-            try
-            {
-                BrokerConnection connection = await _pool.GetAsync(broker.Address, token).ConfigureAwait(false);
-                var response =
-                    await connection.SendAsync(request, _client.Options.RequestTimeout, token).ConfigureAwait(false);
-                AdminClient.ThrowIfFailed(response.ErrorCode, "cannot count the replicas", response.ErrorMessage);
-                if (response.ReplicaCounts.Count > 0)
-                    return response;
-            }
-            catch (UnreachableException)
-            {
-                // A stopped broker is listed until its session expires.
-            }
-        }
-
-        return null;
-    }
-
     private async Task SetAsync(BrokerId? broker, string key, bool value, CancellationToken token)
     {
         await ApacheKafka.ThrowIfKafkaAsync(_client, $"cannot set {key}", token).ConfigureAwait(false);
@@ -209,8 +173,7 @@ internal sealed class BalancerClient
     {
         ListPartitionReassignmentsResponse response =
             await SendAsync(new() { IncludeBalancer = true, PreviewBalancer = isPreview }, token).ConfigureAwait(false);
-        return Describe(response.Balancer ?? throw ApacheKafka.OrOlder(
-            "cannot describe the balancer", "the broker has none; upgrade the cluster"));
+        return Describe(response.Balancer ?? throw ApacheKafka.Lacks("cannot describe the balancer"));
     }
 
     private async Task<ListPartitionReassignmentsResponse> SendAsync(

@@ -6,10 +6,7 @@ using Broker.Protocol.Messages;
 
 namespace Broker.Client.Moving;
 
-/// <summary>
-/// The input of <see cref="RebalancePlan"/> and <see cref="DrainPlan"/>: the brokers, and the placement and size of all
-/// replicas.
-/// </summary>
+/// <summary>The input of <see cref="RebalancePlan"/>: the brokers, and the placement and size of replicas.</summary>
 internal sealed record ClusterLayout
 {
     /// <summary>The live brokers.</summary>
@@ -27,7 +24,7 @@ internal sealed record ClusterLayout
     /// <summary>The brokers' disk usage.</summary>
     public required DiskSurvey Disks { get; init; }
 
-    /// <summary>The partitions that were placed manually. Only a drain moves them.</summary>
+    /// <summary>The partitions that were placed manually. A rebalance leaves them.</summary>
     public IReadOnlySet<TopicPartition> Pinned { get; init; } = ImmutableHashSet<TopicPartition>.Empty;
 
     /// <summary>The brokers in maintenance mode, which keep their replicas and get no more.</summary>

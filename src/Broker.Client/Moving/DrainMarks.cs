@@ -1,6 +1,5 @@
 using System.Globalization;
 using Broker.Client.Administration;
-using Broker.Client.Fallbacks;
 using Broker.Model;
 using Broker.Protocol;
 using Broker.Protocol.Admin.Draining;
@@ -28,9 +27,9 @@ internal sealed class DrainMarks
     internal DrainMarks(BrokerClient client) => (_client, _admin) = (client, client.AdminClient);
 
     /// <summary>
-    /// Marks a broker, moves all its replicas to other brokers, and returns when it is empty. Idempotent. From feature
-    /// level 10 the metadata leader does this, and continues after the call fails or is cancelled. Needs Describe,
-    /// Alter and AlterConfigs on the cluster.
+    /// Marks a broker, moves all its replicas to other brokers, and returns when it is empty. Idempotent. The metadata
+    /// leader does this, and continues after the call fails or is cancelled. Needs Describe, Alter and AlterConfigs
+    /// on the cluster.
     /// </summary>
     /// <param name="progress">Receives the number of replicas left, about every second while there are any.</param>
     /// <exception cref="NoRoomException">The drain has started, but no broker can take some replica now.</exception>
@@ -38,10 +37,10 @@ internal sealed class DrainMarks
     public async Task DrainAsync(BrokerId broker, Action<int>? progress = null, CancellationToken token = default)
     {
         string failed = $"cannot drain broker {broker}";
-        DrainResponse? started = await _admin.Operations
-            .TryRunAsync(DrainOperations.Start, new(broker), failed, token).ConfigureAwait(false);
-        while (started is not null && await TryDescribeAsync(broker, token).ConfigureAwait(false) is { } status)
+        await _admin.Operations.RunAsync(DrainOperations.Start, new(broker), failed, token).ConfigureAwait(false);
+        while (true)
         {
+            DrainStatus status = await DescribeAsync(broker, token).ConfigureAwait(false);
             if (status.ReplicasLeft == 0)
                 return;
             if (!status.IsStarted)
@@ -53,8 +52,6 @@ internal sealed class DrainMarks
             progress?.Invoke(status.ReplicasLeft);
             await Task.Delay(PollInterval, _client.Options.Clock, token).ConfigureAwait(false);
         }
-
-        await new DrainFallback(_client, broker).RunAsync(progress, token).ConfigureAwait(false);
     }
 
     /// <summary>Plans a broker's drain, and changes nothing. Needs Describe on the cluster.</summary>
@@ -63,9 +60,8 @@ internal sealed class DrainMarks
     /// With <see cref="ErrorCode.BrokerIdNotRegistered"/>: the broker is not running and has no replicas.
     /// </exception>
     public async Task<DrainPreview> PreviewAsync(BrokerId broker, CancellationToken token = default) =>
-        await TryDescribeAsync(broker, token).ConfigureAwait(false) switch
+        await DescribeAsync(broker, token).ConfigureAwait(false) switch
         {
-            null => await new DrainFallback(_client, broker).PreviewAsync(token).ConfigureAwait(false),
             { IsAlive: false, ReplicasLeft: 0 } => throw UnknownBroker(broker),
             { NoDestination: { } cause } => throw new NoRoomException(cause),
             var status => new DrainPreview(
@@ -75,14 +71,8 @@ internal sealed class DrainMarks
 
     /// <summary>Ends a drain and clears the mark. Running moves continue. Needs AlterConfigs on the cluster.</summary>
     /// <exception cref="RequestException">The request was rejected.</exception>
-    public async Task CancelAsync(BrokerId broker, CancellationToken token = default)
-    {
-        DrainResponse? response = await _admin.Operations
-            .TryRunAsync(DrainOperations.Cancel, new(broker), $"cannot cancel the drain of broker {broker}", token)
-            .ConfigureAwait(false);
-        if (response is null)
-            await SetAsync(broker, false, token).ConfigureAwait(false);
-    }
+    public Task CancelAsync(BrokerId broker, CancellationToken token = default) => _admin.Operations
+        .RunAsync(DrainOperations.Cancel, new(broker), $"cannot cancel the drain of broker {broker}", token);
 
     /// <summary>
     /// Sets or clears a broker's draining mark, and returns when the change is committed. Idempotent.
@@ -96,12 +86,7 @@ internal sealed class DrainMarks
     {
         if (isDraining)
             await ApacheKafka.ThrowIfKafkaAsync(_client, $"cannot mark broker {broker}", token).ConfigureAwait(false);
-        await WriteAsync(broker, isDraining, token).ConfigureAwait(false);
-    }
 
-    /// <summary>Also succeeds on Apache Kafka, where a drain moves the replicas although the mark is ignored.</summary>
-    internal async Task WriteAsync(BrokerId broker, bool isDraining, CancellationToken token)
-    {
         IncrementalAlterConfigsRequest request = new();
         IncrementalAlterConfigsRequest.AlterConfigsResource resource = request.Resources.Add();
         resource.ResourceType = BrokerResource;
@@ -139,13 +124,13 @@ internal sealed class DrainMarks
         return brokers.Select(broker => broker.Id).Where(broker => marked.Contains(Name(broker))).ToHashSet();
     }
 
-    internal static RequestException UnknownBroker(BrokerId broker) => new(
+    private static RequestException UnknownBroker(BrokerId broker) => new(
         ErrorCode.BrokerIdNotRegistered,
         "cannot plan the drain",
         $"broker {broker} is not running and has no replicas; check the id");
 
-    private Task<DrainStatus?> TryDescribeAsync(BrokerId broker, CancellationToken token) => _admin.Operations
-        .TryRunAsync(DrainOperations.Describe, new(broker), $"cannot describe the drain of broker {broker}", token);
+    private Task<DrainStatus> DescribeAsync(BrokerId broker, CancellationToken token) => _admin.Operations
+        .RunAsync(DrainOperations.Describe, new(broker), $"cannot describe the drain of broker {broker}", token);
 
     private static string Name(BrokerId broker) => broker.Value.ToString(CultureInfo.InvariantCulture);
 }

@@ -7,8 +7,7 @@ namespace Broker.Client.Moving;
 /// <summary>Turns what a client can see of a cluster into the input of the planner that the balancer uses.</summary>
 internal static class PlannerInput
 {
-    /// <param name="leaving">The broker whose replicas are to be replaced, if any.</param>
-    public static ReplicaLayout Of(ClusterLayout layout, BrokerId? leaving = null)
+    public static ReplicaLayout Of(ClusterLayout layout)
     {
         Dictionary<TopicPartition, long> sizes = [];
         foreach ((TopicPartition name, long bytes) in layout.Disks.Disks.Values.SelectMany(disk => disk.Replicas))
@@ -16,11 +15,8 @@ internal static class PlannerInput
         var moves = layout.Moves.ToDictionary(move => new TopicPartition(move.Topic, move.Partition));
         HashSet<BrokerId> alive = [.. layout.Brokers.Select(broker => broker.Id)];
 
-        List<BrokerSpec> brokers = [.. layout.Brokers.Select(BrokerOf)];
-        if (leaving is { } down && !alive.Contains(down))
-            brokers.Add(new BrokerSpec(down, null, BrokerUse.Leaving));
         return new ReplicaLayout(
-            brokers,
+            [.. layout.Brokers.Select(BrokerOf)],
             from topic in layout.Topics.OrderBy(topic => topic.Name, StringComparer.Ordinal)
             from partition in topic.Partitions
             let spec = PartitionOf(new TopicPartition(topic.Name, partition.Index), partition)
@@ -32,10 +28,7 @@ internal static class PlannerInput
             DiskDescription? disk = layout.Disks.Disks.GetValueOrDefault(broker.Id);
             bool isSkipped = layout.Draining.Contains(broker.Id) || layout.InMaintenance.Contains(broker.Id)
                 || disk?.IsCordoned == true;
-            BrokerUse use = broker.Id == leaving ? BrokerUse.Leaving
-                : isSkipped ? BrokerUse.Unavailable
-                : BrokerUse.Active;
-            return new BrokerSpec(broker.Id, broker.Rack, use)
+            return new BrokerSpec(broker.Id, broker.Rack, isSkipped ? BrokerUse.Unavailable : BrokerUse.Active)
             {
                 FreeBytes = disk?.UsableBytes ?? -1,
                 TotalBytes = layout.AreSizesKnown ? disk!.TotalBytes : -1,

@@ -33,7 +33,7 @@ public interface IQueueClient
 
     /// <summary>
     /// Returns one page of the queues and share groups with their counts, including transient queues. Continue until
-    /// its <c>Next</c> is null. Apache Kafka and brokers before 1.4.0 return their share groups in one page.
+    /// its <c>Next</c> is null. Apache Kafka returns its share groups in one page.
     /// </summary>
     Task<QueuePage> ListCountsAsync(ListQueuesRequest? request = null, CancellationToken token = default);
 
@@ -41,7 +41,7 @@ public interface IQueueClient
     /// Finds the id, which the other methods take, of a queue that an application has declared. Without a virtual
     /// host, the name of a share group, or one that nothing has, is its own id.
     /// </summary>
-    /// <exception cref="RequestException">The virtual host has no such queue, or the brokers are too old.</exception>
+    /// <exception cref="RequestException">The virtual host has no such queue.</exception>
     Task<QueueName> FindAsync(QueueNameRequest request, CancellationToken token = default);
 
     /// <summary>Returns a share group's members and its progress in each partition.</summary>
@@ -59,7 +59,7 @@ public interface IQueueClient
     /// Ends each partition's purge at its first job with at least this timestamp, so that it can be repeated.
     /// </param>
     /// <returns>The number of discarded jobs.</returns>
-    /// <exception cref="RequestException">It is not authorized, or the feature level is below 11.</exception>
+    /// <exception cref="RequestException">It is not authorized.</exception>
     /// <remarks>
     /// It is never retried, because that could discard later jobs. After a timeout or a lost connection, some or all
     /// partitions may have been purged.
@@ -72,7 +72,7 @@ public interface IQueueClient
     /// then skip them. Unfinished jobs stay. Needs Delete on the topic.
     /// </summary>
     /// <returns>The number of deleted jobs.</returns>
-    /// <exception cref="RequestException">It is not authorized, or the feature level is below 12.</exception>
+    /// <exception cref="RequestException">It is not authorized.</exception>
     Task<long> TrimAsync(string queue, CancellationToken token = default);
 
     /// <summary>The group's progress, sorted by topic and partition.</summary>
@@ -103,7 +103,7 @@ public interface IQueueClient
     /// <summary>
     /// Deletes a share group without members, with its delivery state. Refuses a consumer group. A queue from
     /// <see cref="CreateAsync"/> must be empty, and also loses its topic, its configs and, unless another group needs
-    /// that, <c>NAME.dlq</c>. Brokers before 1.2.0 always delete <c>NAME.dlq</c>.
+    /// that, <c>NAME.dlq</c>.
     /// </summary>
     Task DeleteAsync(string group, CancellationToken token = default);
 

@@ -1,7 +1,7 @@
 using Broker.Client.Administration;
 using Broker.Client.Connections;
-using Broker.Client.Fallbacks;
 using Broker.Client.Groups;
+using Broker.Client.Kafka;
 using Broker.Model;
 using Broker.Protocol;
 using Broker.Protocol.Admin;
@@ -12,15 +12,15 @@ namespace Broker.Client.Queues;
 /// <inheritdoc cref="IQueueClient"/>
 internal sealed class QueueClient : IQueueClient
 {
+    public const string QueueConfig = "broker.queue";
+
     private readonly BrokerClient _client;
-    private readonly ClientOptions _options;
     private readonly CoordinatorCalls _coordinators;
     private readonly OffsetResets _resets;
-    private readonly QueueLifecycle _lifecycle;
 
     internal QueueClient(BrokerClient client, ClientOptions options, ConnectionPool pool)
     {
-        (_client, _options, _lifecycle) = (client, options, new(client));
+        _client = client;
         _coordinators = new(options, pool, client.AdminClient);
         _resets = new(client.AdminClient, _coordinators, new LogBounds(options, pool, client.AdminClient));
     }
@@ -37,14 +37,25 @@ internal sealed class QueueClient : IQueueClient
         {
             CreateQueueRequest request =
                 new(name, given.Partitions, given.ReplicationFactor, given.MaxBytes, given.Configs, given.ConvertTopic);
-            CreateQueueResponse? response = await Operations.TryRunAsync(
+            CreateQueueResponse response = await Operations.RunAsync(
                 QueueOperations.Create, request, $"queue '{name}' can't be created", token).ConfigureAwait(false);
-            return response?.Created ?? await _lifecycle.CreateAsync(name, given, token).ConfigureAwait(false);
+            return response.Created;
         }
     }
 
-    public Task<bool> ExistsAsync(string name, CancellationToken token = default) =>
-        _lifecycle.IsQueueAsync(name, token);
+    public async Task<bool> ExistsAsync(string name, CancellationToken token = default)
+    {
+        try
+        {
+            var configs = await _client.Admin.DescribeTopicConfigsAsync(name, token).ConfigureAwait(false);
+            return configs.GetValueOrDefault(QueueConfig) == "true";
+        }
+        catch (RequestException e) when (e.Code is ErrorCode.UnknownTopicOrPartition or ErrorCode.InvalidTopicException)
+        {
+            // A queue's name is a valid topic name, but other group ids need not be.
+            return false;
+        }
+    }
 
     public async Task<bool> ApplySafeDefaultsAsync(string group, CancellationToken token = default)
     {
@@ -53,7 +64,7 @@ internal sealed class QueueClient : IQueueClient
         SafeDefaultsResponse? response = await Operations
             .TryRunAsync(QueueOperations.ApplySafeDefaults, new(group), failed, token).ConfigureAwait(false);
         return response?.HasDeadLetterTopic
-            ?? await _lifecycle.ApplySafeDefaultsAsync(group, token).ConfigureAwait(false);
+            ?? await SafeDefaults.ApplyAsync(_client, group, token).ConfigureAwait(false);
     }
 
     public async Task<GroupSurvey> ListAsync(CancellationToken token = default)
@@ -65,7 +76,7 @@ internal sealed class QueueClient : IQueueClient
     public async Task<QueuePage> ListCountsAsync(ListQueuesRequest? request = null, CancellationToken token = default)
     {
         request ??= new();
-        return await Operations.TryRunOnNewestAsync(QueueOperations.List, request, "the queues can't be listed", token)
+        return await Operations.TryRunAsync(QueueOperations.List, request, "the queues can't be listed", token)
             .ConfigureAwait(false) ?? await ShareGroupCounts.ListAsync(this, request, token).ConfigureAwait(false);
     }
 
@@ -73,11 +84,8 @@ internal sealed class QueueClient : IQueueClient
     {
         ArgumentNullException.ThrowIfNull(request);
         string failed = $"queue '{request.Name}' can't be found";
-        return await Operations.TryRunOnNewestAsync(QueueOperations.DescribeName, request, failed, token)
-                .ConfigureAwait(false)
-            ?? (request.VirtualHost is null
-                ? new(request.Name)
-                : throw ApacheKafka.OrOlder(failed, "a virtual host needs brokers of 1.4.0; give the queue's topic"));
+        return await Operations.TryRunAsync(QueueOperations.DescribeName, request, failed, token).ConfigureAwait(false)
+            ?? (request.VirtualHost is null ? new(request.Name) : throw ApacheKafka.Lacks(failed));
     }
 
     public async Task<QueueDescription> DescribeAsync(string group, CancellationToken token = default)
@@ -87,7 +95,7 @@ internal sealed class QueueClient : IQueueClient
     }
 
     /// <summary>Returns a share group's AMQP and HTTP consumers, and its number of dead letters.</summary>
-    /// <returns>Null if the cluster cannot report them, as Apache Kafka cannot.</returns>
+    /// <returns>Null for Apache Kafka.</returns>
     public Task<QueueUsage?> DescribeUsageAsync(string group, CancellationToken token = default)
     {
         ArgumentException.ThrowIfNullOrEmpty(group);
@@ -96,7 +104,7 @@ internal sealed class QueueClient : IQueueClient
     }
 
     /// <summary>Returns a share group's AMQP and HTTP consumers. Its Kafka members are not among them.</summary>
-    /// <returns>An empty list if the cluster cannot report them, as Apache Kafka cannot.</returns>
+    /// <returns>An empty list for Apache Kafka.</returns>
     public async Task<IReadOnlyList<QueueReceiver>> ListConsumersAsync(string group, CancellationToken token = default)
     {
         ArgumentException.ThrowIfNullOrEmpty(group);
@@ -110,15 +118,14 @@ internal sealed class QueueClient : IQueueClient
     /// Takes the jobs back from consumers that have left one unsettled for <paramref name="heldFor"/>, which is
     /// at least a second. The jobs are delivered again, and the delivery counts. Needs Read on the group.
     /// </summary>
-    /// <exception cref="RequestException">It is not authorized, or the feature level is below 11.</exception>
+    /// <exception cref="RequestException">It is not authorized.</exception>
     public async Task<ReleaseJobsResponse> ReleaseAsync(
         string group, TimeSpan heldFor, CancellationToken token = default)
     {
         ArgumentException.ThrowIfNullOrEmpty(group);
         string failed = $"the jobs of '{group}' can't be released";
         ReleaseJobsRequest request = new(group, (long)heldFor.TotalMilliseconds);
-        return await Operations.TryRunAsync(QueueOperations.Release, request, failed, token).ConfigureAwait(false)
-            ?? throw TooOld(failed);
+        return await Operations.RunAsync(QueueOperations.Release, request, failed, token).ConfigureAwait(false);
     }
 
     public async Task<long> PurgeAsync(
@@ -127,18 +134,15 @@ internal sealed class QueueClient : IQueueClient
         ArgumentException.ThrowIfNullOrEmpty(group);
         string failed = $"purging '{group}' failed";
         PurgeJobsRequest request = new(group, topic, before?.ToUnixTimeMilliseconds());
-        PurgeJobsResponse? response =
-            await Operations.TryRunAsync(QueueOperations.Purge, request, failed, token).ConfigureAwait(false);
-        return response?.Purged ?? throw TooOld(failed);
+        return (await Operations.RunAsync(QueueOperations.Purge, request, failed, token).ConfigureAwait(false)).Purged;
     }
 
     public async Task<long> TrimAsync(string queue, CancellationToken token = default)
     {
         ArgumentException.ThrowIfNullOrEmpty(queue);
         string failed = $"trimming '{queue}' failed";
-        TrimQueueResponse? response =
-            await Operations.TryRunAsync(QueueOperations.Trim, new(queue), failed, token).ConfigureAwait(false);
-        return response?.Deleted ?? throw ApacheKafka.OrOlder(failed, "it needs brokers of release 1.3.0");
+        return (await Operations.RunAsync(QueueOperations.Trim, new(queue), failed, token).ConfigureAwait(false))
+            .Deleted;
     }
 
     /// <summary>
@@ -146,7 +150,7 @@ internal sealed class QueueClient : IQueueClient
     /// although more follow: continue until its <c>Next</c> is null. Needs Describe on the group and Read
     /// on the topic.
     /// </summary>
-    /// <exception cref="RequestException">It is not authorized, or the brokers are older than 1.2.0.</exception>
+    /// <exception cref="RequestException">It is not authorized.</exception>
     public async Task<PeekJobsResponse> PeekAsync(
         string group, PeekOptions? options = null, CancellationToken token = default)
     {
@@ -154,8 +158,7 @@ internal sealed class QueueClient : IQueueClient
         options ??= new();
         string failed = $"the jobs of '{group}' can't be shown";
         PeekJobsRequest request = new(group, options.MaxRecords, options.After, options.Topic);
-        return await Operations.TryRunAsync(QueueOperations.Peek, request, failed, token).ConfigureAwait(false)
-            ?? throw TooOld(failed);
+        return await Operations.RunAsync(QueueOperations.Peek, request, failed, token).ConfigureAwait(false);
     }
 
     public async Task<IReadOnlyList<QueueProgress>> ListOffsetsAsync(string group, CancellationToken token = default)
@@ -176,13 +179,14 @@ internal sealed class QueueClient : IQueueClient
     public async Task<IReadOnlyList<ConfigEntry>> DescribeConfigsAsync(string group, CancellationToken token = default)
     {
         var all = await _client.Configs.DescribeAsync(ConfigResourceType.Group, group, token).ConfigureAwait(false);
-        return [.. all.Where(config => QueueLifecycle.IsGroupConfig(config.Name))];
+        return [.. all.Where(config => config.Name.Split('.')[0] is "share" or "errors")];
     }
 
     public Task ConfigureAsync(
         string group, IReadOnlyDictionary<string, string?> configs, CancellationToken token = default) =>
         configs.Keys.Any(QueuePolicies.IsTopicConfig)
-            ? ConfigureQueueAsync(new(group, configs), token)
+            ? Operations.RunAsync(
+                QueueOperations.Configure, new(group, configs), $"queue '{group}' can't be configured", token)
             : _client.Configs.AlterAsync(ConfigResourceType.Group, group, configs, token);
 
     public async Task<IReadOnlyList<OffsetReset>> PlanResetAsync(
@@ -239,16 +243,11 @@ internal sealed class QueueClient : IQueueClient
             .TryRunAsync(QueueOperations.Delete, new(group, force), failed, token).ConfigureAwait(false);
         if (response is not null)
             return response;
-        if (await _lifecycle.TryDeleteAsync(group, force, token).ConfigureAwait(false))
-            return new(WasQueue: true);
-        await DeleteGroupAsync(group, token).ConfigureAwait(false);
-        return new(WasQueue: false);
-    }
 
-    internal async Task DeleteGroupAsync(string group, CancellationToken token)
-    {
+        // Apache Kafka has no queues, and its DeleteGroups would also delete a consumer group.
         await DescribeMembersAsync(group, "can't be deleted", token).ConfigureAwait(false);
         await _client.Groups.DeleteAsync(group, token).ConfigureAwait(false);
+        return new(WasQueue: false);
     }
 
     public async Task<RedriveResult> RedriveAsync(
@@ -259,28 +258,16 @@ internal sealed class QueueClient : IQueueClient
         ArgumentOutOfRangeException.ThrowIfNegative(options.MaxRecords ?? 0, nameof(options.MaxRecords));
         RedriveStepRequest request =
             new(group, options.DeadLetterTopic, options.TargetTopic, options.MaxRecords, options.DryRun);
-        RedriveResult total = new("", 0, 0, false);
         string failed = $"share group '{group}' can't be redriven";
-        while (await Operations.TryRunAsync(QueueOperations.Redrive, request, failed, token).ConfigureAwait(false)
-            is { } step)
+        while (true)
         {
-            total = new(step.DeadLetterTopic, step.Redriven, step.Skipped, step.IsComplete);
+            var step = await Operations.RunAsync(QueueOperations.Redrive, request, failed, token).ConfigureAwait(false);
             if (step.Cursor is null)
-                return total;
+                return new(step.DeadLetterTopic, step.Redriven, step.Skipped, step.IsComplete);
             request = request with { DeadLetterTopic = step.DeadLetterTopic, Cursor = step.Cursor };
             failed = $"the redrive of group '{group}' stopped after {CountText.Of(step.Redriven, "record")}";
         }
-
-        // During a rolling upgrade, a later step can reach an older broker. A dry run then starts over.
-        (long redriven, long skipped) = options.DryRun ? (0, 0) : (total.Redriven, total.Skipped);
-        options = options with { MaxRecords = options.MaxRecords - redriven };
-        RedriveResult rest = await Redrive.RunAsync(_client, _options, group, options, token).ConfigureAwait(false);
-        return rest with { Redriven = redriven + rest.Redriven, Skipped = skipped + rest.Skipped };
     }
-
-    private static RequestException TooOld(string failed) => ApacheKafka.OrOlder(
-        failed,
-        "it needs brokers of 1.2.0 or later and, after an upgrade, `broker cluster finalize`");
 
     private static QueueProgress ProgressOf(string topic, DescribeShareGroupOffsetsResponse.ResponsePartition partition)
     {
@@ -301,13 +288,6 @@ internal sealed class QueueClient : IQueueClient
         };
 
         long? Known(long value) => isKnown && value >= 0 ? value : null;
-    }
-
-    private async Task ConfigureQueueAsync(ConfigureQueueRequest request, CancellationToken token)
-    {
-        string failed = $"queue '{request.Name}' can't be configured";
-        _ = await Operations.TryRunAsync(QueueOperations.Configure, request, failed, token).ConfigureAwait(false)
-            ?? throw TooOld(failed);
     }
 
     private async Task<GroupDescription> DescribeAsGroupAsync(string group, CancellationToken token)

@@ -48,7 +48,7 @@ public sealed record QueueConsumerOptions
 
     /// <summary>
     /// A JMS selector over the headers, such as <c>region = 'eu'</c>. Other records wait for other consumers. Default
-    /// null: all records. Reads throw if it is invalid, below feature level 10, and on Apache Kafka.
+    /// null: all records. Reads throw if it is invalid, and on Apache Kafka.
     /// </summary>
     public string? Selector { get; init; }
 
@@ -56,7 +56,7 @@ public sealed record QueueConsumerOptions
     /// Makes this the group's only consumer, of all partitions, from its subscription until it is disposed. Default
     /// false. While the group has another consumer, reads throw a <see cref="RequestException"/> with
     /// <see cref="Protocol.ErrorCode.GroupMaxSizeReached"/>, and the next read tries again. Once it is accepted, the
-    /// reads of other consumers throw that. Reads also throw below feature level 11, and on Apache Kafka.
+    /// reads of other consumers throw that. Reads also throw on Apache Kafka.
     /// </summary>
     public bool Exclusive { get; init; }
 

@@ -90,10 +90,8 @@ internal sealed class ReplyQueue<TReply>(BrokerClient client, ISerde<TReply> ser
     private async Task<string> CreateAsync()
     {
         long startedAt = Clock.GetTimestamp();
-        ReplyQueueResponse queue =
-            await client.AdminClient.Operations.TryRunAsync(ReplyOperations.Open, _queue, NotCreated, default)
-                .ConfigureAwait(false)
-            ?? throw ApacheKafka.OrOlder(NotCreated, "requests need brokers of release 1.3.0; upgrade them");
+        ReplyQueueResponse queue = await client.AdminClient.Operations
+            .RunAsync(ReplyOperations.Open, _queue, NotCreated, default).ConfigureAwait(false);
         NoteUse(startedAt);
         if (_consumer is null || queue.Changed)
         {

@@ -2,7 +2,7 @@ using Broker.Protocol.Admin.Restoring;
 
 namespace Broker.Client.Restoring;
 
-/// <summary>Restores topics and queues from the cluster's backup. Needs feature level 10. Thread-safe.</summary>
+/// <summary>Restores topics and queues from the cluster's backup. Thread-safe.</summary>
 public interface IRestoreClient
 {
     /// <summary>Validates a restore, and changes nothing. Needs the same permissions as the restore.</summary>

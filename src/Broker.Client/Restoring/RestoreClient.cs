@@ -34,11 +34,9 @@ internal sealed class RestoreClient : IRestoreClient
         }
     }
 
-    private async Task<TResponse> RunAsync<TRequest, TResponse>(
+    private Task<TResponse> RunAsync<TRequest, TResponse>(
         AdminOperation<TRequest, TResponse> operation, TRequest request, string failed, CancellationToken token)
         where TRequest : class
         where TResponse : class =>
-        await _client.AdminClient.Operations.TryRunAsync(operation, request, failed, token).ConfigureAwait(false)
-        ?? throw ApacheKafka.OrOlder(
-            failed, "upgrade all brokers to 1.1.0, and run 'broker cluster finalize'");
+        _client.AdminClient.Operations.RunAsync(operation, request, failed, token);
 }

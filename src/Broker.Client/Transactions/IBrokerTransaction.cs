@@ -8,7 +8,7 @@ public interface IBrokerTransaction : IAsyncDisposable
     /// the delivery counts. The commit fails if the record's lock was lost. Thread-safe.
     /// </summary>
     /// <exception cref="RequestException">
-    /// UNSUPPORTED_VERSION: the cluster is Apache Kafka, or is below feature level 9. The record stays locked.
+    /// UNSUPPORTED_VERSION: the cluster is Apache Kafka. The record stays locked.
     /// </exception>
     /// <exception cref="InvalidOperationException">
     /// The transaction has ended, or the record was already acknowledged in another way.

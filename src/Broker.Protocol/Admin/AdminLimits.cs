@@ -8,8 +8,7 @@ internal static class AdminLimits
 
     /// <summary>
     /// For an operation whose changes must be in one request, from a caller who has permissions. A broker with a small
-    /// heap refuses less with <see cref="ErrorCode.MessageTooLarge"/>. Brokers up to 1.3.0 refuse more than
-    /// <see cref="RequestBytes"/> with <see cref="ErrorCode.InvalidRequest"/>.
+    /// heap refuses less with <see cref="ErrorCode.MessageTooLarge"/>.
     /// </summary>
     public const int BulkRequestBytes = 16 << 20;
 }

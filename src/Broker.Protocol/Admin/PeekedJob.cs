@@ -15,6 +15,6 @@ internal sealed record PeekedJob(
     /// <summary>The end of its delay or retry backoff in Unix milliseconds; null if it is due.</summary>
     public long? DelayedUntil { get; init; }
 
-    /// <summary>Whether a worker has it. Below feature level 11, locks and backoffs are not reported.</summary>
+    /// <summary>Whether a worker has it.</summary>
     public bool IsLocked { get; init; }
 }

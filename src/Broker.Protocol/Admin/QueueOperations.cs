@@ -58,7 +58,6 @@ internal static class QueueOperations
     public static AdminOperation<PurgeJobsRequest, PurgeJobsResponse> Purge { get; } =
         new("PurgeJobs", QueueJson.Default.PurgeJobsRequest, QueueJson.Default.PurgeJobsResponse);
 
-    /// <summary>Needs feature level 12.</summary>
     public static AdminOperation<TrimQueueRequest, TrimQueueResponse> Trim { get; } =
         new("TrimQueue", QueueJson.Default.TrimQueueRequest, QueueJson.Default.TrimQueueResponse)
         {

@@ -4,7 +4,7 @@ namespace Broker.Protocol.Admin;
 
 /// <summary>
 /// The policies of a queue, each of which is a group or topic config. In a change, null keeps a policy. In a
-/// description, a number is null if its policy is off. They need feature level 11.
+/// description, a number is null if its policy is off.
 /// </summary>
 internal sealed record QueuePolicies
 {

@@ -7,12 +7,12 @@ namespace Broker.Protocol.Admin;
 /// </param>
 internal sealed record QueueUsage(IReadOnlyList<QueueReceiver> Consumers, long? DeadLetters)
 {
-    /// <summary>Null if the caller may not describe the configs, and from brokers before 1.2.0.</summary>
+    /// <summary>Null if the caller may not describe the configs.</summary>
     public QueuePolicies? Policies { get; init; }
 
     /// <summary>The exclusive or single active consumer; null if there is none, or that is unknown.</summary>
     public ActiveConsumer? ActiveConsumer { get; init; }
 
-    /// <summary>The slowest other readers, as of the last minute. Null from brokers before 1.3.0.</summary>
+    /// <summary>The slowest other readers, as of the last minute. Null if only consumers were requested.</summary>
     public IReadOnlyList<QueueReader>? Readers { get; init; }
 }

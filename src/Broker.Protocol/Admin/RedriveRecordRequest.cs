@@ -9,6 +9,6 @@ internal sealed record RedriveRecordRequest(
     string? TargetTopic = null,
     bool DryRun = false)
 {
-    /// <summary>Skips a dead letter that was redriven or handled. Brokers before 1.2.0 ignore it.</summary>
+    /// <summary>Skips a dead letter that was redriven or handled.</summary>
     public bool OnlyIfWaiting { get; init; }
 }

@@ -57,7 +57,7 @@ public sealed class ComparisonTests
         Resource after = change.Current!.Copy();
         change.Differences.ForEach(each => after[each.Key] = each.To);
         return change.Differences
-            .Select(each => OlderClusterReview.LossOf(each.Key, change.Current.Effective, after.Effective))
+            .Select(each => KafkaReview.LossOf(each.Key, change.Current.Effective, after.Effective))
             .OfType<string>().Distinct();
     }
 

@@ -16,11 +16,9 @@ public sealed class AncestryTests : IDisposable
     private static readonly Dictionary<string, Ancestry> Clusters = new()
     {
         ["first"] = new($"{First}", Line, Line, 0, null),
-        ["first, of 1.2.0"] = new($"{First}", null, null, 0, null),
         ["recovered"] = new($"{ClusterLineage.Successor(First, [new(1)])}", Line, Line, 0, null),
         ["restored"] = new("b", Line, Line, 1, null),
         ["restored twice"] = new("c", Line, Line, 2, null),
-        ["restored by 1.2.0"] = new("d", null, null, 0, null),
         ["drill"] = new("e", "drill", Line, 5, null),
         ["other"] = new("f", "other", "other", 9, null),
     };
@@ -42,11 +40,6 @@ public sealed class AncestryTests : IDisposable
     [InlineData("first", "drill", false, "Copy")]
     [InlineData("drill", "restored twice", false, "Copy")]
     [InlineData("first", "other", false, "Unrelated")]
-    [InlineData("first, of 1.2.0", "restored", false, "Successor")]
-    [InlineData("first, of 1.2.0", "drill", false, "Copy")]
-    [InlineData("restored", "first, of 1.2.0", false, "Copy")]
-    [InlineData("first", "restored by 1.2.0", true, "Copy")]
-    [InlineData("first, of 1.2.0", "restored by 1.2.0", true, "Successor")]
     public void Only_a_later_state_of_the_same_lineage_is_a_successor(
         string own, string other, bool sharesTopics, string expected) =>
         Assert.Equal(expected, $"{Clusters[own].Relate(Clusters[other], sharesTopics)}");

@@ -14,6 +14,9 @@ public sealed class ClusterIdentityTests : IDisposable
     private static readonly SaslOptions Login =
         new() { Mechanism = SaslMechanism.Plain, Username = "shop", Password = "x" };
 
+    /// <summary>The ancestry of a cluster that was restored from the cluster "own".</summary>
+    private static readonly (string, string, int) Restored = ("own", "own", 1);
+
     private readonly CancellationTokenSource _deadline = new(TimeSpan.FromSeconds(30));
     private readonly ScriptedNetwork _network = new();
     private readonly LogLines _log = new();
@@ -93,7 +96,7 @@ public sealed class ClusterIdentityTests : IDisposable
             _network[1].IsSilent = _network[2].IsSilent = true;
         else
             _network.Stop(1, 2);
-        _network.Start(new("next", 3) { Topic = _own.Topic });
+        _network.Start(new("next", 3) { Topic = _own.Topic, Ancestry = Restored });
         await client.MetadataCache.RefreshThroughOutageAsync(null, Token);
         await SendAsync(producer);
 
@@ -131,7 +134,7 @@ public sealed class ClusterIdentityTests : IDisposable
         await using Producer producer = await StartProducerAsync(client);
         _network[3].On<ProduceRequest>(ApiKey.Produce, _ =>
         {
-            _network.Start(new("next", 1, 2, 3) { Topic = _own.Topic, ProducerId = 7 });
+            _network.Start(new("next", 1, 2, 3) { Topic = _own.Topic, ProducerId = 7, Ancestry = Restored });
             return null;
         });
 
@@ -146,7 +149,7 @@ public sealed class ClusterIdentityTests : IDisposable
     {
         await using BrokerClient client = BrokerClient.Create(Options);
         await client.MetadataCache.RefreshAsync(["t"], Token);
-        _network.Start(new("copy", 3) { Topic = _own.Topic });
+        _network.Start(new("copy", 3) { Topic = _own.Topic, Ancestry = Restored });
         await UntilDisconnectedAsync(client);
         foreach (int host in (int[])[1, 2])
         {
@@ -239,7 +242,7 @@ public sealed class ClusterIdentityTests : IDisposable
         await using BrokerClient client = BrokerClient.Create(Options with { ClusterId = "own" });
         await using Producer producer = await StartProducerAsync(client);
 
-        _network.Start(new("next", 1, 2, 3) { Topic = _own.Topic });
+        _network.Start(new("next", 1, 2, 3) { Topic = _own.Topic, Ancestry = Restored });
         Task sent = SendAsync(producer);
         for (int i = 0; i < 3; i++)
             await Assert.ThrowsAsync<UnreachableException>(() => client.MetadataCache.RefreshAsync(Token));
@@ -269,7 +272,7 @@ public sealed class ClusterIdentityTests : IDisposable
         ClientOptions options = network.Options with { Clock = run.Time, LoggerFactory = log };
         await using BrokerClient client = await BrokerClient.ConnectAsync(options, CancellationToken.None);
         await client.MetadataCache.RefreshAsync(["t"], CancellationToken.None);
-        network.Start(new("next", 1, 2, 3) { Topic = own.Topic });
+        network.Start(new("next", 1, 2, 3) { Topic = own.Topic, Ancestry = Restored });
 
         await Task.WhenAll(run.Start(AskAsync), run.Start(AskAsync), run.Start(AskAsync));
 

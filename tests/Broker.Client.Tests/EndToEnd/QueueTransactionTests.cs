@@ -1,4 +1,5 @@
 using Broker.Client.Queues;
+using Broker.Client.Typed;
 using Broker.Model.Acls;
 using Broker.Protocol;
 using Broker.Testing;
@@ -159,21 +160,22 @@ public sealed class QueueTransactionTests(SharedCluster shared) : QueueTest(shar
     }
 
     [Fact]
-    public async Task Below_the_feature_level_the_record_is_refused_and_stays_locked()
+    public async Task Without_an_epoch_per_transaction_the_record_is_refused_and_stays_locked()
     {
-        TestClusterOptions options = new() { Brokers = 1, Settings = { ["metadata.founding.level"] = "8" } };
-        await using TestCluster cluster = await TestCluster.StartAsync(options, Token);
+        await using TestCluster cluster = await TestCluster.StartAsync(1, Token);
         await using BrokerClient client = await cluster.ConnectAsync(Token);
         await FillAsync(cluster, client, 1);
         await using var consumer = JoinWith(client);
-        await using var producer = Producer(client, Topic);
+        Producer untyped = client.CreateProducer(new() { TransactionalId = Topic });
+        untyped.Transactions.Protocol.MaxProtocolVersion = 1;
+        await using IBrokerProducer<string, int> producer =
+            new TypedProducer<string, int>(Serdes.String, Serdes.Int32, untyped, ownsProducer: true);
         var job = await NextAsync(consumer);
         await using IBrokerTransaction transaction = await producer.BeginTransactionAsync(Token);
 
         var error = Assert.Throws<RequestException>(() => job.Accept(transaction));
 
         Assert.Equal(ErrorCode.UnsupportedVersion, error.Code);
-        Assert.Contains("broker cluster finalize", error.Message, StringComparison.Ordinal);
         Assert.Equal(AckResult.Confirmed, await job.AcceptAsync(Token));
     }
 

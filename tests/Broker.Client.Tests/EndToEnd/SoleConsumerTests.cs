@@ -78,25 +78,6 @@ public sealed class SoleConsumerTests(SharedCluster shared) : QueueTest(shared)
         Assert.Equal(1, (await Client.Queues.ListOffsetsAsync(Topic, Token)).Sum(each => each.InFlight));
     }
 
-    [Fact]
-    public async Task Below_its_feature_level_an_exclusive_consumer_takes_nothing()
-    {
-        TestClusterOptions options = new() { Brokers = 1, Settings = { ["metadata.founding.level"] = "10" } };
-        await using TestCluster cluster = await TestCluster.StartAsync(options, Token);
-        await using BrokerClient client = await cluster.ConnectAsync(Token);
-        await client.Queues.CreateAsync(Topic, new() { Partitions = 1 }, Token);
-        await using var producer = client.CreateProducer<string, int>();
-        await producer.SendAsync(Topic, "k", 1, Token);
-        await using var exclusive = client.CreateQueueConsumer<string, int>(Exclusive with { GroupId = Topic });
-        await using var ordinary = client.CreateQueueConsumer<string, int>(new() { GroupId = Topic });
-        exclusive.Subscribe(Topic);
-
-        var error = await Assert.ThrowsAsync<RequestException>(async () => await NextAsync(exclusive));
-        ordinary.Subscribe(Topic);
-
-        Assert.Equal((ErrorCode.UnsupportedVersion, 1), (error.Code, (await NextAsync(ordinary)).DeliveryCount));
-    }
-
     private async Task UntilAssignedAsync(int partitions, params IQueueConsumer<string, int>[] consumers)
     {
         while (consumers.Any(each => each.Assignment.Count != partitions))

@@ -1,5 +1,4 @@
 using System.Text.Json;
-using Broker.Client.Fallbacks;
 using Broker.Client.Health;
 using Broker.Model;
 using Broker.Testing;
@@ -13,28 +12,25 @@ public sealed class ClusterHealthCheckTests
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task The_broker_and_the_fallback_agree_until_the_quorum_is_lost()
+    public async Task Each_lost_broker_is_reported_and_blocks_a_stop_also_without_a_quorum()
     {
         await using TestCluster cluster = await TestCluster.StartAsync(3, Token);
         await cluster.CreateTopicAsync("t", 2, Token);
         await using BrokerClient client = await cluster.ConnectAsync(Token);
-        await UntilAgreedAsync(report => report.Severity == HealthSeverity.Note, blockers: 0);
+        await UntilReportedAsync(report => report.Severity == HealthSeverity.Note, blockers: 0);
 
         await cluster[3].KillAsync();
-        await UntilAgreedAsync(report => report is { Down: [{ Value: 3 }], Partitions.Count: 2 }, blockers: 3);
+        await UntilReportedAsync(report => report is { Down: [{ Value: 3 }], Partitions.Count: 2 }, blockers: 3);
 
         await cluster[2].KillAsync();
         await UntilAsync(client, each => each is { QuorumLost: not null, Partitions: [{ State: "leaderless" }, _] });
         Assert.NotEmpty(await ClusterHealthCheck.FindStopBlockersAsync(client, [new(1)], Token));
 
-        Task UntilAgreedAsync(Func<ClusterHealthReport, bool> holds, int blockers) => RetryAsync(async () =>
+        Task UntilReportedAsync(Func<ClusterHealthReport, bool> holds, int blockers) => RetryAsync(async () =>
         {
             ClusterHealthReport report = await ClusterHealthCheck.RunAsync(client, Token);
-            ListenerProbe probe = await ListenerProbe.RunAsync(client, Token);
             Assert.True(holds(report), TextOf(report));
-            Assert.Equal(TextOf(await HealthFallback.RunAsync(client, probe, Token)), TextOf(report));
             var found = await ClusterHealthCheck.FindStopBlockersAsync(client, [new(1)], Token);
-            Assert.Equal(await StopCheckFallback.RunAsync(client, probe, [new(1)], Token), found);
             Assert.Equal(blockers, found.Count);
         });
     }

@@ -33,39 +33,13 @@ public sealed class PlannedMoveTests
     }
 
     [Fact]
-    public async Task An_older_broker_reports_no_replica_count_instead_of_zero()
+    public async Task Apache_Kafka_fails_the_replica_count_instead_of_reporting_zero()
     {
         await using ScriptedBroker broker = new();
         broker.On<ListPartitionReassignmentsRequest>(
             ApiKey.ListPartitionReassignments, _ => new ListPartitionReassignmentsResponse());
         await using BrokerClient client = await broker.ConnectAsync(Token);
 
-        Assert.Null(await client.Balancer.CountReplicasAsync(ScriptedBroker.Id, Token));
-    }
-
-    [Fact]
-    public async Task One_upgraded_broker_is_enough_for_the_replica_count()
-    {
-        await using ScriptedBroker older = new(), upgraded = new();
-        older.On<ListPartitionReassignmentsRequest>(
-            ApiKey.ListPartitionReassignments, _ => new ListPartitionReassignmentsResponse());
-        older.On<DescribeClusterRequest>(ApiKey.DescribeCluster, _ => new DescribeClusterResponse
-        {
-            Brokers =
-            {
-                new() { BrokerId = new(1), Host = older.Address.Host, Port = older.Address.Port },
-                new() { BrokerId = new(2), Host = upgraded.Address.Host, Port = upgraded.Address.Port },
-            },
-        });
-        upgraded.On<ListPartitionReassignmentsRequest>(
-            ApiKey.ListPartitionReassignments, request => new ListPartitionReassignmentsResponse
-            {
-                ReplicaCounts = { new() { BrokerId = new(1), Total = request.IncludePins ? 3 : 0, Hidden = 2 } },
-            });
-        await using BrokerClient client = await older.ConnectAsync(Token);
-
-        ReplicaCount? count = await client.Balancer.CountReplicasAsync(new(1), Token);
-
-        Assert.Equal((3, 2), (count?.Total, count?.Hidden));
+        await Assert.ThrowsAsync<RequestException>(() => client.Balancer.CountReplicasAsync(ScriptedBroker.Id, Token));
     }
 }

@@ -127,7 +127,7 @@ internal sealed class Share(bool inTransactions = false) : IWorkload
         }
         catch (RequestException)
         {
-            // The cluster is below feature level 10.
+            // Apache Kafka has no such configs, and a deployment's user may lack the permission.
             return;
         }
 

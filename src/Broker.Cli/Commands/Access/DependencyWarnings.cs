@@ -20,8 +20,8 @@ internal static class DependencyWarnings
         {
             return await client.Acls.ListDependenciesAsync(principal, token).WaitAsync(Timeout, token);
         }
-        catch (RequestException e) when (e.Code
-            is ErrorCode.UnsupportedVersion or ErrorCode.ClusterAuthorizationFailed or ErrorCode.InvalidRequest)
+        catch (RequestException e) when (e.IsFeatureMissing
+            || e.Code is ErrorCode.ClusterAuthorizationFailed or ErrorCode.InvalidRequest)
         {
             return [];
         }

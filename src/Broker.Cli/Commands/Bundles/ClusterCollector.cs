@@ -68,7 +68,7 @@ internal sealed class ClusterCollector(DebugBundle bundle, BrokerClient client)
                 bundle.Add($"{folder}/crashes/{Uri.EscapeDataString(name)}", text);
         }
 
-        // Every release supports DescribeConfigs, which hides passwords but not the credentials in URLs.
+        // DescribeConfigs also works with Apache Kafka. It hides passwords but not the credentials in URLs.
         async Task ConfigsAsync(CancellationToken limit) => bundle.Add(
             $"{folder}/config.properties",
             bundle.Secrets.Format((await client.BrokerConfigs.DescribeAsync(broker.Id, limit))

@@ -1,5 +1,4 @@
 using System.CommandLine;
-using System.Runtime.ExceptionServices;
 using System.Text.Json.Nodes;
 using Broker.Cli.Output;
 using Broker.Client;
@@ -59,8 +58,6 @@ internal sealed class DecommissionCommand : ClientCommand
         {
             DrainPreview plan = await client.Draining.PreviewAsync(leaving, token);
             Print(plan.Moves, format);
-            if (plan.Denial is not null)
-                ExceptionDispatchInfo.Throw(plan.Denial);
             if (plan.HiddenMoves > 0)
                 Console.Error.WriteLine(
                     $"{CountText.Of(plan.HiddenMoves, "replica")} of topics that you may not describe would move");

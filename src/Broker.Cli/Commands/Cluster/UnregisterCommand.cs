@@ -43,7 +43,7 @@ internal sealed class UnregisterCommand : ClientCommand
         Preflight.Require(broker is not null, ErrorCode.BrokerIdNotRegistered, $"broker {id} is not registered");
         Preflight.Require(!await check.IsRunningAsync(id), ErrorCode.InvalidRequest, $"broker {id} is running");
         Preflight.Require(
-            await client.Balancer.CountReplicasAsync(id, token) is not { Total: > 0 }, ErrorCode.InvalidRequest,
+            await client.Balancer.CountReplicasAsync(id, token) == 0, ErrorCode.InvalidRequest,
             $"broker {id} has replicas; decommission it first");
         Preflight.Require(
             (await client.Quorum.DescribeAsync(token)).Voters.All(each => each.Broker != id), ErrorCode.InvalidRequest,

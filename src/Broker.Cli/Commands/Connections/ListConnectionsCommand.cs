@@ -85,8 +85,8 @@ internal sealed class ListConnectionsCommand : ClientCommand
         foreach (int broker in unavailable)
         {
             ExitCode = 1;
-            await Console.Error.WriteLineAsync($"broker: connections to broker {broker} may be missing: it did not "
-                + "respond, or the feature level is below 12");
+            await Console.Error.WriteLineAsync(
+                $"broker: connections to broker {broker} may be missing: it did not respond");
         }
     }
 

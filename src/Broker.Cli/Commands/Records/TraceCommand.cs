@@ -82,9 +82,7 @@ internal sealed class TraceCommand : ClientCommand
                 {
                     Matches = matches,
                     Gaps = gaps,
-                    Unsearched = page.Unsearched is null || (total.Next != "" && total.Unsearched is null)
-                        ? null
-                        : [.. (total.Unsearched ?? []).UnionBy(page.Unsearched, each => (each.Topic, each.Cause))],
+                    Unsearched = [.. total.Unsearched.UnionBy(page.Unsearched, each => (each.Topic, each.Cause))],
                     Records = total.Records + page.Records,
                     Bytes = total.Bytes + page.Bytes,
                 };

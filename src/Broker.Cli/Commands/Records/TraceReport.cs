@@ -22,7 +22,7 @@ internal static class TraceReport
     {
         ["matches"] = total.Matches.Select(each => JsonValue.Create(each, JsonTypes.Default.TracedRecord)).ToJson(),
         ["gaps"] = total.Gaps.Select(each => JsonValue.Create(each, JsonTypes.Default.TraceGap)).ToJson(),
-        ["unsearched"] = total.Unsearched?.Select(each => JsonValue.Create(each, JsonTypes.Default.TraceGap)).ToJson(),
+        ["unsearched"] = total.Unsearched.Select(each => JsonValue.Create(each, JsonTypes.Default.TraceGap)).ToJson(),
         ["records"] = total.Records,
         ["bytes"] = total.Bytes,
         ["isComplete"] = IsComplete(total),
@@ -55,7 +55,7 @@ internal static class TraceReport
         foreach (TracedGroup group in record.Groups)
             yield return $"  {(group.IsShareGroup ? "queue" : "group")} '{group.Group}': {StateOf(group)}";
         if (!record.HasAllGroups)
-            yield return "  groups may be missing: a coordinator is unavailable or too old, or there are too many";
+            yield return "  groups may be missing: a coordinator is unavailable, or there are too many";
         yield return "";
     }
 
@@ -85,10 +85,8 @@ internal static class TraceReport
 
         foreach (TraceGap gap in total.Gaps.Where(gap => gap.Cause != "deleted"))
             yield return $"{gap.Topic}-{gap.Partition} was not searched completely: {gap.Detail}";
-        foreach (IGrouping<string, string> topics in (total.Unsearched ?? []).GroupBy(at => at.Detail, at => at.Topic))
+        foreach (IGrouping<string, string> topics in total.Unsearched.GroupBy(at => at.Detail, at => at.Topic))
             yield return $"Not searched completely in {NamesOf([.. topics])}: {topics.Key}";
-        if (total.Unsearched is null)
-            yield return "Transient queues were not searched, because the broker is too old.";
         if (total.Matches.Count > 0)
             yield break;
         if (request.Field is null)

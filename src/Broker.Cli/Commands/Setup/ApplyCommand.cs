@@ -42,11 +42,6 @@ internal sealed class ApplyCommand : ClientCommand
         Description = "Convert topics that the file declares as queues; their records become jobs",
     };
 
-    private readonly Option<bool> _policies = new("--create-policies")
-    {
-        Description = "Create the policies of RabbitMQ's definitions, although an earlier import copied their values",
-    };
-
     private readonly Option<bool> _noLoss = LossConsent.NoLossOption();
     private readonly Option<string?> _save = new("--save-plan")
     {
@@ -63,7 +58,7 @@ internal sealed class ApplyCommand : ClientCommand
     }
 
     /// <summary>Those that a saved plan already has.</summary>
-    private Option[] PlanningOptions => [_prune, .. _scope.All, _rotate, _convert, _policies];
+    private Option[] PlanningOptions => [_prune, .. _scope.All, _rotate, _convert];
 
     protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
     {
@@ -99,7 +94,6 @@ internal sealed class ApplyCommand : ClientCommand
             Scope = _scope.Read(parsed),
             Prune = parsed.GetValue(_prune),
             ConvertsTopics = parsed.GetValue(_convert),
-            CreatesPolicies = parsed.GetValue(_policies),
             Rotate = parsed.GetValue(_rotate) ?? [],
             Consent = LossConsent.Of(parsed),
             Caller = Connection switch

@@ -113,7 +113,6 @@ internal abstract class TakeoverCommand : SiteCommand
                 ["abortedTransactions"] = aborted,
                 ["transientQueues"] = transient.ToJson(),
                 ["problem"] = outcome.Problem,
-                ["warning"] = warnings.FirstOrDefault(),
                 ["warnings"] = warnings.ToJson(),
                 ["inheritedSettings"] = inherited,
                 ["unprovenBecause"] = outcome.Doubt,

@@ -51,8 +51,8 @@ internal sealed class AddPartitionsCommand : ClientCommand
         if (ordered < total)
         {
             Console.Error.WriteLine(
-                $"ordered groups stay in the first {ordered} to keep their order, unless a stock Kafka client or an "
-                + "SDK before 1.2.0 produces them");
+                $"ordered groups stay in the first {ordered} to keep their order, unless a stock Kafka client "
+                + "produces them");
             Console.Error.WriteLine(
                 "to spread them, stop the producers, let the jobs finish, and run: "
                 + $"broker topic alter {name} -c {OrderedPartitions}={total}");

@@ -1,9 +1,7 @@
 using Broker.Client;
 using Broker.Client.Administration;
 using Broker.Client.Health;
-using Broker.Metadata;
 using Broker.Model;
-using Broker.Protocol;
 using Broker.Protocol.Admin.Health;
 using Broker.Protocol.Messages;
 
@@ -27,13 +25,17 @@ internal sealed class RollingRestart(BrokerClient client, HostCommand command, T
     /// <summary>The brokers that are not known to have restarted, in their order.</summary>
     public List<BrokerDescription> Remaining { get; } = [];
 
-    /// <summary>Selects the brokers. It fails while one is down, which an upgrade would otherwise leave out.</summary>
+    /// <summary>
+    /// Selects the brokers. It fails while one is down, which an upgrade would otherwise leave out, and if the cluster
+    /// is so old that an upgraded broker could not join it.
+    /// </summary>
     /// <param name="selected">Null for all.</param>
     public async Task PlanAsync(BrokerId[]? selected, CancellationToken token)
     {
         ClusterDescription cluster = await client.Admin.DescribeClusterAsync(token);
+        await client.Features.RequireFloorAsync("no broker was restarted", token);
         ClusterHealthReport health = await ClusterHealthCheck.RunAsync(client, token);
-        BrokerId[] down = [.. health.Down.Union(health.VotersDown).Union(await FindFencedAsync(health, token))];
+        BrokerId[] down = [.. health.Down.Union(health.VotersDown).Union(await FindFencedAsync(token))];
         if (down.Where(id => selected?.Contains(id) != false).ToArray() is [var missing, ..])
         {
             throw new IOException($"broker {missing} is down, so nothing was restarted. Start it on its host, "
@@ -76,12 +78,12 @@ internal sealed class RollingRestart(BrokerClient client, HostCommand command, T
             if (!await UntilAsync(() => FindBlockersAsync(broker, token), timeout, token))
                 throw new IOException($"broker {broker.Id} cannot be stopped without an outage, and still runs.");
 
-            DiagnosticsResponse? before = await DescribeAsync(broker, token);
+            DiagnosticsResponse before = await DescribeAsync(broker, token);
             progress.WriteLine($"  running {command.Describe(broker)}");
             if (await command.RunAsync(broker, token) is not 0 and var code)
                 throw new IOException($"the command for broker {broker.Id} exited with {code}. Check that broker.");
 
-            DiagnosticsResponse? after = await AwaitNewProcessAsync(broker, before, token);
+            DiagnosticsResponse after = await AwaitNewProcessAsync(broker, before, token);
             Remaining.Remove(broker);
             if (!await UntilAsync(() => FindUnreadyAsync(broker.Id, token), timeout, token))
                 throw new IOException($"broker {broker.Id} restarted, but is not ready. See 'broker cluster health'.");
@@ -94,14 +96,11 @@ internal sealed class RollingRestart(BrokerClient client, HostCommand command, T
         return results;
     }
 
-    private static string VersionOf(DiagnosticsResponse? broker) =>
-        broker?.Version.Split('\n')[0].Split(": ")[^1] ?? "unknown";
+    private static string VersionOf(DiagnosticsResponse broker) => broker.Version.Split('\n')[0].Split(": ")[^1];
 
-    // Health omits a stopped broker without replicas. Brokers that support only lower levels cannot list it.
-    private async Task<IEnumerable<BrokerId>> FindFencedAsync(ClusterHealthReport health, CancellationToken token)
+    // Health omits a stopped broker without replicas.
+    private async Task<IEnumerable<BrokerId>> FindFencedAsync(CancellationToken token)
     {
-        if (health.Features?.Level is not >= FeatureLevel.UnregisterBroker)
-            return [];
         DescribeClusterResponse response =
             await client.SendToControllerAsync(new DescribeClusterRequest { IncludeFencedBrokers = true }, token);
         return response.Brokers.Where(each => each.IsFenced).Select(each => each.BrokerId);
@@ -127,23 +126,13 @@ internal sealed class RollingRestart(BrokerClient client, HostCommand command, T
     private async Task<IEnumerable<string>> FindBlockersAsync(BrokerDescription broker, CancellationToken token) =>
         (await ClusterHealthCheck.FindStopBlockersAsync(client, [broker.Id], token)).Select(each => each.Reason);
 
-    /// <summary>Null from a release that has no diagnostics.</summary>
-    private async Task<DiagnosticsResponse?> DescribeAsync(BrokerDescription broker, CancellationToken token)
-    {
-        try
-        {
-            return await ClusterHealthCheck.DescribeDiagnosticsAsync(client, broker, token);
-        }
-        catch (RequestException e) when (e.Code == ErrorCode.UnsupportedVersion)
-        {
-            return null;
-        }
-    }
+    private Task<DiagnosticsResponse> DescribeAsync(BrokerDescription broker, CancellationToken token) =>
+        ClusterHealthCheck.DescribeDiagnosticsAsync(client, broker, token);
 
-    private async Task<DiagnosticsResponse?> AwaitNewProcessAsync(
-        BrokerDescription broker, DiagnosticsResponse? before, CancellationToken token)
+    private async Task<DiagnosticsResponse> AwaitNewProcessAsync(
+        BrokerDescription broker, DiagnosticsResponse before, CancellationToken token)
     {
-        DiagnosticsResponse? after = null;
+        DiagnosticsResponse after = before;
         bool isSame = false;
         if (await UntilAsync(CheckAsync, timeout < StopTimeout ? timeout : StopTimeout, token)
             || (!isSame && timeout > StopTimeout && await UntilAsync(CheckAsync, timeout - StopTimeout, token)))
@@ -151,12 +140,9 @@ internal sealed class RollingRestart(BrokerClient client, HostCommand command, T
             return after;
         }
 
-        throw new IOException(!isSame
-            ? $"broker {broker.Id} has not come back. See its log on {broker.Address.Host}."
-            : before?.StartedAt is null
-                ? $"broker {broker.Id} still runs a release before 1.4.0, whose restart cannot be confirmed. Check "
-                    + "that the command installs the new release."
-                : $"the command succeeded, but broker {broker.Id} has not restarted. Check the command and its host.");
+        throw new IOException(isSame
+            ? $"the command succeeded, but broker {broker.Id} has not restarted. Check the command and its host."
+            : $"broker {broker.Id} has not come back. See its log on {broker.Address.Host}.");
 
         async Task<IEnumerable<string>> CheckAsync()
         {
@@ -165,7 +151,7 @@ internal sealed class RollingRestart(BrokerClient client, HostCommand command, T
             // The new process may advertise another address.
             ClusterDescription cluster = await client.Admin.DescribeClusterAsync(token);
             after = await DescribeAsync(cluster.Brokers.FirstOrDefault(each => each.Id == broker.Id) ?? broker, token);
-            isSame = after?.StartedAt == before?.StartedAt;
+            isSame = after.StartedAt == before.StartedAt;
             return isSame ? [$"the old process of broker {broker.Id} is still running"] : [];
         }
     }

@@ -121,7 +121,7 @@ internal sealed class MigrationPlan(ClusterPair clusters)
                where mirror is not null
                    && (!existing.TryGetValue(final.Name, out TopicState? topic) || MirrorPhase.Includes(topic))
                    && mirror.Values.Keys.Any(key => mirror[key] != final[key]
-                       && OlderClusterReview.LossOf(key, mirror.Effective, final.Effective) is not null)
+                       && KafkaReview.LossOf(key, mirror.Effective, final.Effective) is not null)
                select section.Key.LossName(final, null),
         ];
         return names is [] ? "" : YamlOutput.Of(new JsonObject { [FileRules.AcceptKey] = names.ToJson() });

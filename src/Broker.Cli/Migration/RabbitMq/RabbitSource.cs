@@ -103,7 +103,7 @@ internal sealed class RabbitSource(string url) : IAsyncDisposable
         {
             throw new IOException(
                 $"{Unknown}, because broker {broker} of the target did not list its connections; "
-                + "try again when the target is healthy, and its upgrade is finalized");
+                + "try again when the target is healthy");
         }
     }
 }

@@ -198,9 +198,5 @@ internal sealed class TargetQueue(BrokerClient client, Producer producer, Target
     private long? Number(string name) =>
         Setting(name) is { ValueKind: JsonValueKind.Number } value ? value.GetInt64() : null;
 
-    /// <summary>Brokers before 1.3.0 list only the arguments.</summary>
-    private JsonElement? Setting(string name) => _queue.Settings is { } settings
-        ? settings.FirstOrDefault(each => each.Name == name)?.Value
-        : (_queue.Arguments ?? new Dictionary<string, JsonElement>()).Concat(_queue.Policy?.AsEnumerable() ?? [])
-            .Where(each => each.Key == $"x-{name}").Select(JsonElement? (each) => each.Value).FirstOrDefault();
+    private JsonElement? Setting(string name) => _queue.Settings?.FirstOrDefault(each => each.Name == name)?.Value;
 }

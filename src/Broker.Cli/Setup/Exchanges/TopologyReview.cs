@@ -36,8 +36,8 @@ internal static class TopologyReview
                 deletions.Zip(reviews.Skip(changes.Length), (each, review) =>
                     (each.Change, each.Review with { Discards = review.Discards, Refusal = review.Refusal })));
         }
-        catch (RequestException e) when (e.Code is ErrorCode.UnsupportedVersion or ErrorCode.InvalidRequest
-            or ErrorCode.MessageTooLarge or ErrorCode.ClusterAuthorizationFailed or ErrorCode.TopicAuthorizationFailed)
+        catch (RequestException e) when (e.Code is ErrorCode.InvalidRequest or ErrorCode.MessageTooLarge
+            or ErrorCode.ClusterAuthorizationFailed or ErrorCode.TopicAuthorizationFailed)
         {
             plan.IsTopologyReviewedHere = true;
             if (e.Code == ErrorCode.MessageTooLarge)
@@ -72,7 +72,7 @@ internal static class TopologyReview
         };
     }
 
-    /// <summary>An older broker cannot review these changes, so the same review runs here on what it lists.</summary>
+    /// <summary>If the broker refuses the dry run, the same review runs here on what it lists.</summary>
     internal static async Task<IEnumerable<(Change Change, ChangeReview Review)>> ReviewListedAsync(
         SetupPlan plan, Change[] changes)
     {

@@ -1,9 +1,5 @@
-using System.Text.Json;
 using Broker.Client;
-using Broker.Client.Administration;
-using Broker.Protocol;
 using Broker.Protocol.Admin.Access;
-using Broker.Protocol.Messages;
 
 namespace Broker.Cli.Setup.Exporting;
 
@@ -20,28 +16,10 @@ internal static class ExportVisibility
         (ListedKinds.Teams, ResourceKinds.Teams),
     ];
 
-    /// <summary>Null for Apache Kafka, and for brokers up to 1.3.0.</summary>
-    public static async Task<Visibility?> DescribeAsync(BrokerClient client, SetupScope scope, CancellationToken token)
-    {
-        var operation = AccessOperations.DescribeVisibility;
-        AdminRequest request = new()
-        {
-            Operation = operation.Name,
-            TimeoutMs = 10_000,
-            Body = JsonSerializer.SerializeToUtf8Bytes(new(scope.Prefixes), operation.Request),
-        };
-        try
-        {
-            AdminResponse response = await client.SendToControllerAsync(request, token);
-            return response.ErrorCode == ErrorCode.None
-                ? JsonSerializer.Deserialize(response.Body.Span, operation.Response)
-                : throw new RequestException(response.ErrorCode, "cannot check permissions", response.ErrorMessage);
-        }
-        catch (RequestException e) when (e.Code == ErrorCode.UnsupportedVersion)
-        {
-            return null;
-        }
-    }
+    /// <summary>Null for Apache Kafka.</summary>
+    public static Task<Visibility?> DescribeAsync(BrokerClient client, SetupScope scope, CancellationToken token) =>
+        client.AdminClient.Operations.TryRunAsync(
+            AccessOperations.DescribeVisibility, new(scope.Prefixes), "cannot check permissions", token);
 
     public static async Task<HashSet<ResourceKind>> FindPartialAsync(
         ClusterState cluster, SetupScope scope, Visibility? reported)

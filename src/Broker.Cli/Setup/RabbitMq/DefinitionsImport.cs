@@ -3,7 +3,6 @@ using Broker.Chaos.Yaml;
 using Broker.Cli.Setup.Exchanges;
 using Broker.Cli.Setup.Files;
 using Broker.Client;
-using Broker.Metadata;
 using Broker.Metadata.Exchanges;
 using Broker.Metadata.Fields;
 using Broker.Model.Acls;
@@ -80,9 +79,9 @@ internal sealed class DefinitionsImport(SetupFile file, Problems problems)
         foreach (Definition each in Section("vhosts", ResourceKinds.Hosts))
             ReadHost(each, each.Name, policies);
 
-        if (_target.Copying is null)
+        if (!_target.CopiesPolicies)
             Section("policies", ResourceKinds.Policies);
-        foreach (Resource policy in _target.Copying is null ? policies.Entries : [])
+        foreach (Resource policy in _target.CopiesPolicies ? [] : policies.Entries)
         {
             RequireHost(HostOf(policy), policy.Line);
             Add(ResourceKinds.Policies, policy);
@@ -107,9 +106,8 @@ internal sealed class DefinitionsImport(SetupFile file, Problems problems)
         }
     }
 
-    /// <summary>Translates the file again, now that the cluster's features and names are known.</summary>
-    /// <param name="createsPolicies">Otherwise a file whose policies were once copied is treated as before.</param>
-    public async Task AdaptAsync(ClusterState cluster, bool createsPolicies)
+    /// <summary>Translates the file again, now that the cluster's names and the user's permissions are known.</summary>
+    public async Task AdaptAsync(ClusterState cluster)
     {
         bool hasPermissions = file.Sections.ContainsKey(ResourceKinds.Acls);
         TopologyDefinitions topology;
@@ -129,16 +127,11 @@ internal sealed class DefinitionsImport(SetupFile file, Problems problems)
             where queue.Policy?.Keys.Any(key => key != DeclaredQueueKind.TypeArgument) == true
             select (Id: Identify(queue.VirtualHost, queue.Name), queue))
             .Where(each => file.Declared(ResourceKinds.DeclaredQueues).ContainsKey(each.Id)).ToDictionary();
-        createsPolicies |= topology.Policies?.Select(PolicyKind.Describe)
-            .Any(each => file.Declared(ResourceKinds.Policies).ContainsKey(each.Name)) == true;
         _target = target with
         {
             Imported = imported,
-            Copying = target.Level < FeatureLevel.Policies ? "policies need feature level 12"
-                : imported.Count > 0 && !createsPolicies ? "an earlier import copied its values; see --create-policies"
-                : !await MayChangePoliciesAsync(cluster) ? "policies need Alter on the cluster, or the whole vhost"
-                : null,
-            Topics = hasPermissions ? await QueueTopics.ReadAsync(cluster) : new(),
+            CopiesPolicies = !await MayChangePoliciesAsync(cluster),
+            NativeQueues = hasPermissions ? await NativeQueues.ReadAsync(cluster) : new(),
             Acls = hasPermissions ? await ListAclsAsync(cluster) : [],
         };
         file.Sections.Clear();
@@ -241,10 +234,10 @@ internal sealed class DefinitionsImport(SetupFile file, Problems problems)
         string text = $"the default queue type {type} of vhost '{name}' for later queues";
         if (type is not (Classic or Quorum))
             Lose($"{text}: only classic and quorum are supported; for a stream, bind its exchange to a topic");
-        else if (differs && _target.FixedTypes is { } cause && policies.DependOnTypes(name))
-            Lose($"{text}, which so get other policies, because {cause}");
-        else if (differs && _target.FixedTypes is not null)
-            Omit(host, $"{text}, because {_target.FixedTypes}");
+        else if (differs && _target.HasFixedTypes && policies.DependOnTypes(name))
+            Lose($"{text}, which so get other policies, because that needs Alter on the cluster");
+        else if (differs && _target.HasFixedTypes)
+            Omit(host, $"{text}, because that needs Alter on the cluster");
         else if (differs && file.Declared(ResourceKinds.Hosts).TryGetValue(name, out Resource? declared))
             declared[VirtualHostKind.DefaultType] = type;
 
@@ -262,8 +255,7 @@ internal sealed class DefinitionsImport(SetupFile file, Problems problems)
         if (entry.Name == "" || BuiltInExchanges.Contains(entry.Name))
             return;
         string type = entry.Required(ExchangeKind.Type);
-        if (type is ['x', '-', ..]
-            && (_target.Level < FeatureLevel.ExchangePlugins || !ExchangeKind.Types.Contains(type)))
+        if (type is ['x', '-', ..] && !ExchangeKind.Types.Contains(type))
         {
             Skip(entry, BindingDefinition.Exchange, $"the type {type} is not supported");
         }
@@ -320,7 +312,7 @@ internal sealed class DefinitionsImport(SetupFile file, Problems problems)
             policy = existing.Policy!.ToDictionary();
             policies.CompareCopied(entry, declared, policy);
         }
-        else if (_target.Copying is not null)
+        else if (_target.CopiesPolicies)
         {
             policy = policies.ArgumentsFor(entry, declared);
         }

@@ -7,9 +7,8 @@ using Broker.Model.Acls;
 namespace Broker.Cli.Setup.RabbitMq;
 
 /// <summary>
-/// Translates RabbitMQ's permissions into ACLs on the queues and exchanges of their virtual hosts. An older cluster
-/// gets ACLs on topics, groups and exchange names. Where no prefix fits an expression, or a prefix would reach beyond
-/// the virtual host, it grants the matching names of the file instead.
+/// Translates RabbitMQ's permissions into ACLs on the queues and exchanges of their virtual hosts. Where no
+/// prefix fits an expression, it grants the matching names of the file instead.
 /// </summary>
 internal sealed class PermissionImport(
     SetupFile file, ImportTarget target, Definition[] topicPermissions, Omissions omissions)
@@ -30,9 +29,6 @@ internal sealed class PermissionImport(
         select (Key: (kind, DeclarationKind.HostOf(each)), Name: each[DeclarationKind.Name]!))
         .ToLookup(each => each.Key, each => each.Name);
 
-    private readonly HashSet<string> _hostPrefixes =
-        [.. file.Declared(ResourceKinds.Hosts).Keys.Union(target.Topics.Hosts).Select(TopologyNames.PrefixOf)];
-
     private readonly HashSet<(string Principal, string Name)> _grantedPrefixes =
     [
         .. target.Acls.Where(acl => acl is { PatternType: AclPatternType.Prefixed, Permission: AclPermission.Allow })
@@ -42,10 +38,6 @@ internal sealed class PermissionImport(
     private readonly Dictionary<(ResourceKind, string, string), (List<NamePattern>, List<string>)> _resolved = [];
     private readonly Dictionary<(ResourceKind, string), string[]> _sorted = [];
     private readonly Dictionary<string, string[]> _nativeQueues = [];
-    private HashSet<string>? _prefixStarts;
-
-    /// <summary>Whether an ACL can name a queue or exchange within its virtual host.</summary>
-    private bool HasDeclaredNames => target.Level >= FeatureLevel.DeclaredAcls;
 
     public List<Resource> Translate(Definition entry)
     {
@@ -68,20 +60,15 @@ internal sealed class PermissionImport(
             var queues = Resolve(ResourceKinds.DeclaredQueues, host, expression, matches, []);
             foreach (NamePattern name in queues.Names)
                 Grant(isQueue: true, name);
-            foreach (string name in HasDeclaredNames ? NativeQueuesOf(host).Where(matches) : [])
+            foreach (string name in NativeQueuesOf(host).Where(matches))
                 GrantTopic(new(TopologyNames.PrefixOf(host) + name, IsPrefix: false));
             gaps.AddRange(exchanges.Gaps.Union(queues.Gaps).Select(gap => (key, gap)));
 
             void Grant(bool isQueue, NamePattern name)
             {
                 if (name.IsPrefix)
-                    RemarkOnPrefix(entry, HasDeclaredNames ? TopologyNames.PrefixOf(host) + name.Text : name.Text);
-                if (HasDeclaredNames)
-                    Add("topic", name with { Text = $"{new AmqpAclName(isQueue, host, name.Text)}" }, operations);
-                else if (isQueue)
-                    GrantTopic(name);
-                else
-                    Add("exchange", name, operations);
+                    RemarkOnPrefix(entry, TopologyNames.PrefixOf(host) + name.Text);
+                Add("topic", name with { Text = $"{new AmqpAclName(isQueue, host, name.Text)}" }, operations);
             }
 
             void GrantTopic(NamePattern name)
@@ -98,14 +85,6 @@ internal sealed class PermissionImport(
             omissions.Add(entry.Line, $"{expressions} of user '{user}' in vhost '{host}'{alike.Key}");
         }
 
-        if (!HasDeclaredNames && host == TopologyNames.DefaultHost && gaps.Count > 0)
-        {
-            omissions.Add(
-                entry.Line,
-                $"user '{user}' may be refused the names that Celery, MassTransit or Spring generate; import the file "
-                    + "again at feature level 13");
-        }
-
         return acls;
 
         void Add(string field, NamePattern name, string operations) => acls.Add(new("")
@@ -118,11 +97,11 @@ internal sealed class PermissionImport(
         });
     }
 
-    /// <summary>Warns of an ACL on a prefix of topics that this import creates, or that an earlier one has.</summary>
+    /// <summary>Warns of an ACL on a prefix of topics that an earlier import may have created.</summary>
     private void RemarkOnPrefix(Definition entry, string prefix)
     {
         string principal = $"User:{entry.Required("user")}";
-        if (HasDeclaredNames && !_grantedPrefixes.Contains((principal, prefix))
+        if (!_grantedPrefixes.Contains((principal, prefix))
             && !_grantedPrefixes.Contains((principal, AclBinding.ExchangePrefix + prefix)))
         {
             return;
@@ -131,16 +110,14 @@ internal sealed class PermissionImport(
         omissions.AddRemark(
             entry.Line,
             $"the ACLs of {principal} on the prefix '{prefix}' also cover Kafka topics, and vhosts with longer names; "
-                + (HasDeclaredNames
-                    ? "if an earlier import created them, remove them with `broker acl remove`"
-                    : "an import at feature level 13 creates exact ones"));
+                + "if an earlier import created them, remove them with `broker acl remove`");
     }
 
     /// <summary>The file's queues that another protocol has created. Only ACLs on their topics cover them.</summary>
     private string[] NativeQueuesOf(string host) => _nativeQueues.TryGetValue(host, out string[]? known)
         ? known
         : _nativeQueues[host] =
-            [.. _names[(ResourceKinds.DeclaredQueues, host)].Where(name => target.Topics.IsNative(host, name))];
+            [.. _names[(ResourceKinds.DeclaredQueues, host)].Where(name => target.NativeQueues.Contains(host, name))];
 
     /// <summary>The exchanges on which the user is limited to some routing keys, which no ACL can express.</summary>
     private string[] Restricted(string user, string host, string key)
@@ -166,11 +143,8 @@ internal sealed class PermissionImport(
     {
         if (excluded is [] && _resolved.TryGetValue((kind, host, expression), out var known))
             return known;
-        (string prefix, bool isQueue) = (TopologyNames.PrefixOf(host), kind == ResourceKinds.DeclaredQueues);
         (NamePattern[] all, bool isExact) = NamePattern.Of(expression);
-        NamePattern[] usable = Array.FindAll(all, each => !excluded.Any(each.Covers) && (!each.IsPrefix
-            || HasDeclaredNames
-            || (StaysInHost(prefix, prefix + each.Text) && (!isQueue || TopicNames.Check($"q{each.Text}") is null))));
+        NamePattern[] usable = Array.FindAll(all, each => !excluded.Any(each.Covers));
         NamePattern[] listed =
         [
             .. (isExact ? all.Except(usable).Select(each => each.Text) : NamePattern.StartsOf(expression))
@@ -182,18 +156,8 @@ internal sealed class PermissionImport(
             : usable.Length < all.Length ? " for names outside this file, because a prefix would grant more"
             : isExact ? null
             : " for names outside this file, because an ACL takes only a name or a prefix";
-        List<NamePattern> names = [];
+        List<NamePattern> names = [.. usable, .. listed.Length > MaxNames ? [] : listed];
         List<string> gaps = gap is null ? [] : [$"{gap}; see `broker acl add`"];
-        foreach (NamePattern name in usable.Concat(listed.Length > MaxNames ? [] : listed))
-        {
-            if (HasDeclaredNames)
-                names.Add(name);
-            else if ((isQueue && !name.IsPrefix ? target.Topics.Find(host, name.Text) : prefix + name.Text) is { } full)
-                names.Add(name with { Text = full });
-            else
-                gaps.Add($" for queue '{name.Text}', whose topic name is taken; apply again once the queue exists");
-        }
-
         if (excluded is [])
             _resolved[(kind, host, expression)] = (names, gaps);
         return (names, gaps);
@@ -207,14 +171,5 @@ internal sealed class PermissionImport(
             all = _sorted[(kind, host)] = [.. _names[(kind, host)].Concat(builtIn).Order(StringComparer.Ordinal)];
         int found = Array.BinarySearch(all, start, StringComparer.Ordinal);
         return all.Skip(found < 0 ? ~found : found).TakeWhile(each => each.StartsWith(start, StringComparison.Ordinal));
-    }
-
-    /// <summary>Whether a prefix leaves out other virtual hosts, and the broker's internal topics.</summary>
-    private bool StaysInHost(string own, string prefix)
-    {
-        _prefixStarts ??= [.. _hostPrefixes.SelectMany(other => Enumerable.Range(0, other.Length), (of, n) => of[..n])];
-        return prefix is not ("" or "_" or ['_', '_', ..]) && !_prefixStarts.Contains(prefix)
-            && !Enumerable.Range(own.Length + 1, prefix.Length - own.Length)
-                .Any(length => _hostPrefixes.Contains(prefix[..length]));
     }
 }

@@ -13,6 +13,8 @@ namespace Broker.Cli.Setup.RabbitMq;
 /// <summary>Translates the policies and operator policies of a definitions file.</summary>
 internal sealed class PolicyImport
 {
+    private const string WhyCopied = "policies need Alter on the cluster, or the whole vhost";
+
     private readonly ImportTarget _target;
     private readonly Omissions _omissions;
     private readonly ILookup<string, string> _names;
@@ -61,7 +63,7 @@ internal sealed class PolicyImport
         (FieldTable wanted, FieldTable copied) = (FieldJson.ToTable(arguments), FieldJson.ToTable(values));
         bool isStricter = copied.Fields.Any(each =>
             !each.Value.IsEquivalentTo(wanted[each.Name]) && !AppliedPolicies.IsLower(wanted[each.Name], each.Value));
-        bool lacksKey = _target.Copying is not null
+        bool lacksKey = _target.CopiesPolicies
             && wanted.Fields.Any(at => copied[at.Name].IsMissing && KeepsMessages(AppliedPolicies.KeyOf(at.Name)));
         Omit(
             entry, queue.Name, $"other values for {queue}, which keeps those that an earlier import copied",
@@ -72,11 +74,11 @@ internal sealed class PolicyImport
     public Dictionary<string, JsonElement> ArgumentsFor(Definition entry, QueueDeclaration queue)
     {
         queue = queue with { Applied = PolicyRules.Select(_byHost[queue.VirtualHost], queue) };
-        if (_target.Copying is { } cause && queue.Arguments["x-overflow"] is { IsMissing: false } own
+        if (_target.CopiesPolicies && queue.Arguments["x-overflow"] is { IsMissing: false } own
             && queue.Settings["x-overflow"] != own)
         {
             Omit(
-                entry, queue.Name, $"the policy's overflow for {queue}, which has that argument, because {cause}",
+                entry, queue.Name, $"the policy's overflow for {queue}, which has that argument, because {WhyCopied}",
                 isLoss: !queue.Settings.DropsHead, ResourceKinds.DeclaredQueues);
         }
 
@@ -112,9 +114,9 @@ internal sealed class PolicyImport
                 Omit(entry, name, $"{string.Join(", ", keys)} of policy '{name}': {reason}", keys.Any(KeepsMessages));
         }
 
-        if (_target.Copying is { } cause && values.Keys.Where(key => ReasonFor(key) is null).ToArray() is [_, ..] own)
+        if (_target.CopiesPolicies && values.Keys.Where(key => ReasonFor(key) is null).ToArray() is [_, ..] own)
         {
-            string text = $"policy '{name}' for queues outside this file, because {cause}";
+            string text = $"policy '{name}' for queues outside this file, because {WhyCopied}";
             Omit(entry, name, text, isLoss: own.Any(KeepsMessages));
         }
 
@@ -135,19 +137,14 @@ internal sealed class PolicyImport
     private string? ReasonFor(string key) =>
         !PolicyRules.IsKnown(key) ? "not supported"
         : !PolicyRules.HasEffect(key) ? "durable queues are always replicated"
-        : _target.Copying is not null && key == PolicyRules.AlternateExchange
+        : _target.CopiesPolicies && key == PolicyRules.AlternateExchange
             ? "unroutable messages are dropped unless the exchange has it as an argument"
         : null;
 
     /// <summary>A pattern that the cluster cannot match is replaced by the names of the file that it matches.</summary>
     private PolicyDefinition? Narrow(Definition entry, PolicyDefinition policy)
     {
-        // If the values are copied, only this process matches the pattern.
-        string? problem = PolicyPattern.Check(policy.Pattern)
-            ?? (_target.Copying is null && PolicyPattern.LevelOf(policy.Pattern) > _target.Level
-                ? "its lookaround needs feature level 13"
-                : null);
-        if (problem is null)
+        if (PolicyPattern.Check(policy.Pattern) is not { } problem)
             return policy;
         string[] names = [.. _names[entry.Host].Distinct().Where(entry.Pattern("pattern")).Select(Regex.Escape)];
         _narrowed.Add((entry, policy, problem));

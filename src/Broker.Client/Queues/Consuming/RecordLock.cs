@@ -1,3 +1,4 @@
+using Broker.Client.Administration;
 using Broker.Client.Producing;
 using Broker.Client.Transactions;
 using Broker.Protocol;
@@ -159,13 +160,7 @@ internal sealed class RecordLock(SessionPartition partition, long first, long la
             if (Type is not null)
                 throw AlreadyAcknowledged();
             if (!partition.State.SupportsTransactions || !transaction.HasOwnEpoch)
-            {
-                throw new RequestException(
-                    ErrorCode.UnsupportedVersion,
-                    $"{partition.Name}: offset {first} can't be acknowledged in a transaction",
-                    "this needs feature level 9, which Apache Kafka lacks; after an upgrade, run "
-                    + "'broker cluster finalize' and create a new producer");
-            }
+                throw ApacheKafka.Lacks($"{partition.Name}: offset {first} can't be acknowledged in a transaction");
 
             (Type, Transaction) = (type, transaction);
             if (Result is null)

@@ -1,3 +1,4 @@
+using Broker.Client.Administration;
 using Broker.Client.Connections;
 using Broker.Client.Consuming;
 using Broker.Client.Metadata;
@@ -238,15 +239,11 @@ internal sealed class ShareSession(
     private TransactionAcknowledgements? NextTransaction() =>
         Partitions.Active.Select(each => each.NextTransaction).FirstOrDefault(each => each is not null);
 
-    private RequestException NoSelectors() => new(
-        ErrorCode.UnsupportedVersion,
-        $"share group '{state.GroupId}' can't use a selector at {address}",
-        "this needs feature level 10, which Apache Kafka lacks; after an upgrade, run 'broker cluster finalize'");
+    private RequestException NoSelectors() =>
+        ApacheKafka.Lacks($"share group '{state.GroupId}' can't use a selector at {address}");
 
-    private RequestException NotExclusive() => new(
-        ErrorCode.UnsupportedVersion,
-        $"share group '{state.GroupId}' can't have an exclusive consumer at {address}",
-        "this needs feature level 11, which Apache Kafka lacks; after an upgrade, run 'broker cluster finalize'");
+    private RequestException NotExclusive() =>
+        ApacheKafka.Lacks($"share group '{state.GroupId}' can't have an exclusive consumer at {address}");
 
     private int NextEpoch()
     {

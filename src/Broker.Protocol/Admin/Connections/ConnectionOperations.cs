@@ -8,7 +8,6 @@ internal static class ConnectionOperations
     public static AdminOperation<ListConnectionsRequest, ConnectionPage> List { get; } =
         new("ListConnections", Json.ListConnectionsRequest, Json.ConnectionPage) { IsIdempotent = true };
 
-    /// <summary>A connection to another broker needs feature level 12.</summary>
     public static AdminOperation<CloseConnectionRequest, ClosedConnection> Close { get; } =
         new("CloseConnection", Json.CloseConnectionRequest, Json.ClosedConnection);
 

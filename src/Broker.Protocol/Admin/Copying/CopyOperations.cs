@@ -2,7 +2,7 @@ using System.Text.Json.Serialization;
 
 namespace Broker.Protocol.Admin.Copying;
 
-/// <summary>The admin operations of <c>broker migrate copy</c>. They need feature level 13.</summary>
+/// <summary>The admin operations of <c>broker migrate copy</c>.</summary>
 internal static class CopyOperations
 {
     /// <summary>Lists the copies, also those that are cut over, of the topics that the caller may describe.</summary>

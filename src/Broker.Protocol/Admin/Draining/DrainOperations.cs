@@ -2,7 +2,7 @@ using System.Text.Json.Serialization;
 
 namespace Broker.Protocol.Admin.Draining;
 
-/// <summary>The admin operations that decommission a broker. All but <see cref="Cancel"/> need level 10.</summary>
+/// <summary>The admin operations that decommission a broker.</summary>
 internal static class DrainOperations
 {
     /// <summary>Returns when the drain is committed. The metadata leader then moves the broker's replicas.</summary>

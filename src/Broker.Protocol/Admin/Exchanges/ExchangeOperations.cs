@@ -3,7 +3,7 @@ using System.Text.Json.Serialization.Metadata;
 
 namespace Broker.Protocol.Admin.Exchanges;
 
-/// <summary>The admin operations for exchanges and what they route to. Changes need feature level 11.</summary>
+/// <summary>The admin operations for exchanges and what they route to.</summary>
 internal static class ExchangeOperations
 {
     public static AdminOperation<ListDefinitionsRequest, TopologyDefinitions> List { get; } =
@@ -33,7 +33,6 @@ internal static class ExchangeOperations
     public static AdminOperation<BindingDefinition, DeclarationResponse> Unbind { get; } =
         Change("Unbind", Json.BindingDefinition);
 
-    /// <summary>Needs feature level 12.</summary>
     public static AdminOperation<ChangePoliciesRequest, ChangePoliciesResponse> ChangePolicies { get; } =
         new("ChangePolicies", Json.ChangePoliciesRequest, Json.ChangePoliciesResponse)
         {

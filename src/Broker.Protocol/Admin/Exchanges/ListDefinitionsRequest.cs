@@ -4,16 +4,13 @@ namespace Broker.Protocol.Admin.Exchanges;
 /// <param name="VirtualHost">Null for all.</param>
 internal sealed record ListDefinitionsRequest(string? VirtualHost = null)
 {
-    /// <summary>Only this queue of the virtual host, with its bindings and policies. Older brokers list all.</summary>
+    /// <summary>Only this queue of the virtual host, with its bindings and policies.</summary>
     public string? Queue { get; init; }
 
     /// <summary>Sets <see cref="ExchangeDefinition.Rates"/>, which needs a call to every broker.</summary>
     public bool IncludesRates { get; init; }
 
-    /// <summary>
-    /// Adds the values of a queue's policies to <see cref="QueueDefinition.Policy"/>. Older command lines do not set
-    /// this, because they would export those values as the queue's own.
-    /// </summary>
+    /// <summary>Adds the values of a queue's policies to <see cref="QueueDefinition.Policy"/>.</summary>
     public bool IncludesPolicyValues { get; init; }
 
     /// <summary>For calls within a broker: it is not serialized. Null for everything.</summary>

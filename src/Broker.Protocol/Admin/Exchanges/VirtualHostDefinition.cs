@@ -11,14 +11,11 @@ public sealed record VirtualHostDefinition(string Name)
 
     /// <summary>
     /// <c>classic</c> or <c>quorum</c>: the type of a durable queue that is declared without <c>x-queue-type</c>.
-    /// A declaration with null keeps the current value. A listing has null below feature level 13.
+    /// A declaration with null keeps the current value.
     /// </summary>
     public string? DefaultQueueType { get; init; }
 
-    /// <summary>
-    /// Free text of at most 4,096 bytes. A declaration with null keeps the current value. Below feature level 13, a
-    /// declaration ignores it, and a listing has null.
-    /// </summary>
+    /// <summary>Free text of at most 4,096 bytes. A declaration with null keeps the current value.</summary>
     public string? Description { get; init; }
 
     /// <summary>At most 64 labels of 255 bytes each. Null has the same meaning as in the description.</summary>

@@ -6,8 +6,8 @@ internal sealed class DiagnosticsResponse
     /// <summary>The build, runtime, host and feature level.</summary>
     public required string Version { get; init; }
 
-    /// <summary>When the broker started, by its own clock. Null from brokers before 1.4.0.</summary>
-    public DateTimeOffset? StartedAt { get; init; }
+    /// <summary>When the broker started, by its own clock.</summary>
+    public required DateTimeOffset StartedAt { get; init; }
 
     /// <summary>The health conditions that hold on this broker.</summary>
     public required string Conditions { get; init; }

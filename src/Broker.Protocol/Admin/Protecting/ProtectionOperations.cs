@@ -13,7 +13,6 @@ internal static class ProtectionOperations
         IsIdempotent = true,
     };
 
-    /// <summary>Needs feature level 12.</summary>
     public static AdminOperation<ChangeProtectionRequest, ChangeProtectionResponse> Add { get; } =
         Change("AddProtection");
 

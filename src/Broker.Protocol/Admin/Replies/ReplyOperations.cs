@@ -2,7 +2,7 @@ using System.Text.Json.Serialization;
 
 namespace Broker.Protocol.Admin.Replies;
 
-/// <summary>The operations behind request and reply. They need feature level 11.</summary>
+/// <summary>The operations behind request and reply.</summary>
 internal static class ReplyOperations
 {
     /// <summary>Creates a temporary queue that expires once it has had no consumer for a minute.</summary>

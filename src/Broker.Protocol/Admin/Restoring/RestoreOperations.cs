@@ -2,7 +2,7 @@ using System.Text.Json.Serialization;
 
 namespace Broker.Protocol.Admin.Restoring;
 
-/// <summary>The admin operations that restore a topic from the cluster's backup. They need feature level 10.</summary>
+/// <summary>The admin operations that restore a topic from the cluster's backup.</summary>
 internal static class RestoreOperations
 {
     /// <summary>Validates a restore, and changes nothing.</summary>

@@ -9,7 +9,6 @@ internal static class TeamOperations
     public static AdminOperation<ListTeamsRequest, ListTeamsResponse> List { get; } =
         new("ListTeams", TeamJson.Default.ListTeamsRequest, TeamJson.Default.ListTeamsResponse) { IsIdempotent = true };
 
-    /// <summary>Needs feature level 11.</summary>
     public static AdminOperation<SetTeamRequest, TeamStatus> Set { get; } =
         new("SetTeam", TeamJson.Default.SetTeamRequest, TeamJson.Default.TeamStatus) { IsIdempotent = true };
 

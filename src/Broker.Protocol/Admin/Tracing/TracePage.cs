@@ -15,9 +15,6 @@ public sealed record TracePage(
     int Partitions,
     string? Next)
 {
-    /// <summary>
-    /// What a search cannot see by its nature, so that searching again does not help. Null from brokers of release
-    /// 1.3.0, which search no transient queues.
-    /// </summary>
-    public IReadOnlyList<TraceGap>? Unsearched { get; init; }
+    /// <summary>What a search cannot see by its nature, so that searching again does not help.</summary>
+    public IReadOnlyList<TraceGap> Unsearched { get; init; } = [];
 }

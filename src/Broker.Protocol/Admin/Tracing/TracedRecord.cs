@@ -29,6 +29,6 @@ public sealed record TracedRecord(string Topic, int Partition, long Offset, long
     /// <summary>The topic's groups that the caller may describe. A queue's own group is first.</summary>
     public IReadOnlyList<TracedGroup> Groups { get; init; } = [];
 
-    /// <summary>False if a coordinator is unavailable or too old, or the topic has too many groups.</summary>
+    /// <summary>False if a coordinator is unavailable, or the topic has too many groups.</summary>
     public bool HasAllGroups { get; init; }
 }

@@ -55,10 +55,10 @@ public sealed class ClusterCommandTests(CliFixture cli)
     }
 
     [Fact]
-    public async Task A_hidden_replica_blocks_a_stop_and_is_drained_only_from_level_10()
+    public async Task A_hidden_replica_blocks_a_stop_and_is_drained()
     {
         await using TestCluster cluster = await TestCluster.StartSecureAsync(
-            new() { Brokers = 2, Settings = { ["metadata.founding.level"] = "9" } }, Token);
+            new() { Brokers = 2, Settings = { ["metadata.founding.level"] = "13" } }, Token);
         await using BrokerClient admin = await cluster.ConnectAsync(Token);
         await admin.Users.SetPasswordAsync("ops", "a-long-password", token: Token);
         await admin.Acls.CreateAsync(
@@ -83,17 +83,11 @@ public sealed class ClusterCommandTests(CliFixture cli)
                 Token);
             await AssertAsync("can-stop 2", 1, "1 partition(s) of topics");
             await AssertAsync("rebalance --plan", 0, "their partitions are neither counted nor moved");
-            await AssertAsync("decommission 2 --plan", 1, "has 1 replica of topics");
-            await AssertAsync("decommission 2", 1, "has 1 replica of topics");
-
-            // The client has moved the visible replica. A test cluster's balancer is off, so the hidden one stays.
-            await admin.Features.RaiseAsync(10, Token);
             await AssertAsync("decommission 2 --plan", 0, "1 replica of topics that you may not describe would move");
-            ReplicaCount left = (await admin.Balancer.CountReplicasAsync(new(2), Token))!;
-            Assert.Equal((1, 0), (left.Total, left.Hidden));
+            Assert.Equal(2, await admin.Balancer.CountReplicasAsync(new(2), Token));
 
             await AssertAsync("decommission 2", 0, "no replicas left");
-            Assert.Equal(0, (await admin.Balancer.CountReplicasAsync(new(2), Token))!.Total);
+            Assert.Equal(0, await admin.Balancer.CountReplicasAsync(new(2), Token));
             await AssertAsync("decommission 1", 1, "no other live broker");
             await AssertAsync("decommission 9 --plan", 2, "is not running and has no replicas");
 

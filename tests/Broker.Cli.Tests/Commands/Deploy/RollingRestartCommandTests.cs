@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Broker.Client.Tests;
 using Broker.Testing;
 using Xunit;
 
@@ -20,6 +21,20 @@ public sealed class RollingRestartCommandTests(CliFixture cli)
         Assert.Equal((1, """["echo","b1"]"""), ((int)broker["id"]!, broker["command"]!.ToJsonString()));
         Assert.Contains($"version {broker["version"]}: would run", result.Error);
         Assert.Contains($"cannot be stopped now: {broker["blockers"]![0]}", result.Error);
+    }
+
+    [Theory]
+    [InlineData(12)]
+    [InlineData(13)]
+    public async Task A_cluster_below_level_13_is_refused_before_any_command_runs(short supported)
+    {
+        await using ScriptedBroker broker = new() { Levels = (supported, 12) };
+
+        CliResult result = await cli.RunAsync("deploy", "restart", "-b", $"{broker.Address}", "--", "echo", "b{id}");
+
+        Assert.Equal((1, ""), (result.Code, result.Output));
+        Assert.Contains("no broker was restarted: the cluster is at feature level 12", result.Error);
+        Assert.Matches("1.4.0 .* 'broker cluster finalize', or stop all brokers", result.Error);
     }
 
     [Fact]

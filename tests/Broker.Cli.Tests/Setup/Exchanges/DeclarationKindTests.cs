@@ -138,7 +138,7 @@ public sealed class DeclarationKindTests
     }
 
     [Fact]
-    public async Task A_file_whose_values_were_copied_creates_policies_only_on_request()
+    public async Task A_file_whose_values_were_copied_creates_its_policies()
     {
         const string Definitions = """
             {
@@ -151,20 +151,17 @@ public sealed class DeclarationKindTests
         await using BrokerClient client = await cluster.ConnectAsync(Token);
         await client.ApplyAsync("declaredQueues: [{name: old, policy: {x-message-ttl: 7000}}]");
 
-        await client.ApplyAsync(Definitions);
+        await client.ApplyAsync(Definitions, Accepting);
         await client.ApplyAsync("declaredQueues: [{name: later}]");
-        Assert.Equal((7_000, null), (await TtlAsync(client, "new"), await TtlAsync(client, "later")));
 
-        await client.ApplyAsync(Definitions, Accepting with { CreatesPolicies = true });
         Assert.Equal((7_000, 7_000), (await TtlAsync(client, "old"), await TtlAsync(client, "later")));
         Assert.Empty((await client.PlanAsync(Definitions, Pruning with { Scope = new(["p"], []) })).Changes);
     }
 
     [Fact]
-    public async Task At_level_12_an_imported_user_declares_its_queue_without_the_policy_and_no_ACL_is_pruned()
+    public async Task An_imported_user_declares_its_queue_without_the_policy_and_no_ACL_is_pruned()
     {
-        TestClusterOptions options = new() { Brokers = 1, Settings = { ["metadata.founding.level"] = "12" } };
-        await using TestCluster cluster = await TestCluster.StartSecureAsync(options, Token);
+        await using TestCluster cluster = await TestCluster.StartSecureAsync(new() { Brokers = 1 }, Token);
         await using BrokerClient admin = await cluster.ConnectAsync(Token);
         await admin.ApplyAsync(
             "users: [{name: shop, passwordEnv: X}]\nacls: [{principal: 'User:a', exchange: '*', operations: Read}]");
@@ -173,7 +170,6 @@ public sealed class DeclarationKindTests
         string[] accepted = ["rabbitmq/vhosts", "rabbitmq/queues", "rabbitmq/exchanges", "rabbitmq/parameters"];
         string plan = await admin.ApplyAsync(DefinitionsImportTests.Sample, Pruning with { Consent = new(accepted) });
         Assert.Contains("0 to delete", plan);
-        Assert.Contains("on the prefix 'prod.' also cover Kafka topics", plan);
 
         await using BrokerClient shop = BrokerClient.Create(
             cluster.ClientOptions with { Sasl = new() { Username = "shop", Password = "secret-X" } });
@@ -182,18 +178,6 @@ public sealed class DeclarationKindTests
         await Assert.ThrowsAnyAsync<RequestException>(
             () => shop.Exchanges.DeclareQueueAsync(new("orders.new"), token: Token));
         Assert.Equal(60_000, (await admin.Queues.DescribeUsageAsync("prod.orders.new", Token))!.Policies!.TtlMs);
-
-        // The queue gets an alias, and its user must get neither the Kafka topic nor the other virtual host.
-        const string Taken = """
-            {
-              "queues": [{ "name": "log" }],
-              "permissions": [{ "user": "shop", "configure": "", "write": "^(log$|pro)", "read": "" }]
-            }
-            """;
-        SetupPlan first = await admin.PlanAsync(Taken);
-        Assert.DoesNotContain(first.Changes, change => change.Subject["topic"] is not null);
-        Assert.True(await first.ApplyAsync());
-        Assert.StartsWith("log-", Assert.Single((await admin.PlanAsync(Taken)).Changes).Subject["topic"]);
     }
 
     private static async Task<long?> TtlAsync(BrokerClient client, string queue) =>

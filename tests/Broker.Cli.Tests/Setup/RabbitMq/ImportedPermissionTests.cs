@@ -89,13 +89,11 @@ public sealed class ImportedPermissionTests
     }
 
     [Theory]
-    [InlineData("13", "amqp:queue/shop/a", "write amqp:queues/VHOST/NAME")]
-    [InlineData("13", "amqp:queues/shop/", "Only a prefixed ACL")]
-    [InlineData("12", "amqp:queues/shop/a", "needs feature level 13")]
-    public async Task An_ACL_that_would_match_nothing_is_refused(string level, string name, string error)
+    [InlineData("amqp:queue/shop/a", "write amqp:queues/VHOST/NAME")]
+    [InlineData("amqp:queues/shop/", "Only a prefixed ACL")]
+    public async Task An_ACL_that_would_match_nothing_is_refused(string name, string error)
     {
-        TestClusterOptions options = new() { Brokers = 1, Settings = { ["metadata.founding.level"] = level } };
-        await using TestCluster cluster = await TestCluster.StartSecureAsync(options, Token);
+        await using TestCluster cluster = await TestCluster.StartSecureAsync(new() { Brokers = 1 }, Token);
         await using BrokerClient admin = await cluster.ConnectAsync(Token);
 
         RequestException refusal = await Assert.ThrowsAnyAsync<RequestException>(

@@ -1,7 +1,6 @@
 using Broker.Cli.Setup;
 using Broker.Cli.Setup.Files;
 using Broker.Client;
-using Broker.Protocol;
 using Broker.Protocol.Admin.Exchanges;
 using Broker.Testing;
 using Xunit;
@@ -81,32 +80,10 @@ public sealed class LaterQueueTests
             (await client.Exchanges.ListAsync("v", Token)).VirtualHosts[0].DefaultQueueType;
     }
 
-    [Fact]
-    public async Task At_level_12_the_import_stops_until_both_losses_are_accepted()
-    {
-        TestClusterOptions options = new() { Brokers = 1, Settings = { ["metadata.founding.level"] = "12" } };
-        await using TestCluster cluster = await TestCluster.StartAsync(options, Token);
-        await using BrokerClient client = await cluster.ConnectAsync(Token);
-
-        SetupPlan plan = await client.PlanAsync(Definitions);
-        Assert.True(plan.RefusedLosses.Any());
-        Assert.Contains("f.yaml:3: it discards data: not imported: the default queue type quorum", plan.Text());
-        string refusal = await client.RefusalAsync(Definitions, Defaults with { Consent = new("rabbitmq/vhosts") });
-        Assert.Contains("its lookaround needs feature level 13", refusal);
-        Assert.Contains("--accept-data-loss rabbitmq/policies", refusal);
-
-        string[] both = ["rabbitmq/vhosts", "rabbitmq/policies"];
-        await client.ApplyAsync(Definitions, Defaults with { Consent = new(both) });
-        Assert.Equal("old", await QueuesWithPolicyAsync(client));
-        RequestException tooOld = await Assert.ThrowsAnyAsync<RequestException>(
-            () => client.Exchanges.SetDefaultQueueTypeAsync("/", "quorum", token: Token));
-        Assert.Equal(ErrorCode.UnsupportedVersion, tooOld.Code);
-    }
-
     [Theory]
     [InlineData("""{ "message-ttl": 7000 }""", false)]
     [InlineData("""{ "message-ttl": 9000 }""", true)]
-    [InlineData("""{ "message-ttl": 7000, "dead-letter-exchange": "amq.fanout" }""", true)]
+    [InlineData("""{ "message-ttl": 7000, "dead-letter-exchange": "amq.fanout" }""", false)]
     public async Task Values_that_an_earlier_import_copied_are_a_problem_if_they_keep_less(string values, bool loses)
     {
         await using TestCluster cluster = await TestCluster.StartAsync(1, Token);

@@ -46,6 +46,23 @@ public sealed class FetchFailureTests
         }
     }
 
+    [Fact]
+    public async Task An_exclusive_consumer_fails_if_the_broker_does_not_confirm_its_support()
+    {
+        CancellationToken token = TestContext.Current.CancellationToken;
+        await using ScriptedBroker kafka = new() { Topics = { ["t"] = 2 }, TopicId = MemoryCluster.IdOf(1) };
+        Serve(kafka, isBusy: false);
+        await using BrokerClient client = await kafka.ConnectAsync(token);
+        await using var consumer =
+            client.CreateQueueConsumer<byte[], byte[]>(new() { GroupId = "g", Exclusive = true });
+        consumer.Subscribe("t");
+
+        var error =
+            await Assert.ThrowsAsync<RequestException>(async () => await consumer.ReadAsync(token).FirstAsync());
+
+        Assert.Contains("can't have an exclusive consumer", error.Message);
+    }
+
     /// <param name="isBusy">Partition 0 fills most responses, so that partition 1 is not read for them.</param>
     private void Serve(ScriptedBroker broker, bool isBusy)
     {

@@ -4,10 +4,10 @@ using Broker.Model.Balancing;
 using Broker.Protocol;
 using Broker.Protocol.Admin.Replicas;
 
-namespace Broker.Client.Fallbacks;
+namespace Broker.Client.Kafka;
 
-/// <summary>Changes a replication factor from the client, on Apache Kafka and on brokers up to 1.2.0.</summary>
-internal static class ReplicationFallback
+/// <summary>Plans and starts the change of a replication factor, which Apache Kafka leaves to the client.</summary>
+internal static class ReplicationFactorChange
 {
     public static async Task<ReplicationChange> RunAsync(
         BrokerClient client, SetReplicationRequest request, string failed, CancellationToken token)

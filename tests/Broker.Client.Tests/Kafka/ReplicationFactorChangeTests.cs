@@ -1,12 +1,12 @@
-using Broker.Client.Fallbacks;
+using Broker.Client.Kafka;
 using Broker.Protocol;
 using Broker.Protocol.Admin.Replicas;
 using Broker.Testing;
 using Xunit;
 
-namespace Broker.Client.Tests.Fallbacks;
+namespace Broker.Client.Tests.Kafka;
 
-public sealed class ReplicationFallbackTests
+public sealed class ReplicationFactorChangeTests
 {
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
@@ -25,7 +25,7 @@ public sealed class ReplicationFallbackTests
         Assert.Empty((await client.Balancer.SetReplicationFactorAsync("t", 3, validateOnly: true, Token)).Moves);
 
         Task<ReplicationChange> RunAsync(int factor, bool validateOnly = false) =>
-            ReplicationFallback.RunAsync(client, new("t", factor, validateOnly), "failed", Token);
+            ReplicationFactorChange.RunAsync(client, new("t", factor, validateOnly), "failed", Token);
 
         static IEnumerable<string> TargetsOf(ReplicationChange plan) => plan.Moves.Select(m => string.Join(',', m.To));
     }

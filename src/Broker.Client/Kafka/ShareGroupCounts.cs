@@ -4,9 +4,9 @@ using Broker.Client.Queues;
 using Broker.Protocol;
 using Broker.Protocol.Admin;
 
-namespace Broker.Client.Fallbacks;
+namespace Broker.Client.Kafka;
 
-/// <summary>Counts share groups one at a time, for Apache Kafka and for brokers that cannot list queues.</summary>
+/// <summary>Counts share groups one at a time, because Apache Kafka cannot list queues.</summary>
 internal static class ShareGroupCounts
 {
     public static async Task<QueuePage> ListAsync(
