@@ -118,7 +118,7 @@ internal static class ProjectTable
             "System.CommandLine", "Spectre.Console", "HdrHistogram", "Microsoft.Extensions.Hosting", "YamlDotNet",
             "OpenTelemetry.Extensions.Hosting", "OpenTelemetry.Exporter.Prometheus.AspNetCore",
         ],
-        ["Broker.Chaos"] = ["System.CommandLine", "YamlDotNet"],
+        ["Broker.Chaos"] = ["RabbitMQ.Client", "System.CommandLine", "YamlDotNet"],
         ["Broker.Chaos.Harness"] =
             ["Confluent.Kafka", "librdkafka.redist", "Microsoft.Azure.Amqp", "RabbitMQ.Client", "System.CommandLine"],
     };

@@ -1,8 +1,7 @@
-using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Authentication;
-using System.Security.Cryptography.X509Certificates;
 using Broker.Chaos.Clients;
+using Broker.Chaos.Clusters;
 using Broker.Chaos.Histories;
 using Broker.Client;
 using Broker.Model;
@@ -48,17 +47,6 @@ internal sealed class SingleLink(HostAndPort broker, ClientOptions client)
     /// <summary>Drops the connection, as a crash does.</summary>
     public void Abort() => _connection?.Abort();
 
-    public static bool IsIssuedBy(string authorityFile, X509Certificate? certificate, SslPolicyErrors errors)
-    {
-        using X509Certificate2 authority = X509CertificateLoader.LoadCertificateFromFile(authorityFile);
-        using X509Chain chain = new();
-        chain.ChainPolicy.TrustMode = X509ChainTrustMode.CustomRootTrust;
-        chain.ChainPolicy.RevocationMode = X509RevocationMode.NoCheck;
-        chain.ChainPolicy.CustomTrustStore.Add(authority);
-        return (errors & ~SslPolicyErrors.RemoteCertificateChainErrors) == SslPolicyErrors.None
-            && certificate is X509Certificate2 presented && chain.Build(presented);
-    }
-
     // The library's connection factory trusts only the system's CAs.
     private async Task<AmqpConnection> ConnectAsync(TimeSpan timeout)
     {
@@ -69,7 +57,8 @@ internal sealed class SingleLink(HostAndPort broker, ClientOptions client)
             socket = new TlsTransportSettings(socket)
             {
                 TargetHost = broker.Host,
-                CertificateValidationCallback = (_, presented, _, errors) => IsIssuedBy(authority, presented, errors),
+                CertificateValidationCallback =
+                    (_, presented, _, errors) => ClusterAccess.IsIssuedBy(authority, presented, errors),
             };
             SaslTransportProvider sasl = new() { Versions = { new AmqpVersion(1, 0, 0) } };
             sasl.AddHandler(new SaslPlainHandler { AuthenticationIdentity = user, Password = password });

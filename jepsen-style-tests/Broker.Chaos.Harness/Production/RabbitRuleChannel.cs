@@ -1,5 +1,4 @@
 using Broker.Chaos.Clients;
-using Broker.Chaos.Harness.Clients;
 using Broker.Chaos.Harness.Operators;
 using Broker.Chaos.Harness.Operators.Rules;
 using Broker.Protocol;

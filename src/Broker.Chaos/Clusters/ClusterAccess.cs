@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Net.Security;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text.Json.Nodes;
@@ -67,12 +68,15 @@ internal sealed class ClusterAccess(NodeCluster cluster, string folder)
         [.. cluster.All.Select(node => Certificates.LoadIdentity(FileNamed($"broker-{node.Host}.pem"), null, null))],
         Certificates.LoadTrust(FileNamed("ca.crt"), null));
 
-    public X509ChainPolicy LoadChainPolicy() => new()
+    public X509ChainPolicy LoadChainPolicy() => Certificates.LoadTrust(FileNamed("ca.crt"), null);
+
+    /// <summary>Validates a broker's certificate for a client library that trusts only the system's CAs.</summary>
+    public static bool IsIssuedBy(string authorityFile, X509Certificate? certificate, SslPolicyErrors errors)
     {
-        TrustMode = X509ChainTrustMode.CustomRootTrust,
-        RevocationMode = X509RevocationMode.NoCheck,
-        CustomTrustStore = { X509CertificateLoader.LoadCertificateFromFile(FileNamed("ca.crt")) },
-    };
+        using X509Chain chain = new() { ChainPolicy = Certificates.LoadTrust(authorityFile, null) };
+        return (errors & ~SslPolicyErrors.RemoteCertificateChainErrors) == SslPolicyErrors.None
+            && certificate is X509Certificate2 presented && chain.Build(presented);
+    }
 
     private ClientOptions OptionsOf(string user) => ClientOptions.For(cluster.Bootstrap) with
     {

@@ -1,4 +1,4 @@
-using Broker.Chaos.Harness.Clients;
+using Broker.Chaos.Clients;
 using Broker.Chaos.Harness.Production;
 using Broker.Client;
 using Broker.Protocol.Admin.Connections;

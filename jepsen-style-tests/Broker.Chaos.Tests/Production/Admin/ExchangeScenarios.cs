@@ -1,5 +1,5 @@
 using System.Text.Json.Nodes;
-using Broker.Chaos.Harness.Clients;
+using Broker.Chaos.Clients;
 using Broker.Chaos.Harness.Production;
 using Broker.Client;
 using Broker.Model;

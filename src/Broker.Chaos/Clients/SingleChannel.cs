@@ -1,11 +1,12 @@
-using Broker.Chaos.Clients;
+using System.Net.Sockets;
+using Broker.Chaos.Clusters;
 using Broker.Chaos.Histories;
 using Broker.Client;
 using Broker.Model;
 using RabbitMQ.Client;
 using RabbitMQ.Client.Exceptions;
 
-namespace Broker.Chaos.Harness.Clients;
+namespace Broker.Chaos.Clients;
 
 /// <summary>An AMQP 0-9-1 connection with one channel.</summary>
 /// <param name="client">With credentials, the connection uses them over TLS.</param>
@@ -15,19 +16,22 @@ internal sealed class SingleChannel(HostAndPort broker, ClientOptions client, st
     private IConnection? _connection;
 
     /// <exception cref="InDoubtException">The connection or the channel failed, or the time ran out.</exception>
-    public static Task<T> CallAsync<T>(TimeSpan timeout, Func<CancellationToken, Task<T>> call) =>
-        SingleLink.CallAsync(async () =>
+    public static async Task<T> CallAsync<T>(TimeSpan timeout, Func<CancellationToken, Task<T>> call)
+    {
+        using CancellationTokenSource limit = new(timeout);
+        try
         {
-            using CancellationTokenSource limit = new(timeout);
-            try
-            {
-                return await call(limit.Token).WaitAsync(limit.Token);
-            }
-            catch (RabbitMQClientException e)
-            {
-                throw new InDoubtException(e.Message, e);
-            }
-        });
+            return await call(limit.Token).WaitAsync(limit.Token);
+        }
+        catch (Exception e) when (IsFailure(e))
+        {
+            throw new InDoubtException(e.Message, e);
+        }
+    }
+
+    /// <summary>Whether the library throws it when a connection or a channel fails, or the time runs out.</summary>
+    public static bool IsFailure(Exception error) => error is RabbitMQClientException or SocketException or IOException
+        or TimeoutException or OperationCanceledException or InvalidOperationException;
 
     public async Task<IChannel> OpenAsync(bool confirms, CancellationToken token)
     {
@@ -45,7 +49,7 @@ internal sealed class SingleChannel(HostAndPort broker, ClientOptions client, st
             factory.Ssl = new(broker.Host, enabled: true)
             {
                 CertificateValidationCallback =
-                    (_, presented, _, errors) => SingleLink.IsIssuedBy(authority, presented, errors),
+                    (_, presented, _, errors) => ClusterAccess.IsIssuedBy(authority, presented, errors),
             };
         }
 
