@@ -94,7 +94,7 @@ internal static class ProjectTable
             "OpenTelemetry.Exporter.OpenTelemetryProtocol", "OpenTelemetry.Exporter.Prometheus.AspNetCore",
             "Microsoft.Extensions.Hosting",
         ],
-        ["Broker.Client"] = ["MessagePack", "Microsoft.Extensions.Logging.Abstractions"],
+        ["Broker.Client"] = ["MessagePack", "Microsoft.Extensions.Logging.Abstractions", "System.IO.Hashing"],
         ["Broker.Client.Analyzers"] = ["Microsoft.CodeAnalysis.CSharp"],
         ["Broker.Client.CodeFixes"] = ["Microsoft.CodeAnalysis.CSharp.Workspaces"],
         ["Broker.Client.Hosting"] =

@@ -1,3 +1,4 @@
+using System.IO.Hashing;
 using System.Runtime.InteropServices;
 using Broker.Client.Metadata;
 using Broker.Model;
@@ -43,7 +44,7 @@ internal sealed class Partitioner(ProducerOptions settings)
         if (record.Key is { } key && !(isCrc && key.IsEmpty))
         {
             uint count = (uint)(topic.OrdersKey(hasGroupId) ? ordered : partitions);
-            return (int)((isCrc ? Crc32.Hash(key.Span) : Murmur2.Hash(key.Span) & int.MaxValue) % count);
+            return (int)((isCrc ? Crc32.HashToUInt32(key.Span) : Murmur2.Hash(key.Span) & int.MaxValue) % count);
         }
 
         Turn turn = _chosen = CollectionsMarshal.GetValueRefOrAddDefault(_unkeyed, record.Topic, out _) ??= new();
