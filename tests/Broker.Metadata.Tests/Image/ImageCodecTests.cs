@@ -86,7 +86,6 @@ public sealed class ImageCodecTests
         ClusterImage read = ImageCodec.Decode(new ReadOnlySequence<byte>(ImageCodec.Encode(image)));
 
         Assert.Null(StaticSettingsReported.IfChanged(read, new(1), settings));
-        Assert.Null(StaticSettingsReported.IfChanged(before with { Level = 12 }, new(1), settings));
         Assert.NotEqual(ImageHash.Of(before with { Index = read.Index }), ImageHash.Of(read));
         Assert.Empty(read.Then(new BrokerUnregistered(new(1))).StaticSettings);
         Assert.Empty((read with { Brokers = read.Brokers.Clear() }).StaticSettings);

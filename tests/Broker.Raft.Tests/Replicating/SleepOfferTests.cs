@@ -126,8 +126,10 @@ public sealed class SleepOfferTests
     [Fact]
     public void A_leader_whose_follower_has_not_accepted_stays_awake_until_it_has()
     {
-        Group group = Awake();
+        Group group = Asleep();
         group.Cut(m => m.Sleep && m.Kind == MessageKind.HeartbeatReply && m.From.Value == 3);
+        group[3].Input(() => group[3].Core.PeerLost(new BrokerId(1), _ => 0));
+        group.Settle();
         group.TickUntil(() => group[2].Core.IsAsleep && group[3].Core.IsAsleep);
         group.Tick(10 * Idle);
         Assert.False(group[1].Core.IsAsleep);

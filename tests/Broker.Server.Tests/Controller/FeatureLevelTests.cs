@@ -11,7 +11,7 @@ public sealed class FeatureLevelTests
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(3);
 
     // Made where it is used, on the one thread.
-    private ControllerBench Bench => field ??= ControllerBench.LedBy(1, FeatureLevel.Oldest);
+    private ControllerBench Bench => field ??= ControllerBench.LedBy(1, FeatureLevel.Floor);
 
     [Theory]
     [InlineData(1)]
@@ -31,19 +31,19 @@ public sealed class FeatureLevelTests
     {
         await Bench.RegisterAllAsync();
         Assert.Equal((ControllerFault.None, null), await RaiseAsync(2, validateOnly: true));
-        Assert.Equal(FeatureLevel.Oldest, Bench.Group.Image.Level);
+        Assert.Equal(FeatureLevel.Floor, Bench.Group.Image.Level);
     });
 
     [Fact]
     public void An_older_broker_keeps_the_level_where_it_is() => OneThread.Run(async () =>
     {
         var third = new BrokerId(3);
-        Bench.Details[third] = Bench.Details[third] with { NewestLevel = FeatureLevel.Oldest };
+        Bench.Details[third] = Bench.Details[third] with { NewestLevel = FeatureLevel.Floor };
         await Bench.RegisterAllAsync();
         (ControllerFault fault, Refusal? refusal) = await RaiseAsync(1, validateOnly: false);
         Assert.Equal(ControllerFault.Refused, fault);
         Assert.Contains("Broker 3", refusal!.Message, StringComparison.Ordinal);
-        Assert.Equal(FeatureLevel.Oldest, Bench.Group.Image.Level);
+        Assert.Equal(FeatureLevel.Floor, Bench.Group.Image.Level);
     });
 
     private Task<(ControllerFault Fault, Refusal? Refusal)> RaiseAsync(int asked, bool validateOnly) =>

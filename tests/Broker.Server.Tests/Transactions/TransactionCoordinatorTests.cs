@@ -291,7 +291,7 @@ public sealed class TransactionCoordinatorTests : IDisposable
     }
 
     [Fact]
-    public async Task Leaders_that_wait_for_the_transaction_before_are_all_let_into_the_next_by_one_record()
+    public async Task Leaders_that_wait_for_a_record_in_flight_are_all_admitted_by_the_next_record()
     {
         (ProducerId producer, short epoch) = await _bench.BeginAsync();
         (ErrorCode error, ProducerId heir, short next) = await _bench.DoneAsync(
@@ -300,20 +300,20 @@ public sealed class TransactionCoordinatorTests : IDisposable
         await Eventually.HoldsAsync(() => _bench.Markers.Waiting == 1);
         Assert.Equal(next, Assert.Single(_bench.Markers.Wishes).Epoch);
 
+        long before = _bench.Group.NextOffset.Value;
         Task<VerificationReply>[] waiting =
         [
             .. Accounts(3).Select(account => _bench.Coordinator.AdmitAsync(Id, producer, next, account)),
             _bench.Coordinator.AdmitAsync(Id, producer, next, Accounts(1)[0]),
             _bench.Coordinator.AdmitAsync(Id, producer, epoch, Accounts(1)[0]),
         ];
-        _bench.Commit();
         Assert.All(waiting, asked => Assert.False(asked.IsCompleted));
-        _bench.Markers.Answer(EndOutcome.Ended);
-        await CompleteAsync(TransactionStatus.Ongoing);
 
-        long number = _bench.State!.Number;
-        Assert.All(await Task.WhenAll(waiting[..4]), reply => Assert.Equal(new VerificationReply(0, number, 1), reply));
-        Assert.Equal(VerificationReply.Refuse(ErrorCode.ProducerFenced), await waiting[4]);
+        VerificationReply[] replies = await _bench.DoneAsync(Task.WhenAll(waiting));
+        var admitted = new VerificationReply(0, _bench.State!.Number, 1);
+        Assert.All(replies[..4], reply => Assert.Equal(admitted, reply with { Prior = null }));
+        Assert.Equal(VerificationReply.Refuse(ErrorCode.ProducerFenced), replies[4]);
+        Assert.Equal(before + 2, _bench.Group.NextOffset.Value);
         Assert.Equal(Accounts(3), _bench.State.Partitions);
     }
 
@@ -322,7 +322,8 @@ public sealed class TransactionCoordinatorTests : IDisposable
     {
         (ProducerId producer, short epoch) = await _bench.BeginAsync();
         await _bench.DoneAsync(_bench.Coordinator.EndAsync(Id, producer, epoch, commit: true));
-        Task<VerificationReply> waiting = _bench.Coordinator.AdmitAsync(Id, producer, epoch, Accounts(1)[0]);
+        _ = _bench.Coordinator.AdmitAsync(Id, producer, epoch, Accounts(2)[0]);
+        Task<VerificationReply> waiting = _bench.Coordinator.AdmitAsync(Id, producer, epoch, Accounts(2)[1]);
         _bench.Coordinator.Depose();
         Assert.Equal(VerificationReply.Refuse(ErrorCode.NotCoordinator), await waiting);
     }

@@ -107,6 +107,17 @@ public sealed class TransactionHandlersTests : IDisposable
     }
 
     [Fact]
+    public async Task A_producer_that_keeps_its_epoch_retries_while_the_prior_markers_are_in_flight()
+    {
+        (ProducerId producer, short epoch) = await _bench.InitAsync();
+        await _bench.AddAsync(producer, epoch);
+        await _bench.EndAsync(producer, epoch, commit: true);
+
+        Assert.Equal(ErrorCode.ConcurrentTransactions, await _bench.AddAsync(producer, epoch));
+        Assert.Equal(ErrorCode.ConcurrentTransactions, await _bench.AddOffsetsAsync(producer, epoch));
+    }
+
+    [Fact]
     public async Task Only_what_is_open_is_ended_and_only_as_it_was_decided()
     {
         (ProducerId producer, short epoch) = await _bench.InitAsync();
@@ -117,8 +128,6 @@ public sealed class TransactionHandlersTests : IDisposable
         Assert.Equal(ErrorCode.None, (await _bench.EndAsync(producer, epoch, commit: true)).ErrorCode);
         await EndsAsync(ErrorCode.ConcurrentTransactions, commit: true);
         await EndsAsync(ErrorCode.InvalidTxnState, commit: false);
-        await _bench.RefusesAsync(ErrorCode.ConcurrentTransactions, () => _bench.AddAsync(producer, epoch));
-        await _bench.RefusesAsync(ErrorCode.ConcurrentTransactions, () => _bench.AddOffsetsAsync(producer, epoch));
 
         await _bench.CompleteAsync();
         await EndsAsync(ErrorCode.None, commit: true);
