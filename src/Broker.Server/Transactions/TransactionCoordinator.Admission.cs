@@ -59,7 +59,7 @@ internal sealed partial class TransactionCoordinator
     private void Admit(string id)
     {
         TransactionState? state = Current(id);
-        bool overlaps = !IsSingleUse(id);
+        bool overlaps = MayOverlap(id);
         if (_underway.Contains(id) || !TransactionRules.MayAdd(state, overlaps))
             return;
 

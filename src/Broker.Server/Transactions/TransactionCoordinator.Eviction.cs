@@ -56,6 +56,9 @@ internal sealed partial class TransactionCoordinator
     private static bool IsSingleUse(string id, TransactionState? state) =>
         state is not { IsReused: true } && CheckpointId.Parse(id) is not null;
 
+    // The markers of a single-use id have no number, so they could end the next transaction.
+    private bool MayOverlap(string id) => !IsSingleUse(id);
+
     private bool IsUnchanged(TransactionState state) =>
         ReferenceEquals(Current(state.Id), state) && !_underway.Contains(state.Id);
 

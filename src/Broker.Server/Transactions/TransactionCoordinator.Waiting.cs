@@ -72,7 +72,7 @@ internal sealed partial class TransactionCoordinator
         string id, ProducerId producer, short epoch, IReadOnlyCollection<TopicPartition> partitions, TimeSpan? timeout)
     {
         long begun = _resources.Time.GetTimestamp();
-        bool overlaps = !IsSingleUse(id);
+        bool overlaps = MayOverlap(id);
         ErrorCode error;
         do
         {

@@ -75,7 +75,7 @@ internal sealed partial class TransactionCoordinator : ICoordinator<TransactionR
         TransactionDecision Decide(TransactionState? state, ProducerId? fresh, long now)
         {
             TransactionDecision decision = TransactionRules.EndAndRenew(state, producer, epoch, commit, fresh, now);
-            bool reserves = _backToBack.Contains(id) && !IsSingleUse(id);
+            bool reserves = _backToBack.Contains(id) && MayOverlap(id);
             return reserves ? TransactionRules.Reserve(decision, now) : decision;
         }
     }

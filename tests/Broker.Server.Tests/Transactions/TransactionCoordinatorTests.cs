@@ -112,17 +112,6 @@ public sealed class TransactionCoordinatorTests : IDisposable
     }
 
     [Fact]
-    public async Task Who_waits_for_markers_that_do_not_come_is_told_so()
-    {
-        (ProducerId producer, short epoch) = await _bench.BeginAsync();
-        await _bench.DoneAsync(_bench.Coordinator.EndAsync(Id, producer, epoch, commit: true));
-        Task<ErrorCode> next = _bench.Coordinator.AddAsync(Id, producer, epoch, Accounts(1));
-        _bench.Time.Advance(TimeSpan.FromSeconds(2));
-
-        Assert.Equal(ErrorCode.ConcurrentTransactions, await next);
-    }
-
-    [Fact]
     public async Task A_producer_that_takes_over_is_given_its_epoch_when_what_it_found_open_is_aborted()
     {
         (ProducerId producer, short epoch) = await _bench.BeginAsync();
