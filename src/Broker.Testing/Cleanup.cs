@@ -62,7 +62,7 @@ internal sealed class Cleanup(TestCluster cluster, BrokerClient client, TestScop
     {
         var exchanges = client.Exchanges;
         TopologyDefinitions all = await exchanges.ListAsync(scope?.VirtualHost, token).ConfigureAwait(false);
-        await ForAllAsync(all.Policies ?? [], each => exchanges.ChangePoliciesAsync(
+        await ForAllAsync(all.Policies, each => exchanges.ChangePoliciesAsync(
             new([], [new(each.Name, each.VirtualHost, each.IsOperator)]), token)).ConfigureAwait(false);
         await ForAllAsync(
             all.Exchanges.Where(each => !each.IsBuiltIn),

@@ -126,7 +126,7 @@ internal static class ExchangeEndpoints
             .Text("pattern", each => each.Pattern).Text("apply_to", each => each.ApplyTo)
             .Number("priority", each => (double)each.Priority - int.MinValue)
             .PageOf(
-                ((await ListAsync(call, virtualHost, new(DefinitionKinds.Policies))).Policies ?? [])
+                (await ListAsync(call, virtualHost, new(DefinitionKinds.Policies))).Policies
                     .Where(each => Paging.Matches(each.Name, search)),
                 each => KeyOf(each.VirtualHost, each.Name, $"{each.IsOperator}"), after, limit);
 

@@ -8,7 +8,7 @@ internal static class PolicyRoutes
         [.. For("policies", isOperator: false), .. For("operator-policies", isOperator: true)];
 
     public static PolicyDefinition[] Of(TopologyDefinitions all, bool isOperator) =>
-        [.. (all.Policies ?? []).Where(each => each.IsOperator == isOperator)];
+        [.. all.Policies.Where(each => each.IsOperator == isOperator)];
 
     private static ManagementRoute[] For(string path, bool isOperator) =>
     [

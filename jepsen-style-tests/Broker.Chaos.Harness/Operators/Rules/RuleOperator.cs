@@ -109,7 +109,7 @@ internal sealed class RuleOperator
             _context.Transport.Kafka.Log(
                 $"{queue.Name} {queue.Rules}: {string.Join(' ', queue.Messages.Select(each => each.Id + each.Key))}");
             if (!queue.HoldsDelays && _context.Queues.TryGetValue(queue.Name, out KnownQueue? known)
-                && new RuleSources(queue, view.Topology.Policies ?? [], known.Configs).Compare() is { } difference)
+                && new RuleSources(queue, view.Topology.Policies, known.Configs).Compare() is { } difference)
             {
                 _context.WrongDisplay ??= new("WrongDisplay", difference);
             }

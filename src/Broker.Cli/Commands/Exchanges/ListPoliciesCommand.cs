@@ -30,7 +30,7 @@ internal sealed class ListPoliciesCommand : ClientCommand
                 (each.VirtualHost, each.AppliedPolicies?.OperatorPolicy, true),
             })
             .CountBy(each => each).ToDictionary();
-        IReadOnlyList<PolicyDefinition> policies = all.Policies ?? [];
+        IReadOnlyList<PolicyDefinition> policies = all.Policies;
         if (parsed.GetValue(_format) == OutputFormat.Json)
         {
             Json.Print(policies.Select(each => new JsonObject

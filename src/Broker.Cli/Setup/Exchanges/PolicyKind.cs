@@ -2,7 +2,6 @@ using Broker.Cli.Setup.Files;
 using Broker.Client;
 using Broker.Metadata.Exchanges;
 using Broker.Metadata.Exchanges.Policies;
-using Broker.Protocol;
 using Broker.Protocol.Admin.Exchanges;
 using static Broker.Cli.Setup.Exchanges.DeclarationKind;
 
@@ -62,10 +61,7 @@ internal sealed class PolicyKind() : ResourceKind("policies", "policy")
     }
 
     public override async Task<IEnumerable<Resource>> ReadAsync(ClusterState cluster) =>
-        (await cluster.TopologyAsync()).Policies?.Select(Describe)
-        ?? (cluster.Declared(this).Count == 0 ? [] : throw new RequestException(
-            ErrorCode.UnsupportedVersion, "cannot read policies",
-            "they need feature level 12; upgrade all brokers, and run 'broker cluster finalize'"));
+        (await cluster.TopologyAsync()).Policies.Select(Describe);
 
     public override async Task ValidateAsync(SetupPlan plan, List<Change> changes)
     {

@@ -9,6 +9,6 @@ public sealed record TopologyDefinitions(
     IReadOnlyList<QueueDefinition> Queues,
     IReadOnlyList<BindingDefinition> Bindings)
 {
-    /// <summary>Null if the cluster does not support policies yet.</summary>
-    public IReadOnlyList<PolicyDefinition>? Policies { get; init; }
+    /// <summary>The policies and operator policies.</summary>
+    public IReadOnlyList<PolicyDefinition> Policies { get; init; } = [];
 }
