@@ -48,7 +48,7 @@ public sealed class RuleSourceTests
         where file.IsInSource && file.FolderInRoom != "Broker.Metadata/Protection"
         from access in file.Unit.DescendantNodes().OfType<MemberAccessExpressionSyntax>()
         where $"{access}" == "DataLoss.Between"
-            || ($"{access}" == "DataLoss.OfConfig" && file.Stem is not ("DiscardRule" or "OlderClusterReview"))
+            || ($"{access}" == "DataLoss.OfConfig" && file.Stem is not ("DiscardRule" or "KafkaReview"))
         select file.At(access),
         "use a MetadataReview");
 
