@@ -224,7 +224,7 @@ public sealed class TestBroker
     {
         _effective = _settings;
         _cluster.ExportMetrics(Options);
-        return new BrokerRun(Options, _cluster, Faults, _bound);
+        return new BrokerRun(_cluster.Options.ConfigureOptions?.Invoke(Options) ?? Options, _cluster, Faults, _bound);
     }
 
     private bool Has(string key, string text) =>

@@ -1,5 +1,6 @@
 using System.ComponentModel;
 using Broker.Server;
+using Broker.Server.Configuration;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 
@@ -65,6 +66,9 @@ public sealed record TestClusterOptions
     /// Called with the broker's id at each start, to inject further faults into its disk, clock or network.
     /// </summary>
     public Func<int, BrokerEnvironment, BrokerEnvironment>? ConfigureEnvironment { get; init; }
+
+    /// <summary>Called at each start, to change the options that have no setting.</summary>
+    internal Func<BrokerOptions, BrokerOptions>? ConfigureOptions { get; init; }
 
     /// <summary>Leaves <c>default.replication.factor</c> unset.</summary>
     internal bool UsesBuiltInReplication { get; init; }

@@ -48,7 +48,7 @@ public sealed class BrokerNodeTests
     [Fact]
     public async Task Lesson_11_damage_that_a_consumer_meets_moves_the_lead_at_once_and_is_repaired_from_the_others()
     {
-        await using NodeCluster cluster = await NodeCluster.StartAsync(3, "--tail.cache.bytes=0");
+        await using NodeCluster cluster = await NodeCluster.StartWithoutTailCacheAsync(3);
         await cluster.CreateTopicAsync("orders", partitions: 1, replicas: 3, minInSync: 2);
         using var client = new TopicClient(cluster, "orders");
         await client.ProduceAsync("a", 40);
@@ -75,8 +75,8 @@ public sealed class BrokerNodeTests
     [Fact]
     public async Task Lesson_11_damage_in_a_follower_that_nobody_reads_is_found_and_repaired_from_the_others()
     {
-        await using NodeCluster cluster = await NodeCluster.StartAsync(
-            3, "--tail.cache.bytes=0", "--log.segment.bytes=1048576", "--log.scrub.interval.ms=200");
+        await using NodeCluster cluster = await NodeCluster.StartWithoutTailCacheAsync(
+            3, "--log.segment.bytes=1048576", "--log.scrub.interval.ms=200");
         await cluster.CreateTopicAsync("orders", partitions: 1, replicas: 3, minInSync: 2);
         using var client = new TopicClient(cluster, "orders");
         await client.ProduceAsync(new string('a', 200_000), 12);

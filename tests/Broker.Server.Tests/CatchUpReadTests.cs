@@ -13,7 +13,7 @@ public sealed class CatchUpReadTests
     public async Task Consumers_that_compete_for_read_aheads_each_get_every_record_in_order()
     {
         await using NodeCluster cluster =
-            await NodeCluster.StartAsync(1, "--tail.cache.bytes=0", "--fetch.max.bytes=1024");
+            await NodeCluster.StartWithoutTailCacheAsync(1, "--fetch.max.bytes=1024");
         await cluster.CreateTopicAsync("orders", partitions: 1, replicas: 1, minInSync: 1);
         using var producer = new TopicClient(cluster, "orders");
         string prefix = new('a', 300);
@@ -29,7 +29,7 @@ public sealed class CatchUpReadTests
     [Fact]
     public async Task A_segment_that_is_truncated_under_large_reads_is_repaired_and_no_record_is_lost()
     {
-        await using NodeCluster cluster = await NodeCluster.StartAsync(3, "--tail.cache.bytes=0");
+        await using NodeCluster cluster = await NodeCluster.StartWithoutTailCacheAsync(3);
         await cluster.CreateTopicAsync("orders", partitions: 1, replicas: 3, minInSync: 2);
         using var producer = new TopicClient(cluster, "orders");
         await producer.ProduceAsync(new string('a', 200_000), 50);

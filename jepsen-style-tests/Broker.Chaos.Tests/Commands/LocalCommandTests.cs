@@ -18,7 +18,7 @@ public sealed class LocalCommandTests
     [InlineData("run --faults site-switch,isolate", "'isolate' cannot be combined with a site fault")]
     [InlineData("run --faults site-loss --workload bank", "use workload queue or txn")]
     [InlineData("run --faults loss --network proxy", "'loss' needs --network namespaces")]
-    [InlineData("run --set raft.tick.ms=fast", "raft.tick.ms: invalid value 'fast'")]
+    [InlineData("run --set num.partitions=fast", "num.partitions: invalid value 'fast'")]
     [InlineData("run --set data.dir=data", "the run sets ids, addresses, paths and security")]
     [InlineData("run --scenario none.yaml", "none.yaml does not exist")]
     [InlineData("exec --input a -- true", "needs --input and --output")]

@@ -51,7 +51,7 @@ def main() -> None:
     options = parser.parse_args()
     if options.records < 1 or options.rounds < 1:
         parser.error("--records and --rounds must be positive")
-    with fresh_cluster(overrides={"http.api.enable": True, "start.rehearsal.enable": False}) as cluster:
+    with fresh_cluster(overrides={"http.api.enable": True}) as cluster:
         address = cluster[1].config["http.bind"]
         for _ in range(options.rounds):
             send(address, "POST", "topics", {"name": TOPIC, "partitions": 3})

@@ -20,13 +20,12 @@ def main() -> None:
         parser.error("--jobs must be positive")
     subprocess.run(["bash", "-ec", f"{BUILD}; build_broker"], cwd=ROOT, check=True)
     os.environ["DOTNET_GCHeapHardLimit"] = HEAP_OF_512_MIB
-    settings = {"start.rehearsal.enable": False}
     if options.only != "latency":
-        with fresh_cluster(overrides=settings) as cluster:
+        with fresh_cluster() as cluster:
             subprocess.run([PROGRAM, "queue-rates", cluster.bootstrap, str(options.jobs)], check=True)
     if options.only != "rates":
         address = f"127.0.0.1:{free_ports(1)[0]}"
-        with fresh_cluster(1, {**settings, "amqp.bind": address}) as cluster:
+        with fresh_cluster(1, {"amqp.bind": address}) as cluster:
             subprocess.run([PROGRAM, "queue-latency", cluster.bootstrap, f"amqp://{address}"], check=True)
             with open(f"/proc/{cluster[1].pid}/status", encoding="ascii") as status:
                 peak = next(int(line.split()[1]) for line in status if line.startswith("VmHWM"))

@@ -26,7 +26,7 @@ def main() -> None:
     measure("start")
     measure("pipeline")
     measure("handlers")
-    settings = {"group.initial.rebalance.delay.ms": 0, "start.rehearsal.enable": False}
+    settings = {"group.initial.rebalance.delay.ms": 0}
     with fresh_cluster(overrides=settings) as cluster:
         measure("throughput", cluster.bootstrap, options.records)
         measure("idle", cluster.bootstrap)

@@ -85,7 +85,6 @@ internal static class BrokerSettings
             ["peer.bind"] = $"{node.Addresses.PeerBind}",
             ["peer.advertised"] = $"{node.Addresses.PeerAdvertised}",
             ["http.bind"] = $"{node.Addresses.Http}",
-            ["start.rehearsal.enable"] = false,
             ["metadata.voters"] = new JsonArray(
                 [.. all.Take(Voters).Select(voter => (JsonNode)$"{voter.Id}@{voter.Addresses.PeerAdvertised}")]),
             ["default.replication.factor"] = replicas,

@@ -43,13 +43,13 @@ internal static class TopologyNames
     /// The names for a queue's topic, in order of preference. An alias keeps the legal start of the name, and so stays
     /// within the prefix of its team.
     /// </summary>
-    public static IEnumerable<string> TopicsFor(string host, string queue, int maxLength = MaxQueueLength)
+    public static IEnumerable<string> TopicsFor(string host, string queue)
     {
-        (string name, int longest) = (PrefixOf(host) + queue, Math.Min(maxLength, MaxQueueLength));
-        if (IsUsable(name, longest))
+        string name = PrefixOf(host) + queue;
+        if (IsUsable(name, MaxQueueLength))
             yield return name;
         for (int i = 0; i < Aliases; i++)
-            yield return Alias(name, $"{i}/{host.Length}/{host}{queue}", longest);
+            yield return Alias(name, $"{i}/{host.Length}/{host}{queue}", MaxQueueLength);
     }
 
     private static bool IsUsable(string name, int longest) => name.Length <= longest && TopicNames.Check(name) is null

@@ -1,4 +1,3 @@
-using Broker.Metadata;
 using static Broker.Server.Configuration.SettingRole;
 
 namespace Broker.Server.Configuration;
@@ -73,14 +72,14 @@ internal static class BackupSettings
         .Declare(
             Section, (o, v) => o with { RetainedHours = v },
             CanDiscard(o => o.Backup.RetainedHours, DiscardRule.Count(automatic: 24, FewerPoints)),
-            DynamicScope.ClusterWide(FeatureLevel.VerifiedBackups));
+            DynamicScope.ClusterWide);
 
     public static readonly Setting<int> RetainedDays = SettingKind.Integer(
         "backup.retained.days", -1, -1, 366, "How many daily backup points to keep; -1: the default, 7 or 0.")
         .Declare(
             Section, (o, v) => o with { RetainedDays = v },
             CanDiscard(o => o.Backup.RetainedDays, DiscardRule.Count(automatic: 7, FewerPoints)),
-            DynamicScope.ClusterWide(FeatureLevel.VerifiedBackups));
+            DynamicScope.ClusterWide);
 
     public static readonly Setting<TimeSpan> MaxPause = SettingKind.Milliseconds(
         "backup.max.pause.ms", 1000, 10, 10_000, "The longest time that a backup point delays an EndTxn request.")
@@ -89,16 +88,14 @@ internal static class BackupSettings
     public static readonly Setting<TimeSpan> VerifyInterval = SettingKind.Milliseconds(
         "backup.verify.interval.ms", 604_800_000, 200, 31_536_000_000,
         "How often the metadata leader downloads and checks all that the backup points need.")
-        .Declare(
-            Section, (o, v) => o with { VerifyInterval = v }, Local,
-            DynamicScope.ClusterWide(FeatureLevel.VerifiedBackups));
+        .Declare(Section, (o, v) => o with { VerifyInterval = v }, Local, DynamicScope.ClusterWide);
 
     public static readonly Setting<long> VerifyRate = SettingKind.Long(
         "backup.verify.bytes.per.second", -1, -1, long.MaxValue,
         "The rate of that [check](backup.md#verify). With 0, it checks only that the data objects exist; -1: 1 MiB.")
         .Declare(
             Section, (o, v) => o with { VerifyBytesPerSecond = v < 0 ? BackupOptions.DefaultVerifyRate : v }, Local,
-            DynamicScope.ClusterWide(FeatureLevel.VerifiedBackups));
+            DynamicScope.ClusterWide);
 
     public static readonly Setting<TimeSpan> RetentionExtension = SettingKind.Milliseconds(
         "log.retention.extension.ms", 0, 0, 1_000_000_000_000,
@@ -109,5 +106,5 @@ internal static class BackupSettings
             CanDiscard(
                 o => o.Backup.RetentionExtension,
                 DiscardRule.Limit("records and offsets that only the extension kept are deleted")),
-            DynamicScope.ClusterWide(FeatureLevel.VerifiedBackups));
+            DynamicScope.ClusterWide);
 }

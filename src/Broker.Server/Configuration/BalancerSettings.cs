@@ -23,54 +23,46 @@ internal static class BalancerSettings
         text => text == "auto" || bool.TryParse(text, out _) ? text : null)
         .Declare(
             Section, (o, v) => o with { IsEnabled = SettingKind.FlagOrNull(v) }, MustAgree(o => o.Balancer.IsEnabled),
-            DynamicScope.ClusterWide(FeatureLevel.Balancer));
+            DynamicScope.ClusterWide);
 
     public static readonly Setting<bool> Paused = SettingKind.Flag(
         PausedKey, false, "Whether the balancer starts no moves and replaces no voters.")
         .Declare(
-            Section, (o, v) => o with { IsPaused = v }, MustAgree(o => o.Balancer.IsPaused),
-            DynamicScope.ClusterWide(FeatureLevel.Balancer));
+            Section, (o, v) => o with { IsPaused = v }, MustAgree(o => o.Balancer.IsPaused), DynamicScope.ClusterWide);
 
     public static readonly Setting<TimeSpan> Delay = SettingKind.Milliseconds(
         "balancer.delay.ms", (long)Defaults.Delay.TotalMilliseconds, 0, int.MaxValue,
         "How long an imbalance must last, with no broker joining or leaving, before it is corrected.")
-        .Declare(Section, (o, v) => o with { Delay = v }, Local, DynamicScope.ClusterWide(FeatureLevel.Balancer));
+        .Declare(Section, (o, v) => o with { Delay = v }, Local, DynamicScope.ClusterWide);
 
     public static readonly Setting<TimeSpan> VoterDelay = SettingKind.Milliseconds(
         "balancer.voter.delay.ms", (long)Defaults.VoterDelay.TotalMilliseconds, 1_000, int.MaxValue,
         "After a metadata voter is down for this long, an observer replaces it.")
-        .Declare(Section, (o, v) => o with { VoterDelay = v }, Local, DynamicScope.ClusterWide(FeatureLevel.Balancer));
+        .Declare(Section, (o, v) => o with { VoterDelay = v }, Local, DynamicScope.ClusterWide);
 
     public static readonly Setting<int> ConcurrentMoves = SettingKind.Integer(
         "balancer.concurrent.moves", Defaults.ConcurrentMoves, 1, int.MaxValue,
         "The balancer starts a copy only while fewer reassignments than this are running in the cluster.")
-        .Declare(
-            Section, (o, v) => o with { ConcurrentMoves = v }, Local, DynamicScope.ClusterWide(FeatureLevel.Balancer));
+        .Declare(Section, (o, v) => o with { ConcurrentMoves = v }, Local, DynamicScope.ClusterWide);
 
     public static readonly Setting<int> DiskThreshold = SettingKind.Integer(
         "balancer.disk.threshold.percent", Defaults.DiskThresholdPercent, 20, 99,
         "New partitions avoid a disk that is fuller than this, and the balancer moves replicas off it.")
-        .Declare(
-            Section, (o, v) => o with { DiskThresholdPercent = v }, Local,
-            DynamicScope.ClusterWide(FeatureLevel.Balancer));
-
-    public static readonly Setting<long> MinImbalance = SettingKind.Long(
-        "balancer.min.imbalance.bytes", Defaults.MinImbalanceBytes, 1 << 20, long.MaxValue,
-        "A broker whose size is this close to the mean counts as balanced, even if that exceeds 10%.")
-        .Declare(
-            Section, (o, v) => o with { MinImbalanceBytes = v }, Local,
-            DynamicScope.ClusterWide(FeatureLevel.Balancer));
+        .Declare(Section, (o, v) => o with { DiskThresholdPercent = v }, Local, DynamicScope.ClusterWide);
 
     private static readonly Setting<bool> InMaintenance = SettingKind.Flag(
         ClusterImage.MaintenanceConfig, false, "Whether the broker is in maintenance mode.");
 
     /// <summary>Never in a file: other brokers read it from the metadata.</summary>
     public static DynamicSetting Maintenance { get; } =
-        DynamicSetting.StoredOnly(InMaintenance, DynamicScope.PerBroker(FeatureLevel.Balancer));
+        DynamicSetting.StoredOnly(InMaintenance, DynamicScope.PerBroker);
 }
 
 internal sealed record BalancerOptions
 {
+    /// <summary>A broker whose size is this close to the mean counts as balanced.</summary>
+    private const long NegligibleBytes = 64 << 20;
+
     /// <summary>Null: on, unless the cluster was upgraded.</summary>
     public bool? IsEnabled { get; init; }
 
@@ -84,13 +76,10 @@ internal sealed record BalancerOptions
 
     public int DiskThresholdPercent { get; init; } = 80;
 
-    public long MinImbalanceBytes { get; init; } = 64 << 20;
-
     public BalanceLimits Limits =>
-        new() { DiskThreshold = DiskThresholdPercent / 100.0, NegligibleBytes = MinImbalanceBytes };
+        new() { DiskThreshold = DiskThresholdPercent / 100.0, NegligibleBytes = NegligibleBytes };
 
-    public bool IsOn(ClusterImage image) =>
-        image.Level >= FeatureLevel.Balancer && (IsEnabled ?? image.BalancesByDefault);
+    public bool IsOn(ClusterImage image) => IsEnabled ?? image.BalancesByDefault;
 
     public bool IsActive(ClusterImage image) => IsOn(image) && !IsPaused;
 }

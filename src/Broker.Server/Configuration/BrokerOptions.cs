@@ -51,9 +51,6 @@ public sealed record BrokerOptions
 
     public LogFormat LogFormat { get; init; }
 
-    /// <summary>Has no effect. Kept for compatibility.</summary>
-    public required bool Rehearses { get; init; }
-
     public required IReadOnlyList<MetadataVoter> MetadataVoters { get; init; }
 
     /// <summary>The initial feature level, if this broker bootstraps the cluster.</summary>
@@ -104,12 +101,10 @@ public sealed record BrokerOptions
 
     public required GroupOptions Groups { get; init; }
 
-    public required long TailCacheBytes { get; init; }
+    /// <summary>The memory for the latest entries of all partitions, which caught-up readers need.</summary>
+    internal long TailCacheBytes { get; init; } = 128 << 20;
 
     internal long RemoteCacheBytes { get; init; } = 128 << 20;
-
-    /// <summary>If false, the operating system alone decides which log pages stay cached.</summary>
-    public bool TrimsPageCache { get; init; } = true;
 
     public required long DiskReserveBytes { get; init; }
 

@@ -103,6 +103,8 @@ public static class BrokerOptionsLoader
 
         // Binding goes on after errors, so that one run lists everything that has to change.
         BrokerOptions? options = isReadable ? Bind(values, errors) : null;
+        foreach (SettingText text in values.Retired)
+            RetiredSetting.Find(text.Key)!.Report(text, errors, notices);
         errors.AddRange(
             from setting in values.Given
             where KafkaValues.WithoutListener(setting.Key) is "ssl.keystore.location" or "ssl.truststore.location"

@@ -28,7 +28,6 @@ internal static class BrokerOptionsRules
         AmqpSettings.Check(options, errors);
         AddressLimits.Check(options.Connections, errors);
         CheckSharedAddresses(options, errors);
-        Below(Settings.Heartbeat, options.Raft.Heartbeat, Settings.ElectionMin, options.Raft.ElectionMin, errors);
         Below(Settings.ElectionMin, options.Raft.ElectionMin, Settings.ElectionMax, options.Raft.ElectionMax, errors);
         Below(Settings.MetadataElectionMin, options.Raft.MetadataElectionMin,
             Settings.MetadataElectionMax, options.Raft.MetadataElectionMax, errors);
@@ -45,12 +44,6 @@ internal static class BrokerOptionsRules
             Settings.ConsumerSession,
             options.Groups.Consumers.SessionTimeout,
             errors);
-        if (options.Raft.Tick > options.Raft.Heartbeat)
-        {
-            errors.Add($"{Settings.Tick.Key}: found {options.Raft.Tick.TotalMilliseconds:0}; "
-                + $"must be at most {Settings.Heartbeat.Key}, which is {options.Raft.Heartbeat.TotalMilliseconds:0}.");
-        }
-
         if (options.Topics.MaxMessageBytes > options.Requests.MaxRequestBytes)
         {
             errors.Add($"{Settings.MessageBytes.Key}: found {options.Topics.MaxMessageBytes}; "

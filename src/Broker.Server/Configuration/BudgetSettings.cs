@@ -1,5 +1,3 @@
-using Broker.Metadata;
-
 namespace Broker.Server.Configuration;
 
 /// <summary>The sizes of the budgets for state that clients create.</summary>
@@ -33,7 +31,7 @@ internal static class BudgetSettings
         {
             budget.Setting.Declare(
                 table.Root, (o, v) => WithSize(o, budget.Name, v), SettingRole.Local,
-                DynamicScope.PerBroker(FeatureLevel.DynamicBudgets));
+                DynamicScope.PerBroker);
         }
 
         return table;

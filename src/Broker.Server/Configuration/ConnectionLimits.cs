@@ -5,17 +5,20 @@ namespace Broker.Server.Configuration;
 /// <summary>The limits on the number of client connections, and on each one's resources and timeouts.</summary>
 public sealed record ConnectionLimits
 {
+    /// <summary>The requests in flight on one connection. Further requests wait.</summary>
+    internal const int MaxInFlight = 100;
+
     public required int MaxConnections { get; init; }
 
     public required int MaxConnectionsPerAddress { get; init; }
 
-    public required int MaxInFlight { get; init; }
-
-    public required int MaxResponseBytes { get; init; }
-
     public required TimeSpan IdleTime { get; init; }
 
-    public required TimeSpan StallTime { get; init; }
+    /// <summary>A client that stalls for this long in a request, or reads no responses, is disconnected.</summary>
+    internal TimeSpan StallTime { get; init; } = TimeSpan.FromSeconds(30);
+
+    /// <summary>The unsent responses of one connection, above which its requests are paused.</summary>
+    internal int MaxResponseBytes { get; init; } = 64 << 20;
 
     /// <summary>In the form that <see cref="AddressLimits"/> parses.</summary>
     internal string AddressOverrides { get; init; } = "";

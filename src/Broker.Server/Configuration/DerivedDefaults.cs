@@ -26,15 +26,13 @@ internal static class DerivedDefaults
                 MaxRequestBytes = (int)Share(Settings.RequestBytes, requests.MaxRequestBytes, HeapShare.Request),
                 QueuedRequestBytes =
                     Share(Settings.QueuedRequestBytes, requests.QueuedRequestBytes, HeapShare.QueuedRequests),
-                QueuedResponseBytes =
-                    Share(Settings.QueuedResponseBytes, requests.QueuedResponseBytes, HeapShare.QueuedResponses),
+                QueuedResponseBytes = HeapShare.QueuedResponses.Of(limits, requests.QueuedResponseBytes),
             },
             Connections = connections with
             {
                 // Caps a configured value too: without free descriptors, storage and the runtime fail.
                 MaxConnections = (int)Math.Min(maxConnections, limits.ClientConnections),
-                MaxResponseBytes = (int)Share(
-                    Settings.ConnectionResponseBytes, connections.MaxResponseBytes, HeapShare.ConnectionResponses),
+                MaxResponseBytes = HeapShare.ConnectionResponses.Of(limits, connections.MaxResponseBytes),
             },
             Compaction = options.Compaction with
             {
@@ -42,7 +40,7 @@ internal static class DerivedDefaults
                     Share(Settings.CompactionTableBytes, options.Compaction.TableBytes, HeapShare.CompactionTable),
                 MaxDecompressedBytes = limits.DecompressionBytes,
             },
-            TailCacheBytes = Share(Settings.TailCacheBytes, options.TailCacheBytes, HeapShare.TailCache),
+            TailCacheBytes = HeapShare.TailCache.Of(limits, options.TailCacheBytes),
             RemoteCacheBytes = options.RemoteStorage.IsEnabled
                 ? Share(Settings.RemoteCacheBytes, options.RemoteCacheBytes, HeapShare.RemoteCache)
                 : options.RemoteCacheBytes,

@@ -23,7 +23,7 @@ internal sealed record HeapShare(int Divisor, long MaxBytes, int Shrinks, string
         "requests in progress", "reads wait for `queued.max.request.bytes`");
 
     public static HeapShare QueuedResponses { get; } = new(8, Uncapped, 8,
-        "the records of responses", "fetches wait for `queued.max.response.bytes`");
+        "the records of responses", "fetches wait");
 
     public static HeapShare ConnectionResponses { get; } = new(32, Uncapped, 1,
         "the responses of one connection", "its next request waits");

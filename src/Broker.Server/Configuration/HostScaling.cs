@@ -25,8 +25,6 @@ internal static class HostScaling
         long tableBytes = Raise(Settings.CompactionTableBytes, options.Compaction.TableBytes, cleaners);
         int threads = set > 0 ? set : (int)Math.Clamp(tableBytes / KeyTableBytes, 1, cleaners);
         int caches = Math.Clamp(host.Network / 2, 1, MaxCacheFactor);
-        long maxTail = HeapShare.TailCache.BytesOf(options.Resources);
-        long maxResponses = HeapShare.QueuedResponses.BytesOf(options.Resources);
         return options with
         {
             Derived = derived,
@@ -36,22 +34,22 @@ internal static class HostScaling
                 TableBytes = tableBytes,
                 BytesPerSecond = Raise(Settings.CompactionBytes, options.Compaction.BytesPerSecond, cleaners),
             },
-            TailCacheBytes = Raise(Settings.TailCacheBytes, options.TailCacheBytes, caches, maxTail),
+            TailCacheBytes = HeapShare.TailCache.Of(options.Resources, options.TailCacheBytes * caches),
             Requests = options.Requests with
             {
                 QueuedResponseBytes =
-                    Raise(Settings.QueuedResponseBytes, options.Requests.QueuedResponseBytes, caches, maxResponses),
+                    HeapShare.QueuedResponses.Of(options.Resources, options.Requests.QueuedResponseBytes * caches),
             },
         };
 
         bool IsDefault(SettingDefinition setting, long value) =>
             !options.Given.ContainsKey(setting.Key) && value.ToString(CultureInfo.InvariantCulture) == setting.Default;
 
-        long Raise(SettingDefinition setting, long value, int factor, long max = long.MaxValue)
+        long Raise(SettingDefinition setting, long value, int factor)
         {
-            long raised = IsDefault(setting, value) ? Math.Min(value * factor, max) : value;
-            if (raised <= value)
+            if (factor == 1 || !IsDefault(setting, value))
                 return value;
+            long raised = value * factor;
             derived[setting.Key] = raised.ToString(CultureInfo.InvariantCulture);
             return raised;
         }

@@ -9,5 +9,5 @@ public sealed record RebuildOptions
     public required TimeSpan Delay { get; init; }
 
     /// <summary>The maximum number of partitions that are rebuilt at a time.</summary>
-    public required int ConcurrentPartitions { get; init; }
+    internal int ConcurrentPartitions { get; init; } = 16;
 }

@@ -1,4 +1,3 @@
-using Broker.Metadata;
 using static Broker.Server.Configuration.SettingRole;
 
 namespace Broker.Server.Configuration;
@@ -65,16 +64,12 @@ internal static class RemoteLogSettings
     public static readonly Setting<long> CopyRate = SettingKind.Long(
         "remote.log.manager.copy.max.bytes.per.second", Defaults.CopyBytesPerSecond, 1, long.MaxValue,
         "The rate at which a broker uploads the records of tiered topics.")
-        .Declare(
-            Section, (o, v) => o with { CopyBytesPerSecond = v }, Local,
-            DynamicScope.PerBroker(FeatureLevel.ExtendedConfigs));
+        .Declare(Section, (o, v) => o with { CopyBytesPerSecond = v }, Local, DynamicScope.PerBroker);
 
     public static readonly Setting<long> FetchRate = SettingKind.Long(
         "remote.log.manager.fetch.max.bytes.per.second", Defaults.FetchBytesPerSecond, 1, long.MaxValue,
         "The rate at which a broker downloads the records of tiered topics for its readers.")
-        .Declare(
-            Section, (o, v) => o with { FetchBytesPerSecond = v }, Local,
-            DynamicScope.PerBroker(FeatureLevel.KafkaLimits));
+        .Declare(Section, (o, v) => o with { FetchBytesPerSecond = v }, Local, DynamicScope.PerBroker);
 
     public static readonly Setting<bool> CopyOrigin = SettingKind.Flag(
         "remote.log.origin.copy.enable", true,

@@ -30,8 +30,10 @@ internal sealed record RemoteStorageOptions
 
     public bool RequiresConditionalWrites { get; init; } = true;
 
+    /// <summary>The timeout of one attempt, plus as much again for every 16 MiB.</summary>
     public TimeSpan RequestTimeout { get; init; } = TimeSpan.FromSeconds(30);
 
+    /// <summary>The most requests in flight, separately for reads, writes and lookups.</summary>
     public int MaxConcurrentRequests { get; init; } = 32;
 
     /// <summary>Leaves out the secrets.</summary>
@@ -60,16 +62,6 @@ internal static class RemoteStorageSettings
         "remote.storage.endpoint", "", "an http or https URL, or empty",
         "The S3-compatible server, or the Azure account's blob endpoint for a managed identity.")
         .Declare(Section, (o, v) => o with { Endpoint = NullIfEmpty(v)?.TrimEnd('/') }, Local);
-
-    public static readonly Setting<TimeSpan> RequestTimeout = SettingKind.Milliseconds(
-        "remote.storage.request.timeout.ms", (long)Defaults.RequestTimeout.TotalMilliseconds, 100, 600_000,
-        "The timeout of one attempt, plus as much again for every 16 MiB. A request gets three attempts.")
-        .Declare(Section, (o, v) => o with { RequestTimeout = v }, Local);
-
-    public static readonly Setting<int> MaxConcurrentRequests = SettingKind.Integer(
-        "remote.storage.max.concurrent.requests", Defaults.MaxConcurrentRequests, 1, 1024,
-        "The most requests in flight, separately for reads, writes and lookups.")
-        .Declare(Section, (o, v) => o with { MaxConcurrentRequests = v }, Local);
 
     public static readonly Setting<string> Region = SettingKind.Text(
         "remote.storage.s3.region", "", "a region, or empty",

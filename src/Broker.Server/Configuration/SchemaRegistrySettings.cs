@@ -1,4 +1,3 @@
-using Broker.Metadata;
 using Broker.Model;
 using static Broker.Server.Configuration.SettingRole;
 
@@ -27,8 +26,7 @@ internal static class SchemaRegistrySettings
     public static readonly Setting<long> MaxBytes = SettingKind.Long(
         "schema.registry.max.bytes", new SchemaRegistryOptions().MaxBytes, 1024, long.MaxValue,
         "The memory for schemas and versions at which registrations are refused; at most a third of the heap.")
-        .Declare(
-            Section, (o, v) => o with { MaxBytes = v }, Local, DynamicScope.PerBroker(FeatureLevel.DynamicBudgets));
+        .Declare(Section, (o, v) => o with { MaxBytes = v }, Local, DynamicScope.PerBroker);
 
     public static readonly Setting<string> AdvertisedUrl = new Setting<string>(
         "schema.registry.advertised.url", "", "a URL such as https://host:8081, or empty",

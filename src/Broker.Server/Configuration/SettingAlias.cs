@@ -20,7 +20,7 @@ internal sealed class SettingAlias(string key, string target, long unitMs, long 
         new("log.retention.hours", "log.retention.ms", TimeSpan.MillisecondsPerHour, -1, "hours"),
         new("log.roll.ms", "log.segment.ms", 1, 1, "milliseconds")
         {
-            Dynamic = DynamicScope.PerBroker(FeatureLevel.ExtendedConfigs),
+            Dynamic = DynamicScope.PerBroker,
         },
         new("log.roll.hours", "log.segment.ms", TimeSpan.MillisecondsPerHour, 1, "hours"),
     ];

@@ -19,9 +19,7 @@ internal static class SettingBinding
         Id = default,
         PeerBind = default,
         PeerAdvertised = default,
-        Rehearses = default,
         FoundingLevel = default,
-        TailCacheBytes = default,
         DiskReserveBytes = default,
         Topics = new()
         {
@@ -29,7 +27,6 @@ internal static class SettingBinding
             ReplicationFactor = default,
             MinInSyncReplicas = default,
             AutoCreate = default,
-            MaxNameLength = default,
             RetentionTime = default,
             RetentionBytes = default,
             RetentionCheckInterval = default,
@@ -41,26 +38,14 @@ internal static class SettingBinding
         Requests = new()
         {
             MaxRequestBytes = default,
-            MaxPartitions = default,
             QueuedRequestBytes = default,
-            QueuedResponseBytes = default,
             MaxFetchBytes = default,
             FetchSessions = default,
             FetchSessionPatience = default,
         },
-        Connections = new()
-        {
-            MaxConnections = default,
-            MaxConnectionsPerAddress = default,
-            MaxInFlight = default,
-            MaxResponseBytes = default,
-            IdleTime = default,
-            StallTime = default,
-        },
+        Connections = new() { MaxConnections = default, MaxConnectionsPerAddress = default, IdleTime = default },
         Raft = new()
         {
-            Tick = default,
-            Heartbeat = default,
             ElectionMin = default,
             ElectionMax = default,
             MetadataElectionMin = default,
@@ -68,8 +53,8 @@ internal static class SettingBinding
             BrokerSession = default,
             ReplicaLag = default,
         },
-        Moves = new() { ConcurrentPartitions = default, CatchUpBytesPerSecond = default },
-        Rebuilds = new() { IsOn = default, Delay = default, ConcurrentPartitions = default },
+        Moves = new() { CatchUpBytesPerSecond = default },
+        Rebuilds = new() { IsOn = default, Delay = default },
         Leadership = new() { IsRebalanced = default, RebalanceDelay = default, RebalanceRate = default },
         Scrub = new() { Interval = default, BytesPerSecond = default },
         Compaction = new() { Interval = default, BytesPerSecond = default, TableBytes = default },

@@ -1,5 +1,4 @@
 using System.Globalization;
-using Broker.Metadata;
 
 namespace Broker.Server.Configuration;
 
@@ -51,11 +50,11 @@ internal sealed record SettingDeclaration(SettingDefinition Definition, SettingR
 }
 
 /// <summary>How a setting can be changed while brokers run.</summary>
-/// <param name="Level">The feature level from which every broker applies a dynamic value.</param>
-internal sealed record DynamicScope(int Level, bool IsOfCluster)
+internal enum DynamicScope
 {
     /// <summary>For one broker or for all.</summary>
-    public static DynamicScope PerBroker(int level = FeatureLevel.BrokerConfigs) => new(level, IsOfCluster: false);
+    PerBroker,
 
-    public static DynamicScope ClusterWide(int level = FeatureLevel.BrokerConfigs) => new(level, IsOfCluster: true);
+    /// <summary>Only for all brokers, because the metadata leader applies it.</summary>
+    ClusterWide,
 }

@@ -59,7 +59,7 @@ internal static class SettingKind
 
     public static string Range(long min, long max) => string.Create(CultureInfo.InvariantCulture, $"{min} to {max}");
 
-    private static bool TryInteger(string text, long min, long max, out long value) =>
+    public static bool TryInteger(string text, long min, long max, out long value) =>
         long.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out value)
         && value >= min && value <= max;
 

@@ -13,6 +13,7 @@ internal sealed class SettingValues(List<string> errors)
     private readonly SortedDictionary<string, string> _texts = new(StringComparer.Ordinal);
     private readonly HashSet<string> _invalid = new(StringComparer.Ordinal);
     private readonly SortedSet<string> _listeners = new(StringComparer.Ordinal);
+    private readonly SortedDictionary<string, SettingText> _retired = new(StringComparer.Ordinal);
 
     /// <summary>The configured values, by key. Settings that are left at their defaults are not listed.</summary>
     public IReadOnlyDictionary<string, string> Given => _texts;
@@ -22,6 +23,9 @@ internal sealed class SettingValues(List<string> errors)
 
     /// <summary>The keys that were accepted but have no effect.</summary>
     public SortedSet<string> Ignored { get; } = new(StringComparer.Ordinal);
+
+    /// <summary>The value that wins for each <see cref="RetiredSetting"/> that is given.</summary>
+    public IReadOnlyCollection<SettingText> Retired => _retired.Values;
 
     /// <summary>Passwords by user. They are not settings, so they are never described.</summary>
     public Dictionary<string, string> JaasUsers { get; } = new(StringComparer.Ordinal);
@@ -44,6 +48,8 @@ internal sealed class SettingValues(List<string> errors)
                 errors.Add(text.Invalid(setting.Allowed));
                 _invalid.Add(text.Key);
             }
+            else if (RetiredSetting.Find(text.Key) is not null)
+                _retired[text.Key] = text;
             else if (UnknownSettings.ErrorFor(text) is { } error)
             {
                 errors.Add(error);

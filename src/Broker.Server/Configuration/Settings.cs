@@ -21,8 +21,6 @@ internal static class Settings
 
     private static readonly SettingTable Table = new();
 
-    private static readonly DynamicScope ConnectionScope = DynamicScope.PerBroker(FeatureLevel.KafkaLimits);
-
     private static readonly SettingSection<TopicOptions> OfTopics =
         new(Table, o => o.Topics, (o, v) => o with { Topics = v });
 
@@ -114,15 +112,14 @@ internal static class Settings
         "The initial metadata voters. After the cluster's first start the list only supplies peer addresses.")
         .Declare(Table.Root, (o, v) => o with { MetadataVoters = v }, Local);
 
-    public static readonly Setting<bool> Rehearsal = SettingKind.Flag(
-        "start.rehearsal.enable", true,
-        "Has no effect. Accepted so that configurations of earlier releases still load.")
-        .Declare(Table.Root, (o, v) => o with { Rehearses = v }, Local);
-
-    public static readonly Setting<int> FoundingLevel = SettingKind.Integer(
-        "metadata.founding.level", FeatureLevel.Newest, FeatureLevel.Oldest, FeatureLevel.Newest,
-        "The initial feature level of a new cluster. Lower it to admit older brokers; `broker cluster finalize` raises "
-        + "it later.")
+    // A file may still have the lower level at which an older release bootstrapped its cluster.
+    public static readonly Setting<int> FoundingLevel = new Setting<int>(
+        "metadata.founding.level", $"{FeatureLevel.Newest}", SettingKind.Range(FeatureLevel.Floor, FeatureLevel.Newest),
+        "The initial feature level of a new cluster. Lower it to admit brokers of the previous release; "
+        + $"`broker cluster finalize` raises it later. A value below {FeatureLevel.Floor} counts as that level.",
+        text => SettingKind.TryInteger(text, FeatureLevel.Oldest, FeatureLevel.Newest, out long level)
+            ? Math.Max((int)level, FeatureLevel.Floor)
+            : null)
         .Declare(Table.Root, (o, v) => o with { FoundingLevel = v }, Local);
 
     public static readonly Setting<TimeSpan> MaxMetadataStaleness = SettingKind.Milliseconds(
@@ -143,7 +140,7 @@ internal static class Settings
         .Declare(
             OfTopics, (o, v) => o with { ReplicationFactor = v },
             MustAgree(o => o.Topics.HasReplicationFactor ? o.Topics.ReplicationFactor : ""),
-            DynamicScope.ClusterWide(FeatureLevel.DefaultReplication),
+            DynamicScope.ClusterWide,
             ifUnset: o => o with { HasReplicationFactor = false });
 
     public static readonly Setting<string> AllowedUnreplicated = new Setting<string>(
@@ -151,9 +148,7 @@ internal static class Settings
         "Topics that keep the replicas that a default gave them, instead of being "
         + "[replicated automatically](runbooks.md#unreplicated-topics).",
         text => TopicPatterns.IsValid(text) ? text : null)
-        .Declare(
-            OfTopics, (o, v) => o with { AllowedUnreplicated = v }, Local,
-            DynamicScope.ClusterWide(FeatureLevel.DefaultReplication));
+        .Declare(OfTopics, (o, v) => o with { AllowedUnreplicated = v }, Local, DynamicScope.ClusterWide);
 
     public static readonly Setting<int> MinInSyncReplicas = SettingKind.Integer(
         "min.insync.replicas", 1, 1, 100,
@@ -161,19 +156,13 @@ internal static class Settings
         + "can override it.")
         .Declare(
             OfTopics, (o, v) => o with { MinInSyncReplicas = v }, MustAgree(o => o.Topics.MinInSyncReplicas),
-            DynamicScope.PerBroker());
+            DynamicScope.PerBroker);
 
     public static readonly Setting<bool> AutoCreateTopics = SettingKind.Flag(
         "auto.create.topics.enable", false,
         "Whether topics are created automatically on first use.")
         .Declare(
-            OfTopics, (o, v) => o with { AutoCreate = v }, MustAgree(o => o.Topics.AutoCreate),
-            DynamicScope.PerBroker());
-
-    public static readonly Setting<int> TopicNameLength = SettingKind.Integer(
-        "topic.name.max.length", 249, 1, 249,
-        "The maximum length of a topic name, in characters.")
-        .Declare(OfTopics, (o, v) => o with { MaxNameLength = v }, MustAgree(o => o.Topics.MaxNameLength));
+            OfTopics, (o, v) => o with { AutoCreate = v }, MustAgree(o => o.Topics.AutoCreate), DynamicScope.PerBroker);
 
     public static readonly Setting<TimeSpan> RetentionTime = SettingKind.Milliseconds(
         "log.retention.ms", 604_800_000, -1, long.MaxValue / TimeSpan.TicksPerMillisecond,
@@ -181,7 +170,7 @@ internal static class Settings
         .Declare(
             OfTopics, (o, v) => o with { RetentionTime = v },
             CanDiscard(o => o.Topics.RetentionTime, DiscardRule.LimitOf(TopicConfigTable.RetentionMs)),
-            DynamicScope.PerBroker());
+            DynamicScope.PerBroker);
 
     public static readonly Setting<long> RetentionBytes = SettingKind.Long(
         "log.retention.bytes", -1, -1, long.MaxValue,
@@ -189,7 +178,7 @@ internal static class Settings
         .Declare(
             OfTopics, (o, v) => o with { RetentionBytes = v },
             CanDiscard(o => o.Topics.RetentionBytes, DiscardRule.LimitOf(TopicConfigTable.RetentionBytes)),
-            DynamicScope.PerBroker());
+            DynamicScope.PerBroker);
 
     public static readonly Setting<TimeSpan> RetentionCheckInterval = SettingKind.Milliseconds(
         "log.retention.check.interval.ms", 300_000, 1, int.MaxValue,
@@ -204,7 +193,7 @@ internal static class Settings
             CanDiscard(
                 o => o.Topics.ProducerIdExpiration,
                 DiscardRule.Limit("the state of idle producers is deleted sooner")),
-            DynamicScope.PerBroker(FeatureLevel.ExtendedConfigs));
+            DynamicScope.PerBroker);
 
     public static readonly Setting<TimeSpan> ClockStepDelay = SettingKind.Milliseconds(
         "clock.step.delay.ms", 300_000, 0, int.MaxValue,
@@ -216,14 +205,14 @@ internal static class Settings
         "The size at which a new log segment is rolled. Topics can override it.")
         .Declare(
             OfTopics, (o, v) => o with { SegmentBytes = v }, MustAgree(o => o.Topics.SegmentBytes),
-            DynamicScope.PerBroker());
+            DynamicScope.PerBroker);
 
     public static readonly Setting<TimeSpan> SegmentTime = SettingKind.Milliseconds(
         "log.segment.ms", 604_800_000, 1, long.MaxValue / TimeSpan.TicksPerMillisecond,
         "The age at which a new log segment is rolled. Topics can override it.")
         .Declare(
             OfTopics, (o, v) => o with { SegmentTime = v }, MustAgree(o => o.Topics.SegmentTime),
-            DynamicScope.PerBroker());
+            DynamicScope.PerBroker);
 
     public static readonly Setting<TimeSpan> ScrubInterval = SettingKind.Milliseconds(
         "log.scrub.interval.ms", 604_800_000, 0, int.MaxValue,
@@ -233,7 +222,7 @@ internal static class Settings
     public static readonly Setting<long> ScrubBytes = SettingKind.Long(
         "log.scrub.bytes.per.second", 16_777_216, 65_536, long.MaxValue,
         "The maximum bytes per second that scrubbing reads.")
-        .Declare(OfScrub, (o, v) => o with { BytesPerSecond = v }, Local, DynamicScope.PerBroker());
+        .Declare(OfScrub, (o, v) => o with { BytesPerSecond = v }, Local, DynamicScope.PerBroker);
 
     public static readonly Setting<TimeSpan> CompactionInterval = SettingKind.Milliseconds(
         "log.cleaner.backoff.ms", DefaultBackoffMs, 0, int.MaxValue,
@@ -245,7 +234,7 @@ internal static class Settings
     public static readonly Setting<long> CompactionBytes = SettingKind.Long(
         "log.cleaner.io.max.bytes.per.second", 67_108_864, 65_536, long.MaxValue,
         "The maximum bytes per second of log cleaner reads and writes combined.")
-        .Declare(OfCompaction, (o, v) => o with { BytesPerSecond = v }, Local, DynamicScope.PerBroker());
+        .Declare(OfCompaction, (o, v) => o with { BytesPerSecond = v }, Local, DynamicScope.PerBroker);
 
     public static readonly Setting<long> CompactionTableBytes = SettingKind.Long(
         "log.cleaner.dedupe.buffer.size", 134_217_728, 65_536, long.MaxValue,
@@ -258,32 +247,17 @@ internal static class Settings
         "The maximum size of a record batch. Topics can override it.")
         .Declare(
             OfTopics, (o, v) => o with { MaxMessageBytes = v }, MustAgree(o => o.Topics.MaxMessageBytes),
-            DynamicScope.PerBroker());
+            DynamicScope.PerBroker);
 
     public static readonly Setting<int> RequestBytes = SettingKind.Integer(
         "socket.request.max.bytes", 104_857_600, 1024, MaxFrame,
         "The maximum size of a request; a larger one closes the connection.")
         .Declare(OfRequests, (o, v) => o with { MaxRequestBytes = v }, Local);
 
-    public static readonly Setting<int> RequestPartitions = SettingKind.Integer(
-        "request.max.partitions", 20_000, 1, 1_000_000,
-        "The maximum number of partitions in a produce or fetch request.")
-        .Declare(OfRequests, (o, v) => o with { MaxPartitions = v }, Local);
-
     public static readonly Setting<long> QueuedRequestBytes = SettingKind.Long(
         "queued.max.request.bytes", 268_435_456, 1 << 20, long.MaxValue,
         "Memory for queued client requests; at the limit, the broker pauses reading from clients.")
         .Declare(OfRequests, (o, v) => o with { QueuedRequestBytes = v }, Local);
-
-    public static readonly Setting<long> QueuedResponseBytes = SettingKind.Long(
-        "queued.max.response.bytes", 268_435_456, 1 << 20, long.MaxValue,
-        "Memory for records in fetch responses; near the limit, fetches return less data.")
-        .Declare(OfRequests, (o, v) => o with { QueuedResponseBytes = v }, Local);
-
-    public static readonly Setting<int> ConnectionResponseBytes = SettingKind.Integer(
-        "connection.max.response.bytes", 67_108_864, 1 << 16, MaxFrame,
-        "The limit on unsent responses per connection, above which its requests are paused.")
-        .Declare(OfConnections, (o, v) => o with { MaxResponseBytes = v }, Local);
 
     public static readonly Setting<int> FetchBytes = SettingKind.Integer(
         "fetch.max.bytes", 57_671_680, 1024, MaxFrame,
@@ -304,53 +278,33 @@ internal static class Settings
     public static readonly Setting<int> Connections = SettingKind.Integer(
         "max.connections", 10_000, 1, int.MaxValue,
         "The maximum number of client connections.")
-        .Declare(OfConnections, (o, v) => o with { MaxConnections = v }, Local, ConnectionScope);
+        .Declare(OfConnections, (o, v) => o with { MaxConnections = v }, Local, DynamicScope.PerBroker);
 
     public static readonly Setting<int> ConnectionsPerAddress = SettingKind.Integer(
         "max.connections.per.ip", 5_000, 0, int.MaxValue,
         "The maximum number of connections per IP address. With 0, only the overrides may connect.")
-        .Declare(OfConnections, (o, v) => o with { MaxConnectionsPerAddress = v }, Local, ConnectionScope);
+        .Declare(OfConnections, (o, v) => o with { MaxConnectionsPerAddress = v }, Local, DynamicScope.PerBroker);
 
     internal static readonly Setting<string> ConnectionOverrides = new Setting<string>(
         "max.connections.per.ip.overrides", "", "a list of address:count, or empty",
         "Replaces max.connections.per.ip for these IP addresses. A host name has no effect, and is logged.",
         text => AddressLimits.Parse(text) is null ? null : text)
-        .Declare(OfConnections, (o, v) => o with { AddressOverrides = v }, Local, ConnectionScope);
+        .Declare(OfConnections, (o, v) => o with { AddressOverrides = v }, Local, DynamicScope.PerBroker);
 
     internal static readonly Setting<int> ConnectionRate = SettingKind.Integer(
         "max.connection.creation.rate", int.MaxValue, 0, int.MaxValue,
         "The client connections that a broker accepts per second. Each further one waits for up to a second.")
-        .Declare(OfConnections, (o, v) => o with { MaxCreationRate = v }, Local, ConnectionScope);
-
-    public static readonly Setting<int> InFlight = SettingKind.Integer(
-        "max.in.flight.requests.per.connection", 100, 1, 100_000,
-        "The maximum number of in-flight requests per connection; further requests wait.")
-        .Declare(OfConnections, (o, v) => o with { MaxInFlight = v }, Local);
+        .Declare(OfConnections, (o, v) => o with { MaxCreationRate = v }, Local, DynamicScope.PerBroker);
 
     public static readonly Setting<TimeSpan> IdleTime = SettingKind.Milliseconds(
         "connections.max.idle.ms", 600_000, 100, int.MaxValue,
         "Connections that are idle for this long are closed.")
         .Declare(OfConnections, (o, v) => o with { IdleTime = v }, Local);
 
-    public static readonly Setting<TimeSpan> StallTime = SettingKind.Milliseconds(
-        "connection.stall.timeout.ms", 30_000, 100, int.MaxValue,
-        "A client that stalls for this long while sending a request or reading responses is disconnected.")
-        .Declare(OfConnections, (o, v) => o with { StallTime = v }, Local);
-
-    public static readonly Setting<long> TailCacheBytes = SettingKind.Long(
-        "tail.cache.bytes", 134_217_728, 0, long.MaxValue,
-        "Memory for caching the latest entries of all partitions, which serves caught-up consumers and followers.")
-        .Declare(Table.Root, (o, v) => o with { TailCacheBytes = v }, Local);
-
     public static readonly Setting<long> RemoteCacheBytes = SettingKind.Long(
         "remote.storage.cache.bytes", 134_217_728, 1_048_576, long.MaxValue,
         "Memory for records and indexes downloaded from remote storage, including read-ahead.")
         .Declare(Table.Root, (o, v) => o with { RemoteCacheBytes = v }, Local);
-
-    public static readonly Setting<bool> PageCacheTrim = SettingKind.Flag(
-        "log.page.cache.trim.enable", true,
-        "Drop log data from the page cache unless it is recent or an active consumer has yet to read it.")
-        .Declare(Table.Root, (o, v) => o with { TrimsPageCache = v }, Local);
 
     public static readonly Setting<long> DiskReserveBytes = SettingKind.Long(
         "disk.reserve.bytes", 33_554_432, 0, long.MaxValue,
@@ -369,7 +323,7 @@ internal static class Settings
         + "`auto` is the same as `true`.")
         .Declare(
             Table.Root, (o, v) => o with { DemotesSlowBroker = SettingKind.FlagOrNull(v) }, Local,
-            DynamicScope.PerBroker(FeatureLevel.SlowBrokers));
+            DynamicScope.PerBroker);
 
     public static readonly Setting<long> JournalBytes = SettingKind.Long(
         "log.journal.bytes", 67_108_864, 0, long.MaxValue,
@@ -383,16 +337,6 @@ internal static class Settings
         "How long a busy leader may batch small appends for the followers beyond a majority, which saves CPU time. "
         + "It does so only while commits take less than a quarter of this time. 0: send at once.")
         .Declare(OfRaft, (o, v) => o with { SpareLinger = v }, Local);
-
-    public static readonly Setting<TimeSpan> Tick = SettingKind.Milliseconds(
-        "raft.tick.ms", 50, 1, 10_000,
-        "The resolution of partition election and heartbeat timers.")
-        .Declare(OfRaft, (o, v) => o with { Tick = v }, Local);
-
-    public static readonly Setting<TimeSpan> Heartbeat = SettingKind.Milliseconds(
-        "raft.heartbeat.ms", 100, 1, 60_000,
-        "How often partition leaders send heartbeats.")
-        .Declare(OfRaft, (o, v) => o with { Heartbeat = v }, Local);
 
     public static readonly Setting<TimeSpan> ElectionMin = SettingKind.Milliseconds(
         "raft.election.min.ms", 600, 2, 600_000,
@@ -425,29 +369,18 @@ internal static class Settings
         "A follower that has not caught up with its leader for this long leaves the ISR.")
         .Declare(OfRaft, (o, v) => o with { ReplicaLag = v }, Local);
 
-    public static readonly Setting<int> ConcurrentReassignments = SettingKind.Integer(
-        "reassignment.concurrent.partitions", 8, 1, 100_000,
-        "The maximum number of partitions led by this broker that copy data to new replicas at a time.")
-        .Declare(OfMoves, (o, v) => o with { ConcurrentPartitions = v }, Local);
-
     public static readonly Setting<long> CatchUpBytes = SettingKind.Long(
         "replica.catch.up.bytes.per.second", 134_217_728, 1_048_576, long.MaxValue,
-        "The maximum bytes per second that this broker reads from disk for new or lagging replicas, plus the rate "
-        + "of writes if `replica.catch.up.add.write.rate` adds that.")
+        "The maximum bytes per second that this broker reads from disk for new or lagging replicas. If it is not set, "
+        + "the rate of writes is added to the default.")
         .Declare(
-            OfMoves, (o, v) => o with { CatchUpBytesPerSecond = v, IsCatchUpRateSet = true }, Local,
-            DynamicScope.PerBroker(), ifUnset: o => o with { IsCatchUpRateSet = false });
-
-    public static readonly Setting<string> CatchUpAddsWrites = SettingKind.FlagOrAuto(
-        "replica.catch.up.add.write.rate",
-        "Whether the rate of writes is added to `replica.catch.up.bytes.per.second`. `auto`: unless that is set, "
-        + "or the cluster was upgraded from a release before 1.2.0.")
-        .Declare(OfMoves, (o, v) => o with { CatchUpAddsWrites = SettingKind.FlagOrNull(v) }, Local);
+            OfMoves, (o, v) => o with { CatchUpBytesPerSecond = v, IsCatchUpLimitHard = true }, Local,
+            DynamicScope.PerBroker, ifUnset: o => o with { IsCatchUpLimitHard = false });
 
     public static readonly Setting<bool> RebalanceLeaders = SettingKind.Flag(
         "auto.leader.rebalance.enable", true,
         "Whether leadership returns automatically to the preferred (first) replica.")
-        .Declare(OfLeadership, (o, v) => o with { IsRebalanced = v }, Local, DynamicScope.PerBroker());
+        .Declare(OfLeadership, (o, v) => o with { IsRebalanced = v }, Local, DynamicScope.PerBroker);
 
     public static readonly Setting<TimeSpan> RebalanceDelay = SettingKind.Milliseconds(
         "leader.rebalance.delay.ms", 30_000, 0, int.MaxValue,
@@ -457,7 +390,7 @@ internal static class Settings
     public static readonly Setting<int> RebalanceRate = SettingKind.Integer(
         "leader.rebalance.rate", 20, 1, 1_000,
         "The maximum preferred leader transfers per broker per second.")
-        .Declare(OfLeadership, (o, v) => o with { RebalanceRate = v }, Local, DynamicScope.PerBroker());
+        .Declare(OfLeadership, (o, v) => o with { RebalanceRate = v }, Local, DynamicScope.PerBroker);
 
     public static readonly Setting<TimeSpan> ReplicaRebuildDelay = SettingKind.Milliseconds(
         "broker.replica.rebuild.delay.ms", 600_000, 1_000, int.MaxValue,
@@ -468,13 +401,7 @@ internal static class Settings
     public static readonly Setting<bool> RebuildReplicas = SettingKind.Flag(
         "auto.replica.rebuild.enable", true,
         "Whether a lost broker's replicas are rebuilt on other brokers that have enough disk space.")
-        .Declare(
-            OfRebuilds, (o, v) => o with { IsOn = v }, MustAgree(o => o.Rebuilds.IsOn), DynamicScope.ClusterWide());
-
-    public static readonly Setting<int> ConcurrentRebuilds = SettingKind.Integer(
-        "replica.rebuild.concurrent.partitions", 16, 1, 100_000,
-        "The maximum number of partitions that the cluster rebuilds at a time.")
-        .Declare(OfRebuilds, (o, v) => o with { ConcurrentPartitions = v }, Local);
+        .Declare(OfRebuilds, (o, v) => o with { IsOn = v }, MustAgree(o => o.Rebuilds.IsOn), DynamicScope.ClusterWide);
 
     public static readonly Setting<int> OffsetsPartitions = SettingKind.Integer(
         "offsets.topic.num.partitions", 50, 1, 10_000,
@@ -500,7 +427,7 @@ internal static class Settings
             CanDiscard(
                 o => Math.Min(Math.Ceiling(o.Offsets.Retention.TotalMinutes), int.MaxValue),
                 DiscardRule.Limit("the offsets of inactive groups are deleted sooner")),
-            DynamicScope.PerBroker(FeatureLevel.DynamicBudgets));
+            DynamicScope.PerBroker);
 
     public static readonly Setting<string> ExpireUnsubscribedOffsets = SettingKind.FlagOrAuto(
         "offsets.expire.unsubscribed.enable",
@@ -511,7 +438,7 @@ internal static class Settings
             CanDiscard(
                 o => o.Offsets.ExpiresUnsubscribed,
                 DiscardRule.IfTrue("running groups lose old offsets of the topics that they do not subscribe to")),
-            DynamicScope.PerBroker(FeatureLevel.UnsubscribedOffsets));
+            DynamicScope.PerBroker);
 
     public static readonly Setting<TimeSpan> OffsetCommitTimeout = SettingKind.Milliseconds(
         "offsets.commit.timeout.ms", 5_000, 1, int.MaxValue,
@@ -590,7 +517,7 @@ internal static class Settings
             CanDiscard(
                 o => o.Transactions.IdExpiration,
                 DiscardRule.Limit("the state of idle producers is deleted sooner")),
-            DynamicScope.PerBroker(FeatureLevel.DynamicBudgets));
+            DynamicScope.PerBroker);
 
     /// <summary>In the order in which they are bound. No other table's initializer may use this class.</summary>
     internal static readonly IReadOnlyList<SettingDeclaration> Declarations =

@@ -57,8 +57,7 @@ internal static class ShareSettings
     public static readonly Setting<int> MaxSessions = SettingKind.Integer(
         "group.share.max.share.sessions", 2_000, 1, int.MaxValue,
         "The maximum number of share sessions on a broker.")
-        .Declare(
-            Section, (o, v) => o with { MaxSessions = v }, Local, DynamicScope.PerBroker(FeatureLevel.DynamicBudgets));
+        .Declare(Section, (o, v) => o with { MaxSessions = v }, Local, DynamicScope.PerBroker);
 
     public static readonly Setting<int>[] Bounds =
     [

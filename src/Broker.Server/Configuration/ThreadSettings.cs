@@ -41,14 +41,6 @@ internal static class ThreadSettings
         "num.group.loops", 0, 0, 1024, $"Loops that run the partitions' Raft groups in parallel; {Derived}")
         .Declare(Section, (o, v) => o with { GroupLoops = v }, Local);
 
-    public static readonly Setting<int> DiskLoops = SettingKind.Integer(
-        "num.disk.loops", 0, 0, 32, $"Loops that write and flush logs, each with its own journal files; {Derived}")
-        .Declare(Section, (o, v) => o with { DiskLoops = v }, Local);
-
-    public static readonly Setting<int> Read = SettingKind.Integer(
-        "num.disk.read.threads", 0, 0, 128, $"Threads for reads that are not served from memory; {Derived}")
-        .Declare(Section, (o, v) => o with { Read = v }, Local);
-
     public static readonly Setting<int> Decompression = SettingKind.Integer(
         "num.decompression.threads", 0, 0, 64,
         $"Threads for batches that are expensive to decompress or recompress; {Derived}")
@@ -90,8 +82,8 @@ internal static class ThreadSettings
         var threads = new ThreadCounts(
             Or(set.Network, host.Network),
             Or(set.GroupLoops, host.GroupLoops),
-            Or(set.DiskLoops, host.DiskLoops),
-            Or(set.Read, host.Read),
+            host.DiskLoops,
+            host.Read,
             Or(set.Decompression, host.Decompression),
             Math.Clamp(set.Compaction, 1, maxCompaction),
             host.BulkWriters,

@@ -50,7 +50,7 @@ internal sealed class TopicDefaultSetting(string key, TopicConfigDefinition conf
 
     private TopicDefaultSetting Declare(Func<Func<BrokerOptions, object?>, SettingRole> role)
     {
-        Table.Add(new(this, role(ValueIn), DynamicScope.PerBroker(FeatureLevel.ExtendedConfigs))
+        Table.Add(new(this, role(ValueIn), DynamicScope.PerBroker)
         {
             Apply = (o, v) => o with
             {

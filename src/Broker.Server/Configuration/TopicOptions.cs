@@ -31,8 +31,6 @@ public sealed record TopicOptions
 
     public required bool AutoCreate { get; init; }
 
-    public required int MaxNameLength { get; init; }
-
     /// <summary>Negative for no limit.</summary>
     public required TimeSpan RetentionTime { get; init; }
 

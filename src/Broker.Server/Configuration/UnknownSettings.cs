@@ -34,6 +34,9 @@ internal static partial class UnknownSettings
     /// <summary>The known key that this one equals or misspells, if any.</summary>
     public static string? Suggestion(string written)
     {
+        if (RetiredSetting.Find(written) is not null)
+            return written;
+
         string key = Normalize(written);
         string listener = key.Split('.') is ["listeners", var name, _] ? name : "NAME";
         string[] known =

@@ -23,7 +23,8 @@ internal sealed class SettingsKeeper(LiveOptions options)
             ? StaticValues.KeepingMost([options.KeptAt(image), options.KeptAt(after)])
             : options.KeptAt(after);
         var record = new BrokerConfigsChanged(BrokerId.None, KeptValues.With(
-            after.ConfigsOf(BrokerId.None), StaticValues.Discarding.Select(each => (each.Key, values[each]))));
+            after.ConfigsOf(BrokerId.None),
+            [.. StaticValues.Discarding.Select(each => (each.Key, values[each])), .. RetiredConfigs.Refused(after)]));
         if (decision.Records is [BrokerUnregistered removed]
             && options.KeptAt(after.Apply([record], after.Index + 1)) is var left
             && left.KeepingLessThan(values).FirstOrDefault() is { } lowered)

@@ -13,14 +13,13 @@ internal static class CatchUpLimits
     public static void Register(HealthConditions health, ReplicaHost host)
     {
         health.AddOwn("catch_up_throttled", Severity.Warning, () => Describe(
-            Settings.CatchUpBytes.Key, host.CatchUpLimitedFor, $"set {Settings.CatchUpAddsWrites.Key}=true"));
+            Settings.CatchUpBytes.Key, host.CatchUpLimitedFor));
         health.AddOwn("catch_up_throttled", Severity.Warning, () => Describe(
-            $"{ReplicationThrottles.LeaderRate} or {ReplicationThrottles.FollowerRate}", host.Quota.LimitedFor,
-            "remove it"));
+            $"{ReplicationThrottles.LeaderRate} or {ReplicationThrottles.FollowerRate}", host.Quota.LimitedFor));
     }
 
-    private static string? Describe(string setting, TimeSpan limitedFor, string remedy) => limitedFor < WarnAfter
+    private static string? Describe(string setting, TimeSpan limitedFor) => limitedFor < WarnAfter
         ? null
         : $"{setting} has limited the copying to new or lagging replicas for {(long)limitedFor.TotalSeconds} s. They "
-            + $"cannot catch up while producers write faster than that. If their lag grows, raise it, or {remedy}.";
+            + "cannot catch up while producers write faster than that. If their lag grows, raise it, or remove it.";
 }

@@ -48,7 +48,7 @@ internal sealed class ClientConnection : IDisposable, IOpenConnection
         _session = new ClientSession(
             resources.Dispatcher,
             ClientIdentity.Of(listener, transport),
-            new SessionLimits(limits.MaxInFlight, limits.MaxResponseBytes),
+            new SessionLimits(ConnectionLimits.MaxInFlight, limits.MaxResponseBytes),
             resources.Logger)
         {
             AcknowledgeNow = transport.AcknowledgeNow,

@@ -1,6 +1,7 @@
 using System.Diagnostics.Metrics;
 using Broker.Replication;
 using Broker.Server.Configuration;
+using Broker.Server.Configuration.Live;
 using Broker.Server.Handlers;
 using Broker.Server.Handlers.Acls;
 using Broker.Server.Handlers.Authentication;
@@ -26,6 +27,7 @@ internal static class HandlerTable
         NodeServices services, ControlledShutdown shutdown, IPeerSender others, Meter meter,
         ClientAccess? access = null)
     {
+        RetiredConfigs.Check(services.Cluster.Image, services.Loggers.CreateLogger("Broker.Node"));
         List<ApiHandler> handlers =
         [
             Produce(services, shutdown, others),

@@ -310,7 +310,7 @@ internal sealed class NodeReplicas : IAsyncDisposable
             lock (gate)
             {
                 BrokerOptions options = control.LiveOptions.At(control.Watch.Image);
-                _host.IsCatchUpLimitHard = options.Moves.IsCatchUpLimitHard(control.Watch.Image);
+                _host.IsCatchUpLimitHard = options.Moves.IsCatchUpLimitHard;
                 _host.Pace(
                     catchUp: options.Moves.CatchUpBytesPerSecond,
                     scrub: options.Scrub.BytesPerSecond,

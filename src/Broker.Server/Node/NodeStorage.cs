@@ -40,7 +40,6 @@ internal sealed class NodeStorage : IDisposable
             OpenFiles = _openFiles,
             TailCache = new TailCacheBudget(options.TailCacheBytes),
             ReadAhead = new ReadAheadCache(options.Requests.QueuedResponseBytes / 4),
-            TrimsPageCache = options.TrimsPageCache,
             Journal = _votes,
             MaxTimestampOf = new BatchTimestamps(options.Resources).MaxOf,
             Former = directory.Former,

@@ -29,8 +29,8 @@ internal static partial class ResourceLog
     private static partial void DefaultsLowered(ILogger logger, long heapMiB, int descriptors, string settings);
 
     [LoggerMessage(2379, LogLevel.Information,
-        "Threads: num.network.threads={Network}, num.group.loops={GroupLoops}, num.disk.loops={DiskLoops}, "
-        + "num.disk.read.threads={Read}, num.decompression.threads={Decompression}, log.cleaner.threads={Compaction}.")]
+        "Threads: num.network.threads={Network}, num.group.loops={GroupLoops}, disk loops: {DiskLoops}, "
+        + "disk reads: {Read}, num.decompression.threads={Decompression}, log.cleaner.threads={Compaction}.")]
     private static partial void Threads(
         ILogger logger, int network, int groupLoops, int diskLoops, int read, int decompression, int compaction);
 

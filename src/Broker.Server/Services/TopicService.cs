@@ -171,21 +171,16 @@ internal sealed class TopicService(
             ? authorizer.Denial(call, AclOperation.Read, Resource.Topic(topic))
             : null;
 
-    private (ErrorCode Code, string? Message)? Rejection(TopicWish topic, bool isNamedTwice)
+    private static (ErrorCode Code, string? Message)? Rejection(TopicWish topic, bool isNamedTwice)
     {
-        int longest = Options.Topics.MaxNameLength;
         if (isNamedTwice)
             return (ErrorCode.InvalidRequest, $"Topic '{topic.Name}' is named twice in the request.");
 
         if (topic.Name == ClusterService.MetadataTopic)
             return (ErrorCode.InvalidRequest, $"The name '{topic.Name}' is reserved for the metadata log.");
 
-        if (InternalTopics.IsInternal(topic.Name))
-            return (ErrorCode.InvalidTopicException, "The topic is internal: it is created when it is first needed.");
-
-        return topic.Name.Length > longest
-            ? (ErrorCode.InvalidTopicException,
-                $"The topic name has {topic.Name.Length} characters; the maximum is {longest}.")
+        return InternalTopics.IsInternal(topic.Name)
+            ? (ErrorCode.InvalidTopicException, "The topic is internal: it is created when it is first needed.")
             : null;
     }
 

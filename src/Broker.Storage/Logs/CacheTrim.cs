@@ -35,7 +35,7 @@ internal sealed class CacheTrim(LogFiles files, LogState state, LogResources res
     /// <summary>Whether no reads are expected. Call under the log's gate.</summary>
     public bool IsStandby => IsFollower && Consumers.Lowest() is null;
 
-    private bool IsEnabled => resources.TrimsPageCache && keptBytes > 0;
+    private bool IsEnabled => keptBytes > 0;
 
     /// <summary>
     /// Whether an append should bypass the page cache: it is large, and all readers are served from the tail cache.

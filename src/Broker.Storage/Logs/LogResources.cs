@@ -15,9 +15,6 @@ internal sealed record LogResources
 
     public ReadAheadCache ReadAhead { get; init; } = new(64 << 20);
 
-    /// <summary>If false, the operating system alone decides which log pages stay cached.</summary>
-    public bool TrimsPageCache { get; init; } = true;
-
     /// <summary>Stores flush marks, log starts and known corruption along with the votes.</summary>
     public required VoteJournal Journal { get; init; }
 

@@ -167,6 +167,6 @@ internal sealed class RangeLoader(LogFiles files, LogState state, ConsumerPositi
             }
         }
 
-        return (near > 1, !resources.TrimsPageCache || (all > 1 && HasOverflowed));
+        return (near > 1, all > 1 && HasOverflowed);
     }
 }

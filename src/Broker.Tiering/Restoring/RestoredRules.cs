@@ -53,7 +53,7 @@ internal static class RestoredRules
             StaticValues effective = EffectiveIn(next, own, [broker]);
             ImmutableSortedDictionary<string, string> ofBroker = next.ConfigsOf(broker);
             foreach (SettingDeclaration setting in effective.KeepingLessThan(kept)
-                .Where(each => each.Dynamic is { IsOfCluster: false }))
+                .Where(each => each.Dynamic == DynamicScope.PerBroker))
             {
                 // If a returning config has the kept value, the last move only copied it to the other brokers.
                 if (best[setting] != kept[setting] && baseline.KeepingLessThan(kept).Contains(setting))

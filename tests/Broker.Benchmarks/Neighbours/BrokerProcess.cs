@@ -82,7 +82,6 @@ internal sealed partial class BrokerProcess : IAsyncDisposable
         ["default.replication.factor"] = 1,
         ["min.insync.replicas"] = 1,
         ["num.partitions"] = 1,
-        ["start.rehearsal.enable"] = false,
         ["group.initial.rebalance.delay.ms"] = 0,
 
         // The measured groups share their coordinator with all idle ones, whose members send no heartbeats.

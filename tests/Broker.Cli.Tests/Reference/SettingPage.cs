@@ -1,5 +1,4 @@
 using System.Text.RegularExpressions;
-using Broker.Metadata;
 using Broker.Server.Configuration;
 using Broker.Server.Configuration.Authentication;
 using Broker.Server.Configuration.Live;
@@ -15,9 +14,9 @@ internal static class SettingPage
     private static readonly (string Title, string Keys)[] Subjects =
     [
         ("Broker", ""),
-        ("Listeners and requests", "listener|peer|socket|request|queued|connection|fetch|max"),
-        ("Topics and logs", @"log\.|compression|message|topic|num.partitions|auto.create|default|unreplicated|min"),
-        ("Replication", "raft|replica|reassignment|metadata.election|broker.session|slow|(auto|broker).replica"),
+        ("Listeners and requests", "listener|peer|socket|queued|connection|fetch|max"),
+        ("Topics and logs", @"log\.|compression|message|num.partitions|auto.create|default|unreplicated|min"),
+        ("Replication", "raft|replica|metadata.election|broker.session|slow|(auto|broker).replica"),
         ("Balancing", "balancer|leader|auto.leader"),
         ("Groups and queues", "group|offset"),
         ("Producers and transactions", "producer|transaction"),
@@ -63,9 +62,7 @@ internal static class SettingPage
         override the settings that are their defaults.
 
         A *dynamic* setting can change [while brokers run](../operate/configuration.md#while-brokers-run), for one
-        broker or for all; a *cluster-wide* one only for all. That needs
-        [feature level](../operate/upgrading.md#feature-levels) {FeatureLevel.BrokerConfigs}, or the level shown. Other
-        settings need a restart. 1.0.0 brokers ignore a dynamic `producer.id.expiration.ms`.
+        broker or for all; a *cluster-wide* one only for all. Other settings need a restart.
 
         A setting that *can discard data* has one value in the cluster. Any broker can raise it, but
         [only a command lowers it](../operate/deletion.md#lower-a-default). Health
@@ -86,6 +83,10 @@ internal static class SettingPage
         + "broker logs a warning when one is set.",
         string.Join('\n', IgnoredSetting.All.Where(each => DynamicSettings.Find(each.Key) is { HasEffect: false })
             .Select(each => $"- {Code(each.Key)}").Order(StringComparer.Ordinal)),
+        "## Retired settings",
+        "The broker ignores these with a warning, so that an older configuration still loads. Remove them. It refuses "
+        + "to start if a `legacy.*` setting is `true`, because applications may depend on the old behavior.",
+        string.Join('\n', RetiredSetting.All.Select(each => $"- {Code(each.Key)}: {each.Meaning}")),
     ]);
 
     private static int SubjectOf(SettingDefinition setting) =>
@@ -113,7 +114,6 @@ internal static class SettingPage
     };
 
     private static string UpdateMode(string key) => DynamicSettings.Find(key) is { HasEffect: true } setting
-        ? $"\nDynamic{(setting.IsOfCluster ? ", cluster-wide" : "")}"
-            + (setting.RequiredLevel > FeatureLevel.BrokerConfigs ? $" (level {setting.RequiredLevel})." : ".")
+        ? $"\nDynamic{(setting.IsOfCluster ? ", cluster-wide" : "")}."
         : "";
 }

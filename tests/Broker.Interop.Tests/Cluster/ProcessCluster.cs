@@ -10,9 +10,6 @@ namespace Broker.Interop.Tests.Cluster;
 /// </summary>
 internal sealed class ProcessCluster : IAsyncDisposable
 {
-    /// <summary>Off for the previous release, whose warm-up adds seconds to every start.</summary>
-    public const string Rehearsal = "start.rehearsal.enable";
-
     private const int Samples = 3;
     private static readonly TimeSpan ReadyLimit = TimeSpan.FromMinutes(3);
     private readonly string _folder = Directory.CreateTempSubdirectory("interop-").FullName;
@@ -113,7 +110,6 @@ internal sealed class ProcessCluster : IAsyncDisposable
         configuration["http.bind"] = http;
         configuration["metadata.voters"] = new JsonArray(
             [.. peerPorts.Take(Samples).Select((port, index) => (JsonNode)$"{index + 1}@127.0.0.1:{port}")]);
-        configuration[Rehearsal] = false;
         configure?.Invoke(configuration.AsObject());
         string path = Path.Combine(_folder, $"broker-{id}.json");
         File.WriteAllText(path, configuration.ToJsonString());

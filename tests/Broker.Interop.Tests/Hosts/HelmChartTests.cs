@@ -59,7 +59,7 @@ public sealed class HelmChartTests
             "rack.from=node",
             "config.listener.name.http.ssl.client.auth=required",
             "config.principal.prefix.enable=true",
-            "config.metadata.founding.level=8");
+            "config.metadata.founding.level=13");
         string[] zones = await ZonesAsync(cluster);
         Assert.Equal(
             zones.Select((zone, id) => $"broker-{id}.outside.test:{31091 + id} {zone}"),

@@ -46,7 +46,6 @@ internal sealed class HostCluster(HostNetwork network, Action<JsonObject>? confi
             ["http.bind"] = "[::]:8080",
             ["allow.insecure.listeners"] = true,
             ["metadata.voters"] = string.Join(',', Enumerable.Range(1, Voters).Select(n => $"{n}@{HostOf(n)}:9192")),
-            [ProcessCluster.Rehearsal] = false,
         };
         configure?.Invoke(settings);
         string path = Path.Combine(network.Folder, $"broker-{id}.json");

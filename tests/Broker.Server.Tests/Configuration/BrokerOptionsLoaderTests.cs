@@ -68,8 +68,8 @@ public sealed class BrokerOptionsLoaderTests
         "http.bind: invalid value 'nowhere' in broker.json; expected: host:port, or empty.")]
     [InlineData("\"metadata\": { \"voters\": [\"1@a:1\", \"1@b:1\"] }",
         "metadata.voters: duplicate key in broker.json.")]
-    [InlineData("\"raft.heartbeat.ms\": 700",
-        "raft.heartbeat.ms: found 700; must be less than raft.election.min.ms, which is 600.")]
+    [InlineData("\"raft.election.min.ms\": 1300",
+        "raft.election.min.ms: found 1300; must be less than raft.election.max.ms, which is 1200.")]
     [InlineData("\"listeners.b.bind\": \"0.0.0.0:1\"",
         "listeners.b.advertised: cannot advertise the wildcard 0.0.0.0:1; set a reachable host name or address.")]
     [InlineData("\"message.max.bytes\": 200000000",

@@ -27,11 +27,10 @@ public sealed class DerivedDefaultsTests
     [Fact]
     public void Configured_budgets_are_kept()
     {
-        BrokerOptions configured = TestOptions.With("--queued.max.response.bytes=268435456");
         BrokerOptions options = DerivedDefaults.Apply(
-            configured with { TailCacheBytes = 200 << 20 }, new ResourceLimits(384 << 20, 1024));
+            TestOptions.With("--log.cleaner.dedupe.buffer.size=134217728"), new ResourceLimits(384 << 20, 1024));
 
-        Assert.Equal((256 << 20, 200 << 20), (options.Requests.QueuedResponseBytes, options.TailCacheBytes));
+        Assert.Equal(128 << 20, options.Compaction.TableBytes);
         Assert.Equal("33554432", options.Derived!["queued.max.request.bytes"]);
     }
 

@@ -34,7 +34,6 @@ public sealed class HostScalingTests
     [InlineData(128, 32_768, On, 896, 1792)]
     [InlineData(16, 4096, On, 256, 512)]
     [InlineData(16, 1024, On, 64, 128)]
-    [InlineData(16, 32_768, $"{On} --queued.max.response.bytes=268435456", 512, 256)]
     public void Caches_grow_with_the_cores_within_their_share_of_the_heap(
         int cores, long heapMiB, string settings, long tailMiB, long responseMiB)
     {

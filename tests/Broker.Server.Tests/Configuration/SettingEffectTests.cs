@@ -39,25 +39,13 @@ public sealed class SettingEffectTests
             .Where(type => !Loading.Contains(type.DeclaringType ?? type))
             .Where(type => type.Namespace != "Broker.Server.Configuration.Live"));
 
-    public static TheoryData<string> Keys =>
-        [.. Settings.All.Except([Settings.Rehearsal]).Select(each => each.Key).Except(StoreTypes)];
+    public static TheoryData<string> Keys => [.. Settings.All.Select(each => each.Key).Except(StoreTypes)];
 
     private static string[] StoreTypes => ["ssl.keystore.type", "ssl.truststore.type"];
 
     [Fact]
     public void Store_types_are_documented_as_having_no_effect() => Assert.All(
         StoreTypes, key => Assert.StartsWith("Has no effect", Settings.All.Single(each => each.Key == key).Meaning));
-
-    [Fact]
-    public void The_rehearsal_setting_is_accepted_and_documented_as_having_no_effect()
-    {
-        Assert.True(Load("--start.rehearsal.enable=true").Rehearses);
-        Assert.False(Load("--start.rehearsal.enable=false").Rehearses);
-        Assert.False(IsRead("BrokerOptions.Rehearses"));
-        Assert.Contains(
-            RepositoryFiles.Read("docs", "reference", "settings.md").Split('\n'),
-            row => row.Contains(Settings.Rehearsal.Key) && row.Contains("Has no effect"));
-    }
 
     [Theory]
     [MemberData(nameof(Keys))]
@@ -86,6 +74,26 @@ public sealed class SettingEffectTests
         RaftOptions raft = NodeReplicas.OptionsOf(ReplicaHostOptions.Default, options).Raft;
         Assert.Equal((12, jitterTicks), (raft.ElectionTicks, raft.ElectionJitterTicks));
     }
+
+    [Theory]
+    [InlineData(600, 50, 2, 12)]
+    [InlineData(300, 50, 2, 6)]
+    [InlineData(60, 20, 1, 3)]
+    [InlineData(2, 1, 1, 2)]
+    public void Heartbeats_fit_into_any_election_timeout(int min, int tickMs, int heartbeatTicks, int electionTicks)
+    {
+        var host = NodeReplicas.OptionsOf(ReplicaHostOptions.Default, Load($"--raft.election.min.ms={min}"));
+        Assert.Equal(TimeSpan.FromMilliseconds(tickMs), host.Tick);
+        Assert.Equal((heartbeatTicks, electionTicks), (host.Raft.HeartbeatTicks, host.Raft.ElectionTicks));
+    }
+
+    [Theory]
+    [InlineData(FeatureLevel.Oldest, FeatureLevel.Floor)]
+    [InlineData(FeatureLevel.Floor, FeatureLevel.Floor)]
+    [InlineData(FeatureLevel.Newest, FeatureLevel.Newest)]
+    [InlineData(FeatureLevel.Newest + 1, null)]
+    public void A_new_cluster_starts_at_the_floor_or_above(int given, int? level) =>
+        Assert.Equal(level, TryLoad([$"--metadata.founding.level={given}"])?.FoundingLevel);
 
     // The executable, which this suite does not reference, sets up logging and starts the HTTP server.
     // The suite does not reference the HTTP API either.

@@ -25,16 +25,12 @@ public sealed class ThreadSettingsTests
     [Fact]
     public void Settings_replace_the_defaults_and_the_journal_grows_with_the_disk_loops_unless_it_is_set()
     {
-        ThreadCounts host = ThreadSettings.DefaultsFor(processors: 8, heapBytes: 8L << 30);
-        string[] counts =
-        [
-            "--num.network.threads=3", "--num.group.loops=5", "--num.disk.loops=8", "--num.disk.read.threads=7",
-            "--num.decompression.threads=2",
-        ];
+        ThreadCounts host = ThreadSettings.DefaultsFor(processors: 32, heapBytes: 8L << 30);
+        string[] counts = ["--num.network.threads=3", "--num.group.loops=5", "--num.decompression.threads=2"];
 
         BrokerOptions options = ThreadSettings.Apply(TestOptions.With(counts), host);
 
-        Assert.Equal(new ThreadCounts(3, 5, 8, 7, 2, 1, 8), options.Threads);
+        Assert.Equal(new ThreadCounts(3, 5, 8, 8, 2, 1, 32), options.Threads);
         Assert.Equal(256L << 20, options.JournalBytes);
         options = ThreadSettings.Apply(TestOptions.With([.. counts, "--log.journal.bytes=1048576"]), host);
         Assert.Equal(1 << 20, options.JournalBytes);

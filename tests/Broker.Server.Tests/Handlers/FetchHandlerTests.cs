@@ -13,7 +13,7 @@ namespace Broker.Server.Tests.Handlers;
 
 public sealed class FetchHandlerTests : IDisposable
 {
-    private readonly HandlerBench _bench = new("--request.max.partitions=3");
+    private readonly HandlerBench _bench = HandlerBench.WithMaxPartitions(3);
     private readonly TopicImage _topic;
     private readonly FakePartition _partition;
 

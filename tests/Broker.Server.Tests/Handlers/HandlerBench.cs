@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using System.Diagnostics.Metrics;
 using Broker.Metadata;
 using Broker.Protocol;
+using Broker.Server.Configuration;
 using Broker.Server.Configuration.Live;
 using Broker.Server.Groups;
 using Broker.Server.Handlers.Departing;
@@ -41,21 +42,26 @@ internal sealed class HandlerBench : IDisposable
     }
 
     public HandlerBench(int level, TimeProvider time, params string[] arguments)
+        : this(level, time, TestOptions.With(arguments))
+    {
+    }
+
+    private HandlerBench(int level, TimeProvider time, BrokerOptions options)
     {
         Cluster = new FakeCluster(level);
         Controller.Commit = Cluster.Apply;
         Deadlines = new Deadlines(time);
         Services = new NodeServices
         {
-            LiveOptions = new LiveOptions(TestOptions.With(arguments)),
+            LiveOptions = new LiveOptions(options),
             Cluster = Cluster,
             Controller = Controller,
             Elections = Elections,
             Partitions = Partitions,
             Groups = new GroupCoordinators(Cluster, new GroupResources
             {
-                Offsets = TestOptions.With(arguments).Offsets,
-                Groups = TestOptions.With(arguments).Groups,
+                Offsets = options.Offsets,
+                Groups = options.Groups,
                 Image = () => Cluster.Image,
                 Deadlines = Deadlines,
                 NewId = new MemberIds(default).Next,
@@ -79,6 +85,14 @@ internal sealed class HandlerBench : IDisposable
         Dispatcher = HandlerTable.Create(Services, Shutdown, Others, Meter);
         _session = new ClientSession(
             Dispatcher, new ClientIdentity("client", "test"), new SessionLimits(10, 1 << 20), NullLogger.Instance);
+    }
+
+    /// <summary>Limits the partitions in a produce or fetch request.</summary>
+    public static HandlerBench WithMaxPartitions(int count)
+    {
+        BrokerOptions options = TestOptions.With();
+        RequestLimits limits = options.Requests with { MaxPartitions = count };
+        return new(FeatureLevel.Newest, TimeProvider.System, options with { Requests = limits });
     }
 
     public FakeCluster Cluster { get; }

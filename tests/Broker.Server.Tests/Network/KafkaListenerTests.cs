@@ -126,7 +126,10 @@ public sealed class KafkaListenerTests : IAsyncLifetime
     [Fact]
     public async Task A_client_that_takes_no_responses_is_cut_off_and_costs_nobody_else()
     {
-        ClientResources resources = Start("--connection.stall.timeout.ms=200", "--connection.max.response.bytes=65536");
+        BrokerOptions options = TestOptions.With();
+        ConnectionLimits limits =
+            options.Connections with { StallTime = TimeSpan.FromMilliseconds(200), MaxResponseBytes = 65_536 };
+        ClientResources resources = Start(options with { Connections = limits });
         TestClient slow = await ConnectAsync();
         // In one piece: it is cut off in the midst of the others.
         await slow.SendAsync(Enumerable.Range(0, 20).SelectMany(
@@ -191,9 +194,10 @@ public sealed class KafkaListenerTests : IAsyncLifetime
         Assert.Contains("AddressAlreadyInUse", refused.Message, StringComparison.Ordinal);
     }
 
-    private ClientResources Start(params string[] arguments)
+    private ClientResources Start(params string[] arguments) => Start(TestOptions.With(arguments));
+
+    private ClientResources Start(BrokerOptions options)
     {
-        BrokerOptions options = TestOptions.With(arguments);
         var resources = new ClientResources(
             options, _dispatcher, TimeProvider.System, _deadlines, NullLogger.Instance);
         SocketListener socket = SocketListener.Listen("client", new HostAndPort("127.0.0.1", 0));

@@ -27,7 +27,8 @@ public sealed class WriteAllocationTests
             new TestClusterOptions
             {
                 // The tail cache fills at once, and a write has ended on all brokers when it is acknowledged.
-                Settings = { ["tail.cache.bytes"] = "65536", ["min.insync.replicas"] = "3" },
+                ConfigureOptions = options => options with { TailCacheBytes = 65_536 },
+                Settings = { ["min.insync.replicas"] = "3" },
                 ConfigureEnvironment = (_, test) => test with { Files = real.Files, PeerNetwork = real.PeerNetwork },
             },
             Token);

@@ -12,7 +12,7 @@ public sealed class HungDiskTests
 {
     private const string Topic = "orders";
 
-    private static readonly string[] Settings = ["--disk.stall.timeout.ms=1000", "--tail.cache.bytes=0"];
+    private const string StallTimeout = "--disk.stall.timeout.ms=1000";
 
     [Fact]
     [Trait("Tier", "Default")]
@@ -32,7 +32,7 @@ public sealed class HungDiskTests
     [Trait("Tier", "Default")]
     public async Task A_consumer_whose_read_hangs_continues_on_the_new_leader()
     {
-        await using NodeCluster cluster = await NodeCluster.StartAsync(3, Settings);
+        await using NodeCluster cluster = await NodeCluster.StartWithoutTailCacheAsync(3, StallTimeout);
         await cluster.CreateTopicAsync(Topic, 1, 3, 2);
         using var client = new TopicClient(cluster, Topic);
         await client.BecomeIdempotentAsync();
@@ -50,7 +50,7 @@ public sealed class HungDiskTests
     [Trait("Tier", "Default")]
     public async Task An_only_broker_keeps_leading_and_its_shutdown_does_not_wait_for_the_disk()
     {
-        await using NodeCluster cluster = await NodeCluster.StartAsync(1, Settings);
+        await using NodeCluster cluster = await NodeCluster.StartWithoutTailCacheAsync(1, StallTimeout);
         await cluster.CreateTopicAsync(Topic, 1, 1, 1);
         using var client = new TopicClient(cluster, Topic);
         await client.BecomeIdempotentAsync();
@@ -68,7 +68,7 @@ public sealed class HungDiskTests
 
     private static async Task HangVoterAsync(bool isLeader, DiskOperationKind kind, string path)
     {
-        await using NodeCluster cluster = await NodeCluster.StartAsync(3, Settings);
+        await using NodeCluster cluster = await NodeCluster.StartWithoutTailCacheAsync(3, StallTimeout);
         NodeUnderTest? found = null;
         await NodeCluster.UntilAsync(
             () => (found = cluster.Nodes.LastOrDefault(node => node.Current!.MetadataLeader == node.Id == isLeader))

@@ -2,6 +2,7 @@ using Broker.Metadata;
 using Broker.Model;
 using Broker.Protocol;
 using Broker.Protocol.Messages;
+using Broker.Server.Configuration;
 using Broker.Server.Partitions;
 using Broker.Testing;
 using Xunit;
@@ -30,7 +31,15 @@ internal sealed class NodeCluster : IAsyncDisposable
 
     /// <param name="brokers">How many.</param>
     /// <param name="settings">For each of them, as on the command line.</param>
-    public static async Task<NodeCluster> StartAsync(int brokers, params string[] settings)
+    public static Task<NodeCluster> StartAsync(int brokers, params string[] settings) =>
+        StartAsync(brokers, configure: null, settings);
+
+    /// <summary>Every read goes to the files.</summary>
+    public static Task<NodeCluster> StartWithoutTailCacheAsync(int brokers, params string[] settings) =>
+        StartAsync(brokers, options => options with { TailCacheBytes = 0 }, settings);
+
+    private static async Task<NodeCluster> StartAsync(
+        int brokers, Func<BrokerOptions, BrokerOptions>? configure, string[] settings)
     {
         var cluster = new NodeCluster(brokers);
         var options = new TestClusterOptions
@@ -38,6 +47,7 @@ internal sealed class NodeCluster : IAsyncDisposable
             Brokers = brokers,
             Loggers = cluster.Log,
             ConfigureEnvironment = (id, environment) => cluster.Nodes[id - 1].Configure(environment),
+            ConfigureOptions = configure,
             Settings = { ["auto.create.topics.enable"] = "false" },
         };
         foreach (string[] setting in Elections.Concat(settings).Select(text => text[2..].Split('=', 2)))

@@ -60,18 +60,6 @@ public sealed class LogCacheTests : IDisposable
         Assert.Equal(6, _droppedMiB);
     }
 
-    [Fact]
-    public void Trimming_can_be_disabled()
-    {
-        _bench.Log.Dispose();
-        using PartitionLog log = PartitionLog.Open(
-            _bench.Resources with { TrimsPageCache = false },
-            _bench.LogPath, LogBench.Group, LogBench.Life, _bench.Options);
-        log.Append(LogBench.Make(log, EntryKind.Data, 1, 7 * MiB, 1, -1));
-        log.Flushed(log.WritePending());
-        Assert.Equal((new LogIndex(1), 0), (log.FlushedIndex, _droppedMiB));
-    }
-
     [Theory]
     [InlineData(false, ReadOutcome.NotInMemory)]
     [InlineData(true, ReadOutcome.Ok)]

@@ -128,7 +128,6 @@ internal sealed class TwoSites : IAsyncDisposable
             ["offsets.topic.num.partitions"] = "2",
             ["transaction.state.log.num.partitions"] = "2",
             ["group.initial.rebalance.delay.ms"] = "0",
-            ["start.rehearsal.enable"] = "false",
             ["site.name"] = site,
             ["site.standby"] = site == "a" ? "false" : "true",
         })))];

@@ -61,7 +61,7 @@ internal sealed class ConfigCommand : ClientCommand
             await client.BrokerConfigs.AlterAsync(broker, configs, deleted, token);
         HasChangedRules = changed.Length > 0;
         foreach (string name in configs.Keys.Where(name => DynamicSettings.Find(name) is { HasEffect: false }))
-            Console.Error.WriteLine($"warning: {name} is stored for Kafka's tools, but a dynamic value has no effect");
+            Console.Error.WriteLine($"warning: {name} is stored, but a dynamic value has no effect");
 
         try
         {

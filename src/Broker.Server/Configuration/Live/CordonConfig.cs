@@ -11,7 +11,7 @@ internal sealed class CordonConfig() : SettingDefinition(
     private const int MaxLength = 4096;
 
     public static readonly DynamicSetting Setting =
-        DynamicSetting.StoredOnly(new CordonConfig(), DynamicScope.PerBroker(FeatureLevel.KafkaLimits));
+        DynamicSetting.StoredOnly(new CordonConfig(), DynamicScope.PerBroker);
 
     public override TopicConfigType Type => TopicConfigType.List;
 

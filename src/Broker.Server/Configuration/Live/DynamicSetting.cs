@@ -16,13 +16,10 @@ internal sealed class DynamicSetting
     public string Key => Definition.Key;
 
     /// <summary>Whether it is cluster-wide: the metadata leader applies it, so it cannot be set per broker.</summary>
-    public bool IsOfCluster => _scope.IsOfCluster;
+    public bool IsOfCluster => _scope == DynamicScope.ClusterWide;
 
-    /// <summary>False if a dynamic value is only stored, for compatibility with Kafka.</summary>
-    public bool HasEffect => Definition is not IgnoredSetting;
-
-    /// <summary>The feature level from which every broker applies it.</summary>
-    internal int RequiredLevel => _scope.Level;
+    /// <summary>False if a dynamic value is only stored: the key is Kafka's, or is retired.</summary>
+    public bool HasEffect => Definition is not (IgnoredSetting or RetiredSetting);
 
     /// <summary>Returns the options with this value applied, or null if the value is invalid.</summary>
     public BrokerOptions? Set(BrokerOptions options, string value) =>

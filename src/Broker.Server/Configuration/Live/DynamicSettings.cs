@@ -15,7 +15,7 @@ internal static class DynamicSettings
            let declared = Settings.Find(setting.Key)!
            let scope = setting is SettingAlias alias ? alias.Dynamic : declared.Dynamic
            where scope is not null
-           select new DynamicSetting(setting, scope, declared),
+           select new DynamicSetting(setting, scope.Value, declared),
     ];
 
     /// <summary>As in Kafka, these are described only while they are set.</summary>
@@ -31,8 +31,8 @@ internal static class DynamicSettings
     /// <summary>Never in a file: other brokers read these from the metadata.</summary>
     internal static readonly IReadOnlyList<DynamicSetting> MetadataOnly =
     [
-        DynamicSetting.StoredOnly(TopicDefaultSetting.Racks, DynamicScope.ClusterWide(FeatureLevel.LeaderRacks)),
-        DynamicSetting.StoredOnly(KeptSettings.Setting, DynamicScope.ClusterWide(FeatureLevel.ReviewedMoves)),
+        DynamicSetting.StoredOnly(TopicDefaultSetting.Racks, DynamicScope.ClusterWide),
+        DynamicSetting.StoredOnly(KeptSettings.Setting, DynamicScope.ClusterWide),
         CordonConfig.Setting,
         .. Throttles,
     ];
@@ -40,7 +40,8 @@ internal static class DynamicSettings
     /// <summary>Returns null if the key is unknown or not dynamic.</summary>
     public static DynamicSetting? Find(string key) =>
         All.Concat(MetadataOnly).Append(BalancerSettings.Maintenance).FirstOrDefault(setting => setting.Key == key)
-        ?? ListenerLimits.Find(key) ?? (IgnoredSetting.Find(key) is { } ignored ? StoredOnly(ignored) : null);
+        ?? ListenerLimits.Find(key) ?? (IgnoredSetting.Find(key) is { } ignored ? StoredOnly(ignored) : null)
+        ?? (RetiredSetting.Find(key) is { Dynamic: { } scope } gone ? DynamicSetting.StoredOnly(gone, scope) : null);
 
     /// <summary>A cluster's values, dynamic or not, that keep data which the defaults would discard.</summary>
     /// <param name="files">The static values of at least one broker, by key.</param>
@@ -72,6 +73,9 @@ internal static class DynamicSettings
                     + "without a broker id)."
                 : null;
         }
+
+        if (RetiredSetting.Find(key) is { } retired)
+            return $"{key} is retired. {retired.Meaning}";
 
         if (Settings.All.Any(one => one.Key == key) || ListenerSettings.Match(key) is not null
             || KafkaSettings.Keys.Contains(key) || UnknownSettings.ConcernsSecurity(key))
@@ -117,5 +121,5 @@ internal static class DynamicSettings
         StoredOnly(SettingKind.Long(key, long.MaxValue, 0, long.MaxValue, meaning));
 
     private static DynamicSetting StoredOnly(SettingDefinition setting) =>
-        DynamicSetting.StoredOnly(setting, DynamicScope.PerBroker(FeatureLevel.ExtendedConfigs));
+        DynamicSetting.StoredOnly(setting, DynamicScope.PerBroker);
 }

@@ -1,5 +1,3 @@
-using Broker.Metadata;
-
 namespace Broker.Server.Configuration.Live;
 
 /// <summary>The connection limits that are also dynamic configs of the form <c>listener.name.NAME.KEY</c>.</summary>
@@ -18,8 +16,7 @@ internal static class ListenerLimits
         }
 
         var setting = new Setting<int>(key, null, limit.Allowed, $"Like {rest}, for one listener.", limit.Read);
-        var scope = DynamicScope.PerBroker(FeatureLevel.KafkaLimits);
-        return new(setting, scope, new(setting, SettingRole.Local, scope)
+        return new(setting, DynamicScope.PerBroker, new(setting, SettingRole.Local, DynamicScope.PerBroker)
         {
             Apply = (options, value) => options with
             {

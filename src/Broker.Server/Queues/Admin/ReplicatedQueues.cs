@@ -35,8 +35,7 @@ internal sealed class ReplicatedQueues(
     {
         try
         {
-            int longest = options.At(log.Image).Topics.MaxNameLength;
-            foreach (string name in TopologyNames.TopicsFor(queue.VirtualHost, DelayQueues.TopicStemOf(queue), longest))
+            foreach (string name in TopologyNames.TopicsFor(queue.VirtualHost, DelayQueues.TopicStemOf(queue)))
             {
                 if (await TryCreateAsync(call, queue with { Topic = name }, validateOnly))
                     return;

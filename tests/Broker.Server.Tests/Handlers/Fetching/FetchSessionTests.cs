@@ -11,7 +11,7 @@ namespace Broker.Server.Tests.Handlers.Fetching;
 /// <summary>Fetch sessions (KIP-227) as clients see them.</summary>
 public sealed class FetchSessionTests : IDisposable
 {
-    private readonly HandlerBench _bench = new("--request.max.partitions=3");
+    private readonly HandlerBench _bench = HandlerBench.WithMaxPartitions(3);
     private readonly TopicImage _topic;
     private readonly FakePartition[] _partitions;
 

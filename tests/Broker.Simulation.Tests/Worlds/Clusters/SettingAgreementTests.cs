@@ -14,12 +14,10 @@ public sealed class SettingAgreementTests
     private const string Retention = "log.retention.ms", Forever = $"{Retention}=-1";
     private const string Authorizer = "authorizer.class.name=StandardAuthorizer";
 
-    [Theory]
-    [InlineData(12)]
-    [InlineData(13)]
-    public void A_broker_that_keeps_more_counts_while_it_is_down(int level)
+    [Fact]
+    public void A_broker_that_keeps_more_counts_while_it_is_down()
     {
-        using var cluster = new Cluster(level, [], [], [], [Forever]);
+        using var cluster = new Cluster([], [], [], [Forever]);
         cluster.End(4);
         cluster.Write();
         cluster.AssertKept();
@@ -30,7 +28,7 @@ public sealed class SettingAgreementTests
     [Fact]
     public void The_value_of_a_broker_that_is_unregistered_stays_until_a_command_lowers_it()
     {
-        using var cluster = new Cluster(13, [], [], [], [Forever]);
+        using var cluster = new Cluster([], [], [], [Forever]);
         cluster.End(4);
         cluster.Write();
         cluster.Change(Unregister);
@@ -44,7 +42,7 @@ public sealed class SettingAgreementTests
     [Fact]
     public void A_rolling_restart_from_files_without_the_line_lowers_nothing()
     {
-        using var cluster = new Cluster(13, [Forever], [Forever], [Forever]);
+        using var cluster = new Cluster([Forever], [Forever], [Forever]);
         Assert.Empty(cluster.Warnings);
         cluster.Write();
         foreach (int broker in Enumerable.Range(1, 3))
@@ -68,7 +66,7 @@ public sealed class SettingAgreementTests
     [Fact]
     public void A_request_that_replaces_all_configs_does_not_lower_one_that_it_omits()
     {
-        using var cluster = new Cluster(13, [], [], []);
+        using var cluster = new Cluster([], [], []);
         cluster.Configure(BrokerId.None, Retention, "-1");
         cluster.Write();
         cluster.Configure(BrokerId.None, "message.max.bytes", "500000", replacesAll: true);
@@ -78,7 +76,7 @@ public sealed class SettingAgreementTests
     [Fact]
     public void A_config_of_one_broker_applies_on_all_until_it_is_deleted()
     {
-        using var cluster = new Cluster(13, [], [], [], []);
+        using var cluster = new Cluster([], [], [], []);
         cluster.Configure(new(4), Retention, "-1");
         cluster.Write();
         cluster.AssertKept();
@@ -91,7 +89,7 @@ public sealed class SettingAgreementTests
     [Fact]
     public void A_broker_whose_config_keeps_more_than_that_of_all_brokers_is_not_unregistered()
     {
-        using var cluster = new Cluster(13, [], [], [], []);
+        using var cluster = new Cluster([], [], [], []);
         cluster.Configure(BrokerId.None, Retention, "1000");
         cluster.Configure(new(4), Retention, "-1");
         cluster.End(4);
@@ -106,43 +104,24 @@ public sealed class SettingAgreementTests
     }
 
     [Fact]
-    public void After_finalize_the_values_of_a_stopped_broker_survive_restarts_of_the_others()
+    public void A_dynamic_config_overrides_the_agreed_value_while_it_is_set()
     {
-        using var cluster = new Cluster(12, [], [], [], [Forever]);
-        cluster.Change(each => each.RaiseFeatureLevelAsync(13, false, RoutedWorld.Caller.Timeout, default));
-        cluster.World.RunFor(TimeSpan.FromSeconds(5));
-        cluster.End(4);
-        cluster.Write();
-        foreach (int broker in Enumerable.Range(1, 3))
-            cluster.Restart(broker);
-
-        cluster.AssertKept();
-    }
-
-    [Theory]
-    [InlineData(12)]
-    [InlineData(13)]
-    public void A_dynamic_config_overrides_the_agreed_value_while_it_is_set(int level)
-    {
-        using var cluster = new Cluster(level, [], [], [Forever]);
+        using var cluster = new Cluster([], [], [Forever]);
         cluster.Configure(BrokerId.None, Retention, "1000");
         cluster.Write();
         cluster.AssertDeleted();
         Assert.Empty(cluster.Warnings);
 
-        // It reads the static values of the others while the dynamic config hides them.
         cluster.Restart(1);
         cluster.Configure(BrokerId.None, Retention, null);
         cluster.Write();
         cluster.AssertKept();
     }
 
-    [Theory]
-    [InlineData(12)]
-    [InlineData(13)]
-    public void A_broker_without_the_authorizer_is_reported_and_still_learns_the_settings(int level)
+    [Fact]
+    public void A_broker_without_the_authorizer_is_reported_and_still_learns_the_settings()
     {
-        using var cluster = new Cluster(level, [], [Authorizer, Forever], [Authorizer, Forever]);
+        using var cluster = new Cluster([], [Authorizer, Forever], [Authorizer, Forever]);
 
         string warning = Assert.Single(cluster.Warnings);
         Assert.Contains("authorizer.class.name (empty on broker 1; StandardAuthorizer on brokers 2, 3;", warning);
@@ -159,14 +138,13 @@ public sealed class SettingAgreementTests
         private readonly RoutedWorld _routed;
         private Destination? _topic;
 
-        public Cluster(int level, params string[][] settings)
+        public Cluster(params string[][] settings)
         {
             World = new(seed: 2, new WorldOptions
             {
                 Brokers = settings.Length,
                 HasNemesis = false,
                 HasClients = false,
-                FoundingLevel = level,
                 Settings = [$"{Retention}=1000"],
             });
             foreach ((BrokerSeat seat, string[] own) in World.Seats.Zip(settings))

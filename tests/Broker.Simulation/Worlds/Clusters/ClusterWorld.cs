@@ -89,7 +89,7 @@ internal sealed class ClusterWorld : World
 
     public LeadershipOptions Leadership { get; init; }
 
-    /// <summary>reassignment.concurrent.partitions</summary>
+    /// <summary>How many partitions each leader copies to new replicas at a time.</summary>
     public int MovesAtOnce { get; init; } = 8;
 
     /// <summary>

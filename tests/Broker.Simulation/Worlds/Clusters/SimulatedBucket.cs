@@ -17,7 +17,7 @@ namespace Broker.Simulation.Worlds.Clusters;
 internal sealed class SimulatedBucket
 {
     public const string Settings = """
-        "remote.storage.url": "s3://simulated/cluster", "remote.storage.request.timeout.ms": 1000,
+        "remote.storage.url": "s3://simulated/cluster",
         """;
 
     private const long Millisecond = EventQueue.TicksPerMillisecond;
@@ -77,6 +77,7 @@ internal sealed class SimulatedBucket
     /// <summary>Small objects and short delays, so that pages, merges and deletions race with reads.</summary>
     public BrokerOptions Configure(BrokerOptions options) => options with
     {
+        RemoteStorage = options.RemoteStorage with { RequestTimeout = TimeSpan.FromSeconds(1) },
         RemoteLog = options.RemoteLog with
         {
             ObjectBytes = 2048 << (_world.Seed % 4),

@@ -85,8 +85,10 @@ internal sealed class Site : IMetadataStore
             "remote.storage.url=s3://simulated/cluster", "log.retention.check.interval.ms=1000",
             "balancer.enable=false", "allow.insecure.listeners=true", .. settings,
         ];
-        return BrokerOptionsLoader.Load("simulated", "{}", [], [.. all.Select(each => $"--{each}")]) with
+        BrokerOptions loaded = BrokerOptionsLoader.Load("simulated", "{}", [], [.. all.Select(each => $"--{each}")]);
+        return loaded with
         {
+            RemoteStorage = loaded.RemoteStorage with { RequestTimeout = _world.StoreTimeout },
             DiskReserveBytes = 0,
             DiskStallTimeout = TimeSpan.Zero,
             JournalBytes = _world.JournalBytes,

@@ -18,17 +18,14 @@ internal sealed class SiteWorld : World
     {
         HostOptions = DrawHostOptions();
         Lease = TimeSpan.FromSeconds(Queue.Chance(0.25) ? Queue.Draw(4, 30) : 0);
-        string[] common =
-        [
-            $"site.lease.ms={Lease.TotalMilliseconds}",
-            $"remote.storage.request.timeout.ms={OneOf(1000, 5000, 30_000)}",
-        ];
+        StoreTimeout = TimeSpan.FromMilliseconds(OneOf(1000, 5000, 30_000));
+        string lease = $"site.lease.ms={Lease.TotalMilliseconds}";
         History = new SiteHistory(Queue);
         Bucket = new SiteBucket(Queue, History);
-        East = new Site(this, "east", firstId: 1, [.. common, "log.retention.ms=-1"]);
+        East = new Site(this, "east", firstId: 1, [lease, "log.retention.ms=-1"]);
         West = new Site(
             this, "west", firstId: OneOf(1, 11),
-            [.. common, "site.standby=true", $"log.retention.ms={OneOf(-1, -1, 3_600_000)}"]);
+            [lease, "site.standby=true", $"log.retention.ms={OneOf(-1, -1, 3_600_000)}"]);
         Ledger = new WriteLedger(this);
         Clients = new SiteClients(this);
         Faults = new SiteNemesis(this);
@@ -42,6 +39,8 @@ internal sealed class SiteWorld : World
     public ReplicaHostOptions HostOptions { get; }
 
     public TimeSpan Lease { get; }
+
+    public TimeSpan StoreTimeout { get; }
 
     /// <summary>The site that creates the cluster.</summary>
     public Site East { get; }
