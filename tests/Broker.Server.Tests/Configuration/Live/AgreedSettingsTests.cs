@@ -61,11 +61,11 @@ public sealed class AgreedSettingsTests
     [InlineData("--log.cleanup.policy=compact,delete", "--log.cleanup.policy=delete,compact")]
     [InlineData("--log.cleaner.min.cleanable.ratio=0.50", "")]
     [InlineData("--log.cleaner.backoff.ms=9", "")]
-    [InlineData("--default.replication.factor=1", "")]
+    [InlineData("--default.replication.factor=3", "")]
     [InlineData("--auto.create.topics.enable=True", "--auto.create.topics.enable=true")]
     [InlineData("--super.users=User:a;User:b", "--super.users=User:b;User:a")]
     [InlineData("--sasl.enabled.mechanisms=SCRAM-SHA-512,SCRAM-SHA-256", "")]
-    [InlineData("--broker.rack=a --tail.cache.bytes=5 --peer.secret=0123456789abcdef", "")]
+    [InlineData("--broker.rack=a --disk.reserve.bytes=5 --peer.secret=0123456789abcdef", "")]
     [InlineData(
         "--authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer",
         "--authorizer.class.name=StandardAuthorizer")]
