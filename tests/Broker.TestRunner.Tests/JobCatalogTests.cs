@@ -63,7 +63,9 @@ public sealed class JobCatalogTests
            let source = File.ReadAllText(file)
            let space = Regex.Match(source, @"^namespace ([\w.]+);", RegexOptions.Multiline).Groups[1].Value
            where space.StartsWith(suite.FullName, StringComparison.Ordinal)
+           // A class may inherit its tests from another class of its file.
+           from type in Regex.Matches(source, @"^(?:public|internal) (?:\w+ )*class (\w+)", RegexOptions.Multiline)
            from method in Regex.Matches(source, @"(?:public|internal) (?:async )?(?:void|Task|Property) (\w+)\(")
-           select $"{space}.{Path.GetFileNameWithoutExtension(file)}.{method.Groups[1].Value}",
+           select $"{space}.{type.Groups[1].Value}.{method.Groups[1].Value}",
     ];
 }
