@@ -410,7 +410,7 @@ public sealed class BrokerNode
         MonitorHeap(parts, control, work);
         work.Add(control.Liveness.RunAsync);
         work.Add(control.Images.RunAsync);
-        work.Add(stopping => parts.Floor.RunAsync(parts.Log, control.Watch, stopping));
+        work.Add(stopping => parts.Floor.RunAsync(control.Decisions, control.Watch, stopping));
         await JoinClusterAsync(parts, control, admission, work, stop);
         await using (replicas = new NodeReplicas(parts, control, _options, _environment, Fail))
         {

@@ -65,6 +65,18 @@ internal sealed class DecisionQueue(BrokerId self, IMetadataLog log, RecordRevie
         }
     }
 
+    /// <summary>
+    /// Returns whether this broker has committed the raise to <see cref="FeatureLevel.Floor"/>. A broker appears as the
+    /// leader only once it has applied its whole log, which may end with an earlier leader's raise.
+    /// </summary>
+    public async Task<bool> RaiseToFloorAsync(CancellationToken cancellation)
+    {
+        MetadataLeadership leadership = log.Leadership;
+        return leadership.Leader == self && log.Image.Level < FeatureLevel.Floor
+            && await log.ProposeAsync(leadership.Term, [new FeatureLevelRaised(FeatureLevel.Floor)], cancellation)
+                is { Status: ProposeStatus.Committed };
+    }
+
     private bool IsLeader(MetadataLeadership leadership) =>
         leadership.Leader == self && log.Image.Level >= FeatureLevel.Floor;
 

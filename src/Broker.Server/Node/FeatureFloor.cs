@@ -1,5 +1,4 @@
 using Broker.Metadata;
-using Broker.Model;
 using Broker.Replication;
 using Broker.Server.Controller;
 using Microsoft.Extensions.Logging;
@@ -53,7 +52,7 @@ internal sealed partial class FeatureFloor
 
     private bool IsBelow => _mesh.Versions.RefusesOldPeers;
 
-    public async Task RunAsync(IMetadataLog log, MetadataWatch watch, CancellationToken stopping)
+    public async Task RunAsync(DecisionQueue decisions, MetadataWatch watch, CancellationToken stopping)
     {
         if (!IsBelow)
             await watch.UntilAsync(image => !image.ClusterId.IsEmpty, Timeout.InfiniteTimeSpan, stopping);
@@ -72,8 +71,8 @@ internal sealed partial class FeatureFloor
                     LogWaiting(_logger, logged = obstacle);
             }
 
-            if (IsBelow && !MayHaveOldPeers)
-                await RaiseAsync(log, stopping);
+            if (IsBelow && !MayHaveOldPeers && await decisions.RaiseToFloorAsync(stopping))
+                LogRaised(_logger, _level, FeatureLevel.Floor);
             await watch.UntilAsync(IsAtFloor, Interval, stopping);
         }
 
@@ -89,20 +88,6 @@ internal sealed partial class FeatureFloor
         _level = level;
         _mesh.Versions.RefusesOldPeers = true;
         LogBelow(_logger, level, FeatureLevel.Floor);
-    }
-
-    // A broker appears as the leader only once it has applied its whole log, which may end with an earlier raise.
-    private async Task RaiseAsync(IMetadataLog log, CancellationToken stopping)
-    {
-        MetadataLeadership leadership = log.Leadership;
-        if (leadership.Leader != _mesh.Self.Broker || IsAtFloor(log.Image))
-            return;
-
-        int from = log.Image.Level;
-        ProposeOutcome outcome =
-            await log.ProposeAsync(leadership.Term, [new FeatureLevelRaised(FeatureLevel.Floor)], stopping);
-        if (outcome.Status == ProposeStatus.Committed)
-            LogRaised(_logger, from, FeatureLevel.Floor);
     }
 
     [LoggerMessage(2350, LogLevel.Information,

@@ -65,7 +65,7 @@ internal sealed class NodeControl
         {
             MayApply = new TopologyAccess(authorizer).MayApply,
         };
-        var decisions =
+        DecisionQueue decisions = Decisions =
             new DecisionQueue(identity.Broker, log, (image, records) => MetadataReview.Refuse(image, records, Reviews))
             {
                 Keeper = new(LiveOptions),
@@ -165,6 +165,8 @@ internal sealed class NodeControl
     public LiveOptions LiveOptions { get; }
 
     public ReviewContext Reviews { get; }
+
+    public DecisionQueue Decisions { get; }
 
     public StateBudgets Budgets { get; }
 

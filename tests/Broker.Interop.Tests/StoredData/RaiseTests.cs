@@ -11,7 +11,7 @@ using static Broker.Interop.Tests.StoredData.StoredCluster;
 
 namespace Broker.Interop.Tests.StoredData;
 
-/// <summary>Brokers are killed while they raise the data of an old release to <see cref="FeatureLevel.Floor"/>.</summary>
+/// <summary>Brokers are killed while they raise old data to <see cref="FeatureLevel.Floor"/>.</summary>
 public sealed class RaiseTests
 {
     private const string Elected = "Elected metadata leader";
