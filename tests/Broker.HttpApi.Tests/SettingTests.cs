@@ -1,5 +1,4 @@
 using System.Text.Json.Nodes;
-using Broker.Client;
 
 namespace Broker.HttpApi.Tests;
 

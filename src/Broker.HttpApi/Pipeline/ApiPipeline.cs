@@ -1,7 +1,6 @@
 using System.Globalization;
 using Broker.HttpApi.Errors;
 using Broker.HttpApi.Management;
-using Broker.Metadata;
 using Broker.Server;
 using Broker.Server.Configuration;
 using Broker.Server.Http;

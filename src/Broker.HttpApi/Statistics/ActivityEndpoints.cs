@@ -3,7 +3,6 @@ using System.Globalization;
 using Broker.HttpApi.Endpoints;
 using Broker.HttpApi.Errors;
 using Broker.HttpApi.Pipeline;
-using Broker.Metadata;
 using Broker.Model;
 using Broker.Model.Acls;
 using Broker.Protocol;

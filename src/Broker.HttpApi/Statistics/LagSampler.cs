@@ -1,5 +1,4 @@
 using Broker.HttpApi.Pipeline;
-using Broker.Metadata;
 using Broker.Server.Configuration;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;

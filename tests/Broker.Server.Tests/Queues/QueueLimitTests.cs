@@ -1,5 +1,4 @@
 using Broker.Client;
-using Broker.Metadata;
 using Broker.Protocol;
 using Broker.Server.Queues.State;
 using Broker.Testing;

@@ -96,11 +96,6 @@ internal sealed partial class PolicyPattern
         return true;
     }
 
-    /// <summary>The feature level from which every broker can match it.</summary>
-    /// <param name="pattern">It has passed <see cref="Check"/>.</param>
-    public static int LevelOf(string pattern) =>
-        Of(pattern)._terms.Exists(each => each.Term.HasLookarounds) ? FeatureLevel.Lookarounds : FeatureLevel.Policies;
-
     /// <summary>The expressions that need an automaton.</summary>
     public static IEnumerable<string> AutomataOf(string pattern) =>
         from each in Of(pattern)._terms where each.Term.Texts is null select each.Term.Expression;
@@ -138,8 +133,6 @@ internal sealed partial class PolicyPattern
     /// <param name="Texts">Null unless the expression is only these alternatives, which need no automaton.</param>
     private sealed record Term(string Expression, string[]? Texts, bool IsAtStart, bool IsAtEnd)
     {
-        public bool HasLookarounds => Texts is null && Compile().Target is LookaroundAutomaton;
-
         public static Term Of(string expression)
         {
             // An empty last alternative is not captured.

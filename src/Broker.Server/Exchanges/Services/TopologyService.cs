@@ -1,4 +1,3 @@
-using Broker.Metadata;
 using Broker.Metadata.Exchanges;
 using Broker.Metadata.Fields;
 using Broker.Server.Queues.DeadLetters;

@@ -1,4 +1,3 @@
-using Broker.Metadata;
 using Broker.Model;
 using Broker.Protocol;
 using Broker.Replication;

@@ -1,4 +1,3 @@
-using Broker.Metadata;
 using Broker.Protocol;
 using Broker.Server.Groups.Consumer;
 using Broker.Server.Groups.Log;

@@ -1,4 +1,3 @@
-using Broker.Metadata;
 using Broker.Model.Acls;
 using Broker.Protocol;
 using Broker.Protocol.Admin;

@@ -1,4 +1,3 @@
-using Broker.Metadata;
 using Broker.Model;
 using Broker.Model.Acls;
 using Broker.Protocol;

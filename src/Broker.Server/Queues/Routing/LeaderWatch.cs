@@ -1,4 +1,3 @@
-using Broker.Metadata;
 using Broker.Server.Routing.Calls;
 using Broker.Server.Timing;
 using Broker.Storage;

@@ -7,7 +7,6 @@ using Broker.Server.Configuration;
 using Broker.Server.Controller;
 using Broker.Server.Partitions;
 using Broker.Server.Partitions.Transactions;
-using Broker.Server.Queues.Consumers;
 using Broker.Server.Queues.Selectors;
 using Broker.Server.Queues.State;
 using Broker.Server.Security;

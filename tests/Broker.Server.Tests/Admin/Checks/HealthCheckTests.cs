@@ -1,8 +1,4 @@
-using System.Text.Json;
-using Broker.Model;
 using Broker.Protocol.Admin.Health;
-using Broker.Server.Routing;
-using Broker.Server.Routing.Inspection;
 using Broker.Server.Security;
 using Broker.Server.Services;
 using Broker.Testing;
