@@ -1,4 +1,3 @@
-using System.Text.Json.Nodes;
 
 namespace Broker.HttpApi.Tests;
 
