@@ -45,7 +45,7 @@ public sealed class ApiVersionsHandlerTests : IDisposable
         ApiVersionsResponse response = await _bench.AskAsync(request, version);
         string[] expected = !told ? [] :
         [
-            "broker.version 1-14", "transaction.version 1-2", "group.version 1-1", "share.version 1-1",
+            "broker.version 13-14", "transaction.version 1-2", "group.version 1-1", "share.version 1-1",
             "streams.version 1-1",
         ];
         Assert.Equal(
