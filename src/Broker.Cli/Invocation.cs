@@ -5,6 +5,7 @@ using Broker.Cli.Commands.Migration;
 using Broker.Cli.Output;
 using Broker.Client;
 using Broker.Client.SchemaRegistry;
+using Broker.Protocol.Input;
 using Broker.Schemas;
 using Broker.Server;
 using Broker.Server.Configuration;
@@ -32,7 +33,9 @@ internal static class Invocation
     public static async Task<int> RunAsync(RootCommand root, string[] args)
     {
         using var console = new Utf8Console();
-        ParseResult parsed = root.Parse(args);
+
+        // The parser would replace an argument such as @alice with the content of that file, of any size.
+        ParseResult parsed = root.Parse(args, new ParserConfiguration { ResponseFileTokenReplacer = null });
 
         // Help and chaos reports have their own layout, and show no text of other users.
         InvocationConfiguration configuration = new()
@@ -70,7 +73,8 @@ internal static class Invocation
                 Console.Error.WriteLine("Set basic.auth.user.info=USER:PASSWORD in the profile.");
             return Failed;
         }
-        catch (Exception e) when (e is UsageException or FormatException or ArgumentException or ConfigurationException)
+        catch (Exception e) when (
+            e is UsageException or FormatException or ArgumentException or ConfigurationException or InputException)
         {
             return Report(e, Misused);
         }

@@ -68,10 +68,6 @@ internal abstract class ParsedSchema
         };
     }
 
-    /// <summary>The text of a schema file in UTF-8 or UTF-16, with or without a byte order mark.</summary>
-    /// <exception cref="SchemaException">The file is too large or has another encoding.</exception>
-    public static string DecodeFile(ReadOnlySpan<byte> bytes) => SchemaSource.Decode(bytes);
-
     /// <summary>
     /// A hash that is equal for all spellings of a schema, such as a file and the text that a client prints for it.
     /// It covers the content of references. It parses the schema again, and may differ between releases.

@@ -306,7 +306,7 @@ public sealed class BadInputTests
             try
             {
                 schema = ParsedSchema.Parse(
-                    format, binary ? Convert.ToBase64String(mutated) : ParsedSchema.DecodeFile(mutated));
+                    format, binary ? Convert.ToBase64String(mutated) : Encoding.UTF8.GetString(mutated));
             }
             catch (SchemaException)
             {

@@ -1,4 +1,3 @@
-using System.Text;
 using static Broker.Schemas.Tests.Samples;
 
 namespace Broker.Schemas.Tests;
@@ -7,25 +6,14 @@ public sealed class ParsedSchemaTests
 {
     [Theory]
     [MemberData(nameof(Formats), MemberType = typeof(Samples))]
-    internal void Encodings_line_ends_and_comments_do_not_change_a_schema(SchemaFormat format)
+    internal void Byte_order_marks_line_ends_and_comments_do_not_change_a_schema(SchemaFormat format)
     {
         string text = Of(format).Schema;
         string untidy = "// für Kunden\r\n" + text.Replace("\n", " /* note */ // more\r\n\t") + "\r\n\r\n// end";
         var clean = ParsedSchema.Parse(format, text);
         Assert.Equal(clean.Fingerprint, ParsedSchema.Parse(format, "\uFEFF" + untidy).Fingerprint);
-        foreach (var encoding in new[] { Encoding.UTF8, Encoding.Unicode, Encoding.BigEndianUnicode })
-        {
-            foreach (string start in new[] { "", "\uFEFF" })
-            {
-                string decoded = ParsedSchema.DecodeFile(encoding.GetBytes(start + untidy));
-                Assert.Equal(clean.Canonical, ParsedSchema.Parse(format, decoded).Canonical);
-            }
-        }
+        Assert.Equal(clean.Canonical, ParsedSchema.Parse(format, untidy).Canonical);
     }
-
-    [Fact]
-    public void A_file_in_a_legacy_encoding_is_refused_at_the_character() => AssertRefused(
-        () => ParsedSchema.DecodeFile(Encoding.Latin1.GetBytes("{\n\"für\"")), "line 2, column 3: the file is neither");
 
     [Theory]
     [MemberData(nameof(Formats), MemberType = typeof(Samples))]

@@ -34,6 +34,21 @@ internal class CheckCommand : Command
         Console.WriteLine($"report: {Path.Combine(folder, ReportFolder.PageName)}");
     }
 
+    private static Report Check(RunFacts facts, string file)
+    {
+        try
+        {
+            return Report.Of(facts, HistoryFile.Read(file));
+        }
+        catch (Exception e) when (e.GetBaseException() is OutOfMemoryException)
+        {
+            long heapMiB = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes >> 20;
+            throw new InvalidDataException(
+                $"{file} needs more memory than the heap limit of {heapMiB} MiB; raise the container's "
+                + "memory limit or DOTNET_GCHeapHardLimit");
+        }
+    }
+
     private int Check(ParseResult parsed)
     {
         string path = parsed.GetRequiredValue(_history).FullName;
@@ -47,8 +62,7 @@ internal class CheckCommand : Command
             facts = facts with { Promises = facts.Promises with { Unavailability = promised } };
         }
 
-        History history = HistoryFile.Read(file);
-        Report report = Report.Of(facts, history);
+        Report report = Check(facts, file);
         ReportFolder.WriteVerdict(folder, report);
         Print(parsed, report, folder);
         return report.ExitCode;

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Text.RegularExpressions;
 using Broker.Chaos.Clusters;
+using Broker.Protocol.Input;
 
 namespace Broker.Chaos.Programs;
 
@@ -36,13 +37,18 @@ internal sealed partial class IdQuery(UserCommand command, Func<long> clock, Fun
                 return false;
 
             // A shell pipeline hides the exit code of its first command.
-            string[] lines = LinesOf(output);
+            string[] lines = LinesOf(InputText.Decode(output, "its output"));
             string? error =
                 lines is [] && _hasPrinted ? "printed no id, although it did before" : accept(lines, started);
             if (error is not null)
                 command.Reject(error);
             _hasPrinted |= error is null && lines is not [];
             return error is null;
+        }
+        catch (InputException e)
+        {
+            command.Reject($"failed: {e.Message}");
+            return false;
         }
         finally
         {

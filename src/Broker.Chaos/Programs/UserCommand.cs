@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Text.RegularExpressions;
 using Broker.Chaos.Clusters;
 using Broker.Chaos.Reports;
+using Broker.Protocol.Input;
 
 namespace Broker.Chaos.Programs;
 
@@ -53,7 +54,7 @@ internal sealed partial class UserCommand(string option, string script, string f
     /// <param name="id">Replaces <see cref="RecordIds.Placeholder"/> in the command.</param>
     /// <param name="input">The path of its standard input, and a task that ends with that input.</param>
     /// <returns>Its standard output, or null if it failed.</returns>
-    public async Task<string?> RunAsync(
+    public async Task<byte[]?> RunAsync(
         CancellationToken token, long? id = null, (string Path, Task Written)? input = null)
     {
         if (Failure is not null)
@@ -70,7 +71,7 @@ internal sealed partial class UserCommand(string option, string script, string f
             if (input is { Written.IsCompleted: false } || IsBlocked())
                 started = Stopwatch.GetTimestamp();
             if (new FileInfo(OutputFile).Length + new FileInfo(ErrorFile).Length > MaxOutputBytes)
-                return Fail($"printed more than {MaxOutputBytes >> 20} MiB", isFinal: true);
+                return FailTooLarge();
             if (process.IsRunning && Stopwatch.GetElapsedTime(started) > timeout)
                 return Fail($"did not exit within {Text.Of(timeout)} (--idle-timeout)", isFinal: true);
         }
@@ -80,10 +81,13 @@ internal sealed partial class UserCommand(string option, string script, string f
         if (code != 0)
             return Fail($"exited with code {code}; {LaunchedProcess.Tail(ErrorFile)}", isFinal: cannotRun);
         LastError = null;
-        return await File.ReadAllTextAsync(OutputFile, token);
+        using Stream output = File.OpenRead(OutputFile);
+        return SmallFile.Read(output, MaxOutputBytes) ?? FailTooLarge();
     }
 
-    private string? Fail(string error, bool isFinal)
+    private byte[]? FailTooLarge() => Fail($"printed more than {MaxOutputBytes >> 20} MiB", isFinal: true);
+
+    private byte[]? Fail(string error, bool isFinal)
     {
         Reject(error);
         if (isFinal)

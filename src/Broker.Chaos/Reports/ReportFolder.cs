@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Broker.Chaos.Histories.Formats;
+using Broker.Protocol.Input;
 
 namespace Broker.Chaos.Reports;
 
@@ -61,9 +62,7 @@ internal static class ReportFolder
         {
             if (!File.Exists(path))
                 return new RunFacts();
-            if (new FileInfo(path).Length > 4 << 20)
-                throw new JsonException("it exceeds 4 MiB");
-            return JsonSerializer.Deserialize(File.ReadAllText(path), ReportJson.Default.RunFacts) is
+            return JsonSerializer.Deserialize(SmallFile.ReadText(path), ReportJson.Default.RunFacts) is
             { Workload: not null, Client: not null, Faults.IsDefault: false, Promises: not null } facts
                 ? facts
                 : throw new JsonException("workload, client, faults or promises is missing");

@@ -2,6 +2,7 @@ using System.Globalization;
 using Broker.Chaos.Clusters;
 using Broker.Chaos.Commands;
 using Broker.Chaos.Yaml;
+using Broker.Protocol.Input;
 using YamlDotNet.Core;
 using Node = Broker.Chaos.Yaml.Node;
 
@@ -17,15 +18,15 @@ internal sealed class YamlReader(string path)
     private readonly List<(long Line, string Text)> _errors = [];
 
     /// <exception cref="ClusterException">The file is missing, or is not one YAML document.</exception>
+    /// <exception cref="InputException">The file is not text.</exception>
     public Node Load()
     {
-        if (!Path.Exists(path) || Directory.Exists(path))
+        if (!Path.Exists(path))
             throw new ClusterException($"the scenario file {path} does not exist");
-        using StreamReader file = new(path);
-        char[] buffer = new char[MaxBytes];
-        string text = new(buffer, 0, file.ReadBlock(buffer));
-        if (text.Length == MaxBytes || text.Contains('\0', StringComparison.Ordinal))
-            throw new ClusterException($"{path}: expected a YAML file in UTF-8 of less than 1 MiB");
+        using Stream file = SmallFile.Open(path);
+        byte[] bytes = SmallFile.Read(file, MaxBytes)
+            ?? throw new ClusterException($"{path} exceeds {MaxBytes >> 20} MiB, the limit for a scenario; split it");
+        string text = InputText.Decode(bytes, path);
 
         // Web pages and word processors indent with no-break spaces, which YAML takes for text.
         string[] lines = text.ReplaceLineEndings("\n").Split('\n');

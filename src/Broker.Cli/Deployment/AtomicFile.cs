@@ -1,3 +1,5 @@
+using Broker.Protocol.Input;
+
 namespace Broker.Cli.Deployment;
 
 /// <summary>Replaces files so that a reader, such as a running broker, sees the old or the new content.</summary>
@@ -6,7 +8,14 @@ internal static class AtomicFile
     private const UnixFileMode Private = UnixFileMode.UserRead | UnixFileMode.UserWrite;
 
     /// <summary>Null if the file does not exist.</summary>
-    public static byte[]? Read(string path) => File.Exists(path) ? File.ReadAllBytes(path) : null;
+    public static byte[]? Read(string path) => File.Exists(path) ? SmallFile.ReadBytes(path) : null;
+
+    /// <summary>Whether the file exists with this content, which may be of any size.</summary>
+    public static bool Has(string path, byte[] content)
+    {
+        using FileStream? file = File.Exists(path) ? File.OpenRead(path) : null;
+        return file is not null && AreEqual(SmallFile.Read(file, content.Length), content);
+    }
 
     public static bool AreEqual(byte[]? left, byte[]? right) =>
         left is not null && right is not null && left.AsSpan().SequenceEqual(right);
@@ -14,7 +23,7 @@ internal static class AtomicFile
     /// <summary>Writes a file that only its owner can read. Returns false if it already has this content.</summary>
     public static bool Write(string path, byte[] content)
     {
-        if (AreEqual(Read(path), content))
+        if (Has(path, content))
             return false;
 
         File.Move(Stage(path, content), path, overwrite: true);

@@ -1,5 +1,6 @@
 using System.Security.Cryptography.X509Certificates;
 using Broker.Cli.Output;
+using Broker.Protocol.Input;
 using Broker.Protocol.Security;
 using Broker.Server.Configuration;
 
@@ -45,7 +46,7 @@ internal static class Bundle
         if (errors.Length > 0)
             throw new ConfigurationException(errors);
 
-        string text = ConfigText.Decode(config);
+        string text = InputText.Decode(config, name);
         foreach ((string file, string path) in files)
         {
             // A path ends with its value, or with the colon of a config provider.

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Security.Cryptography;
 using System.Text;
+using Broker.Protocol.Input;
 
 namespace Broker.Cli.Deployment;
 
@@ -22,7 +23,7 @@ internal sealed record BundleStamp(string Deployment, int Revision)
     {
         IEnumerable<string> lines = settings.Keys.Order(StringComparer.Ordinal).Select(key => $"{key}={settings[key]}")
             .Concat(Bundle.Files(directory).Where(file => file.Key is not (FileName or Bundle.Config))
-                .Select(file => $"{file.Key} {Convert.ToHexString(SHA256.HashData(File.ReadAllBytes(file.Value)))}"));
+                .Select(file => $"{file.Key} {Convert.ToHexString(SHA256.HashData(SmallFile.ReadBytes(file.Value)))}"));
         return Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(string.Join('\n', lines))));
     }
 

@@ -2,7 +2,7 @@ using System.Text;
 using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using Broker.Protocol.Security;
+using Broker.Protocol.Input;
 
 namespace Broker.Cli.Deployment;
 
@@ -25,7 +25,7 @@ internal sealed class SettingsJson
         SettingsJson settings = new();
         try
         {
-            settings.Add("", JsonNode.Parse(ConfigText.Decode(content), documentOptions: options) as JsonObject
+            settings.Add("", JsonNode.Parse(InputText.Decode(content, path), documentOptions: options) as JsonObject
                 ?? throw new JsonException("It is not an object."));
             return settings;
         }

@@ -10,7 +10,7 @@ internal sealed class ConnectionProfile : ClientProfile
     private readonly byte[]? _content;
 
     public ConnectionProfile(string path)
-        : this(path, File.Exists(path)
+        : this(path, Path.Exists(path)
             ? CredentialsFile.Read(path)
             : throw new UsageException($"the connection profile {path} does not exist"))
     {

@@ -9,11 +9,15 @@ internal sealed class InputWarnings(InputFormat? format, string topic)
     private bool _hasSeveralSources;
 
     /// <summary>Checks the first line of a file.</summary>
-    public string? OfFirstLine(ReadOnlyMemory<byte> line) =>
-        format is null or InputFormat.Lines && line.Span.Contains((byte)'\r')
-            ? "a carriage return alone does not end a record; if it should, save the input with LF or CR LF line "
-                + "endings"
-            : null;
+    public string? OfFirstLine(ReadOnlyMemory<byte> line) => format switch
+    {
+        null when line.Span.Contains((byte)0) =>
+            "the line has NUL bytes, which are stored as they are. Save UTF-16 text as UTF-8, or pass --input raw for "
+                + "binary data",
+        null or InputFormat.Lines when line.Span.Contains((byte)'\r') =>
+            "a carriage return alone does not end a record; if it should, save the input with LF or CR LF line endings",
+        _ => null,
+    };
 
     /// <summary>Warns once, at the first record that names a second topic.</summary>
     public string? Of(InputRecord record)

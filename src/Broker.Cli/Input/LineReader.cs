@@ -2,62 +2,51 @@ using System.Buffers;
 using System.IO.Pipelines;
 using System.Runtime.CompilerServices;
 using System.Text;
+using Broker.Protocol.Input;
 
 namespace Broker.Cli.Input;
 
 /// <summary>
-/// Splits input into lines without changing their bytes. A line ends with LF or CR LF. Input that starts with a byte
-/// order mark is Unicode text: the mark is dropped, and UTF-16 and UTF-32 are converted to UTF-8.
+/// Splits input into lines without changing their bytes, because a record need not be text. A line ends with LF or
+/// CR LF. Only input that starts with a byte order mark is text, and its lines are returned in UTF-8.
 /// </summary>
-internal static class LineReader
+internal sealed class LineReader(string name, bool raw)
 {
-    /// <summary>No broker accepts a larger request.</summary>
-    public const int MaxBytes = 1 << 30;
+    /// <summary>
+    /// Twice a producer's buffer, which leaves room for Base64. Less in a small heap, since a line is copied several
+    /// times on its way.
+    /// </summary>
+    public static readonly int DefaultMaxBytes =
+        (int)Math.Clamp(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 8 >> 20, 1, 128) << 20;
 
-    // The mark of UTF-32LE starts with the mark of UTF-16LE, so it comes first.
-    private static readonly Encoding[] Marked =
-    [
-        new UTF32Encoding(bigEndian: false, byteOrderMark: true, throwOnInvalidCharacters: true),
-        new UTF32Encoding(bigEndian: true, byteOrderMark: true, throwOnInvalidCharacters: true),
-        new UnicodeEncoding(bigEndian: false, byteOrderMark: true, throwOnInvalidBytes: true),
-        new UnicodeEncoding(bigEndian: true, byteOrderMark: true, throwOnInvalidBytes: true),
-        Encoding.UTF8,
-    ];
+    public int MaxBytes { get; init; } = DefaultMaxBytes;
 
-    /// <summary>With <paramref name="raw"/>, splits at LF only and keeps marks and carriage returns.</summary>
-    /// <param name="lastLineDelay">How long to wait for a cancellation before a last line that has no end.</param>
-    /// <exception cref="FormatException">A line is too long, or invalid in the encoding of its mark.</exception>
-    public static async IAsyncEnumerable<ReadOnlyMemory<byte>> ReadAsync(
-        Stream input, bool raw, TimeSpan lastLineDelay, [EnumeratorCancellation] CancellationToken token)
+    /// <summary>How long to wait for a cancellation before a last line that has no end.</summary>
+    public TimeSpan LastLineDelay { get; init; }
+
+    /// <summary>Whether the input declares itself to be text.</summary>
+    public static bool IsMarked(ReadOnlySpan<byte> start) =>
+        start is [0xEF, 0xBB, 0xBF, ..] or [0xFF, 0xFE, ..] or [0xFE, 0xFF, ..] or [0, 0, 0xFE, 0xFF, ..];
+
+    /// <summary>Raw input is split at LF only, and keeps its marks and carriage returns.</summary>
+    /// <exception cref="InputException">A line is too long, or invalid in the encoding of its mark.</exception>
+    public async IAsyncEnumerable<ReadOnlyMemory<byte>> ReadAsync(
+        Stream input, [EnumeratorCancellation] CancellationToken token)
     {
         PipeReader pipe = PipeReader.Create(input, new StreamPipeReaderOptions(bufferSize: 64 * 1024));
-        Encoding encoding = raw ? Encoding.UTF8 : await ReadMarkAsync(pipe, token);
-        byte[] newline = encoding.GetBytes("\n");
-        long searched = 0;
-        while (true)
+        IAsyncEnumerable<byte[]> lines = !raw && await StartsWithMarkAsync(pipe, token)
+            ? InputText.ReadLinesAsync(pipe.AsStream(), name, MaxBytes, token).Select(Encoding.UTF8.GetBytes)
+            : SplitAsync(pipe, token);
+        await foreach (byte[] line in lines)
         {
-            ReadResult read = await ReadMoreAsync(pipe, token);
-            ReadOnlySequence<byte> rest = read.Buffer;
-            for (; FindNewline(rest, searched, newline) is { } length; searched = 0)
+            if (line is not [.., (byte)'\n'])
+                await Task.Delay(LastLineDelay, token);
+            yield return line switch
             {
-                byte[] line = ToUtf8(rest.Slice(0, length), encoding);
-                yield return !raw && line is [.., (byte)'\r'] ? line.AsMemory(..^1) : line;
-                rest = rest.Slice(length + newline.Length);
-            }
-
-            if (rest.Length > MaxBytes)
-                throw new FormatException("the line is longer than 1 GiB; split it into smaller records");
-            if (read.IsCompleted)
-            {
-                if (rest.IsEmpty)
-                    yield break;
-                await Task.Delay(lastLineDelay, token);
-                yield return ToUtf8(rest, encoding);
-                yield break;
-            }
-
-            searched = rest.Length - rest.Length % newline.Length;
-            pipe.AdvanceTo(rest.Start, rest.End);
+                [.., (byte)'\r', (byte)'\n'] when !raw => line.AsMemory(..^2),
+                [.., (byte)'\n'] => line.AsMemory(..^1),
+                _ => line,
+            };
         }
     }
 
@@ -65,50 +54,51 @@ internal static class LineReader
     private static Task<ReadResult> ReadMoreAsync(PipeReader pipe, CancellationToken token) =>
         pipe.ReadAsync(token).AsTask().WaitAsync(token);
 
-    // Waits for more input only while it may still be a mark, so that a short first line is not delayed.
-    private static async Task<Encoding> ReadMarkAsync(PipeReader pipe, CancellationToken token)
+    // No mark contains LF, so a short first line is not delayed.
+    private static async Task<bool> StartsWithMarkAsync(PipeReader pipe, CancellationToken token)
     {
         while (true)
         {
             ReadResult read = await ReadMoreAsync(pipe, token);
             byte[] start = read.Buffer.Slice(0, Math.Min(4, read.Buffer.Length)).ToArray();
-            if (read.IsCompleted || !Marked.Any(each => each.Preamble[..^1].StartsWith(start)))
+            if (read.IsCompleted || start.Length == 4 || start.Contains((byte)'\n'))
             {
-                Encoding? found = Array.Find(Marked, each => start.AsSpan().StartsWith(each.Preamble));
-                pipe.AdvanceTo(read.Buffer.GetPosition(found?.Preamble.Length ?? 0));
-                return found ?? Encoding.UTF8;
+                pipe.AdvanceTo(read.Buffer.Start);
+                return IsMarked(start);
             }
 
             pipe.AdvanceTo(read.Buffer.Start, read.Buffer.End);
         }
     }
 
-    // In UTF-16 and UTF-32 the bytes of a newline can also span two other characters.
-    private static long? FindNewline(ReadOnlySequence<byte> bytes, long from, byte[] newline)
+    /// <summary>Returns each line with its LF.</summary>
+    private async IAsyncEnumerable<byte[]> SplitAsync(PipeReader pipe, [EnumeratorCancellation] CancellationToken token)
     {
-        var reader = new SequenceReader<byte>(bytes);
-        reader.Advance(from);
-        for (; reader.TryAdvanceTo(newline[0], advancePastDelimiter: false); reader.Advance(1))
+        (long searched, long number) = (0, 1);
+        while (true)
         {
-            if (reader.Consumed % newline.Length == 0 && reader.IsNext(newline))
-                return reader.Consumed;
+            ReadResult read = await ReadMoreAsync(pipe, token);
+            ReadOnlySequence<byte> rest = read.Buffer;
+            for (; rest.Slice(searched).PositionOf((byte)'\n') is { } end; (searched, number) = (0, number + 1))
+            {
+                ReadOnlySequence<byte> line = rest.Slice(0, rest.GetPosition(1, end));
+                yield return line.Length - 1 <= MaxBytes ? line.ToArray() : throw TooLong();
+                rest = rest.Slice(line.End);
+            }
+
+            if (rest.Length > MaxBytes)
+                throw TooLong();
+            if (read.IsCompleted)
+            {
+                if (!rest.IsEmpty)
+                    yield return rest.ToArray();
+                yield break;
+            }
+
+            searched = rest.Length;
+            pipe.AdvanceTo(rest.Start, rest.End);
         }
 
-        return null;
-    }
-
-    private static byte[] ToUtf8(ReadOnlySequence<byte> line, Encoding encoding)
-    {
-        try
-        {
-            byte[] bytes = line.ToArray();
-            return encoding is UTF8Encoding ? bytes : Encoding.Convert(encoding, Encoding.UTF8, bytes);
-        }
-        catch (DecoderFallbackException)
-        {
-            throw new FormatException(
-                $"the input starts with a {encoding.WebName} byte order mark, but this line is not valid "
-                + $"{encoding.WebName}; fix the text, or use --input raw for binary data");
-        }
+        InputException TooLong() => InputText.LineTooLong(name, number, MaxBytes);
     }
 }

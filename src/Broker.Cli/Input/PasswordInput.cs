@@ -1,5 +1,4 @@
-using System.Text;
-using Broker.Protocol.Security;
+using Broker.Protocol.Input;
 
 namespace Broker.Cli.Input;
 
@@ -9,7 +8,7 @@ internal static class PasswordInput
     public static async Task<string> ReadAsync(CancellationToken token)
     {
         if (Console.IsInputRedirected)
-            return await Task.Run(ReadLine, token).WaitAsync(token);
+            return await Task.Run(() => ReadLineAsync(token), token).WaitAsync(token);
 
         string password = await Task.Run(() => Prompt("Password: "), token).WaitAsync(token);
         return password == await Task.Run(() => Prompt("Repeat it: "), token).WaitAsync(token)
@@ -17,17 +16,14 @@ internal static class PasswordInput
             : throw new UsageException("the passwords differ");
     }
 
-    private static string ReadLine()
+    private static async Task<string> ReadLineAsync(CancellationToken token)
     {
-        using var input = new StreamReader(Console.OpenStandardInput());
-        StringBuilder line = new();
-        for (int next; (next = input.Read()) is not (-1 or '\r' or '\n'); line.Append((char)next))
-        {
-            if (line.Length == SmallFile.MaxBytes)
-                throw new UsageException($"the password on standard input exceeds {SmallFile.MaxBytes >> 20} MiB");
-        }
-
-        return line.Length > 0 ? $"{line}" : throw new UsageException("standard input has no password");
+        await using Stream input = Console.OpenStandardInput();
+        string line = await InputText.ReadLinesAsync(input, "standard input", SmallFile.MaxBytes, token)
+            .FirstOrDefaultAsync("", token);
+        return line.Split(['\r', '\n'], 2)[0] is [_, ..] password
+            ? password
+            : throw new UsageException("standard input has no password");
     }
 
     private static string Prompt(string label)
@@ -43,6 +39,10 @@ internal static class PasswordInput
         }
 
         Console.Error.WriteLine();
-        return text;
+
+        // The console replaces the bytes that are invalid in its encoding.
+        return text.Contains('\uFFFD')
+            ? throw new UsageException("the terminal did not send the password in UTF-8; change its encoding")
+            : text;
     }
 }

@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using System.Text;
 using Broker.Client;
+using Broker.Protocol.Input;
 
 namespace Broker.Cli.Input;
 
@@ -43,6 +44,7 @@ internal sealed class RecordInput(
     public InputPosition Position { get; private set; }
 
     /// <exception cref="FormatException">The line at <see cref="Position"/> is invalid.</exception>
+    /// <exception cref="InputException">The input is too large, or invalid in the encoding of its mark.</exception>
     public async IAsyncEnumerable<ProducerRecord> ReadAsync([EnumeratorCancellation] CancellationToken token)
     {
         foreach (string file in files.DefaultIfEmpty(StandardInput))
@@ -52,14 +54,14 @@ internal sealed class RecordInput(
             TimeSpan delay = input.CanSeek ? TimeSpan.Zero : SignalDelay;
             if (format == InputFormat.Whole)
             {
-                using MemoryStream whole = await ReadWholeAsync(input, token).WaitAsync(token);
+                byte[] whole = await Task.Run(() => ReadWhole(input), token).WaitAsync(token);
                 await Task.Delay(delay, token);
-                yield return await FinishAsync(Split(ContentOf(whole)), token);
+                yield return await FinishAsync(Split(whole), token);
                 continue;
             }
 
-            bool isRaw = format == InputFormat.Raw;
-            await foreach (ReadOnlyMemory<byte> line in LineReader.ReadAsync(input, isRaw, delay, token))
+            LineReader lines = new(Position.Source, raw: format == InputFormat.Raw) { LastLineDelay = delay };
+            await foreach (ReadOnlyMemory<byte> line in lines.ReadAsync(input, token))
             {
                 if (Position.Line == 1)
                     Warn(_warnings.OfFirstLine(line));
@@ -72,19 +74,6 @@ internal sealed class RecordInput(
                 Position = Position with { Line = Position.Line + 1 };
             }
         }
-    }
-
-    private static async Task<MemoryStream> ReadWholeAsync(Stream input, CancellationToken token)
-    {
-        var whole = new MemoryStream();
-        byte[] buffer = new byte[64 << 10];
-        for (int length; (length = await input.ReadAsync(buffer, token)) > 0; whole.Write(buffer, 0, length))
-        {
-            if ((input.CanSeek ? input.Length : 0) > LineReader.MaxBytes || whole.Length + length > LineReader.MaxBytes)
-                throw new FormatException($"a record has at most {LineReader.MaxBytes >> 30} GiB; split the input");
-        }
-
-        return whole;
     }
 
     // Also the end-of-file mark of DOS tools, and the byte order mark of a concatenated file.
@@ -126,15 +115,14 @@ internal sealed class RecordInput(
             : [Split(line)];
     }
 
-    /// <summary>A file of JSON is text, which may have a byte order mark.</summary>
-    private ReadOnlyMemory<byte> ContentOf(MemoryStream file)
+    /// <summary>A value that a schema encodes is JSON, and so is text. Any other value keeps its bytes.</summary>
+    private byte[] ReadWhole(Stream input)
     {
-        ReadOnlyMemory<byte> bytes = file.GetBuffer().AsMemory(0, (int)file.Length);
-        if (template.Value is null || bytes.Span is not ([0xEF, 0xBB, ..] or [0xFF, 0xFE, ..] or [0xFE, 0xFF, ..]))
-            return bytes;
-        file.Position = 0;
-        using var text = new StreamReader(file, leaveOpen: true);
-        return Encoding.UTF8.GetBytes(text.ReadToEnd());
+        byte[] bytes = SmallFile.Read(input, LineReader.DefaultMaxBytes) ?? throw new InputException(
+            $"{Position.Source} exceeds {LineReader.DefaultMaxBytes >> 20} MiB; split it into smaller records");
+        return template.Value is not null && LineReader.IsMarked(bytes)
+            ? Encoding.UTF8.GetBytes(InputText.Decode(bytes, Position.Source))
+            : bytes;
     }
 
     private async ValueTask<ProducerRecord> FinishAsync(InputRecord input, CancellationToken token)

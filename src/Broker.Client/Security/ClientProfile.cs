@@ -3,6 +3,7 @@ using System.Net.Security;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using System.Text.RegularExpressions;
+using Broker.Protocol.Input;
 using Broker.Protocol.Security;
 
 namespace Broker.Client.Security;
@@ -48,7 +49,7 @@ internal partial class ClientProfile(string path, Dictionary<string, string> val
     public static Dictionary<string, string> Parse(string path, byte[] content)
     {
         List<string> errors = [];
-        Dictionary<string, string> parsed = PropertiesSyntax.Values(path, ConfigText.Decode(content), errors);
+        Dictionary<string, string> parsed = PropertiesSyntax.Values(path, InputText.Decode(content, path), errors);
         return errors.Count == 0 ? parsed : throw new FormatException(errors[0]);
     }
 
@@ -153,7 +154,7 @@ internal partial class ClientProfile(string path, Dictionary<string, string> val
     private TlsOptions WithInlinePem(TlsOptions tls)
     {
         string?[] stores = [tls.CaFile, tls.CertificateFile];
-        if (stores.OfType<string>().Select(file => JavaKeystore.ConversionAdvice(file, SmallFile.ReadBytes))
+        if (stores.OfType<string>().Select(file => JavaKeystore.ConversionAdvice(file, Certificates.ReadBytes))
             .OfType<string>().ToArray() is { Length: > 0 } advice)
         {
             throw Error(string.Join('\n', advice));

@@ -1,5 +1,5 @@
 using Broker.Client.Telemetry;
-using Broker.Protocol.Security;
+using Broker.Protocol.Input;
 using Microsoft.Extensions.Logging;
 
 namespace Broker.Client.Security;

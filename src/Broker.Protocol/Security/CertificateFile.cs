@@ -1,12 +1,15 @@
 using System.Formats.Asn1;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using Broker.Protocol.Input;
 
 namespace Broker.Protocol.Security;
 
 /// <summary>The certificates and keys in a PEM, DER, PKCS#7 or PKCS#12 file, recognized by its content.</summary>
 internal sealed class CertificateFile
 {
+    private const string UnknownFormat = "it is not PEM, DER, PKCS#7 or PKCS#12";
+
     private static readonly Asn1Tag Explicit = new(TagClass.ContextSpecific, 0, isConstructed: true);
 
     /// <summary>The default limits are for untrusted input, and reject some files from keytool and Windows.</summary>
@@ -22,22 +25,20 @@ internal sealed class CertificateFile
     /// <exception cref="IOException">The content is invalid.</exception>
     public CertificateFile(byte[] bytes, string? password, bool withKeys)
     {
-        bytes = PemBlock.Unwrap(bytes);
-        if (bytes is [0xFE, 0xED, 0xFE, 0xED, ..] or [0xCE, 0xCE, 0xCE, 0xCE, ..])
+        (bytes, string? text) = Unwrap(bytes);
+        if (IsJavaKeystore(bytes))
         {
             throw new IOException("it is a JKS or JCEKS store; convert it to PKCS#12 with 'keytool -importkeystore "
                 + "-srckeystore FILE -destkeystore NEW.p12 -deststoretype PKCS12'");
         }
 
         string? defect = null;
-        if (bytes is [0x30, ..] && IsOneValue(bytes))
+        if (text is null)
             AddBinary(bytes, password, withKeys);
-        else if (PemBlock.ReadAll(bytes, out defect) is var blocks && (blocks.Count > 0 || defect is not null))
+        else if (PemBlock.ReadAll(text, out defect) is var blocks && (blocks.Count > 0 || defect is not null))
             blocks.ForEach(Add);
-        else if (bytes is [0x30, ..])
-            AddBinary(bytes, password, withKeys);
         else
-            throw new IOException(bytes.Length == 0 ? "it is empty" : "it is not PEM, DER, PKCS#7 or PKCS#12");
+            throw new IOException(bytes.Length == 0 ? "it is empty" : UnknownFormat);
         Defect = defect;
     }
 
@@ -51,6 +52,34 @@ internal sealed class CertificateFile
 
     /// <summary>The labels of the PEM blocks that are neither certificates nor private keys.</summary>
     public List<string> Others { get; } = [];
+
+    /// <summary>Removes a Base64 encoding of the whole file, as in a Kubernetes secret.</summary>
+    /// <returns>The content, and its text unless it has a binary format.</returns>
+    /// <exception cref="IOException">The content is neither a binary format nor text.</exception>
+    public static (byte[] Bytes, string? Text) Unwrap(byte[] bytes)
+    {
+        string? text = TextOf(bytes, "the file");
+        return text is not null && PemBlock.FromBase64(text) is { Length: > 0 } inner
+            ? (inner, TextOf(inner, "its Base64 content"))
+            : (bytes, text);
+    }
+
+    private static string? TextOf(byte[] bytes, string name)
+    {
+        // The first byte of ASN.1 is also the digit 0, with which the text before a PEM block may start.
+        bool isAsn1 = bytes is [0x30, ..] && (IsOneValue(bytes) || bytes.AsSpan().IndexOf("-----BEGIN "u8) < 0);
+        try
+        {
+            return isAsn1 || IsJavaKeystore(bytes) ? null : InputText.Decode(bytes, name);
+        }
+        catch (InputException e)
+        {
+            throw new IOException($"{UnknownFormat}, or {e.Message}", e);
+        }
+    }
+
+    private static bool IsJavaKeystore(byte[] bytes) =>
+        bytes is [0xFE, 0xED, 0xFE, 0xED, ..] or [0xCE, 0xCE, 0xCE, 0xCE, ..];
 
     private static bool IsOneValue(byte[] bytes) =>
         AsnDecoder.TryReadEncodedValue(bytes, AsnEncodingRules.BER, out _, out _, out _, out int length)

@@ -3,6 +3,7 @@ using System.Net.Security;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
+using Broker.Protocol.Input;
 
 namespace Broker.Protocol.Security;
 
@@ -106,11 +107,20 @@ internal static class Certificates
         return [certificate, .. chain.ChainElements.Skip(1).Select(link => link.Certificate)];
     }
 
+    /// <summary>Reads a file of certificates or keys. It is read repeatedly, so a named pipe would block.</summary>
+    /// <exception cref="IOException">The file is unreadable, empty, too large, or not a regular file.</exception>
+    public static byte[] ReadBytes(string path) =>
+        Directory.Exists(path) ? throw new IOException("it is a directory; name one file with all the certificates")
+        : new FileInfo(path) is { Exists: true, Length: 0, LinkTarget: null }
+            ? throw new IOException("it is empty, or a pipe or device; name a regular file")
+        : SmallFile.ReadBytes(path);
+
     /// <summary>Describes a PEM block that loading the file skips; null if there is none.</summary>
-    /// <exception cref="IOException">The file is unreadable.</exception>
+    /// <exception cref="IOException">The file is unreadable, or has no known format.</exception>
     public static string? DefectOf(string path)
     {
-        _ = PemBlock.ReadAll(PemBlock.Unwrap(Naming(path, () => SmallFile.ReadBytes(path))), out string? defect);
+        string? text = Naming(path, () => CertificateFile.Unwrap(ReadBytes(path)).Text);
+        _ = PemBlock.ReadAll(text ?? "", out string? defect);
         return defect is null ? null : $"in {path}, {defect}";
     }
 
@@ -145,9 +155,8 @@ internal static class Certificates
         .OfType<X509SubjectAlternativeNameExtension>()
         .SelectMany(names => names.EnumerateDnsNames().Concat(names.EnumerateIPAddresses().Select(ip => $"{ip}"))));
 
-    private static CertificateFile Read(string path, string? password, bool withKeys) => Directory.Exists(path)
-        ? throw new IOException("it is a directory; name one file with all the certificates")
-        : new CertificateFile(SmallFile.ReadBytes(path), password, withKeys);
+    private static CertificateFile Read(string path, string? password, bool withKeys) =>
+        new(ReadBytes(path), password, withKeys);
 
     private static CertificateFile Parse(string source, string text) =>
         Naming(source, () => new CertificateFile(Encoding.UTF8.GetBytes(text), null, withKeys: false));

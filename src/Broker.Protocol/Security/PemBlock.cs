@@ -1,5 +1,4 @@
 using System.Buffers.Text;
-using System.Text;
 using System.Text.RegularExpressions;
 
 namespace Broker.Protocol.Security;
@@ -13,11 +12,11 @@ internal sealed partial record PemBlock(string Label, byte[] Data, string Cipher
 {
     private const string Begin = "-----BEGIN ";
 
-    /// <summary>Empty if the bytes are not PEM.</summary>
+    /// <summary>Empty if the text is not PEM.</summary>
     /// <param name="defect">Describes the first incomplete or corrupt block. Such blocks are skipped.</param>
-    public static List<PemBlock> ReadAll(byte[] bytes, out string? defect)
+    public static List<PemBlock> ReadAll(string text, out string? defect)
     {
-        string text = LineBreak().Replace(Comment().Replace(TextOf(bytes), ""), "\n");
+        text = LineBreak().Replace(Comment().Replace(text, ""), "\n");
         List<PemBlock> blocks = [];
         defect = null;
         foreach (string part in text.Split(Begin).Skip(1))
@@ -41,20 +40,15 @@ internal sealed partial record PemBlock(string Label, byte[] Data, string Cipher
         return blocks;
     }
 
-    /// <summary>Removes a Base64 encoding of the whole file, as in a Kubernetes secret.</summary>
-    public static byte[] Unwrap(byte[] bytes) => FromBase64(TextOf(bytes)) is { Length: > 0 } inner ? inner : bytes;
-
-    /// <summary>Omits the data, which may be a key.</summary>
-    public override string ToString() => Label;
-
-    private static byte[]? FromBase64(string text)
+    /// <summary>Null if the text, apart from white space, is not Base64.</summary>
+    public static byte[]? FromBase64(string text)
     {
         string compact = string.Concat(text.Where(c => !char.IsWhiteSpace(c)));
         return Base64.IsValid(compact) ? Convert.FromBase64String(compact) : null;
     }
 
-    // All that matters is ASCII, so dropping the other bytes also decodes UTF-16 and removes byte order marks.
-    private static string TextOf(byte[] bytes) => Encoding.ASCII.GetString([.. bytes.Where(b => b is > 0 and < 0x80)]);
+    /// <summary>Omits the data, which may be a key.</summary>
+    public override string ToString() => Label;
 
     [GeneratedRegex(@"(?<=\A|[\r\n])[ \t]*#[^\r\n]*")]
     private static partial Regex Comment();

@@ -46,32 +46,6 @@ internal sealed class SchemaSource(string? name, string text)
     public static SchemaException TooLarge(string subject) => new(
         $"{subject} exceeds {SchemaLimits.MaxSchemaBytes >> 20} MiB. Split it into schemas that refer to each other.");
 
-    public static string Decode(ReadOnlySpan<byte> bytes)
-    {
-        if (bytes.Length > 2 * (SchemaLimits.MaxSchemaBytes + 1))
-        {
-            throw TooLarge("The schema file");
-        }
-
-        // Every format starts with an ASCII character, so a zero byte gives away UTF-16 without a byte order mark.
-        Encoding encoding = bytes switch
-        {
-            [0xFF, 0xFE, ..] or [not 0, 0, ..] => new UnicodeEncoding(false, false, true),
-            [0xFE, 0xFF, ..] or [0, not 0, ..] => new UnicodeEncoding(true, false, true),
-            _ => new UTF8Encoding(false, true),
-        };
-        try
-        {
-            return encoding.GetString(bytes).TrimStart('\uFEFF');
-        }
-        catch (DecoderFallbackException exception)
-        {
-            string before = encoding.GetString(bytes[..(encoding is UTF8Encoding ? Math.Max(0, exception.Index) : 0)]);
-            var source = new SchemaSource(null, before);
-            throw source.Error(source.Text.Length, "the file is neither UTF-8 nor UTF-16. Save it as UTF-8.");
-        }
-    }
-
     /// <summary>An error at a character of the text. A negative offset means that the position is unknown.</summary>
     public SchemaException Error(int offset, string message)
     {

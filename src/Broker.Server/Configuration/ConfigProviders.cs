@@ -1,5 +1,5 @@
-using System.Text;
 using System.Text.RegularExpressions;
+using Broker.Protocol.Input;
 
 namespace Broker.Server.Configuration;
 
@@ -10,12 +10,15 @@ internal sealed partial class ConfigProviders(
     private const string Key = "config.providers";
     private const string Package = "org.apache.kafka.common.config.provider.";
 
+    private readonly Dictionary<string, Dictionary<string, string>> _files = [];
+
     /// <summary>Also removes the providers' own settings.</summary>
     public IReadOnlyList<SettingText>[] Resolve(IReadOnlyList<SettingText>[] sources)
     {
         var all = new SettingList(sources.SelectMany(source => source));
+        ILookup<string, string> values = all.All.ToLookup(text => text.Key, text => text.Value);
         Dictionary<string, string?> classes =
-            all.Items(Key).Distinct().ToDictionary(name => name, name => all.Find($"{Key}.{name}.class")?.Value);
+            all.Items(Key).Distinct().ToDictionary(name => name, name => values[$"{Key}.{name}.class"].LastOrDefault());
         return Array.ConvertAll<IReadOnlyList<SettingText>, IReadOnlyList<SettingText>>(sources, source =>
         [
             .. source.Where(text => text.Key != Key && !text.Key.StartsWith(Key + ".", StringComparison.Ordinal))
@@ -23,7 +26,7 @@ internal sealed partial class ConfigProviders(
         ]);
 
         string Replace(SettingText text, Match match) =>
-            classes.TryGetValue(match.Groups["name"].Value, out string? provider)
+            match.ValueSpan is [.., '}'] && classes.TryGetValue(match.Groups["name"].Value, out string? provider)
                 ? Lookup(text, provider, match.Groups["path"].Value, match.Groups["key"].Value) ?? match.Value
                 : match.Value;
     }
@@ -34,7 +37,7 @@ internal sealed partial class ConfigProviders(
         {
             return provider switch
             {
-                Package + "FileConfigProvider" => JavaProperties.Parse(path, Read(path)).GetValueOrDefault(key),
+                Package + "FileConfigProvider" => PropertiesOf(path).GetValueOrDefault(key),
                 Package + "DirectoryConfigProvider" => Read(Path.Combine(path, key)).TrimEnd('\r', '\n'),
                 Package + "EnvVarConfigProvider" => environment.FirstOrDefault(each => each.Key == key).Value,
                 _ => throw new IOException("Only Kafka's file, directory and environment providers are supported."),
@@ -49,8 +52,12 @@ internal sealed partial class ConfigProviders(
         }
     }
 
-    private string Read(string path) => Encoding.UTF8.GetString(readFile(path)).TrimStart('\uFEFF');
+    private Dictionary<string, string> PropertiesOf(string path) =>
+        _files.GetValueOrDefault(path) ?? (_files[path] = JavaProperties.Parse(path, Read(path)));
 
-    [GeneratedRegex(@"\$\{(?<name>[^}:]+):((?<path>[^}]*?):)?(?<key>[^}]*)\}")]
+    private string Read(string path) => InputText.Decode(readFile(path), path);
+
+    // An unclosed reference matches too, so that the search does not scan the rest of the value again and again.
+    [GeneratedRegex(@"\$\{(?<name>[^{}:]+):((?<path>[^}:]*):)?(?<key>[^}]*)\}?")]
     private static partial Regex Reference();
 }

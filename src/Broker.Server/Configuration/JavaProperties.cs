@@ -1,4 +1,4 @@
-using Broker.Protocol.Security;
+using Broker.Protocol.Input;
 
 namespace Broker.Server.Configuration;
 

@@ -1,5 +1,5 @@
-using System.Text;
 using System.Text.RegularExpressions;
+using Broker.Protocol.Input;
 
 namespace Broker.Server.Configuration;
 
@@ -202,7 +202,7 @@ internal sealed partial class KafkaVariables(Func<string, byte[]> readFile, List
     {
         try
         {
-            return Encoding.UTF8.GetString(readFile(path)).TrimStart('\uFEFF');
+            return InputText.Decode(readFile(path), path);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {

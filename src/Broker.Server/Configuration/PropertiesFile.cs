@@ -1,4 +1,4 @@
-using Broker.Protocol.Security;
+using Broker.Protocol.Input;
 
 namespace Broker.Server.Configuration;
 
@@ -8,18 +8,18 @@ internal static class PropertiesFile
     public static IReadOnlyList<SettingText> Parse(
         string fileName, string content, List<string> errors, List<string> warnings)
     {
-        var settings = new List<SettingText>();
+        Dictionary<string, (int Order, SettingText Setting)> settings = [];
+        int order = 0;
         foreach ((string key, string value, string origin) in PropertiesSyntax.Entries(fileName, content, errors))
         {
             var setting = new SettingText(key, value.Trim(), origin) { MayBeUnknown = true };
-            if (settings.Exists(earlier => earlier.Key == key && earlier.Value != setting.Value))
+            if (settings.TryGetValue(key, out var earlier) && earlier.Setting.Value != setting.Value)
                 warnings.Add($"{key} is set more than once; {origin} overrides the earlier value.");
             if (setting.Value is ['"' or '\'', .., '"' or '\''] || value.Contains(" #", StringComparison.Ordinal))
                 warnings.Add($"{key}: the quotes or trailing comment in {origin} are part of the value.");
-            settings.RemoveAll(earlier => earlier.Key == key);
-            settings.Add(setting);
+            settings[key] = (order++, setting);
         }
 
-        return settings;
+        return [.. settings.Values.OrderBy(each => each.Order).Select(each => each.Setting)];
     }
 }

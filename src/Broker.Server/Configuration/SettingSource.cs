@@ -7,6 +7,15 @@ internal static class SettingSource
 {
     private const string VariablePrefix = "BROKER__";
 
+    /// <summary>Each unknown key is compared with all known ones, to suggest a correction.</summary>
+    private const int MaxFileSettings = 2000;
+
+    /// <summary>The items of a list, such as listeners, are checked against each other.</summary>
+    private const int MaxListItems = 5000;
+
+    /// <summary>Every key repeats the names of the objects around it, which multiplies long names.</summary>
+    private const int MaxPrefixLength = 256;
+
     private static readonly JsonDocumentOptions JsonForm = new()
     {
         CommentHandling = JsonCommentHandling.Skip,
@@ -18,22 +27,22 @@ internal static class SettingSource
     public static IReadOnlyList<SettingText> FromFile(
         string name, string content, List<string> errors, List<string> warnings)
     {
-        content = content.TrimStart('\uFEFF');
-        if (content.Contains('\0', StringComparison.Ordinal))
-        {
-            errors.Add($"{name}: the file contains NUL bytes; save it as UTF-8 text.");
-            return [];
-        }
-
         bool isJson = name.EndsWith(".json", StringComparison.OrdinalIgnoreCase)
             || content.TrimStart() is ['{' or '[' or '/', ..];
-        return isJson ? FromJson(name, content, errors) : PropertiesFile.Parse(name, content, errors, warnings);
+        IReadOnlyList<SettingText> settings =
+            isJson ? FromJson(name, content, errors) : PropertiesFile.Parse(name, content, errors, warnings);
+        if (settings.Count <= MaxFileSettings && settings.Sum(each => each.Value.AsSpan().Count(',')) < MaxListItems)
+            return settings;
+
+        errors.Add($"{name}: more than {MaxFileSettings} settings or {MaxListItems} list items; "
+            + "check that it is a broker's configuration.");
+        return [];
     }
 
     /// <summary>Nested objects become dotted keys, and an array becomes a comma-separated list.</summary>
     public static IReadOnlyList<SettingText> FromJson(string origin, string json, List<string> errors)
     {
-        var found = new List<SettingText>();
+        OrderedDictionary<string, SettingText> found = [];
         try
         {
             using JsonDocument document = JsonDocument.Parse(json, JsonForm);
@@ -53,7 +62,7 @@ internal static class SettingSource
             errors.Add($"{origin}: invalid JSON: a string contains an unpaired surrogate.");
         }
 
-        return found;
+        return [.. found.Values];
     }
 
     /// <summary>
@@ -100,17 +109,24 @@ internal static class SettingSource
     }
 
     private static void Flatten(
-        string prefix, JsonElement value, string origin, List<SettingText> found, List<string> errors)
+        string prefix, JsonElement value, string origin, OrderedDictionary<string, SettingText> found,
+        List<string> errors)
     {
+        if (prefix.Length > MaxPrefixLength)
+        {
+            errors.Add($"{origin}: the key that starts with '{prefix[..40]}' is too long for a setting.");
+            return;
+        }
+
         foreach (JsonProperty property in value.EnumerateObject())
         {
             string key = prefix + property.Name;
             if (property.Value.ValueKind == JsonValueKind.Object)
                 Flatten(key + ".", property.Value, origin, found, errors);
-            else if (found.Exists(other => other.Key == key))
+            else if (found.ContainsKey(key))
                 errors.Add($"{key}: duplicate key in {origin}.");
             else if (property.Value.ValueKind != JsonValueKind.Null)
-                found.Add(new SettingText(key, TextOf(property.Value), origin));
+                found.Add(key, new SettingText(key, TextOf(property.Value), origin));
         }
     }
 

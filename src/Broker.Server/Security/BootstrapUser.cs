@@ -1,4 +1,4 @@
-using Broker.Protocol.Security;
+using Broker.Protocol.Input;
 using Broker.Server.Configuration;
 using Broker.Server.Configuration.Authentication;
 

@@ -1,5 +1,6 @@
 using System.Text;
 using Broker.Cli.Input;
+using Broker.Protocol.Input;
 using Xunit;
 
 namespace Broker.Cli.Tests.Input;
@@ -11,7 +12,7 @@ public sealed class LineReaderTests
     [InlineData("a\r\n\nb", "a||b|")]
     [InlineData("caf\u00e9\0\n", "caf\u00e9\0|")]
     [InlineData("a\rb\nc\r", "a\rb|c\r|")]
-    [InlineData("\u00ef\u00bb\u00bfa\n\u00ef\u00bb\u00bf\u00ff", "a|\u00ef\u00bb\u00bf\u00ff|")]
+    [InlineData("a\n\u00ef\u00bb\u00bf\u00ff", "a|\u00ef\u00bb\u00bf\u00ff|")]
     [InlineData("\u00ef\u00bb", "\u00ef\u00bb|")]
     public async Task Bytes_are_kept(string input, string expected) =>
         Assert.Equal(expected, await ReadAsync(Encoding.Latin1.GetBytes(input), Encoding.Latin1));
@@ -30,12 +31,30 @@ public sealed class LineReaderTests
         Assert.Equal($"{Line}||end|", await ReadAsync(input, Encoding.UTF8));
     }
 
-    [Fact]
-    public async Task Invalid_marked_text_is_rejected_unless_raw()
+    [Theory]
+    [InlineData("\u00ff\u00fea\r\n", "\u00ff\u00fea\r|")]
+    [InlineData("\u00ef\u00bb\u00bf\u00fc\r\n", "\u00ef\u00bb\u00bf\u00fc\r|")]
+    public async Task Invalid_marked_text_is_rejected_unless_raw(string bytes, string expected)
     {
-        byte[] input = [0xff, 0xfe, (byte)'a', (byte)'\r', (byte)'\n'];
-        await Assert.ThrowsAsync<FormatException>(() => ReadAsync(input, Encoding.Latin1));
-        Assert.Equal("\u00ff\u00fea\r|", await ReadAsync(input, Encoding.Latin1, raw: true));
+        byte[] input = Encoding.Latin1.GetBytes(bytes);
+        await Assert.ThrowsAsync<InputException>(() => ReadAsync(input, Encoding.Latin1));
+        Assert.Equal(expected, await ReadAsync(input, Encoding.Latin1, raw: true));
+    }
+
+    [Theory]
+    [InlineData("", "")]
+    [InlineData("", "\n")]
+    [InlineData("\uFEFF", "")]
+    public async Task A_line_beyond_the_limit_is_refused(string mark, string end)
+    {
+        string longest = new('a', 1 << 20);
+        using MemoryStream input = new(Encoding.UTF8.GetBytes($"{mark}{longest}\n{longest}a{end}"));
+        var lines = new LineReader("f", raw: false) { MaxBytes = longest.Length }
+            .ReadAsync(input, TestContext.Current.CancellationToken);
+
+        var error = await Assert.ThrowsAsync<InputException>(async () => await lines.CountAsync());
+
+        Assert.StartsWith("f: line 2 exceeds 1 MiB", error.Message);
     }
 
     [Fact]
@@ -43,8 +62,8 @@ public sealed class LineReaderTests
     {
         using CancellationTokenSource interruption = new();
         using MemoryStream input = new("whole\npart"u8.ToArray());
-        await using var lines = LineReader.ReadAsync(input, raw: false, Timeout.InfiniteTimeSpan, interruption.Token)
-            .GetAsyncEnumerator(interruption.Token);
+        await using var lines = new LineReader("f", raw: false) { LastLineDelay = Timeout.InfiniteTimeSpan }
+            .ReadAsync(input, interruption.Token).GetAsyncEnumerator(interruption.Token);
         Assert.True(await lines.MoveNextAsync());
         Assert.Equal("whole", Encoding.UTF8.GetString(lines.Current.Span));
 
@@ -59,8 +78,8 @@ public sealed class LineReaderTests
         HashSet<string> results = [];
         foreach (int chunk in (int[])[1, 3, 1000])
         {
-            var lines = LineReader.ReadAsync(
-                new Chunks(input, chunk), raw, TimeSpan.Zero, TestContext.Current.CancellationToken);
+            var lines = new LineReader("f", raw)
+                .ReadAsync(new Chunks(input, chunk), TestContext.Current.CancellationToken);
             results.Add(string.Concat(await lines.Select(line => shown.GetString(line.Span) + "|").ToListAsync()));
         }
 

@@ -42,7 +42,7 @@ internal sealed class PipedSource(
         Task writing = WriteAsync();
 
         // A command that does not read would block the writes, so the batch time also starts its timeout.
-        Task<string?> running =
+        Task<byte[]?> running =
             command.RunAsync(token, input: (path, Task.WhenAny(writing, Task.Delay(BatchTime, exit.Token))));
         await ((Task)running).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await exit.CancelAsync();

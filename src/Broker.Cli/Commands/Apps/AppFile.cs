@@ -4,6 +4,7 @@ using Broker.Cli.Deployment;
 using Broker.Client;
 using Broker.Client.Security;
 using Broker.Protocol;
+using Broker.Protocol.Input;
 using Broker.Protocol.Security;
 using Broker.Tiering.Stores.External;
 
@@ -36,7 +37,7 @@ internal sealed class AppFile
 
         byte[] content = CredentialsFile.Read(path).Content;
         _values = ClientProfile.Parse(path, content);
-        _comments = [.. ConfigText.Decode(content).Split('\n', StringSplitOptions.TrimEntries).Where(IsComment)];
+        _comments = [.. InputText.Decode(content, path).Split('\n', StringSplitOptions.TrimEntries).Where(IsComment)];
         if (_values.GetValueOrDefault("sasl.username") != user || Password is null)
             throw NotOwn();
 

@@ -8,7 +8,7 @@ using Broker.Chaos.Programs;
 using Broker.Chaos.Reports;
 using Broker.Chaos.Runs;
 using Broker.Chaos.Scenarios;
-using Broker.Protocol.Security;
+using Broker.Protocol.Input;
 using Broker.Server.Configuration;
 
 namespace Broker.Cli.Commands.Chaos;
@@ -116,7 +116,7 @@ internal abstract class LocalChaosCommand : Command
         FileInfo? file = parsed.GetValue(_config);
         Dictionary<string, string> settings = new(SettingsFile.Read(
             file?.Name ?? "",
-            file is null ? "{}" : ConfigText.Read(file.FullName),
+            file is null ? "{}" : SmallFile.ReadText(file.FullName),
             [.. overrides.Select(setting => "--" + setting)],
             BrokerSettings.IsDeploymentKey,
             out IReadOnlyList<string> ignored));

@@ -4,7 +4,7 @@ using System.Text.Json.Nodes;
 using Broker.Cli.Output;
 using Broker.Client;
 using Broker.Protocol.Admin.Exchanges;
-using Broker.Protocol.Security;
+using Broker.Protocol.Input;
 
 namespace Broker.Cli.Commands.Exchanges;
 

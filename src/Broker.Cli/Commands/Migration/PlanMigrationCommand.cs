@@ -1,5 +1,7 @@
 using System.CommandLine;
+using System.Text;
 using System.Text.Json.Nodes;
+using Broker.Cli.Deployment;
 using Broker.Cli.Migration;
 using Broker.Cli.Migration.Planning;
 using Broker.Cli.Output;
@@ -55,7 +57,7 @@ internal sealed class PlanMigrationCommand : MigrateCommand
         await plan.CreateAsync(
             new(MirrorConfig.Source, SourceConnection, SourceProfile), new(MirrorConfig.Target, Connection, Profile));
 
-        if (File.Exists(paths[1]) && await File.ReadAllTextAsync(paths[1], clusters.Token) != plan.Files[names[1]])
+        if (File.Exists(paths[1]) && !AtomicFile.Has(paths[1], Encoding.UTF8.GetBytes(plan.Files[names[1]])))
             plan.Findings.Notes.Add($"{paths[1]} has changed; restart MirrorMaker");
 
         if (await StopsAtAsync($"write {string.Join(", ", paths)}", check => Warn(check, plan.Findings)))

@@ -199,7 +199,7 @@ internal sealed class ProduceCommand : ClientCommand
     {
         string[] files = parsed.GetValue(_files) ?? [];
         if (Array.Find(files, file => file != RecordInput.StandardInput && !File.Exists(file)) is { } missing)
-            throw new UsageException($"--file {missing}: no such file");
+            throw new UsageException($"--file {missing}: {(Path.Exists(missing) ? "not a file" : "no such file")}");
         if (parsed.GetValue(_input) == InputFormat.Json && parsed.GetValue(_separator) is not null)
             throw new UsageException("--key-separator does not apply to --input json; use the field \"key\"");
         if (key is not null && parsed.GetValue(_input) != InputFormat.Json && parsed.GetValue(_separator) is null)

@@ -2,6 +2,7 @@ using System.Threading.Channels;
 using Broker.Cli.Input;
 using Broker.Client;
 using Broker.Model;
+using Broker.Protocol.Input;
 
 namespace Broker.Cli.Commands.Records;
 
@@ -37,8 +38,8 @@ internal sealed class ProduceRun(Producer producer, RecordInput input, Action<Re
                 return null;
 
             string later = Acknowledged > before ? $", {Acknowledged - before} of them from later lines" : "";
-            return $"{at}: {Describe(cause).TrimEnd('.')}. {CountText.Of(Acknowledged, "record was", "records were")} "
-                + $"written{later}.";
+            string described = cause is InputException ? cause.Message : $"{at}: {Describe(cause).TrimEnd('.')}";
+            return $"{described}. {CountText.Of(Acknowledged, "record was", "records were")} written{later}.";
         }
     }
 
@@ -71,7 +72,7 @@ internal sealed class ProduceRun(Producer producer, RecordInput input, Action<Re
         token.ThrowIfCancellationRequested();
         if (_firstError?.Cause is { } cause && Error is { } error)
         {
-            throw cause is FormatException or ArgumentException
+            throw cause is FormatException or ArgumentException or InputException
                 ? new UsageException(error)
                 : new IOException(error, cause);
         }

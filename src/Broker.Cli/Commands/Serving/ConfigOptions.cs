@@ -1,6 +1,6 @@
 using System.Collections;
 using System.CommandLine;
-using Broker.Protocol.Security;
+using Broker.Protocol.Input;
 using Broker.Server.Configuration;
 
 namespace Broker.Cli.Commands.Serving;
@@ -37,7 +37,7 @@ internal sealed class ConfigOptions
 
         BrokerOptions options = BrokerOptionsLoader.Load(
             file?.Name ?? "",
-            file is null ? "{}" : Read(file.FullName),
+            file is null ? "{}" : SmallFile.ReadText(file.FullName),
             environment,
             [.. overrides.Select(setting => "--" + setting)],
             SmallFile.ReadBytes,
@@ -54,17 +54,13 @@ internal sealed class ConfigOptions
         return file is null && overrides.Length == 0 && !BrokerOptionsLoader.HasSettings(Variables())
             ? null
             : BrokerOptionsLoader.Summarize(
-                file?.Name ?? "", file is null ? "{}" : Read(file.FullName), Variables(), overrides,
+                file?.Name ?? "", file is null ? "{}" : SmallFile.ReadText(file.FullName), Variables(), overrides,
                 SmallFile.ReadBytes);
     }
 
     private static Dictionary<string, string> Variables() =>
         Environment.GetEnvironmentVariables().Cast<DictionaryEntry>()
             .ToDictionary(variable => (string)variable.Key, variable => variable.Value as string ?? "");
-
-    private static string Read(string path) => Directory.Exists(path)
-        ? throw new IOException($"{path} is a directory; --config needs a file.")
-        : ConfigText.Read(path);
 
     private static void CheckDataDirectory(string path)
     {

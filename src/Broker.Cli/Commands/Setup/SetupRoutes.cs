@@ -6,7 +6,7 @@ using Broker.HttpApi;
 using Broker.HttpApi.Errors;
 using Broker.HttpApi.Pipeline;
 using Broker.Model.Acls;
-using Broker.Protocol.Security;
+using Broker.Protocol.Input;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
@@ -83,7 +83,7 @@ internal static class SetupRoutes
             await call.ReserveAsync(((long)MemoryPerFileByte * fileBytes) + (MemoryPerTopic * topics));
             return await route();
         }
-        catch (UsageException mistakes)
+        catch (Exception mistakes) when (mistakes is UsageException or InputException)
         {
             throw ProblemException.Invalid(mistakes.Message, "Correct the file, the scope or your permissions.");
         }
@@ -106,7 +106,7 @@ internal static class SetupRoutes
             throw new ProblemException(large.Status, large.Code, large.Message, "Run 'broker apply' for this file.");
         }
 
-        return ConfigText.Decode(body.Bytes.ToArray());
+        return InputText.Decode(body.Bytes.ToArray(), "the file");
     }
 
     private static SetupScope ScopeOf(string? prefix, string? only) =>

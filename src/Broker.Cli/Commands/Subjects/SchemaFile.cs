@@ -1,6 +1,7 @@
 using System.Text.RegularExpressions;
 using Broker.Cli.Input;
 using Broker.Client.SchemaRegistry;
+using Broker.Protocol.Input;
 using Broker.Schemas;
 
 namespace Broker.Cli.Commands.Subjects;
@@ -41,14 +42,14 @@ internal sealed partial record SchemaFile(string Path, string Subject)
     {
         try
         {
-            string text = ParsedSchema.DecodeFile(await ReadAsync(token));
+            string text = await Task.Run(Read, token).WaitAsync(token);
             SchemaType type = Type ?? InferType(Path, text)
                 ?? throw new UsageException("the format is not recognized; pass --type avro, protobuf or json");
             SchemaDefinition schema = new(type, text) { References = await ResolveAsync(registry, type, text, token) };
             schema.Parse(await registry.ResolveReferencesAsync(schema, token));
             return schema;
         }
-        catch (SchemaException e)
+        catch (Exception e) when (e is SchemaException or InputException)
         {
             throw new UsageException(e.Message);
         }
@@ -69,15 +70,12 @@ internal sealed partial record SchemaFile(string Path, string Subject)
         }
     }
 
-    private async Task<byte[]> ReadAsync(CancellationToken token)
+    private string Read()
     {
-        await using Stream input =
-            Path == RecordInput.StandardInput ? Console.OpenStandardInput() : File.OpenRead(Path);
-        byte[] buffer = new byte[MaxBytes + 1];
-        int length = await input.ReadAtLeastAsync(buffer, buffer.Length, throwOnEndOfStream: false, token)
-            .AsTask().WaitAsync(token);
-        return length <= MaxBytes ? buffer[..length] : throw new UsageException(
+        using Stream input = Path == RecordInput.StandardInput ? Console.OpenStandardInput() : SmallFile.Open(Path);
+        byte[] bytes = SmallFile.Read(input, MaxBytes) ?? throw new UsageException(
             $"a schema has at most {SchemaLimits.MaxSchemaBytes} bytes; split it, and use --reference");
+        return InputText.Decode(bytes, "the file");
     }
 
     private async Task<List<SchemaReference>> ResolveAsync(

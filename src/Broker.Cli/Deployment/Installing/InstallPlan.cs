@@ -1,5 +1,6 @@
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
+using Broker.Protocol.Input;
 using Broker.Protocol.Security;
 using Broker.Server.Configuration;
 
@@ -35,14 +36,14 @@ internal sealed class InstallPlan
     {
         (_root, _bundle) = (root, Open(bundle));
         string config = _bundle[Bundle.Config];
-        BrokerOptions offered = Bundle.Load(config, File.ReadAllBytes(config), _bundle);
+        BrokerOptions offered = Bundle.Load(config, SmallFile.ReadBytes(config), _bundle);
         Stamp = BundleStamp.Read(bundle);
         VerifyIdentity(offered, Stamp);
 
         // The CA first: it marks the host as this cluster's.
         foreach ((string name, string path) in _bundle.OrderBy(file => file.Key != Bundle.Authority))
-            _effective[name] = Plan(name, File.ReadAllBytes(path)) ? path : Installed(name);
-        Options = Bundle.Load(_effective[Bundle.Config], File.ReadAllBytes(_effective[Bundle.Config]), _effective);
+            _effective[name] = Plan(name, SmallFile.ReadBytes(path)) ? path : Installed(name);
+        Options = Bundle.Load(_effective[Bundle.Config], SmallFile.ReadBytes(_effective[Bundle.Config]), _effective);
         VerifyData(usesExistingData);
         PlanUnit();
     }
@@ -257,7 +258,7 @@ internal sealed class InstallPlan
 
         void AddUnit(string path, byte[] content)
         {
-            if (!AtomicFile.AreEqual(AtomicFile.Read(_root + path), content))
+            if (!AtomicFile.Has(_root + path, content))
                 Changes.Add(new(_root + path, content, "644", "root"));
         }
     }

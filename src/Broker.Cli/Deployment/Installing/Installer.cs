@@ -88,7 +88,7 @@ internal sealed class Installer(InstallPlan plan, bool isDryRun, TextWriter prog
         }
 
         byte[]? content = IsSingleFile ? File.ReadAllBytes(running) : null;
-        return content is null || AtomicFile.AreEqual(content, AtomicFile.Read(InstallPlan.OwnExecutable))
+        return content is null || AtomicFile.Has(InstallPlan.OwnExecutable, content)
             ? null
             : new(InstallPlan.OwnExecutable, content, "755", "root");
     }

@@ -2,7 +2,7 @@ using System.Text;
 using System.Text.RegularExpressions;
 using Broker.Cli.Input;
 using Broker.Model;
-using Broker.Protocol.Security;
+using Broker.Protocol.Input;
 
 namespace Broker.Cli.Deployment.Preparing;
 
@@ -37,25 +37,27 @@ internal sealed partial class AdminProfile
         // The cluster's directory holds the CA's key, and so may be kept on another machine.
         string authority = Path.ChangeExtension(Location, "ca.crt");
         AtomicFile.CreatePrivateDirectory(Path.GetDirectoryName(Location)!);
-        AtomicFile.Write(authority, File.ReadAllBytes(_cluster.AuthorityFile));
+        AtomicFile.Write(authority, SmallFile.ReadBytes(_cluster.AuthorityFile));
 
         IEnumerable<HostAndPort> addresses = _cluster.BootstrapServers.Union(File.Exists(Location) ? OldPorts() : []);
         string servers = $"bootstrap.servers={string.Join(',', addresses)}";
-        string text = File.Exists(Location) ? ServersLine().Replace(ConfigText.Read(Location), _ => servers) : $"""
+        string text = File.Exists(Location) ? ServersLine().Replace(Read(), _ => servers) : $"""
             # deployment {_cluster.Deployment}
             {servers}
             security.protocol=SASL_SSL
             ssl.ca.location={Escape(authority)}
             sasl.mechanism=SCRAM-SHA-512
             sasl.username={Escape(_cluster.Hosts[0].Settings["sasl.bootstrap.user"] ?? "admin")}
-            sasl.password={Escape(File.ReadAllText(_cluster.PasswordFile).TrimEnd('\r', '\n'))}
+            sasl.password={Escape(SmallFile.ReadText(_cluster.PasswordFile).TrimEnd('\r', '\n'))}
 
             """;
         AtomicFile.Write(Location, Encoding.UTF8.GetBytes(text));
     }
 
+    private string Read() => SmallFile.ReadText(Location);
+
     /// <summary>A profile that the operator wrote names no deployment, and cannot belong to a new cluster.</summary>
-    private bool IsOwn() => DeploymentLine().Match(ConfigText.Read(Location)) is { Success: true } line
+    private bool IsOwn() => DeploymentLine().Match(Read()) is { Success: true } line
         ? line.Groups["id"].Value == _cluster.Deployment
         : _cluster.Hosts.Count > 0 && new ConnectionProfile(Location).CaFile is { } trusted && File.Exists(trusted)
             && Bundle.ShareAuthority(trusted, _cluster.AuthorityFile);

@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
+using Broker.Protocol.Input;
 using Broker.Protocol.Security;
 using Broker.Server.Security.Tls;
 
@@ -211,7 +212,7 @@ internal sealed class AuthorityChange(string directory)
     /// <summary>Lets the CA of one folder issue, and keeps the key of the current one in another.</summary>
     private void Switch(string to, string keptIn)
     {
-        byte[] key = File.ReadAllBytes(KeyIn(to));
+        byte[] key = SmallFile.ReadBytes(KeyIn(to));
         if (AtomicFile.Read(KeyIn(directory)) is { } current && !AtomicFile.AreEqual(current, key))
             AtomicFile.Write(KeyIn(keptIn), current);
         AtomicFile.Write(KeyIn(directory), key);

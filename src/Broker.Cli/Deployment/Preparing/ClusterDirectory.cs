@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using System.Text;
 using Broker.Model;
+using Broker.Protocol.Input;
 using Broker.Server.Configuration;
 using Broker.Server.Security.Tls;
 
@@ -121,7 +122,7 @@ internal sealed class ClusterDirectory
         if (!File.Exists(PasswordFile))
         {
             AtomicFile.Write(PasswordFile, FilesOf(Hosts[0]).TryGetValue(Bundle.Password, out string? copy)
-                ? File.ReadAllBytes(copy)
+                ? SmallFile.ReadBytes(copy)
                 : Encoding.ASCII.GetBytes(RandomNumberGenerator.GetHexString(48, lowercase: true) + "\n"));
         }
 
@@ -148,7 +149,7 @@ internal sealed class ClusterDirectory
         AtomicFile.CreatePrivateDirectory(bundle);
 
         // A file without a new value keeps its comments and layout.
-        if (!host.Exists || SettingsJson.Parse(config, File.ReadAllBytes(config)).Differences(host.Settings).Any())
+        if (!host.Exists || SettingsJson.Parse(config, SmallFile.ReadBytes(config)).Differences(host.Settings).Any())
             host.HasChanged |= AtomicFile.Write(config, host.Settings.ToBytes());
 
         SortedDictionary<string, string> files = host.Exists ? [] : FilesOf(host);
@@ -160,7 +161,7 @@ internal sealed class ClusterDirectory
         if (!File.Exists(Path.Combine(bundle, Bundle.Password)))
             files.TryAdd(Bundle.Password, PasswordFile);
         foreach ((string name, string source) in files)
-            host.HasChanged |= AtomicFile.Write(Path.Combine(bundle, name), File.ReadAllBytes(source));
+            host.HasChanged |= AtomicFile.Write(Path.Combine(bundle, name), SmallFile.ReadBytes(source));
 
         if (issuer is not null)
         {

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Security.Cryptography.X509Certificates;
 using Broker.Model;
+using Broker.Protocol.Input;
 using Broker.Server.Configuration;
 
 namespace Broker.Cli.Deployment.Preparing;
@@ -52,7 +53,7 @@ internal sealed class PreparedHost(SettingsJson settings, string? source)
     {
         string config = Path.Combine(bundle, Bundle.Config);
         string keystore = Path.Combine(bundle, Bundle.Keystore);
-        PreparedHost host = new(SettingsJson.Parse(config, File.ReadAllBytes(config)), bundle) { Exists = true };
+        PreparedHost host = new(SettingsJson.Parse(config, SmallFile.ReadBytes(config)), bundle) { Exists = true };
         if (!int.TryParse(host.Settings[IdKey], NumberStyles.None, CultureInfo.InvariantCulture, out _))
             throw new UsageException($"{config}: set {IdKey} to a number");
 

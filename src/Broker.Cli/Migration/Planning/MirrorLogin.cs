@@ -1,7 +1,7 @@
 using Broker.Cli.Input;
 using Broker.Client;
 using Broker.Client.Security;
-using Broker.Protocol.Security;
+using Broker.Protocol.Input;
 
 namespace Broker.Cli.Migration.Planning;
 

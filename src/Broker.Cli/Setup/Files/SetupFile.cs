@@ -3,7 +3,7 @@ using Broker.Chaos.Yaml;
 using Broker.Cli.Setup.Kinds;
 using Broker.Cli.Setup.RabbitMq;
 using Broker.Metadata;
-using Broker.Protocol.Security;
+using Broker.Protocol.Input;
 
 namespace Broker.Cli.Setup.Files;
 
@@ -58,12 +58,10 @@ internal sealed partial class SetupFile
         if (path != "-" && !File.Exists(path))
             throw new UsageException($"{path}: no such file; `broker export` prints one to start from");
         using Stream input = path == "-" ? Console.OpenStandardInput() : File.OpenRead(path);
-        return ReadText(input, MaxBytes) ?? throw new UsageException($"{path} exceeds {MaxBytes >> 20} MiB; split it");
+        byte[] bytes = SmallFile.Read(input, MaxBytes)
+            ?? throw new UsageException($"{NameOf(path)} exceeds {MaxBytes >> 20} MiB; split it");
+        return InputText.Decode(bytes, NameOf(path));
     }
-
-    /// <summary>Null if the input is longer than the limit.</summary>
-    public static string? ReadText(Stream input, int maxBytes) =>
-        SmallFile.Read(input, maxBytes) is { } bytes ? ConfigText.Decode(bytes) : null;
 
     /// <param name="limits">By default, those of the CLI.</param>
     public static SetupFile Parse(string path, string text, FileLimits? limits = null)
@@ -98,9 +96,6 @@ internal sealed partial class SetupFile
 
     private static List<Node> ParseDocuments(string path, string text, FileLimits limits)
     {
-        // The YAML parser would take it for the end of the file.
-        if (text.IndexOf('\0') is >= 0 and int zero)
-            throw new SyntaxException(text.AsSpan(0, zero).Count('\n') + 1, "this is not text; save the file as UTF-8");
         YamlOptions yaml = new(limits.ExpandedSize) { CheckMemory = limits.Heap is { } heap ? heap.Require : null };
         ReadOnlySpan<char> start = text.AsSpan().TrimStart();
         if (start is not ['{' or '/', ..])

@@ -5,6 +5,7 @@ using Broker.Cli.Setup.Files;
 using Broker.Client.Access;
 using Broker.Metadata;
 using Broker.Model.Acls;
+using Broker.Protocol.Input;
 using Broker.Protocol.Security;
 
 namespace Broker.Cli.Setup.Kinds;
@@ -158,10 +159,13 @@ internal sealed class UserKind() : ResourceKind("users", "user")
             return null;
         try
         {
-            using Stream? input =
-                file is null ? null : File.OpenRead(Path.Combine(Path.GetDirectoryName(plan.File.Path) ?? "", file));
-            string? text =
-                input is null ? plan.Options.Variables(variable!) : SetupFile.ReadText(input, MaxPasswordBytes);
+            string? text = file is null
+                ? plan.Options.Variables(variable!)
+                : ReadPasswordFile(Path.Combine(Path.GetDirectoryName(plan.File.Path) ?? "", file));
+
+            // The runtime replaces the bytes of a variable that are not UTF-8.
+            if (file is null && text?.Contains('\uFFFD') == true)
+                return $"the variable that {PasswordEnv} names is not UTF-8 text; set it in UTF-8";
             if (text?.TrimEnd('\r', '\n') is [_, ..] password && !password.Contains('\n'))
             {
                 Passwords.Add(change, password);
@@ -176,5 +180,13 @@ internal sealed class UserKind() : ResourceKind("users", "user")
         {
             return $"cannot read its {PasswordFile}: {e.Message}";
         }
+    }
+
+    private static string ReadPasswordFile(string path)
+    {
+        using Stream input = SmallFile.Open(path);
+        byte[] bytes = SmallFile.Read(input, MaxPasswordBytes)
+            ?? throw new InputException($"{path} exceeds {MaxPasswordBytes >> 10} KiB; it must hold only the password");
+        return InputText.Decode(bytes, path);
     }
 }

@@ -1,6 +1,6 @@
 using System.Security.Cryptography;
 using System.Text;
-using Broker.Protocol.Security;
+using Broker.Protocol.Input;
 using Broker.Server.Configuration;
 using Broker.Server.Configuration.Authentication;
 using Microsoft.Extensions.Logging;

@@ -1,5 +1,5 @@
 using System.Text.Json.Nodes;
-using Broker.Protocol.Security;
+using Broker.Protocol.Input;
 using Broker.Server.Configuration;
 using Broker.Server.Configuration.Authentication;
 using Microsoft.Extensions.Logging;

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using Broker.Protocol.Input;
 using Broker.Protocol.Security;
 
 namespace Broker.Server.Security.Tls;

@@ -137,7 +137,7 @@ internal sealed partial class CertificateStore
     {
         try
         {
-            return path is null ? "" : Convert.ToHexString(SHA256.HashData(SmallFile.ReadBytes(path)));
+            return path is null ? "" : Convert.ToHexString(SHA256.HashData(Certificates.ReadBytes(path)));
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or ArgumentException)
         {

@@ -17,7 +17,6 @@ public sealed class ServeConfigurationTests(CliFixture cli) : IDisposable
     [Theory]
     [InlineData("utf-8")]
     [InlineData("utf-16")]
-    [InlineData("latin1")]
     public async Task Check_prints_the_effective_addresses_and_creates_nothing(string encoding)
     {
         CliResult result = await CheckAsync(encoding);

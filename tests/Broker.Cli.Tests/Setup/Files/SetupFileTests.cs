@@ -2,7 +2,7 @@ using System.Text;
 using System.Text.Json.Nodes;
 using Broker.Cli.Setup;
 using Broker.Cli.Setup.Files;
-using Broker.Protocol.Security;
+using Broker.Protocol.Input;
 using Xunit;
 
 namespace Broker.Cli.Tests.Setup.Files;
@@ -22,11 +22,8 @@ public sealed class SetupFileTests
     {
         foreach (Encoding encoding in (Encoding[])[Encoding.UTF8, Encoding.Unicode, Encoding.BigEndianUnicode])
         {
-            foreach (string mark in (string[])["", "\uFEFF"])
-            {
-                Resource topic = Only(ConfigText.Decode(encoding.GetBytes(mark + text)));
-                Assert.Equal(("a", "5400000"), (topic.Name, topic["retention.ms"]));
-            }
+            Resource topic = Only(InputText.Decode([.. encoding.Preamble, .. encoding.GetBytes(text)], "f"));
+            Assert.Equal(("a", "5400000"), (topic.Name, topic["retention.ms"]));
         }
     }
 
@@ -56,7 +53,6 @@ public sealed class SetupFileTests
     [InlineData("topics:\n- name: a\n  configs: {retention.bytes: 999999999999PiB}", "3: retention.bytes")]
     [InlineData("topics:\n- name: __consumer_offsets", "2: .*internal")]
     [InlineData("topics:\n- name: a\n- name: b\n partitions: 1", "4: invalid YAML")]
-    [InlineData("topics:\n- name: a\n\0- name: b", "3: this is not text")]
     [InlineData("topics: &a [*a]", "1: this alias has no anchor")]
     [InlineData("{\"topics\": [\n{\"name\": \"a\"}\n{}]}", "3: invalid JSON")]
     [InlineData("{\"topics\": [\n{\"name\": \"a\"}", "2: invalid JSON")]

@@ -77,6 +77,9 @@ public sealed class CertificateFormTests : IDisposable
     [InlineData("sed '8s/./*/' all >store", null, "block 2 is corrupt")]
     [InlineData(@"printf '\376\355\376\355\0\0\0\2' >store", null, "keytool -importkeystore")]
     [InlineData(": >store", null, "is empty")]
+    [InlineData("mkfifo store", null, "a pipe")]
+    [InlineData(@"{ printf '# \374\n'; cat all; } >store", null, "not UTF-8 text: line 1")]
+    [InlineData("iconv -t UTF-16LE all >store", null, "save it as UTF-8")]
     [InlineData("mkdir store", null, "is a directory")]
     public async Task An_unusable_keystore_names_the_cause(string command, string? password, string cause) =>
         Assert.Contains(cause, (await Assert.ThrowsAsync<IOException>(() => LoadAsync(command, password))).Message);

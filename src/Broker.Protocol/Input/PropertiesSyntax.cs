@@ -2,7 +2,7 @@ using System.Globalization;
 using System.Text;
 using System.Text.RegularExpressions;
 
-namespace Broker.Protocol.Security;
+namespace Broker.Protocol.Input;
 
 /// <summary>Parses the syntax of <c>java.util.Properties</c>, for brokers and clients.</summary>
 internal static partial class PropertiesSyntax

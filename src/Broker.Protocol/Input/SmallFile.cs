@@ -1,4 +1,4 @@
-namespace Broker.Protocol.Security;
+namespace Broker.Protocol.Input;
 
 /// <summary>Reads configuration, keys and passwords, and refuses a file that is too large to be one.</summary>
 internal static class SmallFile
@@ -8,20 +8,20 @@ internal static class SmallFile
     /// <exception cref="IOException">The file is unreadable or too large.</exception>
     public static byte[] ReadBytes(string path)
     {
-        using FileStream file = File.OpenRead(path);
+        using FileStream file = Open(path);
         return ReadBytes(file, path);
     }
 
     /// <inheritdoc cref="ReadBytes(string)"/>
-    public static byte[] ReadBytes(Stream file, string path) => Read(file, MaxBytes) ?? throw new IOException(
-        $"{path} exceeds {MaxBytes >> 20} MiB, the limit for configuration, certificates and keys; check the path");
+    public static byte[] ReadBytes(Stream file, string path) => Read(file, MaxBytes) ?? throw new InputException(
+        $"{path} exceeds {MaxBytes >> 20} MiB, the limit for this kind of file; check the path");
 
-    /// <inheritdoc cref="ReadBytes(string)"/>
-    public static string ReadText(string path)
-    {
-        using var reader = new StreamReader(new MemoryStream(ReadBytes(path)));
-        return reader.ReadToEnd();
-    }
+    /// <exception cref="IOException">The file is unreadable, too large, or not text.</exception>
+    public static string ReadText(string path) => InputText.Decode(ReadBytes(path), path);
+
+    /// <summary>Opens a user's file. For a directory, the runtime would only report that access is denied.</summary>
+    public static FileStream Open(string path) =>
+        Directory.Exists(path) ? throw new InputException($"{path} is a directory; name a file") : File.OpenRead(path);
 
     /// <summary>Null if the input is longer than the limit. A pipe or device has no length to check first.</summary>
     public static byte[]? Read(Stream input, int maxBytes)
