@@ -1,6 +1,6 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
-using System.Globalization;
+using Broker.Model;
 
 namespace Broker.Chaos.Commands;
 
@@ -13,20 +13,8 @@ internal static class Duration
 
     public static bool TryParse(string text, out TimeSpan time)
     {
-        string digits = string.Concat(text.TakeWhile(c => char.IsAsciiDigit(c) || c == '.'));
-        double unit = text[digits.Length..].Trim().ToLowerInvariant() switch
-        {
-            "ms" => 0.001,
-            "s" => 1,
-            "m" or "min" => 60,
-            "h" => 3600,
-            "d" => 86_400,
-            _ => 0,
-        };
-        bool isValid = double.TryParse(digits, CultureInfo.InvariantCulture, out double number)
-            && number * unit is >= 0.001 and <= 1_000_000;
-        time = isValid ? TimeSpan.FromSeconds(number * unit) : default;
-        return isValid;
+        time = Units.ParseDuration(text) ?? default;
+        return time.TotalSeconds is > 0 and <= 1_000_000;
     }
 
     public static Option<TimeSpan?> Option(string description, string name, params string[] aliases) =>

@@ -86,7 +86,7 @@ internal sealed class YamlReader(string path)
     {
         if (Text(node, key) is not { } text)
             return null;
-        if (Duration.TryParse(text.Trim(), out TimeSpan time))
+        if (Duration.TryParse(text, out TimeSpan time))
             return time;
         Error(node!, $"{key}: '{text}' is not a duration; use {Duration.Allowed}");
         return null;

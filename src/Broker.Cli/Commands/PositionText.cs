@@ -53,14 +53,7 @@ internal static class PositionText
     {
         ['m', 's', ':', .. var digits] when Number(digits) is { } unix =>
             DateTimeOffset.FromUnixTimeMilliseconds(unix),
-        [.. var digits, var unit] when Number(digits) is { } count => unit switch
-        {
-            's' => Now.AddSeconds(-count),
-            'm' => Now.AddMinutes(-count),
-            'h' => Now.AddHours(-count),
-            'd' => Now.AddDays(-count),
-            _ => throw new FormatException(),
-        },
+        _ when Units.ParseDuration(text) is { } age => Now - age,
         _ when allowsAnyDate || text is [_, _, _, _, '-', _, _, '-', _, _, ..] =>
             DateTimeOffset.Parse(text, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal),
         _ => throw new FormatException(),

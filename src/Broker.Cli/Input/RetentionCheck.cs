@@ -2,6 +2,7 @@ using Broker.Cli.Commands;
 using Broker.Client;
 using Broker.Client.Administration;
 using Broker.Metadata;
+using Broker.Model;
 using Broker.Protocol;
 
 namespace Broker.Cli.Input;

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Broker.Metadata.Exchanges;
+using Broker.Model;
 using static Broker.Metadata.ShareConfigTable;
 using static Broker.Metadata.TopicConfigTable;
 

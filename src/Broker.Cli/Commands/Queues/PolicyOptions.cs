@@ -1,6 +1,6 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
-using Broker.Metadata;
+using Broker.Model;
 using Broker.Protocol.Admin;
 
 namespace Broker.Cli.Commands.Queues;

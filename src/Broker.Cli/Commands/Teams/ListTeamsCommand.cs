@@ -1,8 +1,8 @@
 using System.CommandLine;
-using System.Globalization;
 using System.Text.Json.Nodes;
 using Broker.Cli.Output;
 using Broker.Client;
+using Broker.Model;
 using Broker.Protocol.Admin.Teams;
 
 namespace Broker.Cli.Commands.Teams;
@@ -10,8 +10,6 @@ namespace Broker.Cli.Commands.Teams;
 /// <summary><c>broker team list</c></summary>
 internal sealed class ListTeamsCommand : ClientCommand
 {
-    private static readonly string[] Units = ["B", "KiB", "MiB", "GiB", "TiB", "PiB", "EiB"];
-
     private readonly Option<OutputFormat> _format = CommonOptions.Format();
 
     public ListTeamsCommand()
@@ -37,7 +35,7 @@ internal sealed class ListTeamsCommand : ClientCommand
             team.Limits.Prefix,
             $"{team.Topics}",
             Usage(team.Partitions, team.Limits.MaxPartitions, count => $"{count}"),
-            Usage(team.Bytes, team.Limits.MaxBytes, Size),
+            Usage(team.Bytes, team.Limits.MaxBytes, ByteText.Of),
             (team.Limits.MinReplicationFactor is { } min ? $"{min}" : "-")
                 + (team.TopicsBelowMinReplicationFactor is > 0 and var below ? $" ({below} below)" : ""),
             team.Limits.AllowRestore ? "yes" : "no",
@@ -54,10 +52,4 @@ internal sealed class ListTeamsCommand : ClientCommand
 
     private static string Usage(long used, long? limit, Func<long, string> format) =>
         limit is { } max ? $"{format(used)} of {format(max)}{(used >= max ? " (full)" : "")}" : format(used);
-
-    private static string Size(long bytes)
-    {
-        int unit = (int)long.Log2(bytes) / 10;
-        return string.Create(CultureInfo.InvariantCulture, $"{bytes / Math.Pow(1024, unit):0.#} {Units[unit]}");
-    }
 }

@@ -1,5 +1,6 @@
 using Broker.Cli.Setup.Files;
 using Broker.Metadata;
+using Broker.Model;
 using Broker.Server.Configuration;
 using Broker.Server.Configuration.Live;
 

@@ -2,6 +2,7 @@ using Broker.Cli.Setup.Files;
 using Broker.Client;
 using Broker.Client.Administration;
 using Broker.Metadata;
+using Broker.Model;
 using Broker.Protocol;
 using Broker.Protocol.Messages;
 

@@ -4,6 +4,7 @@ using System.Text.Json.Nodes;
 using Broker.Chaos.Yaml;
 using Broker.Cli.Output;
 using Broker.Metadata;
+using Broker.Model;
 
 namespace Broker.Cli.Setup.Files;
 

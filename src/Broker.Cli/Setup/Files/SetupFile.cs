@@ -2,7 +2,7 @@ using System.Text.RegularExpressions;
 using Broker.Chaos.Yaml;
 using Broker.Cli.Setup.Kinds;
 using Broker.Cli.Setup.RabbitMq;
-using Broker.Metadata;
+using Broker.Model;
 using Broker.Protocol.Input;
 
 namespace Broker.Cli.Setup.Files;

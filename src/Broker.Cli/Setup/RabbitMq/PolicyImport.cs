@@ -6,6 +6,7 @@ using Broker.Metadata;
 using Broker.Metadata.Exchanges;
 using Broker.Metadata.Exchanges.Policies;
 using Broker.Metadata.Fields;
+using Broker.Model;
 using Broker.Protocol.Admin.Exchanges;
 
 namespace Broker.Cli.Setup.RabbitMq;

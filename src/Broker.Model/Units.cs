@@ -1,9 +1,9 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
 
-namespace Broker.Metadata;
+namespace Broker.Model;
 
-/// <summary>Whole numbers with units. As in the command-line options, KB and KiB are both 1024 bytes.</summary>
+/// <summary>Parses the durations and sizes of options and files. KB and KiB are both 1024 bytes.</summary>
 internal sealed partial class Units(params (long Factor, string Names)[] units)
 {
     public static readonly Units None = new();
@@ -15,6 +15,18 @@ internal sealed partial class Units(params (long Factor, string Names)[] units)
     public static readonly Units Bytes = new(
         (1L << 50, "PiB Pi PB P"), (1L << 40, "TiB Ti TB T"), (1 << 30, "GiB Gi GB G"), (1 << 20, "MiB Mi MB M"),
         (1 << 10, "KiB Ki KB K"), (1, "B byte bytes"));
+
+    /// <summary>Null if the text is invalid, ambiguous, or too long a time.</summary>
+    /// <param name="defaultUnit">The unit of a bare number; null to refuse one.</param>
+    public static TimeSpan? ParseDuration(string text, string? defaultUnit = null)
+    {
+        text = text.Trim();
+        text += text.Any(char.IsAsciiLetter) ? "" : defaultUnit;
+        return text is [.., var last] && char.IsAsciiLetter(last) && Milliseconds.Parse(text) is { } milliseconds
+            && milliseconds <= long.MaxValue / TimeSpan.TicksPerMillisecond
+            ? TimeSpan.FromMilliseconds(milliseconds)
+            : null;
+    }
 
     /// <summary>Null if the text is invalid or ambiguous: 1.000 may be a thousand, and 1M a month.</summary>
     public long? Parse(string text)
@@ -47,7 +59,7 @@ internal sealed partial class Units(params (long Factor, string Names)[] units)
     private static partial Regex Ambiguous();
 
     // The limit on digits keeps the products within a decimal.
-    [GeneratedRegex(@"^((?<number>[0-9]{1,12}(\.[0-9]+)?|[0-9]{13,19}(?=ms$))\s*(?<unit>[A-Za-z]+)\s*)+$")]
+    [GeneratedRegex(@"^((?<number>[0-9]{1,12}|[0-9]{0,12}\.[0-9]+|[0-9]{13,19}(?=ms$))\s*(?<unit>[A-Za-z]+)\s*)+$")]
     private static partial Regex Terms();
 
     private long? FactorOf(string name) => units
