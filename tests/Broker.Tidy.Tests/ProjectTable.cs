@@ -62,17 +62,18 @@ internal static class ProjectTable
         ["Broker.Client.SchemaRegistry.Avro"] = ["Broker.Client", "Broker.Client.SchemaRegistry"],
         ["Broker.Client.SchemaRegistry.Json"] = ["Broker.Client", "Broker.Client.SchemaRegistry", "Broker.Schemas"],
         ["Broker.Client.SchemaRegistry.Protobuf"] = ["Broker.Client", "Broker.Client.SchemaRegistry", "Broker.Schemas"],
+        ["Broker.Yaml"] = [],
         ["Broker.Streams"] = ["Broker.Client", "Broker.Model"],
         ["Broker.Cli"] =
         [
             "Broker.Tiering", "Broker.SchemaRegistry",
             "Broker.Server", "Broker.Client", "Broker.Model", "Broker.Protocol", "Broker.Storage", "Broker.Testing",
             "Broker.HttpApi", "Broker.Amqp", "Broker.Chaos", "Broker.Metadata", "Broker.Schemas",
-            "Broker.Client.SchemaRegistry",
+            "Broker.Client.SchemaRegistry", "Broker.Yaml",
         ],
 
         // It knows a cluster only from outside.
-        ["Broker.Chaos"] = ["Broker.Client", "Broker.Model", "Broker.Protocol"],
+        ["Broker.Chaos"] = ["Broker.Client", "Broker.Model", "Broker.Protocol", "Broker.Yaml"],
         ["Broker.Chaos.Harness"] = ["Broker.Chaos", "Broker.Client", "Broker.Model", "Broker.Protocol"],
     };
 
@@ -113,12 +114,13 @@ internal static class ProjectTable
         ["Broker.Client.SchemaRegistry.Json"] = [],
         ["Broker.Client.SchemaRegistry.Protobuf"] = ["Google.Protobuf"],
         ["Broker.Streams"] = [],
+        ["Broker.Yaml"] = ["YamlDotNet"],
         ["Broker.Cli"] =
         [
-            "System.CommandLine", "Spectre.Console", "HdrHistogram", "Microsoft.Extensions.Hosting", "YamlDotNet",
+            "System.CommandLine", "Spectre.Console", "HdrHistogram", "Microsoft.Extensions.Hosting",
             "OpenTelemetry.Extensions.Hosting", "OpenTelemetry.Exporter.Prometheus.AspNetCore",
         ],
-        ["Broker.Chaos"] = ["RabbitMQ.Client", "System.CommandLine", "YamlDotNet"],
+        ["Broker.Chaos"] = ["RabbitMQ.Client", "System.CommandLine"],
         ["Broker.Chaos.Harness"] =
             ["Confluent.Kafka", "librdkafka.redist", "Microsoft.Azure.Amqp", "RabbitMQ.Client", "System.CommandLine"],
     };

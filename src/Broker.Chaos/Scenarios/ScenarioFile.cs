@@ -5,7 +5,7 @@ using Broker.Chaos.Commands;
 using Broker.Chaos.Deployments;
 using Broker.Chaos.Faults;
 using Broker.Chaos.Runs;
-using Node = Broker.Chaos.Yaml.Node;
+using Node = Broker.Yaml.Node;
 
 namespace Broker.Chaos.Scenarios;
 

@@ -1,10 +1,9 @@
 using System.Globalization;
 using Broker.Chaos.Clusters;
 using Broker.Chaos.Commands;
-using Broker.Chaos.Yaml;
 using Broker.Protocol.Input;
-using YamlDotNet.Core;
-using Node = Broker.Chaos.Yaml.Node;
+using Broker.Yaml;
+using Node = Broker.Yaml.Node;
 
 namespace Broker.Chaos.Scenarios;
 
@@ -116,7 +115,7 @@ internal sealed class YamlReader(string path)
         }
         catch (SyntaxException invalid) when (invalid.InnerException is { } cause)
         {
-            long line = (cause as YamlException)?.Start.Line ?? invalid.Line;
+            long line = invalid.ParserLine ?? invalid.Line;
             int tabbed = Array.FindIndex(lines, each => each.TrimStart(' ').StartsWith('\t') && each.Trim() != "") + 1;
             throw new ClusterException(tabbed > 0
                 ? $"{path}:{tabbed}: indent with spaces, not tabs"

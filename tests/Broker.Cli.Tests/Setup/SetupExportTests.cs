@@ -4,6 +4,7 @@ using Broker.Client;
 using Broker.Client.Tests;
 using Broker.Protocol;
 using Broker.Protocol.Messages;
+using Broker.Yaml;
 using Xunit;
 using static Broker.Cli.Tests.Setup.SetupRuns;
 

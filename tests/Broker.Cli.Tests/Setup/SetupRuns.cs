@@ -1,6 +1,7 @@
 using Broker.Cli.Setup;
 using Broker.Cli.Setup.Files;
 using Broker.Client;
+using Broker.Yaml;
 using Xunit;
 
 namespace Broker.Cli.Tests.Setup;

@@ -3,6 +3,7 @@ using Broker.Cli.Output;
 using Broker.Cli.Setup;
 using Broker.Cli.Setup.Files;
 using Broker.Client;
+using Broker.Yaml;
 
 namespace Broker.Cli.Commands.Setup;
 

@@ -7,6 +7,7 @@ using Broker.Client;
 using Broker.Client.Groups;
 using Broker.Metadata;
 using Broker.Model;
+using Broker.Yaml;
 
 namespace Broker.Cli.Migration.Planning;
 

@@ -9,6 +9,7 @@ using Broker.Metadata.Exchanges;
 using Broker.Metadata.Exchanges.Policies;
 using Broker.Model;
 using Broker.Protocol;
+using Broker.Yaml;
 using static Broker.Metadata.TopicConfigTable;
 
 namespace Broker.Cli.Migration.Planning;

@@ -1,9 +1,9 @@
 using System.Globalization;
 using System.Text.Json;
 using System.Text.RegularExpressions;
-using Broker.Chaos.Yaml;
 using Broker.Cli.Output;
 using Broker.Metadata.Fields;
+using Broker.Yaml;
 
 namespace Broker.Cli.Setup.Files;
 

@@ -1,6 +1,6 @@
-using Broker.Chaos.Yaml;
 using Broker.Cli.Setup.Configs;
 using Broker.Metadata;
+using Broker.Yaml;
 
 namespace Broker.Cli.Setup.Files;
 

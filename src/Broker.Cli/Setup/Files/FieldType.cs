@@ -1,10 +1,10 @@
 using System.Globalization;
 using System.Text;
 using System.Text.Json.Nodes;
-using Broker.Chaos.Yaml;
 using Broker.Cli.Output;
 using Broker.Metadata;
 using Broker.Model;
+using Broker.Yaml;
 
 namespace Broker.Cli.Setup.Files;
 

@@ -1,4 +1,5 @@
-using Broker.Chaos.Yaml;
+using Broker.Yaml;
+
 
 namespace Broker.Cli.Setup.Files;
 

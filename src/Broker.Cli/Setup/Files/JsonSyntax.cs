@@ -1,6 +1,6 @@
 using System.Text;
 using System.Text.Json;
-using Broker.Chaos.Yaml;
+using Broker.Yaml;
 
 namespace Broker.Cli.Setup.Files;
 

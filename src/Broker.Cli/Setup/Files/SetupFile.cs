@@ -1,9 +1,9 @@
 using System.Text.RegularExpressions;
-using Broker.Chaos.Yaml;
 using Broker.Cli.Setup.Kinds;
 using Broker.Cli.Setup.RabbitMq;
 using Broker.Model;
 using Broker.Protocol.Input;
+using Broker.Yaml;
 
 namespace Broker.Cli.Setup.Files;
 

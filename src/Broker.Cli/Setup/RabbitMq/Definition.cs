@@ -1,7 +1,7 @@
 using System.Text.Json;
 using System.Text.RegularExpressions;
-using Broker.Chaos.Yaml;
 using Broker.Cli.Setup.Files;
+using Broker.Yaml;
 
 namespace Broker.Cli.Setup.RabbitMq;
 

@@ -1,5 +1,4 @@
 using System.Text.Json;
-using Broker.Chaos.Yaml;
 using Broker.Cli.Setup.Exchanges;
 using Broker.Cli.Setup.Files;
 using Broker.Client;
@@ -8,6 +7,7 @@ using Broker.Metadata.Fields;
 using Broker.Model.Acls;
 using Broker.Protocol;
 using Broker.Protocol.Admin.Exchanges;
+using Broker.Yaml;
 
 using static Broker.Cli.Setup.Exchanges.DeclarationKind;
 

@@ -3,6 +3,7 @@ using System.Text.Json.Nodes;
 using Broker.Cli.Setup;
 using Broker.Cli.Setup.Files;
 using Broker.Protocol.Input;
+using Broker.Yaml;
 using Xunit;
 
 namespace Broker.Cli.Tests.Setup.Files;

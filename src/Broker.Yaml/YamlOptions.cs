@@ -1,4 +1,4 @@
-namespace Broker.Chaos.Yaml;
+namespace Broker.Yaml;
 
 /// <summary>How <see cref="YamlSyntax"/> reads a file.</summary>
 /// <param name="ExpandedSize">The limit on characters and values together, with every alias expanded.</param>

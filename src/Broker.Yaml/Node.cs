@@ -1,4 +1,6 @@
-namespace Broker.Chaos.Yaml;
+using YamlDotNet.Core;
+
+namespace Broker.Yaml;
 
 /// <summary>A YAML or JSON value: text, a list, a mapping, or null if it is none of them.</summary>
 internal sealed record Node(int Line)
@@ -23,4 +25,7 @@ internal sealed class SyntaxException(long line, string message, Exception? caus
     : Exception(message, cause)
 {
     public int Line { get; } = (int)line;
+
+    /// <summary>The line that the parser's own message refers to; null if it has none.</summary>
+    public long? ParserLine => (InnerException as YamlException)?.Start.Line;
 }

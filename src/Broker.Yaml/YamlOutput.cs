@@ -4,7 +4,7 @@ using System.Text.RegularExpressions;
 using YamlDotNet.Core;
 using YamlDotNet.Core.Events;
 
-namespace Broker.Cli.Setup.Files;
+namespace Broker.Yaml;
 
 /// <summary>Writes a JSON tree as YAML.</summary>
 internal static partial class YamlOutput

@@ -1,4 +1,4 @@
-namespace Broker.Chaos.Yaml;
+namespace Broker.Yaml;
 
 /// <summary>Keeps one string for each of the keys that all entries of a file repeat.</summary>
 internal sealed class KeyTable

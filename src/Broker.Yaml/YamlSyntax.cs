@@ -2,7 +2,7 @@ using System.Text.RegularExpressions;
 using YamlDotNet.Core;
 using YamlDotNet.Core.Events;
 
-namespace Broker.Chaos.Yaml;
+namespace Broker.Yaml;
 
 /// <summary>
 /// Parses YAML with anchors and merge keys. It reads the parser's events, because the library's document model limits
