@@ -148,6 +148,21 @@ public sealed class ReadinessTests
         Assert.Contains(expected ?? "", problem ?? "");
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Backup_history_is_inherited_from_a_1_4_point_only_if_its_cluster_kept_it(bool keptHistory)
+    {
+        SiteReview review = Review("", "backup.retained.points=5", FeatureLevel.Floor);
+        ClusterImage image = review.Image with
+        {
+            KeepsBackupHistory = keptHistory,
+            StaticSettings = review.Image.StaticSettings.Add(new(1), review.Image.ConfigsOf(BrokerId.None)),
+        };
+
+        Assert.Equal(keptHistory, (review with { Image = image }).Inherited.Contains("backup.retained.hours=24"));
+    }
+
     [Fact]
     public void A_switch_is_refused_below_the_floor()
     {
