@@ -12,8 +12,6 @@ internal static class DefaultReplication
     /// <summary>The factor that applies unless <c>default.replication.factor</c> is set.</summary>
     public static int BuiltIn(int voters) => Math.Clamp(voters, 1, SafeFactor);
 
-    public static int BuiltIn(ClusterImage _, int voters) => BuiltIn(voters);
-
     public static bool AppliesTo(TopicWish spec) =>
         spec is { ReplicationFactor: -1, Assignments.IsDefaultOrEmpty: true };
 

@@ -37,7 +37,7 @@ internal sealed class SettingDifferences(IClusterView cluster, LiveOptions optio
                where byValue.Any(each => each.Key != kept[setting])
                select Describe(setting, byValue, $"the cluster keeps {Show(setting, kept[setting])}"),
             .. from setting in StaticValues.Compared.Except(StaticValues.Discarding)
-               let byValue = brokers.ToLookup(each => ValueOf(setting, each.Value, image), each => each.Key)
+               let byValue = brokers.ToLookup(each => ValueOf(setting, each.Value), each => each.Key)
                where byValue.Count > 1 && DynamicSettings.ValueIn(image, BrokerId.None, setting.Key) is null
                select Describe(setting, byValue, AgreedAccess.Resolves(setting.Definition)
                    ? "all use the cluster's value"
@@ -79,8 +79,8 @@ internal sealed class SettingDifferences(IClusterView cluster, LiveOptions optio
         $"{(brokers.Length == 1 ? "broker" : "brokers")} {string.Join(", ", brokers)}";
 
     // Unless it is set, the replication factor depends on the cluster.
-    private string ValueOf(SettingDeclaration setting, StaticValues values, ClusterImage image) =>
+    private string ValueOf(SettingDeclaration setting, StaticValues values) =>
         setting.Definition == Settings.ReplicationFactor && values[setting].Length == 0
-            ? DefaultReplication.BuiltIn(image, voters()).ToString(CultureInfo.InvariantCulture)
+            ? DefaultReplication.BuiltIn(voters()).ToString(CultureInfo.InvariantCulture)
             : values[setting];
 }

@@ -129,7 +129,10 @@ public sealed class SwitchTests
         await sites.UntilReadyAsync("b");
         await TwoSites.KillAsync(sites.B);
         var reports = new HostReports(sites.Files.Archive.Store);
-        HostReport ready = HostReport.Of(sites.B[0].Options, HostRole.Standby);
+        HostReport ready = HostReport.Of(sites.B[0].Options, HostRole.Standby) with
+        {
+            Profile = HostProfile.Of(sites.B[0].Options),
+        };
         sites.B[0].Wrap = store => new WatchedStore(store) { Hides = data => data.AsSpan().IndexOf("unlucky"u8) >= 0 };
         await using var producer = client.CreateProducer<string, string>();
         await producer.SendAsync(new("orders", "unlucky", ""), Token);
