@@ -81,6 +81,12 @@ public sealed partial record BrokerEnvironment
     /// <summary>Whether the broker keeps crash reports in its data directory, and reports them in health.</summary>
     public bool KeepsCrashReports { get; init; }
 
+    /// <summary>
+    /// How long the only configured voter, if it has no metadata log, waits for the brokers of an existing cluster
+    /// before it bootstraps a new one. Zero suits a broker that runs only in tests.
+    /// </summary>
+    internal TimeSpan BootstrapDelay { get; init; }
+
     /// <summary>Null applies <see cref="SkippedTime"/> to all timed locks.</summary>
     internal SkippedLockTime? SkippedLockTime { get; init; }
 

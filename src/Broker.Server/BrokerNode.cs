@@ -355,8 +355,9 @@ public sealed class BrokerNode
         await rollbacks.MeetPeersAsync(() => peers.HasMetadataLeaderAsync(stop), stop);
         _metadataChannel = peers.Channel;
         NodeLog.JoiningMetadata(_logger, _options.Id);
+        BrokerId[] voters = await QuorumSetup.FindVotersAsync(_options, directory, peers, _environment, stop);
         QuorumOptions quorum =
-            QuorumSetup.For(_options, directory, storage.RootReserve) with
+            QuorumSetup.For(_options, voters, directory, storage.RootReserve) with
             {
                 DiskActivity = Disk.Activity,
                 Ticks = _clock.Ticks,

@@ -23,6 +23,8 @@ internal sealed class MetadataStore(IFileSystem files, TimeProvider time) : IMet
             .MaxBy(metadata => metadata.Position) ?? StoredMetadata.None;
     }
 
+    public int ReadLevel(string directory) => files.DirectoryExists(directory) ? Salvage(directory).Image.Level : 0;
+
     public void Replace(string directory, BrokerId self, Incarnation incarnation, StoredMetadata metadata)
     {
         if (files.DirectoryExists(directory))

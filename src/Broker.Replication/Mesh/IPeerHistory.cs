@@ -15,6 +15,6 @@ internal interface IPeerHistory
     byte[] Export(BrokerId peer);
 
     /// <summary>Returns the reason to refuse the connection, or null to accept it.</summary>
-    /// <param name="exported">Empty if the peer remembers nothing, or is an older release.</param>
+    /// <param name="exported">Empty if the peer remembers nothing.</param>
     string? Import(BrokerId peer, ReadOnlyMemory<byte> exported);
 }

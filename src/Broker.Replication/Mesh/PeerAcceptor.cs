@@ -21,6 +21,16 @@ internal sealed class PeerAcceptor(PeerMeshContext context, PeerDirectory direct
     private int _handshakes;
     private bool _stopped;
 
+    /// <summary>The peers that have dialled this broker's main lane, and are still connected.</summary>
+    public PeerIdentity[] Callers
+    {
+        get
+        {
+            lock (_gate)
+                return [.. _mainChannels.Select(channel => channel.Remote)];
+        }
+    }
+
     public async Task RunAsync(IPeerListener listener)
     {
         var serving = new List<Task>();

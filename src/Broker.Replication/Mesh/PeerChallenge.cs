@@ -2,7 +2,7 @@ using System.Security.Cryptography;
 
 namespace Broker.Replication;
 
-// The exchange uses frame payloads, which older releases ignore in Hello and Welcome:
+// The exchange uses frame payloads, which a broker without security settings ignores in Hello and Welcome:
 //   dialer    Hello      a nonce
 //   listener  Challenge  a nonce
 //   dialer    Proof      for each of its keys, an HMAC of the Hello and both nonces

@@ -60,6 +60,9 @@ internal sealed class PeerMesh : IPeerSender, IPeerObserver, IAsyncDisposable
     /// <summary>The running peers whose release is 1.4.0 or older, in ascending order.</summary>
     public BrokerId[] OldPeers => Versions.OldPeers(SessionWith);
 
+    /// <inheritdoc cref="PeerAcceptor.Callers"/>
+    public PeerIdentity[] Callers => _acceptor.Callers;
+
     /// <summary>Whether the first attempt to dial some peer is still in flight.</summary>
     public bool IsDialing => _links.Any(links => links.Main.IsDialing);
 

@@ -1,12 +1,10 @@
 using Broker.Metadata;
+using Broker.Model.Acls;
 using Broker.Protocol;
 using Broker.Protocol.Messages;
-using Broker.Replication;
 using Broker.Server.Controller;
 using Broker.Server.Handlers.Dispatch;
-using Broker.Server.Health;
 using Broker.Server.Security;
-using Broker.Server.Services;
 
 namespace Broker.Server.Handlers;
 
@@ -14,7 +12,7 @@ namespace Broker.Server.Handlers;
 /// DescribeCluster, versions 0 to 2. Controller endpoints cannot be described: clients reach the metadata leader
 /// through any broker.
 /// </summary>
-internal sealed class DescribeClusterHandler(IClusterView cluster, HealthService health, Authorizer authorizer)
+internal sealed class DescribeClusterHandler(IClusterView cluster, Authorizer authorizer)
     : MessageHandler<DescribeClusterRequest, DescribeClusterResponse>(ApiKey.DescribeCluster)
 {
     private const sbyte Brokers = 1;
@@ -43,7 +41,7 @@ internal sealed class DescribeClusterHandler(IClusterView cluster, HealthService
         if (request.IncludeSchemaRegistry)
             response.SchemaRegistryUrl = SchemaRegistryUrl?.AbsoluteUri ?? "";
         if (request.IncludeHealth)
-            FillHealth(response, context.Call);
+            IdentifyBroker(response, context.Call);
         if (request.IncludeClusterAuthorizedOperations)
             response.ClusterAuthorizedOperations = authorizer.OperationsOn(context.Call, Resource.Cluster);
 
@@ -67,32 +65,12 @@ internal sealed class DescribeClusterHandler(IClusterView cluster, HealthService
         return ValueTask.FromResult(true);
     }
 
-    private void FillHealth(DescribeClusterResponse response, CallContext call)
+    /// <summary>A health check verifies that each advertised address leads to its broker.</summary>
+    private void IdentifyBroker(DescribeClusterResponse response, CallContext call)
     {
-        ((response.ErrorCode, response.ErrorMessage), HealthFindings? findings) = health.Describe(call);
-        if (findings is null)
-            return;
-
-        response.Health = new DescribeClusterResponse.BrokerHealth
-        {
-            BrokerId = cluster.Self,
-            HiddenLeaderless = findings.HiddenLeaderless,
-            HiddenDegraded = findings.HiddenDegraded,
-            HiddenTwoReplicaTopics = findings.HiddenTwoReplicaTopics,
-        };
-        response.Health.Down.AddRange(findings.Down);
-        foreach (HealthCondition condition in findings.Conditions)
-        {
-            DescribeClusterResponse.HealthCondition entry = response.Health.Conditions.Add();
-            (entry.Kind, entry.Message) = (condition.Kind, condition.Message);
-            entry.IsFailure = condition.Severity == Severity.Failure;
-        }
-
-        foreach (PeerLinkState link in findings.Links)
-        {
-            DescribeClusterResponse.PeerLink entry = response.Health.Links.Add();
-            (entry.Peer, entry.IsOutboundUp, entry.IsInboundUp) = (link.Peer, link.Outbound, link.Inbound);
-            (entry.RoundTripMicros, entry.Relay) = ((long?)link.RoundTrip?.TotalMicroseconds ?? -1, link.Relay);
-        }
+        if (authorizer.Denial(call, AclOperation.Describe, Resource.Cluster) is { } denial)
+            (response.ErrorCode, response.ErrorMessage) = denial;
+        else
+            response.Health = new DescribeClusterResponse.BrokerHealth { BrokerId = cluster.Self };
     }
 }

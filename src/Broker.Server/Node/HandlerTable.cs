@@ -163,7 +163,7 @@ internal static class HandlerTable
             services.ReassignmentService, new BalancerFields(services.BalancerService, services.Cluster)),
         new DescribeQuorumHandler(services.ClusterService, services.PartitionService, services.Cluster),
         new UpdateFeaturesHandler(services.ClusterService),
-        new DescribeClusterHandler(services.Cluster, services.HealthService, services.Authorizer)
+        new DescribeClusterHandler(services.Cluster, services.Authorizer)
         {
             SchemaRegistryUrl = services.SchemaRegistryUrl,
         },

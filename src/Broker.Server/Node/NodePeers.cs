@@ -15,6 +15,7 @@ internal sealed class NodePeers : IAsyncDisposable
         PeerMethods.Presence, PeerCodec.Empty, PeerCodec.Empty);
 
     private static readonly TimeSpan TeardownPoll = TimeSpan.FromMilliseconds(2);
+    private static readonly TimeSpan CallerPoll = TimeSpan.FromMilliseconds(20);
 
     /// <summary>Longer than it takes the other brokers to replace a frozen leader.</summary>
     private static readonly TimeSpan FrozenAfter = TimeSpan.FromSeconds(1);
@@ -118,6 +119,19 @@ internal sealed class NodePeers : IAsyncDisposable
         }
 
         return [.. frozen];
+    }
+
+    /// <summary>Waits for brokers of an existing cluster to dial this one. Returns none after the timeout.</summary>
+    public async Task<BrokerId[]> FindClusterMembersAsync(TimeSpan timeout, CancellationToken cancellation)
+    {
+        long start = _time.GetTimestamp();
+        while (true)
+        {
+            BrokerId[] members = [.. Mesh.Callers.Where(peer => !peer.Cluster.IsEmpty).Select(peer => peer.Broker)];
+            if (members.Length > 0 || _time.GetElapsedTime(start) >= timeout)
+                return members;
+            await Task.Delay(CallerPoll, _time, cancellation);
+        }
     }
 
     public async Task<bool> HasMetadataLeaderAsync(CancellationToken cancellation) =>

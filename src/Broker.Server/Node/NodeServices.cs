@@ -130,8 +130,6 @@ internal sealed class NodeServices
 
     public ClusterService ClusterService => field ??= new(Cluster, Controller, Voters, Authorizer, Audit);
 
-    public HealthService HealthService => field ??= new(Cluster, Partitions, Health, Links, Authorizer);
-
     public ConfigService ConfigService =>
         field ??= new(Cluster, LiveOptions, LoggerConfigs, CoordinatorTopics, Authorizer);
 

@@ -1,4 +1,5 @@
 using Broker.MetadataQuorum;
+using Broker.Model;
 using Broker.Server.Configuration;
 using Broker.Storage;
 
@@ -10,11 +11,24 @@ namespace Broker.Server.Node;
 /// </summary>
 internal static class QuorumSetup
 {
-    public static QuorumOptions For(BrokerOptions options, DataDirectory directory, DiskReserve reserve) => new(
-        directory.MetadataPath,
-        options.Id,
-        directory.First,
-        [.. options.MetadataVoters.Select(voter => voter.Id).Order()])
+    /// <summary>
+    /// The brokers to ask for the quorum. The file of a cluster's first broker may list no other voter. After the loss
+    /// of its disk, that broker must find the brokers that were added, or it would bootstrap a second cluster.
+    /// </summary>
+    public static async Task<BrokerId[]> FindVotersAsync(
+        BrokerOptions options, DataDirectory directory, NodePeers peers, BrokerEnvironment environment,
+        CancellationToken stop)
+    {
+        BrokerId[] voters = [.. options.MetadataVoters.Select(voter => voter.Id)];
+        bool isAlone = voters.SequenceEqual([options.Id]);
+        return isAlone && DirectoryContents.IsDeleted(environment.Files, directory.MetadataPath)
+            ? [.. voters.Union(await peers.FindClusterMembersAsync(environment.BootstrapDelay, stop))]
+            : voters;
+    }
+
+    public static QuorumOptions For(
+        BrokerOptions options, BrokerId[] voters, DataDirectory directory, DiskReserve reserve) => new(
+        directory.MetadataPath, options.Id, directory.First, [.. voters.Order()])
     {
         ShortestElectionTimeout = options.Raft.MetadataElectionMin,
         LongestElectionTimeout = options.Raft.MetadataElectionMax,

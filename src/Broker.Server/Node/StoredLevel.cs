@@ -14,7 +14,7 @@ internal static class StoredLevel
         // A voter's log can be ahead of its copy, but takes longer to read.
         int level = copy?.Level ?? 0;
         if (level < FeatureLevel.Floor && environment.MetadataStore is { } store)
-            level = Math.Max(level, store.Read(DataDirectory.MetadataPathIn(root)).Image.Level);
+            level = Math.Max(level, store.ReadLevel(DataDirectory.MetadataPathIn(root)));
         return level > 0 ? level : null;
     }
 

@@ -86,7 +86,7 @@ public sealed class RaiseTests
         {
             using var files = new PosixFileSystem();
             string log = DataDirectory.MetadataPathIn(processes.DataOf(broker.Id));
-            return new MetadataStore(files, TimeProvider.System).Read(log).Image.Level == FeatureLevel.Floor;
+            return new MetadataStore(files, TimeProvider.System).ReadLevel(log) == FeatureLevel.Floor;
         }
 
         // The leader must outlast its frozen follower, and the dial must outlast the election.

@@ -64,11 +64,9 @@ public sealed class AffectedResourceTests
 
         HealthProblem[] all = await FindAsync(admin);
         HealthProblem[] filtered = await FindAsync(monitor);
-        CallContext call = new(new("monitor"), "127.0.0.1", "", "", Token);
         string[] texts =
         [
             .. filtered.Select(each => each.Cause),
-            .. cluster[1].Node.Services!.HealthService.Describe(call).Findings!.Conditions.Select(each => each.Message),
             string.Concat(await ClusterHealthCheck.FindStopBlockersAsync(monitor, [new(1)], Token)),
             (await ClusterHealthCheck.DescribeDiagnosticsAsync(monitor, new(new(1), cluster[1].Address, null), Token))
                 .Conditions,

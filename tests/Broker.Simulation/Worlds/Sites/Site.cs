@@ -53,6 +53,8 @@ internal sealed class Site : IMetadataStore
 
     StoredMetadata IMetadataStore.Read(string directory) => StoredMetadata.None;
 
+    int IMetadataStore.ReadLevel(string directory) => 0;
+
     void IMetadataStore.Replace(string directory, BrokerId self, Incarnation incarnation, StoredMetadata metadata)
     {
         MetadataGroup group = GroupOf(metadata.Image.ClusterId) ?? AddGroup(metadata.Image);
