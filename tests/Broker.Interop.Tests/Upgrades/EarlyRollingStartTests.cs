@@ -22,6 +22,10 @@ public abstract class EarlyRollingStartTests(string release)
             Tree.Executable, ["config", "check", "--strict", "--config", $"{cluster.DataOf(1)}.json"]));
         Assert.Contains("at feature level 12, but a rolling upgrade needs level 13", check.Message);
 
+        var restart = await Assert.ThrowsAsync<StockClientException>(
+            () => RunAsync(Tree.Executable, cluster, "deploy", "restart", "--", "false"));
+        Assert.Contains("feature level 12", restart.Message);
+
         await first.StopAsync();
         string[] logs = LogsOf(cluster, first);
         first.Start();
@@ -29,7 +33,7 @@ public abstract class EarlyRollingStartTests(string release)
 
         // The broker must not serve its single replica, as it would after a full stop without the quorum.
         await UntilLoggedAsync(first, "cannot start without the metadata quorum: a broker with an older release");
-        await cluster.RunAsync("topic", "create", "meanwhile", "-p", "1", "-r", "2");
+        await RunAsync(old, cluster, "topic", "create", "meanwhile", "-p", "1", "-r", "2");
         Assert.Equal(logs, LogsOf(cluster, first));
 
         // Two voters of this version elect a leader, which waits as well.
@@ -84,9 +88,9 @@ public abstract class EarlyRollingStartTests(string release)
         });
         try
         {
-            await cluster.RunAsync("topic", "create", "replicated", "-p", "1", "-r", "3");
-            await cluster.RunAsync("topic", "create", "single", "-p", "1", "-r", "1");
-            await ChildProcess.RunAsync(old, ["cluster", "reassign", "single/0", "-r", "1", "-b", cluster.Bootstrap]);
+            await RunAsync(old, cluster, "topic", "create", "replicated", "-p", "1", "-r", "3");
+            await RunAsync(old, cluster, "topic", "create", "single", "-p", "1", "-r", "1");
+            await RunAsync(old, cluster, "cluster", "reassign", "single/0", "-r", "1");
             foreach (string topic in Topics)
                 await ChildProcess.RunAsync("kcat", ["-b", cluster.Bootstrap, "-P", "-t", topic], $"{topic}\n");
             return cluster;
@@ -97,6 +101,9 @@ public abstract class EarlyRollingStartTests(string release)
             throw;
         }
     }
+
+    private static Task<string> RunAsync(string executable, ProcessCluster cluster, params string[] arguments) =>
+        ChildProcess.RunAsync(executable, [.. arguments, "-b", cluster.Bootstrap]);
 
     private static async Task RestartAsync(string executable, params BrokerProcess[] brokers)
     {
