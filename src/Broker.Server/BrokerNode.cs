@@ -502,6 +502,7 @@ public sealed class BrokerNode
         CancellationToken stop)
     {
         bool isCurrent = await admission.WaitAsync(() => MetadataObstacle, stop);
+        RetiredConfigs.Check(control.Watch.Image, _logger);
         await parts.Rollbacks.BeginAsync(
             () => control.Watch.Image, () => replicas.Host.WrittenBytes + control.ReservedIds.TakenBlocks,
             control.Lifecycle.Registered.IsCompleted, stop);

@@ -27,7 +27,6 @@ internal static class HandlerTable
         NodeServices services, ControlledShutdown shutdown, IPeerSender others, Meter meter,
         ClientAccess? access = null)
     {
-        RetiredConfigs.Check(services.Cluster.Image, services.Loggers.CreateLogger("Broker.Node"));
         List<ApiHandler> handlers =
         [
             Produce(services, shutdown, others),
