@@ -5,6 +5,7 @@ using Broker.Protocol.Messages;
 using Broker.Server.Controller;
 using Broker.Server.Handlers.Dispatch;
 using Broker.Server.Security;
+using Broker.Server.Services;
 
 namespace Broker.Server.Handlers;
 

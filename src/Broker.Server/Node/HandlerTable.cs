@@ -1,7 +1,6 @@
 using System.Diagnostics.Metrics;
 using Broker.Replication;
 using Broker.Server.Configuration;
-using Broker.Server.Configuration.Live;
 using Broker.Server.Handlers;
 using Broker.Server.Handlers.Acls;
 using Broker.Server.Handlers.Authentication;
