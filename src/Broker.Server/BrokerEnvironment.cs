@@ -82,10 +82,10 @@ public sealed partial record BrokerEnvironment
     public bool KeepsCrashReports { get; init; }
 
     /// <summary>
-    /// How long the only configured voter, if it has no metadata log, waits for the brokers of an existing cluster
-    /// before it bootstraps a new one. Zero suits a broker that runs only in tests.
+    /// Whether the only configured voter, if it has no metadata log, waits for the brokers of an existing cluster
+    /// before it bootstraps a new one. That delays the first start, which a test cluster can skip.
     /// </summary>
-    internal TimeSpan BootstrapDelay { get; init; }
+    internal bool AwaitsExistingCluster { get; init; }
 
     /// <summary>Null applies <see cref="SkippedTime"/> to all timed locks.</summary>
     internal SkippedLockTime? SkippedLockTime { get; init; }

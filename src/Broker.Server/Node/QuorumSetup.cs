@@ -20,10 +20,14 @@ internal static class QuorumSetup
         CancellationToken stop)
     {
         BrokerId[] voters = [.. options.MetadataVoters.Select(voter => voter.Id)];
-        bool isAlone = voters.SequenceEqual([options.Id]);
-        return isAlone && DirectoryContents.IsDeleted(environment.Files, directory.MetadataPath)
-            ? [.. voters.Union(await peers.FindClusterMembersAsync(environment.BootstrapDelay, stop))]
-            : voters;
+        if (!environment.AwaitsExistingCluster || !voters.SequenceEqual([options.Id])
+            || !DirectoryContents.IsDeleted(environment.Files, directory.MetadataPath))
+        {
+            return voters;
+        }
+
+        // Running brokers redial at least once in this time.
+        return [.. voters.Union(await peers.FindClusterMembersAsync(1.5 * environment.Mesh.LongestRetry, stop))];
     }
 
     public static QuorumOptions For(

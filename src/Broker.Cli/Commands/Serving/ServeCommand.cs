@@ -69,9 +69,7 @@ internal sealed partial class ServeCommand : Command
         return environment with
         {
             KeepsCrashReports = true,
-
-            // Running brokers redial at least once in this time.
-            BootstrapDelay = 1.5 * environment.Mesh.LongestRetry,
+            AwaitsExistingCluster = true,
             QuarantinesFailedReplicas = Environment.GetEnvironmentVariable("BROKER_EXIT_ON_REPLICA_FAILURE") != "1",
         };
     }

@@ -58,7 +58,7 @@ public sealed class FetchFailureTests
         consumer.Subscribe("t");
 
         var error =
-            await Assert.ThrowsAsync<RequestException>(async () => await consumer.ReadAsync(token).FirstAsync());
+            await Assert.ThrowsAsync<RequestException>(async () => await consumer.ReadAsync(token).FirstAsync(token));
 
         Assert.Contains("can't have an exclusive consumer", error.Message);
     }
