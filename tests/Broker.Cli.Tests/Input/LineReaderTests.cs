@@ -52,7 +52,8 @@ public sealed class LineReaderTests
         var lines = new LineReader("f", raw: false) { MaxBytes = longest.Length }
             .ReadAsync(input, TestContext.Current.CancellationToken);
 
-        var error = await Assert.ThrowsAsync<InputException>(async () => await lines.CountAsync());
+        var error = await Assert.ThrowsAsync<InputException>(
+            async () => await lines.CountAsync(TestContext.Current.CancellationToken));
 
         Assert.StartsWith("f: line 2 exceeds 1 MiB", error.Message);
     }

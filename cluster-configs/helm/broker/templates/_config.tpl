@@ -8,9 +8,12 @@ metadata.voters:
   - {{ . }}@{{ $.Release.Name }}-{{ . }}.{{ include "broker.domain" $ }}:9192
 {{- end }}
 num.partitions: {{ .Values.voters }}
+{{- /* Without a factor, the topics of a single broker are replicated when the cluster grows. */}}
+{{- if gt (int .Values.voters) 1 }}
 default.replication.factor: {{ .Values.voters }}
 offsets.topic.replication.factor: {{ .Values.voters }}
 transaction.state.log.replication.factor: {{ .Values.voters }}
+{{- end }}
 {{- if (.Values.external).enabled }}
 listeners.external.bind: "*:9094"
 {{- end }}
