@@ -36,12 +36,15 @@ internal sealed class RetiredSetting(string key, string now) : SettingDefinition
         new("topic.name.max.length", "The limit is 249, as in Kafka."),
         new("legacy.amqp.detach.oversized", "A message above `amqp.max.message.bytes` is rejected on an open link."),
         new("legacy.amqp.ignore.schedules", "The scheduling properties of ActiveMQ and Artemis take effect."),
-        new("legacy.amqp.keep.backlog", "A durable subscription loses its backlog when its selector changes."),
+        new("legacy.amqp.keep.backlog", "A durable subscription loses its backlog when its selector changes.")
+        {
+            KeptData = true,
+        },
         new("legacy.amqp.partition.per.link", "The links of a session write to the same partition."),
         new("legacy.amqp.refuse.missing.queues", "`auto.create.topics.enable` also creates queues."),
         new("legacy.amqp.uncounted.releases", "A delivery counts when a Qpid JMS listener throws."),
         new("legacy.queue.count.finished.jobs", "With finished jobs, a queue can exceed its size limit."),
-        new("legacy.queue.delete.group.only", "Deleting a queue also deletes its topic."),
+        new("legacy.queue.delete.group.only", "Deleting a queue also deletes its topic.") { KeptData = true },
         new("legacy.queue.watch.dead.letters", "A receiver on `NAME.dlq` removes the dead letters that it accepts."),
         new("legacy.schema.avro.bytes", "The HTTP API returns large Avro decimals as numbers, and some bytes as hex."),
         new("legacy.schema.protobuf.rules", "The registry checks Protobuf changes as Confluent's registry does."),
@@ -49,6 +52,9 @@ internal sealed class RetiredSetting(string key, string now) : SettingDefinition
 
     /// <summary>Null unless an earlier release could store it as a dynamic config.</summary>
     public DynamicScope? Dynamic { get; private init; }
+
+    /// <summary>Whether the setting, when on, kept data that the broker now discards.</summary>
+    public bool KeptData { get; private init; }
 
     public override TopicConfigType Type => TopicConfigType.String;
 

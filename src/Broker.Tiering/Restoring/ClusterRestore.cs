@@ -25,7 +25,7 @@ internal sealed record RestoreRequest
     /// <summary>Overrides <see cref="ClusterRestore.Objection"/>, and does not wait for the old cluster.</summary>
     public bool Force { get; init; }
 
-    /// <summary>Restores an unproven point, and partitions whose backup has lost objects.</summary>
+    /// <summary>Allows a point that is unproven, has lost objects, or has a retired setting that kept data.</summary>
     public bool AcceptsLoss { get; init; }
 
     /// <summary>Downloads all tiered objects to find the corrupt ones, however long that takes.</summary>
@@ -127,13 +127,6 @@ internal sealed class ClusterRestore
         BrokerOptions options, BrokerEnvironment environment, IObjectStore store, RestoreTarget target,
         Takeover takeover, CancellationToken cancellation)
     {
-        if (takeover.Restore.IsOfEarlierRelease)
-        {
-            throw new BackupException(
-                "An earlier release began this promotion. Finish it with that release, and upgrade afterwards. Or "
-                + "stop the site's brokers, empty their data directories, and run 'broker restore --force' on each.");
-        }
-
         RestoreRequest request = new() { Force = true, AcceptsLoss = takeover.AcceptsLoss };
         var restore = new ClusterRestore(options, environment, store, store, request)
         {
@@ -157,6 +150,8 @@ internal sealed class ClusterRestore
             if (Objection is not null && !_request.Force)
                 throw new BackupException(Objection);
             RequireProof();
+            if (Plan.DroppedSetting is { } dropped && !_request.AcceptsLoss)
+                throw new BackupException($"Cannot restore: {dropped}. To restore anyway, add --accept-data-loss.");
             RequireSameRules();
             CheckSpace();
             if (await MayTakeOverAsync(waiting, cancellation)

@@ -30,7 +30,7 @@ internal sealed class RestorePlan
     {
         (Record, Point, Original) = (record, point, point.DecodeImage());
         _index = Original.Index + IndexGap;
-        FormerLayout former = FormerLayout.Decode(Original.FormerLayout);
+        FormerLayout former = FormerLayout.Decode(record.IsOfEarlierRelease ? null : Original.FormerLayout);
         (FormerLayout last, string site) =
             (LayoutOf(Original), SiteOf(record.Hosts.FirstOrDefault()?.Settings.NonDefault));
 
@@ -56,7 +56,7 @@ internal sealed class RestorePlan
             BrokerConfigs = configs.IsEmpty ? brokerConfigs : brokerConfigs.SetItem(BrokerId.None, configs),
             Topics = Original.Topics.SetItems(
                 [.. Original.Topics.Values.Select(topic => KeyValuePair.Create(topic.Name, Place(topic, placement)))]),
-            FormerLayout = (kept with { Lowered = [.. placement.Lowered] }).Encode(),
+            FormerLayout = record.IsOfEarlierRelease ? null : (kept with { Lowered = [.. placement.Lowered] }).Encode(),
         };
     }
 
@@ -76,6 +76,9 @@ internal sealed class RestorePlan
     public string? Inherited =>
         KeptValues.Format(RestoredRules.Inherited(Original, Record)) is [_, ..] values ? values : null;
 
+    /// <inheritdoc cref="RestoredRules.FindDropped(ClusterImage)"/>
+    public string? DroppedSetting => RestoredRules.FindDropped(Original);
+
     /// <summary>False for a backup without static settings, whose rules the restore cannot keep.</summary>
     public bool KnowsOldSettings => !Original.StaticSettings.IsEmpty;
 
@@ -92,12 +95,12 @@ internal sealed class RestorePlan
         // In milliseconds, as the other brokers read both times.
         long age = Record.Time.ToUnixTimeMilliseconds() - Point.Time.ToUnixTimeMilliseconds();
 
-        BrokerOptions? rules = RestoredRules.OptionsIn(Original);
+        BrokerOptions? rules = Record.IsOfEarlierRelease ? null : RestoredRules.OptionsIn(Original);
         long negligible = Original.Topics.Values
             .Select(topic => rules?.Topics.Configs.SettingsOf(topic) ?? topic.Settings)
             .Where(settings => settings is { Deletes: true, RetentionMs: >= 0 })
             .Select(settings => settings.RetentionMs / 10).Append((long)ExtensionMargin.TotalMilliseconds).Min();
-        if (age <= negligible)
+        if (age <= negligible || (Record.IsOfEarlierRelease && Original.Level < FeatureLevel.VerifiedBackups))
             return null;
 
         Setting<TimeSpan> setting = BackupSettings.RetentionExtension;

@@ -35,7 +35,10 @@ internal sealed record RestoreRecord(
     /// </summary>
     public ImmutableArray<RestoreHost> Hosts { get; init; } = [];
 
-    /// <summary>That release derives other logs and metadata, so this one must not continue the restore.</summary>
+    /// <summary>
+    /// <c>broker restore</c> does not continue such a restore. A standby must complete such a promotion, because the
+    /// former site has retired. Its <see cref="RestorePlan"/> is that release's, which other hosts may have written.
+    /// </summary>
     public bool IsOfEarlierRelease => Hosts.IsEmpty;
 
     /// <summary>The restore has taken the prefix, and its point is final. Not stored.</summary>

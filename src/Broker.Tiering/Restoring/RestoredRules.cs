@@ -11,7 +11,8 @@ namespace Broker.Tiering.Restoring;
 /// <summary>
 /// Reviews the change of rules that a restore is: static settings and the configs of single brokers end with the old
 /// brokers. A restore cannot refuse, so the new cluster inherits every value that keeps more. Every host derives the
-/// configs by itself, and may run release 1.4.0, so for that release's backups the result must not change. Pure.
+/// configs by itself, and may run release 1.4.0, so for that release's backups the result must not change. Only a
+/// retired setting is dropped, because no broker would start with it. Pure.
 /// </summary>
 internal static class RestoredRules
 {
@@ -22,6 +23,19 @@ internal static class RestoredRules
     /// <summary>The values of the old cluster that some of the new brokers would not keep by themselves.</summary>
     public static IEnumerable<(string Key, string Value)> Inherited(ClusterImage old, RestoreRecord record) =>
         BeyondFiles(old, record).Where(each => DynamicSettings.ValueIn(old, BrokerId.None, each.Key) is null);
+
+    /// <summary>Describes the retired settings by which the old cluster kept data; null if it had none.</summary>
+    public static string? FindDropped(ClusterImage old) =>
+        FindDropped([KeptValues.In(old), .. old.StaticSettings.Values]);
+
+    /// <inheritdoc cref="FindDropped(ClusterImage)"/>
+    public static string? FindDropped(IReadOnlyList<IReadOnlyDictionary<string, string>> settings) => string.Join(
+        "; ",
+        from retired in RetiredSetting.All
+        where retired.KeptData
+            && settings.Any(each => each.GetValueOrDefault(retired.Key) is { } value && retired.Refuses(value))
+        select $"the cluster would lose {retired.Key}=true, which was removed ({retired.Meaning})")
+        is [_, ..] text ? text : null;
 
     /// <summary>The dynamic broker configs of the new cluster.</summary>
     /// <param name="returning">The configs that single brokers had when the cluster was last at this site.</param>
@@ -71,7 +85,7 @@ internal static class RestoredRules
     private static IEnumerable<(string Key, string Value)> BeyondFiles(ClusterImage old, RestoreRecord record)
     {
         if (old.StaticSettings.IsEmpty || record.Hosts.IsEmpty)
-            return KeptValues.In(old).Select(each => (each.Key, each.Value));
+            return KeptValues.In(old).Select(each => (each.Key, each.Value)).Except(RetiredConfigs.Refused(old));
         StaticValues agreed = StaticValues
             .KeepingMost([.. old.StaticSettings.Values.Select(each => Resolve(new(each), old))])
             .KeepingAlso(KeptValues.In(old));

@@ -11,7 +11,7 @@ namespace Broker.Tiering.Sites;
 
 /// <param name="Point">Null for the latest.</param>
 /// <param name="Force">Fails over although the active site is running.</param>
-/// <param name="AcceptsLoss">Allows a point that is partial or unproven, or has lost objects.</param>
+/// <param name="AcceptsLoss">Allows a point that is partial or unproven, or has lost objects or settings.</param>
 internal sealed record FailoverRequest(string Site, long? Point, bool Force, bool AcceptsLoss, int OffsetGap);
 
 /// <summary>
@@ -122,13 +122,15 @@ internal sealed class SiteOperations(IObjectStore store, TimeProvider time, Rand
             : !survey.IsExact ? "the newest site record cannot be read. If the active site is lost, add --force"
             : target.QuorumProblem is { } split ? $"{split}. To fail over anyway, add --force"
             : null;
+        ClusterImage image = point.DecodeImage();
+        string? loss = RestoredRules.FindDropped(image) ?? survey.Review(target).Loss;
         string? unaccepted = FindPointProblem(point)
             ?? (request.OffsetGap > 0
-                && point.DecodeImage() is { Level: < FeatureLevel.OffsetsPastGaps, TopicRestores.IsEmpty: false }
+                && image is { Level: < FeatureLevel.OffsetsPastGaps, TopicRestores.IsEmpty: false }
                 ? "--offset-gap would skip records of a topic that is being restored. Omit it, or add "
                     + "--accept-data-loss and restore that topic again"
                 : null)
-            ?? (survey.Review(target).Loss is { } loss ? $"{loss}. To fail over anyway, add --accept-data-loss" : null);
+            ?? (loss is null ? null : $"{loss}. To fail over anyway, add --accept-data-loss");
         return (
             point,
             target.FailoverProblem ?? (request.Force ? null : unforced)

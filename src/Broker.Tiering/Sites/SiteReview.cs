@@ -39,19 +39,25 @@ internal sealed record SiteReview(StandbySite Standby, ClusterImage Image, HostR
         from setting in host.Settings.KeepingLessThan(Active.Host.Settings)
         where !IsOverridden(setting)
         select $"broker {host.Broker} of site '{Standby.Name}' would delete data that the active site keeps: "
-            + $"{Contrast(setting, host)}. Correct that").FirstOrDefault();
+            + $"{Contrast(setting, host)}. Correct that").FirstOrDefault()
+        ?? RestoredRules.FindDropped([Active.Host.Settings.NonDefault]);
 
     /// <summary>How the cluster would lose durability, or change who can use it. These do not prevent a move.</summary>
     public IEnumerable<string> Shortfalls => OfSize().Concat(OfHosts().DistinctBy(each => each.Subject)
         .Select(each => $"broker {each.Broker} of site '{Standby.Name}' {each.Text}"));
 
     /// <summary>Why a switch is refused; null if it is not.</summary>
-    public string? SwitchProblem => Standby.SwitchProblem ?? (Image.Level is > 0 and < FeatureLevel.Floor
-        ? $"the active site is at feature level {Image.Level}, and a switch needs level {FeatureLevel.Floor}. Upgrade "
-            + "it, and wait for its next backup point. If it is lost, run 'broker site failover'"
-        : null);
+    public string? SwitchProblem => Standby.SwitchProblem ?? FindUpgradeProblem(Image);
 
     private HostProfile? Active => Leader?.Profile;
+
+    /// <summary>Why the active site must finish its upgrade before a switch; null if it need not.</summary>
+    public static string? FindUpgradeProblem(ClusterImage image) => image.Level is > 0 and < FeatureLevel.Floor
+        ? $"the active site is at feature level {image.Level}, and a switch needs level {FeatureLevel.Floor}. Upgrade "
+            + "it, and wait for its next backup point. If it is lost, run 'broker site failover'"
+        : RestoredRules.FindDropped(image) is { } dropped
+        ? $"{dropped}. Before a switch, remove that from all brokers of the active site, and from {KeptValues.Config}"
+        : null;
 
     /// <summary>Why a failover would lose more than <c>backup.interval.ms</c> allows; null if it would not.</summary>
     public static string? FindStalePoint(BackupPoint? point, HostReport? leader) => point switch

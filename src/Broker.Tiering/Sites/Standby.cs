@@ -43,9 +43,12 @@ internal sealed partial class Standby(
     private Retirement? _retirement;
     private ClusterId _awaited;
 
-    private string? Problem => OwnProblem ?? _checks.LinkProblem;
+    /// <summary>Every release refuses a switch to a host that reports one, and none refuses a failover.</summary>
+    private string? Problem => OwnProblem ?? OutsideProblem;
 
-    /// <summary>Readiness ignores links. Otherwise a rolling restart that repairs them could not continue.</summary>
+    /// <summary>Readiness ignores these. Otherwise a rolling restart or upgrade could not continue.</summary>
+    private string? OutsideProblem => _checks.LinkProblem ?? _feed?.UpgradeProblem;
+
     private string? OwnProblem => _problem ?? _configProblem ?? (_feed is { } feed ? feed.Problem : "starting");
 
     private bool WasRetired => _isRetired || _retirement is not null;
@@ -65,7 +68,7 @@ internal sealed partial class Standby(
             for (string? logged = null; !await TryStepAsync(stop);)
             {
                 host.Report(ForProbe(OwnProblem));
-                if ((_problem ?? _configProblem ?? _checks.LinkProblem) is { } problem && problem != logged)
+                if ((_problem ?? _configProblem ?? OutsideProblem) is { } problem && problem != logged)
                     LogProblem(logger, logged = problem);
                 bool isDue = (_record is { IsSwitching: true } record && record.Target == _own.Site)
                     || (_isRetired && _record is { CanBeUndone: true });

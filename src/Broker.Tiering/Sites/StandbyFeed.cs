@@ -30,7 +30,7 @@ internal sealed partial class StandbyFeed(
     private readonly BackupArchive _archive = new(store);
     private readonly TimeProvider _time = environment.Time;
     private volatile Staging? _staging;
-    private volatile Progress _progress = new(0, null, null, null);
+    private volatile Progress _progress = new(0, null, null, null, null);
     private CancellationTokenSource? _stop;
     private Task _running = Task.CompletedTask;
 
@@ -39,6 +39,9 @@ internal sealed partial class StandbyFeed(
 
     /// <summary>The time of the newest point that is staged completely.</summary>
     public DateTimeOffset? Staged => _progress.Time;
+
+    /// <summary>Why the staged point allows a failover, but no switch; null if it allows both.</summary>
+    public string? UpgradeProblem => _progress.UpgradeProblem;
 
     /// <summary>Why a promotion would have to wait or would fail; null if it would not.</summary>
     public string? Problem => _progress switch
@@ -120,12 +123,13 @@ internal sealed partial class StandbyFeed(
     {
         long began = _time.GetTimestamp();
         _progress = _progress with { BusySince = _progress.BusySince ?? began };
-        await Open().StageAsync(point, stop);
+        Staging staging = Open();
+        await staging.StageAsync(point, stop);
 
         // The changes during a long download are still missing.
         bool isBehind = _time.GetElapsedTime(began) > MaxStagingTime
             && await _archive.LatestNumberAsync(stop) > point.Number;
-        _progress = new(point.Number, point.Time, isBehind ? began : null, null);
+        _progress = new(point.Number, point.Time, isBehind ? began : null, null, staging.UpgradeProblem);
     }
 
     [LoggerMessage(4715, LogLevel.Warning, "Cannot follow the backup, retrying: {Reason}")]
@@ -133,5 +137,6 @@ internal sealed partial class StandbyFeed(
 
     /// <param name="Number">Of the staged point; 0 if the next poll must stage the latest again.</param>
     /// <param name="BusySince">The timestamp at which the point in progress began.</param>
-    private sealed record Progress(long Number, DateTimeOffset? Time, long? BusySince, string? Error);
+    private sealed record Progress(
+        long Number, DateTimeOffset? Time, long? BusySince, string? Error, string? UpgradeProblem);
 }

@@ -177,6 +177,8 @@ internal sealed class RestoreCommand : BucketCommand
             Console.WriteLine($"  kept settings:     {inherited}; this configuration would delete more");
         else if (!plan.KnowsOldSettings)
             Console.WriteLine("  static settings:   not in this backup; check that log.retention.ms is as before");
+        if (plan.DroppedSetting is { } dropped)
+            Console.WriteLine($"  retired settings:  {dropped}; this needs --accept-data-loss");
         if (restore.Owner is { } owner)
         {
             Console.WriteLine(
