@@ -405,7 +405,7 @@ internal static class Differences
         new(
             "UpdateFeatures",
             "Only `broker.version` can be changed, and only upwards. `transaction.version`, `group.version`, "
-            + "`share.version` and `streams.version` follow it; there is no `metadata.version`.",
+            + "`share.version` and `streams.version` are fixed; there is no `metadata.version`.",
             "One feature level covers all formats."),
         new(
             "UnregisterBroker",

@@ -3,7 +3,7 @@ namespace Broker.Client.Moving;
 /// <summary>What the balancer is doing.</summary>
 internal enum BalancerState
 {
-    /// <summary>Switched off, which is the default of a cluster that was upgraded.</summary>
+    /// <summary>Switched off, which is the default of a cluster that began before release 1.0.0.</summary>
     Disabled,
 
     /// <summary>It starts no moves. Running ones finish.</summary>

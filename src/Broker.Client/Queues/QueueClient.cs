@@ -259,14 +259,16 @@ internal sealed class QueueClient : IQueueClient
         RedriveStepRequest request =
             new(group, options.DeadLetterTopic, options.TargetTopic, options.MaxRecords, options.DryRun);
         string failed = $"share group '{group}' can't be redriven";
-        while (true)
+        while (await Operations.TryRunAsync(QueueOperations.Redrive, request, failed, token).ConfigureAwait(false)
+            is { } step)
         {
-            var step = await Operations.RunAsync(QueueOperations.Redrive, request, failed, token).ConfigureAwait(false);
             if (step.Cursor is null)
                 return new(step.DeadLetterTopic, step.Redriven, step.Skipped, step.IsComplete);
             request = request with { DeadLetterTopic = step.DeadLetterTopic, Cursor = step.Cursor };
             failed = $"the redrive of group '{group}' stopped after {CountText.Of(step.Redriven, "record")}";
         }
+
+        return await Redrive.RunAsync(_client, _options, group, options, token).ConfigureAwait(false);
     }
 
     private static QueueProgress ProgressOf(string topic, DescribeShareGroupOffsetsResponse.ResponsePartition partition)

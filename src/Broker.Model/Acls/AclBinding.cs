@@ -28,7 +28,7 @@ public sealed record AclBinding(
 
     /// <summary>
     /// A literal topic ACL whose name starts with this applies to the topics, groups, transactional ids and exchanges
-    /// of exactly one virtual host, as in <c>vhost:shop</c>. It needs feature level 12.
+    /// of exactly one virtual host, as in <c>vhost:shop</c>.
     /// </summary>
     public const string VirtualHostPrefix = "vhost:";
 

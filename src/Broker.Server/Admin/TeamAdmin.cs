@@ -40,7 +40,6 @@ internal sealed class TeamAdmin(
         var team = new Team(
             limits.Prefix, limits.MaxPartitions, limits.MaxBytes, limits.MinReplicationFactor, limits.AllowRestore);
 
-        // Also keeps the request from a metadata leader that is too old to decode it.
         if (TeamPlanner.Set(cluster.Image, team).Refusal is { } refusal)
             throw new AdminException(RefusalCode.Of(refusal.Reason), refusal.Message);
         if (!request.ValidateOnly)

@@ -19,7 +19,7 @@ internal static class BalancerSettings
 
     public static readonly Setting<string> Enable = new Setting<string>(
         EnableKey, "auto", "true, false, auto",
-        "Whether the [balancer](balancing.md) runs. `auto`: unless the cluster was upgraded from an older release.",
+        "Whether the [balancer](balancing.md) runs. `auto`: unless the cluster began before release 1.0.0.",
         text => text == "auto" || bool.TryParse(text, out _) ? text : null)
         .Declare(
             Section, (o, v) => o with { IsEnabled = SettingKind.FlagOrNull(v) }, MustAgree(o => o.Balancer.IsEnabled),
@@ -63,7 +63,7 @@ internal sealed record BalancerOptions
     /// <summary>A broker whose size is this close to the mean counts as balanced.</summary>
     private const long NegligibleBytes = 64 << 20;
 
-    /// <summary>Null: on, unless the cluster was upgraded.</summary>
+    /// <summary>Null: on, unless the cluster began before release 1.0.0.</summary>
     public bool? IsEnabled { get; init; }
 
     public bool IsPaused { get; init; }

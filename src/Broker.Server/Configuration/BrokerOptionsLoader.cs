@@ -88,6 +88,12 @@ public static class BrokerOptionsLoader
         IReadOnlyList<SettingText>[] sources = new ConfigProviders(variables, readFile, errors)
             .Resolve([kafka.Defaults, file, kafka.Settings, own, overrides]);
 
+        // The runtime has replaced the invalid bytes of variables and arguments, which would change a password.
+        errors.AddRange(
+            from text in sources.SelectMany(source => source)
+            where text.Value.Contains('\uFFFD')
+            select $"{text.Key}: the value in {text.Origin} is not UTF-8 text; convert it to UTF-8.");
+
         var values = new SettingValues(errors);
         values.Add(KafkaSettings.Translate(sources, values, errors, notices));
         string origin = kafka.Settings.Count > 0 ? "" : $" in {fileName}";

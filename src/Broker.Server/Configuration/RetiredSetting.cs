@@ -56,7 +56,8 @@ internal sealed class RetiredSetting(string key, string now) : SettingDefinition
     /// <summary>Whether the setting, when on, kept data that the broker now discards.</summary>
     public bool KeptData { get; private init; }
 
-    public override TopicConfigType Type => TopicConfigType.String;
+    /// <summary>The only dynamic one is a size, which a setup file may write with a unit.</summary>
+    public override TopicConfigType Type => Dynamic is null ? TopicConfigType.String : TopicConfigType.Long;
 
     public static RetiredSetting? Find(string key) => All.FirstOrDefault(setting => setting.Key == key);
 

@@ -25,7 +25,7 @@ internal sealed record HealthCondition(string Kind, Severity Severity, string Me
 
     private const string Hidden = "a name that you may not describe";
 
-    /// <summary>The first resources. Null if there are none, and from brokers before 1.4.0.</summary>
+    /// <summary>The first resources. Null if there are none.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<Affected>? Resources { get; init; }
 

@@ -26,7 +26,7 @@ internal static class QuorumSetup
             return voters;
         }
 
-        // Running brokers redial at least once in this time.
+        // Running brokers redial at least once in this time, if this host refused their last attempt.
         return [.. voters.Union(await peers.FindClusterMembersAsync(1.5 * environment.Mesh.LongestRetry, stop))];
     }
 

@@ -125,7 +125,6 @@ public sealed class ApacheKafkaTests
             () => client.Draining.DrainAsync(ScriptedBroker.Id, token: Token),
             () => ClusterHealthCheck.RunAsync(client, Token),
             () => ClusterHealthCheck.FindStopBlockersAsync(client, [ScriptedBroker.Id], Token),
-            () => client.Queues.RedriveAsync("jobs", token: Token),
             () => client.Queues.CreateAsync("jobs", token: Token),
             () => client.Queues.PurgeAsync("jobs", token: Token),
             () => client.Teams.ListAsync(Token),

@@ -1,3 +1,4 @@
+using Broker.Client.Kafka;
 using Broker.Client.Queues;
 using Broker.Protocol.Records;
 using Xunit;
@@ -7,8 +8,10 @@ namespace Broker.Client.Tests.EndToEnd;
 [Trait("Tier", "Default")]
 public sealed class RedriveTests(SharedCluster shared) : QueueTest(shared)
 {
-    [Fact]
-    public async Task Each_dead_letter_is_redriven_once_and_only_to_a_topic_of_the_group()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Each_dead_letter_is_redriven_once_and_only_to_a_topic_of_the_group(bool asInApacheKafka)
     {
         await PrepareAsync(1, 0);
         await using var producer = Client.CreateProducer<string, int>();
@@ -33,7 +36,9 @@ public sealed class RedriveTests(SharedCluster shared) : QueueTest(shared)
             new(Dead, null, 0) { Headers = [.. headers, new(QueueHeaders.DeadLetterTopic, [.. "other"u8])] }, Token);
         var forged = await Assert.ThrowsAsync<RequestException>(() => RedriveAsync(new()));
         Assert.Contains("'other', which the group does not read", forged.Message, StringComparison.Ordinal);
-    }
 
-    private Task<RedriveResult> RedriveAsync(RedriveOptions how) => Client.Queues.RedriveAsync(Topic, how, Token);
+        Task<RedriveResult> RedriveAsync(RedriveOptions how) => asInApacheKafka
+            ? Redrive.RunAsync(Client, Client.Options, Topic, how, Token)
+            : Client.Queues.RedriveAsync(Topic, how, Token);
+    }
 }

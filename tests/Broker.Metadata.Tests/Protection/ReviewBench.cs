@@ -7,9 +7,12 @@ namespace Broker.Metadata.Tests.Protection;
 /// <summary>An image that changes by steps in words, which are separated by semicolons.</summary>
 internal sealed class ReviewBench
 {
+    private readonly bool _storesOverrides;
+
+    /// <param name="level">Below level 13, the steps store what an old release did: no overrides.</param>
     public ReviewBench(string steps, int level = FeatureLevel.Newest)
     {
-        Image = Image with { Level = level };
+        _storesOverrides = level >= FeatureLevel.QueueOverrides;
         Run(steps);
     }
 
@@ -24,8 +27,10 @@ internal sealed class ReviewBench
             ChangeDraft draft = new(Image);
             if (step.Split(' ') is ["protect", var name])
                 Image = Image.Then(new ProtectionChanged(name.TrimEnd('*'), IsPrefix: name.EndsWith('*')));
+            else if (Make(draft, step) is not [_, ..] records)
+                throw new ArgumentException($"no change: {step}");
             else
-                Image = Make(draft, step) is [] ? throw new ArgumentException($"no change: {step}") : draft.Image;
+                Image = _storesOverrides ? draft.Image : Image.Then([.. records.Where(r => r is not QueueOverrides)]);
         }
 
         return this;

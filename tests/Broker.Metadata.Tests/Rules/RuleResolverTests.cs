@@ -40,7 +40,6 @@ public sealed class RuleResolverTests
         string arguments, string overflow, int level, bool drops)
     {
         ReviewBench bench = new($"queue q 'x-max-length-bytes':9{arguments}; set q {OverflowConfig} {overflow}", level);
-        bench.Image = bench.Image with { Level = FeatureLevel.Newest };
 
         Assert.Equal(drops, bench.RulesOf("q").DropsOldest);
     }

@@ -94,6 +94,17 @@ public sealed class BrokerOptionsLoaderTests
     }
 
     [Fact]
+    public void A_variable_that_was_not_UTF_8_is_refused_without_its_value()
+    {
+        var refused = Assert.Throws<ConfigurationException>(() => Load("", [new("BROKER__BROKER_RACK", "Gr\uFFFDe")]));
+
+        Assert.Equal(
+            "broker.rack: the value in environment variable BROKER__BROKER_RACK is not UTF-8 text; "
+            + "convert it to UTF-8.",
+            Assert.Single(refused.Errors));
+    }
+
+    [Fact]
     public void A_key_that_has_to_be_given_is_missed_by_name()
     {
         ConfigurationException refused = Assert.Throws<ConfigurationException>(

@@ -79,7 +79,7 @@ public sealed class AffectedResourceTests
         Assert.DoesNotContain(all.SelectMany(each => each.Resources), each => each.Name == "deleted-secret");
         Assert.All(filtered, each => Assert.Equal([new("topic", "open", 0), new("group", "open")], each.Resources));
         Assert.DoesNotContain(texts, text => text.Contains("secret"));
-        Assert.Equal(5, texts.Count(text => text.Contains("Affected: group 'open', 6 that you may not describe")));
+        Assert.Equal(4, texts.Count(text => text.Contains("Affected: group 'open', 6 that you may not describe")));
 
         static async Task<HealthProblem[]> FindAsync(BrokerClient client) =>
             [.. (await ClusterHealthCheck.RunAsync(client, Token)).Failures.Where(each => each.Condition == "test")];

@@ -21,7 +21,7 @@ internal sealed class FinalizeCommand : ClientCommand
     {
         FeatureDescription features = await client.Features.DescribeAsync(token);
         int level = features.SupportedByAll
-            ?? throw new UsageException("the brokers do not support feature levels: upgrade them first");
+            ?? throw new UsageException("the brokers did not report `broker.version`, which Apache Kafka lacks");
         string[] older = [.. features.HoldingBack.Select(Told)];
         bool isRaised = features.Level is not { } now || now < level;
         if (await StopsAtAsync(

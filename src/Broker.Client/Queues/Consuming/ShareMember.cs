@@ -121,7 +121,7 @@ internal sealed class ShareMember(ClientOptions options, QueueState state, Metad
             error = new RequestException(
                 ErrorCode.UnsupportedVersion,
                 "the cluster does not support share groups",
-                "upgrade all brokers, then run `broker cluster finalize`",
+                "in Apache Kafka, enable the feature `share.version`",
                 error);
         }
 

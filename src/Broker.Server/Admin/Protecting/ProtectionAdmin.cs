@@ -53,7 +53,6 @@ internal sealed class ProtectionAdmin(
         if (!isAdministrator && isPrefix && !OwnsAll(call, name))
             AdminException.ThrowIfFailed(authorizer.Denial(call, AclOperation.Alter, Resource.Cluster));
 
-        // Also keeps the request from a metadata leader that is too old to decode it.
         (ClusterImage image, ProtectionChanged protection) = (cluster.Image, new(name, isPrefix));
         Plan plan = ProtectedNames.Change(image, protection with { IsProtected = isProtected });
         if (plan.Refusal is { } refusal)
