@@ -12,8 +12,7 @@ namespace Broker.Client.Kafka;
 /// the position in the dead-letter topic. The end offsets are fixed at the start, so records that fail again are left
 /// for the next run.
 /// </summary>
-internal sealed class Redrive(
-    BrokerClient client, ClientOptions options, string group, string source, RedriveOptions settings)
+internal sealed class Redrive(BrokerClient client, string group, string source, RedriveOptions settings)
 {
     private const int BatchRecords = 1000;
     private const int BatchBytes = 8 << 20;
@@ -26,7 +25,7 @@ internal sealed class Redrive(
     private long _skipped;
 
     public static async Task<RedriveResult> RunAsync(
-        BrokerClient client, ClientOptions clientOptions, string group, RedriveOptions options, CancellationToken token)
+        BrokerClient client, string group, RedriveOptions options, CancellationToken token)
     {
         const string DeadLetterConfig = DeadLetterConfigs.GroupConfig;
         string failed = $"share group '{group}' can't be redriven";
@@ -41,7 +40,7 @@ internal sealed class Redrive(
 
         if (source == options.TargetTopic)
             throw new RequestException(ErrorCode.InvalidRequest, failed, "the target is the dead-letter topic itself");
-        return await new Redrive(client, clientOptions, group, source, options).RunAsync(token).ConfigureAwait(false);
+        return await new Redrive(client, group, source, options).RunAsync(token).ConfigureAwait(false);
     }
 
     private async Task<RedriveResult> RunAsync(CancellationToken token)
@@ -85,11 +84,11 @@ internal sealed class Redrive(
             .ListOffsetsAsync(partitions, StartPosition.Latest, Isolation.ReadCommitted, token).ConfigureAwait(false);
         await consumer.AssignAsync(partitions, token).ConfigureAwait(false);
 
-        using CancellationTokenSource stalled = new(options.OperationTimeout, options.Clock);
+        using CancellationTokenSource stalled = new(client.Options.OperationTimeout, client.Options.Clock);
         using var reading = CancellationTokenSource.CreateLinkedTokenSource(token, stalled.Token);
         await foreach (var record in consumer.ReadUntilAsync(ends, reading.Token).ConfigureAwait(false))
         {
-            stalled.CancelAfter(options.OperationTimeout);
+            stalled.CancelAfter(client.Options.OperationTimeout);
             if (DeadLetter.From(record.Headers) is not { } origin || origin.Group != group || IsOriginOnly(record))
             {
                 _skipped++;

@@ -268,7 +268,7 @@ internal sealed class QueueClient : IQueueClient
             failed = $"the redrive of group '{group}' stopped after {CountText.Of(step.Redriven, "record")}";
         }
 
-        return await Redrive.RunAsync(_client, _options, group, options, token).ConfigureAwait(false);
+        return await Redrive.RunAsync(_client, group, options, token).ConfigureAwait(false);
     }
 
     private static QueueProgress ProgressOf(string topic, DescribeShareGroupOffsetsResponse.ResponsePartition partition)

@@ -38,7 +38,7 @@ public sealed class RedriveTests(SharedCluster shared) : QueueTest(shared)
         Assert.Contains("'other', which the group does not read", forged.Message, StringComparison.Ordinal);
 
         Task<RedriveResult> RedriveAsync(RedriveOptions how) => asInApacheKafka
-            ? Redrive.RunAsync(Client, Client.Options, Topic, how, Token)
+            ? Redrive.RunAsync(Client, Topic, how, Token)
             : Client.Queues.RedriveAsync(Topic, how, Token);
     }
 }
