@@ -29,8 +29,10 @@ internal sealed class ReviewBench
                 Image = Image.Then(new ProtectionChanged(name.TrimEnd('*'), IsPrefix: name.EndsWith('*')));
             else if (Make(draft, step) is not [_, ..] records)
                 throw new ArgumentException($"no change: {step}");
+            else if (!_storesOverrides && records is [.., QueueOverrides overrides])
+                Image = draft.Image.Then(overrides with { Configs = [] });
             else
-                Image = _storesOverrides ? draft.Image : Image.Then([.. records.Where(r => r is not QueueOverrides)]);
+                Image = draft.Image;
         }
 
         return this;
