@@ -154,6 +154,9 @@ public sealed class LeakTests : IDisposable
     {
         HeapCensus[] brokers = [];
         List<Dictionary<string, long>> samples = [];
+
+        // Pools and caches fill during the first rounds, which looks like growth.
+        round();
         for (int i = 0; i < Rounds; i++)
         {
             round();
@@ -172,7 +175,7 @@ public sealed class LeakTests : IDisposable
                where bytes.Zip(bytes.Skip(1)).Count(pair => pair.Second > pair.First) >= Rounds - 2
                where Math.Min(bytes[^1], bytes[^2]) > Math.Max(bytes[0], bytes[1]) + ToleranceBytes
                let paths = brokers.SelectMany(census => census.PathsTo(field)).CountBy(path => path)
-               select $"{string.Join(", ", bytes)} bytes: {paths.MaxBy(each => each.Value).Key}",
+               select $"{string.Join(", ", bytes)} bytes in {field}: {paths.MaxBy(each => each.Value).Key}",
         ];
         Assert.True(leaks.Length == 0, string.Join('\n', leaks));
     }
