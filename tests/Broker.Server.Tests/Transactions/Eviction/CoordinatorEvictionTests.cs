@@ -78,12 +78,24 @@ public sealed class CoordinatorEvictionTests : IDisposable
         Assert.False(Assert.Single(_bench.Markers.Wishes).IsNumbered);
 
         Task<VerificationReply> second = Coordinator.AdmitAsync(First, producer, 1, Accounts(1)[0]);
-        Assert.False(_bench.Group.HasProposals);
+        Assert.False(_bench.Group.HasProposals || second.IsCompleted);
         _bench.Markers.Answer(EndOutcome.Ended);
         Assert.Null((await _bench.DoneAsync(second)).Prior);
 
         _bench.RestartFrom(_bench.Group.Checkpoint());
         Assert.False(Coordinator.IsSingleUse(First));
+    }
+
+    [Fact]
+    public async Task A_second_transaction_is_refused_if_the_markers_of_the_first_do_not_arrive()
+    {
+        ProducerId producer = await BeginAsync();
+        await _bench.DoneAsync(Coordinator.EndAsync(First, producer, 0, commit: true));
+
+        Task<ErrorCode> second = Coordinator.AddAsync(First, producer, 0, Accounts(1));
+        _bench.Time.Advance(TimeSpan.FromSeconds(2));
+
+        Assert.Equal(ErrorCode.ConcurrentTransactions, await second);
     }
 
     [Fact]
