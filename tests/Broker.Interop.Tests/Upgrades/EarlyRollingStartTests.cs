@@ -23,7 +23,8 @@ public abstract class EarlyRollingStartTests(string release)
         Assert.Contains("at feature level 12, but a rolling upgrade needs level 13", check.Message);
 
         var restart = await Assert.ThrowsAsync<StockClientException>(
-            () => RunAsync(Tree.Executable, cluster, "deploy", "restart", "--", "false"));
+            () => ChildProcess.RunAsync(
+                Tree.Executable, ["deploy", "restart", "-b", cluster.Bootstrap, "--", "false", "{id}"]));
         Assert.Contains("feature level 12", restart.Message);
 
         await first.StopAsync();
