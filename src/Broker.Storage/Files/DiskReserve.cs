@@ -188,6 +188,9 @@ internal sealed class DiskReserve : IDisposable
     public bool TryTakeForProgress(long bytes, bool freesSpace) =>
         TryTakeAbove((2 * Slice) + (freesSpace ? 0 : Slice / 2), bytes);
 
+    /// <summary>DISK. Whether a checkpoint may be written. One that fits into a slice is an essential write.</summary>
+    internal bool TryTakeForCheckpoint(long bytes) => TryTakeForProgress(bytes, freesSpace: true) || bytes <= Slice;
+
     /// <summary>
     /// DISK. Whether so many bytes of a file that replaces segments may be written. No other limited write goes as
     /// deep, so a rewrite always has a slice.

@@ -146,9 +146,9 @@ internal sealed partial class PartitionLog
             _resources.Journal.Flush();
         }
 
-        // Deletion waits for checkpoints. One that exceeds its share may still fit into the free slice.
-        if (AwaitsCheckpoint || _resources.Reserve.IsShort)
-            _resources.Reserve.TryTakeForProgress(state.Length, freesSpace: true);
+        // Deletion waits for checkpoints, so they may use the reserve.
+        if ((AwaitsCheckpoint || _resources.Reserve.IsShort) && !_resources.Reserve.TryTakeForCheckpoint(state.Length))
+            throw SpaceCheck.Full(_files.Directory);
         _checkpoint.Write(index, term, state);
         CoveredIndex = LogIndex.Max(CoveredIndex, index);
     }
