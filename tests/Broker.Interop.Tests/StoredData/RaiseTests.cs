@@ -1,10 +1,10 @@
-using System.Net;
-using System.Net.Sockets;
 using System.Text.Json.Nodes;
 using Broker.Interop.Tests.Clients;
 using Broker.Interop.Tests.Cluster;
 using Broker.Metadata;
 using Broker.MetadataQuorum;
+using Broker.Model;
+using Broker.Replication;
 using Broker.Storage;
 using Xunit;
 using static Broker.Interop.Tests.StoredData.StoredCluster;
@@ -61,15 +61,17 @@ public sealed class RaiseTests
         BrokerProcess follower = processes.Broker(recording.Ending.Follower);
         BrokerProcess third = processes.Brokers.Except([leader, follower]).Single();
 
-        // The leader does not raise the level while its first dial of the third broker is in flight.
-        using (var silent = new TcpListener(PeerAddressOf(processes, third)))
+        // The leader holds the raise back for as long as the third broker seems to run an old release.
+        await StartUntilAsync([leader], ["Joined the metadata quorum"]);
+        await GreetAsThirdAsync(PeerVersions.First);
+        follower.Start();
+        await UntilAsync("the follower to store the tail of its elected leader", async () =>
         {
-            silent.Start();
-            await StartUntilAsync([leader, follower], [Elected]);
-            await UntilAsync("the follower to store the old leader's tail", () =>
-                Task.FromResult(MetadataTail.IsIn(processes.DataOf(follower.Id))));
-            await ChildProcess.RunAsync("kill", ["-STOP", $"{follower.ProcessId}"]);
-        }
+            await GreetAsThirdAsync(PeerVersions.First);
+            return leader.Printed.Contains(Elected) && MetadataTail.IsIn(processes.DataOf(follower.Id));
+        });
+        await ChildProcess.RunAsync("kill", ["-STOP", $"{follower.ProcessId}"]);
+        await GreetAsThirdAsync(PeerVersions.Newest);
 
         await UntilAsync("the leader to append the raise", () => Task.FromResult(HasRaise(leader)));
         await Task.WhenAll(leader.KillAsync(), follower.KillAsync());
@@ -82,6 +84,18 @@ public sealed class RaiseTests
         Assert.Equal(!restartsLeaderFirst, processes.Brokers.Any(each => each.Printed.Contains("Raised the cluster")));
         await AssertRaisedAsync(cluster);
 
+        async Task GreetAsThirdAsync(int version)
+        {
+            JsonNode settings = JsonNode.Parse(File.ReadAllText($"{processes.DataOf(leader.Id)}.json"))!;
+            Assert.True(HostAndPort.TryParse($"{settings["peer"]!["bind"]}", out HostAndPort address));
+            await using IPeerConnection connection = await new TcpPeerNetwork().ConnectAsync(address, Token);
+            var frames = new HandshakeFrames(connection, new PeerFramePool(), Token);
+            PeerIdentity peer = new(ClusterId.Empty, new(third.Id), default, default);
+            Handshake.Hello hello = new(peer, new(leader.Id), PeerLane.Bulk, version, version);
+            await frames.SendAsync(PeerFrameKind.Hello, Handshake.WriteHello(hello), []);
+            await frames.ReceiveAsync();
+        }
+
         bool HasRaise(BrokerProcess broker)
         {
             using var files = new PosixFileSystem();
@@ -89,17 +103,13 @@ public sealed class RaiseTests
             return new MetadataStore(files, TimeProvider.System).ReadLevel(log) == FeatureLevel.Floor;
         }
 
-        // The leader must outlast its frozen follower, and the dial must outlast the election.
+        // The leader must outlast its frozen follower.
         static void Slowly(JsonObject settings)
         {
             settings["metadata.election.min.ms"] = 3000;
             settings["metadata.election.max.ms"] = 4000;
-            settings["peer.connect.timeout.ms"] = 120_000;
         }
     }
-
-    private static IPEndPoint PeerAddressOf(ProcessCluster cluster, BrokerProcess broker) => IPEndPoint.Parse(
-        (string)JsonNode.Parse(File.ReadAllText($"{cluster.DataOf(broker.Id)}.json"))!["peer"]!["bind"]!);
 
     /// <summary>Starts the brokers, and returns as soon as one of them has logged one of the lines.</summary>
     private static async Task StartUntilAsync(BrokerProcess[] brokers, string[] lines)
