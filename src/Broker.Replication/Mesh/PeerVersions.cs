@@ -58,7 +58,7 @@ internal sealed class PeerVersions(TimeSpan memory, TimeProvider time)
     /// <summary>Why this broker rejects a peer with these versions; null if they have one in common.</summary>
     public string? Refusal(BrokerId self, BrokerId peer, int oldest, int newest) =>
         oldest > Newest ? $"broker {peer} needs peer protocol version {oldest}; upgrade broker {self}"
-        : newest < Oldest ? $"broker {self} has data from before feature level 13, so it cannot run beside the older "
+        : newest < Oldest ? $"broker {self} found a feature level below 13, so it cannot run beside the older "
             + $"release of broker {peer}; see the log of broker {self}"
         : null;
 }

@@ -43,7 +43,7 @@ internal sealed partial class FeatureFloor
 
     /// <summary>Names the old peers for which the raise waits; null if there are none.</summary>
     public string? Obstacle => IsBelow && _mesh.OldPeers is [_, ..] old
-        ? $"this broker's data is at feature level {_level}, and an older release is running on "
+        ? $"the metadata is at feature level {_level}, and an older release is running on "
             + $"{(old.Length == 1 ? "broker" : "brokers")} {string.Join(", ", old)}. {Remedy}"
         : null;
 
