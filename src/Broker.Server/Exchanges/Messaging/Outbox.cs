@@ -160,8 +160,11 @@ internal sealed class Outbox(ChannelPublisher owner, MessageConnection connectio
     /// </summary>
     private void OnTargetDeleted(PendingMessage message, RouteError error)
     {
-        // A direct reply is routed without a look at its requester, so one that has left is not a race.
-        if ((target.Name == TopologyNames.DirectReplyTo && !message.IsMandatory) || --message.Targets > 0)
+        // A direct reply is routed without a look at its requester, so one that has left is not a race. Nor is the loss
+        // of a transient queue's broker, which takes the stored messages along too.
+        bool isExpected = target.Name == TopologyNames.DirectReplyTo
+            || (Queue is not null && connection.Flow.Queues.IsLost(Queue));
+        if ((isExpected && !message.IsMandatory) || --message.Targets > 0)
             return;
 
         // A return would state that no consumer has received the message.

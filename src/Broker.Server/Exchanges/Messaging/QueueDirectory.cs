@@ -51,6 +51,12 @@ internal sealed class QueueDirectory(
     public bool IsGone(Destination target, RouteError error) =>
         !Exists(target) || (target.Owner is not null && error.Code == ErrorCode.UnknownTopicOrPartition);
 
+    /// <summary>Whether this is a transient queue that has ended with its broker's process.</summary>
+    public bool IsLost(QueueDeclaration queue) => queue.IsTransient
+        && (leaders.Cluster.HasExited(queue.Owner)
+            || Image.Brokers.GetValueOrDefault(queue.Owner) is not { IsAlive: true } owner
+            || owner.Process != queue.Process);
+
     /// <summary>Applies the limits and expiry that are due, and is a use. Null if the queue is deleted.</summary>
     /// <exception cref="ReplyException">The queue is unavailable.</exception>
     public async Task<QueueCounts?> CountAsync(CallContext call, Destination queue, bool awaitsPending = false) =>

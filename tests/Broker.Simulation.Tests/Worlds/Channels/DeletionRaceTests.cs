@@ -113,6 +113,27 @@ public sealed class DeletionRaceTests : IDisposable
         Assert.Equal(isMandatory && !hasOtherQueue ? ["returned after 0 confirms"] : [], client.Events);
     }
 
+    /// <summary>A Celery worker exits if its first broadcast, to the queue that it has just lost, is refused.</summary>
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_message_for_a_transient_queue_that_is_lost_with_its_broker_is_confirmed(bool restarts)
+    {
+        var lost = _world.World.Seat(_owner.Id);
+        _owner.Declare("q", isDurable: false);
+        _owner.BindFanout("q");
+        _world.World.RunFor(TimeSpan.FromSeconds(1));
+
+        lost.Kill();
+        _publisher.Wait(async channel =>
+            await channel.PublishAsync(ChannelClient.Message("amq.fanout", "", "a"), false));
+        if (restarts)
+            lost.Start();
+        _world.Until(() => _publisher.Confirmed.Count == 1);
+
+        Assert.True(_publisher.Confirmed[1]);
+    }
+
     [Theory]
     [InlineData(true, true)]
     [InlineData(true, false)]
