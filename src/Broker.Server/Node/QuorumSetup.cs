@@ -31,14 +31,14 @@ internal static class QuorumSetup
     }
 
     public static QuorumOptions For(
-        BrokerOptions options, BrokerId[] voters, DataDirectory directory, DiskReserve reserve) => new(
-        directory.MetadataPath, options.Id, directory.First, [.. voters.Order()])
-    {
-        ShortestElectionTimeout = options.Raft.MetadataElectionMin,
-        LongestElectionTimeout = options.Raft.MetadataElectionMax,
-        Reserve = reserve,
-        Cluster = directory.Cluster,
-        Registered = directory.Incarnation,
-        FoundingLevel = options.FoundingLevel,
-    };
+        BrokerOptions options, BrokerId[] voters, DataDirectory directory, DiskReserve reserve) =>
+        new(directory.MetadataPath, options.Id, directory.First, [.. voters.Order()])
+        {
+            ShortestElectionTimeout = options.Raft.MetadataElectionMin,
+            LongestElectionTimeout = options.Raft.MetadataElectionMax,
+            Reserve = reserve,
+            Cluster = directory.Cluster,
+            Registered = directory.Incarnation,
+            FoundingLevel = options.FoundingLevel,
+        };
 }

@@ -4,7 +4,7 @@ import { historyOf } from "../core/history.js";
 import { Poll } from "../core/poll.js";
 import { chart } from "../ui/chart.js";
 import { failure } from "../ui/states.js";
-import { card, muted } from "../ui/widgets.js";
+import { card } from "../ui/widgets.js";
 
 /**
  * @typedef {{ time: number, published: ?number, delivered: ?number, acknowledged: ?number }} Rates
