@@ -89,8 +89,12 @@ public sealed class RebuildTests
         await using TestCluster cluster = await TestCluster.StartAsync(ShortLogs with { Brokers = 1, Voters = 1 });
         TestBroker alone = await cluster.LeaderAsync();
         await ShortenAsync(alone, beyond: new LogIndex(20));
+
+        // While the first segment is on disk, a restart can replay the whole log, and needs no checkpoint.
+        string directory = alone.DirectoryOf(TestCluster.Group());
+        await Eventually.BecomesTrue(() => !File.Exists(Path.Combine(directory, $"{1:D20}.log")));
         await alone.KillAsync();
-        File.Delete(Path.Combine(alone.DirectoryOf(TestCluster.Group()), "checkpoint"));
+        File.Delete(Path.Combine(directory, "checkpoint"));
 
         await cluster.RestartAsync(alone);
         Replica replica = alone.ReplicaOf(TestCluster.Group());
