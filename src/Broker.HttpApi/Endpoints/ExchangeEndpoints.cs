@@ -109,7 +109,7 @@ internal static class ExchangeEndpoints
                 TopologyDefinitions listed = await ListAsync(call, host, new(DefinitionKinds.Bindings, name));
                 bindings.AddRange(listed.Bindings.Where(each => each.DestinationType switch
                 {
-                    BindingDefinition.Queue => image.FindQueue(host, each.Destination)?.Id == topic.Id,
+                    BindingDefinition.Queue => image.FindDeclaration(host, each.Destination)?.Id == topic.Id,
                     BindingDefinition.Topic => each.Destination == group,
                     _ => false,
                 }));

@@ -30,7 +30,7 @@ internal sealed class QueueStatistics(ManagementCall call)
         QueueDepth?[] depths =
         [
             .. from queue in queues
-               where call.Api.Services.Cluster.Image.FindQueue(queue.VirtualHost, queue.Name) is not null
+               where call.Api.Services.Cluster.Image.FindDeclaration(queue.VirtualHost, queue.Name) is not null
                select survey.DepthOf(queue),
         ];
         return depths.Contains(null) ? null : QueueSurvey.Sum(depths!);
@@ -38,7 +38,7 @@ internal sealed class QueueStatistics(ManagementCall call)
 
     public JsonObject AddTo(JsonObject json, QueueDefinition queue, QueueDepth? depth)
     {
-        if (depth is not null && call.Api.Services.Cluster.Image.FindQueue(queue.VirtualHost, queue.Name) is { } found)
+        if (depth is not null && call.Api.Services.Cluster.Image.FindDeclaration(queue.VirtualHost, queue.Name) is { } found)
         {
             json.With("messages_dlx", depth.PendingDeadLetters);
             LengthSample[] samples = call.Api.Resolve<LengthHistory>()

@@ -32,5 +32,5 @@ internal sealed class QueueSurvey(ClusterImage image, QueueDepths depths, Dictio
         IdOf(image, queue) is { } id ? depths.LeaderOf(id, partition: 0) : BrokerId.None;
 
     private static TopicId? IdOf(ClusterImage image, QueueDefinition queue) =>
-        image.FindQueue(queue.VirtualHost, queue.Name)?.Id;
+        image.FindDeclaration(queue.VirtualHost, queue.Name)?.Id;
 }

@@ -66,7 +66,7 @@ internal sealed class RouteMatcher
         // Last, so that a queue which a binding selects too does not count as selected by name.
         for (int i = 0; i < _keys.Count && _visited.Contains(""); i++)
         {
-            if (image.FindQueue(host, _keys[i]) is { } queue)
+            if (image.FindDeclaration(host, _keys[i]) is { } queue)
                 Add(image, queue.Id, isByName: true);
             else if (GeneratedTopics.IsTemporary(_keys[i]) && image.FindTopic(_keys[i]) is { } replies)
                 Add(image, replies.Id, isByName: true); // Requesters of other protocols have no virtual host.

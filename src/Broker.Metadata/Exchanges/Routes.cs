@@ -108,7 +108,7 @@ internal sealed class Routes
         (ClusterImage image, string host, _, string? key) = _start;
         if (name == "" && key is null)
             Add(TopicId.Empty, conditions.Add("a queue's name"));
-        else if (name == "" && image.FindQueue(host, key!) is { } queue)
+        else if (name == "" && image.FindDeclaration(host, key!) is { } queue)
             Add(queue.Id, conditions);
         if (name == "" || image.Topology.FindExchange(host, name) is not { } exchange)
             return;

@@ -80,7 +80,7 @@ internal static class TopologyPlanner
     private static Refusal? FindConflict(ClusterImage image, QueueDeclaration queue)
     {
         // Until this record, the queue's own new topic looks like a native queue.
-        if (image.FindQueue(queue.VirtualHost, queue.Name) is { } other && other.Id != queue.Id)
+        if (image.FindDeclaration(queue.VirtualHost, queue.Name) is { } other && other.Id != queue.Id)
             return new(RefusalReason.TopicAlreadyExists, $"{queue} was declared concurrently; try again");
         if (!queue.IsTransient)
             return image.FindTopic(queue.Id) is null ? Missing($"{queue}") : null;
@@ -98,7 +98,7 @@ internal static class TopologyPlanner
                 Missing(TopologyNames.OfExchange(host, binding.Source)),
             BindingKind.Exchange when image.Topology.FindExchange(host, name) is null =>
                 Missing(TopologyNames.OfExchange(host, name)),
-            BindingKind.Queue when image.FindQueue(host, name)?.Id != binding.Target =>
+            BindingKind.Queue when image.FindDeclaration(host, name)?.Id != binding.Target =>
                 Missing(TopologyNames.OfQueue(host, name)),
             BindingKind.Topic when image.FindTopic(name)?.Id != binding.Target => Missing($"topic '{name}'"),
             _ => null,

@@ -61,7 +61,7 @@ internal sealed class ChangeDraft(ClusterImage origin)
     /// <param name="declaration">Only its names count. A virtual host is deleted with its queues.</param>
     public MetadataRecord[] Delete(TopologyRecord declaration) => declaration switch
     {
-        QueueDeclaration named => Image.FindQueue(named.VirtualHost, named.Name) is not { } queue ? []
+        QueueDeclaration named => Image.FindDeclaration(named.VirtualHost, named.Name) is not { } queue ? []
             : queue.IsTransient ? Change(new DeclarationRemoved(queue))
             : DeleteTopic(queue.Topic),
         ExchangeDeclaration { IsBuiltIn: true } => [],
@@ -99,7 +99,7 @@ internal sealed class ChangeDraft(ClusterImage origin)
 
     private MetadataRecord[] DeclareQueue(QueueDeclaration queue)
     {
-        if (Image.FindQueue(queue.VirtualHost, queue.Name) is not null || DeclarationRules.Check(queue) is not null
+        if (Image.FindDeclaration(queue.VirtualHost, queue.Name) is not null || DeclarationRules.Check(queue) is not null
             || TopologyNames.TopicsFor(queue.VirtualHost, DelayQueues.TopicStemOf(queue))
                 .FirstOrDefault(each => Image.FindTopic(each) is null) is not { } name)
         {
@@ -121,7 +121,7 @@ internal sealed class ChangeDraft(ClusterImage origin)
         if (binding.Kind == BindingKind.Exchange)
             return TopicId.Empty;
         DeclareQueue(new(host, name));
-        return Image.FindQueue(host, name)?.Id ?? TopicId.Empty;
+        return Image.FindDeclaration(host, name)?.Id ?? TopicId.Empty;
     }
 
     private TopicId CreateTopic(string name, bool isQueue)

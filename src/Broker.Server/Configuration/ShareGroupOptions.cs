@@ -26,6 +26,9 @@ internal sealed record ShareGroupOptions
     /// <inheritdoc cref="For(string, ClusterImage)"/>
     public QueueRules For(QueueDeclaration queue, ClusterImage image) => Resolve(RuleResolver.For(image, queue));
 
+    /// <summary>Parses the queue's configs, so cache the result per image.</summary>
+    public QueueRules For(QueueImage queue) => queue.RulesWith(Defaults, Bounds);
+
     public QueueRules Resolve(RuleResolver resolver) => resolver.Resolve(Defaults, Bounds);
 
     public ShareConfigBounds? BoundsOf(string config) => Bounds.FirstOrDefault(bounds => bounds.Config == config);

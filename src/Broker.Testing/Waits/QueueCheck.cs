@@ -10,7 +10,7 @@ internal sealed class QueueCheck(TestCluster cluster, BrokerClient client, strin
 {
     public async Task<string?> FindObstacleAsync(CancellationToken token)
     {
-        QueueDeclaration? declared = cluster.NewestImage?.FindQueue(virtualHost, name);
+        QueueDeclaration? declared = cluster.NewestImage?.FindDeclaration(virtualHost, name);
         if (declared is not null && declared.Owner != BrokerId.None)
             throw new ArgumentException($"Queue '{name}' is transient, and has no job count. Make it durable.");
         if (declared is null && virtualHost != "/")

@@ -105,7 +105,8 @@ public sealed class ExchangeTopologyTests
 
         Assert.Same(image.Topology, image.Then(Cluster.Broker(1), Cluster.Broker(2, process: 2)).Topology);
         Assert.All(ended, each => Assert.Equal(["kept"], new TopologyBench { Image = each }.Route("amq.fanout")));
-        Assert.All(ended, each => Assert.NotNull(TopologyPlanner.Change(each, image.FindQueue("/", "lost")!).Refusal));
+        Assert.All(
+            ended, each => Assert.NotNull(TopologyPlanner.Change(each, image.FindDeclaration("/", "lost")!).Refusal));
     }
 
     [Property(MaxTest = 300)]

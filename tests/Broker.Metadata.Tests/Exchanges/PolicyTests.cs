@@ -228,7 +228,7 @@ public sealed class PolicyTests
         }
     }
 
-    private QueueDeclaration Queue => _bench.Image.FindQueue("/", "q")!;
+    private QueueDeclaration Queue => _bench.Image.FindDeclaration("/", "q")!;
 
     private static PolicyDeclaration Policy(string name, string definition) =>
         new("/", name, IsOperator: false, Definition: Table(definition));

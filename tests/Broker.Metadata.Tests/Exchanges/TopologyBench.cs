@@ -30,7 +30,7 @@ internal sealed class TopologyBench
     /// <summary>Declares a missing queue as a transient one of broker 1.</summary>
     public BindingDeclaration Bind(string source, string queue, string key = "", string arguments = "")
     {
-        if (Image.FindQueue("/", queue) is null)
+        if (Image.FindDeclaration("/", queue) is null)
         {
             BrokerRegistration on = Image.Brokers[new(1)];
             Apply(new QueueDeclaration("/", queue) { Id = Cluster.Topic(++_ids), Owner = on.Id, Process = on.Process });
@@ -38,7 +38,7 @@ internal sealed class TopologyBench
 
         var binding = new BindingDeclaration("/", source, BindingKind.Queue, queue, key, Table(arguments))
         {
-            Target = Image.FindQueue("/", queue)!.Id,
+            Target = Image.FindDeclaration("/", queue)!.Id,
         };
         Apply(binding);
         return binding;

@@ -113,7 +113,7 @@ internal sealed class ChangeReviewer(
             { Action: Delete, Kind: Topic or Queue } =>
                 new(Delete, change.Kind, change.Name) { ChecksContents = change.ChecksContents },
             { Action: Delete, Kind: DeclaredQueue, Host: var host }
-                when image.FindQueue(host ?? TopologyNames.DefaultHost, change.Name) is { IsTransient: false } queue
+                when image.FindDeclaration(host ?? TopologyNames.DefaultHost, change.Name) is { IsTransient: false } queue
                 && authorizer.CanSeeTopic(call, queue.Topic) =>
                 new(Delete, Queue, queue.Topic) { ChecksContents = change.ChecksContents },
             _ => null,

@@ -29,7 +29,7 @@ internal static class RestoredDeclarations
     public static bool IsCopy(ClusterImage saved, ClusterImage current, TopicImage source, string name) =>
         saved.Topology.FindQueue(source.Id) is { } old && (name != source.Name
             || !current.Topology.Hosts.ContainsKey(old.VirtualHost)
-            || current.FindQueue(old.VirtualHost, old.Name) is not null);
+            || current.FindDeclaration(old.VirtualHost, old.Name) is not null);
 
     /// <summary>An auto-delete queue gets its expiry again with its next consumer.</summary>
     public static bool DropsExpiry(ClusterImage saved, ClusterImage current, TopicImage source, string name) =>

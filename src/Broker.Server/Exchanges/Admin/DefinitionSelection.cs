@@ -105,7 +105,7 @@ internal sealed class DefinitionSelection(
 
     /// <summary>An exchange, a queue and a topic can all have the name.</summary>
     private IEnumerable<BindingDeclaration> BindingsTo(string name) =>
-        new[] { image.FindQueue(_host, name)?.Id, image.FindTopic(name)?.Id }.OfType<TopicId>().Distinct()
+        new[] { image.FindDeclaration(_host, name)?.Id, image.FindTopic(name)?.Id }.OfType<TopicId>().Distinct()
             .SelectMany(id => _topology.BindingsTo(id)).Concat(_topology.BindingsTo(_host, name))
             .Where(each => each.VirtualHost == _host && each.Destination == name);
 

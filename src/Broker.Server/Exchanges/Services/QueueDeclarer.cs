@@ -33,7 +33,7 @@ internal sealed class QueueDeclarer(
         };
         for (int attempt = 0; attempt < MaxAttempts; attempt++)
         {
-            if (log.Image.FindQueue(host, wanted.Name) is not { } current)
+            if (log.Image.FindDeclaration(host, wanted.Name) is not { } current)
             {
                 QueueDeclaration queue = Prepare(call, wanted, spec.IsTransient, connection);
                 if (await TryCreateAsync(call, queue, validateOnly) is { } created)
@@ -94,7 +94,7 @@ internal sealed class QueueDeclarer(
                 ? $"{queue} ended with its broker, and declaring it needs the metadata quorum; start the stopped voters"
                 : $"{queue} is being deleted, or its broker is unreachable; try again");
 
-        bool Exists(ClusterImage image) => image.FindQueue(queue.VirtualHost, queue.Name)?.Id == queue.Id;
+        bool Exists(ClusterImage image) => image.FindDeclaration(queue.VirtualHost, queue.Name)?.Id == queue.Id;
 
         bool IsEnding(ClusterImage image) => queue.IsTransient
             ? IsLost(queue) || (queue.Owner != cluster.Self

@@ -126,7 +126,7 @@ internal sealed class TopologyAccess(Authorizer authorizer)
         if (exchange != "")
             RequireExchange(call, AclOperation.Write, host, exchange);
         else if (queue.Settings.DeadLetterRoutingKey is { } key)
-            RequireQueue(call, AclOperation.Write, image.FindQueue(host, key) ?? Absent(host, key));
+            RequireQueue(call, AclOperation.Write, image.FindDeclaration(host, key) ?? Absent(host, key));
     }
 
     public void Require(in CallContext call, AclOperation operation, Resource resource)

@@ -66,7 +66,7 @@ internal sealed class TopologyService(
         }
 
         QueueDeclaration? named =
-            exchange == "" && queue.Settings.DeadLetterRoutingKey is { } key ? log.Image.FindQueue(host, key) : null;
+            exchange == "" && queue.Settings.DeadLetterRoutingKey is { } key ? log.Image.FindDeclaration(host, key) : null;
         if (Array.FindAll(targets, each => each.IsByName && each.Id != named?.Id) is [_, ..] others)
             access.RequireTargets(DeadLetterOwner.Decode(queue.DeadLetterCreator), host, others);
         return targets;

@@ -237,9 +237,9 @@ internal sealed class TopologySession(
     public async ValueTask<QueueDeclaration?> LookUpAsync(string name, AclOperation operation)
     {
         await RefreshAsync();
-        if (log.Image.FindQueue(host, name) is null)
+        if (log.Image.FindDeclaration(host, name) is null)
             await log.CatchUpAsync(caller);
-        QueueDeclaration? queue = log.Image.FindQueue(host, name);
+        QueueDeclaration? queue = log.Image.FindDeclaration(host, name);
         Authorize(queue ?? TopologyAccess.Absent(host, name), operation);
         return queue;
     }

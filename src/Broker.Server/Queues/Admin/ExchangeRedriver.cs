@@ -51,7 +51,7 @@ internal sealed class ExchangeRedriver(
 
         // Like the source, the target is first a queue of the same virtual host.
         if (source is not null && request.TargetTopic is { } named
-            && cluster.Image.FindQueue(queue.VirtualHost, named) is { } declared)
+            && cluster.Image.FindDeclaration(queue.VirtualHost, named) is { } declared)
         {
             request = !declared.IsTransient
                 ? request with { TargetTopic = declared.Topic }

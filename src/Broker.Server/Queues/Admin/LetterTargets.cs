@@ -28,7 +28,7 @@ internal sealed class LetterTargets(IClusterView cluster, QueueNames names, Auth
             return OnlyTargetOf(call, image, queue, rules);
 
         // A policy may have removed the exchange since.
-        QueueDeclaration? declared = names.Visible(call, image.FindQueue(queue.VirtualHost, name));
+        QueueDeclaration? declared = names.Visible(call, image.FindDeclaration(queue.VirtualHost, name));
         declared ??= (await names.ResolveAsync(call, new(name) { MayBeTopic = true })).Declaration;
         Destination? target = FindVisible(call, declared?.Id ?? image.FindTopic(name)?.Id ?? TopicId.Empty);
 

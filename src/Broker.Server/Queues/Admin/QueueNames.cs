@@ -62,7 +62,7 @@ internal sealed class QueueNames(IClusterView cluster, ShareSubscriptions groups
         (ClusterImage image, string name) = (cluster.Image, request.Name);
         if (request.VirtualHost is { } host)
         {
-            return Visible(call, image.FindQueue(host, name)) is { } declared
+            return Visible(call, image.FindDeclaration(host, name)) is { } declared
                 ? new(IdOf(declared, isNameTaken: true), declared.IsNative ? null : declared)
                 : throw NotFound($"No {TopologyNames.OfQueue(host, name)} exists that this user may describe.");
         }

@@ -117,7 +117,7 @@ internal sealed class ReplicatedQueues(
     private async Task<bool> TryCreateAsync(CallContext call, QueueDeclaration queue, bool validateOnly)
     {
         (string name, ClusterImage image) = (queue.Topic, log.Image);
-        if (image.FindQueue(queue.VirtualHost, queue.Name) is not null)
+        if (image.FindDeclaration(queue.VirtualHost, queue.Name) is not null)
             throw new AdminException(ErrorCode.TopicAlreadyExists, null);
         if (!IsFree(image, name) || access.NeedsAlias(call, queue))
             return false;

@@ -164,7 +164,7 @@ public sealed class TopologySessionTests
 
         await client.Restores.StartAsync(new(topic) { NewName = "copy", Point = plan.Point }, Token);
         ClusterImage image = cluster[1].Node.Host!.Cluster.Image;
-        Assert.Equal(FieldTable.Empty, image.FindQueue("/", "copy")!.Arguments);
+        Assert.Equal(FieldTable.Empty, image.FindDeclaration("/", "copy")!.Arguments);
         Assert.Equal(-1, image.Topics["copy"].Settings.UnusedExpiryMs);
         Assert.Null(image.ConfigsOfGroup("copy").GetValueOrDefault(ShareConfigTable.RecordTtlMs));
 

@@ -118,7 +118,7 @@ internal sealed class ChannelClient : IChannelSink
         _world.Finish(_world.Start(Id, ExchangeOperations.ChangePolicies, change));
     }
 
-    public QueueDeclaration? Find(string queue) => Host.Cluster.Image.FindQueue("/", queue);
+    public QueueDeclaration? Find(string queue) => Host.Cluster.Image.FindDeclaration("/", queue);
 
     /// <summary>Publishes each word, and does not wait for the writes.</summary>
     public void Send(string key, string words, BasicProperties? properties = null, string exchange = "") =>

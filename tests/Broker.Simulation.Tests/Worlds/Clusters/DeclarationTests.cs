@@ -137,7 +137,7 @@ public sealed class DeclarationTests : IDisposable
         QueueDeclaration next = Declare(_one, spec);
         _world.World.RunFor(TimeSpan.FromSeconds(15));
         Assert.NotEqual(old.Id, next.Id);
-        Assert.Equal(next, Image.FindQueue("/", "q"));
+        Assert.Equal(next, Image.FindDeclaration("/", "q"));
     }
 
     [Theory]
@@ -156,12 +156,12 @@ public sealed class DeclarationTests : IDisposable
         _world.World.RunFor(TimeSpan.FromSeconds(10));
         _world.Do(_one.Broker, () => _ = ServiceOf(_one.Broker).RemoveQueueAsync(queue));
         _world.World.RunFor(TimeSpan.FromSeconds(30));
-        Assert.Equal(queue, Image.FindQueue("/", "q"));
+        Assert.Equal(queue, Image.FindDeclaration("/", "q"));
 
         _world.World.Network.MendAll();
         _world.World.Metadata.Mend();
         _world.Do(_other.Broker, consumer.Dispose);
-        _world.Until(() => Image.FindQueue("/", "q") is null);
+        _world.Until(() => Image.FindDeclaration("/", "q") is null);
     }
 
     [Fact]

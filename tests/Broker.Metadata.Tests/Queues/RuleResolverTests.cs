@@ -3,7 +3,7 @@ using Broker.Metadata.Exchanges;
 using Broker.Metadata.Tests.Protection;
 using Xunit;
 
-namespace Broker.Metadata.Tests.Rules;
+namespace Broker.Metadata.Tests.Queues;
 
 public sealed class RuleResolverTests
 {
@@ -78,7 +78,7 @@ public sealed class RuleResolverTests
         {
             ReviewBench bench = new(history, level: 12);
             (TopicImage topic, QueueRules rules) = (bench.Image.Topics["q"], bench.RulesOf("q"));
-            QueueArguments arguments = bench.Image.FindQueue("/", "q")!.Settings;
+            QueueArguments arguments = bench.Image.FindDeclaration("/", "q")!.Settings;
             long stored = long.Parse(bench.Image.ConfigsOfGroup("q").GetValueOrDefault(Ttl, "0"), null);
             long? oldTtl = arguments.MessageTtlMs == 0 ? 0 : stored > 0 ? stored : null;
             long? oldLength =

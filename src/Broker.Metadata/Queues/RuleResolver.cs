@@ -33,6 +33,7 @@ internal sealed class RuleResolver
 
     private readonly TopicImage? _topic;
     private readonly QueueDeclaration? _declared;
+    private readonly QueueKind _kind;
     private readonly Func<string, string?> _set;
     private readonly IReadOnlyDictionary<string, string>? _ofGroupKind;
     private readonly bool _isOrphan;
@@ -41,36 +42,38 @@ internal sealed class RuleResolver
     /// <summary>For a group, topic or queue of which only the configs are known.</summary>
     public RuleResolver(Func<string, string?> configs) => _set = configs;
 
-    /// <param name="name">Of a share group, which need not exist, and of the queue that it belongs to.</param>
     public RuleResolver(ClusterImage image, string name)
+        : this(image, image.GroupOf(name))
     {
-        (_topic, var ofGroup) = (image.FindTopic(name), image.ConfigsOfGroup(name));
-        _declared = _topic is null ? null : image.Topology.FindQueue(_topic.Id);
-        _set = key => IsFixed(key) ? null : ofGroup.GetValueOrDefault(key) ?? _topic?.Configs.GetValueOrDefault(key);
-        _ofGroupKind = QueueConfigs.GroupDefaults(name, image);
-        _hasNoConfigs = ofGroup.IsEmpty && _ofGroupKind.Count == 0;
-        _isOrphan = _declared is not null && image.Topology.OrphanedQueues.Contains(_declared.Id)
-            && !ProtectedNames.Covering(image, name).Any();
     }
 
-    /// <summary>A transient queue has no configs, so those that its arguments imply stand in.</summary>
-    private RuleResolver(QueueDeclaration transient) => (_declared, _set) = (transient, ImpliedValueOf);
+    /// <summary>A queue in memory has no configs, so those that its arguments imply stand in.</summary>
+    public RuleResolver(ClusterImage image, QueueImage queue)
+    {
+        (_topic, _declared, _kind) = (queue.Topic, queue.Declaration, queue.Kind);
+        var ofGroup = image.ConfigsOfGroup(queue.Name);
+        _set = _kind.IsInMemory
+            ? ImpliedValueOf
+            : key => IsFixed(key) ? null : ofGroup.GetValueOrDefault(key) ?? _topic?.Configs.GetValueOrDefault(key);
+        _ofGroupKind = queue.ConfigDefaults;
+        _hasNoConfigs = !_kind.IsInMemory && ofGroup.IsEmpty && _ofGroupKind.Count == 0;
+        _isOrphan = image.Topology.OrphanedQueues.Contains(queue.Id) && !queue.Protections.Any();
+    }
 
     private QueueArguments Arguments => _declared?.Settings ?? default;
 
     private Dictionary<string, string> Implied =>
         field ??= Arguments.ToConfigs().ToDictionary(each => each.Config, each => each.Value);
 
-    public static RuleResolver For(ClusterImage image, QueueDeclaration queue) =>
-        queue.IsTransient ? new(queue) : new(image, queue.Topic);
+    public static RuleResolver For(ClusterImage image, QueueDeclaration queue) => new(image, image.QueueOf(queue));
 
     /// <summary>The configured or default dead-letter topic, which need not exist. Empty for none.</summary>
     /// <remarks>A delayed exchange's queue has none, because its dead letters are the messages that are due.</remarks>
-    public string DeadLetterTopicName => _declared is { HoldsDelays: true } ? "" : Text(DeadLetterTopic);
+    public string DeadLetterTopicName => _kind.RoutesWhenDue ? "" : Text(DeadLetterTopic);
 
     /// <summary>The time after which an unused queue is deleted. The queue of a deleted exchange has one.</summary>
     public long? ExpiresMs => _isOrphan ? OrphanExpiryMs
-        : _declared is { IsTransient: true } or { HoldsDelays: true } ? Arguments.ExpiresMs
+        : _kind.IsInMemory || _kind.RoutesWhenDue ? Arguments.ExpiresMs
         : (_topic?.Settings.UnusedExpiryMs ?? Limit(QueueConfigs.UnusedExpiryMs)) is >= 0 and long ms ? ms : null;
 
     /// <inheritdoc cref="QueueRules.KeepsUnrouted"/>
@@ -87,7 +90,7 @@ internal sealed class RuleResolver
     {
         if (_hasNoConfigs)
             return defaults;
-        defaults = _declared is { IsTransient: true } ? OfTransient : defaults;
+        defaults = _kind.IsInMemory ? OfTransient : defaults;
         string reset = Text(AutoOffsetReset);
         TimeSpan backoff = Time(RetryBackoffMs) ?? defaults.RetryBackoff;
         TimeSpan maxBackoff = Time(MaxRetryBackoffMs) ?? defaults.MaxRetryBackoff;
@@ -133,7 +136,7 @@ internal sealed class RuleResolver
 
         // The bounds may have been narrowed since the config was set.
         int? Number(string name) => Limit(name) is not { } value ? null
-            : bounds.FirstOrDefault(each => each.Config == name) is { } range && _declared is not { IsTransient: true }
+            : bounds.FirstOrDefault(each => each.Config == name) is { } range && !_kind.IsInMemory
                 ? (int)Math.Clamp(value, range.Min, range.Max)
             : (int)Math.Min(value, int.MaxValue);
     }
@@ -201,7 +204,7 @@ internal sealed class RuleResolver
 
     private string? ImpliedValueOf(string config) => _declared is null ? null : Implied.GetValueOrDefault(config);
 
-    private bool IsFixed(string config) => _declared is { HoldsDelays: true } && DelayQueues.IsFixed(config);
+    private bool IsFixed(string config) => _kind.RoutesWhenDue && DelayQueues.IsFixed(config);
 
     private bool IsOverride(string config) => _declared?.Overrides?.Configs.Contains(config) == true;
 

@@ -1,0 +1,109 @@
+using System.Collections.Immutable;
+using Broker.Metadata.Exchanges;
+using Broker.Model;
+
+namespace Broker.Metadata;
+
+/// <summary>
+/// A queue of any kind, or another share group, as one <see cref="ClusterImage"/> has it: the only source of its names,
+/// kind, state, rules, dead-letter target and protections (decision 0142). It is derived at each look-up and never
+/// stored, so it is also right for an image that a review or a restore has drafted. It refers to its whole image, so
+/// keep its id or its rules instead of it. Immutable.
+/// </summary>
+internal sealed class QueueImage
+{
+    private readonly ClusterImage _image;
+
+    /// <param name="topic">The topic with this name, if any. It need not belong to the group.</param>
+    internal QueueImage(ClusterImage image, string name, TopicImage? topic)
+    {
+        (_image, Name) = (image, name);
+        bool isQueue = topic is { Settings.IsQueue: true };
+        Declaration = isQueue ? image.Topology.FindQueue(topic!.Id) : null;
+        Kind = Declaration?.Kind
+            ?? (isQueue ? GeneratedTopics.IsTemporary(name) ? QueueKind.Temporary : QueueKind.Native
+                : topic is not null && DeadLetterTopics.IsDefaultName(name) ? QueueKind.DeadLetters
+                : SubscriptionConfigs.IsDurable(name) ? QueueKind.Subscription
+                : QueueKind.ShareGroup);
+        Topic = Kind.ReadsNamesake ? topic : null;
+    }
+
+    internal QueueImage(ClusterImage image, QueueDeclaration queue)
+    {
+        (_image, Name, Kind) = (image, queue.Topic, queue.Kind);
+        Declaration = queue.IsNative ? null : Kind.IsInMemory ? queue : image.Topology.FindQueue(queue.Id) ?? queue;
+        Topic = Kind.IsInMemory ? null : image.FindTopic(queue.Id);
+        Address = Declaration ?? queue;
+    }
+
+    public QueueKind Kind { get; }
+
+    /// <summary>Of its topic and share group. A queue in memory has neither, but ACLs use this name.</summary>
+    public string Name { get; }
+
+    /// <summary>A new queue never has an old id. Empty for a share group without a topic of its own.</summary>
+    public TopicId Id => Topic?.Id ?? Address?.Id ?? TopicId.Empty;
+
+    /// <summary>The topic of a kind that reads its namesake; otherwise null.</summary>
+    public TopicImage? Topic { get; }
+
+    /// <summary>Null unless it was declared in a virtual host.</summary>
+    public QueueDeclaration? Declaration { get; }
+
+    /// <summary>
+    /// Its virtual host and its name there. A native queue has one only if it was looked up in a virtual host.
+    /// </summary>
+    public QueueDeclaration? Address { get => field ?? Declaration; }
+
+    /// <summary>The broker that has a queue in its memory; otherwise null.</summary>
+    public BrokerId? Owner => Kind.IsInMemory ? Declaration!.Owner : null;
+
+    public QueueState State => Topic is not { Id: var id } ? QueueState.Live
+        : Deletion?.Topic == id ? QueueState.Deleting
+        : _image.TopicRestores.ContainsKey(id) ? QueueState.Restoring
+        : _image.RunningCopyOf(id) is not null ? QueueState.Copying
+        : QueueState.Live;
+
+    /// <summary>The deletion in progress under this name. It outlasts the topic, until the group is deleted.</summary>
+    public QueueDeletion? Deletion => Kind.IsInMemory ? null : _image.QueueDeletions.GetValueOrDefault(Name);
+
+    /// <summary>With the built-in defaults, for a caller that reads none that a broker can set.</summary>
+    public QueueRules Rules => field ??= Resolver.Resolve();
+
+    /// <summary>The configured or default dead-letter topic, which need not exist. Null for none.</summary>
+    public string? DeadLetterTopic => Resolver.DeadLetterTopicName is [_, ..] name ? name : null;
+
+    /// <summary>
+    /// The topic in which its dead letters wait, if any. A consumer group's handler writes them itself, by default to a
+    /// topic that no config names.
+    /// </summary>
+    public string? WaitingLetters => Kind.IsInMemory ? null : DeadLetterTopics.Find(Name, Rules, _image);
+
+    /// <summary>The topic that has the default name for its dead letters, whatever its rules are.</summary>
+    public TopicImage? DefaultDeadLetters =>
+        Kind.IsInMemory ? null : _image.FindTopic(QueueConfigs.DeadLetterTopicOf(Name));
+
+    /// <summary>The protections that cover its topic. The most specific one is first.</summary>
+    public IEnumerable<ProtectionChanged> Protections => Topic is null ? [] : ProtectedNames.Covering(_image, Name);
+
+    /// <summary>The group configs whose defaults differ for its kind.</summary>
+    public ImmutableDictionary<string, string> ConfigDefaults => Kind switch
+    {
+        QueueKind.Native or QueueKind.Declared or QueueKind.Temporary or QueueKind.Delay =>
+            QueueConfigs.SafeGroupDefaults
+                .Add(ShareConfigTable.IsolationLevel, "read_committed")
+                .Add(ShareConfigTable.DeadLetterTopic, Name + QueueConfigs.DeadLetterSuffix),
+        QueueKind.DeadLetters => QueueConfigs.SafeGroupDefaults,
+        QueueKind.Subscription => SubscriptionConfigs.Defaults(Name),
+        QueueKind.Transient or QueueKind.DirectReply or QueueKind.ShareGroup =>
+            ImmutableDictionary<string, string>.Empty,
+    };
+
+    private RuleResolver Resolver => field ??= new(_image, this);
+
+    public QueueRules RulesWith(QueueRules defaults, IReadOnlyList<ShareConfigBounds> bounds) =>
+        Resolver.Resolve(defaults, bounds);
+
+    /// <param name="rule">A constant of <see cref="RuleResolver"/>.</param>
+    public RuleSource SourceOf(string rule) => Resolver.SourceOf(rule);
+}

@@ -1,0 +1,43 @@
+using Broker.Metadata.Exchanges;
+using Broker.Model;
+
+namespace Broker.Metadata;
+
+/// <summary>Finds the queues of an image. Each look-up costs the same however many queues exist.</summary>
+internal static class QueueLookup
+{
+    extension(ClusterImage image)
+    {
+        /// <summary>The replicated queues, in the order of their names.</summary>
+        public IEnumerable<QueueImage> ReplicatedQueues =>
+            image.Topics.Values.Select(image.FindQueue).OfType<QueueImage>();
+
+        /// <summary>The queues of both stores that have a declaration, in the order of their names.</summary>
+        public IEnumerable<QueueImage> DeclaredQueues => image.Topology.Queues.Select(image.QueueOf);
+
+        /// <summary>The queues, and the groups of deleted queues, that have a deletion in progress.</summary>
+        public IEnumerable<QueueImage> DeletingQueues => image.QueueDeletions.Keys.Select(image.GroupOf);
+
+        /// <summary>The replicated queue with this topic name; null for any other topic or share group.</summary>
+        public QueueImage? FindQueue(string name) => image.FindQueue(image.FindTopic(name));
+
+        /// <summary>The queue that owns this topic; null for any other topic.</summary>
+        public QueueImage? FindQueue(TopicImage? topic) =>
+            topic is { Settings.IsQueue: true } ? new(image, topic.Name, topic) : null;
+
+        /// <summary>A replicated or transient queue.</summary>
+        public QueueImage? FindQueue(TopicId id) => image.FindTopic(id) is { } topic ? image.FindQueue(topic)
+            : image.Topology.FindQueue(id) is { } transient ? new(image, transient)
+            : null;
+
+        /// <summary>The declared queue, or else the native one that has this name after the host's prefix.</summary>
+        public QueueImage? FindQueue(string host, string name) =>
+            image.FindDeclaration(host, name) is { } queue ? new(image, queue) : null;
+
+        /// <summary>For a declaration that need not be in this image.</summary>
+        public QueueImage QueueOf(QueueDeclaration queue) => new(image, queue);
+
+        /// <summary>The share group with this id, which need not exist, and the queue that it belongs to.</summary>
+        public QueueImage GroupOf(string group) => new(image, group, image.FindTopic(group));
+    }
+}

@@ -1,0 +1,63 @@
+using Broker.Metadata.Exchanges;
+using static Broker.Metadata.QueueKind;
+
+namespace Broker.Metadata;
+
+/// <summary>The decisions by kind or state that several features share.</summary>
+internal static class QueueTraits
+{
+    extension(QueueKind kind)
+    {
+        /// <summary>Whether it has a topic of its own, which keeps each record until the job is finished.</summary>
+        public bool OwnsTopic => kind switch
+        {
+            Native or Declared or Temporary or Delay => true,
+            Transient or DirectReply or DeadLetters or Subscription or ShareGroup => false,
+        };
+
+        /// <summary>Whether its jobs are the records of the topic that has its share group's name.</summary>
+        public bool ReadsNamesake => kind switch
+        {
+            Native or Declared or Temporary or Delay or DeadLetters => true,
+            Transient or DirectReply or Subscription or ShareGroup => false,
+        };
+
+        /// <summary>Whether one broker has its messages in memory, so that they end with that process.</summary>
+        public bool IsInMemory => kind switch
+        {
+            Transient or DirectReply => true,
+            Native or Declared or Temporary or Delay or DeadLetters or Subscription or ShareGroup => false,
+        };
+
+        /// <summary>
+        /// Whether its messages only wait to be routed when they are due, which dead-letters them. No client writes to
+        /// it or consumes from it.
+        /// </summary>
+        public bool RoutesWhenDue => kind switch
+        {
+            Delay => true,
+            Native or Declared or Temporary or Transient or DirectReply or DeadLetters or Subscription
+                or ShareGroup => false,
+        };
+    }
+
+    extension(QueueState state)
+    {
+        public bool IsDeleting => state switch
+        {
+            QueueState.Deleting => true,
+            QueueState.Live or QueueState.Copying or QueueState.Restoring => false,
+        };
+    }
+
+    extension(QueueDeclaration queue)
+    {
+        /// <summary>A declaration keeps its kind, so a long-lived object needs no image to know it.</summary>
+        public QueueKind Kind =>
+            queue.IsTransient ? queue.Topic == TopologyNames.DirectReplyTo ? DirectReply : Transient
+            : queue.HoldsDelays ? Delay
+            : !queue.IsNative ? Declared
+            : GeneratedTopics.IsTemporary(queue.Topic) ? Temporary
+            : Native;
+    }
+}
