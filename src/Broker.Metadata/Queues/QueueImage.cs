@@ -83,8 +83,33 @@ internal sealed class QueueImage
     public TopicImage? DefaultDeadLetters =>
         Kind.IsInMemory ? null : _image.FindTopic(QueueConfigs.DeadLetterTopicOf(Name));
 
-    /// <summary>The protections that cover its topic. The most specific one is first.</summary>
-    public IEnumerable<ProtectionChanged> Protections => Topic is null ? [] : ProtectedNames.Covering(_image, Name);
+    /// <summary>Empty for the default exchange, and null for none. A dead-letter topic takes precedence.</summary>
+    public string? DeadLetterExchange => Declaration?.Settings.DeadLetterExchange;
+
+    /// <summary>
+    /// The protections of its jobs, the most specific one first. A share group has those of the topic with its name
+    /// only if that is a queue or takes dead letters: only then does its state decide which records are kept.
+    /// </summary>
+    public IEnumerable<ProtectionChanged> Protections => Topic is not null
+        || (!Kind.IsInMemory && _image.FindTopic(Name) is not null
+            && _image.Totals.GroupsByDeadLetterTopic.ContainsKey(Name))
+            ? ProtectedNames.Covering(_image, Name)
+            : [];
+
+    /// <summary>Whether dead letters that match no binding wait for one, by its strategy or a protection.</summary>
+    public bool KeepsUnrouted => Resolver.KeepsUnrouted || (!Kind.RoutesWhenDue && Protections.Any());
+
+    /// <summary>Whether it is deleted when its clients leave, so that no protection covers it.</summary>
+    public bool EndsWithClients => Kind switch
+    {
+        QueueKind.Temporary or QueueKind.DirectReply => true,
+        QueueKind.Declared or QueueKind.Transient => Declaration!.IsAutoDelete || Declaration.IsExclusive,
+        QueueKind.Native or QueueKind.Delay or QueueKind.DeadLetters or QueueKind.Subscription
+            or QueueKind.ShareGroup => false,
+    };
+
+    /// <summary>A protection leaves a queue's expiry in force. Any other deletion of that queue never begins.</summary>
+    public bool IsExpiring => State.IsDeleting && Resolver.ExpiresMs is not null;
 
     /// <summary>The group configs whose defaults differ for its kind.</summary>
     public ImmutableDictionary<string, string> ConfigDefaults => Kind switch
@@ -100,6 +125,13 @@ internal sealed class QueueImage
     };
 
     private RuleResolver Resolver => field ??= new(_image, this);
+
+    /// <summary>The group whose default dead-letter topic has this name, or null. Neither need exist.</summary>
+    public static string? SenderByName(string topic) =>
+        DeadLetterTopics.IsDefaultName(topic) ? topic[..^QueueConfigs.DeadLetterSuffix.Length] : null;
+
+    /// <summary>The value that its arguments and policies give a config; null for none.</summary>
+    public string? ImpliedValueOf(string config) => Resolver.ImpliedValueOf(config);
 
     public QueueRules RulesWith(QueueRules defaults, IReadOnlyList<ShareConfigBounds> bounds) =>
         Resolver.Resolve(defaults, bounds);

@@ -141,6 +141,9 @@ internal sealed record QueueRules
     /// <summary>Whether the next record to deliver may not be the oldest available one.</summary>
     public bool Reorders => HasPriorities || Ordering != ShareOrdering.None;
 
+    /// <summary>For a group, topic or queue of which only the configs are known.</summary>
+    public static QueueRules Of(Func<string, string?> configs) => new RuleResolver(configs).Resolve();
+
     /// <summary>
     /// When a message with a TTL of 0 expires. If the queue had a consumer, the message gets time to be committed and
     /// fetched. All times are in milliseconds.

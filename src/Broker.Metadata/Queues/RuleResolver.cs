@@ -202,7 +202,7 @@ internal sealed class RuleResolver
         AutoDeletes = queue.IsAutoDelete,
     };
 
-    private string? ImpliedValueOf(string config) => _declared is null ? null : Implied.GetValueOrDefault(config);
+    public string? ImpliedValueOf(string config) => _declared is null ? null : Implied.GetValueOrDefault(config);
 
     private bool IsFixed(string config) => _kind.RoutesWhenDue && DelayQueues.IsFixed(config);
 
