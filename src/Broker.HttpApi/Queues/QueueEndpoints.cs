@@ -142,6 +142,12 @@ internal static class QueueEndpoints
         if (string.IsNullOrWhiteSpace(group))
             throw Inputs.Invalid("a queue", group, "a name that is not blank");
         RedriveRequest request = await JsonBody.ReadAsync(call, ApiJson.Default.RedriveRequest);
+        if (!request.OnlyIfWaiting)
+        {
+            throw ProblemException.Invalid(
+                "A redrive copies only waiting dead letters.", $"To repeat others, reset the group '{group}.redrive'.");
+        }
+
         RedriveResponse result = await (request is { Partition: null, Offset: null }
             ? RedriveAllAsync(call, group, request)
             : RedriveOneAsync(call, group, request));
@@ -155,7 +161,7 @@ internal static class QueueEndpoints
     private static async Task<QueueInfo> DescribeTransientAsync(ApiCall call, QueueRow row)
     {
         await call.Admin.Queues.Counter.ReadAllAsync(call.Context with { Timeout = QueueListing.CountTimeout }, [row]);
-        (QueueDeclaration queue, QueueSummary counts) = (row.Queue.Transient!, row.ToSummary());
+        (QueueDeclaration queue, QueueSummary counts) = (row.Queue.Declaration!, row.ToSummary());
         string[] operations = call.OperationsOn(TopologyAccess.ResourceOf(queue));
         return new(row.Id, counts.State, counts.Backlog, null, operations, [], [])
         {
@@ -213,10 +219,7 @@ internal static class QueueEndpoints
         {
             return await call.RunAsync(
                 QueueOperations.RedriveRecord,
-                new(group, partition, offset, request.DeadLetterTopic, request.TargetTopic, request.DryRun)
-                {
-                    OnlyIfWaiting = request.OnlyIfWaiting,
-                });
+                new(group, partition, offset, request.DeadLetterTopic, request.TargetTopic, request.DryRun));
         }
         catch (AdminException e) when (e.Code == ErrorCode.InvalidConfig)
         {
@@ -236,7 +239,7 @@ internal sealed record RedriveRequest(
     long? Limit = null, string? TargetTopic = null, bool DryRun = false, string? DeadLetterTopic = null,
     [property: Description("With offset: redrives only this record of the dead-letter topic.")] int? Partition = null,
     long? Offset = null,
-    [property: Description("With offset: skips a record that was redriven or handled.")] bool OnlyIfWaiting = false);
+    [property: Description("Must be true: a redrive always skips finished dead letters.")] bool OnlyIfWaiting = true);
 
 internal sealed record RedriveResult(string DeadLetterTopic, long Redriven, long Skipped, bool IsComplete);
 

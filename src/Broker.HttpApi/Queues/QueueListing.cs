@@ -22,8 +22,8 @@ internal static class QueueListing
     {
         var (all, unavailable) = await call.RunAsync(call.Admin.Queues.ListAsync);
         QueueRow[] rows = Array.FindAll(all, each => Paging.Matches(each.Id, search)
-            || (each.Queue.Declaration is { } declared
-                && (Paging.Matches(declared.Name, search) || Paging.Matches(declared.VirtualHost, search))));
+            || (each.Name is { Name: { } name, VirtualHost: { } host }
+                && (Paging.Matches(name, search) || Paging.Matches(host, search))));
         Lazy<Dictionary<(string, JobStep), double>?> rates = new(() => RatesOf(call));
 
         // Only the sorted column is read for all queues, and the others for the page.
@@ -39,8 +39,8 @@ internal static class QueueListing
             _ => Task.CompletedTask,
         });
         Page<QueueRow> page = new Sorting<QueueRow>(sort, descending)
-            .Text("name", each => each.Queue.Declaration?.Name ?? each.Id)
-            .Text("virtual_host", each => each.Queue.Declaration?.VirtualHost)
+            .Text("name", each => each.Name.Name ?? each.Id)
+            .Text("virtual_host", each => each.Name.VirtualHost)
             .Number("ready", each => each.Depth?.Ready).Number("in_flight", each => each.Depth?.Unacknowledged)
             .Number("delayed", each => each.Depth?.Delayed)
             .Number("pending_dead_letters", each => each.Depth?.PendingDeadLetters)
@@ -55,7 +55,7 @@ internal static class QueueListing
         return GroupPage.Of(
             page.Select(each => GroupSummary.Of(each.Group) with
             {
-                DeclaredAs = each.Queue.Declaration is { } declared ? DeclaredName.Of(declared) : null,
+                DeclaredAs = each.Name.Name is null ? null : DeclaredName.Of(each.Queue.Declaration!),
                 QueueUsage = usage == true ? UsageOf(each) : null,
             }),
             unavailable);

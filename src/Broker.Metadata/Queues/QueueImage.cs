@@ -44,6 +44,9 @@ internal sealed class QueueImage
     /// <summary>A new queue never has an old id. Empty for a share group without a topic of its own.</summary>
     public TopicId Id => Topic?.Id ?? Address?.Id ?? TopicId.Empty;
 
+    /// <summary>The name that means only this queue in admin operations, whatever else has its name.</summary>
+    public string ExactId => Kind.IsInMemory ? TransientIds.Of(Id) : Name;
+
     /// <summary>The topic of a kind that reads its namesake; otherwise null.</summary>
     public TopicImage? Topic { get; }
 

@@ -7,8 +7,4 @@ internal sealed record RedriveRecordRequest(
     long Offset,
     string? DeadLetterTopic = null,
     string? TargetTopic = null,
-    bool DryRun = false)
-{
-    /// <summary>Skips a dead letter that was redriven or handled.</summary>
-    public bool OnlyIfWaiting { get; init; }
-}
+    bool DryRun = false);

@@ -49,7 +49,8 @@ internal sealed class DependencyAdmin(IClusterView cluster, ShareSubscriptions s
 
         async Task<AccessDependency> DescribeAsync(string group)
         {
-            if (letters.IsQueue(group) || !hasCoordinators || image.FindTopic(InternalTopics.ConsumerOffsets) is null)
+            bool hasGroups = hasCoordinators && image.FindTopic(InternalTopics.ConsumerOffsets) is not null;
+            if (image.FindQueue(group) is not null || !hasGroups)
                 return letters.Describe(group, null);
             (string[]? sources, RouteError? error) =
                 await subscriptions.FindAsync(call with { IsAuthorized = true, Timeout = StepTimeout }, group);

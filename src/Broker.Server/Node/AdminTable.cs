@@ -218,14 +218,14 @@ internal static class AdminTable
         LogRequests logs = new(router.Requests, router.Leaders);
         DeadLetterSpace space = new(cluster, services.ShareStates!, groups, logs, authorizer);
         RedriveCapacity capacity = new(cluster, flow);
-        Redriver ofTopics = new(
-            cluster, router, groups, contents, space, capacity, services.LiveOptions, services.Ids, authorizer,
-            services.Audit, services.Time);
-        ExchangeRedriver redriver = new(
-            cluster, names, new(cluster, names, authorizer), browser, ofTopics, router, capacity, authorizer,
-            services.Audit, services.Time);
+        RedriveRoutes routes = new(cluster, names, new(cluster, names, authorizer), authorizer);
+        TopicLetters topics = new(
+            cluster, router, groups, contents, space, capacity, services.LiveOptions, services.Ids, services.Audit,
+            services.Time);
+        QueueLetters queues = new(cluster, router, browser, capacity, services.Audit, services.Time);
+        Redriver redriver = new(router, routes, topics, queues, services.Audit, services.Time);
         services.Admin.Add(QueueOperations.Redrive, redriver.StepAsync);
-        services.Admin.Add(QueueOperations.RedriveRecord, ofTopics.CopyAsync);
+        services.Admin.Add(QueueOperations.RedriveRecord, redriver.CopyAsync);
     }
 
     private static void AddRestores(

@@ -71,9 +71,8 @@ internal sealed class MessageTracer(
         long start = time.GetTimestamp();
         foreach (IGrouping<QueueDeclaration, TransientMatch> ofQueue in matches.GroupBy(each => each.Queue))
         {
-            string id = time.GetElapsedTime(start) < call.Timeout
-                ? await names.IdOfAsync(call, ofQueue.Key)
-                : QueueNames.IdOf(ofQueue.Key, isNameTaken: true);
+            QueueImage queue = cluster.Image.QueueOf(ofQueue.Key);
+            string id = time.GetElapsedTime(start) < call.Timeout ? await names.IdOfAsync(call, queue) : queue.ExactId;
             records.AddRange(ofQueue.Select(each => each.Record with
             {
                 Topic = id,
@@ -105,15 +104,15 @@ internal sealed class MessageTracer(
 
     private async Task<TraceSource> RequireAsync(CallContext call, string name)
     {
-        FoundQueue found = await names.ResolveAsync(call, new(name, MayBeTopic: true));
-        if (found.Transient is { } queue)
+        QueueImage found = await names.ResolveAsync(call, new(name, MayBeTopic: true));
+        if (found.Kind.IsInMemory)
         {
-            names.RequireRead(call, queue);
-            return TraceSource.Of(queue);
+            names.RequireRead(call, found);
+            return TraceSource.Of(found);
         }
 
-        AdminException.ThrowIfFailed(authorizer.Denial(call, AclOperation.Read, Resource.Topic(found.Id)));
-        return TraceSource.Of(cluster.Image.FindTopic(found.Id) ?? throw new AdminException(
+        AdminException.ThrowIfFailed(authorizer.Denial(call, AclOperation.Read, Resource.Topic(found.Name)));
+        return TraceSource.Of(cluster.Image.FindTopic(found.Name) ?? throw new AdminException(
             ErrorCode.UnknownTopicOrPartition,
             $"Topic or queue {AuditLog.Quote(name)} does not exist. Give its virtual host, or search all topics."));
     }

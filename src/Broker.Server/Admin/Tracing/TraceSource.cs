@@ -12,5 +12,5 @@ internal sealed record TraceSource(string Key, TopicId Id, TopicImage? Topic, Qu
 
     public static TraceSource Of(TopicImage topic) => new(topic.Name, topic.Id, topic, null);
 
-    public static TraceSource Of(QueueDeclaration transient) => new($"~{transient.Id}", transient.Id, null, transient);
+    public static TraceSource Of(QueueImage queue) => new($"~{queue.Id}", queue.Id, null, queue.Declaration);
 }

@@ -2,7 +2,6 @@ using Broker.Metadata;
 using Broker.Model.Acls;
 using Broker.Protocol.Admin.Access;
 using Broker.Protocol.Admin.Health;
-using Broker.Server.Controller;
 using Broker.Server.Health;
 using Broker.Server.Queues.DeadLetters;
 using Broker.Server.Security;
@@ -16,18 +15,18 @@ internal sealed class DeadLetterDependencies(CallContext call, ClusterImage imag
     private const int MaxWarnings = 10;
 
     public IEnumerable<string> Groups() => !authorizer.IsEnabled ? [] : image.GroupConfigs.Keys
-        .Union(image.Topics.Values.Where(topic => topic.Settings.IsQueue).Select(topic => topic.Name))
-        .Where(group => DeadLetterReferences.TopicOf(image, group) is [_, ..] target && target != group
-            && !DeadLetterOwner.IsExempt(group, IsQueue(group) ? group : null, target, image, authorizer));
-
-    public bool IsQueue(string group) => image.FindTopic(group) is { Settings.IsQueue: true };
+        .Union(image.ReplicatedQueues.Select(queue => queue.Name))
+        .Where(group => image.GroupOf(group).DeadLetterTopic is { } target && target != group
+            && !DeadLetterOwner.IsExempt(group, image.FindQueue(group)?.Name, target, image, authorizer));
 
     /// <param name="sources">The topics of a group that is not a queue; null if they are unknown.</param>
     public AccessDependency Describe(string group, string[]? sources)
     {
         CallContext owner = DeadLetterOwner.Of(group, image);
-        string target = DeadLetterReferences.TopicOf(image, group);
-        var needed = DeadLetterOwner.Permissions(IsQueue(group) ? [group] : sources?.Except([target]) ?? [], target);
+        QueueImage queue = image.GroupOf(group);
+        string target = queue.DeadLetterTopic ?? "";
+        var needed =
+            DeadLetterOwner.Permissions(queue.Kind.OwnsTopic ? [group] : sources?.Except([target]) ?? [], target);
         var missing =
             Array.FindAll(needed, each => !authorizer.Allows(owner, each.Operation, Resource.Topic(each.Topic)));
         string state = missing is [] ? $"are copied as {owner.Principal}, who needs {Format(needed)}"
@@ -47,7 +46,7 @@ internal sealed class DeadLetterDependencies(CallContext call, ClusterImage imag
 
     private Finding WarningOf(AccessDependency denied)
     {
-        var source = new Affected(IsQueue(denied.Group) ? Affected.Queue : Affected.Group, denied.Group);
+        Affected source = new(image.FindQueue(denied.Group) is null ? Affected.Group : Affected.Queue, denied.Group);
         const string Runbook = "See `broker runbook dead_letters_denied`";
         var hidden = new Finding(
             FindingSeverity.Warning, "the dead letters of a group that you may not describe cannot be written", Runbook,

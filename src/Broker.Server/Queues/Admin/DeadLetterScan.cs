@@ -91,7 +91,7 @@ internal sealed class DeadLetterScan(
 
         // What the queue's redrive skipped matters only until the topic is known to stay.
         (long Offset, string?) position = await PositionOfAsync(call, queue, index);
-        if (ReasonToKeep is not null || RedriveCursor.CopiedFrom(position) <= _next[index])
+        if (ReasonToKeep is not null || TopicCursor.CopiedFrom(position) <= _next[index])
             _next[index] = Math.Max(_next[index], Math.Min(position.Offset, end));
         return _next[index] < end;
     }

@@ -21,7 +21,7 @@ internal sealed class DeadLetterSpace(
     public async Task<bool> FreeAsync(CallContext call, string group, TopicId source)
     {
         // The records of a queue are its own group's jobs, even after a redrive has copied them.
-        if (cluster.Image.FindTopic(source) is not { Settings.IsQueue: false } topic
+        if (cluster.Image.FindTopic(source) is not { } topic || cluster.Image.FindQueue(topic) is not null
             || !await IsBlockedByAsync(call, group, topic)
             || authorizer.Denies(call, AclOperation.Delete, Resource.Topic(topic.Name)))
         {
@@ -38,7 +38,7 @@ internal sealed class DeadLetterSpace(
         foreach ((int index, long start) in all.Zip(starts))
         {
             (long Offset, string?) position = committed.GetValueOrDefault(new(topic.Name, index));
-            if (RedriveCursor.CopiedFrom(position) <= start && start < position.Offset)
+            if (TopicCursor.CopiedFrom(position) <= start && start < position.Offset)
                 isFreed |= await logs.DeleteRecordsAsync(call, topic, index, position.Offset) == ErrorCode.None;
         }
 
@@ -47,7 +47,7 @@ internal sealed class DeadLetterSpace(
 
     private async Task<bool> IsBlockedByAsync(CallContext call, string group, TopicImage deadLetters)
     {
-        if (cluster.Image.FindTopic(group) is not { Settings.IsQueue: true } queue)
+        if (cluster.Image.FindQueue(group)?.Topic is not { } queue)
             return false;
         string full = $"'{deadLetters.Name}' {DeadLetterSender.Full}";
         return (await states.DescribeAsync(group, QueueContents.IdsOf(queue), DescribeTimeout, call.Cancellation))

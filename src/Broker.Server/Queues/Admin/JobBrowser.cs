@@ -1,6 +1,5 @@
 using System.Globalization;
 using Broker.Metadata;
-using Broker.Metadata.Exchanges;
 using Broker.Model;
 using Broker.Model.Acls;
 using Broker.Model.Quotas;
@@ -32,10 +31,10 @@ internal sealed class JobBrowser(
     public async Task<PeekJobsResponse> PeekAsync(CallContext call, PeekJobsRequest request)
     {
         long start = time.GetTimestamp();
-        FoundQueue queue = await names.FindAsync(call, request.Group);
-        if (queue.Transient is { } declared)
-            return await PeekTransientAsync(call, queue, declared, request);
-        string group = queue.Id;
+        QueueImage queue = await names.FindAsync(call, request.Group);
+        if (queue.Kind.IsInMemory)
+            return await PeekTransientAsync(call, queue, request);
+        string group = queue.Name;
         TopicImage topic = OnlyOf(group, await topics.FindAsync(call, AclOperation.Describe, group, request.Topic));
         int limit = LimitOf(request);
         ReadPosition[] at = [Parse(request.After, topic.Partitions.Count)];
@@ -117,16 +116,15 @@ internal sealed class JobBrowser(
         };
     }
 
-    private async Task<PeekJobsResponse> PeekTransientAsync(
-        CallContext call, FoundQueue queue, QueueDeclaration declared, PeekJobsRequest request)
+    private async Task<PeekJobsResponse> PeekTransientAsync(CallContext call, QueueImage queue, PeekJobsRequest request)
     {
-        names.RequireRead(call, declared);
-        JobTopics.RequireNone(queue, request.Topic);
-        TransientRead read = new(declared.Id.Value, Parse(request.After, 1).Offset, LimitOf(request), IsUse: true);
+        names.RequireRead(call, queue);
+        JobTopics.RequireNone(queue, request.Group, request.Topic);
+        TransientRead read = new(queue.Id.Value, Parse(request.After, 1).Offset, LimitOf(request), IsUse: true);
         call = call with { Timeout = call.Timeout / 3 };
         using ICallerSession session = router.Open(call);
         await ByteRates.AwaitAsync(call, session, ClientQuota.ConsumerByteRate, time);
-        TransientPage page = await transient.ReadAsync(call, declared, read);
+        TransientPage page = await transient.ReadAsync(call, queue.Declaration!, read);
 
         // The messages before one that is too large are shown, and the next page reports it.
         TransientMessage[] shown = [.. page.Messages.TakeWhile(each => each.Headers is not null)];
@@ -145,7 +143,7 @@ internal sealed class JobBrowser(
         IEnumerable<long> locks =
             shown.Select(each => each.Job.Delivery > 0 ? -1 : new RecordState(each.Job.State).NotBefore);
         return new(
-            queue.Id, [.. records.Zip(locks, (record, state) => JobOf(record, state, now))],
+            request.Group, [.. records.Zip(locks, (record, state) => JobOf(record, state, now))],
             next < page.End ? FormattableString.Invariant($"0-{next}") : null);
     }
 
@@ -170,7 +168,7 @@ internal sealed class JobBrowser(
         }
 
         long now = time.GetUtcNow().ToUnixTimeMilliseconds();
-        bool holdsDelays = cluster.Image.Topology.FindQueue(topic.Id) is { HoldsDelays: true };
+        bool holdsDelays = cluster.Image.FindQueue(topic)?.Kind.RoutesWhenDue == true;
         return [.. records.Zip(found, (record, state) => JobOf(record, state, now, holdsDelays))];
     }
 }

@@ -21,11 +21,12 @@ internal sealed class JobPurger(
 {
     public async Task<PurgeJobsResponse> PurgeAsync(CallContext call, PurgeJobsRequest request)
     {
-        FoundQueue queue = await names.FindAsync(call, request.Group);
-        if (queue.Transient is not { } transient)
-            return await PurgeTopicsAsync(call, queue.Id, request);
-        names.RequireRead(call, transient);
-        JobTopics.RequireNone(queue, request.Topic);
+        QueueImage queue = await names.FindAsync(call, request.Group);
+        if (!queue.Kind.IsInMemory)
+            return await PurgeTopicsAsync(call, queue.Name, request);
+        names.RequireRead(call, queue);
+        JobTopics.RequireNone(queue, request.Group, request.Topic);
+        QueueDeclaration transient = queue.Declaration!;
         return request.Before is null ? await PurgeTransientAsync(call, transient) : throw new AdminException(
             ErrorCode.InvalidRequest, $"Transient {transient} has no time index; purge it without a time (--before).");
     }

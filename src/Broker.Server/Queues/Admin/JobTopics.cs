@@ -14,9 +14,9 @@ namespace Broker.Server.Queues.Admin;
 internal sealed class JobTopics(IClusterView cluster, ShareSubscriptions subscriptions, Authorizer authorizer)
 {
     /// <summary>A transient queue has no topic, so a request can only repeat its id.</summary>
-    public static void RequireNone(FoundQueue transient, string? only)
+    public static void RequireNone(QueueImage transient, string id, string? only)
     {
-        if (only is not null && only != transient.Id)
+        if (only is not null && only != id)
             throw new AdminException(ErrorCode.InvalidRequest, $"Transient {transient.Declaration} has no topic.");
     }
 
@@ -32,8 +32,7 @@ internal sealed class JobTopics(IClusterView cluster, ShareSubscriptions subscri
                 ErrorCode.InvalidGroupId, $"A group id needs 1 to {ShareGroupFinder.MaxIdLength} characters.");
         }
 
-        bool isOwn = (only ?? group) == group && cluster.Image.FindTopic(group) is { } own
-            && (own.Settings.IsQueue || DeadLetterTopics.IsDefaultName(group));
+        bool isOwn = (only ?? group) == group && cluster.Image.GroupOf(group).Kind.ReadsNamesake;
         string[] read = isOwn ? [group] : await FindReadAsync(call, group);
         string[] names = only is null ? read : [only];
         bool isNameKnown = isOwn || only is not null;

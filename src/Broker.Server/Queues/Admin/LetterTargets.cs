@@ -18,43 +18,39 @@ internal sealed class LetterTargets(IClusterView cluster, QueueNames names, Auth
 
     /// <summary>Null if the queue's dead letters go to a dead-letter topic, or nowhere.</summary>
     /// <param name="name">The caller's choice, which is needed if the exchange has several targets.</param>
-    public async Task<Destination?> FindAsync(CallContext call, QueueDeclaration queue, string? name)
+    public async Task<Destination?> FindAsync(CallContext call, QueueImage queue, string? name)
     {
-        ClusterImage image = cluster.Image;
-        QueueRules rules = RuleResolver.For(image, queue).Resolve();
-        if (queue.HoldsDelays || (name is null ? !rules.UsesDeadLetterExchange : name == rules.DeadLetterTopic))
+        (ClusterImage image, QueueRules rules, string host) = (cluster.Image, queue.Rules, queue.Address!.VirtualHost);
+        if (queue.Kind.RoutesWhenDue || (name is null ? !rules.UsesDeadLetterExchange : name == rules.DeadLetterTopic))
             return null;
         if (name is null)
-            return OnlyTargetOf(call, image, queue, rules);
+            return OnlyTargetOf(call, image, queue);
 
         // A policy may have removed the exchange since.
-        QueueDeclaration? declared = names.Visible(call, image.FindDeclaration(queue.VirtualHost, name));
-        declared ??= (await names.ResolveAsync(call, new(name) { MayBeTopic = true })).Declaration;
-        Destination? target = FindVisible(call, declared?.Id ?? image.FindTopic(name)?.Id ?? TopicId.Empty);
+        QueueImage? named = names.Visible(call, image.FindQueue(host, name))
+            ?? names.Visible(call, await names.ResolveAsync(call, new(name, MayBeTopic: true)));
+        if (FindVisible(call, named?.Id ?? image.FindTopic(name)?.Id ?? TopicId.Empty) is not { } target)
+            return null;
+        if (named?.Declaration is { } declared)
+            return declared.VirtualHost == host ? target : throw Invalid($"'{name}' is in another virtual host");
 
         // Any other topic or queue may have been the group's dead-letter topic before.
-        if (target is null || !(declared is { IsNative: false } || (rules.DeadLetterExchange is { } exchange
-            && (!target.IsQueue || Routes.TargetsOf(image, queue.VirtualHost, exchange).Contains(target.Id)))))
-        {
-            return null;
-        }
-
-        return declared is { IsNative: false } && declared.VirtualHost != queue.VirtualHost
-            ? throw Invalid($"'{name}' is in another virtual host")
-            : target;
+        return rules.DeadLetterExchange is { } exchange
+            && (image.FindQueue(target.Id) is null || Routes.TargetsOf(image, host, exchange).Contains(target.Id))
+                ? target
+                : null;
     }
 
     public Destination? Find(TopicId id) => cluster.Image.FindTopic(id) is { } topic
-        ? new(topic.Name, id, topic.Partitions.Count, topic.Settings.IsQueue)
-        : cluster.Image.Topology.FindQueue(id) is { IsTransient: true } queue
-            ? new(queue.Topic, id, 1, IsQueue: true) { Owner = queue.Owner }
+        ? QueueContents.DestinationOf(topic)
+        : cluster.Image.FindQueue(id) is { } queue ? new(queue.Name, id, 1, IsQueue: true) { Owner = queue.Owner }
         : null;
 
     public Destination? FindVisible(in CallContext call, TopicId id) =>
         Find(id) is { } found && authorizer.Allows(call, AclOperation.Describe, ResourceOf(found)) ? found : null;
 
     public Resource ResourceOf(Destination target, AclResourceType type = AclResourceType.Topic) =>
-        cluster.Image.Topology.FindQueue(target.Id) is { } queue
+        cluster.Image.FindQueue(target.Id)?.Declaration is { } queue
             ? TopologyAccess.ResourceOf(queue, type)
             : new(type, target.Name);
 
@@ -63,8 +59,7 @@ internal sealed class LetterTargets(IClusterView cluster, QueueNames names, Auth
     {
         ClusterImage image = cluster.Image;
         if (image.Topology.Hosts.Keys.Any(host => host != queue.VirtualHost
-            && image.Topology.FindDeclared(host, queue.Name) is { } other
-            && RuleResolver.For(image, other).Resolve().DeadLetterExchange is { } exchange
+            && image.FindQueue(host, queue.Name)?.Rules.DeadLetterExchange is { } exchange
             && Routes.TargetsOf(image, host, exchange).Contains(target.Id)))
         {
             throw Invalid($"a queue of the same name in another virtual host also dead-letters to '{target.Name}'");
@@ -74,10 +69,10 @@ internal sealed class LetterTargets(IClusterView cluster, QueueNames names, Auth
     private static AdminException Invalid(string message) => new(ErrorCode.InvalidConfig, message);
 
     // Several targets can have a copy of one letter, so taking from all of them would duplicate it.
-    private Destination OnlyTargetOf(CallContext call, ClusterImage image, QueueDeclaration queue, QueueRules rules)
+    private Destination OnlyTargetOf(CallContext call, ClusterImage image, QueueImage queue)
     {
-        string exchange = rules.DeadLetterExchange!;
-        Routes routes = new(image, queue.VirtualHost, exchange, rules.DeadLetterRoutingKey, new());
+        string exchange = queue.Rules.DeadLetterExchange!;
+        Routes routes = new(image, queue.Address!.VirtualHost, exchange, queue.Rules.DeadLetterRoutingKey, new());
         Destination[] targets = [.. routes.Targets.Where(id => id != queue.Id).Select(Find).OfType<Destination>()];
         if (targets is [var only] && IsVisible(only))
             return only;
@@ -89,6 +84,6 @@ internal sealed class LetterTargets(IClusterView cluster, QueueNames names, Auth
 
         bool IsVisible(Destination target) => FindVisible(call, target.Id) is not null;
 
-        string NameOf(Destination target) => image.Topology.FindQueue(target.Id)?.Name ?? target.Name;
+        string NameOf(Destination target) => image.FindQueue(target.Id)?.Declaration?.Name ?? target.Name;
     }
 }

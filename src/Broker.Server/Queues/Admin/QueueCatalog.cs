@@ -1,5 +1,4 @@
 using Broker.Metadata;
-using Broker.Metadata.Exchanges;
 using Broker.Model;
 using Broker.Model.Acls;
 using Broker.Protocol;
@@ -64,17 +63,15 @@ internal sealed class QueueCatalog(
         QueueRow[] shares = [.. listed.Where(each => each.IsShare).Select(RowOf)];
         HashSet<string> taken = [.. shares.Select(each => each.Id)];
         IEnumerable<QueueRow> transients =
-            from namesakes in names.Transients(call).GroupBy(each => each.Topic)
-            from queue in namesakes
-            let isTaken = taken.Contains(queue.Topic) || names.IsNameTaken(queue, namesakes)
-            select TransientRow(QueueNames.IdOf(queue, isTaken), queue);
+            from queue in names.Transients(call)
+            let isTaken = taken.Contains(queue.Name) || names.IsNameTaken(call, queue)
+            select TransientRow(call, queue, isTaken ? queue.ExactId : queue.Name);
         return ([.. shares, .. transients], unavailable);
 
         QueueRow RowOf(CoordinatedGroup group)
         {
-            TopicId? own = image.FindTopic(group.Id) is { Settings.IsQueue: true } topic ? topic.Id : null;
-            QueueDeclaration? declared = own is { } id ? names.Visible(call, image.Topology.FindQueue(id)) : null;
-            return new(new(group.Id, declared), group, own)
+            QueueImage queue = image.GroupOf(group.Id);
+            return new(queue, names.NameOf(call, queue, group.Id), group)
             {
                 IsDescribable = authorizer.Allows(call, AclOperation.Describe, Resource.Group(group.Id)),
             };
@@ -83,10 +80,10 @@ internal sealed class QueueCatalog(
 
     /// <summary>The row without its counts. Null unless the name resolves to a transient queue.</summary>
     public async Task<QueueRow?> FindTransientAsync(CallContext call, string name) =>
-        (await names.ResolveAsync(call, new(name))).Transient is { } queue ? TransientRow(name, queue) : null;
+        await names.ResolveAsync(call, new(name)) is { Owner: not null } queue ? TransientRow(call, queue, name) : null;
 
-    private static QueueRow TransientRow(string id, QueueDeclaration queue) =>
-        new(new(id, queue), new(id, "share", "Empty", "share", queue.Owner), queue.Id)
+    private QueueRow TransientRow(in CallContext call, QueueImage queue, string id) =>
+        new(queue, names.NameOf(call, queue, id), new(id, "share", "Empty", "share", queue.Owner!.Value))
         {
             IsDescribable = true,
             Topics = [],

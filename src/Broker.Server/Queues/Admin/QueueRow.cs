@@ -1,3 +1,4 @@
+using Broker.Metadata;
 using Broker.Model;
 using Broker.Protocol.Admin;
 using Broker.Server.Monitoring;
@@ -7,18 +8,21 @@ namespace Broker.Server.Queues.Admin;
 
 /// <summary>A queue or share group in a list. A count is null until it has been read.</summary>
 /// <param name="group">A transient queue stands in as an empty group, whose coordinator is its owner.</param>
-/// <param name="store">The id of its own topic, or of the transient queue. Null for another share group.</param>
-internal sealed class QueueRow(FoundQueue queue, CoordinatedGroup group, TopicId? store)
+internal sealed class QueueRow(QueueImage queue, QueueName name, CoordinatedGroup group)
 {
-    public FoundQueue Queue => queue;
+    public QueueImage Queue => queue;
 
-    public string Id => queue.Id;
+    /// <summary>As the caller may see it.</summary>
+    public QueueName Name => name;
+
+    public string Id => name.Id;
 
     public CoordinatedGroup Group => group;
 
-    public TopicId? Store => store;
+    /// <summary>The id of its own topic, or of the transient queue. Null for another share group.</summary>
+    public TopicId? Store => queue.Kind.OwnsTopic || queue.Kind.IsInMemory ? queue.Id : null;
 
-    public bool IsTransient => queue.Transient is not null;
+    public bool IsTransient => queue.Kind.IsInMemory;
 
     /// <summary>Whether the caller may see its counts. Describe on the cluster only lists a group.</summary>
     public required bool IsDescribable { get; init; }
@@ -37,7 +41,7 @@ internal sealed class QueueRow(FoundQueue queue, CoordinatedGroup group, TopicId
 
     public int? Consumers { get; set; }
 
-    public QueueSummary ToSummary() => new(queue.ToName(), group.State, Topics ?? [])
+    public QueueSummary ToSummary() => new(name, group.State, Topics ?? [])
     {
         Members = Members,
         Consumers = Consumers,

@@ -19,21 +19,20 @@ internal sealed class RedriveCapacity(IClusterView cluster, Lazy<MessageFlow> fl
     /// <summary>Refuses a target that would discard the letters at once.</summary>
     public void RequireKeeping(Destination target)
     {
-        QueueRules rules = RulesOf(target);
-        if (target.IsQueue && rules.TtlMs == 0 && !KeepsFailed(rules, target))
+        QueueImage? queue = cluster.Image.FindQueue(target.Id);
+        if (queue is { Rules.TtlMs: 0 } && !KeepsFailed(queue))
             throw Refuse($"'{target.Name}' has a TTL of 0, and would discard the letters; name another target");
-        if (cluster.Image.Topology.FindQueue(target.Id) is { HoldsDelays: true })
+        if (queue?.Kind.RoutesWhenDue == true)
             throw Refuse($"'{target.Name}' holds a delayed exchange's messages; name a queue that is bound to it");
     }
 
     /// <summary>Also refuses letters that would make a full target discard its oldest messages.</summary>
-    public async Task RequireFitAsync(
-        CallContext call, ICallerSession session, Destination target, OutgoingRecord[] letters)
+    public async Task RequireFitAsync(RedriveStep step, Destination target, OutgoingRecord[] letters)
     {
         RequireKeeping(target);
-        QueueRules rules = RulesOf(target);
-        if (rules.DropsOldest && !KeepsFailed(rules, target)
-            && await CountFittingAsync(call, session, target, letters) is var fitting && fitting < letters.Length)
+        if (cluster.Image.FindQueue(target.Id) is { Rules.DropsOldest: true } queue && !KeepsFailed(queue)
+            && await CountFittingAsync(step.Call, step.Session, target, letters) is var fitting
+            && fitting < letters.Length)
         {
             throw Refuse($"'{target.Name}' discards its oldest messages when it is full, and only {fitting} more fit; "
                 + "redrive fewer, lift its limit, or set --overflow reject");
@@ -44,8 +43,8 @@ internal sealed class RedriveCapacity(IClusterView cluster, Lazy<MessageFlow> fl
     public async Task<int> CountFittingAsync(
         CallContext call, ICallerSession session, Destination target, OutgoingRecord[] letters)
     {
-        QueueRules rules = RulesOf(target);
-        if (!target.IsQueue || rules is { MaxLength: null, MaxBytes: null })
+        QueueRules? rules = cluster.Image.FindQueue(target.Id)?.Rules;
+        if (rules is null or { MaxLength: null, MaxBytes: null })
             return letters.Length;
         long[] unstable = rules.DropsOldest && target.Owner is null
             ? await CountUnstableAsync(session, target)
@@ -92,21 +91,10 @@ internal sealed class RedriveCapacity(IClusterView cluster, Lazy<MessageFlow> fl
     }
 
     // A dead-letter exchange may be missing, or lead nowhere.
-    private bool KeepsFailed(QueueRules rules, Destination target)
-    {
-        ClusterImage image = cluster.Image;
-        if (!rules.UsesDeadLetterExchange || rules.KeepsUnrouted)
-            return rules.KeepsFailedRecords;
-        return rules.KeepsFailedRecords && image.Topology.FindQueue(target.Id) is { VirtualHost: var host }
-            && new Routes(image, host, rules.DeadLetterExchange!, rules.DeadLetterRoutingKey, new()).Targets
-                .Any(id => id != target.Id && id != TopicId.Empty);
-    }
-
-    private QueueRules RulesOf(Destination target)
-    {
-        ClusterImage image = cluster.Image;
-        return (image.Topology.FindQueue(target.Id) is { } queue
-            ? RuleResolver.For(image, queue)
-            : new(image, target.Name)).Resolve();
-    }
+    private bool KeepsFailed(QueueImage queue) => queue.Rules is { KeepsFailedRecords: true } rules
+        && (!rules.UsesDeadLetterExchange || rules.KeepsUnrouted
+            || new Routes(
+                    cluster.Image, queue.Address!.VirtualHost, rules.DeadLetterExchange!, rules.DeadLetterRoutingKey,
+                    new())
+                .Targets.Any(id => id != queue.Id && id != TopicId.Empty));
 }

@@ -1,70 +1,48 @@
-using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using Broker.Protocol;
+using Broker.Protocol.Admin;
 using Broker.Server.Services;
 
 namespace Broker.Server.Queues.Admin;
 
-/// <summary>The state of a redrive between two steps. The caller holds it, so any broker can take the next.</summary>
-/// <param name="Run">Identifies the redrive in the offsets that it commits.</param>
-/// <param name="Topic">The id of the dead-letter topic.</param>
-/// <param name="Ends">Fixed at the start, so records that fail again are left for the next redrive.</param>
-internal sealed record RedriveCursor(Guid Run, Guid Topic, long[] Positions, long[] Ends, long Redriven, long Skipped)
+/// <summary>
+/// The state of a redrive between two steps. The caller holds it, so any broker can take the next, also one of another
+/// version.
+/// </summary>
+internal abstract record RedriveCursor(long Redriven, long Skipped)
 {
+    private const string QueuePrefix = "queue:";
+
+    private static RedriveJson Json => RedriveJson.Default;
+
     public static RedriveCursor Decode(string text)
     {
         try
         {
-            if (JsonSerializer.Deserialize(text, RedriveJson.Default.RedriveCursor) is { Ends: not null } cursor
-                && cursor.Positions?.Length == cursor.Ends.Length)
-            {
-                return cursor;
-            }
+            if (text.StartsWith(QueuePrefix, StringComparison.Ordinal))
+                return JsonSerializer.Deserialize(text[QueuePrefix.Length..], Json.QueueCursor) ?? throw Foreign();
+            return JsonSerializer.Deserialize(text, Json.TopicCursor) is { Ends: not null } cursor
+                && cursor.Positions?.Length == cursor.Ends.Length ? cursor : throw Foreign();
         }
         catch (JsonException)
         {
-            // Reported below.
+            throw Foreign();
         }
-
-        throw new AdminException(ErrorCode.InvalidRequest, "the cursor is not from a redrive; begin without one");
     }
 
-    /// <summary>
-    /// Every record from the result up to the committed offset was copied, or finished by a receiver. That range is
-    /// empty after an operator's reset.
-    /// </summary>
-    public static long CopiedFrom((long Offset, string? Metadata) committed) =>
-        committed.Metadata?.Split(' ') is [_, _, _, var text, ..]
-        && long.TryParse(text, CultureInfo.InvariantCulture, out long from) ? from : committed.Offset;
+    public static AdminException Foreign() =>
+        new(ErrorCode.InvalidRequest, "the cursor is not from a redrive; begin without one");
 
-    public string Encode() => JsonSerializer.Serialize(this, RedriveJson.Default.RedriveCursor);
+    public RedriveResponse End(RedriveStep step, bool isComplete) =>
+        new(step.Source.Name, Redriven, Skipped, isComplete);
 
-    /// <summary>The first partition that has records left; -1 if none has.</summary>
-    public int NextPartition() =>
-        Enumerable.Range(0, Ends.Length).FirstOrDefault(index => Positions[index] < Ends[index], -1);
-
-    /// <summary>The totals are committed with each offset, so a step whose response was lost still counts.</summary>
-    /// <param name="copiedFrom">See <see cref="CopiedFrom"/>.</param>
-    public string ToMetadata(long copiedFrom) =>
-        string.Create(CultureInfo.InvariantCulture, $"{Run:N} {Redriven} {Skipped} {copiedFrom}");
-
-    /// <summary>Moves past what this or another redrive has committed in a partition.</summary>
-    public RedriveCursor After(int partition, long offset, string? metadata)
+    public RedriveResponse Continue(RedriveStep step) => End(step, isComplete: false) with
     {
-        RedriveCursor moved = At(partition, offset);
-        return metadata?.Split(' ') is [var run, var first, var second, ..] && run == $"{Run:N}"
-            && long.TryParse(first, CultureInfo.InvariantCulture, out long redriven)
-            && long.TryParse(second, CultureInfo.InvariantCulture, out long skipped)
-            ? moved with { Redriven = Math.Max(Redriven, redriven), Skipped = Math.Max(Skipped, skipped) }
-            : moved;
-    }
-
-    /// <summary>Never moves back.</summary>
-    public RedriveCursor At(int partition, long offset) =>
-        this with { Positions = [.. Positions.Select((at, index) => index == partition ? Math.Max(at, offset) : at)] };
+        Cursor = (this is QueueCursor ? QueuePrefix : "") + JsonSerializer.Serialize(this, GetType(), Json),
+    };
 }
 
 [JsonSerializable(typeof(QueueCursor))]
-[JsonSerializable(typeof(RedriveCursor))]
+[JsonSerializable(typeof(TopicCursor))]
 internal sealed partial class RedriveJson : JsonSerializerContext;

@@ -16,7 +16,7 @@ internal sealed class RedriveLease(
 
     /// <summary>False if another redrive is copying any of the letters.</summary>
     /// <param name="ranges">In ascending order.</param>
-    public async Task<bool> TryTakeAsync(LetterAction kind, params LetterRange[] ranges)
+    public async Task<bool> TryTakeAsync(LetterAction kind, LetterRange[] ranges)
     {
         if (ranges is [])
             return true;

@@ -1,6 +1,7 @@
 using Broker.Metadata.Exchanges;
 using Broker.Protocol.Admin;
 using Broker.Server.Exchanges.Messaging;
+using Broker.Server.Routing;
 using Broker.Server.Services;
 using Broker.Simulation.Tests.Worlds.Clusters;
 using Xunit;
@@ -126,6 +127,48 @@ public sealed class ExchangeRedriveTests : IDisposable
         Assert.Empty(_world.ReadAll(_client.Id, namesake));
     }
 
+    [Fact]
+    public void The_exact_id_of_a_transient_queue_redrives_its_letters()
+    {
+        Park("parked");
+        _client.Declare("work", false, DeadLetters);
+        Reject("work", "a b");
+
+        Assert.Equal((2, 0, true), Redrive(new(ExactIdOf("work"))));
+        Assert.Equal("a b", _client.Drain("work"));
+    }
+
+    [Fact]
+    public void The_exact_id_of_a_transient_queue_does_not_redrive_the_group_with_its_name()
+    {
+        _client.Declare("work", false);
+        Destination namesake = _world.Create("work");
+        _world.Create("work.dlq", isQueue: false);
+        _world.Produce(_client.Id, namesake, "a");
+        _world.Work(_client.Id, namesake, Settlement.Reject);
+
+        var refusal = Assert.Throws<AdminException>(() => Redrive(new(ExactIdOf("work"))));
+
+        Assert.Contains("is transient", refusal.Message);
+        Assert.Equal((1, 0, true), Redrive(new("work")));
+    }
+
+    [Fact]
+    public void A_single_redrive_takes_the_name_with_which_a_queue_was_declared()
+    {
+        _client.Declare(Work, true, ("x-queue-type", "quorum"));
+        string id = _world.Finish(_world.Start(_client.Id, QueueOperations.DescribeName, new(Work))).Id;
+        _world.Create("failures", isQueue: false);
+        _world.Finish(_world.Start(
+            _client.Id, QueueOperations.Configure,
+            new(id, new Dictionary<string, string?> { ["errors.deadletterqueue.topic.name"] = "failures" })));
+        Reject(Work, "a b");
+
+        _world.Finish(_world.Start(_client.Id, QueueOperations.RedriveRecord, new(Work, 0, 1)));
+
+        Assert.Equal("b", _client.Drain(Work));
+    }
+
     [Theory]
     [InlineData("x-max-length", "drop-head")]
     [InlineData("x-max-length-bytes", "drop-head")]
@@ -219,6 +262,8 @@ public sealed class ExchangeRedriveTests : IDisposable
 
         _world.Until(() => _client.Warns("exchange_discards"));
     }
+
+    private string ExactIdOf(string queue) => $"transient:{_client.Find(queue)!.Id}";
 
     private void Park(string queue, bool isDurable = true)
     {

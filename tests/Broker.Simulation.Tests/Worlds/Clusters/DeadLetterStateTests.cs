@@ -125,16 +125,26 @@ public sealed class DeadLetterStateTests : IDisposable
     }
 
     [Fact]
-    public void A_single_redrive_can_skip_a_finished_dead_letter()
+    public void A_single_redrive_skips_a_finished_dead_letter()
     {
         Assert.Equal("a", Redrive(limit: 1));
         ICallerSession session = _world.Open(LockLifetime.Timed);
         Settle(session, Settlement.Accept, Receipts(Receive(session, count: 1)));
 
         Assert.Equal([1, 1, 0, 1], Array.ConvertAll<long, long>([0, 1, 2, 2], offset =>
-            Run(QueueOperations.RedriveRecord, IfWaiting(offset)).Skipped));
+            Run(QueueOperations.RedriveRecord, Letter(offset)).Skipped));
         Assert.Equal("c", _world.Drain(seconds: 1));
-        Assert.Equal("c", RedriveRecord(2));
+    }
+
+    [Fact]
+    public void A_single_redrive_skips_a_dead_letter_that_the_workers_of_a_dead_letter_queue_have_finished()
+    {
+        Run(QueueOperations.Create, new CreateQueueRequest(_letters.Name, ConvertTopic: true));
+        ICallerSession session = _world.Open(LockLifetime.Timed);
+        Receipt[] held = Receipts(Receive(session));
+        Settle(session, Settlement.Accept, held[1], held[3]);
+
+        Assert.Equal(["", "", "c"], Array.ConvertAll<long, string>([1, 3, 2], RedriveRecord));
     }
 
     [Fact]
@@ -144,7 +154,7 @@ public sealed class DeadLetterStateTests : IDisposable
         [
             .. from seat in Brokers.World.Seats
                from _ in Enumerable.Range(0, 8)
-               select Brokers.Start(seat.Id, QueueOperations.RedriveRecord, IfWaiting(1)),
+               select Brokers.Start(seat.Id, QueueOperations.RedriveRecord, Letter(1)),
         ];
 
         Assert.Equal(1, calls.Sum(call => Brokers.Finish(call).Redriven));
@@ -165,7 +175,7 @@ public sealed class DeadLetterStateTests : IDisposable
             Task<RedriveResponse> whole = Brokers.Start(Entry, QueueOperations.Redrive, step);
             int left = events;
             Brokers.Until(() => left-- <= 0);
-            singleCopies.Add(Run(QueueOperations.RedriveRecord, IfWaiting(offset)).Redriven);
+            singleCopies.Add(Run(QueueOperations.RedriveRecord, Letter(offset)).Redriven);
 
             Assert.Equal(1, singleCopies[^1] + Brokers.Finish(whole).Redriven);
             Assert.Equal("e", _world.Drain(seconds: 1));
@@ -183,10 +193,10 @@ public sealed class DeadLetterStateTests : IDisposable
 
         RedriveStepRequest step = new("jobs", Cursor: Run(QueueOperations.Redrive, new("jobs")).Cursor);
         Assert.Equal(step.Cursor, Run(QueueOperations.Redrive, step).Cursor);
-        var refusal = Assert.Throws<AdminException>(() => Run(QueueOperations.RedriveRecord, IfWaiting(1)));
+        var refusal = Assert.Throws<AdminException>(() => Run(QueueOperations.RedriveRecord, Letter(1)));
         Assert.Equal(ErrorCode.ConcurrentTransactions, refusal.Code);
-        Assert.Equal(1, Run(QueueOperations.RedriveRecord, IfWaiting(1) with { DryRun = true }).Redriven);
-        Assert.Equal(1, Run(QueueOperations.RedriveRecord, IfWaiting(2)).Redriven);
+        Assert.Equal(1, Run(QueueOperations.RedriveRecord, Letter(1) with { DryRun = true }).Redriven);
+        Assert.Equal(1, Run(QueueOperations.RedriveRecord, Letter(2)).Redriven);
         Assert.Equal("c", _world.Drain(seconds: 1));
         Assert.Equal("a b d", Redrive());
     }
@@ -213,7 +223,7 @@ public sealed class DeadLetterStateTests : IDisposable
         Assert.Equal("d", Redrive());
     }
 
-    private static RedriveRecordRequest IfWaiting(long offset) => new("jobs", 0, offset) { OnlyIfWaiting = true };
+    private static RedriveRecordRequest Letter(long offset) => new("jobs", 0, offset);
 
     /// <summary>The description, a dry run and the deletion check must agree.</summary>
     private void AssertWaiting(int expected)
@@ -246,7 +256,7 @@ public sealed class DeadLetterStateTests : IDisposable
 
     private string RedriveRecord(long offset)
     {
-        Run(QueueOperations.RedriveRecord, new RedriveRecordRequest("jobs", 0, offset));
+        Run(QueueOperations.RedriveRecord, Letter(offset));
         return _world.Drain(seconds: 1);
     }
 

@@ -131,7 +131,7 @@ public sealed class RedriveTests
 
     [Fact]
     public void Records_that_an_operator_skipped_do_not_count_as_copied() =>
-        Assert.Equal(7, RedriveCursor.CopiedFrom((7, "")));
+        Assert.Equal(7, TopicCursor.CopiedFrom((7, "")));
 
     /// <summary>Returns whether the broker died during the step, rather than before sending its response.</summary>
     private static bool Redrive(int seed)

@@ -1,6 +1,6 @@
 using Broker.Model;
 
-namespace Broker.Server.Queues.Transient;
+namespace Broker.Metadata;
 
 /// <summary>The exact id of a transient queue in admin operations. No other queue can have it, also later.</summary>
 internal static class TransientIds
