@@ -28,15 +28,9 @@ internal static class OrderedPartitions
         configured > 0 ? Math.Min(configured, topic.Partitions.Count) : topic.Partitions.Count;
 
     /// <summary>Other topics than queues may be compacted or joined by key, so they keep Kafka's rule.</summary>
-    public static OrderedKeys KeysOf(ClusterImage image, TopicImage topic) =>
-        !topic.Settings.IsQueue ? OrderedKeys.None
-        : image.ConfigsOfGroup(topic.Name).GetValueOrDefault(ShareConfigTable.Ordering) is "key" or "partition"
-            ? OrderedKeys.All
+    public static OrderedKeys KeysOf(QueueImage? queue) => queue is null ? OrderedKeys.None
+        : queue.Ordering is ShareOrdering.Key or ShareOrdering.Partition ? OrderedKeys.All
         : OrderedKeys.WithGroupId;
-
-    /// <summary>Whether a share group with these configs has ordered groups.</summary>
-    public static bool IsOrdered(ImmutableSortedDictionary<string, string> groupConfigs) =>
-        groupConfigs.GetValueOrDefault(ShareConfigTable.Ordering, "none") != "none";
 
     /// <summary>Extends a plan that adds partitions, so that the same change keeps the groups in place.</summary>
     /// <param name="hasOrderedReaders">Whether an ordered share group other than a queue's own reads the topic.</param>
@@ -48,7 +42,7 @@ internal static class OrderedPartitions
             return plan;
         }
 
-        if (!hasOrderedReaders && !(topic.Settings.IsQueue && IsOrdered(image.ConfigsOfGroup(topic.Name))))
+        if (!hasOrderedReaders && image.FindQueue(topic)?.Ordering is null or ShareOrdering.None)
             return plan;
         string count = Of(topic).ToString(CultureInfo.InvariantCulture);
         return Plan.Of([new TopicConfigsChanged(topic.Id, topic.Configs.SetItem(Config, count)), .. plan.Records]);

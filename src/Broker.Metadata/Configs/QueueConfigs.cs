@@ -84,6 +84,10 @@ internal static class QueueConfigs
                 .Add(ShareConfigTable.IsolationLevel, "read_committed")
                 .Add(ShareConfigTable.DeadLetterTopic, group + DeadLetterSuffix);
 
+    /// <summary>For a topic that is not in an image yet.</summary>
+    public static bool MakesQueue(IReadOnlyDictionary<string, string> configs) =>
+        configs.GetValueOrDefault(IsQueue) == "true";
+
     /// <summary>The default dead-letter topic of a group, whose id need not be a valid topic name.</summary>
     public static string DeadLetterTopicOf(string group)
     {
@@ -98,7 +102,8 @@ internal static class QueueConfigs
         if (DelayQueues.RefuseConfigs(image, topic, image.FindTopic(topic)?.Configs ?? configs, configs) is { } delay)
             return delay;
         var settings = TopicSettings.From(configs);
-        if (!settings.IsQueue && settings is not { MaxBacklogRecords: < 0, UnusedExpiryMs: < 0 })
+        QueueRules rules = QueueRules.Of(configs.GetValueOrDefault);
+        if (!settings.IsQueue && rules is not { MaxLength: null, ExpiresMs: null })
             return new(RefusalReason.InvalidConfig, $"Only a queue can have {MaxBacklogRecords} or {UnusedExpiryMs}.");
 
         if (settings is { IsQueue: false, MaxBacklogBytes: < 0 })

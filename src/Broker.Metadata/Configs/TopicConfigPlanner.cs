@@ -40,7 +40,7 @@ internal static class TopicConfigPlanner
             : topic.Configs;
 
         // A tool that replaces all configs and does not know this one would expose unfinished jobs to retention.
-        if (topic.Settings.IsQueue)
+        if (QueueConfigs.MakesQueue(topic.Configs))
         {
             configs = configs.SetItem(QueueConfigs.IsQueue, "true");
         }

@@ -52,15 +52,6 @@ internal sealed record TopicSettings(
     /// <summary>The backlog at which a partition refuses writes.</summary>
     public long MaxBacklogBytes { get; init; } = -1;
 
-    /// <summary>The most jobs that may wait in a partition of a queue.</summary>
-    public long MaxBacklogRecords { get; init; } = -1;
-
-    /// <summary>Whether jobs beyond <see cref="MaxBacklogRecords"/> are accepted, and displace the oldest.</summary>
-    public bool DropsOldest { get; init; }
-
-    /// <summary>How long a queue may have no consumer before it is deleted.</summary>
-    public long UnusedExpiryMs { get; init; } = -1;
-
     /// <summary>The number of partitions over which ordered groups are spread; -1 for all.</summary>
     public int OrderedPartitions { get; init; } = -1;
 
@@ -83,7 +74,7 @@ internal sealed record TopicSettings(
     public static TopicSettings From(IReadOnlyDictionary<string, string> configs)
     {
         // Queues and tiered topics do not inherit the broker's default policy.
-        bool isQueue = Text(QueueConfigs.IsQueue) == "true";
+        bool isQueue = QueueConfigs.MakesQueue(configs);
         bool isTiered = Text(TieringConfigs.Enable) == "true";
         string[] policies = isQueue || isTiered
             ? ["delete"]
@@ -118,9 +109,6 @@ internal sealed record TopicSettings(
             IsCopyDisabled = Text(TieringConfigs.CopyDisable) == "true",
             DeletesOnDisable = Text(TieringConfigs.DeleteOnDisable) == "true",
             MaxBacklogBytes = Whole(QueueConfigs.MaxBacklogBytes),
-            MaxBacklogRecords = Whole(QueueConfigs.MaxBacklogRecords),
-            DropsOldest = Text(QueueConfigs.Overflow) == QueueConfigs.DropOldest,
-            UnusedExpiryMs = Whole(QueueConfigs.UnusedExpiryMs),
             OrderedPartitions = (int)Whole(Metadata.OrderedPartitions.Config),
             FlushMessages = Whole(TopicConfigTable.FlushMessages),
             FlushMs = Whole(TopicConfigTable.FlushMs),

@@ -29,7 +29,7 @@ internal static class DelayQueues
     public static Refusal? RefuseConfigs(
         ClusterImage image, string name, IReadOnlyDictionary<string, string> before,
         IReadOnlyDictionary<string, string> after) =>
-        image.FindTopic(name) is { } topic && image.Topology.FindQueue(topic.Id) is { HoldsDelays: true }
+        image.FindQueue(name) is { Kind.RoutesWhenDue: true }
         && Array.Find(FixedConfigs, key => after.GetValueOrDefault(key) is { } value
             && value is not ("" or "reject") && value != before.GetValueOrDefault(key)) is { } config
             ? new(
@@ -40,7 +40,7 @@ internal static class DelayQueues
 
     /// <summary>Why only its exchange may write to a topic; null for any other topic.</summary>
     public static string? RefuseWrites(ClusterImage image, TopicImage topic) =>
-        topic.Settings.IsQueue && image.Topology.FindQueue(topic.Id) is { HoldsDelays: true }
+        image.FindQueue(topic) is { Kind.RoutesWhenDue: true }
             ? $"'{topic.Name}' holds the waiting messages of a delayed exchange, and would never deliver a record that "
                 + "is written to it directly. Publish to the exchange."
             : null;

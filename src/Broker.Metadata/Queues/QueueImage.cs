@@ -127,6 +127,14 @@ internal sealed class QueueImage
             ImmutableDictionary<string, string>.Empty,
     };
 
+    /// <summary>They change only with its topic.</summary>
+    public QueueTerms Terms => Kind.OwnsTopic
+        ? new(Kind, Rules.MaxLength, Rules.DropsBeyondLength is null ? Rules.MaxLength : null)
+        : new(Kind);
+
+    /// <summary>That of its <see cref="Rules"/>, for the path of every write, which cannot resolve them all.</summary>
+    public ShareOrdering Ordering => Kind.IsInMemory ? default : RuleResolver.OrderingOf(_image.ConfigsOfGroup(Name));
+
     private RuleResolver Resolver => field ??= new(_image, this);
 
     /// <summary>The group whose default dead-letter topic has this name, or null. Neither need exist.</summary>

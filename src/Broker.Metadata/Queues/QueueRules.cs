@@ -142,7 +142,9 @@ internal sealed record QueueRules
     public bool Reorders => HasPriorities || Ordering != ShareOrdering.None;
 
     /// <summary>For a group, topic or queue of which only the configs are known.</summary>
-    public static QueueRules Of(Func<string, string?> configs) => new RuleResolver(configs).Resolve();
+    public static QueueRules Of(
+        Func<string, string?> configs, QueueRules? defaults = null, IReadOnlyList<ShareConfigBounds>? bounds = null) =>
+        new RuleResolver(configs).Resolve(defaults ?? RuleDefaults.BuiltIn.Share, bounds ?? []);
 
     /// <summary>
     /// When a message with a TTL of 0 expires. If the queue had a consumer, the message gets time to be committed and

@@ -15,6 +15,16 @@ internal static class QueueTraits
             Transient or DirectReply or DeadLetters or Subscription or ShareGroup => false,
         };
 
+        /// <summary>Whether its records exist for it alone, so that it starts at the first and frees each.</summary>
+        public bool OwnsRecords => kind.OwnsTopic || kind.IsInMemory;
+
+        /// <summary>Whether its records are other queues' dead letters, and its state is that of each letter.</summary>
+        public bool HoldsDeadLetters => kind switch
+        {
+            DeadLetters => true,
+            Native or Declared or Temporary or Delay or Transient or DirectReply or Subscription or ShareGroup => false,
+        };
+
         /// <summary>Whether its jobs are the records of the topic that has its share group's name.</summary>
         public bool ReadsNamesake => kind switch
         {
@@ -52,6 +62,9 @@ internal static class QueueTraits
 
     extension(QueueDeclaration queue)
     {
+        /// <summary>The rules that its arguments and policies give, before any config overrides them.</summary>
+        public QueueRules DeclaredRules => new RuleResolver(queue).Resolve();
+
         /// <summary>A declaration keeps its kind, so a long-lived object needs no image to know it.</summary>
         public QueueKind Kind =>
             queue.IsTransient ? queue.Topic == TopologyNames.DirectReplyTo ? DirectReply : Transient

@@ -31,7 +31,6 @@ internal sealed class RuleResolver
 
     private static readonly QueueRules OfTransient = new() { LocksByMemory = true, DropsByPriority = true };
 
-    private readonly TopicImage? _topic;
     private readonly QueueDeclaration? _declared;
     private readonly QueueKind _kind;
     private readonly Func<string, string?> _set;
@@ -42,6 +41,9 @@ internal sealed class RuleResolver
     /// <summary>For a group, topic or queue of which only the configs are known.</summary>
     public RuleResolver(Func<string, string?> configs) => _set = configs;
 
+    /// <summary>For a declaration without its configs. Those that its arguments imply stand in.</summary>
+    public RuleResolver(QueueDeclaration queue) => (_declared, _kind, _set) = (queue, queue.Kind, ImpliedValueOf);
+
     public RuleResolver(ClusterImage image, string name)
         : this(image, image.GroupOf(name))
     {
@@ -50,11 +52,11 @@ internal sealed class RuleResolver
     /// <summary>A queue in memory has no configs, so those that its arguments imply stand in.</summary>
     public RuleResolver(ClusterImage image, QueueImage queue)
     {
-        (_topic, _declared, _kind) = (queue.Topic, queue.Declaration, queue.Kind);
-        var ofGroup = image.ConfigsOfGroup(queue.Name);
+        (_declared, _kind) = (queue.Declaration, queue.Kind);
+        var (ofGroup, ofTopic) = (image.ConfigsOfGroup(queue.Name), queue.Topic?.Configs);
         _set = _kind.IsInMemory
             ? ImpliedValueOf
-            : key => IsFixed(key) ? null : ofGroup.GetValueOrDefault(key) ?? _topic?.Configs.GetValueOrDefault(key);
+            : key => IsFixed(key) ? null : ofGroup.GetValueOrDefault(key) ?? ofTopic?.GetValueOrDefault(key);
         _ofGroupKind = queue.ConfigDefaults;
         _hasNoConfigs = !_kind.IsInMemory && ofGroup.IsEmpty && _ofGroupKind.Count == 0;
         _isOrphan = image.Topology.OrphanedQueues.Contains(queue.Id) && !queue.Protections.Any();
@@ -74,7 +76,7 @@ internal sealed class RuleResolver
     /// <summary>The time after which an unused queue is deleted. The queue of a deleted exchange has one.</summary>
     public long? ExpiresMs => _isOrphan ? OrphanExpiryMs
         : _kind.IsInMemory || _kind.RoutesWhenDue ? Arguments.ExpiresMs
-        : (_topic?.Settings.UnusedExpiryMs ?? Limit(QueueConfigs.UnusedExpiryMs)) is >= 0 and long ms ? ms : null;
+        : Limit(QueueConfigs.UnusedExpiryMs);
 
     /// <inheritdoc cref="QueueRules.KeepsUnrouted"/>
     public bool KeepsUnrouted => Arguments[Strategy].AsText == "at-least-once";
@@ -82,6 +84,9 @@ internal sealed class RuleResolver
     /// <summary>For the path of every write, which cannot afford to resolve all rules.</summary>
     public static bool Deduplicates(ClusterImage image, string group) =>
         image.ConfigsOfGroup(group).GetValueOrDefault(DeduplicationWindowMs, "0") != "0";
+
+    public static ShareOrdering OrderingOf(IReadOnlyDictionary<string, string> groupConfigs) =>
+        OrderingOf(groupConfigs.GetValueOrDefault(Ordering));
 
     /// <summary>The rules with the built-in defaults, for a caller that reads none that a broker can set.</summary>
     public QueueRules Resolve() => Resolve(RuleDefaults.BuiltIn.Share, []);
@@ -126,7 +131,7 @@ internal sealed class RuleResolver
             DeadLetterTopic = DeadLetterTopicName is { Length: > 0 } topic ? topic : null,
             DiscardsLoopingLetters = Text(DeadLetterLoopAction) == "discard",
             CopiesDeadLetters = Text(DeadLetterCopy) != "false",
-            Ordering = Enum.TryParse(Text(Ordering), true, out ShareOrdering order) ? order : default,
+            Ordering = OrderingOf(Text(Ordering)),
             IndexesRemoteRecords = Text(RemoteIndexEnable) == "true",
             HasPriorities = Text(PriorityEnable) == "true",
         };
@@ -161,6 +166,9 @@ internal sealed class RuleResolver
         exchange.Arguments[ExchangeDeclaration.AlternateArgument].IsMissing
             ? RuleSource.Of(exchange.Applied!.SourceOf(ExchangeDeclaration.AlternateArgument)!)
             : new(RuleSourceKind.Argument);
+
+    private static ShareOrdering OrderingOf(string? text) =>
+        Enum.TryParse(text, true, out ShareOrdering order) ? order : default;
 
     private static string? ConfigOf(string rule) => rule switch
     {

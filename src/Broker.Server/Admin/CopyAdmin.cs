@@ -137,9 +137,9 @@ internal sealed class CopyAdmin(
         (string Name, TopicImage Queue)[] senders =
         [
             .. from each in begun
-               let queue = image.FindTopic(DeadLetterReferences.FindUser(image, each.Topic.Name, except: "") ?? "")
-               where queue is { Settings.IsQueue: true } && image.RunningCopyOf(queue.Id) is null
-               select (each.Topic.Name, queue),
+               let queue = image.FindQueue(DeadLetterReferences.FindUser(image, each.Topic.Name, except: "") ?? "")
+               where queue is not null && image.RunningCopyOf(queue.Id) is null
+               select (each.Topic.Name, queue.Topic!),
         ];
         TopicPartition[] all =
         [

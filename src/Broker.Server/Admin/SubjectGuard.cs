@@ -96,10 +96,10 @@ internal sealed class SubjectGuard(
 
         // NAME.dlq keeps its dead letters when the queue expires, or gets another dead-letter topic.
         IEnumerable<string> groups = found.Values.SelectMany(each => each.ShareGroups)
-            .Concat(topics.Where(topic => image.FindTopic(topic) is { Settings.IsQueue: true }));
+            .Concat(topics.Where(topic => image.FindQueue(topic) is not null));
         return
         [
-            .. groups.Select(group => DeadLetterReferences.TopicOf(image, group))
+            .. groups.Select(group => image.GroupOf(group).DeadLetterTopic).OfType<string>()
                 .Concat(topics.Select(QueueConfigs.DeadLetterTopicOf))
                 .Where(topic => image.FindTopic(topic) is not null).Except(seen),
         ];

@@ -58,7 +58,7 @@ internal sealed class VisibilityAdmin(IClusterView cluster, Authorizer authorize
                 | Of(ListedKinds.Exchanges, isSeen[false].Select(each => each.Declaration).Any(each =>
                     !each.IsBuiltIn && Includes(each.VirtualHost, each.Name)))
                 | Of(ListedKinds.DeclaredQueues, topology.Queues.Any(each =>
-                    !each.IsTransient && Includes(each.VirtualHost, each.Name) && HidesTopic(each.Topic)));
+                    each.Kind.OwnsTopic && Includes(each.VirtualHost, each.Name) && HidesTopic(each.Topic)));
 
             // A binding belongs to its destination, and is listed if both of its ends are visible.
             hidden |= Of(ListedKinds.Bindings, (hidden & ~ListedKinds.Groups) != ListedKinds.None

@@ -21,15 +21,13 @@ internal sealed record ShareGroupOptions
         && BoundsOf(ShareConfigTable.MaxRecordLocks)?.Max is null or >= ShareSettings.DefaultMaxLocks;
 
     /// <summary>Parses the group's configs, so cache the result per image.</summary>
-    public QueueRules For(string group, ClusterImage image) => Resolve(new(image, group));
+    public QueueRules For(string group, ClusterImage image) => For(image.GroupOf(group));
 
     /// <inheritdoc cref="For(string, ClusterImage)"/>
-    public QueueRules For(QueueDeclaration queue, ClusterImage image) => Resolve(RuleResolver.For(image, queue));
+    public QueueRules For(QueueDeclaration queue, ClusterImage image) => For(image.QueueOf(queue));
 
     /// <summary>Parses the queue's configs, so cache the result per image.</summary>
     public QueueRules For(QueueImage queue) => queue.RulesWith(Defaults, Bounds);
-
-    public QueueRules Resolve(RuleResolver resolver) => resolver.Resolve(Defaults, Bounds);
 
     public ShareConfigBounds? BoundsOf(string config) => Bounds.FirstOrDefault(bounds => bounds.Config == config);
 }

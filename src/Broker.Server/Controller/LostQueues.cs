@@ -12,7 +12,7 @@ internal sealed class LostQueues(IClusterView cluster)
     private volatile Filtered? _last;
 
     public static bool Contains(IClusterView cluster, TopicId id) =>
-        cluster.Image.Topology.FindQueue(id) is { IsTransient: true } queue && cluster.HasExited(queue.Owner);
+        cluster.Image.FindQueue(id)?.Owner is { } owner && cluster.HasExited(owner);
 
     /// <summary>The current image without these queues and their bindings.</summary>
     public ClusterImage ExcludeFromImage()

@@ -61,7 +61,7 @@ internal sealed class MetadataBudget(StateBudgets budgets)
                 TopologyRecord and not DeclarationRemoved => AdmitMetadata(
                     HolderOf(record),
                     ExchangeTopology.SizeOf(record),
-                    isExisting: record is QueueDeclaration { IsTransient: false }),
+                    isExisting: record is QueueDeclaration { Kind.OwnsTopic: true }),
                 AccessChanged changed => AdmitAccess(image.Access, image.Access.Apply(changed)),
                 _ => null,
             };

@@ -11,7 +11,7 @@ internal static class QueueDecisions
 {
     public static Decision Begin(ClusterImage image, BeginQueueDeletion request) => When(
         image.FindTopic(request.Queue)?.Id == request.Deletion.Topic
-            && image.QueueDeletions.GetValueOrDefault(request.Queue)?.Topic != request.Deletion.Topic,
+            && image.GroupOf(request.Queue).Deletion?.Topic != request.Deletion.Topic,
         new QueueDeletionChanged(request.Queue, request.Deletion));
 
     /// <summary>
@@ -19,7 +19,7 @@ internal static class QueueDecisions
     /// become a queue, or gained a user.
     /// </summary>
     public static Decision Commit(ClusterImage image, CommitQueueDeletion request) => When(
-        image.QueueDeletions.GetValueOrDefault(request.Queue)?.Index == request.Index
+        image.GroupOf(request.Queue).Deletion?.Index == request.Index
             && request.Topics.All(id => image.FindTopic(id) is { } topic && BelongsTo(request.Queue, topic, image))
             && request.Topics.Sum(id => image.FindTopic(id)!.Partitions.Count) == request.Partitions,
         [
@@ -28,12 +28,12 @@ internal static class QueueDecisions
         ]);
 
     public static Decision End(ClusterImage image, EndQueueDeletion request) => When(
-        image.QueueDeletions.TryGetValue(request.Queue, out QueueDeletion? deletion) && deletion.Index == request.Index
+        image.GroupOf(request.Queue).Deletion is { } deletion && deletion.Index == request.Index
             && request.IsRollback == (image.FindTopic(deletion.Topic) is not null),
         new QueueDeletionChanged(request.Queue, null));
 
     private static bool BelongsTo(string queue, TopicImage topic, ClusterImage image) => topic.Name == queue
-        || (!topic.Settings.IsQueue && DeadLetterReferences.FindUser(image, topic.Name, queue) is null);
+        || (image.FindQueue(topic) is null && DeadLetterReferences.FindUser(image, topic.Name, queue) is null);
 
     private static Decision When(bool condition, params MetadataRecord[] records) =>
         new(condition ? records : [], new ControllerReply(ControllerStatus.Done));

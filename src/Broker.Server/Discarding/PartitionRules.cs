@@ -14,6 +14,10 @@ internal sealed class PartitionRules(DiscardRules broker, TopicImage topic, int 
         ? broker.Options.Topics.Configs.SettingsOf(topic)
         : KeepingAll(broker.Options.Topics.Configs.SettingsOf(topic));
 
+    /// <summary>Whether the topic is a queue, and no running copy needs its finished jobs.</summary>
+    public bool DeletesFinished =>
+        broker.Image.FindQueue(topic) is not null && broker.Image.RunningCopyOf(topic.Id) is null;
+
     /// <summary>Retention deletes the records before this time, in Unix milliseconds; -1 for no limit.</summary>
     public long OlderThan => Settings is { Deletes: true, RetentionMs: >= 0 }
         ? time.ExpiryNow() - (long)Extension.TotalMilliseconds - Settings.RetentionMs
@@ -54,7 +58,6 @@ internal sealed class PartitionRules(DiscardRules broker, TopicImage topic, int 
         RetentionMs = -1,
         RetentionBytes = -1,
         Compacts = false,
-        IsQueue = false,
         LocalRetentionMs = own.LocalRetentionMs < -1 ? own.RetentionMs : own.LocalRetentionMs,
         LocalRetentionBytes = own.LocalRetentionBytes < -1 ? own.RetentionBytes : own.LocalRetentionBytes,
     };

@@ -166,7 +166,7 @@ internal sealed class MetadataHandler(
         if (OrderedPartitions.Of(topic) is var ordered && ordered < topic.Partitions.Count)
         {
             entry.OrderedPartitions = ordered;
-            entry.OrderedKeys = (sbyte)OrderedPartitions.KeysOf(cluster.Image, topic);
+            entry.OrderedKeys = (sbyte)OrderedPartitions.KeysOf(cluster.Image.FindQueue(topic));
         }
 
         for (int i = 0; i < topic.Partitions.Count; i++)

@@ -102,7 +102,7 @@ internal sealed partial class QueueDepths(
         foreach ((int index, QueuePart part) in parts.Index())
         {
             SharePartition? share = replicas.Find(new(new TopicId(part.Queue), part.Partition)) is { } replica
-                ? Array.Find(replica.Led(), each => each.IsQueue)
+                ? Array.Find(replica.Led(), each => each.Kind.OwnsTopic)
                 : transient.Find(new(part.Queue))?.Share;
             if (part.FindsOldest && share?.Describe() is { Backlog: > 0 })
                 await share.Reader.FindOldestAsync();

@@ -25,9 +25,8 @@ internal sealed class DueWork(NodeReplicas replicas, IClusterView cluster)
         SharePartition[] shares = [.. Shares];
         foreach (SharePartition share in shares)
         {
-            bool holdsDelays = cluster.Image.Topology.FindQueue(share.Store.Id.Topic) is { HoldsDelays: true };
-            yield return QueueOutlook.Of(
-                share, replicas.Queues.Resources, readers.Contains((share.Group, share.Topic)), holdsDelays);
+            bool hasReader = readers.Contains((share.Group, share.Topic));
+            yield return QueueOutlook.Of(share, replicas.Queues.Resources, hasReader);
         }
 
         // A group's first fetch creates its state.

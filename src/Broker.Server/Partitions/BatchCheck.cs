@@ -16,7 +16,7 @@ internal static class BatchCheck
     /// <summary>The source has accepted the batch, so only this broker's own limits apply.</summary>
     public static BatchRules RulesOfCopy(TopicSettings settings, ResourceLimits limits)
     {
-        BatchRules produced = RulesOf(settings, limits, now: 0, isRecoded: false);
+        BatchRules produced = RulesOf(settings, QueueTerms.None, limits, now: 0, isRecoded: false);
         return new(limits.MaxBatchBytes, OpenCompressed: true, produced.MaxInflatedBytes)
         {
             MaxBufferBytes = produced.MaxBufferBytes,
@@ -24,14 +24,15 @@ internal static class BatchCheck
         };
     }
 
-    public static BatchRules RulesOf(TopicSettings settings, ResourceLimits limits, long now, bool isRecoded)
+    public static BatchRules RulesOf(
+        TopicSettings settings, QueueTerms queue, ResourceLimits limits, long now, bool isRecoded)
     {
         var rules = new BatchRules(Math.Min(settings.MaxMessageBytes, limits.MaxBatchBytes), OpenCompressed: true)
         {
             MaxBufferBytes = limits.DecompressionBytes,
             RequiresKeys = settings.Compacts,
             Schedule = new ScheduleRules(
-                now, settings.Deletes && !settings.IsQueue ? settings.RetentionMs : -1, settings.LogAppendTime),
+                now, settings.Deletes && !queue.Kind.OwnsTopic ? settings.RetentionMs : -1, settings.LogAppendTime),
             MinTimestamp = settings.LogAppendTime || settings.TimestampBeforeMaxMs == long.MaxValue
                 ? null
                 : now - settings.TimestampBeforeMaxMs,
@@ -76,17 +77,17 @@ internal static class BatchCheck
                     + "(under 64 MiB, and 1/24 of its heap); send smaller records",
         };
 
-    public static ProduceOutcome Full(TopicSettings settings) => new(PartitionFault.BacklogFull)
+    public static ProduceOutcome Full(TopicSettings settings, QueueTerms queue) => new(PartitionFault.BacklogFull)
     {
-        Message = $"the {(settings.IsQueue ? "queue" : "topic")} is full: this partition has reached "
+        Message = $"the {(queue.Kind.OwnsTopic ? "queue" : "topic")} is full: this partition has reached "
             + $"{QueueConfigs.MaxBacklogBytes} ({settings.MaxBacklogBytes}); "
-            + $"{(settings.IsQueue ? "retry after its oldest jobs finish" : "delete records")}, or raise the limit",
+            + (queue.Kind.OwnsTopic ? "retry after its oldest jobs finish" : "delete records") + ", or raise the limit",
     };
 
-    public static ProduceOutcome TooLong(TopicSettings settings) => new(PartitionFault.BacklogFull)
+    public static ProduceOutcome TooLong(QueueTerms queue) => new(PartitionFault.BacklogFull)
     {
         Message = $"the queue is full: this partition would exceed {QueueConfigs.MaxBacklogRecords} "
-            + $"({settings.MaxBacklogRecords}); retry after workers have taken jobs, or raise the limit",
+            + $"({queue.MaxLength}); retry after workers have taken jobs, or raise the limit",
     };
 
     private static PartitionFault FaultOf(BatchFault fault) => fault switch

@@ -132,7 +132,7 @@ internal sealed class BatchIntake(Partition partition, PartitionResources resour
         }
 
         long now = resources.Time.GetUtcNow().ToUnixTimeMilliseconds();
-        BatchRules rules = BatchCheck.RulesOf(settings, resources.Limits, now, isRecoded: codec is not null);
+        BatchRules rules = BatchCheck.RulesOf(settings, partition.Queue, resources.Limits, now, codec is not null);
         if (check is not null)
             rules = rules with { Content = check };
         BatchVerdict verdict = RecordBatchValidator.Validate(

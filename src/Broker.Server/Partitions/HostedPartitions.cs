@@ -33,8 +33,9 @@ internal sealed class HostedPartitions(
     /// <summary>Sorted by partition id.</summary>
     public IReadOnlyList<Partition> All() => _sorted.Value ??= [.. _partitions.Values.OrderBy(each => each.Id)];
 
-    public Partition Make(PartitionId id, TopicSettings settings, string topic = "", bool isRestoring = false) =>
-        new(id, settings, resources, leadershipChanged) { Topic = topic, IsRestoring = isRestoring };
+    public Partition Make(
+        PartitionId id, TopicSettings settings, QueueTerms queue, string topic = "", bool isRestoring = false) =>
+        new(id, settings, resources, leadershipChanged) { Queue = queue, Topic = topic, IsRestoring = isRestoring };
 
     public void ReadRemotelyWith(IRemoteReads reads) => resources.RemoteReads = reads;
 
@@ -51,16 +52,18 @@ internal sealed class HostedPartitions(
     public IEnumerable<PartitionId> Led() =>
         _partitions.Where(pair => pair.Value.Status is { IsLeader: true }).Select(pair => pair.Key);
 
-    public void Update(PartitionId id, TopicSettings settings)
+    public void Update(PartitionId id, TopicSettings settings, QueueTerms queue)
     {
         if (!_partitions.TryGetValue(id, out Partition? partition))
             return;
 
-        // As an unsigned number, -1 (no limit) is the highest.
-        TopicSettings before = partition.Settings;
+        (TopicSettings before, QueueTerms terms) = (partition.Settings, partition.Queue);
+        partition.Queue = queue;
         partition.Configure(settings);
-        if (settings != before)
+        if (settings != before || queue != terms)
             Configured?.Invoke(id);
+
+        // As an unsigned number, -1 (no limit) is the highest.
         if (unchecked((ulong)settings.RetentionMs < (ulong)before.RetentionMs
             || (ulong)settings.RetentionBytes < (ulong)before.RetentionBytes) || (settings.Deletes && !before.Deletes))
         {

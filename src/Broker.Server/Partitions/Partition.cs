@@ -63,6 +63,13 @@ internal sealed class Partition : IReplicaStateMachine, IPartition
     /// <summary>The topic's settings, replaced as a whole when they change.</summary>
     public TopicSettings Settings => _settings;
 
+    /// <summary>Replaced together with the settings.</summary>
+    public QueueTerms Queue
+    {
+        get => Volatile.Read(ref field);
+        set => Volatile.Write(ref field, value);
+    } = QueueTerms.None;
+
     public long SizeInBytes => _replica?.SizeInBytes ?? 0;
 
     /// <summary>The bytes that clients have written and fetched here, which the balancer spreads.</summary>
@@ -95,7 +102,7 @@ internal sealed class Partition : IReplicaStateMachine, IPartition
     {
         get
         {
-            QueueProgress progress = _settings.IsQueue ? Progress : QueueProgress.None;
+            QueueProgress progress = Queue.Kind.OwnsTopic ? Progress : QueueProgress.None;
             long all = Replica.BytesFrom(Offset.Max(progress.Start, Replica.LogStart));
             long mixed = progress.Finished == 0 ? 0 : all - Replica.BytesFrom(progress.FinishedEnd);
             return mixed <= 0 ? all : all - progress.ExemptBytes(mixed, _settings.MaxBacklogBytes);
@@ -117,8 +124,7 @@ internal sealed class Partition : IReplicaStateMachine, IPartition
     internal long UsedPercent => Math.Max(
         PercentOf(BacklogBytes, _settings.MaxBacklogBytes), PercentOf(WaitingBefore(HighWatermark), RefusingLength));
 
-    private long RefusingLength =>
-        _settings is { IsQueue: true, DropsOldest: false } ? _settings.MaxBacklogRecords : -1;
+    private long RefusingLength => Queue.RefusingLength ?? -1;
 
     internal IRepeatFinder? RepeatFinder { private get; set; }
 

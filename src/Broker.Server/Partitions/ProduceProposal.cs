@@ -1,4 +1,5 @@
 using System.Threading.Tasks.Sources;
+using Broker.Metadata;
 using Broker.Model;
 using Broker.Protocol.Records;
 using Broker.Replication;
@@ -76,7 +77,7 @@ internal sealed class ProduceProposal : Proposal, IValueTaskSource<ProduceOutcom
         _mayStartSequence = batch.MayStartSequence;
         _isOwnRedrive = batch.IsOwnRedrive;
         _isRepeat = terms.IsRepeat;
-        _kind = batch.IsOwnRedrive && partition.Settings.IsQueue ? WriteKind.Redrive : terms.Kind;
+        _kind = batch.IsOwnRedrive && partition.Queue.Kind.OwnsTopic ? WriteKind.Redrive : terms.Kind;
         _client = batch.Client;
         _token = terms.Token;
         _expectedOffset = terms.ExpectedOffset;
@@ -183,9 +184,9 @@ internal sealed class ProduceProposal : Proposal, IValueTaskSource<ProduceOutcom
         // After the duplicate check, so that the retry of a stored batch still succeeds.
         bool isTooLarge = Target.IsAtSizeLimit;
         if ((isTooLarge || (!_isRepeat && Target.ExceedsLength(point.NextOffset, _header.RecordCount)))
-            && !(_isOwnRedrive && Target.Settings.IsQueue) && _copyOwner == 0)
+            && !(_isOwnRedrive && Target.Queue.Kind.OwnsTopic) && _copyOwner == 0)
         {
-            End(isTooLarge ? BatchCheck.Full(Target.Settings) : BatchCheck.TooLong(Target.Settings));
+            End(isTooLarge ? BatchCheck.Full(Target.Settings, Target.Queue) : BatchCheck.TooLong(Target.Queue));
             return ProposalStep.Done;
         }
 

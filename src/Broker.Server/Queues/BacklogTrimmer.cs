@@ -28,7 +28,7 @@ internal static class BacklogTrimmer
         // A stale config may have another isolation level or start.
         if (!await share.Reader.RefreshConfigAsync())
             return new(ErrorCode.NotLeaderOrFollower);
-        if (share.ReceivesDeadLetters)
+        if (share.Kind.HoldsDeadLetters)
         {
             // What a watcher finishes is not handled.
             if (share.Describe() is { StartOffset: >= 0, TakesDeadLetters: false })
@@ -37,7 +37,8 @@ internal static class BacklogTrimmer
             purged += LetterService.PurgeGivenUp(share, end);
         }
 
-        if (!share.ProvideState() && !share.IsQueue && share.Config.OffsetReset == ShareOffsetReset.Earliest)
+        if (!share.ProvideState() && !share.Kind.OwnsRecords
+            && share.Config.OffsetReset == ShareOffsetReset.Earliest)
             await share.Replace(share.Store.LogStart, onlyIfMissing: true);
 
         // The index distinguishes jobs from transaction markers and aborted records.

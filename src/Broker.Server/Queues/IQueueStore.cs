@@ -17,7 +17,7 @@ internal interface IQueueStore
 
     string Topic { get; }
 
-    TopicSettings Settings { get; }
+    QueueTerms Terms { get; }
 
     ShareBudget Budget { get; }
 

@@ -1,5 +1,4 @@
 using Broker.Metadata;
-using Broker.Metadata.Exchanges;
 using Broker.Server.Discarding;
 using Broker.Server.Queues.State;
 using Broker.Server.Security;
@@ -15,19 +14,16 @@ internal sealed class JobDiscards(SharePartition share, DeliveryMachine machine,
 
     private QueueRules Config => machine.Config;
 
-    private QueueDeclaration? Declared => _image.Topology.FindQueue(Config.Declaration);
-
-    private RuleResolver Resolver =>
-        field ??= Declared is { } queue ? RuleResolver.For(_image, queue) : new(_image, share.Group);
+    private QueueImage Queue => field ??= _image.FindQueue(Config.Declaration) ?? _image.GroupOf(share.Group);
 
     private string Subject =>
-        !share.IsReplicated ? $"transient queue {AuditLog.Escape(Declared?.Name ?? share.Topic)}"
+        !share.IsReplicated ? $"transient queue {AuditLog.Escape(Queue.Declaration?.Name ?? share.Topic)}"
         : share.Group == share.Topic ? $"{share.Topic}-{share.Store.Id.Index}"
         : $"{share.Topic}-{share.Store.Id.Index} for share group {AuditLog.Escape(share.Group)}";
 
     /// <summary>A rule's effective value, under the name that its source gives it.</summary>
     /// <param name="rule">A constant of <see cref="RuleResolver"/>.</param>
-    public static string Explain(RuleResolver resolver, string rule, object? value) => resolver.SourceOf(rule) switch
+    public static string Explain(QueueImage queue, string rule, object? value) => queue.SourceOf(rule) switch
     {
         (RuleSourceKind.Config, var key) =>
             $"{key}={value} ({(TopicConfigTable.Find(key!) is null ? "group" : "topic")} config)",
@@ -52,9 +48,9 @@ internal sealed class JobDiscards(SharePartition share, DeliveryMachine machine,
     {
         DeliveryEvent.Purged => (DiscardReason.Purged, "a client's request"),
         DeliveryEvent.Deduplicated =>
-            (DiscardReason.Duplicate, Explain(Resolver, RuleResolver.Deduplication, Config.DeduplicationWindowMs)),
+            (DiscardReason.Duplicate, Explain(Queue, RuleResolver.Deduplication, Config.DeduplicationWindowMs)),
         DeliveryEvent.Expired => (DiscardReason.Expired, WithoutLetter(Config.HasTtl
-            ? $"{Explain(Resolver, RuleResolver.Ttl, Config.TtlMs)} or {OwnExpiry}"
+            ? $"{Explain(Queue, RuleResolver.Ttl, Config.TtlMs)} or {OwnExpiry}"
             : OwnExpiry)),
         DeliveryEvent.Dropped => (DiscardReason.Overflow, WithoutLetter(string.Join(", ", Limits()))),
         DeliveryEvent.Exhausted => (DiscardReason.Exhausted, WithoutLetter(DeliveryLimit())),
@@ -69,22 +65,22 @@ internal sealed class JobDiscards(SharePartition share, DeliveryMachine machine,
     private IEnumerable<string> Limits()
     {
         if (Config.DropsBeyondLength is { } records)
-            yield return Explain(Resolver, RuleResolver.Length, records);
+            yield return Explain(Queue, RuleResolver.Length, records);
         if (Config.DropsBeyondBytes is { } bytes)
-            yield return Explain(Resolver, RuleResolver.Bytes, bytes);
+            yield return Explain(Queue, RuleResolver.Bytes, bytes);
     }
 
     /// <summary>The config includes the first delivery, and the argument does not.</summary>
     private string DeliveryLimit()
     {
         const string Key = ShareConfigTable.DeliveryCountLimit;
-        return Resolver.SourceOf(RuleResolver.DeliveryLimit).Kind switch
+        return Queue.SourceOf(RuleResolver.DeliveryLimit).Kind switch
         {
-            RuleSourceKind.Config => Explain(Resolver, RuleResolver.DeliveryLimit, Config.DeliveryCountLimit),
+            RuleSourceKind.Config => Explain(Queue, RuleResolver.DeliveryLimit, Config.DeliveryCountLimit),
             RuleSourceKind.Default when Config.IsDeclared =>
                 $"{Key}={Config.DeliveryCountLimit} (default of the queue)",
             RuleSourceKind.Default => resources.Options.Explain($"group.{Key}", _image),
-            _ => Explain(Resolver, RuleResolver.DeliveryLimit, Config.DeliveryCountLimit - 1),
+            _ => Explain(Queue, RuleResolver.DeliveryLimit, Config.DeliveryCountLimit - 1),
         };
     }
 }

@@ -11,13 +11,13 @@ internal static class LedgerRestart
     public static ShareLedger? Of(SharePartition share, DeliveryMachine? old, long? start)
     {
         long logStart = share.Store.LogStart;
-        if (share.ReceivesDeadLetters)
+        if (share.Kind.HoldsDeadLetters)
             return LetterLedger.Restart(old?.Ledger, logStart, start);
         if (start is { } offset)
         {
             ShareLedger next = old?.Ledger.Restart(offset) ?? new(offset);
             next.TakesDeadLetters =
-                share.Group == share.Topic && DeadLetterTopics.IsDefaultName(share.Topic) && offset <= logStart;
+                share.Group == share.Topic && QueueImage.SenderByName(share.Topic) is not null && offset <= logStart;
             return next;
         }
 
@@ -25,7 +25,8 @@ internal static class LedgerRestart
             return null;
 
         // To clients, a provisional state is none. It stays until its dead letters are written.
-        ShareLedger pending = old.Ledger.Restart(share.IsQueue ? logStart : share.Store.EndOf(readCommitted: false));
+        ShareLedger pending =
+            old.Ledger.Restart(share.Kind.OwnsRecords ? logStart : share.Store.EndOf(readCommitted: false));
         pending.IsProvisional = true;
         return pending;
     }

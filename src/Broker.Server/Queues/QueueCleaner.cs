@@ -44,7 +44,7 @@ internal sealed class QueueCleaner(
     private async Task<Dictionary<ShareReplica, long>> FindDeletableAsync(ShareReplica[] led, CancellationToken token)
     {
         Dictionary<ShareReplica, long> earlier = _finished;
-        _finished = led.Where(replica => replica.Partition.Settings.IsQueue)
+        _finished = led.Where(replica => replica.Terms.Kind.OwnsTopic)
             .ToDictionary(replica => replica, replica => replica.Partition.Progress.Start.Value);
         ShareReplica[] due =
             [.. _finished.Keys.Where(each => earlier.GetValueOrDefault(each) > each.Partition.Replica.LogStart.Value)];
@@ -77,7 +77,7 @@ internal sealed class QueueCleaner(
         {
             deletable = Math.Min(deletable, replica.Led().Min(share => share.RememberedFrom) ?? deletable);
             if (deletable > replica.Partition.Replica.LogStart.Value
-                && resources.Discards.RulesOf(replica.Partition.Id) is { Settings.IsQueue: true } rules)
+                && resources.Discards.RulesOf(replica.Partition.Id) is { DeletesFinished: true } rules)
             {
                 DeletionAnswer done = await replica.Partition.Replica.DeleteRecordsAsync(new Offset(deletable));
                 rules.Report(DiscardReason.Finished, done.Deleted, rules.Explain(QueueConfigs.IsQueue), done.LogStart);
@@ -86,7 +86,7 @@ internal sealed class QueueCleaner(
             foreach (SharePartition share in replica.Led())
             {
                 share.Maintain();
-                if (share.IsQueue)
+                if (share.Kind.OwnsRecords)
                     await share.Reader.FindOldestAsync();
                 else if (share.Config.DeadLetterTopic is not null && RetentionEnd(replica) is { } end)
                     await share.Reader.ExpireAsync(end);
@@ -114,7 +114,7 @@ internal sealed class QueueCleaner(
             ? (replica.Partition.Remote.Expired is { } found && found.Terms == rules.Terms ? found.Below : null)
             : stored.Log.RetentionCut(rules.OlderThan, settings.RetentionBytes, stored.CommitIndex)?.FirstOffset;
         return expired is { Value: > 0 } end
-            ? Math.Min(end.Value, settings.IsQueue ? replica.StartOf(replica.Topic) : long.MaxValue)
+            ? Math.Min(end.Value, rules.DeletesFinished ? replica.StartOf(replica.Topic) : long.MaxValue)
             : null;
     }
 }

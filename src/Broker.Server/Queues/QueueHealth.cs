@@ -80,7 +80,7 @@ internal static class QueueHealth
             yield break;
 
         yield return Affected.Of(topic, found.Partition.Index);
-        if (found.Group is { } group && !(topic.Settings.IsQueue && group == topic.Name))
+        if (found.Group is { } group && group != image.FindQueue(topic)?.Name)
             yield return new(Affected.Group, group);
     }
 

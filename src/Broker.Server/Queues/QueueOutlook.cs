@@ -1,3 +1,4 @@
+using Broker.Metadata;
 using Broker.Server.Queues.State;
 
 namespace Broker.Server.Queues;
@@ -20,8 +21,7 @@ internal sealed record QueueOutlook(string? Work, long Progress, long UntilDue, 
     private const int ExpiryStepMs = 1000;
 
     /// <param name="hasReader">A consumer is known to have subscribed, even if it has not fetched yet.</param>
-    /// <param name="holdsDelays">It belongs to a delayed exchange, whose messages wait for their expiry.</param>
-    public static QueueOutlook Of(SharePartition share, QueueResources resources, bool hasReader, bool holdsDelays)
+    public static QueueOutlook Of(SharePartition share, QueueResources resources, bool hasReader)
     {
         ShareStateResult state = share.Describe();
         bool isRead = hasReader || share.HasFetches || share.Consumers.Count() > 0 || state.IdleMs < MaxFetchPauseMs;
@@ -44,7 +44,7 @@ internal sealed record QueueOutlook(string? Work, long Progress, long UntilDue, 
                 ? $"'{share.Group}' has {state.InFlight} of {state.Backlog} jobs of {share.Store.Id} in flight, after "
                     + $"{share.Counts[DeliveryEvent.Delivered]} deliveries"
                 : null;
-            return holdsDelays
+            return share.Kind.RoutesWhenDue
                 ? new(work, progress, expiry, Never)
                 : new(work, progress, isRead && machine.UntilDue > 0 ? machine.UntilDue : Never, timeout);
         }

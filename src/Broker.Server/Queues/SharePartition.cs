@@ -89,20 +89,17 @@ internal sealed class SharePartition : Deadline
     /// <summary>The last purge that was started.</summary>
     public Task<ShareStateResult>? Purge { get; set; }
 
-    public bool NeedsIndex => !_isClosed && (_machine?.Index is not null || IsQueue);
+    public bool NeedsIndex => !_isClosed && (_machine?.Index is not null || Kind.OwnsRecords);
 
     public bool IsClosed => _isClosed;
 
     /// <summary>Whether this share partition still has no delivery state a minute after its creation.</summary>
     public bool IsAbandoned => _machine is null && _resources.Deadlines.Since(_createdAt).TotalMinutes >= 1;
 
-    /// <summary>Whether the topic is a queue, and this is its own group.</summary>
-    public bool IsQueue => Store.Settings.IsQueue && Group == Topic;
+    /// <summary>Any group but the one that has the topic's name only reads the topic.</summary>
+    public QueueKind Kind => Group == Topic ? Store.Terms.Kind : QueueKind.ShareGroup;
 
-    /// <summary>Whether this is a dead-letter topic's own group, whose ledger has the state of each letter.</summary>
-    public bool ReceivesDeadLetters => Group == Topic && !IsQueue && DeadLetterTopics.IsDefaultName(Topic);
-
-    public bool DropsOldest => IsQueue && Config.DropsOldest;
+    public bool DropsOldest => Kind.OwnsRecords && Config.DropsOldest;
 
     /// <summary>Since when it has had a connected consumer, in Unix milliseconds; or the maximum if none.</summary>
     public long ConsumedSince
@@ -127,7 +124,7 @@ internal sealed class SharePartition : Deadline
                 // A queue that delays messages for its dead-letter exchange has no workers.
                 if (Config.DeadLetterExchange is not null && _machine?.Index?.NextExpiry < long.MaxValue)
                     return false;
-                return IsQueue && _waiters.Count == 0 && IdleMsSince(_lastFetch) >= HealthWindowMs
+                return Kind.OwnsRecords && _waiters.Count == 0 && IdleMsSince(_lastFetch) >= HealthWindowMs
                     && Describe() is { InFlight: 0, OldestAgeMs: >= HealthWindowMs } state
                     && state.Backlog > state.Delayed;
             }
@@ -144,8 +141,9 @@ internal sealed class SharePartition : Deadline
         {
             lock (_gate)
             {
-                return (_machine is { Ledger.IsProvisional: true } && !IsQueue ? null : _machine?.Ledger.FirstOpen)
-                    ?? (IsQueue && Store.IsAttached ? Store.LogStart : null);
+                return Kind.OwnsRecords ? _machine?.Ledger.FirstOpen ?? (Store.IsAttached ? Store.LogStart : null)
+                    : _machine is { Ledger: { IsProvisional: false } ledger } ? ledger.FirstOpen
+                    : null;
             }
         }
     }
@@ -211,7 +209,7 @@ internal sealed class SharePartition : Deadline
         {
             lock (_gate)
             {
-                return (IsQueue || Config.DeadLetterTopic is not null ? Start : null)
+                return (Kind.OwnsRecords || Config.DeadLetterTopic is not null ? Start : null)
                     ?? (_machine is not null && _machine.DeadLetters.TryFind(0, out var run) ? run.First : null);
             }
         }
@@ -352,7 +350,7 @@ internal sealed class SharePartition : Deadline
     {
         lock (_gate)
         {
-            if (ReceivesDeadLetters && _machine is null && !_isClosed && Store.IsAttached)
+            if (Kind.HoldsDeadLetters && _machine is null && !_isClosed && Store.IsAttached)
                 Install(new(Store.LogStart) { IsProvisional = true, TakesDeadLetters = true });
         }
     }
@@ -373,12 +371,12 @@ internal sealed class SharePartition : Deadline
         using (Enter(out DeliveryMachine? machine))
         {
             machine?.Searches.ForgetIdle(Uptime);
-            if (IsQueue && machine is { Ledger: { Parked: > 0, Holds.Count: 0 }, InFlight: 0 })
+            if (Kind.OwnsRecords && machine is { Ledger: { Parked: > 0, Holds.Count: 0 }, InFlight: 0 })
             {
                 LetterLedger.Unpark(machine.Ledger);
                 Install(machine.Ledger);
             }
-            else if (!IsQueue && !ReceivesDeadLetters
+            else if (!Kind.OwnsRecords && !Kind.HoldsDeadLetters
                 && machine is { Ledger.IsProvisional: true, DeadLetters.Count: 0 })
             {
                 Install(null);
@@ -395,7 +393,7 @@ internal sealed class SharePartition : Deadline
     {
         lock (_gate)
         {
-            if (onlyIfMissing && IsQueue && _machine is { Ledger: { IsProvisional: true } ledger })
+            if (onlyIfMissing && Kind.OwnsRecords && _machine is { Ledger: { IsProvisional: true } ledger })
             {
                 (ledger.IsProvisional, ledger.ConfigIndex, _isReplaced) = (false, _resources.Cluster.Image.Index, true);
             }
@@ -575,8 +573,7 @@ internal sealed class SharePartition : Deadline
             long inFlight = machine is null ? 0 : machine.InFlight + machine.Ledger.Held;
 
             // The messages of a delayed exchange wait for their expiry, and then become dead letters.
-            bool holdsDelays = _resources.Cluster.Image.Topology.FindQueue(Store.Id.Topic) is { HoldsDelays: true };
-            long delayed = holdsDelays && IsQueue
+            long delayed = Kind.RoutesWhenDue
                 ? backlog - inFlight - (machine?.DeadLetters.Length ?? 0)
                 : machine?.Delayed ?? 0;
             return new ShareStateResult(ErrorCode.None, start, Term.Value, backlog)
@@ -700,8 +697,8 @@ internal sealed class SharePartition : Deadline
             Arm(0);
         if (config != machine.Config && IsReplicated)
             machine.Ledger.ConfigIndex = Math.Max(machine.Ledger.ConfigIndex, _configImage!.Index);
-        machine.Configure(config, IsQueue);
-        machine.KeepsLetters = machine.Ledger.TakesDeadLetters && ReceivesDeadLetters;
+        machine.Configure(config, Kind.OwnsRecords);
+        machine.KeepsLetters = machine.Ledger.TakesDeadLetters && Kind.HoldsDeadLetters;
         machine.Ledger.SelectForm();
         LimitMemory(machine);
         if (_resources.Skipped - _skipped is { Ticks: > 0 } skipped)
@@ -753,7 +750,7 @@ internal sealed class SharePartition : Deadline
         _resources.LeaderMemory.Add(optional - _chargedToLeader);
         (_charged, _chargedToLeader) = (entries, optional);
         if (Group == Topic)
-            Store.Partition?.NotWaiting = Store.Settings.MaxBacklogRecords >= 0 ? machine?.Cuts.NotWaiting ?? -1 : -1;
+            Store.Partition?.NotWaiting = Store.Terms.MaxLength is not null ? machine?.Cuts.NotWaiting ?? -1 : -1;
     }
 
     private byte[] TakeChanges()

@@ -242,7 +242,7 @@ internal sealed class ShareReader(SharePartition share, QueueResources resources
 
         // The choice is permanent, and share.auto.offset.reset has often just been set through another broker.
         // A queue always starts at its first job, so without the quorum it uses its last known config.
-        if (!await resources.Cluster.BarrierAsync(ConfigTimeout, CancellationToken.None) && !share.IsQueue)
+        if (!await resources.Cluster.BarrierAsync(ConfigTimeout, CancellationToken.None) && !share.Kind.OwnsRecords)
         {
             into.Obstacle = NeedsQuorum;
             return false;
@@ -250,8 +250,9 @@ internal sealed class ShareReader(SharePartition share, QueueResources resources
 
         QueueRules config = share.Config;
         bool isSet = resources.Cluster.Image.ConfigsOfGroup(share.Group).ContainsKey(ShareConfigTable.AutoOffsetReset);
-        ShareOffsetReset reset =
-            isNew || share.IsQueue || (defaultsToEarliest && !isSet) ? ShareOffsetReset.Earliest : config.OffsetReset;
+        ShareOffsetReset reset = isNew || share.Kind.OwnsRecords || (defaultsToEarliest && !isSet)
+            ? ShareOffsetReset.Earliest
+            : config.OffsetReset;
         long start = reset == ShareOffsetReset.Earliest ? 0 : config.ReadCommitted ? stable : end;
         if (reset == ShareOffsetReset.ByDuration)
         {

@@ -55,7 +55,7 @@ internal sealed class ShareReplica(Partition partition, string topic, QueueResou
 
     public PartitionId Id => partition.Id;
 
-    public TopicSettings Settings => partition.Settings;
+    public QueueTerms Terms => partition.Queue;
 
     public bool IsAttached => partition.IsAttached;
 
@@ -102,7 +102,7 @@ internal sealed class ShareReplica(Partition partition, string topic, QueueResou
         {
             if (_term is not { } term || !partition.IsAttached)
                 return ErrorCode.NotLeaderOrFollower;
-            bool isQueue = partition.Settings.IsQueue && group == topic;
+            bool isQueue = Terms.Kind.OwnsTopic && group == topic;
             if (_led?.TryGetValue(group, out found) == true || !(create || isQueue))
                 return ErrorCode.None;
             refusal = isQueue ? null : Admit(group);
@@ -117,14 +117,14 @@ internal sealed class ShareReplica(Partition partition, string topic, QueueResou
     }
 
     /// <summary>False if <see cref="Led"/> is empty. Takes no lock, because every gauge reads it.</summary>
-    public bool MayLeadGroups => Volatile.Read(ref _led) is not null || (_term.HasValue && partition.Settings.IsQueue);
+    public bool MayLeadGroups => Volatile.Read(ref _led) is not null || (_term.HasValue && Terms.Kind.OwnsTopic);
 
     /// <summary>Includes a queue's own group, even before its first fetch.</summary>
     public SharePartition[] Led()
     {
         lock (_gate)
         {
-            if (partition.Settings.IsQueue)
+            if (Terms.Kind.OwnsTopic)
                 Find(topic, create: true, out _);
             return _led is null ? [] : [.. _led.Values];
         }
@@ -231,7 +231,7 @@ internal sealed class ShareReplica(Partition partition, string topic, QueueResou
         }
 
         Inner.Committed(commit, highWatermark);
-        if (highWatermark.Value != CommittedEnd && (_led is not null || partition.Settings.IsQueue))
+        if (highWatermark.Value != CommittedEnd && (_led is not null || Terms.Kind.OwnsTopic))
             Array.ForEach(Led(), static share => share.Indexer.Schedule());
         CommittedEnd = highWatermark.Value;
     }

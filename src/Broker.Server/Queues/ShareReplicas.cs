@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Broker.Metadata;
 using Broker.Model;
 
 namespace Broker.Server.Queues;
@@ -51,7 +52,7 @@ internal sealed class ShareReplicas
     {
         lock (_gate)
         {
-            if (Find(id) is { } replica && (replica.MayLeadGroups || replica.Settings.IsQueue || HasLimit(replica)))
+            if (Find(id) is { } replica && (replica.MayLeadGroups || replica.Terms.Kind.OwnsTopic || HasLimit(replica)))
                 _relevant[id] = replica;
         }
     }
@@ -82,5 +83,5 @@ internal sealed class ShareReplicas
     }
 
     private static bool HasLimit(ShareReplica replica) =>
-        replica.Settings is { MaxBacklogBytes: >= 0 } or { MaxBacklogRecords: >= 0 };
+        replica.Partition.Settings.MaxBacklogBytes >= 0 || replica.Terms.MaxLength is not null;
 }

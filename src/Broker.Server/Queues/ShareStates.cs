@@ -128,7 +128,7 @@ internal sealed class ShareStates(IClusterView cluster, PeerMesh mesh, ShareRepl
     private static async Task<ShareStateResult> TrimAsync(ShareReplica replica, SharePartition share)
     {
         (long first, long end) = (replica.Partition.Replica.LogStart.Value, share.Start ?? 0);
-        if (!replica.Partition.Settings.IsQueue || end <= first)
+        if (!replica.Terms.Kind.OwnsTopic || end <= first)
             return new(ErrorCode.None);
         if (!await share.Flush()
             || (await replica.Partition.DeleteRecordsAsync(new Offset(end), AttemptTimeout, default)).Fault != default)
@@ -144,11 +144,11 @@ internal sealed class ShareStates(IClusterView cluster, PeerMesh mesh, ShareRepl
     {
         await share.Reader.FindOldestAsync(awaitsDownload: true);
         ShareStateResult described = share.Describe();
-        if (share.IsQueue && replica.SlowestReader is { } reader)
+        if (share.Kind.OwnsRecords && replica.SlowestReader is { } reader)
             described = described with { SlowestReader = reader };
 
         // A redrive that takes this topic for a queue would browse, and pass parked dead letters for good.
-        if (share.ReceivesDeadLetters)
+        if (share.Kind.HoldsDeadLetters)
             described = described with { TakesDeadLetters = false };
         return await share.Flush() && await share.ConfirmLeadershipAsync() ? described : NotLeader;
     }

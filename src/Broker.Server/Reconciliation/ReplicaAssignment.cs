@@ -26,4 +26,6 @@ internal sealed record ReplicaAssignment(
     public bool IsOnlyReplica { get; init; }
 
     public bool IsRestoring { get; init; }
+
+    public QueueTerms Queue { get; init; } = QueueTerms.None;
 }

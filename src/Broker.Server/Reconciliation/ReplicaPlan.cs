@@ -34,6 +34,7 @@ internal sealed record ReplicaPlan(
         foreach (TopicImage topic in limited ?? image.Topics.Values)
         {
             TopicSettings settings = defaults.SettingsOf(topic);
+            QueueTerms? queue = null;
             for (int i = 0; i < topic.Partitions.Count; i++)
             {
                 PartitionImage partition = topic.Partitions[i];
@@ -52,6 +53,7 @@ internal sealed record ReplicaPlan(
                 {
                     IsOnlyReplica = partition.Replicas.Length == 1,
                     IsRestoring = image.TopicRestores.ContainsKey(topic.Id),
+                    Queue = queue ??= image.GroupOf(topic.Name).Terms,
                 });
             }
         }

@@ -108,7 +108,7 @@ internal sealed class ReplicaReconciler(
         IEnumerable<PartitionId> here = topics is null ? replicas.OnDisk().Concat(running) : running;
         ReplicaPlan plan = ReplicaPlan.Make(image, self, defaults(image), running, here, topics);
         foreach (ReplicaAssignment kept in plan.Keep)
-            partitions.Update(kept.Id, kept.Settings);
+            partitions.Update(kept.Id, kept.Settings, kept.Queue);
 
         if (plan is not { Start: [], Delete: [], Remove: [], SetAside: [] }
             && !await BeforeChanging(image.Index).OrCancelledAsync(cancellation))
@@ -255,8 +255,8 @@ internal sealed class ReplicaReconciler(
     private async Task<bool> StartOneAsync(
         ReplicaAssignment assignment, Turns room, CancellationToken cancellation)
     {
-        Partition partition =
-            partitions.Make(assignment.Id, assignment.Settings, assignment.Topic, assignment.IsRestoring);
+        Partition partition = partitions.Make(
+            assignment.Id, assignment.Settings, assignment.Queue, assignment.Topic, assignment.IsRestoring);
         try
         {
             IPartitionReplica replica = await replicas.StartAsync(assignment, partition, cancellation);

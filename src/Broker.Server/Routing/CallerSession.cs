@@ -305,10 +305,8 @@ internal sealed class CallerSession(Router router, CallerAccess access, IHeldRec
     }
 
     private bool MayBeSole(Destination topic, string group) => _member.Traits.HasFlag(ConsumerTraits.Exclusive)
-        || (topic.Owner is null
-            ? router.Options.Own.Groups.Share.For(group, Image).HasSingleActiveConsumer
-            : Image.Topology.FindQueue(topic.Id) is { } queue
-                && RuleResolver.For(Image, queue).Resolve().HasSingleActiveConsumer);
+        || (topic.Owner is null ? Image.GroupOf(group) : Image.FindQueue(topic.Id))
+            is { Rules.HasSingleActiveConsumer: true };
 
     /// <summary>A transient queue cannot recognize a repeated batch, so a lost response can duplicate one.</summary>
     private async Task<ProduceResult[]> AppendAsync(Destination queue, IReadOnlyList<OutgoingRecord> records)

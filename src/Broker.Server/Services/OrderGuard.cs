@@ -51,9 +51,7 @@ internal sealed class OrderGuard(IClusterView cluster, ShareStates states)
             return null;
         }
 
-        string[] own = topic.Settings.IsQueue && OrderedPartitions.IsOrdered(image.ConfigsOfGroup(topic.Name))
-            ? [topic.Name]
-            : [];
+        string[] own = image.FindQueue(topic) is { Ordering: not ShareOrdering.None } ? [topic.Name] : [];
         return await FindAsync(topic, own.Concat(OtherOrderedGroups()), static state => state.Backlog > 0) switch
         {
             null => null,
@@ -70,10 +68,9 @@ internal sealed class OrderGuard(IClusterView cluster, ShareStates states)
     private IEnumerable<string> OtherOrderedGroups()
     {
         ClusterImage image = cluster.Image;
-        return from each in image.GroupConfigs
-               where OrderedPartitions.IsOrdered(each.Value)
-                   && image.FindTopic(each.Key) is not { Settings.IsQueue: true }
-               select each.Key;
+        return from each in image.GroupConfigs.Keys.Select(image.GroupOf)
+               where each is { Ordering: not ShareOrdering.None, Kind.OwnsTopic: false }
+               select each.Name;
     }
 
     /// <summary>The first state in the topic's ordered partitions that matches or could not be read.</summary>

@@ -1,7 +1,6 @@
 using Broker.Client;
 using Broker.Client.Queues;
-using Broker.Metadata.Exchanges;
-using Broker.Model;
+using Broker.Metadata;
 
 namespace Broker.Testing.Waits;
 
@@ -10,13 +9,13 @@ internal sealed class QueueCheck(TestCluster cluster, BrokerClient client, strin
 {
     public async Task<string?> FindObstacleAsync(CancellationToken token)
     {
-        QueueDeclaration? declared = cluster.NewestImage?.FindDeclaration(virtualHost, name);
-        if (declared is not null && declared.Owner != BrokerId.None)
+        QueueImage? declared = cluster.NewestImage?.FindQueue(virtualHost, name);
+        if (declared is { Kind.IsInMemory: true })
             throw new ArgumentException($"Queue '{name}' is transient, and has no job count. Make it durable.");
         if (declared is null && virtualHost != "/")
             return $"virtual host '{virtualHost}' has no such queue";
 
-        string group = declared?.Topic ?? name;
+        string group = declared?.Name ?? name;
         IReadOnlyList<QueueProgress> partitions =
             await client.Queues.ListOffsetsAsync(group, token).ConfigureAwait(false);
         if (partitions.Count == 0)

@@ -18,7 +18,7 @@ internal static class OffsetLimits
     /// <summary>The offsets that each partition of <paramref name="topic"/> skips after its restored entries.</summary>
     public static int GapOf(RestorePlan plan, TopicImage topic) =>
         // A queue would count the gap as backlog, and its consumers keep no offsets.
-        topic.Settings.IsQueue || InternalTopics.IsInternal(topic.Name) || DeadLetterTopics.IsDefaultName(topic.Name)
+        plan.Original.GroupOf(topic.Name).Kind.ReadsNamesake || InternalTopics.IsInternal(topic.Name)
         || IsBeingFilled(plan, topic)
             ? 0
             : plan.Record.OffsetGap;

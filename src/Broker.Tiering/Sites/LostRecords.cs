@@ -88,8 +88,8 @@ internal sealed class LostRecords
     {
         if (only is not null && _image.FindTopic(only) is null)
         {
-            only = _image.Topology.FindDeclared("/", only) is { IsTransient: false } queue
-                ? queue.Topic
+            only = _image.FindQueue("/", only) is { Topic: { } topic }
+                ? topic.Name
                 : throw new BackupException($"The retired cluster has no topic '{only}'.");
         }
 

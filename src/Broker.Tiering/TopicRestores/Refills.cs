@@ -118,6 +118,7 @@ internal sealed class Refills(StorageHost host, BackupArchive archive, PointCach
         TopicImage source = original.FindTopic(restore.Source)
             ?? throw new BackupException($"Backup point {point.Number} is no longer the one that had the topic.");
         string target = image.FindTopic(id.Topic)!.Name;
+        bool isQueue = original.FindQueue(source) is not null;
         if (point.Partitions.TryGetValue(new PartitionId(source.Id, id.Index), out PartitionBackup? backup))
         {
             job.End = backup.EndOffset;
@@ -139,8 +140,8 @@ internal sealed class Refills(StorageHost host, BackupArchive archive, PointCach
 
         job.IsDone = true;
 
-        string? NameOf(string group) => source.Settings.IsQueue && group == source.Name ? target
-            : restore.WithGroups && !(source.Settings.IsQueue && group == target) ? group
+        string? NameOf(string group) => isQueue && group == source.Name ? target
+            : restore.WithGroups && !(isQueue && group == target) ? group
             : null;
     }
 

@@ -34,7 +34,7 @@ public sealed class PolicyTests
         Set(Policy("p", policy), Policy("p", ofOperator) with { IsOperator = true });
 
         Assert.Equal(expected, Queue.Settings.MaxLength);
-        Assert.Equal(expected, _bench.Image.Topics["q"].Settings.MaxBacklogRecords);
+        Assert.Equal(expected, _bench.Image.FindQueue("q")!.Terms.MaxLength);
     }
 
     [Theory]
@@ -46,7 +46,7 @@ public sealed class PolicyTests
         Declare("q", $"'x-queue-type':'{type}','x-max-length':3,'x-overflow':'drop-head'");
 
         Assert.Equal(dropsHead, Queue.Settings.DropsHead);
-        Assert.Equal(dropsHead, _bench.Image.Topics["q"].Settings.DropsOldest);
+        Assert.Equal(dropsHead, _bench.Image.FindQueue("q")!.Terms.RefusingLength is null);
     }
 
     [Fact]
@@ -60,7 +60,7 @@ public sealed class PolicyTests
         Set(new DeclarationRemoved(Policy("p", "")));
 
         Assert.Null(Queue.Applied);
-        Assert.Equal(-1, _bench.Image.Topics["q"].Settings.MaxBacklogRecords);
+        Assert.Null(_bench.Image.FindQueue("q")!.Terms.MaxLength);
         Assert.Equal("9", _bench.Image.ConfigsOfGroup("q")[ShareConfigTable.RecordTtlMs]);
     }
 

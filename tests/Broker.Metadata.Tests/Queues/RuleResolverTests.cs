@@ -81,8 +81,9 @@ public sealed class RuleResolverTests
             QueueArguments arguments = bench.Image.FindDeclaration("/", "q")!.Settings;
             long stored = long.Parse(bench.Image.ConfigsOfGroup("q").GetValueOrDefault(Ttl, "0"), null);
             long? oldTtl = arguments.MessageTtlMs == 0 ? 0 : stored > 0 ? stored : null;
-            long? oldLength =
-                topic.Settings is { DropsOldest: true, MaxBacklogRecords: >= 0 and long max } ? max : null;
+            long max = long.Parse(topic.Configs.GetValueOrDefault(QueueConfigs.MaxBacklogRecords, "-1"), null);
+            bool drops = topic.Configs.GetValueOrDefault(QueueConfigs.Overflow) == QueueConfigs.DropOldest;
+            long? oldLength = drops && max >= 0 ? max : null;
 
             Assert.True(rules.TtlMs is null || rules.TtlMs >= oldTtl, history);
             Assert.True(rules.DropsBeyondLength == oldLength, history);

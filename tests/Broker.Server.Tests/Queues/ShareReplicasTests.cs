@@ -57,7 +57,7 @@ public sealed class ShareReplicasTests : IDisposable
     [Fact]
     public void A_converted_topic_is_found_before_its_first_fetch()
     {
-        _hosted.Update(_replica.Id, TopicSettings.Default with { IsQueue = true });
+        _hosted.Update(_replica.Id, TopicSettings.Default, new(QueueKind.Native));
 
         Assert.Equal("jobs", Assert.Single(_replicas.Led()).Group);
     }
@@ -65,10 +65,10 @@ public sealed class ShareReplicasTests : IDisposable
     [Fact]
     public void A_topic_is_found_once_it_has_a_backlog_limit()
     {
-        _hosted.Update(_replica.Id, TopicSettings.Default with { MaxMessageBytes = 1000 });
+        _hosted.Update(_replica.Id, TopicSettings.Default with { MaxMessageBytes = 1000 }, QueueTerms.None);
         Assert.Empty(_replicas.Relevant);
 
-        _hosted.Update(_replica.Id, TopicSettings.Default with { MaxBacklogRecords = 1 });
+        _hosted.Update(_replica.Id, TopicSettings.Default with { MaxBacklogBytes = 1 }, QueueTerms.None);
         Assert.Same(_replica, Assert.Single(_replicas.Limited()));
     }
 

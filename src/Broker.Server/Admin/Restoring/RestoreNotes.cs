@@ -27,7 +27,7 @@ internal static class RestoreNotes
         IEnumerable<(AclBinding Acl, AclBinding Effect)> Grants(ClusterImage image, string topic) =>
             from acl in image.Access.Acls
             where acl.ResourceType == AclResourceType.Topic
-                || (acl.ResourceType == AclResourceType.Group && source.Settings.IsQueue)
+                || (acl.ResourceType == AclResourceType.Group && saved.FindQueue(source) is not null)
             let isOfSubject = acl.ResourceName.StartsWith(AclBinding.SubjectPrefix, StringComparison.Ordinal)
             from suffix in isOfSubject ? ["-key", "-value"] : (string[])[""]
             where acl.AppliesTo(isOfSubject ? AclBinding.SubjectPrefix + topic + suffix : topic)
@@ -45,7 +45,7 @@ internal static class RestoreNotes
                 + "letters, restore that topic under another name.";
         }
         else if (name != source && (now ?? before) is not null
-            && letters == DeadLetterReferences.TopicOf(saved, source))
+            && letters == saved.GroupOf(source).DeadLetterTopic)
         {
             yield return $"{name} shares the dead-letter topic {letters}, whose earlier records belong to {source}. "
                 + $"'broker queue redrive {source} --from-topic {letters} --to-topic {name}' sends them to the copy.";

@@ -27,18 +27,18 @@ internal static class RestoredDeclarations
     /// messages by itself, nor send them to the original's dead-letter exchange.
     /// </summary>
     public static bool IsCopy(ClusterImage saved, ClusterImage current, TopicImage source, string name) =>
-        saved.Topology.FindQueue(source.Id) is { } old && (name != source.Name
+        saved.FindQueue(source)?.Declaration is { } old && (name != source.Name
             || !current.Topology.Hosts.ContainsKey(old.VirtualHost)
-            || current.FindDeclaration(old.VirtualHost, old.Name) is not null);
+            || current.FindQueue(old.VirtualHost, old.Name) is not null);
 
     /// <summary>An auto-delete queue gets its expiry again with its next consumer.</summary>
     public static bool DropsExpiry(ClusterImage saved, ClusterImage current, TopicImage source, string name) =>
         IsCopy(saved, current, source, name)
-        || saved.Topology.FindQueue(source.Id) is { IsAutoDelete: true, Settings.ExpiresMs: null };
+        || saved.FindQueue(source)?.Declaration is { IsAutoDelete: true, DeclaredRules.ExpiresMs: null };
 
     /// <summary>The backup's image without the effects of policies, since a queue gets the current ones.</summary>
     public static ClusterImage WithoutPolicies(ClusterImage saved, TopicImage source) =>
-        saved.Topology.FindQueue(source.Id) is { Applied: not null } queue
+        saved.FindQueue(source)?.Declaration is { Applied: not null } queue
             ? saved.Apply(
                 [.. PolicyPlanner.RecordsOf(saved, new(queue, queue with { Applied = null }))], saved.Index + 1)
             : saved;
@@ -50,7 +50,7 @@ internal static class RestoredDeclarations
     {
         if (saved.Topology.BindingsTo(source.Id).Count is > 0 and int count)
             notes.Add($"{source.Name} had {count} binding(s). Bind {copy.Name} after the restore, if it needs them.");
-        if (saved.Topology.FindQueue(source.Id) is not { } old)
+        if (saved.FindQueue(source)?.Declaration is not { } old)
             return null;
 
         QueueDeclaration queue = old with
@@ -61,8 +61,8 @@ internal static class RestoredDeclarations
             Creator = DeadLetterOwner.Encode(call),
             Applied = null,
         };
-        if (old.HoldsDelays && (IsCopy(saved, current, source, copy.Name)
-            || current.Topology.FindExchange(old.VirtualHost, old.Settings.DeadLetterExchange!) is null))
+        if (old.Kind.RoutesWhenDue && (IsCopy(saved, current, source, copy.Name)
+            || current.Topology.FindExchange(old.VirtualHost, old.DeclaredRules.DeadLetterExchange!) is null))
         {
             throw new AdminException(
                 ErrorCode.InvalidRequest,
@@ -86,7 +86,7 @@ internal static class RestoredDeclarations
         }
 
         AppliedPolicies? applied = current.Topology.SelectPolicies(queue, new TopologyAccess(authorizer).MayApply);
-        if ((queue with { Applied = applied }).Settings is not { MessageTtlMs: null, ExpiresMs: null })
+        if ((queue with { Applied = applied }).DeclaredRules is not { TtlMs: null, ExpiresMs: null })
             notes.Add($"{copy.Name} keeps its TTL or expiry. To keep all messages, restore it under another name.");
         try
         {
@@ -105,12 +105,15 @@ internal static class RestoredDeclarations
         QueueDeclaration old, QueueDeclaration queue, AppliedPolicies? applied, List<string> notes)
     {
         const string Argument = RuleResolver.DeliveryLimit;
-        QueueArguments now = (queue with { Applied = applied }).Settings;
-        if (!now[Argument].IsMissing || now.MaxDeliveries >= old.Settings.MaxDeliveries)
+        QueueRules now = (queue with { Applied = applied }).DeclaredRules;
+        int kept = old.DeclaredRules.DeliveryCountLimit;
+        if (now.HasOwnDeliveryLimit || now.DeliveryCountLimit >= kept)
             return queue;
 
-        notes.Add($"{queue.Topic} keeps {Argument}={old.Settings[Argument].AsInteger}, which a policy gave it.");
-        return queue with { Policy = queue.Policy.With(Argument, old.Settings[Argument]) };
+        // The argument leaves out the first delivery.
+        long limit = kept == int.MaxValue ? -1 : kept - 1;
+        notes.Add($"{queue.Topic} keeps {Argument}={limit}, which a policy gave it.");
+        return queue with { Policy = queue.Policy.With(Argument, FieldValue.Of(limit)) };
     }
 
     private static FieldTable Strip(FieldTable arguments) =>

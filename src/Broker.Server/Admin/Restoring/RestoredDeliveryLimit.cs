@@ -33,8 +33,8 @@ internal static class RestoredDeliveryLimit
             throw new AdminException(ErrorCode.PolicyViolation, $"{cause}, so it would discard jobs sooner. Raise it.");
         notes.Add($"{cause}, so its jobs become dead letters sooner.");
 
-        int Effective() =>
-            current.Resolve(new(key => configs.GetValueOrDefault(key) ?? existing.GetValueOrDefault(key)))
-                .DeliveryCountLimit;
+        int Effective() => QueueRules.Of(ValueOf, current.Defaults, current.Bounds).DeliveryCountLimit;
+
+        string? ValueOf(string key) => configs.GetValueOrDefault(key) ?? existing.GetValueOrDefault(key);
     }
 }

@@ -284,12 +284,12 @@ internal sealed class TopicRestorer(
         draft.Copies.Add(new(source.Name, name, effective));
         if (authorizer.Allows(call, AclOperation.Describe, Resource.Cluster))
             draft.Notes.AddRange(RestoreNotes.OfAcls(draft.Point.Image, cluster.Image, source, name));
-        if (source.Settings.IsQueue)
+        if (draft.Point.Image.FindQueue(source) is not null)
             await AddQueueAsync(call, draft, request, name, token);
 
         // Last, because its policies change the configs of the earlier steps.
         if (RestoredDeclarations.Plan(call, authorizer, draft.Point.Image, cluster.Image, source, spec, draft.Notes)
-            is { } declared && effective.IsQueue)
+            is { } declared && QueueConfigs.MakesQueue(set))
         {
             draft.Steps.Add(ChangeTopology.Of(declared));
             if (declared.Overrides is { } overrides)
@@ -326,7 +326,7 @@ internal sealed class TopicRestorer(
         if (letters == name)
             configs[ShareConfigTable.DeadLetterTopic] = letters = QueueConfigs.DeadLetterTopicOf(name);
         // A declared queue has its limit from its arguments and policies, unless a config overrides them.
-        if (draft.Point.Image.Topology.FindQueue(source.Id) is null
+        if (draft.Point.Image.FindQueue(source)?.Declaration is null
             || configs.ContainsKey(ShareConfigTable.DeliveryCountLimit))
         {
             int limit = OptionsAt(draft.Point).Groups.Share.For(source.Name, draft.Point.Image).DeliveryCountLimit;
@@ -408,7 +408,7 @@ internal sealed class TopicRestorer(
             Array.ForEach([QueueConfigs.MaxBacklogRecords, QueueConfigs.Overflow], key => configs.Remove(key));
         TopicConfigDefaults defaults = options.At(cluster.Image).Topics.Configs;
         var effective = defaults.Values.SetItems(source.Configs);
-        bool hasOwnPolicy = source.Settings.IsQueue || source.Settings.IsTiered;
+        bool hasOwnPolicy = draft.Point.Image.FindQueue(source) is not null || source.Settings.IsTiered;
         foreach ((string key, string value) in DefaultsThatKeptMore(draft.Point, defaults)
             .Where(each => !hasOwnPolicy || each.Key != TopicConfigTable.CleanupPolicy)
             .Where(each => !configs.ContainsKey(each.Key) && request.Configs?.ContainsKey(each.Key) != true))

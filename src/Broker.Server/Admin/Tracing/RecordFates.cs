@@ -107,20 +107,20 @@ internal sealed class RecordFates(
     private async Task<TracedRecord[]> DescribeAsync(CallContext call, FoundRecord[] found, TopicReaders? groups)
     {
         (TopicImage topic, int partition) = (found[0].Topic, found[0].Record.Partition);
-        bool isQueue = topic.Settings.IsQueue;
-        string[] shares = [.. Visible(call, (groups?.ShareGroups ?? []).Concat(isQueue ? [topic.Name] : []))
+        QueueImage own = cluster.Image.GroupOf(topic.Name);
+        string[] shares = [.. Visible(call, (groups?.ShareGroups ?? []).Concat(own.Kind.OwnsTopic ? [topic.Name] : []))
             .OrderBy(group => group != topic.Name)];
         Task<ShareStateResult>[] jobs = [.. shares.Take(MaxGroups).Select(group => FindJobsAsync(call, group, found))];
         string[] failedIn = [.. found.Select(each => each.Record.DeadLetter).OfType<TracedLetter>()
             .Where(letter => letter.State != FoundRecord.Routed).Select(letter => letter.Group).Distinct()];
         Task<long?>[] redrives = [.. failedIn.Select(group => FindRedriveAsync(call, group, topic, partition))];
-        ShareStateResult? letters = failedIn is not [] && !isQueue && DeadLetterTopics.IsDefaultName(topic.Name)
+        ShareStateResult? letters = failedIn is not [] && own.Kind.HoldsDeadLetters
             ? await FindJobsAsync(call, topic.Name, found)
             : null;
         await Waiting.AllAsync([.. jobs, .. redrives]);
 
         string[] consumers = [.. Visible(call, groups?.Offsets.Keys.Except(failedIn.Select(Redriver.IdOf)) ?? [])];
-        QueueDeclaration? queue = cluster.Image.Topology.FindQueue(topic.Id);
+        QueueDeclaration? queue = own.Declaration;
         var described = new TracedRecord[found.Length];
         for (int i = 0; i < found.Length; i++)
         {
@@ -178,7 +178,7 @@ internal sealed class RecordFates(
     private TracedGroup FateOf(string group, ShareStateResult result, int index, FoundRecord found)
     {
         // A queue that nothing has fetched from has no state, and starts at its first record.
-        bool isQueue = found.Topic.Settings.IsQueue && group == found.Topic.Name;
+        bool isQueue = cluster.Image.FindQueue(found.Topic)?.Name == group;
         JobDetail? job = result.Details?[index] ?? (isQueue && HasNoState(result) ? new(0, 0) : null);
         return job is null
             ? new(group, IsShareGroup: true, HasNoState(result) ? NotReached : Unknown)

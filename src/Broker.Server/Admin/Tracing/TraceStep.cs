@@ -168,7 +168,7 @@ internal sealed class TraceStep(
 
         IReadOnlyList<IncomingRecord> records = QueueContents.RecordsOf(page);
         Charge(records.Sum(each => each.Size));
-        bool holdsDelays = cluster.Image.Topology.FindQueue(topic.Id) is { HoldsDelays: true };
+        bool holdsDelays = cluster.Image.FindQueue(topic) is { Kind.RoutesWhenDue: true };
         foreach (IncomingRecord record in records.TakeWhile(each => each.Offset < at.End))
         {
             Records++;

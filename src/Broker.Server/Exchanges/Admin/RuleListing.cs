@@ -24,8 +24,8 @@ internal static class RuleListing
 
     public static EffectiveSetting[]? Of(ClusterImage image, QueueDeclaration queue, ShareGroupOptions options)
     {
-        var resolver = For(image, queue);
-        QueueRules rules = options.Resolve(resolver);
+        QueueImage found = image.QueueOf(queue);
+        QueueRules rules = options.For(found);
         bool usesExchange = rules.UsesDeadLetterExchange || rules.OfRefused == Overflow.DeadLetterRefused;
         (string overflow, Overflow action) =
             rules.MaxLength is null ? (BytesOverflow, rules.BytesOverflow) : (LengthOverflow, rules.LengthOverflow);
@@ -36,7 +36,7 @@ internal static class RuleListing
             Number(ConsumerTimeout, Positive((long)rules.ConsumerTimeout.TotalMilliseconds)),
             Text(Exchange, usesExchange ? rules.DeadLetterExchange : null),
             Text(RoutingKey, usesExchange ? rules.DeadLetterRoutingKey : null),
-            resolver.SourceOf(Strategy) == default
+            found.SourceOf(Strategy) == default
                 ? null
                 : Text(Strategy, rules.KeepsUnrouted ? "at-least-once" : "at-most-once"),
             rules.DeadLetterTopic is { } topic
@@ -53,7 +53,7 @@ internal static class RuleListing
             Number(Bytes, rules.MaxBytes),
             hasTwo ? Text(BytesOverflow, NameOf(rules.BytesOverflow)) : null,
             Number(Ttl, rules.TtlMs),
-            resolver.SourceOf(overflow) == default && action == Overflow.DropOldest
+            found.SourceOf(overflow) == default && action == Overflow.DropOldest
                 ? null
                 : Text(overflow, NameOf(action))! with { Name = AppliedPolicies.KeyOf(LengthOverflow) },
         ];
@@ -61,12 +61,12 @@ internal static class RuleListing
 
         static long? Positive(long number) => number > 0 ? number : null;
 
-        EffectiveSetting? Number(string rule, long? value) => value is null && resolver.SourceOf(rule) == default
+        EffectiveSetting? Number(string rule, long? value) => value is null && found.SourceOf(rule) == default
             ? null
-            : Describe(AppliedPolicies.KeyOf(rule), FieldValue.Of(value ?? Unlimited), resolver.SourceOf(rule));
+            : Describe(AppliedPolicies.KeyOf(rule), FieldValue.Of(value ?? Unlimited), found.SourceOf(rule));
 
         EffectiveSetting? Text(string rule, string? value) =>
-            value is null ? null : Describe(AppliedPolicies.KeyOf(rule), FieldValue.Of(value), resolver.SourceOf(rule));
+            value is null ? null : Describe(AppliedPolicies.KeyOf(rule), FieldValue.Of(value), found.SourceOf(rule));
     }
 
     private static string NameOf(Overflow overflow) => overflow switch

@@ -157,7 +157,7 @@ internal sealed class DeadLetterRouter(
 
         string rule = queue.HoldsDelays
             ? $"delayed exchange {exchange}"
-            : JobDiscards.Explain(RuleResolver.For(Image, queue), RuleResolver.Exchange, exchange);
+            : JobDiscards.Explain(Image.QueueOf(queue), RuleResolver.Exchange, exchange);
         discards.Log.Add(
             AuditLog.Escape(queue.Topic), DiscardReason.Unroutable, unrouted.Count,
             $"{rule} routes them to no queue, or only in a cycle");

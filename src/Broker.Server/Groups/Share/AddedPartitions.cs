@@ -1,3 +1,4 @@
+using Broker.Metadata;
 using Broker.Model;
 using Broker.Protocol;
 using Broker.Replication;
@@ -56,7 +57,7 @@ internal sealed class AddedPartitions(
         .. from initial in share.InitialTopics
            let topic = cluster.Image.FindTopic(initial.Value.Id)
            where topic is not null && share.Topics.Contains(topic.Name)
-               && !(topic.Settings.IsQueue && topic.Name == share.Id)
+               && cluster.Image.FindQueue(topic)?.Name != share.Id
            from index in Enumerable.Range(0, topic!.Partitions.Count).Skip(initial.Value.Partitions)
            select new PartitionId(initial.Value.Id, index),
     ];

@@ -53,5 +53,6 @@ internal sealed class WriteFence(TopicId topic, Func<ClusterImage> image)
     }
 
     private bool IsRolledBack(ClusterImage current) => current.Index >= _deletion
-        && current.FindTopic(topic) is not null && current.QueueDeletions.Values.All(each => each.Index != _deletion);
+        && current.FindTopic(topic) is not null
+        && current.DeletingQueues.All(each => each.Deletion!.Index != _deletion);
 }

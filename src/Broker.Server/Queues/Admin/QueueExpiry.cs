@@ -164,7 +164,7 @@ internal sealed partial class QueueExpiry(
     private async Task ExpireAsync(CallContext self, ExpiringQueue queue)
     {
         long jobs = 0;
-        string rule = JobDiscards.Explain(new(cluster.Image, queue.Name), RuleResolver.Expiry, queue.ExpiryMs);
+        string rule = JobDiscards.Explain(cluster.Image.GroupOf(queue.Name), RuleResolver.Expiry, queue.ExpiryMs);
         try
         {
             await deleter.DeleteQueueAsync(self, await ConfirmAsync(), force: true, ConfirmAgainAsync, isExpiry: true);

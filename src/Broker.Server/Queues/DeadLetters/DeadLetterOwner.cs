@@ -28,9 +28,8 @@ internal static class DeadLetterOwner
 
         // The name alone proves nothing: 'billing.dlq' may belong to another team than 'billing'. An owner is recorded
         // only after Write on the target was authorized.
-        bool isOwn = image.FindTopic(group) is { Settings.IsQueue: true }
-            && target == QueueConfigs.DeadLetterTopicOf(group)
-            && image.FindTopic(target) is not { Settings.IsQueue: true }
+        bool isOwn = image.FindQueue(group) is not null && target == QueueConfigs.DeadLetterTopicOf(group)
+            && image.FindQueue(target) is null
             && (IsRecorded(group, image) || authorizer.HaveSameAcls(group, target));
         return isOwn || Of(group, image).Address == BrokerAddress;
     }

@@ -196,7 +196,7 @@ internal sealed class DeadLetterPump(SharePartition share, QueueResources resour
         (string? name, TopicImage? topic, RecordClassifier? selector) = (null, null, null);
         if (!config.UsesDeadLetterExchange)
         {
-            if ((name = config.DeadLetterTopic) is null || (name == share.Topic && !share.IsQueue))
+            if ((name = config.DeadLetterTopic) is null || (name == share.Topic && !share.Kind.OwnsRecords))
                 return await DiscardAsync(selection, name);
 
             // With a selector, there may be nothing to write.
@@ -341,7 +341,7 @@ internal sealed class DeadLetterPump(SharePartition share, QueueResources resour
             all.Set(run.First, run.End, true);
         _lanes.BeginPlacing(selection, long.MaxValue);
         OffsetSet done = selection.Below(long.MaxValue);
-        Finish(done, done, topic is null || share.ReceivesDeadLetters ? 0 : done.Length, all);
+        Finish(done, done, topic is null || share.Kind.HoldsDeadLetters ? 0 : done.Length, all);
         return null;
     }
 

@@ -72,7 +72,7 @@ internal sealed class LetterReader(SharePartition share, QueueResources resource
 
     /// <summary>The queue's NAME.dlq, if it ends a loop, and the user who set the loop up may write to it.</summary>
     public TopicImage? FindLoopEnd(ClusterImage image) =>
-        share.IsQueue && image.FindTopic(QueueConfigs.DeadLetterTopicOf(share.Group)) is { } own
+        image.FindQueue(share.Store.Id.Topic) is { DefaultDeadLetters: { } own } && share.Kind.OwnsRecords
         && EndsLoop(own.Name) && resources.DeadLetters.MayDivert(share.Group, own.Name, image)
             ? own
             : null;
@@ -96,8 +96,7 @@ internal sealed class LetterReader(SharePartition share, QueueResources resource
         : LoopAction.Divert;
 
     /// <summary>The own group of such a topic keeps the letters that fail again.</summary>
-    private bool EndsLoop(string topic) => DeadLetterTopics.IsDefaultName(topic)
-        && resources.Cluster.Image.FindTopic(topic) is not { Settings.IsQueue: true };
+    private bool EndsLoop(string topic) => resources.Cluster.Image.GroupOf(topic).Kind.HoldsDeadLetters;
 
     private string? SelectorOf(ClusterImage image) =>
         image.ConfigsOfGroup(share.Group).GetValueOrDefault(SubscriptionConfigs.Selector);

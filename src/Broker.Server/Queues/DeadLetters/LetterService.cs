@@ -1,3 +1,4 @@
+using Broker.Metadata;
 using Broker.Protocol;
 using Broker.Server.Queues.State;
 
@@ -24,7 +25,7 @@ internal static class LetterService
         // A full budget refuses the state, and must not prevent a redrive.
         if (share is null)
             return await replica.Partition.Replica.ReadBarrierAsync(CancellationToken.None) ? report : null;
-        if (!share.ReceivesDeadLetters)
+        if (!share.Kind.HoldsDeadLetters)
             return null;
 
         if (changes)

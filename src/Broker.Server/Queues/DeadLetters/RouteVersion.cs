@@ -21,13 +21,13 @@ internal sealed class RouteVersion(SharePartition share)
             return _version;
         QueueRules rules = share.Store.ConfigOf(share.Group, image);
         object?[] parts = [image.Access.Acls, image.Protections];
-        if (rules.DeadLetterExchange is { } exchange && image.Topology.FindQueue(rules.Declaration) is { } queue)
+        if (rules.DeadLetterExchange is { } exchange && image.FindQueue(rules.Declaration)?.Declaration is { } queue)
         {
             parts =
             [
                 .. parts, .. Routes.ExchangesFrom(image, queue.VirtualHost, exchange),
                 exchange == "" && rules.DeadLetterRoutingKey is { } key
-                    ? image.Topology.FindDeclared(queue.VirtualHost, key)
+                    ? image.FindQueue(queue.VirtualHost, key)?.Declaration
                     : null,
             ];
         }

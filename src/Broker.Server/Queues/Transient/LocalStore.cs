@@ -18,7 +18,7 @@ internal sealed class LocalStore(string name, QueueRules rules, ShareBudget budg
     private const int ChunkCost = 128;
     private const int FileBytes = 512 << 10;
 
-    private static readonly TopicSettings PlainQueue = TopicSettings.Default with { IsQueue = true };
+    private static readonly QueueTerms InMemory = new(QueueKind.Transient);
 
     private readonly Lock _gate = new();
     private readonly RangeMap<Chunk> _chunks = new();
@@ -33,7 +33,7 @@ internal sealed class LocalStore(string name, QueueRules rules, ShareBudget budg
 
     public string Topic => name;
 
-    public TopicSettings Settings => PlainQueue;
+    public QueueTerms Terms => InMemory;
 
     public QueueRules Rules { get => _rules; set => _rules = value; }
 

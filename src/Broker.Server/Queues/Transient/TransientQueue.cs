@@ -184,9 +184,9 @@ internal sealed class TransientQueue : Deadline
         }
 
         ClusterImage image = _resources.Cluster.Image;
-        string rule = (Rules.AutoDeletes && _wasConsumed) || image.Topology.FindQueue(Rules.Declaration) is not { } own
+        string rule = (Rules.AutoDeletes && _wasConsumed) || image.FindQueue(Rules.Declaration) is not { } own
             ? "auto-delete (queue declaration)"
-            : JobDiscards.Explain(RuleResolver.For(image, own), RuleResolver.Expiry, Rules.ExpiresMs);
+            : JobDiscards.Explain(own, RuleResolver.Expiry, Rules.ExpiresMs);
         _resources.Discards.Log.Add(
             $"transient queue {AuditLog.Escape(Share.Topic)}", DiscardReason.UnusedQueue, Share.Describe().Backlog,
             rule);

@@ -154,10 +154,10 @@ internal sealed class TransientQueues(ProcessIncarnation process, SpillFiles fil
         return (ErrorCode.PolicyViolation, "Transient queues lack memory and disk space. Consume or purge them.");
     }
 
-    private QueueRules RulesOf(QueueDeclaration queue) => RuleResolver.For(resources.Cluster.Image, queue).Resolve();
+    private QueueRules RulesOf(QueueDeclaration queue) => resources.Cluster.Image.QueueOf(queue).Rules;
 
     private QueueDeclaration? DeclarationOf(TopicId id) =>
-        resources.Cluster.Image.Topology.FindQueue(id) is { } queue && queue.Process == process ? queue : null;
+        resources.Cluster.Image.FindQueue(id)?.Declaration is { } queue && queue.Process == process ? queue : null;
 
     private TransientQueue Add(string name, QueueRules rules, string? user, bool isDeclared) =>
         _queues[rules.Declaration] = new(name, rules, files, resources, queue => _ = DeleteAsync(queue))

@@ -132,7 +132,7 @@ internal sealed class LeaderCalls(IClusterView cluster, LocalCalls local, PeerLa
 
     /// <summary>Whether the call's topic or queue may exist. Only its owner knows a direct reply-to queue.</summary>
     public bool Exists(RoutedCall call) => call.Owner is { } owner
-        ? (cluster.IsAlive(owner) || cluster.Image.Topology.FindQueue(call.Topic) is not null)
+        ? (cluster.IsAlive(owner) || cluster.Image.FindQueue(call.Topic) is not null)
             && !LostQueues.Contains(cluster, call.Topic)
         : cluster.Image.FindTopic(call.Topic) is not null;
 

@@ -106,7 +106,7 @@ internal sealed class LocalReads(
                 return share.IsClosed ? new(part.Index, ErrorCode.NotLeaderOrFollower) : read with { Ranges = ranges };
 
             // In a queue, a redrive passes for good what it does not see here, and a transaction may abort.
-            bool showsAll = machine.Ledger.TakesDeadLetters && !share.ReceivesDeadLetters;
+            bool showsAll = machine.Ledger.TakesDeadLetters && !share.Kind.HoldsDeadLetters;
             ranges.Clear();
             for (long at = Math.Max(first, machine.Ledger.Start); at < end;)
             {

@@ -69,10 +69,6 @@ internal sealed class PartitionWriter(
             _wake.Set();
     }
 
-    /// <summary>The number of jobs beyond which a partition refuses records.</summary>
-    private static long? LengthLimitOf(TopicImage? topic) =>
-        topic?.Settings is { MaxBacklogRecords: >= 0 and long limit, DropsOldest: false } ? limit : null;
-
     private async Task RunAsync()
     {
         using var builder = new RecordBatchBuilder();
@@ -117,14 +113,12 @@ internal sealed class PartitionWriter(
 
     private void Fill(RecordBatchBuilder builder, ProducerStream stream)
     {
-        if (leaders.Cluster.Image.FindTopic(partition.Topic) is { } topic
-            && !ReferenceEquals(topic, stream.BatchLimit.Topic))
-        {
-            stream.BatchLimit = (topic, owner.BatchBytesOf(topic));
-        }
+        ClusterImage image = leaders.Cluster.Image;
+        if (image.FindTopic(partition.Topic) is { } topic && !ReferenceEquals(topic, stream.BatchLimit.Topic))
+            stream.BatchLimit = (topic, owner.BatchBytesOf(topic), image.FindQueue(topic)?.Terms.RefusingLength);
 
         // An empty queue accepts a batch of any length.
-        if (LengthLimitOf(stream.BatchLimit.Topic) is { } limit)
+        if (stream.BatchLimit.Records is { } limit)
             _maxRecords = (int)Math.Clamp(limit, 1, _maxRecords);
 
         FailQueued(_lastError, onlyExpired: true);
@@ -257,7 +251,7 @@ internal sealed class PartitionWriter(
         bool isOfProducer = error.Code is ErrorCode.OutOfOrderSequenceNumber or ErrorCode.InvalidProducerEpoch;
 
         // Smaller batches single out the record that the leader refuses.
-        bool isFull = error.Code == ErrorCode.PolicyViolation && LengthLimitOf(stream.BatchLimit.Topic) is not null;
+        bool isFull = error.Code == ErrorCode.PolicyViolation && stream.BatchLimit.Records is not null;
         bool splits = first.Records.Count > 1 && (isFull
             || error.Code is ErrorCode.InvalidRecord or ErrorCode.InvalidTimestamp or ErrorCode.MessageTooLarge);
         _maxRecords = splits ? first.Records.Count / 2 : _maxRecords;

@@ -17,7 +17,7 @@ internal sealed class ProducerStream(ProducerId producer, short epoch)
     public long? ConfirmedAt { get; set; }
 
     /// <summary>The topic's batch size, and the metadata from which it was derived.</summary>
-    public (TopicImage? Topic, int Bytes) BatchLimit { get; set; }
+    public (TopicImage? Topic, int Bytes, long? Records) BatchLimit { get; set; }
 
     /// <summary>Starts again in a new epoch, which fences unfinished attempts. False if there is none left.</summary>
     public bool TryRestart()

@@ -5,17 +5,20 @@ using Broker.Protocol.Records;
 namespace Broker.Server.Routing.Writing;
 
 /// <summary>Selects a record's partition by its ordered group or its key, as the SDK does, or by its id.</summary>
-internal readonly struct RecordPlacement(ClusterImage image, TopicImage topic)
+internal readonly struct RecordPlacement(ClusterImage image, TopicImage topic, QueueImage? queue)
 {
     // If not, AMQP messages keep the order of their session, whatever their group.
-    private readonly bool _hasGroups = topic.Settings.IsQueue
-        && image.ConfigsOfGroup(topic.Name).GetValueOrDefault(ShareConfigTable.Ordering) is "group" or "key";
+    private readonly bool _hasGroups = queue?.Ordering is ShareOrdering.Group or ShareOrdering.Key;
 
-    private readonly OrderedKeys _keys = OrderedPartitions.KeysOf(image, topic);
+    private readonly OrderedKeys _keys = OrderedPartitions.KeysOf(queue);
 
     // Each partition deduplicates by itself, so a repeated message must go where the first one went.
-    private readonly bool _deduplicates = topic.Partitions.Count > 1
-        && RuleResolver.Deduplicates(image, topic.Name);
+    private readonly bool _deduplicates = topic.Partitions.Count > 1 && RuleResolver.Deduplicates(image, topic.Name);
+
+    public RecordPlacement(ClusterImage image, TopicImage topic)
+        : this(image, topic, image.FindQueue(topic))
+    {
+    }
 
     /// <summary>Null for a record with none of them.</summary>
     public int? PartitionOf(OutgoingRecord record) =>

@@ -16,7 +16,7 @@ internal static class GroupConfigEntries
     /// <summary>A queue's own defaults replace the inherited ones.</summary>
     public static IEnumerable<ConfigEntry> DefaultsOf(string group, ConfigEntry[] inherited, ClusterImage image)
     {
-        var ofQueue = QueueConfigs.GroupDefaults(group, image);
+        var ofQueue = image.GroupOf(group).ConfigDefaults;
         return inherited.Select(entry => ofQueue.TryGetValue(entry.Name, out string? value)
             ? entry with { Synonyms = [new(entry.Name, value, ConfigSynonym.Default)] }
             : entry);

@@ -49,7 +49,7 @@ internal static class ShareConfigCheck
             // The broker writes dead letters on behalf of the user who configured the topic.
             if (authorizer.Denial(call, AclOperation.Write, Resource.Topic(value)) is { } denial)
                 return denial;
-            if (value == group.Name && image.FindTopic(value) is { Settings.IsQueue: true })
+            if (value == group.Name && image.FindQueue(value) is not null)
                 return (ErrorCode.InvalidConfig, "A queue would delete dead letters in its own topic; name another.");
             if (image.FindTopic(value) is null)
                 return (ErrorCode.InvalidConfig, $"Dead-letter topic '{value}' does not exist; create it first.");

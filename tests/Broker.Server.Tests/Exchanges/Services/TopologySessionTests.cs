@@ -165,7 +165,7 @@ public sealed class TopologySessionTests
         await client.Restores.StartAsync(new(topic) { NewName = "copy", Point = plan.Point }, Token);
         ClusterImage image = cluster[1].Node.Host!.Cluster.Image;
         Assert.Equal(FieldTable.Empty, image.FindDeclaration("/", "copy")!.Arguments);
-        Assert.Equal(-1, image.Topics["copy"].Settings.UnusedExpiryMs);
+        Assert.Null(image.FindQueue("copy")!.Rules.ExpiresMs);
         Assert.Null(image.ConfigsOfGroup("copy").GetValueOrDefault(ShareConfigTable.RecordTtlMs));
 
         // The original gets the current policy instead of the backup's, and the copy gets none.
