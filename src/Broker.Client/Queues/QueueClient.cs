@@ -186,7 +186,8 @@ internal sealed class QueueClient : IQueueClient
         string group, IReadOnlyDictionary<string, string?> configs, CancellationToken token = default) =>
         configs.Keys.Any(QueuePolicies.IsTopicConfig)
             ? Operations.RunAsync(
-                QueueOperations.Configure, new(group, configs), $"queue '{group}' can't be configured", token)
+                QueueOperations.Configure, new(group, configs, ResetsOverflow: true),
+                $"queue '{group}' can't be configured", token)
             : _client.Configs.AlterAsync(ConfigResourceType.Group, group, configs, token);
 
     public async Task<IReadOnlyList<OffsetReset>> PlanResetAsync(

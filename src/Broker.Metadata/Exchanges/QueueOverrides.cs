@@ -13,6 +13,8 @@ namespace Broker.Metadata.Exchanges;
 internal sealed record QueueOverrides(
     [property: Key(0)] TopicId Queue, [property: Key(1)] ImmutableArray<string> Configs) : TopologyRecord
 {
+    private const string Overflow = QueueConfigs.Overflow;
+
     private static readonly string[] OfArguments =
         [.. default(QueueArguments).AllConfigs().Select(each => each.Config)];
 
@@ -21,46 +23,44 @@ internal sealed record QueueOverrides(
 
     /// <summary>
     /// Adds the records that a change of a declared queue's topic or group configs needs. Clients switch a rule off by
-    /// deleting its config, so a deletion overrides too, unless it removes an earlier override.
+    /// deleting its config, so a deletion overrides too, unless it removes an earlier override. The overflow cannot be
+    /// switched off, so deleting its config returns to the arguments and policies.
     /// </summary>
     /// <param name="replacesAll">Such a request repeats what it has read, so it makes no config an override.</param>
     public static Plan AddTo(
         Plan plan, ClusterImage image, string name, IEnumerable<ConfigChange> changes, bool replacesAll)
     {
-        TopicImage? topic = plan.Refusal is null ? image.FindTopic(name) : null;
-        if (topic is null || image.Topology.FindQueue(topic.Id) is null)
+        if (plan.Refusal is not null || image.FindQueue(name)?.Declaration is null)
             return plan;
         ClusterImage next = image.Apply(plan.Records, image.Index + 1);
-        if (next.Topology.FindQueue(topic.Id) is not { } queue)
+        if (next.FindQueue(name) is not { Declaration: { } declared } queue)
             return plan;
 
         // The broker itself gives an auto-delete queue an expiry.
         string[] named =
         [
             .. changes.Select(each => each.Name).Intersect(OfArguments)
-                .Where(key => !replacesAll && !(queue.IsAutoDelete && key == QueueConfigs.UnusedExpiryMs)),
+                .Where(key => !replacesAll && !(declared.IsAutoDelete && key == QueueConfigs.UnusedExpiryMs)),
         ];
         List<MetadataRecord> records = [.. plan.Records];
+        bool resets = ValueOf(next, Overflow) is null && (named.Contains(Overflow) || ValueOf(image, Overflow) != null);
 
-        // Without this config, a byte limit would follow the arguments instead of the config's default.
-        bool rejects = named.Contains(QueueConfigs.Overflow) && ValueOf(next, QueueConfigs.Overflow) is null;
-        if (rejects)
-        {
-            var configs = next.Topics[name].Configs.Add(QueueConfigs.Overflow, "reject");
-            records.Add(new TopicConfigsChanged(topic.Id, configs));
-        }
+        // A broker of 1.4.0 forwards 'reject' as a deletion.
+        bool rejects = image.Level < FeatureLevel.OverflowResets;
+        if (resets && (rejects ? "reject" : queue.ImpliedValueOf(Overflow)) is { } overflow)
+            records.Add(new TopicConfigsChanged(queue.Id, queue.Topic!.Configs.Add(Overflow, overflow)));
 
-        ImmutableArray<string> before = queue.Overrides?.Configs ?? [];
+        ImmutableArray<string> before = declared.Overrides?.Configs ?? [];
         ImmutableArray<string> after = [.. before.Union(named).Where(Overrides).Order(StringComparer.Ordinal)];
         if (!after.SequenceEqual(before))
-            records.Add(new QueueOverrides(topic.Id, after));
+            records.Add(new QueueOverrides(queue.Id, after));
         return Plan.Of([.. records]);
 
         string? ValueOf(ClusterImage at, string key) =>
             at.Topics[name].Configs.GetValueOrDefault(key) ?? at.ConfigsOfGroup(name).GetValueOrDefault(key);
 
-        bool Overrides(string key) => ValueOf(next, key) is not null || (rejects && key == QueueConfigs.Overflow)
-            || ValueOf(image, key) is not { } old
-            || (!before.Contains(key) && queue.Settings.ToConfigs().Any(at => (at.Config, at.Value) == (key, old)));
+        bool Overrides(string key) => resets && key == Overflow ? rejects
+            : ValueOf(next, key) is not null || ValueOf(image, key) is not { } old
+                || (!before.Contains(key) && queue.ImpliedValueOf(key) == old);
     }
 }

@@ -38,9 +38,6 @@ internal sealed class Routes
 
     public bool IsEmpty => _paths.Count == 0;
 
-    /// <summary>Whether every message reaches some target.</summary>
-    public bool IsTotal => _byConditions.ContainsKey("");
-
     public IReadOnlySet<TopicId> Targets => field ??= _paths.Select(each => each.Target).ToHashSet();
 
     /// <summary>What an exchange can reach under any conditions. The cost is linear, so it needs no budget.</summary>
@@ -69,8 +66,8 @@ internal sealed class Routes
         }
     }
 
-    /// <summary>Whether every message reaches a target other than this one.</summary>
-    public bool IsTotalWithout(TopicId target) => IsTotal && _byConditions[""].Any(each => each != target);
+    /// <summary>Whether every message reaches a target that counts.</summary>
+    public bool IsTotalTo(Func<TopicId, bool> counts) => _byConditions.GetValueOrDefault("")?.Any(counts) == true;
 
     /// <summary>The targets that no longer get some of their messages.</summary>
     public IEnumerable<TopicId> TargetsCutOffIn(Routes later) => _paths
@@ -78,9 +75,11 @@ internal sealed class Routes
         .Select(path => path.Target).Distinct();
 
     /// <summary>The targets of the messages that no longer reach any target.</summary>
-    /// <param name="counts">Whether a target counts.</param>
-    public IEnumerable<TopicId> TargetsOfUnroutedIn(Routes later, Func<TopicId, bool> counts) => _paths
-        .Where(path => counts(path.Target) && !later.Reaches(path.Conditions, targets => targets.Any(counts)))
+    /// <param name="counted">Whether a target counts in these routes.</param>
+    /// <param name="counts">Whether it counts in the later ones.</param>
+    public IEnumerable<TopicId> TargetsOfUnroutedIn(
+        Routes later, Func<TopicId, bool> counted, Func<TopicId, bool> counts) => _paths
+        .Where(path => counted(path.Target) && !later.Reaches(path.Conditions, targets => targets.Any(counts)))
         .Select(path => path.Target).Distinct();
 
     private static string? KeyOf(IEnumerable<string> conditions) =>

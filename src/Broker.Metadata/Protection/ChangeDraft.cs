@@ -21,6 +21,9 @@ internal sealed class ChangeDraft(ClusterImage origin)
 
     public MetadataReview Review(ReviewContext context) => new(_origin, Image, context);
 
+    /// <param name="records">What the methods have returned.</param>
+    public Cascade CascadeOf(IEnumerable<MetadataRecord> records) => new(_origin, Image, records);
+
     /// <param name="changes">Valid and normalized. A null value resets a config.</param>
     public MetadataRecord[] Configure(string name, IReadOnlyDictionary<string, string?> changes)
     {
@@ -61,9 +64,9 @@ internal sealed class ChangeDraft(ClusterImage origin)
     /// <param name="declaration">Only its names count. A virtual host is deleted with its queues.</param>
     public MetadataRecord[] Delete(TopologyRecord declaration) => declaration switch
     {
-        QueueDeclaration named => Image.FindDeclaration(named.VirtualHost, named.Name) is not { } queue ? []
-            : queue.IsTransient ? Change(new DeclarationRemoved(queue))
-            : DeleteTopic(queue.Topic),
+        QueueDeclaration named => Image.FindQueue(named.VirtualHost, named.Name) is not { } queue ? []
+            : queue.Kind.IsInMemory ? Change(new DeclarationRemoved(queue.Declaration!))
+            : DeleteTopic(queue.Name),
         ExchangeDeclaration { IsBuiltIn: true } => [],
         ExchangeDeclaration exchange =>
             [.. Delete(DelayQueues.For(exchange)), .. Change(new DeclarationRemoved(exchange))],
@@ -99,7 +102,7 @@ internal sealed class ChangeDraft(ClusterImage origin)
 
     private MetadataRecord[] DeclareQueue(QueueDeclaration queue)
     {
-        if (Image.FindDeclaration(queue.VirtualHost, queue.Name) is not null || DeclarationRules.Check(queue) is not null
+        if (Image.FindQueue(queue.VirtualHost, queue.Name) is not null || DeclarationRules.Check(queue) is not null
             || TopologyNames.TopicsFor(queue.VirtualHost, DelayQueues.TopicStemOf(queue))
                 .FirstOrDefault(each => Image.FindTopic(each) is null) is not { } name)
         {
@@ -121,7 +124,7 @@ internal sealed class ChangeDraft(ClusterImage origin)
         if (binding.Kind == BindingKind.Exchange)
             return TopicId.Empty;
         DeclareQueue(new(host, name));
-        return Image.FindDeclaration(host, name)?.Id ?? TopicId.Empty;
+        return Image.FindQueue(host, name)?.Id ?? TopicId.Empty;
     }
 
     private TopicId CreateTopic(string name, bool isQueue)

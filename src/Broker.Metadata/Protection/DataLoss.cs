@@ -10,14 +10,23 @@ namespace Broker.Metadata;
 internal static class DataLoss
 {
     public const string OfTopic = "all its records are deleted";
-    public const string OfQueue = "its jobs and its dead letters are deleted";
-    public const string OfDeclaredQueue = "its messages are deleted";
-    public const string OfDelayQueue = "its delayed messages are deleted";
 
     private const string Dropped = "are dropped";
 
     /// <summary>The configs whose default is a limit, but which count as unlimited if their value is unknown.</summary>
     private static readonly string[] Limits = [RetentionMs, DeleteRetentionMs, MinCompactionLagMs, DeliveryCountLimit];
+
+    public static Loss OfDeletion(QueueImage? queue) => new(queue?.Kind switch
+    {
+        QueueKind.Native or QueueKind.Temporary => "its jobs and its dead letters are deleted",
+        QueueKind.Declared or QueueKind.Transient or QueueKind.DirectReply => "its messages are deleted",
+        QueueKind.Delay => "its delayed messages are deleted",
+        QueueKind.DeadLetters or QueueKind.Subscription or QueueKind.ShareGroup or null => OfTopic,
+    })
+    {
+        Resource = queue?.Declaration,
+        IsDeletion = true,
+    };
 
     public static Loss OfBinding(BindingDeclaration binding) => new(
         $"{binding.Kind.ToString().ToLowerInvariant()} '{binding.Destination}' no longer gets the messages that only "
@@ -41,11 +50,12 @@ internal static class DataLoss
             yield return new("superseded records are compacted sooner", MaxCompactionLagMs);
         if (before.IsTiered && !after.IsTiered)
             yield return new("the records in remote storage are deleted", TieringConfigs.Enable);
-        if (after.IsQueue && !before.IsQueue)
-            yield return new("its records become jobs, which are deleted once they are finished", QueueConfigs.IsQueue);
-        if (before.IsQueue && !after.IsQueue)
-            yield return new("retention also deletes unfinished jobs", QueueConfigs.IsQueue);
     }
+
+    public static Loss OfConversion(bool toQueue) => new(
+        toQueue ? "its records become jobs, which are deleted once they are finished"
+            : "retention also deletes unfinished jobs",
+        QueueConfigs.IsQueue);
 
     /// <param name="hasRoute">False if the dead-letter exchange leads to no queue, and its letters are dropped.</param>
     public static IEnumerable<Loss> Between(QueueRules before, QueueRules after, bool hasRoute = true)
@@ -94,6 +104,7 @@ internal static class DataLoss
         (TopicConfigTable.Find(key) ?? GroupConfigTable.Find(key)) is { CanDiscard: true } && before(key) != after(key)
             ? Between(SettingsOf(key, before), SettingsOf(key, after))
                 .Concat(Between(RulesOf(key, before), RulesOf(key, after)))
+                .Concat((before(key) == "true") != (after(key) == "true") ? [OfConversion(after(key) == "true")] : [])
                 .FirstOrDefault(loss => loss.Config == key)?.Description
             : null;
 
@@ -119,7 +130,7 @@ internal static class DataLoss
     }
 
     private static QueueRules RulesOf(string changed, Func<string, string?> configs) =>
-        new RuleResolver(key => ValueOf(key, changed, configs)).Resolve();
+        QueueRules.Of(key => ValueOf(key, changed, configs));
 
     private static TopicSettings SettingsOf(string changed, Func<string, string?> configs) => TopicSettings.From(
         TopicConfigTable.All.Where(each => each.CanDiscard)

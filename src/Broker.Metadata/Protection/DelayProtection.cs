@@ -10,30 +10,30 @@ namespace Broker.Metadata;
 internal static class DelayProtection
 {
     /// <summary>The protections that cover a delayed exchange's queue, besides those of its topic's name.</summary>
-    public static IEnumerable<ProtectionChanged> Covering(ClusterImage image, QueueDeclaration delays) =>
-        Routes.TargetsOf(image, delays.VirtualHost, delays.Settings.DeadLetterExchange!).Distinct()
+    public static IEnumerable<ProtectionChanged> Covering(ClusterImage image, QueueImage delays) =>
+        Routes.TargetsOf(image, delays.Declaration!.VirtualHost, delays.DeadLetterExchange!).Distinct()
             .Select(id => image.FindTopic(id)?.Name).OfType<string>().Prepend(NameOfExchange(delays))
-            .SelectMany(name => Extending(image, name, delays.Topic));
+            .SelectMany(name => Extending(image, name, delays.Name));
 
     /// <summary>Null unless a protection forbids that the waiting messages no longer reach a target.</summary>
     /// <param name="isLastTarget">Some of them then reach no target at all.</param>
-    public static Refusal? RefuseCut(ClusterImage image, QueueDeclaration delays, TopicImage target, bool isLastTarget)
+    public static Refusal? RefuseCut(ClusterImage image, QueueImage delays, TopicImage target, bool isLastTarget)
     {
         if (image.Protections.IsEmpty || ProtectedNames.IsExempt(image, target.Name))
             return null;
 
-        string exchange = TopologyNames.OfExchange(delays.VirtualHost, delays.Settings.DeadLetterExchange!);
+        string exchange = TopologyNames.OfExchange(delays.Declaration!.VirtualHost, delays.DeadLetterExchange!);
         string consequence = $"the delayed messages in {exchange} must keep their route to '{target.Name}'";
-        IEnumerable<ProtectionChanged> ofExchange = ProtectedNames.CoveringName(image, delays.Topic)
-            .Union(Extending(image, NameOfExchange(delays), delays.Topic));
-        return ProtectedNames.Refuse(Extending(image, target.Name, delays.Topic), target.Name, consequence)
-            ?? (isLastTarget && ofExchange.Any() && TopicOwners.OwnersOwn(image, delays.Topic, target.Name)
-                ? ProtectedNames.Refuse(ofExchange, delays.Topic, consequence)
+        IEnumerable<ProtectionChanged> ofExchange = ProtectedNames.CoveringName(image, delays.Name)
+            .Union(Extending(image, NameOfExchange(delays), delays.Name));
+        return ProtectedNames.Refuse(Extending(image, target.Name, delays.Name), target.Name, consequence)
+            ?? (isLastTarget && ofExchange.Any() && TopicOwners.OwnersOwn(image, delays.Name, target.Name)
+                ? ProtectedNames.Refuse(ofExchange, delays.Name, consequence)
                 : null);
     }
 
-    private static string NameOfExchange(QueueDeclaration delays) =>
-        TopologyNames.PrefixOf(delays.VirtualHost) + delays.Settings.DeadLetterExchange;
+    private static string NameOfExchange(QueueImage delays) =>
+        TopologyNames.PrefixOf(delays.Declaration!.VirtualHost) + delays.DeadLetterExchange;
 
     private static ProtectionChanged[] Extending(ClusterImage image, string from, string to) =>
         ProtectedNames.CoveringName(image, from).ToArray() is [_, ..] found && TopicOwners.OwnersOwn(image, from, to)

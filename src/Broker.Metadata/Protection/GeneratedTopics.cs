@@ -18,7 +18,8 @@ internal static partial class GeneratedTopics
         "_schemas" => "a schema registry; copy the schemas with `broker schema import`",
         _ when topic is ['_', '_', ..] || topic.StartsWith("_confluent", StringComparison.Ordinal) =>
             "the cluster or its tools",
-        _ when SubscriptionConfigs.IsDurable(topic) && DeadLetterTopics.IsDefaultName(topic) => "an AMQP subscription",
+        _ when SubscriptionConfigs.IsDurable(topic) && QueueImage.SenderByName(topic) is not null =>
+            "an AMQP subscription",
         _ => null,
     };
 

@@ -18,6 +18,9 @@ internal sealed record Loss(string Description, string? Config = null)
     /// <summary>A further queue or topic that the description names.</summary>
     public QueueDeclaration? Target { get; init; }
 
+    /// <summary>The topic or queue itself is deleted.</summary>
+    public bool IsDeletion { get; init; }
+
     /// <summary>A changed route causes it. The description then names the resource.</summary>
     public bool IsOfRoute { get; init; }
 

@@ -11,6 +11,7 @@ internal sealed class MetadataReview
 {
     private readonly ClusterImage _before;
     private readonly ClusterImage _after;
+    private readonly ReviewContext _context;
     private readonly bool _isProtectedOnly;
     private readonly RuleReview _rules;
     private readonly RouteReview _routes;
@@ -19,7 +20,7 @@ internal sealed class MetadataReview
     /// <param name="isProtectedOnly">Skips the losses that no protection can forbid.</param>
     public MetadataReview(ClusterImage before, ClusterImage after, ReviewContext context, bool isProtectedOnly = false)
     {
-        (_before, _after, _isProtectedOnly) = (before, after, isProtectedOnly);
+        (_before, _after, _context, _isProtectedOnly) = (before, after, context, isProtectedOnly);
         _routes = new(before, after, isProtectedOnly);
         _rules = new(before, after, context, _routes);
     }
@@ -27,7 +28,7 @@ internal sealed class MetadataReview
     /// <summary>The error for records that would make a protected resource lose data; otherwise null.</summary>
     public static Refusal? Refuse(ClusterImage image, IReadOnlyList<MetadataRecord> records, ReviewContext context) =>
         !image.Protections.IsEmpty
-        && records.Any(each => IsRefusable(each, image) && ReviewSubject.Of(each, image).Any())
+        && records.Any(each => IsRefusable(each, image, context) && ReviewSubject.Of(each, image).Any())
             ? new MetadataReview(image, image.Apply(records, image.Index + 1), context, isProtectedOnly: true)
                 .RefusalOf(records)
             : null;
@@ -38,15 +39,16 @@ internal sealed class MetadataReview
         .Select(DataLoss.OfBinding).Concat(SubjectsOf(records).SelectMany(subject => Find(subject).Losses));
 
     public Refusal? RefusalOf(IEnumerable<MetadataRecord> records) =>
-        SubjectsOf(records.Where(each => IsRefusable(each, _before))).Select(subject => Find(subject).Refusal)
-            .FirstOrDefault(each => each is not null);
+        SubjectsOf(records.Where(each => IsRefusable(each, _before, _context)))
+            .Select(subject => Find(subject).Refusal).FirstOrDefault(each => each is not null);
 
     /// <summary>A queue that ends with its clients or by its expiry is deleted whatever depends on it.</summary>
-    private static bool IsRefusable(MetadataRecord record, ClusterImage image) => record switch
+    private static bool IsRefusable(MetadataRecord record, ClusterImage image, ReviewContext context) => record switch
     {
         DeclarationRemoved { Declaration: QueueDeclaration } => false,
         TopicDeleted deleted when image.FindTopic(deleted.Topic) is { } topic =>
-            !ProtectedNames.IsExempt(image, topic.Name) && !ProtectedNames.IsExpiring(image, topic),
+            !ProtectedNames.IsExempt(image, topic.Name)
+            && !(context.AllowsExpiry && image.FindQueue(topic) is { IsExpiring: true }),
         _ => true,
     };
 
@@ -59,8 +61,11 @@ internal sealed class MetadataReview
             return known;
         if (subject.Kind == SubjectKind.Defaults)
             return _found[subject] = ([], _rules.RefuseDefaults());
-        if (subject.Kind == SubjectKind.Name && _isProtectedOnly && !IsProtected(subject.Name))
+        if (_isProtectedOnly && subject.Kind != SubjectKind.Exchange
+            && !(subject.Kind == SubjectKind.Name && IsProtected(subject.Name)))
+        {
             return ([], null);
+        }
 
         Loss[] losses = [.. LossesOf(subject)];
         Refusal? refusal = losses.Select(each => each.Refusal).FirstOrDefault(each => each is not null)
@@ -75,16 +80,15 @@ internal sealed class MetadataReview
 
     private IEnumerable<Loss> LossesOf(ReviewSubject subject) => subject.Kind switch
     {
-        SubjectKind.Name => _rules.LossesOf(subject.Name).Concat(_routes.OfDeadLetters(DeclarationOf(subject.Name))),
+        SubjectKind.Name =>
+            _rules.LossesOf(subject.Name).Concat(_routes.OfDeadLetters(_after.FindQueue(subject.Name))),
         SubjectKind.Exchange => _routes.Through(subject.Host, subject.Name),
-        _ when _isProtectedOnly => [],
         SubjectKind.TransientQueue => _rules.LossesOfTransient(subject.Host, subject.Name)
-            .Concat(_routes.OfDeadLetters(_after.Topology.FindDeclared(subject.Host, subject.Name))),
+            .Concat(_routes.OfDeadLetters(_after.FindQueue(subject.Host, subject.Name))),
         SubjectKind.NamedQueue => _routes.ToQueue(subject.Host, subject.Name),
         SubjectKind.Alternate => _routes.OfUnroutable(subject.Host, subject.Name),
-        _ => _routes.OfPolicy(new(subject.Host, subject.Name, subject.Kind == SubjectKind.OperatorPolicy)),
+        SubjectKind.Policy or SubjectKind.OperatorPolicy =>
+            _routes.OfPolicy(new(subject.Host, subject.Name, subject.Kind == SubjectKind.OperatorPolicy)),
+        SubjectKind.Defaults or SubjectKind.Safeguards or SubjectKind.Admission => [],
     };
-
-    private QueueDeclaration? DeclarationOf(string name) =>
-        _after.FindTopic(name) is { } topic ? _after.Topology.FindQueue(topic.Id) : null;
 }

@@ -49,28 +49,38 @@ internal sealed record ProtectedNames(ImmutableSortedSet<string> Names, Immutabl
 
     /// <summary>
     /// The protections of a topic, which need not exist, and of the queues that dead-letter to it or get its delayed
-    /// messages.
+    /// messages. For a share group's jobs, use <see cref="QueueImage.Protections"/>.
     /// </summary>
     public static IEnumerable<ProtectionChanged> Covering(ClusterImage image, string topic)
     {
-        IEnumerable<ProtectionChanged> found = CoveringName(image, topic);
         if (image.Protections.IsEmpty || IsExempt(image, topic))
-            return found;
-        if (image.FindTopic(topic) is { } own && image.Topology.FindQueue(own.Id) is { HoldsDelays: true } delays
-            && !image.TopicRestores.ContainsKey(own.Id))
-        {
-            found = found.Union(DelayProtection.Covering(image, delays));
-        }
+            return [];
+        IEnumerable<string> senders = image.Totals.GroupsByDeadLetterTopic.GetValueOrDefault(topic) ?? [];
+        return CoveringName(image, topic)
+            .Union(image.FindQueue(topic) is { Kind.RoutesWhenDue: true } delays && !IsRestoring(image, topic)
+                ? DelayProtection.Covering(image, delays)
+                : [])
+            .Union(senders.Where(at => image.FindQueue(at) is not null).SelectMany(at => CoveringName(image, at)));
+    }
 
-        return image.Totals.GroupsByDeadLetterTopic.GetValueOrDefault(topic) is not { } groups ? found : found.Union(
-            groups.Where(group => image.FindTopic(group) is { Settings.IsQueue: true })
-                .SelectMany(queue => CoveringName(image, queue)));
+    /// <summary>The topics that a protection would cover only as dead-letter topics, by config or by name.</summary>
+    public static IEnumerable<string> DeadLettersUnder(ClusterImage image, ProtectionChanged protection)
+    {
+        image = image with { Protections = None.Apply(protection) };
+        IEnumerable<string> configured =
+            from queue in image.ReplicatedQueues
+            where OfName(image, queue.Name).Any() && queue.DeadLetterTopic is { } target
+                && Extending(image, queue.Name, target) is not []
+            select queue.DeadLetterTopic;
+        return image.GroupOf(protection.Name) is { DefaultDeadLetters.Name: var namesake } named
+            && named.DeadLetterTopic != namesake && OfName(image, namesake).Any()
+                ? configured.Append(namesake)
+                : configured;
     }
 
     /// <summary>Those that cover a topic whatever the queues' configs are. The most specific one is first.</summary>
-    /// <remarks>None covers a topic that is being restored, because deleting it cancels the restore.</remarks>
     public static IEnumerable<ProtectionChanged> CoveringName(ClusterImage image, string topic) =>
-        image.FindTopic(topic) is { } found && image.TopicRestores.ContainsKey(found.Id) ? [] : OfName(image, topic);
+        IsRestoring(image, topic) ? [] : OfName(image, topic);
 
     /// <summary>The protections that would reach a dead-letter topic only through its queue.</summary>
     public static ProtectionChanged[] Extending(ClusterImage image, string queue, string deadLetters) =>
@@ -85,18 +95,18 @@ internal sealed record ProtectedNames(ImmutableSortedSet<string> Names, Immutabl
 
         if (all.Names.Contains(topic))
             yield return new(topic, IsPrefix: false);
-        if (DeclaredNameOf(image, topic) is { } declared && declared != topic && all.Names.Contains(declared)
-            && TopicOwners.MayProtect(image, declared, topic))
+
+        // A declared queue's topic has another name if that one was illegal or taken.
+        if (image.FindQueue(topic) is { Kind.RoutesWhenDue: false, Declaration: { } own }
+            && TopologyNames.PrefixOf(own.VirtualHost) + own.Name is var declared && declared != topic
+            && all.Names.Contains(declared) && TopicOwners.MayProtect(image, declared, topic))
         {
             yield return new(declared, IsPrefix: false);
         }
 
         // The letters outlive an expired queue, so it does not matter which topic has the queue's name now.
-        if (DeadLetterTopics.IsDefaultName(topic) && topic[..^QueueConfigs.DeadLetterSuffix.Length] is var queue
-            && all.Names.Contains(queue))
-        {
+        if (QueueImage.SenderByName(topic) is { } queue && all.Names.Contains(queue))
             yield return new(queue, IsPrefix: false);
-        }
 
         // A Streams application deletes the records that it has read there, or the topic would grow without limit.
         int longest = GeneratedTopics.IsRepartition(topic) ? 0 : topic.Length;
@@ -123,26 +133,13 @@ internal sealed record ProtectedNames(ImmutableSortedSet<string> Names, Immutabl
                 + $"{string.Join(" and ", commands)}.")
             : null;
 
-    public static Refusal? RefuseDeletion(ClusterImage image, string topic) => Refuse(image, topic, Stays);
+    public static bool KeepsUnrouted(ClusterImage image, QueueDeclaration queue) => image.QueueOf(queue).KeepsUnrouted;
 
-    /// <summary>A protection leaves a queue's expiry in force. Any other deletion of that queue never begins.</summary>
-    public static bool IsExpiring(ClusterImage image, TopicImage topic) =>
-        image.QueueDeletions.GetValueOrDefault(topic.Name)?.Topic == topic.Id
-        && new RuleResolver(image, topic.Name).ExpiresMs is not null;
-
-    /// <summary>Otherwise, deleting an exchange or binding would discard a protected queue's dead letters.</summary>
-    public static bool KeepsUnrouted(ClusterImage image, QueueDeclaration queue) =>
-        queue is { IsTransient: false, HoldsDelays: false } && Covering(image, queue.Topic).Any();
-
-    /// <summary>Whether the state of the share group with this name decides which records a topic keeps.</summary>
-    public static bool HasJobs(ClusterImage image, string name) => image.FindTopic(name) is { } topic
-        && (topic.Settings.IsQueue || DeadLetterTopics.IsDefaultName(name)
-            || image.Totals.GroupsByDeadLetterTopic.ContainsKey(name));
+    public static bool HasJobs(ClusterImage image, string name) => image.GroupOf(name).Protections.Any();
 
     /// <summary>Internal topics, and queues that end with their clients.</summary>
-    public static bool IsExempt(ClusterImage image, string name) => GeneratedTopics.IsOfBroker(name)
-        || (image.FindTopic(name) is { } topic
-            && image.Topology.FindQueue(topic.Id) is { IsAutoDelete: true } or { IsExclusive: true });
+    public static bool IsExempt(ClusterImage image, string name) =>
+        GeneratedTopics.IsOfBroker(name) || image.FindQueue(name) is { EndsWithClients: true };
 
     public bool Contains(ProtectionChanged protection) =>
         (protection.IsPrefix ? Prefixes : Names).Contains(protection.Name);
@@ -155,9 +152,7 @@ internal sealed record ProtectedNames(ImmutableSortedSet<string> Names, Immutabl
         _ => this with { Names = Names.Remove(change.Name) },
     };
 
-    /// <summary>A declared queue's topic has another name if that one was illegal or taken.</summary>
-    private static string? DeclaredNameOf(ClusterImage image, string topic) =>
-        image.FindTopic(topic) is { } found && image.Topology.FindQueue(found.Id) is { HoldsDelays: false } queue
-            ? TopologyNames.PrefixOf(queue.VirtualHost) + queue.Name
-            : null;
+    /// <summary>No protection covers such a topic, because deleting it cancels the restore.</summary>
+    private static bool IsRestoring(ClusterImage image, string topic) =>
+        image.FindTopic(topic) is { } found && image.TopicRestores.ContainsKey(found.Id);
 }

@@ -11,6 +11,11 @@ internal sealed record ReviewContext(
     /// <summary>For a cluster with the built-in defaults, and without ACLs.</summary>
     public static ReviewContext BuiltIn { get; } = new(_ => RuleDefaults.BuiltIn, (_, _, _) => true);
 
+    /// <summary>For a command to delete a queue, which an expiry in progress does not excuse.</summary>
+    public static ReviewContext OfCommand { get; } = BuiltIn with { AllowsExpiry = false };
+
+    public bool AllowsExpiry { get; init; } = true;
+
     /// <summary>False for a queue or exchange that an ACL denies the policy's author.</summary>
     public PolicyFilter MayApply { get; init; } = (_, _) => true;
 }

@@ -22,9 +22,15 @@ internal enum SubjectKind
 
     /// <summary>All topics and queues that inherit a default.</summary>
     Defaults,
+
+    /// <summary>Protections and running copies. Lifting one requests that a topic follow its own rules again.</summary>
+    Safeguards,
+
+    /// <summary>What makes a broker refuse requests: ACLs, passwords, team limits, and a queue's deletion.</summary>
+    Admission,
 }
 
-/// <summary>A part of the metadata in which a record may discard data.</summary>
+/// <summary>A part of the metadata in which a record may discard data, or change what brokers enforce.</summary>
 internal readonly record struct ReviewSubject(SubjectKind Kind, string Name = "", string Host = "")
 {
     /// <summary>Every type of record has a case here, so that a new one must state whether it can discard.</summary>
@@ -34,18 +40,21 @@ internal readonly record struct ReviewSubject(SubjectKind Kind, string Name = ""
         TopicCreated created => [Named(created.Name)],
         TopicDeleted deleted => image.FindTopic(deleted.Topic) is { } topic ? OfRemoval(topic, image) : [],
         TopicConfigsChanged changed => image.FindTopic(changed.Topic) is not { } topic ? []
-            : topic.Settings.IsQueue && changed.Configs.GetValueOrDefault(QueueConfigs.IsQueue) != "true"
+            : image.FindQueue(topic) is not null && changed.Configs.GetValueOrDefault(QueueConfigs.IsQueue) != "true"
                 ? OfRemoval(topic, image)
             : [Named(topic.Name)],
         GroupConfigsChanged changed => [Named(changed.Group)],
         QueueOverrides set => image.FindTopic(set.Queue) is { } topic ? [Named(topic.Name)] : [],
         BrokerConfigsChanged => [new(SubjectKind.Defaults)],
+        ProtectionChanged or TopicCopyChanged => [new(SubjectKind.Safeguards)],
+        AccessChanged or FormerPasswords or TeamSet or TeamRemoved or QueueDeletionChanged { Deletion: not null } =>
+            [new(SubjectKind.Admission)],
         QueueDeclaration queue => [Of(queue)],
         ExchangeDeclaration exchange => [new(SubjectKind.Alternate, exchange.Name, exchange.VirtualHost)],
         PolicyDeclaration policy =>
             [new(policy.IsOperator ? SubjectKind.OperatorPolicy : SubjectKind.Policy, policy.Name, policy.VirtualHost)],
         PoliciesApplied { Queue.IsEmpty: false } applied =>
-            image.Topology.FindQueue(applied.Queue) is { } queue ? [Of(queue)] : [],
+            image.FindQueue(applied.Queue)?.Declaration is { } queue ? [Of(queue)] : [],
         PoliciesApplied applied => [new(SubjectKind.Exchange, applied.Name, applied.VirtualHost)],
 
         // It may keep messages from the alternate exchange, and lead nowhere.
@@ -72,25 +81,18 @@ internal readonly record struct ReviewSubject(SubjectKind Kind, string Name = ""
         // These change neither a rule nor a route. A move copies a replica before it deletes one.
         ClusterCreated or FeatureLevelRaised or ReplicationDefaultSet or SingleReplicaCreated or PartitionsAdded
             or ProducerIdsAllocated or PartitionsReassigned or ReassignmentsFinished or PartitionsPinned
-            or BrokerDraining or AccessChanged or RemoteStorageClaimed or QueueDeletionChanged or TopicRestoreChanged
-            or TeamSet or TeamRemoved or TopicCharged or VirtualHostDeclaration or MessageKeyCreated
-            or FormerPasswords => [],
+            or BrokerDraining or RemoteStorageClaimed or QueueDeletionChanged or TopicRestoreChanged or TopicCharged
+            or VirtualHostDeclaration or MessageKeyCreated => [],
 
         // Existing queues keep their types, and so their policies.
         VirtualHostConfigured => [],
-
-        // Without its protection, a queue follows its own rules again. That is what lifting one requests.
-        ProtectionChanged => [],
-
-        // The same holds for a topic after its copy.
-        TopicCopyChanged => [],
         _ => throw new NotSupportedException($"{record.GetType().Name} does not state whether it can discard data."),
     };
 
     public static ReviewSubject Named(string name) => new(SubjectKind.Name, name);
 
     private static ReviewSubject Of(QueueDeclaration queue) =>
-        queue.IsTransient ? new(SubjectKind.TransientQueue, queue.Name, queue.VirtualHost) : Named(queue.Topic);
+        queue.Kind.IsInMemory ? new(SubjectKind.TransientQueue, queue.Name, queue.VirtualHost) : Named(queue.Topic);
 
     private static ReviewSubject SourceOf(BindingDeclaration binding) =>
         new(SubjectKind.Exchange, binding.Source, binding.VirtualHost);
@@ -99,10 +101,10 @@ internal readonly record struct ReviewSubject(SubjectKind Kind, string Name = ""
     [
         Named(topic.Name),
         .. image.Topology.BindingsTo(topic.Id).Select(SourceOf),
-        .. image.Topology.FindQueue(topic.Id) is { } queue
+        .. image.FindQueue(topic)?.Declaration is { } queue
             ? [new(SubjectKind.NamedQueue, queue.Name, queue.VirtualHost)]
             : from host in image.Topology.Hosts
-              where topic.Settings.IsQueue && topic.Name.StartsWith(host.Value, StringComparison.Ordinal)
+              where image.FindQueue(topic) is not null && topic.Name.StartsWith(host.Value, StringComparison.Ordinal)
               select new ReviewSubject(SubjectKind.NamedQueue, topic.Name[host.Value.Length..], host.Key),
     ];
 }

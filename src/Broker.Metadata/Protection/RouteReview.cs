@@ -16,14 +16,17 @@ internal sealed class RouteReview(ClusterImage before, ClusterImage after, bool 
     private readonly Dictionary<TopicId, Loss[]> _ofQueues = [];
     private readonly RouteBudget _budget = new();
 
+    private LetterCycles OldCycles => field ??= new(id => ForwardsOf(before, id), _budget);
+
+    private LetterCycles NewCycles => field ??= new(id => ForwardsOf(after, id), _budget);
+
     /// <summary>False if the queue's dead-letter exchange drops every letter after the change.</summary>
     public bool HasRoute(QueueRules rules) => !rules.UsesDeadLetterExchange
-        || after.Topology.FindQueue(rules.Declaration) is not { } queue
-        || KeepsUnrouted(queue, rules) || !RoutesOf(after, queue, rules).IsEmpty;
+        || after.FindQueue(rules.Declaration) is not { KeepsUnrouted: false } queue || !RoutesOf(after, queue).IsEmpty;
 
     /// <summary>Whether the queue's dead-letter exchange drops no letter after the change.</summary>
-    public bool ForwardsAll(QueueRules rules) => after.Topology.FindQueue(rules.Declaration) is { } queue
-        && (KeepsUnrouted(queue, rules) || RoutesOf(after, queue, rules).IsTotalWithout(queue.Id));
+    public bool ForwardsAll(QueueRules rules) => after.FindQueue(rules.Declaration) is { } queue
+        && (queue.KeepsUnrouted || RoutesOf(after, queue).IsTotalTo(id => id != queue.Id && NewCycles.Keeps(id)));
 
     /// <summary>The losses of all queues and exchanges whose messages can reach an exchange.</summary>
     public IEnumerable<Loss> Through(string host, string exchange)
@@ -36,7 +39,7 @@ internal sealed class RouteReview(ClusterImage before, ClusterImage after, bool 
             foreach ((bool isQueue, string sender) in before.Topology.Fallbacks.To(host, name))
             {
                 if (isQueue)
-                    losses.AddRange(OfDeadLetters(after.Topology.FindDeclared(host, sender)));
+                    losses.AddRange(OfDeadLetters(after.FindQueue(host, sender)));
                 else
                     upstream.Add(sender);
             }
@@ -52,13 +55,13 @@ internal sealed class RouteReview(ClusterImage before, ClusterImage after, bool 
 
     /// <summary>The losses of the queues that dead-letter to a queue through the default exchange.</summary>
     public IEnumerable<Loss> ToQueue(string host, string queue) => before.Topology.Fallbacks.To(host, "", queue)
-        .SelectMany(sender => OfDeadLetters(after.Topology.FindDeclared(host, sender.Name)));
+        .SelectMany(sender => OfDeadLetters(after.FindQueue(host, sender.Name)));
 
     /// <param name="queue">After the change. Null has no losses.</param>
-    public IEnumerable<Loss> OfDeadLetters(QueueDeclaration? queue) =>
-        queue is null || (isProtectedOnly && !queue.HoldsDelays) ? []
+    public IEnumerable<Loss> OfDeadLetters(QueueImage? queue) =>
+        queue?.Declaration is null || (isProtectedOnly && !queue.Kind.RoutesWhenDue) ? []
         : _ofQueues.TryGetValue(queue.Id, out Loss[]? known) ? known
-        : _ofQueues[queue.Id] = [.. queue.HoldsDelays ? OfDelays(queue) : FindUnrouted(queue)];
+        : _ofQueues[queue.Id] = [.. queue.Kind.RoutesWhenDue ? OfDelays(queue) : FindUnrouted(queue)];
 
     public IEnumerable<Loss> OfUnroutable(string host, string name)
     {
@@ -103,51 +106,58 @@ internal sealed class RouteReview(ClusterImage before, ClusterImage after, bool 
         IsOfMissingExchange = !isCut,
     };
 
-    private IEnumerable<Loss> FindUnrouted(QueueDeclaration queue)
+    private IEnumerable<Loss> FindUnrouted(QueueImage queue)
     {
-        QueueRules rules = RuleResolver.For(after, queue).Resolve();
-        if (!rules.UsesDeadLetterExchange || KeepsUnrouted(queue, rules))
+        if (!queue.Rules.UsesDeadLetterExchange || queue.KeepsUnrouted)
             return [];
-        QueueRules? old =
-            before.Topology.FindQueue(queue.Id) is { } known ? RuleResolver.For(before, known).Resolve() : null;
-        Routes later = RoutesOf(after, queue, rules);
-        bool isCut = old switch
+        (QueueImage? old, Routes later) = (before.FindQueue(queue.Id), RoutesOf(after, queue));
+        bool isCut = Loses(sender: null);
+        if (!isCut && Loses(queue.Id))
+        {
+            Loss loss = Dropped("dead letters", queue.Declaration!, later, isCut: true);
+            return [loss with { Description = $"{loss.Description}, or blocked, in a cycle" }];
+        }
+
+        return isCut
+            || IsNewlyMissing(queue.Declaration!.VirtualHost, old?.DeadLetterExchange, queue.DeadLetterExchange!)
+                ? [Dropped("dead letters", queue.Declaration!, later, isCut)]
+                : [];
+
+        bool Loses(TopicId? sender) => old?.Rules switch
         {
             null or { HasDeadLetters: false } => false,
-            { UsesDeadLetterExchange: false } or { KeepsUnrouted: true } => !later.IsTotal,
-            _ => Shrinks(RoutesOf(before, queue, old), later, queue.Id),
+            { UsesDeadLetterExchange: false } or { KeepsUnrouted: true } =>
+                !later.IsTotalTo(id => sender is null || (id != sender && NewCycles.Keeps(id))),
+            _ => Shrinks(RoutesOf(before, old), later, sender),
         };
-        return isCut || IsNewlyMissing(queue.VirtualHost, old?.DeadLetterExchange, rules.DeadLetterExchange!)
-            ? [Dropped("dead letters", queue, later, isCut)]
-            : [];
     }
 
     /// <summary>Each bound queue expects its own copy of a message that is waiting.</summary>
-    private IEnumerable<Loss> OfDelays(QueueDeclaration queue)
+    private IEnumerable<Loss> OfDelays(QueueImage queue)
     {
-        (string host, string name) = (queue.VirtualHost, queue.Settings.DeadLetterExchange!);
-        if (before.Topology.FindQueue(queue.Id) is null)
+        (string host, string name) = (queue.Declaration!.VirtualHost, queue.DeadLetterExchange!);
+        if (before.FindQueue(queue.Id) is null)
             return [];
         (Routes earlier, Routes later) = (RoutesOf(before, host, name), RoutesOf(after, host, name));
 
         // A queue that ends with its clients is no substitute for a route.
-        HashSet<TopicId> unrouted = [.. earlier.TargetsOfUnroutedIn(later, IsLasting)];
+        HashSet<TopicId> unrouted = [.. earlier.TargetsOfUnroutedIn(later, IsLasting, IsLasting)];
         TopicId[] cutOff = [.. earlier.TargetsCutOffIn(later)];
         if (_budget.IsSpent)
         {
-            Refusal? refusal = ProtectedNames.Refuse(before, queue.Topic, "its many routes cannot change");
-            return [Dropped("delayed messages", queue, later, isCut: true) with { Refusal = refusal }];
+            Refusal? refusal = ProtectedNames.Refuse(before, queue.Name, "its many routes cannot change");
+            return [Dropped("delayed messages", queue.Declaration, later, isCut: true) with { Refusal = refusal }];
         }
 
         return
             from id in cutOff
             let topic = before.FindTopic(id)
-            let declared = before.Topology.FindQueue(id)
+            let declared = before.FindQueue(id)?.Declaration
             let target = declared?.ToString() ?? $"topic '{topic?.Name}'"
             let text = $"the delayed messages in {TopologyNames.OfExchange(host, name)} no longer reach {target}"
             select new Loss(text)
             {
-                Resource = queue,
+                Resource = queue.Declaration,
                 Target = declared ?? new(host, "") { Topic = topic?.Name ?? "" },
                 IsOfRoute = true,
                 Refusal = topic is null
@@ -162,28 +172,34 @@ internal sealed class RouteReview(ClusterImage before, ClusterImage after, bool 
         };
     }
 
-    /// <summary>Otherwise, deleting an exchange or binding would discard a protected queue's dead letters.</summary>
-    private bool KeepsUnrouted(QueueDeclaration queue, QueueRules rules) =>
-        rules.KeepsUnrouted || ProtectedNames.KeepsUnrouted(after, queue);
-
     private bool IsDeleted(string host, string exchange) =>
         before.Topology.FindExchange(host, exchange) is not null && after.Topology.FindExchange(host, exchange) is null;
 
     private bool IsNewlyMissing(string host, string? from, string to) =>
         from == to ? IsDeleted(host, to) : after.Topology.FindExchange(host, to) is null;
 
-    /// <param name="sender">An expired message that only returns to its queue is dropped.</param>
+    /// <param name="sender">With it, a route does not count if it leads only back to it, or into a cycle.</param>
     private bool Shrinks(Routes earlier, Routes later, TopicId? sender = null)
     {
-        return Loses(ignored: null) || (sender is { } id && later.Targets.Contains(id) && Loses(id)) || _budget.IsSpent;
+        // Many queues can share their routes, and most of them are no target of those.
+        var id = (earlier, later, sender is { } own && !later.Targets.Contains(own) ? TopicId.Empty : sender);
+        if (!_shrinks.TryGetValue(id, out bool shrinks))
+            _shrinks[id] = shrinks = earlier.TargetsOfUnroutedIn(later, Counts(OldCycles), Counts(NewCycles)).Any();
+        return shrinks || _budget.IsSpent;
 
-        bool Loses(TopicId? ignored) => _shrinks.TryGetValue((earlier, later, ignored), out bool known)
-            ? known
-            : _shrinks[(earlier, later, ignored)] = earlier.TargetsOfUnroutedIn(later, at => at != ignored).Any();
+        Func<TopicId, bool> Counts(LetterCycles cycles) => at => sender is null
+            || (cycles.Keeps(at) && !(at == sender && later.Targets.Contains(at)));
     }
 
-    private Routes RoutesOf(ClusterImage image, QueueDeclaration queue, QueueRules rules) =>
-        RoutesOf(image, queue.VirtualHost, rules.DeadLetterExchange!, rules.DeadLetterRoutingKey);
+    /// <summary>The routes of the messages that a queue dead-letters without a consumer; null if it does not.</summary>
+    private Routes? ForwardsOf(ClusterImage image, TopicId id) =>
+        image.FindQueue(id) is { Rules: { UsesDeadLetterExchange: true } rules, KeepsUnrouted: false } queue
+        && (rules.HasTtl || rules.DropsOldest)
+            ? RoutesOf(image, queue)
+            : null;
+
+    private Routes RoutesOf(ClusterImage image, QueueImage queue) =>
+        RoutesOf(image, queue.Declaration!.VirtualHost, queue.DeadLetterExchange!, queue.Rules.DeadLetterRoutingKey);
 
     private Routes RoutesOf(ClusterImage image, string host, string exchange, string? key = null)
     {

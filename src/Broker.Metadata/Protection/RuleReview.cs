@@ -18,34 +18,38 @@ internal sealed class RuleReview(ClusterImage before, ClusterImage after, Review
     public IEnumerable<Loss> LossesOf(string name)
     {
         (TopicImage? old, TopicImage? topic) = (before.FindTopic(name), after.FindTopic(name));
-        QueueDeclaration? declared = old is null ? null : before.Topology.FindQueue(old.Id);
+        QueueImage? queue = before.FindQueue(old);
         if (old is not null && old.Id != topic?.Id)
-            return [OfDeletion(old, declared)];
+        {
+            Refusal? refusal = context.AllowsExpiry && queue is { IsExpiring: true }
+                ? null
+                : ProtectedNames.Refuse(before, name, ProtectedNames.Stays);
+            return [DataLoss.OfDeletion(queue) with { Refusal = refusal }];
+        }
 
         // A queue can be created with any rules.
         if (old is null && topic is not null)
             return [];
-        bool isOfPolicy = declared is not null && declared.Applied != after.Topology.FindQueue(declared.Id)?.Applied;
+        bool isOfPolicy = queue?.Declaration?.Applied != after.FindQueue(topic)?.Declaration?.Applied;
         return
             from loss in Compare(name, OldDefaults, NewDefaults)
                 .DistinctBy(each => (each.Config, each.Config == QueueConfigs.Overflow ? each.Description : ""))
             let cause = isOfPolicy ? "policies" : loss.Config
             select loss with
             {
-                Resource = declared,
+                Resource = queue?.Declaration,
                 Refusal = Refuse(name, loss, $"its {cause} cannot change in this way: {loss.Description}"),
             };
     }
 
     public IEnumerable<Loss> LossesOfTransient(string host, string name)
     {
-        if (before.Topology.FindDeclared(host, name) is not { IsTransient: true } old)
+        if (before.FindQueue(host, name) is not { Kind.IsInMemory: true } old)
             return [];
-        if (after.Topology.FindQueue(old.Id) is not { } queue)
-            return [new(DataLoss.OfDeclaredQueue) { Resource = old }];
-        (QueueRules first, QueueRules last) =
-            (RuleResolver.For(before, old).Resolve(), RuleResolver.For(after, queue).Resolve());
-        return DataLoss.Between(first, last, routes.HasRoute(last)).Select(loss => loss with { Resource = old });
+        return after.FindQueue(old.Id)?.Rules is { } rules
+            ? DataLoss.Between(old.Rules, rules, routes.HasRoute(rules))
+                .Select(loss => loss with { Resource = old.Declaration })
+            : [DataLoss.OfDeletion(old)];
     }
 
     /// <summary>Refuses new defaults if a protected topic inherits one, and then loses data.</summary>
@@ -65,7 +69,7 @@ internal sealed class RuleReview(ClusterImage before, ClusterImage after, Review
     /// <summary>A queue's protection covers its dead-letter topic, so a new one moves that protection.</summary>
     public Refusal? RefuseDeadLetterTopic(string name)
     {
-        (string? from, string? to) = (DeadLetterTopicOf(before, name), DeadLetterTopicOf(after, name));
+        (string? from, string? to) = (before.FindQueue(name)?.DeadLetterTopic, after.FindQueue(name)?.DeadLetterTopic);
         if (from == to || after.FindTopic(name) is null)
             return null;
         if (from is not null && before.FindTopic(from) is not null && !ProtectedNames.CoveringName(before, from).Any())
@@ -95,28 +99,14 @@ internal sealed class RuleReview(ClusterImage before, ClusterImage after, Review
             from.Strategy != SubjectNameStrategy.TopicName && from.Strategy != to.Strategy;
     }
 
-    private static string? DeadLetterTopicOf(ClusterImage image, string name) =>
-        image.FindTopic(name) is { Settings.IsQueue: true }
-        && new RuleResolver(image, name).DeadLetterTopicName is [_, ..] topic ? topic : null;
-
     private static QueueRules RulesOf(ClusterImage image, string name, RuleDefaults defaults) =>
-        new RuleResolver(image, name).Resolve(defaults.Share, defaults.Bounds);
-
-    private Loss OfDeletion(TopicImage topic, QueueDeclaration? declared) => new(
-        !topic.Settings.IsQueue ? DataLoss.OfTopic
-        : declared is null ? DataLoss.OfQueue
-        : declared.HoldsDelays ? DataLoss.OfDelayQueue
-        : DataLoss.OfDeclaredQueue)
-    {
-        Resource = declared,
-        Refusal = ProtectedNames.IsExpiring(before, topic) ? null : ProtectedNames.RefuseDeletion(before, topic.Name),
-    };
+        image.GroupOf(name).RulesWith(defaults.Share, defaults.Bounds);
 
     /// <summary>Another group with a topic's name only reads it, so its rules are not protected.</summary>
-    private Refusal? Refuse(string name, Loss loss, string consequence) => before.FindTopic(name) is not null
-        && (GroupConfigTable.Find(loss.Config!) is null || ProtectedNames.HasJobs(before, name))
+    private Refusal? Refuse(string name, Loss loss, string consequence) =>
+        GroupConfigTable.Find(loss.Config!) is null
             ? ProtectedNames.Refuse(before, name, consequence)
-            : null;
+            : ProtectedNames.Refuse(before.GroupOf(name).Protections, name, consequence);
 
     private IEnumerable<Loss> Compare(string name, RuleDefaults first, RuleDefaults last)
     {
@@ -129,13 +119,13 @@ internal sealed class RuleReview(ClusterImage before, ClusterImage after, Review
                 losses.Add(new("records that only the extension keeps are deleted", Extension));
 
             // A conversion changes all defaults of the group.
-            if (old.Settings.IsQueue != topic.Settings.IsQueue)
-                return losses;
+            if ((before.FindQueue(old), after.FindQueue(topic)) is (null, not null) or (not null, null))
+                return [.. losses, DataLoss.OfConversion(toQueue: before.FindQueue(old) is null)];
         }
 
         (QueueRules earlier, QueueRules rules) = (RulesOf(before, name, first), RulesOf(after, name, last));
         losses.AddRange(DataLoss.Between(earlier, rules, routes.HasRoute(rules)));
-        if (before.FindTopic(name) is { Settings.IsQueue: true } && earlier.HasDeadLetters
+        if (before.FindQueue(name) is not null && earlier.HasDeadLetters
             && earlier.DeadLetterTopic != rules.DeadLetterTopic
             && after.FindTopic(rules.DeadLetterTopic ?? "") is { } to)
         {
@@ -156,7 +146,7 @@ internal sealed class RuleReview(ClusterImage before, ClusterImage after, Review
 
         // A queue only delays a letter if it forwards all that its limits remove, to a target that keeps it.
         bool OnlyDelays(TopicImage target, HashSet<string> passed) =>
-            target.Settings.IsQueue && !ProtectedNames.IsExempt(after, target.Name)
+            after.FindQueue(target) is { EndsWithClients: false }
             && passed.Add(target.Name) && passed.Count <= MaxDelays
             && RulesOf(after, target.Name, last) is { KeepsFailedRecords: true, DiscardsLoopingLetters: false } delay
             && (delay.DeadLetterTopic is not { } next
@@ -177,9 +167,10 @@ internal sealed class RuleReview(ClusterImage before, ClusterImage after, Review
             return [new("they are deleted when its clients leave")];
 
         // Retention does not delete a queue's unfinished jobs.
-        TopicSettings kept =
-            old?.Settings.IsQueue == false ? first.SettingsOf(old) : TopicSettings.Default with { RetentionMs = -1 };
-        return to.Settings.IsQueue
+        TopicSettings kept = old is not null && before.FindQueue(old) is null
+            ? first.SettingsOf(old)
+            : TopicSettings.Default with { RetentionMs = -1 };
+        return after.FindQueue(to) is not null
             ? DataLoss.Between(from is null ? new() : RulesOf(before, from, first), RulesOf(after, to.Name, last))
                 .Where(loss => loss.Config is ShareConfigTable.RecordTtlMs or QueueConfigs.MaxBacklogRecords
                     or QueueConfigs.Overflow or QueueConfigs.UnusedExpiryMs)

@@ -31,7 +31,7 @@ internal static class TopicOwners
     /// <summary>A team that is denied only Alter, so that it cannot lift a protection, still owns its topics.</summary>
     private static string[] OwnersOf(ClusterImage image, string topic)
     {
-        QueueDeclaration? declared = image.FindTopic(topic) is { } found ? image.Topology.FindQueue(found.Id) : null;
+        QueueDeclaration? declared = image.FindQueue(topic)?.Declaration;
         ILookup<AclPermission, AclBinding> acls = image.Access.Acls
             .Where(acl => acl.Operation is AclOperation.All or AclOperation.Alter or AclOperation.Delete)
             .Where(acl => acl.ResourceType == AclResourceType.Topic && Matches(acl))

@@ -21,6 +21,9 @@ internal static class FeatureLevel
     /// <summary>The image stores the old passwords of a rotation, and the configured ones that were replaced.</summary>
     public const int FormerPasswords = 14;
 
+    /// <summary>Deleting a declared queue's overflow config removes its override, instead of setting one.</summary>
+    public const int OverflowResets = 14;
+
     // The levels up to the floor select no behavior. They decide how an old metadata log or backup point is replayed,
     // and which defaults its cluster was created with.
     public const int Reassignments = 2;

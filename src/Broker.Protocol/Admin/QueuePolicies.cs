@@ -54,7 +54,7 @@ internal sealed record QueuePolicies
         Dictionary<string, string?> all = configs is null ? [] : new(configs);
         Add(TtlConfig, Text(TtlMs), off: "0");
         Add(LengthConfig, Text(MaxLength), off: "-1");
-        Add(OverflowConfig, Overflow, off: Reject);
+        Add(OverflowConfig, Overflow, off: null);
         Add(ExpiryConfig, Text(UnusedExpiryMs), off: "0");
         Add(SingleConsumerConfig, Flag(SingleActiveConsumer), off: "false");
         Add(TimeoutConfig, Text(ConsumerTimeoutMs), off: "0");
@@ -65,7 +65,7 @@ internal sealed record QueuePolicies
 
         static string? Text(long? number) => number?.ToString(CultureInfo.InvariantCulture);
 
-        void Add(string name, string? value, string off)
+        void Add(string name, string? value, string? off)
         {
             if (value is not null && !all.TryAdd(name, value == off ? null : value))
                 throw new ArgumentException($"'{name}' is set both as a config and by its option; use only one.");

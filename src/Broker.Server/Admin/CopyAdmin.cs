@@ -56,7 +56,7 @@ internal sealed class CopyAdmin(
         {
             AdminException.ThrowIfFailed(isOfDeletion
                 ? authorizer.Denial(call, AclOperation.Delete, Resource.Topic(each.Topic))
-                : CopyService.Denial(authorizer, call, each.Topic));
+                : authorizer.DenialOfCopy(call, each.Topic));
         }
 
         ClusterImage image = await CatchUpAsync(call);

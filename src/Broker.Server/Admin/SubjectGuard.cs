@@ -4,7 +4,6 @@ using Broker.Protocol;
 using Broker.Server.Controller;
 using Broker.Server.Queues;
 using Broker.Server.Security;
-using Broker.Server.Services.Protecting;
 
 namespace Broker.Server.Admin;
 
@@ -21,7 +20,7 @@ internal sealed class SubjectGuard(
     /// <param name="action">The operation's name in the audit log.</param>
     public async Task<(ErrorCode Code, string? Message)?> CheckAsync(CallContext call, string action, string subject)
     {
-        // The guard's lease covers the protections, but not the topics and configs that lead to them.
+        // An image lease covers the protections, but not the topics and configs that lead to them.
         if (!cluster.MayMissChanges)
             await cluster.BarrierAsync(RefreshTimeout, call.Cancellation);
         ClusterImage image = cluster.Image;
@@ -35,11 +34,8 @@ internal sealed class SubjectGuard(
         for (; topics is [_, ..]; topics = await FindDeadLetterTopicsAsync(image, topics, seen, call.Cancellation))
         {
             seen.UnionWith(topics);
-            foreach (string topic in topics.Where(Binds))
-            {
-                if (await guard.CheckAsync(call, action, topic, consequence) is { } refusal)
-                    return refusal;
-            }
+            if (Array.Find(topics, Binds) is { } topic)
+                return guard.Deny(call, action, topic, ProtectedNames.Refuse(image, topic, consequence)!);
         }
 
         return topics is null

@@ -6,7 +6,6 @@ using Broker.Server.Routing;
 using Broker.Server.Routing.Requests;
 using Broker.Server.Security;
 using Broker.Server.Services;
-using Broker.Server.Services.Protecting;
 
 namespace Broker.Server.Admin;
 
@@ -94,7 +93,7 @@ internal sealed class TopicAdmin(
             string done = deleted > 0 ? $"Only the partitions before {name}-{index} were purged. " : "";
             ErrorCode error = await logs.DeleteRecordsAsync(call, topic, index, end);
             string? cause = error == ErrorCode.PolicyViolation
-                && ProtectedNames.Refuse(cluster.Image, name, ProtectionGuard.KeepsRecords) is { } refusal
+                && ProtectionGuard.Refuse(cluster.Image, name, Removal.DeleteRecords) is { } refusal
                     ? authorizer.Redact(call, refusal.Message)
                     : null;
             AdminException.ThrowIfFailed($"{done}Purging {name}-{index} failed", error, cause);

@@ -178,9 +178,9 @@ internal sealed class ControllerClient(
             return reply;
 
         // The timeout does not shorten the first wait: success means that no broker deletes by the old rules.
-        if (PeerWaits.ChangesRules(request))
+        if (reply.Wait == PeerWait.Leases)
             await Lease.SupersedeAsync(reply.Index, cancellation);
-        else if (PeerWaits.MayRevoke(request) && timeout - time.GetElapsedTime(began) is { Ticks: > 0 } left)
+        else if (reply.Wait == PeerWait.Connected && timeout - time.GetElapsedTime(began) is { Ticks: > 0 } left)
             await Lease.AwaitPeersAsync(reply.Index, cancellation).WithinAsync(left, time, cancellation);
         return reply;
     }

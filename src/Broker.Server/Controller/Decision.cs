@@ -47,7 +47,9 @@ internal readonly record struct Decision(IReadOnlyList<MetadataRecord> Records, 
         Decision decision = Records.Count == 0 || review(image, Records) is not { } refusal ? this
             : Parts.IsDefault ? Of(refusal, Reply)
             : ReviewParts(image, review);
-        return IsValidation ? new([], decision.Reply) : decision;
+        return IsValidation
+            ? new([], decision.Reply with { Wait = PeerWait.None })
+            : decision with { Reply = decision.Reply with { Wait = PeerWaits.After(image, decision) } };
     }
 
     private Decision ReviewParts(ClusterImage image, RecordReview review)

@@ -86,7 +86,7 @@ internal static class AdminTable
             services.Cluster, contents, new(services.Cluster, readers, contents, router, services.Time),
             router.Subscriptions, groups, services.Authorizer, services.Time);
         ChangeReviewer reviewer = new(
-            services.Cluster, new(readers, router.Subscriptions, consumers, check, services.Authorizer),
+            services.Cluster, new(readers, router.Subscriptions, consumers, check, services.Admin, services.Authorizer),
             services.LiveOptions, control.Reviews, services.Authorizer);
         services.Admin.Add(ProtectionOperations.Review, reviewer.ReviewAsync);
         return check;
@@ -197,8 +197,7 @@ internal static class AdminTable
     {
         JobTopics topics = new(services.Cluster, router.Subscriptions, services.Authorizer);
         JobPurger purger = new(
-            names, topics, services.ShareGroupService, services.ShareStates!, router.Leaders, services.ProtectionGuard,
-            services.Audit);
+            names, topics, services.ShareGroupService, services.ShareStates!, router.Leaders, services.Audit);
         QueueTrimmer trimmer = new(services.Cluster, services.ShareStates!, services.Authorizer, services.Audit);
         services.Admin.Add(QueueOperations.Trim, trimmer.TrimAsync);
         JobBrowser browser = new(

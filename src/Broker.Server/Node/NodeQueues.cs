@@ -63,7 +63,7 @@ internal sealed class NodeQueues
         files.DeleteLeftovers();
         Transient = new TransientQueues(parts.Identity.Process, files, _resources);
         partitions.Configured += Replicas.Review;
-        States = new ShareStates(cluster, mesh, Replicas, deadlines.Time);
+        States = new(cluster, mesh, Replicas, new(cluster, control.Client.Lease, authorizer, audit), deadlines.Time);
         States.Serve();
         Readers = new TopicReaderSearch(cluster, mesh, groups);
         Readers.Serve();

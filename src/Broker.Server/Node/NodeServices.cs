@@ -19,7 +19,6 @@ using Broker.Server.Services.Access;
 using Broker.Server.Services.Configs;
 using Broker.Server.Services.Fetching;
 using Broker.Server.Services.Listings;
-using Broker.Server.Services.Protecting;
 using Broker.Server.Services.Streams;
 using Broker.Server.Timing;
 using Broker.Server.Transactions;
@@ -158,7 +157,7 @@ internal sealed class NodeServices
         Authorizer, Time);
 
     public ShareOffsetService ShareOffsetService =>
-        field ??= new(Cluster, ShareGroupFinder, ShareStates!, ProtectionGuard, Authorizer, Audit);
+        field ??= new(Cluster, ShareGroupFinder, ShareStates!, Authorizer, Audit);
 
     public OffsetService OffsetService =>
         field ??= new(new GroupFinder(Groups, Authorizer), Finder, Options.Offsets, Authorizer, Audit, Time);

@@ -1,4 +1,5 @@
 using System.Text.Json.Serialization;
+using Broker.Metadata;
 using Broker.Protocol;
 using Broker.Server.Queues.DeadLetters;
 
@@ -49,6 +50,10 @@ internal sealed record ShareStateResult(ErrorCode Error, long StartOffset = -1, 
 
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public SlowestReader? SlowestReader { get; init; }
+
+    /// <summary>Set if a protection is the cause of the error.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public Refusal? Refusal { get; init; }
 
     public long PendingDeadLetters { get; init; }
 

@@ -6,6 +6,7 @@ using Broker.Server.Controller;
 using Broker.Server.Partitions.Fencing;
 using Broker.Server.Queues.DeadLetters;
 using Broker.Server.Queues.State;
+using Broker.Server.Security;
 using Broker.Server.Timing;
 using static Broker.Server.Queues.StateOperation;
 using Step = (Broker.Model.PartitionId Partition, Broker.Server.Queues.StateOperation Operation);
@@ -14,9 +15,10 @@ namespace Broker.Server.Queues;
 
 /// <summary>
 /// Administers a share group's delivery state on the partition leaders, local or remote. Calls retry until the timeout
-/// and return one result per partition, in order. The caller authorizes. Thread-safe.
+/// and return one result per partition, in order. The caller authorizes, and a leader checks protections. Thread-safe.
 /// </summary>
-internal sealed class ShareStates(IClusterView cluster, PeerMesh mesh, ShareReplicas replicas, TimeProvider time)
+internal sealed class ShareStates(
+    IClusterView cluster, PeerMesh mesh, ShareReplicas replicas, ProtectionGuard protection, TimeProvider time)
 {
     public static readonly PeerCall<ShareStateCall, ShareStateResult[]> Call = new(
         PeerMethods.ShareState,
@@ -28,6 +30,8 @@ internal sealed class ShareStates(IClusterView cluster, PeerMesh mesh, ShareRepl
 
     private readonly LetterLeases _leases = new(time);
 
+    private CallContext Self => CallContext.OfBroker(cluster.Self, default) with { Timeout = AttemptTimeout };
+
     public void Serve() => mesh.Serve(Call, (_, call, _) => new(RunLocallyAsync(call.Group, call.Steps())));
 
     public Task<ShareStateResult[]> DescribeAsync(
@@ -36,11 +40,8 @@ internal sealed class ShareStates(IClusterView cluster, PeerMesh mesh, ShareRepl
 
     /// <summary>Discards the state and starts at the given offsets, which are clamped to the log's range.</summary>
     public Task<ShareStateResult[]> ResetAsync(
-        string group,
-        IReadOnlyList<(PartitionId Partition, long StartOffset)> offsets,
-        TimeSpan timeout,
-        CancellationToken cancellation) => RouteAsync(
-            group, [.. offsets.Select(each => (each.Partition, new Reset(each.StartOffset)))], timeout, cancellation);
+        CallContext call, string group, IEnumerable<(PartitionId Partition, long StartOffset)> offsets) =>
+        RemoveAsync(call, group, [.. offsets.Select(each => (each.Partition, new Reset(each.StartOffset)))]);
 
     /// <summary>Starts the group at the first offset wherever it has no state.</summary>
     public Task<ShareStateResult[]> StartAsync(
@@ -48,9 +49,8 @@ internal sealed class ShareStates(IClusterView cluster, PeerMesh mesh, ShareRepl
         RouteAsync(group, partitions, new Start(), timeout, cancellation);
 
     /// <summary>Discards the state, if there is any.</summary>
-    public Task<ShareStateResult[]> DeleteAsync(
-        string group, IReadOnlyList<PartitionId> partitions, TimeSpan timeout, CancellationToken cancellation) =>
-        RouteAsync(group, partitions, new Delete(), timeout, cancellation);
+    public Task<ShareStateResult[]> DeleteAsync(CallContext call, string group, IEnumerable<PartitionId> ids) =>
+        RemoveAsync(call, group, [.. ids.Select(id => (id, new Delete()))]);
 
     /// <summary>Commits a write fence for the queue deletion that has this metadata index.</summary>
     public Task<ShareStateResult[]> FenceAsync(
@@ -67,12 +67,8 @@ internal sealed class ShareStates(IClusterView cluster, PeerMesh mesh, ShareRepl
 
     /// <summary>Finishes all records that are not locked, held or pending dead letters.</summary>
     /// <param name="before">Ends at the first record with at least this timestamp.</param>
-    public Task<ShareStateResult[]> PurgeAsync(
-        string group,
-        IReadOnlyList<PartitionId> partitions,
-        long? before,
-        TimeSpan timeout,
-        CancellationToken cancellation) => RouteAsync(group, partitions, new Purge(before), timeout, cancellation);
+    public Task<ShareStateResult[]> PurgeAsync(CallContext call, string group, PartitionId[] ids, long? before) =>
+        RemoveAsync(call, group, [.. ids.Select(id => (id, new Purge(before)))]);
 
     /// <summary>Deletes the records of a queue that precede its first unfinished job.</summary>
     public Task<ShareStateResult[]> TrimAsync(
@@ -165,6 +161,45 @@ internal sealed class ShareStates(IClusterView cluster, PeerMesh mesh, ShareRepl
         return result;
     }
 
+    /// <summary>Null for an operation that discards no unfinished job, such as a trim or a step of a redrive.</summary>
+    private static Removal? RemovalOf(Step[] steps) => steps.FirstOrDefault().Operation switch
+    {
+        Purge => Removal.PurgeJobs,
+        Reset => Removal.AlterShareGroupOffsets,
+        Delete => Removal.DeleteShareGroupOffsets,
+        _ => null,
+    };
+
+    /// <summary>The sender checks too, so that a refusal changes no partition. A leader of 1.4.0 never does.</summary>
+    private async Task<ShareStateResult[]> RemoveAsync(CallContext call, string group, Step[] steps)
+    {
+        ShareStateResult[] results = await RefuseAsync(call, group, steps)
+            ?? await RouteAsync(group, steps, call.Timeout, AuditLog.Uncancelled);
+        if (Array.Find(results, each => each.Refusal is not null)?.Refusal is not { } refusal)
+            return results;
+        refusal = refusal with { Message = protection.Deny(call, $"{RemovalOf(steps)}", group, refusal).Message! };
+        return Array.ConvertAll(results, each => each.Refusal is null ? each : each with { Refusal = refusal });
+    }
+
+    /// <summary>Refuses all steps if a protection forbids those in the group's own topic; otherwise null.</summary>
+    private async ValueTask<ShareStateResult[]?> RefuseAsync(CallContext call, string group, Step[] steps)
+    {
+        if (RemovalOf(steps) is not { } removal
+            || Array.FindAll(steps, each => cluster.Image.FindTopic(each.Partition.Topic)?.Name == group)
+                is not [_, ..] own
+            || await protection.FindAsync(call, group, removal) is not { } refusal)
+        {
+            return null;
+        }
+
+        // A reset that only goes back passes no job. A start offset that is unknown counts as 0.
+        bool rewinds = removal == Removal.AlterShareGroupOffsets
+            && own.Zip(await DescribeAsync(group, [.. own.Select(at => at.Partition)], call.Timeout, call.Cancellation))
+                .All(each => ((Reset)each.First.Operation).StartOffset <= Math.Max(0, each.Second.StartOffset));
+        ShareStateResult refused = new(ErrorCode.PolicyViolation) { Refusal = refusal };
+        return rewinds ? null : Array.ConvertAll(steps, _ => refused);
+    }
+
     private Task<ShareStateResult[]> RouteAsync(
         string group, IEnumerable<PartitionId> ids, StateOperation operation, TimeSpan limit, CancellationToken stop) =>
         RouteAsync(group, [.. ids.Select(id => (id, operation))], limit, stop);
@@ -194,8 +229,10 @@ internal sealed class ShareStates(IClusterView cluster, PeerMesh mesh, ShareRepl
             ? cluster.LeaderOf(topic, step.Partition.Index).Leader
             : null;
 
-    private async Task<ShareStateResult[]> RunLocallyAsync(string group, Step[] steps)
+    internal async Task<ShareStateResult[]> RunLocallyAsync(string group, Step[] steps)
     {
+        if (RemovalOf(steps) is not null && await RefuseAsync(Self, group, steps) is { } refused)
+            return refused;
         Task<ShareStateResult>[] running = [.. steps.Select(step => RunLocallyAsync(group, step))];
         await Waiting.AllAsync(running).WithinAsync(AttemptTimeout, time, CancellationToken.None);
         var results = new ShareStateResult[running.Length];

@@ -96,6 +96,12 @@ internal sealed class Authorizer(
             ? (resource.DenialCode, Explain(call, operation, resource, isNameKnown))
             : null;
 
+    /// <summary>A topic's copy chooses offsets, keeps other writers out, and moves the log start.</summary>
+    public (ErrorCode Code, string? Message)? DenialOfCopy(in CallContext call, string topic) =>
+        Denial(call, AclOperation.Write, Resource.Topic(topic))
+        ?? Denial(call, AclOperation.Alter, Resource.Topic(topic))
+        ?? Denial(call, AclOperation.Delete, Resource.Topic(topic));
+
     /// <summary>The message of a <see cref="Denial"/>.</summary>
     public string Explain(in CallContext call, AclOperation operation, Resource resource, bool isNameKnown)
     {

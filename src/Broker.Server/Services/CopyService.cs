@@ -4,6 +4,7 @@ using Broker.Model;
 using Broker.Model.Acls;
 using Broker.Protocol;
 using Broker.Protocol.Records;
+using Broker.Server.Controller;
 using Broker.Server.Health;
 using Broker.Server.Partitions;
 using Broker.Server.Partitions.Transactions;
@@ -26,12 +27,6 @@ internal sealed class CopyService(PartitionFinder finder, IPartitions partitions
     /// <summary>Health is checked only on request, so a copy that is new to a check may be as old as this.</summary>
     private long _checkedAt = deadlines.Time.GetTimestamp();
 
-    /// <summary>A copy chooses offsets, keeps other writers out, and moves the log start.</summary>
-    public static (ErrorCode Code, string? Message)? Denial(Authorizer authorizer, CallContext call, string topic) =>
-        authorizer.Denial(call, AclOperation.Write, Resource.Topic(topic))
-        ?? authorizer.Denial(call, AclOperation.Alter, Resource.Topic(topic))
-        ?? authorizer.Denial(call, AclOperation.Delete, Resource.Topic(topic));
-
     public void Register(HealthConditions health) => health.Add(
         "topic_copy_stalled", Severity.Warning,
         () => FindStalled() is { Count: > 0 and int count }
@@ -48,7 +43,7 @@ internal sealed class CopyService(PartitionFinder finder, IPartitions partitions
         ErrorCode error = finder.FindTopic(call, AclOperation.Write, new(null, id.Topic), out TopicImage? topic);
         if (topic is null)
             return (error, null);
-        if (Denial(finder.Authorizer, call, topic.Name) is { } denial)
+        if (finder.Authorizer.DenialOfCopy(call, topic.Name) is { } denial)
             return denial;
         if (finder.Image.RunningCopyOf(id.Topic)?.Owner != owner)
             return (ErrorCode.InvalidProducerEpoch, "This run of the copy does not own the topic.");
@@ -63,7 +58,8 @@ internal sealed class CopyService(PartitionFinder finder, IPartitions partitions
             return (FaultCode.OfProduce(outcome.Fault), outcome.Message);
 
         Offset start = Offset.Min(logStart, partition.HighWatermark);
-        if (start > partition.Replica.LogStart && !ProtectedNames.Covering(finder.Image, topic.Name).Any())
+        if (start > partition.Replica.LogStart
+            && ProtectionGuard.Refuse(finder.Image, topic.Name, Removal.DeleteRecords) is null)
         {
             DeleteOutcome deletion =
                 await partition.DeleteRecordsAsync(start, followsSource: true, call.Timeout, call.Cancellation);

@@ -63,8 +63,7 @@ internal sealed class GroupService(
         if (_finder.Find(call, AclOperation.Delete, group, out ErrorCode error, allowEmptyId: true) is { } coordinator)
         {
             error = coordinator.DescribeShare(group).Error == ErrorCode.None
-                ? (await shares.CheckDeletionAsync(call, group))?.Code
-                    ?? (await shares.DeleteGroupAsync(group, call.Timeout)).Error
+                ? (await shares.DeleteGroupAsync(call, group)).Error
                 : await coordinator.DeleteAsync(group);
         }
 

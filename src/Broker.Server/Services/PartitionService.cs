@@ -8,7 +8,6 @@ using Broker.Server.Partitions;
 using Broker.Server.Partitions.Producers;
 using Broker.Server.Partitions.Transactions;
 using Broker.Server.Security;
-using Broker.Server.Services.Protecting;
 
 namespace Broker.Server.Services;
 
@@ -53,11 +52,8 @@ internal sealed class PartitionService(
             return (error, default);
 
         // The broker itself deletes only dead letters that a redrive has copied.
-        if (!call.IsAuthorized
-            && await protection.CheckAsync(call, "DeleteRecords", wanted.Topic, ProtectionGuard.KeepsRecords) is { } no)
-        {
-            return (no.Code, default);
-        }
+        if (!call.IsAuthorized && await protection.FindAsync(call, wanted.Topic, Removal.DeleteRecords) is { } refusal)
+            return (protection.Deny(call, "DeleteRecords", wanted.Topic, refusal).Code, default);
 
         DeleteOutcome outcome = await partition.DeleteRecordsAsync(before, call.Timeout, AuditLog.Uncancelled);
         error = FaultCode.OfDelete(outcome.Fault);

@@ -1,10 +1,12 @@
 using System.Reflection;
 using System.Runtime.CompilerServices;
 using Broker.Metadata.Exchanges;
+using Broker.Metadata.Exchanges.Policies;
 using Broker.Metadata.Tests.Exchanges;
 using Broker.Model.Acls;
 using MessagePack;
 using Xunit;
+using static Broker.Metadata.Tests.Exchanges.TopologyBench;
 
 namespace Broker.Metadata.Tests.Protection;
 
@@ -94,6 +96,58 @@ public sealed class MetadataReviewTests
         (string losses, string? refusal) = bench.Run("protect q").Review(change);
         Assert.DoesNotContain("queue 'q'", losses);
         Assert.Null(refusal);
+    }
+
+    [Theory]
+    [InlineData("auto up; exchange e fanout; bind up >e k", "delete-exchange e",
+        "1 binding(s): 'up' to exchange 'e' with key 'k'; 1 exchange(s): 'up'")]
+    [InlineData("auto up; exchange e fanout; bind up >e; bind up q", "delete-exchange e",
+        "1 binding(s): 'up' to exchange 'e'")]
+    [InlineData("auto a; auto b; bind a >b; bind b q", "delete-queue q",
+        "2 binding(s): 'b' to queue 'q', 'a' to exchange 'b'; 2 exchange(s): 'b', 'a'")]
+    [InlineData("auto a; bind a q", "unbind a q", "1 exchange(s): 'a'")]
+    [InlineData("auto a; bind a q", "set q broker.queue false", "1 binding(s): 'a' to queue 'q'; 1 exchange(s): 'a'")]
+    [InlineData("auto a; bind a q", "set q share.record.ttl.ms 5", "")]
+    [InlineData("exchange e fanout; bind e q", "unbind e q; delete-exchange e", "")]
+    public void What_goes_with_a_removal_is_listed_unless_a_record_names_it(string setup, string change, string rest) =>
+        Assert.Equal(rest, new ReviewBench(setup).Cascade(change));
+
+    [Fact]
+    public void A_virtual_host_goes_with_its_exchanges_bindings_and_policies_and_hidden_ones_are_only_counted()
+    {
+        ChangeDraft setup = new(Cluster.OfSize(1));
+        setup.Declare(new ExchangeDeclaration("v", "e", "fanout"));
+        setup.Declare(new BindingDeclaration("v", "amq.topic", BindingKind.Topic, "log"));
+        setup.ChangePolicies([new PolicyDeclaration("v", "p", false, "q", Definition: Table("'expires':9"))], out _);
+        ChangeDraft draft = new(setup.Image);
+
+        MetadataRecord[] records = draft.Delete(new VirtualHostDeclaration("v"));
+
+        Assert.Equal(
+            ["it also deletes 1 exchange(s): 'e'", "it also deletes 1 policies: 'p'", "it also deletes 1 binding(s)"],
+            draft.CascadeOf(records).Describe(records, each => each is not BindingDeclaration));
+    }
+
+    [Theory]
+    [InlineData(2, "'x-message-ttl':5")]
+    [InlineData(3, "'x-max-length':5")]
+    [InlineData(300, "'x-message-ttl':5")]
+    public void Dead_letters_that_only_go_round_a_cycle_of_any_length_are_a_loss(int length, string limit)
+    {
+        ReviewBench bench = new($"{Parked}; queue q {ToDlx},{limit}; {Chain(length, limit)}; bind dlx r1");
+
+        Assert.Equal($"{Some}, or blocked, in a cycle", bench.Review("unbind dlx parked").Losses);
+        Assert.Equal("", bench.Run("protect r1").Review("unbind dlx parked").Losses);
+    }
+
+    [Fact]
+    public void A_retry_after_a_rejection_is_no_cycle_until_the_queue_gets_a_limit()
+    {
+        ReviewBench bench = new($"{Parked}; queue q {ToDlx}; {Chain(2, "'x-message-ttl':5")}; bind dlx r1");
+
+        Assert.Equal("", bench.Review("unbind dlx parked").Losses);
+        Assert.DoesNotContain("cycle", bench.Review("policy p q 'max-length':1").Losses);
+        Assert.Contains("in a cycle", bench.Run("unbind dlx parked").Review("policy p q 'max-length':1").Losses);
     }
 
     [Theory]
@@ -221,7 +275,9 @@ public sealed class MetadataReviewTests
             string[] allowed = [.. values.Append(config.Default).Where(config.Allows)];
             bool discards = allowed.Any(before => allowed.Any(after =>
                 DataLoss.Between(SettingsOf(before), SettingsOf(after))
-                    .Concat(DataLoss.Between(RulesOf(before), RulesOf(after))).Any()));
+                    .Concat(DataLoss.Between(RulesOf(before), RulesOf(after))).Any()
+                || (config.Name == QueueConfigs.IsQueue
+                    && DataLoss.OfConfig(config.Name, _ => before, _ => after) is not null)));
             Assert.Equal((config.Name, config.CanDiscard), (config.Name, discards));
 
             Dictionary<string, string> ConfigsOf(string value) => new()
@@ -254,6 +310,11 @@ public sealed class MetadataReviewTests
             return GC.GetAllocatedBytesForCurrentThread() - before;
         }
     }
+
+    /// <summary>The queues r1, r2 and so on, each of which dead-letters to the next, and the last to q.</summary>
+    private static string Chain(int length, string limit) => string.Join(';', Enumerable.Range(1, length - 1).Select(
+        i => $"queue r{i} {limit},'x-dead-letter-exchange':'','x-dead-letter-routing-key':"
+            + (i + 1 < length ? $"'r{i + 1}'" : "'q'")));
 
     private sealed record Unlisted : MetadataRecord;
 }

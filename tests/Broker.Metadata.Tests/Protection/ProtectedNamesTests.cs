@@ -37,7 +37,7 @@ public sealed class ProtectedNamesTests
         ClusterImage image = Cluster.Of("a").Then(new ProtectionChanged("jobs", false))
             .Then(new TopicCreated(Cluster.Topic(1), "jobs", [Cluster.Ids(1)], ClusterImage.Empty.ConfigsOfGroup("")));
 
-        Assert.NotNull(ProtectedNames.RefuseDeletion(image, "jobs.dlq"));
+        Assert.NotNull(ProtectedNames.Refuse(image, "jobs.dlq", ProtectedNames.Stays));
     }
 
     [Theory]

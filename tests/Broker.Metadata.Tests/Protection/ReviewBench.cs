@@ -13,6 +13,7 @@ internal sealed class ReviewBench
     public ReviewBench(string steps, int level = FeatureLevel.Newest)
     {
         _storesOverrides = level >= FeatureLevel.QueueOverrides;
+        Image = Image with { Level = Math.Max(level, FeatureLevel.Floor) };
         Run(steps);
     }
 
@@ -51,6 +52,13 @@ internal sealed class ReviewBench
         return (string.Join("; ", Loss.Summarize(losses, _ => true)).Replace(" in vhost '/'", ""), refusal?.Message);
     }
 
+    public string Cascade(string steps)
+    {
+        ChangeDraft draft = new(Image);
+        MetadataRecord[] records = [.. Split(steps).SelectMany(step => Make(draft, step))];
+        return string.Join("; ", draft.CascadeOf(records).Describe(records, _ => true)).Replace("it also deletes ", "");
+    }
+
     private static string[] Split(string steps) =>
         steps.Split(';', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
 
@@ -64,6 +72,7 @@ internal sealed class ReviewBench
         {
             "queue" => draft.Declare(new QueueDeclaration("/", words[1], Arguments: Table(words[2]))),
             "exchange" => draft.Declare(new ExchangeDeclaration("/", words[1], words[2], Arguments: Table(words[3]))),
+            "auto" => draft.Declare(new ExchangeDeclaration("/", words[1], "direct", IsAutoDelete: true)),
             "bind" => draft.Declare(binding),
             "unbind" => draft.Delete(binding),
             "delete-queue" => draft.Delete(new QueueDeclaration("/", words[1])),

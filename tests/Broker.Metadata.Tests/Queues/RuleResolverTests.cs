@@ -47,12 +47,44 @@ public sealed class RuleResolverTests
     [Theory]
     [InlineData(12)]
     [InlineData(13)]
-    public void Deleting_the_overflow_config_makes_both_limits_reject_whatever_a_later_policy_says(int level)
+    public void Until_an_upgrade_is_finalized_deleting_the_overflow_config_makes_both_limits_reject(int level)
     {
         ReviewBench bench = new($"queue q 'x-max-length-bytes':9; unset q {OverflowConfig}", level);
 
         Assert.False(bench.RulesOf("q").DropsOldest);
         Assert.False(bench.Run("policy p q 'max-length':1").RulesOf("q").DropsOldest);
+    }
+
+    [Theory]
+    [InlineData("queue q 'x-max-length':3", "reject", true)]
+    [InlineData("queue q 'x-max-length-bytes':9", "reject", true)]
+    [InlineData("policy p q 'max-length':3; queue q", "reject", true)]
+    [InlineData($"queue q 'x-max-length':3,'x-max-length-bytes':9,{Rejecting}", "drop-oldest", false)]
+    public void Deleting_the_overflow_config_returns_to_the_argument_or_policy(string steps, string value, bool drops)
+    {
+        QueueRules declared = new ReviewBench(steps).RulesOf("q");
+        ReviewBench bench = new($"{steps}; set q {OverflowConfig} {value}");
+        Assert.Equal(!drops, bench.RulesOf("q").DropsOldest);
+
+        for (int repeats = 0; repeats < 2; repeats++)
+        {
+            Assert.Equal(declared, bench.Run($"unset q {OverflowConfig}").RulesOf("q"));
+            Assert.NotEqual(RuleSourceKind.Config, bench.Image.GroupOf("q").SourceOf(RuleResolver.BytesOverflow).Kind);
+        }
+
+        Assert.False(bench.Run("policy pp q 'overflow':'reject-publish','max-length':2").RulesOf("q").DropsOldest);
+    }
+
+    [Fact]
+    public void Replacing_all_configs_without_the_overflow_removes_its_override()
+    {
+        ClusterImage image = new ReviewBench($"queue q 'x-max-length':3; set q {OverflowConfig} reject").Image;
+        TopicImage topic = image.Topics["q"];
+        Plan plan = Plan.Of(new TopicConfigsChanged(topic.Id, topic.Configs.Remove(OverflowConfig)));
+
+        image = image.Then(QueueOverrides.AddTo(plan, image, "q", [], replacesAll: true));
+
+        Assert.Equal(3, image.GroupOf("q").Rules.DropsBeyondLength);
     }
 
     /// <summary>The conditions are those by which the engine of 1.3.0 discards.</summary>

@@ -5,7 +5,6 @@ using Broker.Cli.Output;
 using Broker.Client;
 using Broker.Metadata.Exchanges;
 using Broker.Model.Acls;
-using Broker.Protocol;
 using Broker.Protocol.Admin;
 using Broker.Protocol.Admin.Protecting;
 
@@ -96,17 +95,10 @@ internal sealed class DeleteQueueCommand : ClientCommand
     {
         QueueName found = await client.Queues.FindAsync(new(change.Name, change.Host), token);
         if (found.Owner is not null)
-        {
-            Preflight.Require(
-                parsed.GetValue(_force), ErrorCode.PolicyViolation,
-                "the queue is transient, and may have messages; discard them with --force");
-        }
-        else if (change.Host is null)
-        {
+            return;
+        if (change.Host is null)
             await check.RequireEmptyGroupAsync(found.Id);
-        }
-
-        if (found.Owner is null && parsed.GetValue(_topic) is null && await check.FindTopicAsync(found.Id) is not null)
+        if (parsed.GetValue(_topic) is null && await check.FindTopicAsync(found.Id) is not null)
             await check.RequireTopicAsync(found.Id, AclOperation.Delete);
     }
 }

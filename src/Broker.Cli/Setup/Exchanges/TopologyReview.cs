@@ -89,9 +89,11 @@ internal static class TopologyReview
                 .ThenBy(each => Array.IndexOf(Kinds, each.Key.Kind) * (each.Key.Deletes ? -1 : 1))
                 .SelectMany(same => same.Zip(Make(draft, [.. same]), KeyValuePair.Create)));
         MetadataReview review = draft.Review(ReviewContext.BuiltIn);
-        return changes.Select(change => (change, new ChangeReview(
-            [.. Loss.Summarize(review.LossesOf(records[change]), _ => true).Select(each => new DiscardedData(each))],
-            [])));
+        Cascade cascade = draft.CascadeOf(records.Values.SelectMany(each => each));
+        return from change in changes
+               let lines = Loss.Summarize(review.LossesOf(records[change]), _ => true)
+                   .Concat(cascade.Describe(records[change], _ => true))
+               select (change, new ChangeReview([.. lines.Select(each => new DiscardedData(each))], []));
     }
 
     /// <param name="changes">Of one kind.</param>

@@ -8,10 +8,10 @@ using Broker.Server.Configuration;
 using Broker.Server.Configuration.Live;
 using Broker.Server.Controller;
 using Broker.Server.Queues.DeadLetters;
+using Broker.Server.Queues.Transient;
 using Broker.Server.Security;
 using Broker.Server.Services;
 using Broker.Server.Services.Configs;
-using Broker.Server.Services.Protecting;
 using static Broker.Protocol.Admin.Protecting.ProposedChange;
 
 namespace Broker.Server.Admin.Protecting;
@@ -51,19 +51,33 @@ internal sealed class ChangeReviewer(
         ChangeDraft draft = new(image) { MayApply = context.MayApply };
         MetadataRecord[][] records =
             ProposedRecords.Apply(draft, changes, DeadLetterOwner.Encode(call), out Refusal? invalidPolicies);
+        foreach ((int index, ProposedChange change) in changes.Index())
+        {
+            if (DeletionOf(change) is { } deletion && deletions.LettersOf(call, image, deletion) is { } letters)
+                records[index] = [.. records[index], .. draft.DeleteTopic(letters)];
+        }
+
         MetadataReview review = draft.Review(context);
+        Cascade cascade = draft.CascadeOf(records.SelectMany(each => each));
         var uses = await deletions.ReviewAsync(
-            call, image, [.. changes.Where(each => !each.SkipsUsage).Select(TopicDeletionOf).OfType<ProposedChange>()]);
+            call, image, [.. changes.Where(each => !each.SkipsUsage).Select(DeletionOf).OfType<ProposedChange>()]);
         ILookup<object, string> warnings = WarningsOf(image, [.. changes.Where(ChangesAccess)]);
-        return new([.. changes.Zip(records, (change, made) => RefuseAcl(change) ?? Redact(Review(change, made)))]);
+        return new([.. changes.Zip(records, (each, made) => RefuseAcl(each) ?? Complete(Review(each, made), made))]);
 
         ChangeReview? RefuseAcl(ProposedChange change) =>
             change is { Action: Create, Kind: AclEntry } && AclRules.Check(change.Acl!) is { } problem
                 ? new([], [], problem)
                 : null;
 
-        ChangeReview Redact(ChangeReview result) =>
-            result.Refusal is { } text ? result with { Refusal = authorizer.Redact(call, text) } : result;
+        ChangeReview Complete(ChangeReview result, MetadataRecord[] made) => result with
+        {
+            Discards =
+            [
+                .. result.Discards,
+                .. cascade.Describe(made, access.Sees).Select(each => new DiscardedData(each) { IsSideEffect = false }),
+            ],
+            Refusal = result.Refusal is { } text ? authorizer.Redact(call, text) : null,
+        };
 
         ChangeReview Review(ProposedChange change, MetadataRecord[] made)
         {
@@ -86,19 +100,18 @@ internal sealed class ChangeReviewer(
                     return new([], [.. warnings[SubjectOf(change)].Distinct().Take(MaxWarnings)]);
             }
 
-            ChangeReview result = TopicDeletionOf(change) is { } deletion
-                ? uses.GetValueOrDefault(deletion, new([], [])) with
-                {
-                    // The name may be protected without a topic, and a command cannot bring an expiry forward.
-                    Refusal = ProtectedNames.RefuseDeletion(image, deletion.Name)?.Message ?? refusal,
-                }
-                : new([], [.. WarningOf(change, made)], refusal);
+            ProposedChange? own = DeletionOf(change);
+            ChangeReview result =
+                own is null ? new([], [.. WarningOf(change, made)]) : uses.GetValueOrDefault(own, new([], []));
+
+            // The name may be protected without a topic, and a command cannot bring an expiry forward.
+            string? topic = own is { Kind: not DeclaredQueue } ? own.Name : null;
             return result with
             {
                 Discards = [.. Describe(review.LossesOf(made), change)],
-                IsQueue = TopicDeletionOf(change) is { } own
-                    ? image.FindTopic(own.Name) is { Settings.IsQueue: true }
-                    : null,
+                Refusal = (topic is null ? null : ProtectedNames.Refuse(image, topic, ProtectedNames.Stays)?.Message)
+                    ?? refusal,
+                IsQueue = topic is null ? null : image.FindQueue(topic) is not null,
             };
         }
 
@@ -108,14 +121,15 @@ internal sealed class ChangeReviewer(
             : change.Action == Delete && made is [] ? [$"there is no such {change.Kind}"]
             : [];
 
-        ProposedChange? TopicDeletionOf(ProposedChange change) => change switch
+        // A replicated queue is named by its topic, so only a transient one stays a declared queue.
+        ProposedChange? DeletionOf(ProposedChange change) => change switch
         {
-            { Action: Delete, Kind: Topic or Queue } =>
-                new(Delete, change.Kind, change.Name) { ChecksContents = change.ChecksContents },
+            { Action: Delete, Kind: Topic or Queue } => change,
             { Action: Delete, Kind: DeclaredQueue, Host: var host }
-                when image.FindDeclaration(host ?? TopologyNames.DefaultHost, change.Name) is { IsTransient: false } queue
-                && authorizer.CanSeeTopic(call, queue.Topic) =>
-                new(Delete, Queue, queue.Topic) { ChecksContents = change.ChecksContents },
+                when image.FindQueue(host ?? TopologyNames.DefaultHost, change.Name) is { } queue =>
+                queue.Kind.IsInMemory ? change with { Name = TransientIds.Of(queue.Id) }
+                : authorizer.CanSeeTopic(call, queue.Name) ? change with { Kind = Queue, Name = queue.Name }
+                : null,
             _ => null,
         };
 
@@ -124,7 +138,7 @@ internal sealed class ChangeReviewer(
             change.Action != Delete || ProposedRecords.IsOfPolicy(change) || change.Kind == VirtualHost
             || losses.FirstOrDefault() is not { IsOfRoute: false } own
                 ? Summarize(losses, change)
-                : Summarize(losses.Skip(1), change)
+                : Summarize(losses.Skip(1).Where(each => !each.IsDeletion), change)
                     .Prepend(new(change.Kind == Topic ? DataLoss.OfTopic : own.Description) { IsSideEffect = false });
 
         IEnumerable<DiscardedData> Summarize(IEnumerable<Loss> losses, ProposedChange change) =>
@@ -145,17 +159,13 @@ internal sealed class ChangeReviewer(
         .Concat(Loss.Summarize(losses.Where(each => each.Config is null), access.Sees)
             .Select(each => new DiscardedData(each)));
 
-    private static ChangeReview ReviewPurge(ClusterImage image, ProposedChange change) => change.Kind == Topic
-        ? new([new(DataLoss.OfTopic)], [], RefusalOf(image, change.Name, ProtectionGuard.KeepsRecords))
-        : new(
-            [new("its waiting and delayed jobs are discarded")],
-            [],
-            ProtectedNames.HasJobs(image, change.Name)
-                ? RefusalOf(image, change.Name, ProtectionGuard.KeepsJobs)
-                : null);
-
-    private static string? RefusalOf(ClusterImage image, string name, string consequence) =>
-        ProtectedNames.Refuse(image, name, consequence)?.Message;
+    private static ChangeReview ReviewPurge(ClusterImage image, ProposedChange change)
+    {
+        (string loss, Removal removal) = change.Kind == Topic
+            ? (DataLoss.OfTopic, Removal.DeleteRecords)
+            : ("its waiting and delayed jobs are discarded", Removal.PurgeJobs);
+        return new([new(loss)], [], ProtectionGuard.Refuse(image, change.Name, removal)?.Message);
+    }
 
     private static object SubjectOf(ProposedChange change) => change.Kind == AclEntry
         ? change.Acl!

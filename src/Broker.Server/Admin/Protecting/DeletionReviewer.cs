@@ -1,4 +1,5 @@
 using Broker.Metadata;
+using Broker.Model;
 using Broker.Model.Acls;
 using Broker.Protocol;
 using Broker.Protocol.Admin;
@@ -17,7 +18,7 @@ namespace Broker.Server.Admin.Protecting;
 /// <summary>Finds what uses, or has generated, the topics and queues of a dry run. The caller authorizes.</summary>
 internal sealed class DeletionReviewer(
     ITopicReaders readers, ShareSubscriptions subscriptions, ConsumerRegistry consumers, DeletionCheck check,
-    Authorizer authorizer)
+    AdminService admin, Authorizer authorizer)
 {
     private const int MaxLookups = 32;
     private const int MaxNames = 5;
@@ -43,8 +44,10 @@ internal sealed class DeletionReviewer(
 
         async Task<ChangeReview> OfAsync(ProposedChange change)
         {
+            if (change.Kind == ProposedChange.DeclaredQueue)
+                return await ReviewTransientAsync(call, change);
             (string name, TopicReaders? used) = (change.Name, found?.GetValueOrDefault(change.Name));
-            bool isQueue = image.FindTopic(name) is { Settings.IsQueue: true };
+            bool isQueue = image.FindQueue(name) is not null;
             bool isUnknown = found is null;
             string[] warnings = (change.Kind == ProposedChange.Topic ? topics.ContainsKey(name) : isQueue)
                 ? [.. WarningsOf(call, name, used)]
@@ -63,13 +66,34 @@ internal sealed class DeletionReviewer(
         }
     }
 
-    /// <summary>A topic's deletion leaves the dead letters.</summary>
+    /// <summary>The dead-letter topic that a deletion takes with it, or null. That of a topic leaves it.</summary>
+    public string? LettersOf(CallContext call, ClusterImage image, ProposedChange change) =>
+        ScanOf(call, image, change) is { ReasonToKeep: null } letters ? letters.Topic.Name : null;
+
+    private DeadLetterScan? ScanOf(CallContext call, ClusterImage image, ProposedChange change) =>
+        change.Kind == ProposedChange.Queue && image.FindQueue(change.Name)?.Topic is { } queue
+            ? check.BeginScan(call, image, queue, force: false)
+            : null;
+
+    /// <summary>A listing has the backlog by which the owner refuses a deletion, and does not count as a use.</summary>
+    private async Task<ChangeReview> ReviewTransientAsync(CallContext call, ProposedChange change)
+    {
+        QueuePage page = await admin.RunAsync(call, QueueOperations.List, new(Id: change.Name));
+        long? backlog = page.Queues is [var queue] ? queue.Backlog : null;
+        string contents = backlog is { } count ? $"has {CountText.Of(count, "message")}" : "may have messages";
+        return new([], [], InUse: page.Queues is [{ Consumers: > 0 }] ? "it has consumers" : null)
+        {
+            NeedsForce = change.ChecksContents && backlog != 0
+                ? $"it {contents}; discard them with the force option"
+                : null,
+        };
+    }
+
     private async Task<string?> CheckContentsAsync(CallContext call, ClusterImage image, ProposedChange change)
     {
         AdminException.ThrowIfFailed(authorizer.Denial(call, AclOperation.Delete, Resource.Group(change.Name)));
         TopicImage queue = image.FindTopic(change.Name)!;
-        DeadLetterScan? letters =
-            change.Kind == ProposedChange.Topic ? null : check.BeginScan(call, image, queue, force: false);
+        DeadLetterScan? letters = ScanOf(call, image, change);
         try
         {
             await check.RequireUnusedAsync(call with { IsAuthorized = true }, queue, letters, force: false);

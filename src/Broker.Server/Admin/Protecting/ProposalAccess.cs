@@ -19,6 +19,8 @@ internal sealed class ProposalAccess(CallContext call, Authorizer authorizer)
 
     private readonly Dictionary<string, bool> _seesPolicies = [];
 
+    private ClusterImage Image => authorizer.Image();
+
     public void Require(ProposedChange change)
     {
         if (change.Name.Length > MaxNameLength || change.Acl?.ResourceName?.Length > MaxNameLength
@@ -67,10 +69,16 @@ internal sealed class ProposalAccess(CallContext call, Authorizer authorizer)
     /// <summary>Whether the caller may learn the name of a resource that loses messages.</summary>
     public bool Sees(TopologyRecord resource) => resource switch
     {
-        QueueDeclaration { HoldsDelays: true } delays =>
-            SeesExchange(delays.VirtualHost, delays.Settings.DeadLetterExchange!),
+        QueueDeclaration { Kind.RoutesWhenDue: true } delays =>
+            SeesExchange(delays.VirtualHost, Image.QueueOf(delays).DeadLetterExchange!),
         QueueDeclaration queue => DefinitionListing.Sees(authorizer, call, queue),
         ExchangeDeclaration exchange => SeesExchange(exchange.VirtualHost, exchange.Name),
+        BindingDeclaration { VirtualHost: var host } it => SeesExchange(host, it.Source) && it.Kind switch
+        {
+            BindingKind.Exchange => SeesExchange(host, it.Destination),
+            BindingKind.Topic => authorizer.CanSeeTopic(call, it.Destination),
+            _ => Image.FindQueue(host, it.Destination)?.Address is { } queue && Sees(queue),
+        },
         _ => SeesPolicies(((PolicyDeclaration)resource).VirtualHost),
     };
 

@@ -126,7 +126,7 @@ internal static class ProposedRecords
         { Action: Configure } => draft.Configure(change.Name, ConfigsOf(change, owner)),
         { Action: Delete, Kind: Topic } => draft.DeleteTopic(change.Name),
         { Action: Delete, Kind: Queue } =>
-            draft.Image.FindTopic(change.Name) is { Settings.IsQueue: true } ? draft.DeleteTopic(change.Name) : [],
+            draft.Image.FindQueue(change.Name) is null ? [] : draft.DeleteTopic(change.Name),
         { Action: Delete, BindingDefinition: { } listed } when Of(change) is BindingDeclaration binding =>
             draft.Delete(binding with { Arguments = ExchangeAdmin.ArgumentsOf(draft.Image, listed) }),
         _ => Of(change) is not { } record ? [] : change.Action == Create ? draft.Declare(record) : draft.Delete(record),

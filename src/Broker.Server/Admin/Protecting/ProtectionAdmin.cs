@@ -80,28 +80,12 @@ internal sealed class ProtectionAdmin(
 
     /// <summary>A queue's dead-letter topic may belong to another team, and so may one with the default name.</summary>
     private (ErrorCode, string?)? DenialOfDeadLetters(
-        CallContext call, ClusterImage image, ProtectionChanged protection)
-    {
-        image = image with { Protections = ProtectedNames.None.Apply(protection) };
-        string namesake = protection.Name + QueueConfigs.DeadLetterSuffix;
-        IEnumerable<string> others =
-            from queue in image.Topics.Values
-            where queue.Settings.IsQueue && ProtectedNames.OfName(image, queue.Name).Any()
-            let target = DeadLetterReferences.TopicOf(image, queue.Name)
-            where target != "" && ProtectedNames.Extending(image, queue.Name, target) is not []
-            select target;
-        if (image.FindTopic(namesake) is not null && ProtectedNames.OfName(image, namesake).Any()
-            && DeadLetterReferences.TopicOf(image, protection.Name) != namesake)
-        {
-            others = others.Append(namesake);
-        }
-
-        return others
+        CallContext call, ClusterImage image, ProtectionChanged protection) =>
+        ProtectedNames.DeadLettersUnder(image, protection)
             .Select(name => authorizer.Denial(call, AclOperation.Alter, Resource.Topic(name), isNameKnown: false))
             .FirstOrDefault(each => each is not null) is var (code, message)
                 ? (code, $"A queue's protection also covers its dead-letter topic. {message}")
                 : null;
-    }
 
     /// <summary>A longer prefix or a topic within the prefix may belong to another team.</summary>
     private bool OwnsAll(CallContext call, string prefix)

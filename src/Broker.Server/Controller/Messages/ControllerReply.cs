@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Text.Json.Serialization;
 using Broker.Metadata;
 using Broker.Server.Controller.Balancing;
 
@@ -21,11 +22,26 @@ internal enum ControllerStatus
     RegisterFirst,
 }
 
+/// <summary>What a committed request waits for, the longest wait first. The numbers are sent to brokers.</summary>
+internal enum PeerWait
+{
+    /// <summary>Every broker has applied it or lost its <see cref="ImageLease"/>, and so uses no old rule.</summary>
+    Leases,
+
+    /// <summary>The connected brokers have applied it, so none serves by a deleted queue, old ACLs or limits.</summary>
+    Connected,
+    None,
+}
+
 /// <summary>The metadata leader's response.</summary>
 internal sealed record ControllerReply(ControllerStatus Status)
 {
     /// <summary>The caller waits until it has applied this metadata index, so that it sees its own change.</summary>
     public long Index { get; init; }
+
+    /// <summary>A metadata leader of 1.4.0 sends none, which means the longest.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public PeerWait Wait { get; init; }
 
     public Refusal? Refusal { get; init; }
 

@@ -10,14 +10,13 @@ using Broker.Server.Routing.Calls;
 using Broker.Server.Routing.Operations;
 using Broker.Server.Security;
 using Broker.Server.Services;
-using Broker.Server.Services.Protecting;
 
 namespace Broker.Server.Queues.Admin;
 
 /// <summary>Discards the jobs that no worker holds, of a share group or a queue in either store. Thread-safe.</summary>
 internal sealed class JobPurger(
     QueueNames names, JobTopics topics, ShareGroupService groups, ShareStates states, LeaderCalls leaders,
-    ProtectionGuard protection, AuditLog audit)
+    AuditLog audit)
 {
     public async Task<PurgeJobsResponse> PurgeAsync(CallContext call, PurgeJobsRequest request)
     {
@@ -48,9 +47,6 @@ internal sealed class JobPurger(
         if (request.Before < 0)
             throw new AdminException(ErrorCode.InvalidRequest, "The time of a purge must not be before 1970.");
 
-        if (Array.Exists(found, topic => topic.Name == group))
-            AdminException.ThrowIfFailed(await protection.CheckJobsAsync(call, "PurgeJobs", group));
-
         // The group of a dead-letter topic may not exist yet. Its state must not outlive its deletion.
         if (found is [{ Settings.IsQueue: false } letters] && letters.Name == group)
         {
@@ -59,8 +55,9 @@ internal sealed class JobPurger(
         }
 
         PartitionId[] partitions = [.. found.SelectMany(QueueContents.IdsOf)];
-        ShareStateResult[] results =
-            await states.PurgeAsync(group, partitions, request.Before, call.Timeout, AuditLog.Uncancelled);
+        ShareStateResult[] results = await states.PurgeAsync(call, group, partitions, request.Before);
+        if (Array.Find(results, each => each.Refusal is not null) is { Refusal: { } refusal })
+            throw new AdminException(ErrorCode.PolicyViolation, refusal.Message);
         long purged = results.Sum(each => each.Purged);
         int failed = Array.FindIndex(results, each => each.Error != ErrorCode.None);
         if (purged == 0 && found is [var watched] && watched.Name == group

@@ -16,11 +16,12 @@ internal sealed class QueueConfigurer(IClusterView cluster, ConfigAlteration con
     {
         string name = request.Name;
         AdminException.ThrowIfFailed(authorizer.Denial(call, AclOperation.AlterConfigs, Resource.Group(name)));
+        bool rejects = !request.ResetsOverflow;
         ConfigResource[] resources =
         [
             .. from each in request.Configs.OrderBy(config => config.Key, StringComparer.Ordinal)
-               let operation = each.Value is null ? ConfigOperation.Delete : ConfigOperation.Set
-               group new ConfigChange(each.Key, operation, each.Value)
+               let value = each.Value ?? (rejects && each.Key == QueueConfigs.Overflow ? QueuePolicies.Reject : null)
+               group new ConfigChange(each.Key, value is null ? ConfigOperation.Delete : ConfigOperation.Set, value)
                    by QueuePolicies.IsTopicConfig(each.Key) ? ConfigResource.Topic : ConfigResource.Group into changes
                select new ConfigResource(changes.Key, name, ReplacesAll: false, [.. changes]),
         ];
@@ -28,7 +29,7 @@ internal sealed class QueueConfigurer(IClusterView cluster, ConfigAlteration con
         // Both resources are validated first, so that a refusal changes nothing. That also updates the image.
         await AlterAsync(validateOnly: true);
         if (Array.Find(resources, each => each.Type == ConfigResource.Topic) is { } topic
-            && cluster.Image.FindTopic(name) is not { Settings.IsQueue: true })
+            && cluster.Image.FindQueue(name) is null)
         {
             throw new AdminException(
                 ErrorCode.InvalidConfig, $"Only a queue has '{topic.Changes[0].Name}', and '{name}' is not a queue.");

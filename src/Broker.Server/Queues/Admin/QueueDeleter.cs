@@ -11,7 +11,6 @@ using Broker.Server.Routing;
 using Broker.Server.Routing.Requests;
 using Broker.Server.Security;
 using Broker.Server.Services;
-using Broker.Server.Services.Protecting;
 
 namespace Broker.Server.Queues.Admin;
 

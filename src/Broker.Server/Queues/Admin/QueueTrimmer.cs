@@ -1,3 +1,4 @@
+using Broker.Metadata;
 using Broker.Model.Acls;
 using Broker.Protocol;
 using Broker.Protocol.Admin;
@@ -20,7 +21,7 @@ internal sealed class QueueTrimmer(IClusterView cluster, ShareStates states, Aut
         string name = request.Name;
         AdminException.ThrowIfFailed(authorizer.Denial(call, AclOperation.Delete, Resource.Topic(name)));
         await cluster.BarrierAsync(CatchUpTimeout, call.Cancellation);
-        if (cluster.Image.FindTopic(name) is not { Settings.IsQueue: true } queue)
+        if (cluster.Image.FindQueue(name)?.Topic is not { } queue)
             throw new AdminException(ErrorCode.UnknownTopicOrPartition, $"No queue is named '{name}'.");
 
         ShareStateResult[] results =

@@ -6,14 +6,12 @@ using Broker.Server.Controller;
 using Broker.Server.Groups.Share;
 using Broker.Server.Security;
 using Broker.Server.Services;
-using Broker.Server.Services.Protecting;
 
 namespace Broker.Server.Queues.Services;
 
 /// <summary>Describes, resets and deletes a share group's delivery state, on its coordinator. Thread-safe.</summary>
 internal sealed class ShareOffsetService(
-    IClusterView cluster, ShareGroupFinder finder, ShareStates states, ProtectionGuard protection,
-    Authorizer authorizer, AuditLog audit)
+    IClusterView cluster, ShareGroupFinder finder, ShareStates states, Authorizer authorizer, AuditLog audit)
 {
     /// <summary>As in Kafka, an unknown group, topic or partition is no error: it has no start offset.</summary>
     /// <param name="wanted">Null for all partitions of the group's topics that the caller may describe.</param>
@@ -52,14 +50,10 @@ internal sealed class ShareOffsetService(
             share => share.Using(parts.Where(part => part.IsOk).Select(part => part.Topic)),
             async share =>
             {
-                if (await SkipsJobsAsync(call, group, parts, OffsetOf)
-                    && await protection.CheckJobsAsync(call, "AlterShareGroupOffsets", group) is { } refusal)
-                {
-                    return new(share, refusal.Code, refusal.Message);
-                }
-
-                await RunAsync(parts, valid => states.ResetAsync(
-                    group, [.. valid.Select(part => (part.Id, OffsetOf(part)))], call.Timeout, AuditLog.Uncancelled));
+                await RunAsync(
+                    parts, valid => states.ResetAsync(call, group, valid.Select(part => (part.Id, OffsetOf(part)))));
+                if (RefusalIn(parts.Select(part => part.State), share) is { } refusal)
+                    return refusal;
                 Audit(call, "AlterShareGroupOffsets", group, parts, part => $"{part.Partition}={OffsetOf(part)}");
                 return new(share);
             }));
@@ -80,12 +74,11 @@ internal sealed class ShareOffsetService(
         if (AllFailed(parts))
             return new(ErrorCode.None, null, parts);
 
-        if (parts.Any(part => part.IsOk && part.Topic == group) && await CheckDeletionAsync(call, group) is { } refusal)
-            return new(refusal.Code, refusal.Message, []);
-
         ShareResult result = await WhileEmptyAsync(group, async share =>
         {
-            await RunAsync(parts, valid => states.DeleteAsync(group, IdsOf(valid), call.Timeout, AuditLog.Uncancelled));
+            await RunAsync(parts, valid => states.DeleteAsync(call, group, IdsOf(valid)));
+            if (RefusalIn(parts.Select(part => part.State), share) is { } refusal)
+                return refusal;
             Audit(call, "DeleteShareGroupOffsets", group, parts, part => $"{part.Partition}");
             IEnumerable<string> deleted = parts.GroupBy(part => part.Topic)
                 .Where(topic => topic.All(part => part.IsOk)).Select(topic => topic.Key);
@@ -97,26 +90,26 @@ internal sealed class ShareOffsetService(
     /// <summary>
     /// Deletes an empty group. Its state goes first, so a failed deletion can be repeated. The caller authorizes.
     /// </summary>
-    public Task<ShareResult> DeleteGroupAsync(string group, TimeSpan timeout) => WhileEmptyAsync(group, async share =>
+    public Task<ShareResult> DeleteGroupAsync(CallContext call, string group) => WhileEmptyAsync(group, async share =>
     {
         // State in a partition that this broker has not heard of yet would outlive the group.
-        if (!await cluster.BarrierAsync(timeout, AuditLog.Uncancelled))
+        if (!await cluster.BarrierAsync(call.Timeout, AuditLog.Uncancelled))
             return new(share, ErrorCode.CoordinatorNotAvailable);
 
         PartitionId[] partitions = [.. share.Topics.Select(name => cluster.Image.FindTopic(name)).OfType<TopicImage>()
             .SelectMany(topic => topic.Partitions.Select((_, index) => new PartitionId(topic.Id, index)))];
-        ShareStateResult[] results = await states.DeleteAsync(group, partitions, timeout, AuditLog.Uncancelled);
+        ShareStateResult[] results = await states.DeleteAsync(call, group, partitions);
 
         // An internal or just deleted topic is reported as unknown. It has no state.
         return results.All(result => result.Error is ErrorCode.None or ErrorCode.UnknownTopicOrPartition)
             ? new(new ShareGroup(group))
-            : new(share, ErrorCode.CoordinatorNotAvailable);
+            : RefusalIn(results, share) ?? new(share, ErrorCode.CoordinatorNotAvailable);
     });
 
-    /// <summary>Without its state, the group of a queue could start after the unfinished jobs.</summary>
-    public async ValueTask<(ErrorCode Code, string? Message)?> CheckDeletionAsync(CallContext call, string group) =>
-        cluster.Image.FindTopic(group) is { Settings.IsQueue: true }
-            ? await protection.CheckAsync(call, "DeleteShareGroupOffsets", group, "its state cannot be deleted")
+    /// <summary>A protection's refusal is the error of the whole request.</summary>
+    private static ShareResult? RefusalIn(IEnumerable<ShareStateResult> results, ShareGroup share) =>
+        results.FirstOrDefault(each => each.Refusal is not null) is { Refusal: { } refusal }
+            ? new(share, ErrorCode.PolicyViolation, refusal.Message)
             : null;
 
     private static ShareOffsets Outcome(ShareResult result, SharePartitionOffset[] parts) =>
@@ -140,25 +133,6 @@ internal sealed class ShareOffsetService(
 
     private Task<ShareResult> WhileEmptyAsync(string group, Func<ShareGroup, Task<ShareResult>> work) =>
         finder.CallAsync(group, coordinator => coordinator.WhileEmptyAsync(group, share => share, work));
-
-    /// <summary>Whether a reset may pass unfinished jobs in the group's own topic. True if in doubt.</summary>
-    private async Task<bool> SkipsJobsAsync(
-        CallContext call, string group, SharePartitionOffset[] parts, Func<SharePartitionOffset, long> offsetOf)
-    {
-        SharePartitionOffset[] own = Array.FindAll(parts, part => part.IsOk && part.Topic == group);
-        if (own is [] || !ProtectedNames.Covering(cluster.Image, group).Any())
-            return own is not [];
-
-        // A cutover sets the start offsets that the source has. Its user has Alter, and so could lift the protection.
-        if (cluster.Image.RunningCopyOf(own[0].Id.Topic) is not null
-            && CopyService.Denial(authorizer, call, group) is null)
-        {
-            return false;
-        }
-
-        ShareStateResult[] current = await states.DescribeAsync(group, IdsOf(own), call.Timeout, call.Cancellation);
-        return own.Zip(current).Any(each => offsetOf(each.First) > Math.Max(0, each.Second.StartOffset));
-    }
 
     // The topic may have just been created through another broker.
     private async Task AwaitTopicsAsync(CallContext call, IEnumerable<TopicPartition> wanted)

@@ -302,6 +302,50 @@ public sealed class ProtectionAdminTests
         Assert.Contains(review.Refusal!, refusal.Message);
     }
 
+    [Fact]
+    public async Task A_dry_run_lists_the_bindings_and_exchanges_that_go_with_a_deletion()
+    {
+        await using TestCluster cluster = await BudgetCluster.StartAsync(1);
+        await using BrokerClient client = await cluster.ConnectAsync(Token);
+        await client.Queues.CreateAsync("jobs", new() { Partitions = 1 }, Token);
+        await client.Exchanges.DeclareAsync(new("up", "fanout", AutoDelete: true), token: Token);
+        await client.Exchanges.DeclareAsync(new("down", "fanout"), token: Token);
+        await client.Exchanges.BindAsync(new("up", "down", "exchange"), token: Token);
+        await client.Exchanges.BindAsync(new("amq.fanout", "jobs.dlq", "topic"), token: Token);
+
+        var reviews = await client.Protections.ReviewAsync(
+            [new("delete", "exchange", "down"), new("delete", "queue", "jobs")], Token);
+
+        Assert.Equal(
+            [
+                "it also deletes 1 binding(s): 'up' to exchange 'down'", "it also deletes 1 exchange(s): 'up'",
+                "its jobs and its dead letters are deleted",
+                "it also deletes 1 binding(s): 'amq.fanout' to topic 'jobs.dlq'",
+            ],
+            reviews.SelectMany(each => each.Discards).Select(each => each.Description));
+        Assert.All(reviews.SelectMany(each => each.Discards), each => Assert.False(each.IsSideEffect));
+    }
+
+    [Fact]
+    public async Task A_dry_run_asks_for_force_exactly_when_the_deletion_of_a_transient_queue_does()
+    {
+        await using TestCluster cluster = await BudgetCluster.StartAsync(1);
+        await using BrokerClient client = await cluster.ConnectAsync(Token);
+        await client.Exchanges.DeclareQueueAsync(new("brief", Durable: false, AutoDelete: true), token: Token);
+        Assert.Null(await ReviewAsync());
+
+        await client.Exchanges.PublishAsync(new("", "brief"), validateOnly: false, Token);
+        Assert.Equal("it has 1 message; discard them with the force option", await ReviewAsync());
+        await Assert.ThrowsAnyAsync<RequestException>(() => client.Exchanges.DeleteQueueAsync("brief", token: Token));
+
+        await client.Queues.PurgeAsync("brief", token: Token);
+        Assert.Null(await ReviewAsync());
+        Assert.True(await client.Exchanges.DeleteQueueAsync("brief", token: Token));
+
+        async Task<string?> ReviewAsync() => (await client.Protections.ReviewAsync(
+            [new("delete", "declared-queue", "brief") { ChecksContents = true }], Token))[0].NeedsForce;
+    }
+
     private static Dictionary<string, string?> Set(string key, string value) => new() { [key] = value };
 
     /// <summary>A team's bytes are counted from the log's index, so each record is larger than its spacing.</summary>

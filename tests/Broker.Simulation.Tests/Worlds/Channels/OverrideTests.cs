@@ -28,8 +28,6 @@ public sealed class OverrideTests : IDisposable
         string limit, string argument, string config, string kept, string shown)
     {
         _client.Declare("q", true, (limit, 2), ("x-overflow", argument));
-
-        // The CLI, the SDK and the HTTP API send these, which is a deletion for 'reject'.
         Configure(Overflow, new QueuePolicies { Overflow = config }.ToConfigs()[Overflow]);
         _client.Do(channel => channel.SelectConfirms());
         foreach ((int index, string body) in "a b c d".Split(' ').Index())
@@ -41,6 +39,20 @@ public sealed class OverrideTests : IDisposable
         Assert.Equal(config == "reject" ? 2 : 4, _client.Confirmed.Values.Count(isAck => isAck));
         Assert.Equal(kept, _client.Drain("q"));
         Assert.Equal($"{shown} config", Shown("overflow"));
+    }
+
+    [Theory]
+    [InlineData(true, "drop-head argument")]
+    [InlineData(false, "reject-publish config")]
+    public void Deleting_the_overflow_config_returns_to_the_argument_unless_an_old_client_means_reject(
+        bool isNew, string shown)
+    {
+        _client.Declare("q", true, ("x-max-length", 2), ("x-overflow", "drop-head"));
+        Configure(Overflow, "reject");
+
+        Configure(Overflow, null, isNew);
+
+        Assert.Equal(shown, Shown("overflow"));
     }
 
     [Fact]
@@ -99,8 +111,8 @@ public sealed class OverrideTests : IDisposable
         _client.Expect("a");
     }
 
-    private void Configure(string key, string? value) => _world.Finish(_world.Start(
-        _client.Id, QueueOperations.Configure, new("q", new Dictionary<string, string?> { [key] = value })));
+    private void Configure(string key, string? value, bool isNew = true) => _world.Finish(_world.Start(
+        _client.Id, QueueOperations.Configure, new("q", new Dictionary<string, string?> { [key] = value }, isNew)));
 
     private string Shown(string name)
     {

@@ -135,7 +135,7 @@ public sealed class BacklogPolicyTests
 
         world.Wait(0.3);
         ShareStateResult purge =
-            Call(world, states => states.PurgeAsync("jobs", [new(world.Queue.Id, 0)], null, Caller.Timeout, default));
+            Call(world, states => states.PurgeAsync(Caller, "jobs", [new(world.Queue.Id, 0)], before: null));
         Assert.Equal(5, purge.Purged);
         world.Send("next broker-group-id=x");
         world.Wait(3);
@@ -161,8 +161,8 @@ public sealed class BacklogPolicyTests
         Assert.True(world.Warns("dead_letters_blocked"));
 
         Call(world, states => start is { } offset
-            ? states.ResetAsync("jobs", [(new(world.Queue.Id, 0), offset)], Caller.Timeout, default)
-            : states.DeleteAsync("jobs", [new(world.Queue.Id, 0)], Caller.Timeout, default));
+            ? states.ResetAsync(Caller, "jobs", [(new(world.Queue.Id, 0), offset)])
+            : states.DeleteAsync(Caller, "jobs", [new(world.Queue.Id, 0)]));
         world.EndLeader(isPlanned: true);
         Configure(world, ConfigResource.Topic, "jobs.dlq", QueueConfigs.MaxBacklogBytes, "-1");
         world.Wait(5);

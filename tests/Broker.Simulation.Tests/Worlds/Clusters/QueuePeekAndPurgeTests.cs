@@ -130,8 +130,7 @@ public sealed class QueuePeekAndPurgeTests : IDisposable
         _world.Work(_entry, _queue, Settlement.Reject);
         Destination letters = DeadLetterTopic();
         ShareStates states = _world.World.Seat(_entry).Node!.Services!.ShareStates!;
-        TimeSpan timeout = Caller.Timeout;
-        _world.Run(_entry, () => states.ResetAsync(letters.Name, [(new(letters.Id, 0), 1)], timeout, default));
+        _world.Run(_entry, () => states.ResetAsync(Caller, letters.Name, [(new(letters.Id, 0), 1)]));
         Send(0, "b");
         _world.Work(_entry, _queue, Settlement.Reject);
 

@@ -4,7 +4,6 @@ using Broker.Protocol;
 using Broker.Protocol.Admin.Health;
 using Broker.Protocol.Admin.Protecting;
 using Broker.Server.Controller;
-using Broker.Server.Controller.Messages;
 using Broker.Server.Services.Configs;
 using Xunit;
 
@@ -75,18 +74,6 @@ public sealed class RuleChangeTests
         }
 
         Assert.Equal(fault == "none" ? [] : [cluster.Victim], cluster.ListUnconfirmed());
-    }
-
-    [Fact]
-    public void Policies_are_rules_but_the_configs_of_a_new_queue_replace_none()
-    {
-        CreateTopics create = new([new(Name, TopicId.Empty, 1, 3, [], [])], ValidateOnly: false);
-
-        Assert.False(PeerWaits.ChangesRules(new AtomicChange([Configure(Name), create])));
-        Assert.True(PeerWaits.ChangesRules(new AtomicChange([Configure("other"), create])));
-        Assert.True(PeerWaits.ChangesRules(new AtomicChange([new ChangePolicies([])])));
-
-        static AlterGroupConfigs Configure(string group) => new(new(group, true, [], default!), ValidateOnly: false);
     }
 
     private sealed class Cluster : IDisposable
