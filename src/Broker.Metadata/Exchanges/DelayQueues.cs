@@ -55,7 +55,7 @@ internal static class DelayQueues
 
     /// <summary>The name from which a queue's topic is derived. That of the exchange keeps it in its team.</summary>
     public static string TopicStemOf(QueueDeclaration queue) =>
-        queue.HoldsDelays ? $"{queue.Settings.DeadLetterExchange}.delayed" : queue.Name;
+        queue.Kind.RoutesWhenDue ? $"{queue.Settings.DeadLetterExchange}.delayed" : queue.Name;
 
     /// <summary>In milliseconds. Null for a message that is routed at once, as with RabbitMQ's plugin.</summary>
     public static long? DelayOf(FieldTable headers)

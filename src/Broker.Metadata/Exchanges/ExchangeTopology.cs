@@ -220,7 +220,8 @@ internal sealed record ExchangeTopology
     }
 
     internal ExchangeTopology RemoveTransient(Func<QueueDeclaration, bool> isLost) => QueuesById.Values
-        .Where(queue => queue.IsTransient && isLost(queue)).Aggregate(this, (all, queue) => all.RemoveTarget(queue.Id));
+        .Where(queue => queue.Kind.IsInMemory && isLost(queue))
+        .Aggregate(this, (all, queue) => all.RemoveTarget(queue.Id));
 
     /// <summary>Keeps the auto-delete exchanges, which no client could declare again without the quorum.</summary>
     internal ExchangeTopology WithoutQueuesOf(BrokerId[] owners) => QueuesById.Values
@@ -302,7 +303,7 @@ internal sealed record ExchangeTopology
 
     private ExchangeTopology TrackTransient(QueueDeclaration queue, bool exists)
     {
-        if (!queue.IsTransient)
+        if (!queue.Kind.IsInMemory)
             return this;
         ImmutableList<TopicId> ids = TransientsByTopic.GetValueOrDefault(queue.Topic, []);
         ids = exists ? ids.Add(queue.Id) : ids.Remove(queue.Id);
@@ -318,7 +319,7 @@ internal sealed record ExchangeTopology
             ? TrackOrphan(queue)
             : this;
 
-    private ExchangeTopology TrackOrphan(QueueDeclaration queue) => !queue.HoldsDelays ? this : this with
+    private ExchangeTopology TrackOrphan(QueueDeclaration queue) => !queue.Kind.RoutesWhenDue ? this : this with
     {
         OrphanedQueues = FindExchange(queue.VirtualHost, queue.Settings.DeadLetterExchange!)
             is { Declaration.Type: ExchangeDeclaration.Delayed }

@@ -73,7 +73,7 @@ internal sealed record QueueDeclaration(
     /// <summary>As in RabbitMQ, a queue that cannot be a quorum queue is classic whatever the default.</summary>
     [IgnoreMember]
     internal bool TakesDefaultType =>
-        IsDurable && !IsAutoDelete && !HoldsDelays && Settings[QueueArguments.TypeArgument].IsMissing;
+        IsDurable && !IsAutoDelete && !this.Kind.RoutesWhenDue && Settings[QueueArguments.TypeArgument].IsMissing;
 
     /// <summary>The policy that has set its dead-letter exchange; null if none has.</summary>
     [IgnoreMember]

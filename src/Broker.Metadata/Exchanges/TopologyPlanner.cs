@@ -82,7 +82,7 @@ internal static class TopologyPlanner
         // Until this record, the queue's own new topic looks like a native queue.
         if (image.FindDeclaration(queue.VirtualHost, queue.Name) is { } other && other.Id != queue.Id)
             return new(RefusalReason.TopicAlreadyExists, $"{queue} was declared concurrently; try again");
-        if (!queue.IsTransient)
+        if (queue.Kind.OwnsTopic)
             return image.FindTopic(queue.Id) is null ? Missing($"{queue}") : null;
         return image.IsAlive(queue.Owner) && image.Brokers[queue.Owner].Process == queue.Process
             ? null

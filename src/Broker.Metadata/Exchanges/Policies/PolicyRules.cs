@@ -104,7 +104,7 @@ internal static class PolicyRules
     {
         ExchangeDeclaration exchange => policy.ApplyTo is All or Exchanges && exchange.Name != ""
             && PolicyPattern.Matches(policy.Pattern, exchange.Name),
-        QueueDeclaration queue => PolicyPattern.Matches(policy.Pattern, queue.Name) && !queue.HoldsDelays
+        QueueDeclaration queue => PolicyPattern.Matches(policy.Pattern, queue.Name) && !queue.Kind.RoutesWhenDue
             && queue.Policy[ExemptArgument].IsMissing && queue.Settings.Type is var type
             && (policy.ApplyTo is All or "queues" || policy.ApplyTo == $"{type}_queues")
             && policy.Definition.Fields.All(each => (TypeOf(each.Name) ?? type) == type),
