@@ -109,11 +109,10 @@ internal sealed class ChangeDraft(ClusterImage origin)
             return [];
         }
 
-        Dictionary<string, string?> configs = new() { [ShareConfigTable.DeadLetterTopic] = "" };
-        foreach ((_, string config, string value) in queue.Settings.ToConfigs())
-            configs[config] = value;
-        TopicId id = CreateTopic(name, isQueue: true);
-        return [.. Configure(name, configs), .. Change(queue with { Id = id, Topic = name })];
+        queue = queue with { Id = CreateTopic(name, isQueue: true), Topic = name };
+        var configs = Image.QueueOf(queue).ImpliedConfigs.ToDictionary(each => each.Key, string? (each) => each.Value);
+        configs[ShareConfigTable.DeadLetterTopic] = "";
+        return [.. Configure(name, configs), .. Change(queue)];
     }
 
     private TopicId ProvideTarget(BindingDeclaration binding)

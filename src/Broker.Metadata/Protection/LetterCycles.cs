@@ -11,22 +11,26 @@ namespace Broker.Metadata;
 internal sealed class LetterCycles(Func<TopicId, Routes?> forwards, RouteBudget budget)
 {
     private readonly Dictionary<Routes, bool> _leadsOut = [];
+    private readonly Dictionary<TopicId, Routes?> _forwards = [];
 
     /// <summary>False if some messages that reach this queue can then reach only queues that are in a cycle.</summary>
     public bool Keeps(TopicId target)
     {
-        if (forwards(target) is not { } start)
+        if (ForwardsOf(target) is not { } start)
             return true;
 
         // Not recursive, because a cycle can have any length. Routes count as cyclic until they are shown to lead out.
         List<Routes> open = _leadsOut.TryAdd(start, false) ? [start] : [];
         for (int i = 0; i < open.Count; i++)
-            open.AddRange(open[i].Targets.Select(forwards).OfType<Routes>().Where(at => _leadsOut.TryAdd(at, false)));
+            open.AddRange(open[i].Targets.Select(ForwardsOf).OfType<Routes>().Where(at => _leadsOut.TryAdd(at, false)));
         open.Reverse();
         for (bool hasChanged = open.Count > 0; hasChanged && budget.TrySpend(open.Count);)
             hasChanged = open.RemoveAll(each => _leadsOut[each] = LeadsOut(each)) > 0;
         return _leadsOut[start];
     }
+
+    private Routes? ForwardsOf(TopicId id) =>
+        _forwards.TryGetValue(id, out Routes? known) ? known : _forwards[id] = forwards(id);
 
     private bool LeadsOut(Routes routes) => !routes.TargetsOfUnroutedIn(routes, _ => true, Keeps).Any();
 }

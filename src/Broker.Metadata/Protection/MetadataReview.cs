@@ -7,23 +7,15 @@ namespace Broker.Metadata;
 /// 0142). The controller refuses by its result, and dry runs report it. It looks only at what the records touch. Pure,
 /// and not thread-safe.
 /// </summary>
-internal sealed class MetadataReview
+/// <param name="isProtectedOnly">Skips the losses that no protection can forbid.</param>
+internal sealed class MetadataReview(
+    ClusterImage before, ClusterImage after, ReviewContext context, bool isProtectedOnly = false)
 {
-    private readonly ClusterImage _before;
-    private readonly ClusterImage _after;
-    private readonly ReviewContext _context;
-    private readonly bool _isProtectedOnly;
-    private readonly RuleReview _rules;
-    private readonly RouteReview _routes;
     private readonly Dictionary<ReviewSubject, (Loss[] Losses, Refusal? Refusal)> _found = [];
 
-    /// <param name="isProtectedOnly">Skips the losses that no protection can forbid.</param>
-    public MetadataReview(ClusterImage before, ClusterImage after, ReviewContext context, bool isProtectedOnly = false)
-    {
-        (_before, _after, _context, _isProtectedOnly) = (before, after, context, isProtectedOnly);
-        _routes = new(before, after, isProtectedOnly);
-        _rules = new(before, after, context, _routes);
-    }
+    private RouteReview Routes => field ??= new(before, after, isProtectedOnly);
+
+    private RuleReview Rules => field ??= new(before, after, context, Routes);
 
     /// <summary>The error for records that would make a protected resource lose data; otherwise null.</summary>
     public static Refusal? Refuse(ClusterImage image, IReadOnlyList<MetadataRecord> records, ReviewContext context) =>
@@ -39,7 +31,7 @@ internal sealed class MetadataReview
         .Select(DataLoss.OfBinding).Concat(SubjectsOf(records).SelectMany(subject => Find(subject).Losses));
 
     public Refusal? RefusalOf(IEnumerable<MetadataRecord> records) =>
-        SubjectsOf(records.Where(each => IsRefusable(each, _before, _context)))
+        SubjectsOf(records.Where(each => IsRefusable(each, before, context)))
             .Select(subject => Find(subject).Refusal).FirstOrDefault(each => each is not null);
 
     /// <summary>A queue that ends with its clients or by its expiry is deleted whatever depends on it.</summary>
@@ -53,15 +45,15 @@ internal sealed class MetadataReview
     };
 
     private IEnumerable<ReviewSubject> SubjectsOf(IEnumerable<MetadataRecord> records) =>
-        records.SelectMany(record => ReviewSubject.Of(record, _before)).Distinct();
+        records.SelectMany(record => ReviewSubject.Of(record, before)).Distinct();
 
     private (Loss[] Losses, Refusal? Refusal) Find(ReviewSubject subject)
     {
         if (_found.TryGetValue(subject, out var known))
             return known;
         if (subject.Kind == SubjectKind.Defaults)
-            return _found[subject] = ([], _rules.RefuseDefaults());
-        if (_isProtectedOnly && subject.Kind != SubjectKind.Exchange
+            return _found[subject] = ([], Rules.RefuseDefaults());
+        if (isProtectedOnly && subject.Kind != SubjectKind.Exchange
             && !(subject.Kind == SubjectKind.Name && IsProtected(subject.Name)))
         {
             return ([], null);
@@ -70,25 +62,24 @@ internal sealed class MetadataReview
         Loss[] losses = [.. LossesOf(subject)];
         Refusal? refusal = losses.Select(each => each.Refusal).FirstOrDefault(each => each is not null)
             ?? (subject is { Kind: SubjectKind.Name, Name: var name }
-                ? _rules.RefuseDeadLetterTopic(name) ?? _rules.RefuseNameStrategy(name)
+                ? Rules.RefuseDeadLetterTopic(name) ?? Rules.RefuseNameStrategy(name)
                 : null);
         return _found[subject] = (losses, refusal);
     }
 
     private bool IsProtected(string name) =>
-        ProtectedNames.Covering(_before, name).Any() || ProtectedNames.OfName(_after, name).Any();
+        ProtectedNames.Covering(before, name).Any() || ProtectedNames.OfName(after, name).Any();
 
     private IEnumerable<Loss> LossesOf(ReviewSubject subject) => subject.Kind switch
     {
-        SubjectKind.Name =>
-            _rules.LossesOf(subject.Name).Concat(_routes.OfDeadLetters(_after.FindQueue(subject.Name))),
-        SubjectKind.Exchange => _routes.Through(subject.Host, subject.Name),
-        SubjectKind.TransientQueue => _rules.LossesOfTransient(subject.Host, subject.Name)
-            .Concat(_routes.OfDeadLetters(_after.FindQueue(subject.Host, subject.Name))),
-        SubjectKind.NamedQueue => _routes.ToQueue(subject.Host, subject.Name),
-        SubjectKind.Alternate => _routes.OfUnroutable(subject.Host, subject.Name),
+        SubjectKind.Name => Rules.LossesOf(subject.Name).Concat(Routes.OfDeadLetters(after.FindQueue(subject.Name))),
+        SubjectKind.Exchange => Routes.Through(subject.Host, subject.Name),
+        SubjectKind.TransientQueue => Rules.LossesOfTransient(subject.Host, subject.Name)
+            .Concat(Routes.OfDeadLetters(after.FindQueue(subject.Host, subject.Name))),
+        SubjectKind.NamedQueue => Routes.ToQueue(subject.Host, subject.Name),
+        SubjectKind.Alternate => Routes.OfUnroutable(subject.Host, subject.Name),
         SubjectKind.Policy or SubjectKind.OperatorPolicy =>
-            _routes.OfPolicy(new(subject.Host, subject.Name, subject.Kind == SubjectKind.OperatorPolicy)),
+            Routes.OfPolicy(new(subject.Host, subject.Name, subject.Kind == SubjectKind.OperatorPolicy)),
         SubjectKind.Defaults or SubjectKind.Safeguards or SubjectKind.Admission => [],
     };
 }

@@ -97,9 +97,9 @@ internal sealed class RouteReview(ClusterImage before, ClusterImage after, bool 
         IsOfMissingExchange = true,
     };
 
-    private Loss Dropped(string messages, TopologyRecord sender, Routes left, bool isCut) => new(_budget.IsSpent
-        ? $"{messages} of {sender} may be dropped: there are too many routes to review"
-        : $"{(left.IsEmpty ? "the" : "some")} {messages} of {sender} are dropped")
+    private Loss Dropped(string messages, TopologyRecord sender, Routes left, bool isCut, string how = "") => new(
+        _budget.IsSpent ? $"{messages} of {sender} may be dropped: there are too many routes to review"
+        : $"{(left.IsEmpty ? "the" : "some")} {messages} of {sender} are dropped{how}")
     {
         Resource = sender,
         IsOfRoute = true,
@@ -111,17 +111,11 @@ internal sealed class RouteReview(ClusterImage before, ClusterImage after, bool 
         if (!queue.Rules.UsesDeadLetterExchange || queue.KeepsUnrouted)
             return [];
         (QueueImage? old, Routes later) = (before.FindQueue(queue.Id), RoutesOf(after, queue));
-        bool isCut = Loses(sender: null);
-        if (!isCut && Loses(queue.Id))
-        {
-            Loss loss = Dropped("dead letters", queue.Declaration!, later, isCut: true);
-            return [loss with { Description = $"{loss.Description}, or blocked, in a cycle" }];
-        }
-
-        return isCut
-            || IsNewlyMissing(queue.Declaration!.VirtualHost, old?.DeadLetterExchange, queue.DeadLetterExchange!)
-                ? [Dropped("dead letters", queue.Declaration!, later, isCut)]
-                : [];
+        (QueueDeclaration own, bool isCut) = (queue.Declaration!, Loses(sender: null));
+        return !isCut && Loses(queue.Id) ? [Dropped("dead letters", own, later, true, ", or blocked, in a cycle")]
+            : isCut || IsNewlyMissing(own.VirtualHost, old?.DeadLetterExchange, queue.DeadLetterExchange!)
+                ? [Dropped("dead letters", own, later, isCut)]
+            : [];
 
         bool Loses(TopicId? sender) => old?.Rules switch
         {

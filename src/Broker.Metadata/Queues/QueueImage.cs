@@ -135,14 +135,14 @@ internal sealed class QueueImage
     /// <summary>That of its <see cref="Rules"/>, for the path of every write, which cannot resolve them all.</summary>
     public ShareOrdering Ordering => Kind.IsInMemory ? default : RuleResolver.OrderingOf(_image.ConfigsOfGroup(Name));
 
+    /// <summary>The values that its arguments and policies give its configs, unless those are overridden.</summary>
+    public IReadOnlyDictionary<string, string> ImpliedConfigs => Resolver.Implied;
+
     private RuleResolver Resolver => field ??= new(_image, this);
 
     /// <summary>The group whose default dead-letter topic has this name, or null. Neither need exist.</summary>
     public static string? SenderByName(string topic) =>
         DeadLetterTopics.IsDefaultName(topic) ? topic[..^QueueConfigs.DeadLetterSuffix.Length] : null;
-
-    /// <summary>The value that its arguments and policies give a config; null for none.</summary>
-    public string? ImpliedValueOf(string config) => Resolver.ImpliedValueOf(config);
 
     public QueueRules RulesWith(QueueRules defaults, IReadOnlyList<ShareConfigBounds> bounds) =>
         Resolver.Resolve(defaults, bounds);

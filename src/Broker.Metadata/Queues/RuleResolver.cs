@@ -64,7 +64,7 @@ internal sealed class RuleResolver
 
     private QueueArguments Arguments => _declared?.Settings ?? default;
 
-    private Dictionary<string, string> Implied =>
+    public Dictionary<string, string> Implied =>
         field ??= Arguments.ToConfigs().ToDictionary(each => each.Config, each => each.Value);
 
     public static RuleResolver For(ClusterImage image, QueueDeclaration queue) => new(image, image.QueueOf(queue));
@@ -210,7 +210,7 @@ internal sealed class RuleResolver
         AutoDeletes = queue.IsAutoDelete,
     };
 
-    public string? ImpliedValueOf(string config) => _declared is null ? null : Implied.GetValueOrDefault(config);
+    private string? ImpliedValueOf(string config) => _declared is null ? null : Implied.GetValueOrDefault(config);
 
     private bool IsFixed(string config) => _kind.RoutesWhenDue && DelayQueues.IsFixed(config);
 

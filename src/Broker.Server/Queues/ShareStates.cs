@@ -67,8 +67,10 @@ internal sealed class ShareStates(
 
     /// <summary>Finishes all records that are not locked, held or pending dead letters.</summary>
     /// <param name="before">Ends at the first record with at least this timestamp.</param>
-    public Task<ShareStateResult[]> PurgeAsync(CallContext call, string group, PartitionId[] ids, long? before) =>
-        RemoveAsync(call, group, [.. ids.Select(id => (id, new Purge(before)))]);
+    /// <param name="prepare">Runs first, unless a protection refuses the purge.</param>
+    public Task<ShareStateResult[]> PurgeAsync(
+        CallContext call, string group, PartitionId[] ids, long? before, Func<Task>? prepare = null) =>
+        RemoveAsync(call, group, [.. ids.Select(id => (id, new Purge(before)))], prepare);
 
     /// <summary>Deletes the records of a queue that precede its first unfinished job.</summary>
     public Task<ShareStateResult[]> TrimAsync(
@@ -171,10 +173,13 @@ internal sealed class ShareStates(
     };
 
     /// <summary>The sender checks too, so that a refusal changes no partition. A leader of 1.4.0 never does.</summary>
-    private async Task<ShareStateResult[]> RemoveAsync(CallContext call, string group, Step[] steps)
+    private async Task<ShareStateResult[]> RemoveAsync(
+        CallContext call, string group, Step[] steps, Func<Task>? prepare = null)
     {
-        ShareStateResult[] results = await RefuseAsync(call, group, steps)
-            ?? await RouteAsync(group, steps, call.Timeout, AuditLog.Uncancelled);
+        ShareStateResult[]? results = await RefuseAsync(call, group, steps);
+        if (results is null && prepare is not null)
+            await prepare();
+        results ??= await RouteAsync(group, steps, call.Timeout, AuditLog.Uncancelled);
         if (Array.Find(results, each => each.Refusal is not null)?.Refusal is not { } refusal)
             return results;
         refusal = refusal with { Message = protection.Deny(call, $"{RemovalOf(steps)}", group, refusal).Message! };

@@ -22,7 +22,7 @@ internal sealed class JobPurger(
     {
         QueueImage queue = await names.FindAsync(call, request.Group);
         if (!queue.Kind.IsInMemory)
-            return await PurgeTopicsAsync(call, queue.Name, request);
+            return await PurgeTopicsAsync(call, queue, request);
         names.RequireRead(call, queue);
         JobTopics.RequireNone(queue, request.Group, request.Topic);
         QueueDeclaration transient = queue.Declaration!;
@@ -41,21 +41,15 @@ internal sealed class JobPurger(
         return new(purged);
     }
 
-    private async Task<PurgeJobsResponse> PurgeTopicsAsync(CallContext call, string group, PurgeJobsRequest request)
+    private async Task<PurgeJobsResponse> PurgeTopicsAsync(CallContext call, QueueImage queue, PurgeJobsRequest request)
     {
+        string group = queue.Name;
         TopicImage[] found = await topics.FindAsync(call, AclOperation.Read, group, request.Topic);
         if (request.Before < 0)
             throw new AdminException(ErrorCode.InvalidRequest, "The time of a purge must not be before 1970.");
 
-        // The group of a dead-letter topic may not exist yet. Its state must not outlive its deletion.
-        if (found is [{ Settings.IsQueue: false } letters] && letters.Name == group)
-        {
-            (ErrorCode code, string? message) = await groups.RegisterAsync(call, group, letters.Name);
-            AdminException.ThrowIfFailed(code, message);
-        }
-
         PartitionId[] partitions = [.. found.SelectMany(QueueContents.IdsOf)];
-        ShareStateResult[] results = await states.PurgeAsync(call, group, partitions, request.Before);
+        ShareStateResult[] results = await states.PurgeAsync(call, group, partitions, request.Before, RegisterAsync);
         if (Array.Find(results, each => each.Refusal is not null) is { Refusal: { } refusal })
             throw new AdminException(ErrorCode.PolicyViolation, refusal.Message);
         long purged = results.Sum(each => each.Purged);
@@ -81,5 +75,14 @@ internal sealed class JobPurger(
             $"{purged} job(s) were purged, but {name}-{partitions[failed].Index} did not confirm its purge "
             + $"({ErrorText.NameOf(results[failed].Error)}). Purge again; to keep jobs with later timestamps, "
             + "give the time of this attempt (--before).");
+
+        // The group of a dead-letter topic may not exist yet. Its state must not outlive its deletion.
+        async Task RegisterAsync()
+        {
+            if (queue.Kind.OwnsTopic || found is not [var letters] || letters.Name != group)
+                return;
+            (ErrorCode code, string? message) = await groups.RegisterAsync(call, group, group);
+            AdminException.ThrowIfFailed(code, message);
+        }
     }
 }

@@ -66,6 +66,7 @@ public sealed class ProtectionAdminTests
             Assert.Equal((index, ErrorCode.PolicyViolation), (index, refusal?.Code));
         }
 
+        Assert.DoesNotContain((await client.Queues.ListAsync(Token)).Groups, each => each.Id == "red.jobs.dlq");
         await ResetAsync(StartPosition.Earliest);
         await client.Admin.AlterTopicConfigsAsync("red.log", Set("retention.ms", "-1"), [], Token);
         await client.Admin.DeleteTopicAsync("blue.log", Token);
