@@ -6,13 +6,13 @@ namespace Broker.Raft;
 // those of the group. This changes no term, vote or log, so it can affect only liveness.
 //
 //   1. An idle leader sends each caught-up follower its commit index once more, in a sleep notice. That follower is
-//      then quiet: it gets no heartbeats, and counts as heard.
+//      then asleep: it gets no heartbeats, and counts as heard.
 //   2. An idle follower with that log relies on the leader: its election timer stops. Any other responds with Wake.
-//   3. A replica sleeps, without ticks, while it relies on its leader, or while all its online followers are quiet and
+//   3. A replica sleeps, without ticks, while it relies on its leader, or while all its online followers are asleep and
 //      complete a majority.
 //   4. An append or an ordinary heartbeat ends the reliance. A follower that ends it by itself sends Wake.
 //   5. After Wake, or any other sign of trouble, the follower gets heartbeats. Until it acknowledges an append, it also
-//      gets a numbered offer instead of a notice, and is quiet only once it has accepted that.
+//      gets a numbered offer instead of a notice, and is asleep only once it has accepted that.
 //   6. A caught-up follower that gets neither a notice nor a heartbeat sends Wake after half an election timeout.
 //   7. A leader that has sent a notice or an offer in its term sends Wake to all followers when it steps down.
 //
@@ -30,7 +30,7 @@ internal sealed partial class RaftCore
     /// <summary>Whether the owner calls <see cref="TrySleep(bool)"/>. The metadata quorum never does.</summary>
     internal bool MayHibernate { get; private set; }
 
-    private bool IsQuiescent => Options.SleepTicks > 0 && !Abstains && !AppendsRefused && HardStateIsDurable
+    private bool MaySleep => Options.SleepTicks > 0 && !Abstains && !AppendsRefused && HardStateIsDurable
         && CommitIndex == Log.LastIndex && PersistedIndex == Log.LastIndex
         && Configuration is { IsJoint: false, Learners.IsEmpty: true } && Configuration.IsVoter(Self);
 
@@ -44,11 +44,11 @@ internal sealed partial class RaftCore
     public bool TrySleep(bool isIdle, bool needsTicks)
     {
         MayHibernate = true;
-        return IsAsleep = IsAsleep || (_role.TrySleep(isIdle && IsQuiescent) && !needsTicks);
+        return IsAsleep = IsAsleep || (_role.TrySleep(isIdle && MaySleep) && !needsTicks);
     }
 
     /// <summary>Wakes the replica because the owner needs ticks again. Its peers keep hibernating.</summary>
-    public void Rouse() => IsAsleep = false;
+    public void WakeLocally() => IsAsleep = false;
 
     /// <summary>Frees the buffers that a hibernating replica does not need.</summary>
     public void TrimExcess() => _outbox.TrimExcess();
@@ -74,6 +74,6 @@ internal sealed partial class RaftCore
     private void Wake()
     {
         IsAsleep = false;
-        _role.Interrupt();
+        _role.Wake();
     }
 }

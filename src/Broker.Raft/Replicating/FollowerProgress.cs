@@ -93,22 +93,22 @@ internal sealed class FollowerProgress
     /// <summary>The latest heartbeat round that the follower acknowledged while not abstaining (§6.4).</summary>
     public ulong ReadRound { get; set; }
 
-    /// <summary>
-    /// Whether the follower gets no heartbeats, because it is caught up and its broker's heartbeats stand in for it.
-    /// </summary>
-    public bool IsQuiet { get; private set; }
+    public SleepState Sleep { get; private set; }
 
-    /// <summary>Whether <see cref="HeardAt"/> comes from its broker's heartbeats, and not from a response.</summary>
+    /// <summary>The round of the latest sleep offer.</summary>
+    public ulong OfferRound { get; private set; }
+
+    /// <summary>
+    /// Whether <see cref="HeardAt"/> comes from its broker's heartbeats. That holds until the follower next responds,
+    /// in any <see cref="SleepState"/>.
+    /// </summary>
     public bool IsPresumedHeard { get; private set; }
 
-    /// <summary>Whether the follower has shown a sign of trouble since it last acknowledged an append.</summary>
+    /// <summary>
+    /// Whether the follower has shown a sign of trouble since it last acknowledged an append. That outlasts sleeping
+    /// and waking.
+    /// </summary>
     public bool MustAccept { get; private set; }
-
-    /// <summary>The round of the sleep offer that the follower has yet to accept, or 0 if there is none.</summary>
-    public ulong OfferRound { get; set; }
-
-    /// <summary>Whether the leader may hibernate without the follower. Updated only while the leader is idle.</summary>
-    public bool IsOffline { get; set; }
 
     public bool CanSend => State switch
     {
@@ -152,19 +152,30 @@ internal sealed class FollowerProgress
         LacksTailOnly = reply.LacksTailOnly;
     }
 
-    public void BecomeQuiet(long now)
+    public void OfferSleep(ulong round) => (Sleep, OfferRound) = (SleepState.Offered, round);
+
+    public void FallAsleep(long now)
     {
-        (IsQuiet, OfferRound) = (true, 0);
+        Sleep = SleepState.Asleep;
         PresumeHeard(now);
     }
 
-    public void ResumeHeartbeats() => (IsQuiet, OfferRound) = (false, 0);
+    /// <summary>Resumes the heartbeats and withdraws an offer. An offline follower stays offline.</summary>
+    public void Wake() => Sleep = Sleep == SleepState.Offline ? Sleep : SleepState.Awake;
 
-    /// <summary>Resumes the heartbeats until the follower has confirmed that it may hibernate.</summary>
+    /// <summary>Wakes the follower until it has confirmed that it may sleep.</summary>
     public void Doubt()
     {
-        ResumeHeartbeats();
+        Wake();
         MustAccept = true;
+    }
+
+    public void SetOffline(bool isOffline)
+    {
+        if (isOffline)
+            (Sleep, MustAccept) = (SleepState.Offline, true);
+        else if (Sleep == SleepState.Offline)
+            Sleep = SleepState.Awake;
     }
 
     public void PresumeHeard(long now)
@@ -183,7 +194,7 @@ internal sealed class FollowerProgress
 
     public void BackdateIfOffline(long heardAt)
     {
-        if (IsOffline)
+        if (Sleep == SleepState.Offline)
             HeardAt = Math.Min(HeardAt, heardAt);
     }
 

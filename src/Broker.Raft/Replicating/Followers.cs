@@ -22,7 +22,7 @@ internal sealed class Followers
 
     public bool AreAllReplicating => Array.TrueForAll(_all, static each => each.State == ProgressState.Replicate);
 
-    public bool AreAllQuiet => Array.TrueForAll(_all, static each => each.IsQuiet);
+    public bool AreAllAsleep => Array.TrueForAll(_all, static each => each.Sleep == SleepState.Asleep);
 
     /// <summary>The followers that are not in the current configuration. Usually empty.</summary>
     public FollowerProgress[] Leaving { get; private set; } = [];

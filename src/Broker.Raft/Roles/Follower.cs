@@ -65,7 +65,7 @@ internal sealed class Follower : RoleState
             : null;
 
     /// <summary>Whether the leader sends no heartbeats, as far as this replica knows.</summary>
-    private bool IsQuiet => _relies || _offer == 0;
+    private bool IsPresumedAsleep => _relies || _offer == 0;
 
     /// <summary>Whether the leader may regard this replica as caught up, and have sent it a sleep notice.</summary>
     private bool ExpectsNotice =>
@@ -158,14 +158,14 @@ internal sealed class Follower : RoleState
         LogIndex end = Core.Log.LastIndex;
         if (!isIdle)
         {
-            Interrupt();
+            Wake();
         }
         else if (_offer is { } round && !_relies)
         {
             // The owner reports each silence once, so nothing may start to rely on a broker that is silent already.
             _relies = HearsLeader && !Core.IsOffline(_leader) && _verified == end && _leaderCommit == end;
             if (!_relies)
-                Interrupt();
+                Wake();
             else if (round != 0)
                 Respond(round);
         }
@@ -185,20 +185,20 @@ internal sealed class Follower : RoleState
             ? message.From == _leader
             : message.From != _leader && message.Term > Core.CurrentTerm)
         {
-            Interrupt();
+            Wake();
         }
     }
 
-    public override void Interrupt()
+    public override void Wake()
     {
-        if (IsQuiet)
+        if (IsPresumedAsleep)
             RequestHeartbeats();
         (_relies, _offer) = (false, null);
     }
 
     public override void ApplySilence(Func<BrokerId, int> silence)
     {
-        if (IsQuiet)
+        if (IsPresumedAsleep)
             _silentTicks = Math.Max(_silentTicks, silence(_leader));
     }
 

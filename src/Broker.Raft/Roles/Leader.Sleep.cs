@@ -9,15 +9,15 @@ internal sealed partial class Leader
     {
         if (!isIdle || !IsReady || _transfer.InProgress || _reads.HasPending)
         {
-            _quiet.ResumeAll();
+            _sleeping.WakeAll();
             return false;
         }
 
-        if (!_quiet.Advance())
+        if (!_sleeping.Advance())
             return false;
 
         // A write that commits within one heartbeat interval then needs no heartbeat.
-        if (_followers.AreAllQuiet)
+        if (_followers.AreAllAsleep)
             _heartbeatTicks = 0;
         return true;
     }
@@ -31,13 +31,13 @@ internal sealed partial class Leader
             return;
         }
 
-        bool lacksHeartbeats = follower.IsQuiet || follower.IsOffline;
+        bool lacksHeartbeats = follower.Sleep is SleepState.Asleep or SleepState.Offline;
         follower.Doubt();
         if (lacksHeartbeats && message.Kind is MessageKind.Wake or MessageKind.PreVote or MessageKind.Vote)
             SendHeartbeat(follower);
     }
 
-    public override void Interrupt() => _quiet.Interrupt();
+    public override void Wake() => _sleeping.WakeForWork();
 
     public override void Doubt(BrokerId peer) => Find(peer)?.Doubt();
 
@@ -59,7 +59,7 @@ internal sealed partial class Leader
         }
     }
 
-    public bool SleepsWithout(BrokerId peer) => Find(peer) is { IsOffline: true };
+    public bool SleepsWithout(BrokerId peer) => Find(peer)?.Sleep == SleepState.Offline;
 
     /// <summary>Contacts the follower that this leader slept without. The others keep hibernating.</summary>
     public void FollowerReturned(BrokerId peer)

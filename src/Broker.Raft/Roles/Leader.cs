@@ -17,7 +17,7 @@ internal sealed partial class Leader : RoleState
     private readonly MembershipChange _change;
     private readonly ReadRounds _reads;
     private readonly AppendSender _appends;
-    private readonly QuietFollowers _quiet;
+    private readonly SleepingFollowers _sleeping;
 
     // Per-voter inputs to the configuration's quorum calculations. They cover the leader itself too.
     private readonly Func<BrokerId, long> _flushed;
@@ -48,7 +48,7 @@ internal sealed partial class Leader : RoleState
         _appends = new AppendSender(core);
         _followers = new Followers(core, _termStart);
         _change = new MembershipChange(core, _followers);
-        _quiet = new QuietFollowers(core, _followers, _reads);
+        _sleeping = new SleepingFollowers(core, _followers, _reads);
         _flushed = id => (id == core.Self ? core.PersistedIndex : Find(id)?.Match ?? LogIndex.Zero).Value;
         _heardAt = id => id == core.Self ? core.Now : Find(id)?.HeardAt ?? FollowerProgress.Never;
         _readRound = id => (long)(id == core.Self ? _reads.Current : Find(id)?.ReadRound ?? 0);
@@ -78,7 +78,7 @@ internal sealed partial class Leader : RoleState
 
     public override void Tick()
     {
-        _quiet.PresumeHeard();
+        _sleeping.PresumeHeard();
         if (!HasHeardQuorum() || CannotCommitInTerm())
         {
             Core.BecomeFollower(Core.CurrentTerm, BrokerId.None);
@@ -97,7 +97,7 @@ internal sealed partial class Leader : RoleState
         _mustSend = true;
         foreach (FollowerProgress follower in _followers.All)
         {
-            if (follower.IsQuiet)
+            if (follower.Sleep == SleepState.Asleep)
                 continue;
 
             // A silent follower gets no probes and fewer heartbeats: its broker may be opening thousands of logs.
@@ -200,7 +200,7 @@ internal sealed partial class Leader : RoleState
     public override void Leave()
     {
         _reads.Fail();
-        _quiet.Resign();
+        _sleeping.Resign();
     }
 
     private FollowerProgress? Find(BrokerId peer) => _followers.Find(peer);
@@ -253,8 +253,8 @@ internal sealed partial class Leader : RoleState
         // An abstaining follower may have lost its vote for a later leader, so it cannot confirm this leadership.
         if (!follower.Abstains)
             follower.ReadRound = Math.Max(follower.ReadRound, reply.ReadRound);
-        if (reply.Sleep && follower.OfferRound != 0 && reply.ReadRound == follower.OfferRound)
-            follower.BecomeQuiet(Core.Now);
+        if (reply.Sleep && follower.Sleep == SleepState.Offered && reply.ReadRound == follower.OfferRound)
+            follower.FallAsleep(Core.Now);
         ConfirmReads();
     }
 
@@ -379,8 +379,9 @@ internal sealed partial class Leader : RoleState
 
     private void SendHeartbeat(FollowerProgress follower)
     {
-        if (follower.IsQuiet)
-            follower.ResumeHeartbeats();
+        bool isOffer = follower.Sleep == SleepState.Offered;
+        if (!isOffer)
+            follower.Wake();
         bool mayReadmit = MayReadmitAtBarrier(follower);
         Core.Send(new RaftMessage
         {
@@ -390,8 +391,8 @@ internal sealed partial class Leader : RoleState
             Commit = follower.Abstains ? Core.CommitIndex : LogIndex.Min(follower.Match, Core.CommitIndex),
             Abstention = mayReadmit ? follower.Abstention : 0,
             LastIndex = mayReadmit ? follower.BarrierIndex : LogIndex.Zero,
-            ReadRound = follower.OfferRound != 0 ? follower.OfferRound : _reads.Current,
-            Sleep = follower.OfferRound != 0,
+            ReadRound = isOffer ? follower.OfferRound : _reads.Current,
+            Sleep = isOffer,
         });
     }
 

@@ -84,12 +84,12 @@ internal abstract class RoleState(RaftCore core)
     }
 
     /// <summary>Ends all reliance on brokers' heartbeats, because the replica has work.</summary>
-    public virtual void Interrupt()
+    public virtual void Wake()
     {
     }
 
     /// <summary>Ends the reliance on one broker's heartbeats, because messages may have been lost.</summary>
-    public virtual void Doubt(BrokerId peer) => Interrupt();
+    public virtual void Doubt(BrokerId peer) => Wake();
 
     /// <summary>Counts the silence of brokers as that of the replicas for which they stood in.</summary>
     public virtual void ApplySilence(Func<BrokerId, int> silence)

@@ -58,7 +58,7 @@ internal sealed partial class GroupOwner
 
         RecordCommit();
         if (_checkpoints.NeedsTicks)
-            _core.Rouse();
+            _core.WakeLocally();
         if (IsActive)
             return IsAsleep;
 
@@ -86,7 +86,7 @@ internal sealed partial class GroupOwner
     private void WakeIfBusy()
     {
         if (IsAsleep && (!IsIdle || _checkpoints.NeedsTicks))
-            _core.Rouse();
+            _core.WakeLocally();
     }
 
     private bool IsProbing()

@@ -164,8 +164,8 @@ internal sealed partial class GroupOwner
                 _core.PeerGone(item.Peer);
                 RefreshInSync();
                 break;
-            case ReplicaEventKind.Rouse:
-                _core.Rouse();
+            case ReplicaEventKind.WakeLocally:
+                _core.WakeLocally();
                 break;
             case ReplicaEventKind.Command when item.Item is GroupRequest request:
                 request.Run(this);

@@ -193,7 +193,7 @@ internal sealed class Replica
         {
             Tell(owner =>
             {
-                owner.Core.Rouse();
+                owner.Core.WakeLocally();
                 owner.Log.RequestMaintenance();
             });
         }

@@ -47,7 +47,7 @@ internal readonly struct ReplicaEvent
         new() { Kind = ReplicaEventKind.PeerReturned, Peer = peer };
 
     /// <summary>Wakes every group of the loop.</summary>
-    public static ReplicaEvent Rouse() => new() { Kind = ReplicaEventKind.Rouse };
+    public static ReplicaEvent WakeLocally() => new() { Kind = ReplicaEventKind.WakeLocally };
 
     public static ReplicaEvent Written(GroupOwner target, in DiskReport report) =>
         new() { Kind = ReplicaEventKind.Written, Target = target, Report = report };

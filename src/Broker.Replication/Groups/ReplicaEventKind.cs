@@ -12,6 +12,6 @@ internal enum ReplicaEventKind : byte
     Beat,
     PeerLost,
     PeerReturned,
-    Rouse,
+    WakeLocally,
     StartupCompleted,
 }

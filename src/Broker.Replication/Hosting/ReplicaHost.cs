@@ -180,7 +180,7 @@ internal sealed class ReplicaHost : IPeerObserver, IAsyncDisposable
     {
         _context.AvoidedLeaders = [.. brokers];
         if (brokers.Contains(_context.Self))
-            Tell(ReplicaEvent.Rouse());
+            Tell(ReplicaEvent.WakeLocally());
     }
 
     /// <summary>
@@ -191,7 +191,7 @@ internal sealed class ReplicaHost : IPeerObserver, IAsyncDisposable
     {
         _context.SlowLeaders = [.. brokers];
         if (brokers.Count > 0)
-            Tell(ReplicaEvent.Rouse());
+            Tell(ReplicaEvent.WakeLocally());
     }
 
     /// <summary>Sets the throttles of the background work, in bytes per second.</summary>
@@ -487,7 +487,7 @@ internal sealed class ReplicaHost : IPeerObserver, IAsyncDisposable
         {
             _wasShort = !_wasShort;
             _compaction?.Wake();
-            Tell(ReplicaEvent.Rouse());
+            Tell(ReplicaEvent.WakeLocally());
         }
 
         // Flush marks and commit indexes are persisted along with votes. Without elections, flush them periodically.

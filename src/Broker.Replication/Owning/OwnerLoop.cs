@@ -188,7 +188,7 @@ internal sealed class OwnerLoop : IDisposable
                 Beats.Lost(item.Peer);
                 PeerLost(item.Peer);
                 break;
-            case ReplicaEventKind.Rouse:
+            case ReplicaEventKind.WakeLocally:
                 foreach (GroupOwner group in _groups.Values)
                 {
                     _peerEvents.CatchUp(group);

@@ -124,7 +124,7 @@ internal sealed class ScriptedGroup
     private static void SetBusy(Node node, bool isBusy)
     {
         node.IsBusy = isBusy;
-        node.Core.Rouse();
+        node.Core.WakeLocally();
     }
 
     // The replica ends, while its broker keeps sending heartbeats.

@@ -2,11 +2,8 @@ using Broker.Model;
 
 namespace Broker.Raft;
 
-/// <summary>
-/// The leader's side of hibernation: decides which followers are <see cref="FollowerProgress.IsQuiet"/>. See
-/// RaftCore.Sleep.cs for the rules.
-/// </summary>
-internal sealed class QuietFollowers(RaftCore core, Followers followers, ReadRounds rounds)
+/// <summary>The leader's side of hibernation: decides each follower's <see cref="SleepState"/>.</summary>
+internal sealed class SleepingFollowers(RaftCore core, Followers followers, ReadRounds rounds)
 {
     private readonly Term _term = core.CurrentTerm;
     private long _idleSince = core.Now;
@@ -15,24 +12,24 @@ internal sealed class QuietFollowers(RaftCore core, Followers followers, ReadRou
     private bool _mayBeReliedOn;
 
     /// <summary>The leader has work for its followers, so they get heartbeats again.</summary>
-    public void Interrupt()
+    public void WakeForWork()
     {
         _idleSince = core.Now;
-        ResumeAll();
+        WakeAll();
     }
 
-    public void ResumeAll()
+    public void WakeAll()
     {
         foreach (FollowerProgress follower in followers.All)
-            follower.ResumeHeartbeats();
+            follower.Wake();
     }
 
-    /// <summary>Call on every tick. The heartbeats of a quiet follower's broker count as its responses.</summary>
+    /// <summary>Call on every tick. The heartbeats of a sleeping follower's broker count as its responses.</summary>
     public void PresumeHeard()
     {
         foreach (FollowerProgress follower in followers.All)
         {
-            if (follower.IsQuiet)
+            if (follower.Sleep == SleepState.Asleep)
                 follower.PresumeHeard(core.Now);
         }
     }
@@ -43,20 +40,18 @@ internal sealed class QuietFollowers(RaftCore core, Followers followers, ReadRou
         if (core.Now - _idleSince < (core.SleepsEarly ? 1 : core.Options.SleepTicks))
             return false;
 
-        (bool isAnyActive, bool isAnyOffline) = (false, false);
+        (bool isAnyAwake, bool isAnyOffline) = (false, false);
         foreach (FollowerProgress follower in followers.All)
         {
             bool isSilent = core.Now - follower.HeardAt > core.Options.ElectionTicks || core.IsGone(follower.Peer);
-            follower.IsOffline = !follower.IsQuiet && isSilent && core.IsOffline(follower.Peer);
-            if (follower.IsOffline)
-                follower.Doubt();
-            else if (follower is { IsQuiet: false, OfferRound: 0 } && IsCaughtUp(follower))
+            follower.SetOffline(follower.Sleep != SleepState.Asleep && isSilent && core.IsOffline(follower.Peer));
+            if (follower.Sleep == SleepState.Awake && IsCaughtUp(follower))
                 Notify(follower);
-            isAnyActive |= !follower.IsQuiet && !follower.IsOffline;
-            isAnyOffline |= follower.IsOffline;
+            isAnyAwake |= follower.Sleep is SleepState.Awake or SleepState.Offered;
+            isAnyOffline |= follower.Sleep == SleepState.Offline;
         }
 
-        if (isAnyActive || (isAnyOffline && !IsMajorityOnline()))
+        if (isAnyAwake || (isAnyOffline && !IsMajorityOnline()))
             return false;
 
         // The clock may stop now, and a follower whose process has just ended must keep counting as silent.
@@ -65,7 +60,7 @@ internal sealed class QuietFollowers(RaftCore core, Followers followers, ReadRou
         return true;
     }
 
-    /// <summary>Notifies the followers that the leader has stepped down, which quiet ones would not notice.</summary>
+    /// <summary>Notifies the followers that the leader has stepped down, which sleeping ones would miss.</summary>
     public void Resign()
     {
         if (!_mayBeReliedOn)
@@ -85,9 +80,9 @@ internal sealed class QuietFollowers(RaftCore core, Followers followers, ReadRou
     {
         _mayBeReliedOn = true;
         if (follower.MustAccept)
-            follower.OfferRound = rounds.Skip();
+            follower.OfferSleep(rounds.Skip());
         else
-            follower.BecomeQuiet(core.Now);
+            follower.FallAsleep(core.Now);
 
         core.Send(new RaftMessage
         {
@@ -95,11 +90,11 @@ internal sealed class QuietFollowers(RaftCore core, Followers followers, ReadRou
             To = follower.Peer,
             Term = core.CurrentTerm,
             Commit = core.CommitIndex,
-            ReadRound = follower.OfferRound,
+            ReadRound = follower.Sleep == SleepState.Offered ? follower.OfferRound : 0,
             Sleep = true,
         });
     }
 
     private bool IsMajorityOnline() =>
-        core.Configuration.ReachedByMajority(voter => followers.Find(voter) is { IsOffline: true } ? 0 : 1) > 0;
+        core.Configuration.ReachedByMajority(voter => followers.Find(voter)?.Sleep == SleepState.Offline ? 0 : 1) > 0;
 }
