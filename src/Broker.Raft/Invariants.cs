@@ -13,8 +13,7 @@ internal static class Invariants
     public static void CheckReceived(this RaftCore core, in RaftMessage message)
     {
         core.Require(message.From != core.Self, "A replica receives no message from itself");
-        if (message.Kind == MessageKind.Append)
-            core.CheckEntries(message);
+        core.CheckRules(message);
     }
 
     public static void CheckSent(this RaftCore core, in RaftMessage message)
@@ -23,6 +22,7 @@ internal static class Invariants
         if (message.Kind is not (MessageKind.PreVote or MessageKind.PreVoteReply))
             core.Require(message.Term == core.CurrentTerm, "A message carries the current term");
 
+        core.CheckRules(message);
         switch (message.Kind)
         {
             case MessageKind.Append or MessageKind.Heartbeat or MessageKind.BeginAnew:
@@ -102,13 +102,10 @@ internal static class Invariants
             Throw(core, invariant);
     }
 
-    private static void CheckEntries(this RaftCore core, in RaftMessage append)
+    private static void CheckRules(this RaftCore core, in RaftMessage message)
     {
-        core.Require(append.PrevIndex <= append.LastIndex, "An append does not end before it starts");
-        core.Require(
-            append.LastIndex == append.PrevIndex || append.PrevTerm <= append.EntriesTerm,
-            "Terms never decrease along a log");
-        core.Require(append.EntriesTerm <= append.Term, "No entry has a later term than its sender");
+        if (MessageRules.FindBroken(message) is { } rule)
+            Throw(core, rule);
     }
 
     private static void CheckReplication(this RaftCore core, in RaftMessage message)
@@ -118,11 +115,8 @@ internal static class Invariants
         core.Require(
             !message.Sleep || message.Commit == core.Log.LastIndex,
             "A leader lets a follower hibernate only with the whole log committed");
-        if (message.Kind != MessageKind.Append)
-            return;
-
-        core.CheckEntries(message);
-        core.Require(message.LastIndex <= core.Log.LastIndex, "A leader sends only entries in its log");
+        if (message.Kind == MessageKind.Append)
+            core.Require(message.LastIndex <= core.Log.LastIndex, "A leader sends only entries in its log");
     }
 
     private static void CheckVoteRequest(this RaftCore core, in RaftMessage request)
@@ -147,7 +141,6 @@ internal static class Invariants
     {
         core.Require(reply.To == core.Leader, "A follower acknowledges only to its leader");
         core.Require(reply.Match <= core.PersistedIndex, "A follower acknowledges only flushed entries");
-        core.Require(reply.Match <= reply.LastIndex, "A follower acknowledges only entries that match the leader's");
         core.Require(reply.Abstains == core.Abstains, "An acknowledgement reports the follower's abstention");
     }
 

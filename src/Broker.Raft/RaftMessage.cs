@@ -102,6 +102,9 @@ internal readonly record struct RaftMessage
     /// </summary>
     public bool Sleep { get; init; }
 
+    /// <summary>Whether this is an append to which the transport attaches entries.</summary>
+    public bool HasEntries => Kind == MessageKind.Append && LastIndex > PrevIndex;
+
     /// <summary>Whether only the leader of <see cref="Term"/> sends this kind of message.</summary>
     internal bool IsFromLeader =>
         Kind is MessageKind.Append or MessageKind.Heartbeat or MessageKind.TimeoutNow or MessageKind.BeginAnew;

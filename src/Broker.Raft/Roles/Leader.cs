@@ -234,7 +234,7 @@ internal sealed partial class Leader : RoleState
 
     private void ValidateReply(in RaftMessage reply)
     {
-        if (reply.LastIndex > Core.Log.LastIndex || reply.Match > reply.LastIndex)
+        if (reply.LastIndex > Core.Log.LastIndex)
             throw new RaftInvariantException(
                 $"Follower {reply.From} acknowledged index {reply.LastIndex}, flushed up to {reply.Match}, but the "
                 + $"leader's last index is {Core.Log.LastIndex}.");

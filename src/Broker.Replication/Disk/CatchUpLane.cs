@@ -219,6 +219,8 @@ internal sealed class CatchUpLane : IDisposable
             return false;
         }
 
+        if (read.IsProbe)
+            stream.Owner.Validator.CheckProbe(stream.Owner.Id, slices);
         PeerFrame frame = _mesh.Context.Frames.Begin(PeerFrameKind.Entries);
         GroupMessageCodec.Write(frame, stream.Owner.Id, message, senderIsFull: false);
         slices.AddTo(frame);

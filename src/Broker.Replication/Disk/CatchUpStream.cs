@@ -104,4 +104,4 @@ internal sealed class CatchUpStream(GroupOwner owner, BrokerId peer)
 }
 
 /// <param name="Truncations">The log's count when the leader chose the entries.</param>
-internal readonly record struct CatchUpRead(RaftMessage Message, int Truncations);
+internal readonly record struct CatchUpRead(RaftMessage Message, int Truncations, bool IsProbe);

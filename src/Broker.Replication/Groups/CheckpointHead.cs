@@ -20,6 +20,11 @@ internal static class CheckpointHead
     /// <exception cref="StorageException">The layout is unknown.</exception>
     public static ReadOnlySpan<byte> StateOf(ReadOnlySpan<byte> checkpoint) => Split(checkpoint, out _, out _);
 
+    public static bool IsReadable(ReadOnlySpan<byte> checkpoint) =>
+        BinaryPrimitives.TryReadInt64LittleEndian(checkpoint, out long layout)
+        && (layout >= 0 || (layout == Layout && checkpoint.Length >= FixedSize
+            && BinaryPrimitives.ReadUInt32LittleEndian(checkpoint[24..]) <= checkpoint.Length - FixedSize));
+
     internal static void Write(IBufferWriter<byte> into, Offset highWatermark, in ConfigurationEntry committed)
     {
         int size = ConfigurationCodec.SizeOf(committed.Configuration);

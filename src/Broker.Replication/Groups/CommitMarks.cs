@@ -33,6 +33,10 @@ internal sealed class CommitMarks
         return true;
     }
 
+    /// <summary>Returns an uncommitted entry's offset; null if the entry before it is committed.</summary>
+    public Offset? OffsetOf(LogIndex index) =>
+        _count > 0 && At(0).Index < index ? At((int)(index - At(0).Index) - 1).NextOffset : null;
+
     /// <summary>Returns the next offset after the remaining entries; null if all of them are committed.</summary>
     public Offset? TruncateFrom(LogIndex index)
     {

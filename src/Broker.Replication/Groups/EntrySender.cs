@@ -52,15 +52,24 @@ internal sealed class EntrySender(GroupContext context, GroupOwner owner)
         if (context.Mesh.SessionWith(message.To) is null)
             return;
 
+        bool isProbe = owner.Core.Progress(message.To)?.State != ProgressState.Replicate;
         LogSlices slices = owner.Loop.Slices;
         ReadOutcome outcome = StreamTo(message.To) is null
             ? owner.Log.Log.TryReadFramesFromMemory(message.PrevIndex + 1, message.LastIndex, int.MaxValue, slices)
             : ReadOutcome.NotInMemory;
-        if (outcome == ReadOutcome.NotInMemory)
-            SendThroughLane(message);
-        else if (!(outcome == ReadOutcome.Ok && SendFrame(message, slices, isFull)) && !_refused.Contains(message.To))
-            _refused.Add(message.To);
-        slices.Clear();
+        try
+        {
+            if (isProbe)
+                context.Validator.CheckProbe(owner.Id, slices);
+            if (outcome == ReadOutcome.NotInMemory)
+                SendThroughLane(message, isProbe);
+            else if (!(outcome == ReadOutcome.Ok && TrySend(message, slices, isFull)) && !_refused.Contains(message.To))
+                _refused.Add(message.To);
+        }
+        finally
+        {
+            slices.Clear();
+        }
     }
 
     /// <summary>Call when the log has grown by this many bytes.</summary>
@@ -93,12 +102,12 @@ internal sealed class EntrySender(GroupContext context, GroupOwner owner)
         !owner.Log.Log.IsInMemory(progress.Next)
         || (progress.State == ProgressState.Replicate && !stream.HasReachedLogEnd);
 
-    private void SendThroughLane(in RaftMessage message)
+    private void SendThroughLane(in RaftMessage message, bool isProbe)
     {
         if (StreamTo(message.To) is not { } stream)
             _streams = [.. _streams, stream = new CatchUpStream(owner, message.To)];
         stream.HasReachedLogEnd = message.LastIndex == owner.Log.Log.LastIndex;
-        context.CatchUp.Add(stream, new CatchUpRead(message, owner.Log.Log.Truncations));
+        context.CatchUp.Add(stream, new CatchUpRead(message, owner.Log.Log.Truncations, isProbe));
     }
 
     private void End(CatchUpStream stream)
@@ -118,7 +127,7 @@ internal sealed class EntrySender(GroupContext context, GroupOwner owner)
         return null;
     }
 
-    private bool SendFrame(in RaftMessage message, LogSlices slices, bool isFull)
+    private bool TrySend(in RaftMessage message, LogSlices slices, bool isFull)
     {
         PeerFrame frame = context.Mesh.Context.Frames.Begin(PeerFrameKind.Entries);
         GroupMessageCodec.Write(frame, owner.Id, message, isFull);

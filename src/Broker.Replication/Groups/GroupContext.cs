@@ -21,6 +21,8 @@ internal sealed class GroupContext
 
     public required ReplicaLookups Lookups { get; init; }
 
+    public required MessageValidator Validator { get; init; }
+
     public required PeerMemory Memory { get; init; }
 
     /// <summary>Entries that this broker has appended as a leader and not yet written.</summary>

@@ -111,6 +111,20 @@ internal sealed class GroupLog(PartitionLog log, IReplicaStateMachine machine, G
             (_reports ??= []).Add((entry, deleted));
     }
 
+    /// <summary>
+    /// False if the first new entry of an append has another offset than the log needs there. Whether the indexes and
+    /// terms fit, and whether it contradicts a committed entry, is for the core to decide.
+    /// </summary>
+    public bool IsContinuedBy(in RaftMessage append, EntryBatch batch, LogIndex commit)
+    {
+        LogIndex first = LogIndex.Max(append.PrevIndex, commit) + 1;
+        while (first <= append.LastIndex && log.TermOf(first) == append.EntriesTerm)
+            first += 1;
+        int at = (int)(first - append.PrevIndex) - 1;
+        return first > append.LastIndex || log.TermOf(first - 1) != (at == 0 ? append.PrevTerm : append.EntriesTerm)
+            || batch[at].Offset == (first > log.LastIndex ? log.NextOffset : _marks.OffsetOf(first) ?? HighWatermark);
+    }
+
     /// <summary>Applies the core's decision on a received AppendEntries. Takes ownership of the batch.</summary>
     public void Apply(in LogChange change, in RaftMessage message, EntryBatch? batch)
     {

@@ -96,6 +96,8 @@ internal sealed partial class GroupOwner
 
     public RaftCore Core => _core;
 
+    public MessageValidator Validator => _context.Validator;
+
     public GroupDiskSpace Room => _room;
 
     /// <summary>Any thread, approximate.</summary>
@@ -368,6 +370,14 @@ internal sealed partial class GroupOwner
 
     private void Receive(in ReplicaEvent item)
     {
+        if (item.Item is EntryBatch batch && !Log.IsContinuedBy(item.Message, batch, _core.CommitIndex))
+        {
+            Undelivered.GiveBack(item, this, _context.Memory);
+            Validator.Report(Id, item.Message, "Entries continue the offsets of the log");
+            _context.Mesh.CloseInbound(item.Message.From);
+            return;
+        }
+
         try
         {
             if (item.Item is EntryBatch)
@@ -429,7 +439,7 @@ internal sealed partial class GroupOwner
         {
             if (message.To == _core.Leader)
                 _isReportedFull = _room.RefusesRecords;
-            if (message.Kind == MessageKind.Append && message.LastIndex > message.PrevIndex)
+            if (message.HasEntries)
                 _sender.Send(message, _room.RefusesRecords);
             else
                 Loop.Outbox.Add(Id, message, _room.RefusesRecords);

@@ -82,7 +82,8 @@ internal sealed class ReplicaHost : IPeerObserver, IAsyncDisposable
             metrics.ObserveJournal(journal.Writers);
         }
 
-        _router = new MessageRouter(mesh, memory, _stalls, item => Tell(item));
+        var validator = new MessageValidator(mesh, environment.IsValidPayload);
+        _router = new MessageRouter(mesh, memory, validator, _stalls, item => Tell(item));
         _context = new GroupContext
         {
             Self = self,
@@ -92,6 +93,7 @@ internal sealed class ReplicaHost : IPeerObserver, IAsyncDisposable
             CatchUp = _catchUp,
             Rebuilds = _rebuilds,
             Lookups = new ReplicaLookups(mesh, Find, _log),
+            Validator = validator,
             Memory = memory,
             Unwritten = new PeerMemory(options.PeerMemoryBytes / 2),
             Reserve = environment.Storage.Reserve,

@@ -48,4 +48,7 @@ internal sealed record ReplicaHostEnvironment
     /// and may start it again. If null, such an exception is <see cref="Fatal"/>. Must not block.
     /// </summary>
     public Action<PartitionId, Exception>? ReplicaFailed { get; init; }
+
+    /// <summary>Whether the state machines can read an entry. Called on any thread, before it is appended.</summary>
+    public Func<LogEntry, bool> IsValidPayload { get; init; } = static _ => true;
 }

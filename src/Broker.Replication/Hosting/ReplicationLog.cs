@@ -148,4 +148,9 @@ internal static partial class ReplicationLog
 
     [LoggerMessage(3195, LogLevel.Warning, "{Partition}: another error occurred while stopping the failed replica")]
     public static partial void CleanupFailed(this ILogger log, PartitionId partition, Exception failure);
+
+    [LoggerMessage(3196, LogLevel.Warning, "{Partition}: closed the connection from broker {Broker}, which sent an "
+        + "invalid message. If the partition stays under-replicated, restart that broker and check its hardware")]
+    public static partial void InvalidMessage(
+        this ILogger log, PartitionId partition, BrokerId broker, Exception failure);
 }

@@ -128,7 +128,7 @@ internal sealed class PeerMesh : IPeerSender, IPeerObserver, IAsyncDisposable
     public void Disconnect(BrokerId peer)
     {
         Find(peer)?.EndSessions();
-        _ = _acceptor.CloseAsync(peer);
+        CloseInbound(peer);
         foreach ((Stream stream, StrongBox<BrokerId> remote) in _metadataStreams)
         {
             if (remote.Value == peer && _metadataStreams.Remove(stream))
@@ -316,6 +316,9 @@ internal sealed class PeerMesh : IPeerSender, IPeerObserver, IAsyncDisposable
     internal PeerChannel? BulkChannel(BrokerId peer) => Find(peer)?.Bulk.Channel;
 
     internal void Deliver(IPeerMessageReceiver receiver) => _directory.Messages = receiver;
+
+    /// <summary>Closes the connections on which a peer sends its messages and calls.</summary>
+    internal void CloseInbound(BrokerId peer) => _ = _acceptor.CloseAsync(peer);
 
     /// <summary>
     /// Takes ownership of the frame. Drops it and returns false if there is no session or the queue is full.

@@ -36,6 +36,7 @@ internal sealed class Rebuilds
         PeerMethods.GetSnapshot, PartitionMessage.Codec, SnapshotCodec)
     {
         Path = PeerCallPath.Bulk,
+        Matches = static (_, snapshot) => IsValid(snapshot),
     };
 
     public static readonly PeerCall<ChunkRequest, ReadOnlyMemory<byte>> ChunkCall = new(
@@ -62,6 +63,13 @@ internal sealed class Rebuilds
             find(id) is { } replica ? await replica.BaseAsync(static owner => owner.Base(), token) : null);
         mesh.Serve(ChunkCall, (_, request, token) => GiveAsync(find, request, token));
     }
+
+    /// <summary>Whether a replica could open its log after it has installed a peer's snapshot, if any.</summary>
+    public static bool IsValid(LogBase? snapshot) => snapshot is null
+        || (snapshot is { Index.Value: >= 0, Term.Value: >= 0, NextOffset.Value: >= 0, Checkpoint: var state }
+            && snapshot.Index <= state.Index && snapshot.Term <= state.Term
+            && snapshot.Segments.All(segment => segment.FirstIndex <= snapshot.Index && segment.Length > 0)
+            && CheckpointHead.IsReadable(state.State.Span));
 
     /// <summary>Requests the leader's snapshot, and posts the result to the owner exactly once.</summary>
     public async Task AskAsync(GroupOwner owner, BrokerId leader)

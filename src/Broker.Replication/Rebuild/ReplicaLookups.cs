@@ -18,6 +18,7 @@ internal sealed class ReplicaLookups
         PeerMethods.ReplicaState, new(request => request.Encode(), StateRequest.Decode), Rebuilds.SnapshotCodec)
     {
         Path = PeerCallPath.Bulk,
+        Matches = static (_, snapshot) => Rebuilds.IsValid(snapshot),
     };
 
     /// <summary>The response is empty if the broker has no such replica.</summary>

@@ -21,40 +21,36 @@ internal sealed class EntryBatch
 
     public LogEntry this[int at] => _entries[at];
 
-    public static EntryBatch Rent() => Pool.TryTake() ?? new();
-
     /// <summary>
-    /// Splits the frame's payload into entries, and takes ownership of the frame if they match the message: consecutive
-    /// indexes, the stated term and valid checksums. If it returns false, the caller still owns the frame.
+    /// Splits the frame's payload into entries, and retains its buffer. Returns null unless the entries are valid and
+    /// match the message: consecutive indexes and offsets, and the stated term.
     /// </summary>
-    public bool TryTake(in ReceivedFrame frame, in RaftMessage message)
+    public static EntryBatch? TryRead(in ReceivedFrame frame, in RaftMessage message, MessageValidator validator)
     {
+        EntryBatch batch = Pool.TryTake() ?? new();
+        List<LogEntry> entries = batch._entries;
         int at = frame.PayloadStart;
         long claimed = message.LastIndex.Value - message.PrevIndex.Value;
-        _entries.EnsureCapacity((int)Math.Clamp(claimed, 0, (frame.Length - at) / EntryFrame.HeaderSize));
+        entries.EnsureCapacity((int)Math.Min(claimed, (frame.Length - at) / EntryFrame.HeaderSize));
         for (long index = message.PrevIndex.Value + 1; index <= message.LastIndex.Value; index++)
         {
-            if (EntryFrame.TryRead(frame.Buffer, at, frame.Length - at, out LogEntry entry) != FrameStatus.Ok
+            if (!validator.TryRead(frame.Buffer, at, frame.Length - at, out LogEntry entry)
                 || entry.Index.Value != index || entry.Term != message.EntriesTerm
-                || entry.Kind == EntryKind.Hole)
+                || (entries.Count > 0 && entry.Offset != entries[^1].NextOffset))
             {
-                _entries.Clear();
-                return false;
+                return null;
             }
 
-            _entries.Add(entry);
+            entries.Add(entry);
             at += entry.Length;
         }
 
         if (at != frame.Length)
-        {
-            _entries.Clear();
-            return false;
-        }
+            return null;
 
-        _buffer = frame.Buffer;
-        Bytes = frame.Buffer.Capacity;
-        return true;
+        frame.Buffer.Retain();
+        (batch._buffer, batch.Bytes) = (frame.Buffer, frame.Buffer.Capacity);
+        return batch;
     }
 
     /// <summary>Releases the buffer, and returns the batch to its pool. Call it once, and last.</summary>

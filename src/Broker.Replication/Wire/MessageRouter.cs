@@ -6,10 +6,11 @@ using MessagePack;
 namespace Broker.Replication;
 
 /// <summary>
-/// Routes received frames to the groups' mailboxes: decodes the messages, verifies their entries, and wakes each owner
-/// loop once per frame. Runs on the receive loops.
+/// Routes received frames to the groups' mailboxes: validates the messages and their entries, and wakes each owner
+/// loop once per frame. An invalid message closes its connection. Runs on the receive loops.
 /// </summary>
-internal sealed class MessageRouter(PeerMesh mesh, PeerMemory memory, StallMonitor stalls, Action<ReplicaEvent> tellAll)
+internal sealed class MessageRouter(
+    PeerMesh mesh, PeerMemory memory, MessageValidator validator, StallMonitor stalls, Action<ReplicaEvent> tellAll)
     : IPeerMessageReceiver
 {
     [ThreadStatic]
@@ -38,74 +39,85 @@ internal sealed class MessageRouter(PeerMesh mesh, PeerMemory memory, StallMonit
 
     public void Received(PeerIdentity from, in ReceivedFrame frame)
     {
-        switch (frame.Kind)
+        try
         {
-            case PeerFrameKind.Entries:
+            if (frame.Kind == PeerFrameKind.Entries)
                 Entries(from, frame);
-                break;
-            case PeerFrameKind.Beat:
-                stalls.PeerReported(from.Broker, BeatCodec.Read(frame.Header.Span));
-                if (mesh.BeatReceived(from, frame.Header.Span))
-                    tellAll(ReplicaEvent.Beat(from.Broker));
-                frame.Release();
-                break;
-            default:
+            else if (frame.Kind == PeerFrameKind.Beat)
+                Beat(from, frame.Header.Span);
+            else
                 Messages(from, frame);
-                break;
+        }
+        finally
+        {
+            frame.Release();
         }
     }
 
     public void SessionChanged(PeerIdentity from) => tellAll(ReplicaEvent.PeerLost(from.Broker));
 
+    private void Beat(PeerIdentity from, ReadOnlySpan<byte> header)
+    {
+        stalls.PeerReported(from.Broker, BeatCodec.Read(header));
+        if (mesh.BeatReceived(from, header))
+            tellAll(ReplicaEvent.Beat(from.Broker));
+    }
+
     private void Messages(PeerIdentity from, in ReceivedFrame frame)
     {
         var reader = new MessagePackReader(frame.Header);
         List<OwnerLoop> loops = _loopsOfThread ??= [];
-        while (!reader.End)
+        try
         {
-            GroupMessage message = GroupMessageCodec.Read(ref reader, from.Broker, _self);
-            if (Find(message) is not { } owner)
-                continue;
+            while (!reader.End)
+            {
+                GroupMessage message = Read(ref reader, from, hasEntries: false);
+                if (Find(message) is not { } owner)
+                    continue;
 
-            owner.Loop.PostQuietly(ReplicaEvent.Received(owner, message, null));
-            if (!loops.Contains(owner.Loop))
-                loops.Add(owner.Loop);
+                owner.Loop.PostQuietly(ReplicaEvent.Received(owner, message, null));
+                if (!loops.Contains(owner.Loop))
+                    loops.Add(owner.Loop);
+            }
         }
-
-        foreach (OwnerLoop loop in loops)
-            loop.Wake();
-        loops.Clear();
-        frame.Release();
+        finally
+        {
+            foreach (OwnerLoop loop in loops)
+                loop.Wake();
+            loops.Clear();
+        }
     }
 
     private void Entries(PeerIdentity from, in ReceivedFrame frame)
     {
         var reader = new MessagePackReader(frame.Header);
-        GroupMessage message = GroupMessageCodec.Read(ref reader, from.Broker, _self);
+        GroupMessage message = Read(ref reader, from, hasEntries: true);
         if (Find(message) is not { } owner)
-        {
-            frame.Release();
             return;
-        }
 
         if (!memory.TryTake(frame.Buffer.Capacity))
         {
             // The memory budget is full. Deliver the message without its entries, which the leader sends again.
             RaftMessage bare = message.Message with { LastIndex = message.Message.PrevIndex, EntriesTerm = Term.Zero };
             owner.Loop.Post(ReplicaEvent.Received(owner, message with { Message = bare }, null));
-            frame.Release();
             return;
         }
 
-        var batch = EntryBatch.Rent();
-        if (!batch.TryTake(frame, message.Message))
+        if (EntryBatch.TryRead(frame, message.Message, validator) is not { } batch)
         {
             memory.Give(frame.Buffer.Capacity);
-            throw new PeerConnectionException(
-                PeerConnectionError.Protocol, $"broker {from.Broker} sent corrupt entries of {message.Group}");
+            throw validator.Report(message.Group, message.Message, "Entries are intact, readable and consecutive");
         }
 
         owner.Loop.Post(ReplicaEvent.Received(owner, message, batch));
+    }
+
+    private GroupMessage Read(ref MessagePackReader reader, PeerIdentity from, bool hasEntries)
+    {
+        GroupMessage read = GroupMessageCodec.Read(ref reader, from.Broker, _self);
+        string? rule = MessageRules.FindBroken(read.Message)
+            ?? (read.Message.HasEntries == hasEntries ? null : "A frame has the entries that its message names");
+        return rule is null ? read : throw validator.Report(read.Group, read.Message, rule);
     }
 
     private GroupOwner? Find(in GroupMessage message)

@@ -235,6 +235,7 @@ internal sealed class NodeReplicas : IAsyncDisposable
             Power = parts.Storage.Power,
             Fatal = fatal,
             ReplicaFailed = environment.QuarantinesFailedReplicas ? Quarantine : null,
+            IsValidPayload = EntryPayloads.IsValid,
         });
 
     private PartitionResources NewPartitionResources(

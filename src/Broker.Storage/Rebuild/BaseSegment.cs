@@ -59,8 +59,10 @@ internal readonly record struct BaseSegment(LogIndex FirstIndex, int Generation,
         ReadOnlySpan<byte> bytes, ref int position)
     {
         ReadOnlySpan<byte> at = bytes[position..];
-        var segments = new BaseSegment[BinaryPrimitives.ReadInt32LittleEndian(at)];
-        var epochs = new Epoch[BinaryPrimitives.ReadInt32LittleEndian(at[4..])];
+
+        // A count that exceeds the bytes fails in the loops below, instead of exhausting the heap here.
+        var segments = new BaseSegment[Math.Min(BinaryPrimitives.ReadInt32LittleEndian(at), at.Length)];
+        var epochs = new Epoch[Math.Min(BinaryPrimitives.ReadInt32LittleEndian(at[4..]), at.Length)];
         at = at[8..];
         for (int i = 0; i < segments.Length; i++, at = at[Size..])
         {

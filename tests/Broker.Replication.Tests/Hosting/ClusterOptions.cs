@@ -20,6 +20,9 @@ internal sealed record ClusterOptions
         Raft = new RaftOptions { ElectionTicks = 50 },
     };
 
+    /// <summary>Whether an exception ends only its replica. Otherwise it is fatal.</summary>
+    public bool IsolatesFailures { get; init; }
+
     public PeerMeshOptions Mesh { get; init; } = PeerMeshOptions.Default;
 
     public IPeerNetwork Network { get; init; } = new TcpPeerNetwork();

@@ -32,6 +32,11 @@ internal sealed class TestBroker(int id, string directory, ClusterOptions option
 
     public Exception? Fatal { get; private set; }
 
+    /// <summary>The exception that ended a replica; see <see cref="ClusterOptions.IsolatesFailures"/>.</summary>
+    public Exception? Failure { get; private set; }
+
+    public bool RefusesEntries { get; set; }
+
     public bool IsUp { get; private set; }
 
     public RecordingMachine MachineOf(PartitionId group) => _machines[group];
@@ -79,6 +84,8 @@ internal sealed class TestBroker(int id, string directory, ClusterOptions option
             Loggers = NullLoggerFactory.Instance,
             DataRoot = directory,
             Fatal = failure => Fatal = failure,
+            ReplicaFailed = options.IsolatesFailures ? (_, failure) => Failure = failure : null,
+            IsValidPayload = _ => !RefusesEntries,
             Storage = new LogResources
             {
                 FileSystem = FileSystem,

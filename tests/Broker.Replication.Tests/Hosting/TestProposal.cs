@@ -19,6 +19,9 @@ internal sealed class TestProposal(byte[] payload, int requiredReplicas = 1, boo
     /// <summary>Where set: the entry that this one repeats.</summary>
     public LogIndex? Repeats { get; init; }
 
+    /// <summary>Whether a bit of the entry flips after its checksum was computed.</summary>
+    public bool IsCorrupt { get; init; }
+
     public override int RequiredReplicas => requiredReplicas;
 
     public override bool LeaderOnly => leaderOnly;
@@ -50,6 +53,8 @@ internal sealed class TestProposal(byte[] payload, int requiredReplicas = 1, boo
             Mark = point.Mark,
         };
         LogEntry entry = EntryFrame.Seal(buffer, 0, payload.Length, header);
+        if (IsCorrupt)
+            buffer.Span[EntryFrame.HeaderSize] ^= 1;
         Release = buffer;
         return ProposalStep.Append(entry);
     }

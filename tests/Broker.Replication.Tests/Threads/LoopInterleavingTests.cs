@@ -112,7 +112,7 @@ public sealed class LoopInterleavingTests
         for (int i = 0; i < 4; i++)
         {
             var append = default(Raft.RaftMessage) with { PrevIndex = new(i), LastIndex = new(i + 1) };
-            if (stream.Add(new CatchUpRead(append, 0)))
+            if (stream.Add(new CatchUpRead(append, 0, IsProbe: false)))
                 readers.Add(run.Start(Serve));
         }
 
