@@ -16,8 +16,7 @@ internal sealed class ImplicitQueues(
 {
     /// <summary>Temporary queues and dead-letter topics are created only by their owners.</summary>
     public bool MayCreate(string name) => options.At(cluster.Image).Topics.AutoCreate
-        && !name.StartsWith(Destination.TemporaryPrefix, StringComparison.Ordinal)
-        && !DeadLetterTopics.IsDefaultName(name);
+        && !GeneratedTopics.IsTemporary(name) && QueueImage.SenderByName(name) is null;
 
     /// <summary>Needs only Create on the topic, unless the queue would take over a group or a topic.</summary>
     public async Task<RouteError?> CreateAsync(CallerAccess access, string name)

@@ -29,7 +29,7 @@ internal sealed partial class ShareSubscriptions(
 
         // Read on an existing group is not enough to change its config.
         var missing = ConfigsOfNew(group).RemoveRange(leaders.Cluster.Image.ConfigsOfGroup(group).Keys);
-        bool needsConfig = !missing.IsEmpty && !(topic.Settings.IsQueue && topic.Name == group);
+        bool needsConfig = !missing.IsEmpty && leaders.Cluster.Image.FindQueue(topic)?.Name != group;
         RouteError? error = needsConfig ? (await FindAsync(caller, group)).Error : null;
         if (error is { Code: ErrorCode.GroupIdNotFound })
             changes.AddRange(missing.Select(each => new ConfigChange(each.Key, ConfigOperation.Set, each.Value)));

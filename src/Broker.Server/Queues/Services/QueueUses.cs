@@ -156,7 +156,7 @@ internal sealed class QueueUses(TimeProvider time) : IMetadataSubscriber
     /// <summary>Returns whether the topic has a new expiry. Its wait then starts again.</summary>
     private bool Track(ClusterImage image, TopicImage topic)
     {
-        if (!topic.Settings.IsQueue || new RuleResolver(image, topic.Name).ExpiresMs is not { } expiryMs)
+        if (image.FindQueue(topic)?.Rules.ExpiresMs is not { } expiryMs)
         {
             _queues.Remove(topic.Name);
             return false;
