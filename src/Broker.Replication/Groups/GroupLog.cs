@@ -75,19 +75,9 @@ internal sealed class GroupLog(PartitionLog log, IReplicaStateMachine machine, G
     /// <summary>Appends one of Raft's own entries, which takes no Kafka offset.</summary>
     public void AppendOwn(EntryKind kind, Term term, ReadOnlySpan<byte> payload)
     {
-        SharedBuffer buffer = SharedBuffer.Rent(EntryFrame.HeaderSize + payload.Length);
-        payload.CopyTo(buffer.Span[EntryFrame.HeaderSize..]);
-        var header = new EntryHeader
-        {
-            Index = log.LastIndex + 1,
-            Term = term,
-            Kind = kind,
-            Offset = log.NextOffset,
-            MaxTimestamp = -1,
-            Mark = Mark,
-        };
-        Append(EntryFrame.Seal(buffer, 0, payload.Length, header));
-        buffer.Release();
+        LogEntry entry = new AppendPoint(log.LastIndex + 1, term, log.NextOffset, Mark).Seal(kind, payload);
+        Append(entry);
+        entry.Buffer.Release();
     }
 
     public void AppendConfiguration(Term term, Configuration configuration)

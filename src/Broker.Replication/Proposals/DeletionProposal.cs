@@ -33,18 +33,11 @@ internal sealed class DeletionProposal(LogStarts starts, Offset? before) : Propo
         }
 
         starts.Report(point.Index, (first, end) => _deleted = end.Value - first.Value);
-        _held = SharedBuffer.Rent(Bytes);
-        LogStartPayload.Write(_held.Span[EntryFrame.HeaderSize..], index, offset);
-        var header = new EntryHeader
-        {
-            Index = point.Index,
-            Term = point.Term,
-            Kind = EntryKind.LogStart,
-            Offset = point.NextOffset,
-            MaxTimestamp = -1,
-            Mark = point.Mark,
-        };
-        return ProposalStep.Append(EntryFrame.Seal(_held, 0, LogStartPayload.Size, header));
+        Span<byte> payload = stackalloc byte[LogStartPayload.Size];
+        LogStartPayload.Write(payload, index, offset);
+        LogEntry entry = point.Seal(EntryKind.LogStart, payload);
+        _held = entry.Buffer;
+        return ProposalStep.Append(entry);
     }
 
     protected internal override void Completed(LogIndex index) =>

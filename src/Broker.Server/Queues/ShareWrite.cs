@@ -36,18 +36,9 @@ internal sealed class ShareWrite(Term term, Func<byte[]?> takeChanges) : Proposa
             return ProposalStep.Done;
         }
 
-        _buffer = SharedBuffer.Rent(EntryFrame.HeaderSize + changes.Length);
-        changes.CopyTo(_buffer.Span[EntryFrame.HeaderSize..]);
-        var header = new EntryHeader
-        {
-            Index = point.Index,
-            Term = point.Term,
-            Kind = EntryKind.ShareState,
-            Offset = point.NextOffset,
-            MaxTimestamp = -1,
-            Mark = point.Mark,
-        };
-        return ProposalStep.Append(EntryFrame.Seal(_buffer, 0, changes.Length, header));
+        LogEntry entry = point.Seal(EntryKind.ShareState, changes);
+        _buffer = entry.Buffer;
+        return ProposalStep.Append(entry);
     }
 
     protected internal override void Completed(LogIndex index) => End(true);

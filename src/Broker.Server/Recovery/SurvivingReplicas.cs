@@ -2,6 +2,7 @@ using System.Runtime.ExceptionServices;
 using Broker.Metadata;
 using Broker.Model;
 using Broker.Raft;
+using Broker.Replication;
 using Broker.Storage;
 using Members = Broker.Raft.Configuration;
 
@@ -56,19 +57,12 @@ internal sealed class SurvivingReplicas(DataDirectory directory, LogResources re
     private static void AppendConfiguration(PartitionLog log, RecoveredPartition plan)
     {
         Members members = Members.Of(VoterSet.Of(plan.Voters.AsSpan()));
-        int size = ConfigurationCodec.SizeOf(members);
-        SharedBuffer buffer = SharedBuffer.Rent(EntryFrame.HeaderSize + size);
-        ConfigurationCodec.Encode(members, buffer.Span[EntryFrame.HeaderSize..]);
-        log.Append(EntryFrame.Seal(buffer, 0, size, new EntryHeader
-        {
-            Index = log.LastIndex + 1,
-            Term = plan.Term,
-            Kind = EntryKind.Configuration,
-            Offset = log.NextOffset,
-            MaxTimestamp = -1,
-            Mark = default,
-        }));
-        buffer.Release();
+        byte[] payload = new byte[ConfigurationCodec.SizeOf(members)];
+        ConfigurationCodec.Encode(members, payload);
+        var point = new AppendPoint(log.LastIndex + 1, plan.Term, log.NextOffset, Mark: default);
+        LogEntry entry = point.Seal(EntryKind.Configuration, payload);
+        log.Append(entry);
+        entry.Buffer.Release();
         if (log.WritePending() is { Status: not WriteStatus.Ok } failed)
         {
             ExceptionDispatchInfo.Throw(

@@ -29,18 +29,9 @@ internal sealed class ManifestProposal(RemoteLog log, RemoteManifest? basis, byt
             return ProposalStep.Done;
         }
 
-        _frame = SharedBuffer.Rent(Bytes);
-        manifest.CopyTo(_frame.Span[EntryFrame.HeaderSize..]);
-        var header = new EntryHeader
-        {
-            Index = point.Index,
-            Term = point.Term,
-            Kind = EntryKind.RemoteManifest,
-            Offset = point.NextOffset,
-            MaxTimestamp = -1,
-            Mark = point.Mark,
-        };
-        return ProposalStep.Append(EntryFrame.Seal(_frame, 0, manifest.Length, header));
+        LogEntry entry = point.Seal(EntryKind.RemoteManifest, manifest);
+        _frame = entry.Buffer;
+        return ProposalStep.Append(entry);
     }
 
     protected internal override void Completed(LogIndex index) => End(true);

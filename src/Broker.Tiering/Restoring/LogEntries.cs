@@ -38,23 +38,15 @@ internal static class LogEntries
 
     public static void AppendControl(this PartitionLog log, Term term, EntryKind kind, ReadOnlySpan<byte> payload)
     {
-        SharedBuffer buffer = Frame(payload);
-        log.Append(EntryFrame.Seal(buffer, 0, payload.Length, new EntryHeader
-        {
-            Index = log.LastIndex + 1,
-            Term = term,
-            Kind = kind,
-            Offset = log.NextOffset,
-            MaxTimestamp = -1,
-            Mark = default,
-        }));
-        buffer.Release();
+        LogEntry entry = new AppendPoint(log.LastIndex + 1, term, log.NextOffset, Mark: default).Seal(kind, payload);
+        log.Append(entry);
+        entry.Buffer.Release();
     }
 
     public static void AppendBatch(this PartitionLog log, Term term, ReadOnlySpan<byte> batch)
     {
         SharedBuffer buffer = Frame(batch);
-        var point = new AppendPoint(log.LastIndex + 1, term, log.NextOffset, default, InSyncReplicas: 0);
+        var point = new AppendPoint(log.LastIndex + 1, term, log.NextOffset, Mark: default);
         log.Append(ProduceProposal.Seal(buffer, 0, batch.Length, RecordBatchHeader.Read(batch), point));
         buffer.Release();
     }

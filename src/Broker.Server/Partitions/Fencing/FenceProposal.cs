@@ -25,18 +25,11 @@ internal sealed class FenceProposal(long deletion) : Proposal
 
     protected internal override ProposalStep Prepare(in AppendPoint point)
     {
-        _frame = SharedBuffer.Rent(Bytes);
-        BinaryPrimitives.WriteInt64LittleEndian(_frame.Span[EntryFrame.HeaderSize..], deletion);
-        var header = new EntryHeader
-        {
-            Index = point.Index,
-            Term = point.Term,
-            Kind = EntryKind.WriteFence,
-            Offset = point.NextOffset,
-            MaxTimestamp = -1,
-            Mark = point.Mark,
-        };
-        return ProposalStep.Append(EntryFrame.Seal(_frame, 0, sizeof(long), header));
+        Span<byte> payload = stackalloc byte[sizeof(long)];
+        BinaryPrimitives.WriteInt64LittleEndian(payload, deletion);
+        LogEntry entry = point.Seal(EntryKind.WriteFence, payload);
+        _frame = entry.Buffer;
+        return ProposalStep.Append(entry);
     }
 
     protected internal override void Completed(LogIndex index) => End(true);
