@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Net;
+using Broker.Cli.Commands;
 using Broker.Cli.Commands.Chaos;
 using Broker.Cli.Commands.Migration;
 using Broker.Cli.Output;
@@ -94,6 +95,7 @@ internal static class Invocation
             UsageException usage => usage.Lines,
             ConfigurationException invalid => invalid.Errors,
             BackupException => e.Message.Split('\n'),
+            RequestException { Cause.NeedsForce: true } refused => [CommonOptions.SuggestForce(refused.Summary)],
             _ => [e.Message],
         };
         foreach ((int index, string line) in lines.Index())

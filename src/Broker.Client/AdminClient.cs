@@ -407,7 +407,7 @@ internal sealed class AdminClient : IAdminClient
             ]
         );
 
-    internal static void ThrowIfFailed(ErrorCode code, string what, string? message)
+    internal static void ThrowIfFailed(ErrorCode code, string what, string? message, ErrorCause? cause = null)
     {
         // After a timeout the result is unknown, and the change is often committed.
         if (code == ErrorCode.RequestTimedOut)
@@ -418,7 +418,7 @@ internal sealed class AdminClient : IAdminClient
 
         if (code != ErrorCode.None)
         {
-            throw new RequestException(code, what, message);
+            throw new RequestException(code, what, message) { Cause = cause };
         }
     }
 }

@@ -42,6 +42,15 @@ public sealed class RequestException : BrokerException
     /// </summary>
     public IReadOnlyList<RecordError> RecordErrors { get; init; } = [];
 
+    /// <inheritdoc/>
+    public override string Message =>
+        Cause is { NeedsForce: true } ? $"{Summary}. To do it anyway, pass force: true." : Summary;
+
+    /// <summary>The message without the SDK's remedy, for an interface that has other options.</summary>
+    internal string Summary => base.Message;
+
+    internal ErrorCause? Cause { get; init; }
+
     /// <summary>The cause alone, without the operation that failed.</summary>
     internal string? Detail { get; }
 

@@ -1,3 +1,5 @@
+using Broker.Model;
+
 namespace Broker.Client;
 
 /// <summary>
@@ -10,4 +12,7 @@ public sealed class UnreachableException : BrokerException
         : base(message, inner)
     {
     }
+
+    /// <summary>The address, if no connection could be opened.</summary>
+    internal HostAndPort? Address { get; init; }
 }

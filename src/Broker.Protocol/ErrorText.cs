@@ -1,6 +1,7 @@
 using System.Collections.Frozen;
 using System.Globalization;
 using System.Text;
+using Broker.Model;
 
 namespace Broker.Protocol;
 
@@ -13,6 +14,8 @@ internal static class ErrorText
     /// <summary>As Kafka's documentation and tools write it: NOT_LEADER_OR_FOLLOWER.</summary>
     public static string NameOf(ErrorCode code) =>
         Names.TryGetValue(code, out string? name) ? name : ((short)code).ToString(CultureInfo.InvariantCulture);
+
+    public static string NameOf(RefusalReason reason) => UpperSnake($"{reason}");
 
     /// <summary>
     /// A short sentence for an answer that has room for one; the name where nothing more is to be said.

@@ -118,6 +118,7 @@ public sealed class GroupTests(ConsoleFixture fixture) : ConsoleTest(fixture)
         await Field("Type its name to confirm").FillAsync("thumbnails");
         await Button("Delete").ClickAsync();
         await Expect(Dialog).ToContainTextAsync("1 unfinished job");
+        await Expect(Dialog).ToContainTextAsync("To delete it anyway, select Force.");
         await ScreenshotAsync("delete-queue");
         await Field("Force: discard unfinished jobs, dead letters and unread records").CheckAsync();
         await Button("Delete").ClickAsync();

@@ -16,11 +16,15 @@ public sealed class QueueTests(ApiCluster cluster)
         Assert.Equal(201, (await Api.SendAsync("POST queues", Queue)).Status);
         await Api.ProduceAsync("tiny", "{'value':'a'}");
         Assert.Equal(200, (await Api.SendAsync("POST queues", Queue)).Status);
-        (await Api.SendAsync("POST topics/tiny/records", "{'records':[{'value':'b'}]}")).Problem(429);
+        JsonNode full = (await Api.SendAsync("POST topics/tiny/records", "{'records':[{'value':'b'}]}")).Problem(429);
+        Assert.Equal("BACKLOG_FULL", (string?)full["reason"]);
 
         JsonNode received = await Api.OkAsync("POST queues/tiny/receive", "{'waitMs':30000}");
         Assert.Equal(["a"], Column(received["records"], "value"));
-        (await Api.SendAsync("DELETE queues/tiny")).Problem(409, "Queue 'tiny' was not deleted: it has");
+        JsonNode kept = (await Api.SendAsync("DELETE queues/tiny")).Problem(409, "'tiny' was not deleted: it has");
+        Assert.Equal(("NOT_EMPTY", "tiny"), ((string?)kept["reason"], (string?)kept["subject"]));
+        Assert.Contains("force=true", (string?)kept["remedy"]);
+        Assert.DoesNotContain("force", (string?)kept["detail"]);
         (await Api.SendAsync("POST queues/none/redrive", "{}")).Problem(400, "Group 'none' cannot be redriven: it has");
         await Api.OkAsync("DELETE queues/tiny?force=true");
         (await Api.SendAsync("GET topics/tiny")).Problem(404);

@@ -83,15 +83,16 @@ internal sealed class SoakWorkloads : IRecorder
     }
 
     public Operation Record(
-        int process, OperationType type, string function, OperationValue value, string? error = null)
+        int process, OperationType type, string function, OperationValue value, string? error = null,
+        bool isCorrupt = false)
     {
         foreach (SoakWorkload each in All)
         {
             if ((value is Leaders leaders ? ChangedLeaders(each, leaders) : value) is { } own)
-                each.Recorder.Record(process, type, function, own, error);
+                each.Recorder.Record(process, type, function, own, error, isCorrupt);
         }
 
-        return _monitor.Record(process, type, function, value, error);
+        return _monitor.Record(process, type, function, value, error, isCorrupt);
     }
 
     // Only the observer reports leaders, so this needs no lock.

@@ -76,7 +76,7 @@ public sealed class JudgeTests
             new Steps([Poll.Empty]),
             () => Task.FromResult<OperationValue>(new Steps([Story.From(0, Story.At(0, RecordValue.Read("1@"u8)))])));
 
-        Assert.Contains("corrupt-record: corrupt record: 0x3140 is not a number", FailuresOf(recorder.ToHistory()));
+        Assert.Contains("corrupt-record: 0x3140 is not a number", FailuresOf(recorder.ToHistory()));
     }
 
     private static string[] FailuresOf(History history) =>

@@ -64,7 +64,7 @@ internal static class ClusterFlaws
             Bad: story => story.Tells(Functions.FaultNotFired, new Told("kill")),
             Good: story => story.Tells(Functions.Start + "kill", new Told("broker 2"))),
         new("corrupt-record",
-            Bad: story => PollFails(story, Operation.CorruptRecord + "0x40 is not a number"),
+            Bad: story => PollFails(story, "0x40 is not a number", isCorrupt: true),
             Good: story => PollFails(story, "timed out")),
         new("unavailable",
             Bad: story => Unknown(story, 1).Wait(15).Reads(1, 0, null).Wait(15).Writes(1, 1, 2),
@@ -102,9 +102,9 @@ internal static class ClusterFlaws
             .Record(0, type, Functions.Commit, offsets);
     }
 
-    private static Story PollFails(Story story, string error) => story
+    private static Story PollFails(Story story, string error, bool isCorrupt = false) => story
         .Record(0, OperationType.Invoke, Functions.Poll, new Steps([Poll.Empty]))
-        .Record(0, OperationType.Info, Functions.Poll, new Steps([Poll.Empty]), error);
+        .Record(0, OperationType.Info, Functions.Poll, new Steps([Poll.Empty]), error, isCorrupt);
 
     private static Story Made(Story story) =>
         story.Creates(0, 0).Creates(0, 1).Creates(0, 2);

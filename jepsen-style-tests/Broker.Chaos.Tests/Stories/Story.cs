@@ -29,9 +29,11 @@ internal sealed class Story
         return this;
     }
 
-    public Story Record(int process, OperationType type, string function, OperationValue value, string? error = null)
+    public Story Record(
+        int process, OperationType type, string function, OperationValue value, string? error = null,
+        bool isCorrupt = false)
     {
-        _recorder.Record(process, type, function, value, error);
+        _recorder.Record(process, type, function, value, error, isCorrupt);
         _clock.Advance(Moment);
         return this;
     }

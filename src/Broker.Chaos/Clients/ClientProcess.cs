@@ -29,19 +29,19 @@ internal sealed class ClientProcess(IRecorder recorder, ProcessNumbers numbers)
         }
         catch (RefusedException refused)
         {
-            recorder.Record(Number, OperationType.Fail, function, partly?.Invoke() ?? wanted, ErrorOf(refused));
+            Record(OperationType.Fail, refused);
             return OperationType.Fail;
         }
         catch (InDoubtException doubt)
         {
-            recorder.Record(Number, OperationType.Info, function, partly?.Invoke() ?? wanted, ErrorOf(doubt));
+            Record(OperationType.Info, doubt);
             Number = numbers.Next();
             return OperationType.Info;
         }
-    }
 
-    private static string ErrorOf(Exception failure) =>
-        IsCorruption(failure) ? Operation.CorruptRecord + failure.Message : failure.Message;
+        void Record(OperationType type, Exception failure) =>
+            recorder.Record(Number, type, function, partly?.Invoke() ?? wanted, failure.Message, IsCorruption(failure));
+    }
 
     private static bool IsCorruption(Exception? failure) => failure switch
     {

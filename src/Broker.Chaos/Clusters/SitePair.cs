@@ -2,6 +2,7 @@ using System.Text;
 using System.Text.Json;
 using Broker.Client;
 using Broker.Model;
+using Broker.Protocol;
 
 namespace Broker.Chaos.Clusters;
 
@@ -99,7 +100,7 @@ internal sealed class SitePair
 
     // A host is also retired after a lossless switch, but only until the new site's first point.
     private static bool NeedsRescue(JsonElement host) => host.GetProperty("state").ValueEquals("retired")
-        && $"{host.GetProperty("problem")}".Contains("site rescue", StringComparison.Ordinal);
+        && host.GetProperty("reason").GetString() == ErrorText.NameOf(RefusalReason.NeedsRescue);
 
     private static ConsumedRecord Parse(string line)
     {

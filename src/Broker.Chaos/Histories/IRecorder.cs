@@ -5,5 +5,6 @@ internal interface IRecorder
 {
     /// <summary>Gives the operation its index and time, and keeps it.</summary>
     Operation Record(
-        int process, OperationType type, string function, OperationValue value, string? error = null);
+        int process, OperationType type, string function, OperationValue value, string? error = null,
+        bool isCorrupt = false);
 }

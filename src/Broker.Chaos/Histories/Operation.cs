@@ -16,9 +16,6 @@ internal sealed record Operation(
     /// <summary>The process of all that the nemesis does.</summary>
     public const int Nemesis = -1;
 
-    /// <summary>The prefix of the error of an operation that received an unparsable record.</summary>
-    public const string CorruptRecord = "corrupt record: ";
-
     private readonly OperationList? _list;
     private readonly int _position;
     private OperationValue? _value = Value;
@@ -26,13 +23,16 @@ internal sealed record Operation(
     /// <summary>An operation of a history, whose value is decoded when it is first used.</summary>
     public Operation(OperationList list, int position, long time, int process, OperationKind kind, string? error)
         : this(position, time, process, kind.Type, kind.Function, null!, error) =>
-        (_list, _position, Kind) = (list, position, kind);
+        (_list, _position, Kind, IsCorrupt) = (list, position, kind, kind.HasAll(Contents.CorruptRecord));
 
     public OperationValue Value
     {
         get => _value ??= ValueCodec.Read(_list!.EncodedValue(_position));
         init => _value = value;
     }
+
+    /// <summary>Whether it failed because it received an unparsable record.</summary>
+    public bool IsCorrupt { get; init; }
 
     /// <summary>Null unless the operation was read from a history.</summary>
     public OperationKind? Kind { get; }

@@ -10,6 +10,7 @@ internal enum Contents
     Polls = 4,
     SeveralSteps = 8,
     Register = 16,
+    CorruptRecord = 32,
 }
 
 /// <summary>What many operations share. A history can be filtered by it without decoding its operations.</summary>

@@ -29,12 +29,16 @@ internal sealed class Recorder : IRecorder
     }
 
     public Operation Record(
-        int process, OperationType type, string function, OperationValue value, string? error = null)
+        int process, OperationType type, string function, OperationValue value, string? error = null,
+        bool isCorrupt = false)
     {
         // The clock is read inside, so that times rise as the indexes do.
         lock (_order)
         {
-            Operation operation = new(_operations.Count, Now(), process, type, function, value, error);
+            Operation operation = new(_operations.Count, Now(), process, type, function, value, error)
+            {
+                IsCorrupt = isCorrupt,
+            };
             _operations.Add(operation);
             return operation;
         }

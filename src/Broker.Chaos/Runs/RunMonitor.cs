@@ -35,9 +35,10 @@ internal sealed class RunMonitor(Progress progress) : IRecorder
     public History ToHistory() => _recorder.ToHistory();
 
     public Operation Record(
-        int process, OperationType type, string function, OperationValue value, string? error = null)
+        int process, OperationType type, string function, OperationValue value, string? error = null,
+        bool isCorrupt = false)
     {
-        Operation operation = _recorder.Record(process, type, function, value, error);
+        Operation operation = _recorder.Record(process, type, function, value, error, isCorrupt);
         if (process == Operation.Nemesis)
             Announce(operation);
         else if (type != OperationType.Invoke)

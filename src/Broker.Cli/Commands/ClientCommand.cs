@@ -71,7 +71,8 @@ internal abstract class ClientCommand : Command
         ChangeReview review = intent.Change is { } change
             ? await ChangeReviews.ReviewAsync(client, change with { SkipsUsage = !parsed.IsDryRun() }, token)
             : new([], []);
-        review = review with { Refusal = review.Refusal ?? review.NeedsForce };
+        if (review is { Refusal: null, NeedsForce: { } contents })
+            review = review with { Refusal = CommonOptions.SuggestForce(contents) };
         LossConsent consent = LossConsent.Of(parsed);
         NamedLoss[] refused =
         [
@@ -130,8 +131,7 @@ internal abstract class ClientCommand : Command
             await RunAsync(client, parsed, token);
             return ExitCode;
         }
-        catch (UnreachableException e) when (options.BootstrapServers.Any(
-            address => e.Message.StartsWith($"no connection to {address}:", StringComparison.Ordinal)))
+        catch (UnreachableException e) when (options.BootstrapServers.Any(address => address == e.Address))
         {
             throw new UnreachableException(
                 $"{e.Message.TrimEnd('.')}. Check that the brokers are running, and name them with -b HOST:PORT; "

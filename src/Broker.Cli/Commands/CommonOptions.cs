@@ -8,6 +8,8 @@ namespace Broker.Cli.Commands;
 /// <summary>Options and arguments that several commands have.</summary>
 internal static class CommonOptions
 {
+    public static string SuggestForce(string refusal) => $"{refusal}. To do it anyway, add --force.";
+
     public static Option<OutputFormat> Format() =>
         new("--format")
         {

@@ -40,16 +40,18 @@ internal sealed class Change(ResourceKind kind, Resource? current, Resource? wan
 
     public bool IsApplied { get; set; }
 
-    /// <summary>The line of the value that the error names, or else that of the resource.</summary>
-    public int Line => Subject.Lines.Where(each => Differs(each.Key) && Error?.Contains(each.Key) == true)
-        .OrderByDescending(each => each.Key.Length).Select(each => each.Value).FirstOrDefault(Subject.Line);
+    /// <summary>The field or config that the error is about, if that is known.</summary>
+    public string? FailedKey { get; set; }
+
+    /// <summary>The line of the value that the error is about, or else that of the resource.</summary>
+    public int Line => FailedKey is { } key && Subject.Lines.TryGetValue(key, out int line) ? line : Subject.Line;
 
     public bool Differs(string key) => Differences.Exists(each => each.Key == key);
 
-    public void Record(ErrorCode code, string? message)
+    public void Record(ErrorCode code, string? message, string? key = null)
     {
-        if (code != ErrorCode.None)
-            Error ??= $"{message ?? ErrorText.MessageFor(code)} ({ErrorText.NameOf(code)})";
+        if (code != ErrorCode.None && Error is null)
+            (Error, FailedKey) = ($"{message ?? ErrorText.MessageFor(code)} ({ErrorText.NameOf(code)})", key);
     }
 
     /// <summary>Runs a request, and records the broker's refusal as this change's error.</summary>
@@ -61,7 +63,9 @@ internal sealed class Change(ResourceKind kind, Resource? current, Resource? wan
         }
         catch (Exception e) when (e is RequestException or UsageException)
         {
-            Error ??= e.Message;
+            var refusal = e as RequestException;
+            if (Error is null)
+                (Error, FailedKey) = (refusal?.Summary ?? e.Message, refusal?.Cause?.Subject);
         }
     }
 

@@ -109,7 +109,8 @@ internal sealed class AdminOperations(ClientOptions options, MetadataCache metad
             Payload = (request as IAdminPayload)?.Payload,
         };
         AdminResponse response = await connection.SendAsync(message, timeout, token).ConfigureAwait(false);
-        AdminClient.ThrowIfFailed(response.ErrorCode, failed, response.ErrorMessage);
+        var cause = ErrorCause.FromWire(response.ErrorReason, response.ErrorSubject);
+        AdminClient.ThrowIfFailed(response.ErrorCode, failed, response.ErrorMessage, cause);
         return JsonSerializer.Deserialize(response.Body.Span, operation.Response);
     }
 

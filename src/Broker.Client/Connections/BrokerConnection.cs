@@ -154,7 +154,7 @@ internal sealed class BrokerConnection : IAsyncDisposable
                 OperationCanceledException => $"no response within {options.ConnectTimeout.TotalSeconds:0.#} s",
                 _ => e.Message,
             };
-            throw new UnreachableException($"no connection to {address}: {cause}", e);
+            throw new UnreachableException($"no connection to {address}: {cause}", e) { Address = address };
         }
     }
 

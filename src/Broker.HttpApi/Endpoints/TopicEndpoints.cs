@@ -130,12 +130,14 @@ internal static class TopicEndpoints
             return (await call.RunAsync(ProtectionOperations.Review, new([change]))).Reviews[0].IsQueue is true
                 && (await call.RunAsync(QueueOperations.Delete, new(topic) { KeepsDeadLetters = true })).WasQueue;
         }
-        catch (AdminException e)
-            when (e is { Code: ErrorCode.PolicyViolation or ErrorCode.NonEmptyGroup, IsProtection: false })
+        catch (AdminException e) when (e.Cause?.Reason == RefusalReason.NotEmpty || e.Code == ErrorCode.NonEmptyGroup)
         {
             throw new ProblemException(
                 409, ErrorText.NameOf(e.Code), $"The topic of queue '{topic}' was not deleted: {e.Message}",
-                "Stop its workers and drain it, or set force=true.");
+                KafkaErrors.ForceRemedy)
+            {
+                Cause = e.Cause ?? new(RefusalReason.InUse, topic),
+            };
         }
     }
 }

@@ -1,3 +1,4 @@
+using Broker.Model;
 using Broker.Protocol;
 
 namespace Broker.HttpApi.Errors;
@@ -10,16 +11,21 @@ internal static class KafkaErrors
     public const string UnavailableRemedy =
         "See /api/v1/health, or use another broker. Before repeating a change, check whether it took effect.";
 
-    public static ProblemException Of(ErrorCode code, string? detail, IReadOnlyList<ItemResult>? results = null)
+    public const string ForceRemedy = "To do it anyway, set force=true.";
+
+    public static ProblemException Of(
+        ErrorCode code, string? detail, ErrorCause? cause = null, IReadOnlyList<ItemResult>? results = null)
     {
-        (int status, string remedy) = Classify(code);
+        (int status, string? ofCode) = Classify(code);
+        string remedy = cause is { NeedsForce: true } ? ForceRemedy : ofCode ?? InvalidRemedy;
         return new ProblemException(status, ErrorText.NameOf(code), detail ?? ErrorText.MessageFor(code), remedy)
         {
+            Cause = cause ?? (ofCode is null ? new(RefusalReason.InvalidRequest) : null),
             Results = results,
         };
     }
 
-    private static (int Status, string Remedy) Classify(ErrorCode code) => code switch
+    private static (int Status, string? Remedy) Classify(ErrorCode code) => code switch
     {
         ErrorCode.TopicAuthorizationFailed or ErrorCode.GroupAuthorizationFailed
             or ErrorCode.ClusterAuthorizationFailed or ErrorCode.TransactionalIdAuthorizationFailed =>
@@ -58,6 +64,6 @@ internal static class KafkaErrors
             or ErrorCode.CoordinatorLoadInProgress or ErrorCode.CoordinatorNotAvailable or ErrorCode.NotCoordinator
             or ErrorCode.ConcurrentTransactions or ErrorCode.UnstableOffsetCommit
             or ErrorCode.InconsistentTopicId => (503, UnavailableRemedy),
-        _ => (400, InvalidRemedy),
+        _ => (400, null),
     };
 }

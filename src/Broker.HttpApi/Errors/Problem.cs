@@ -16,6 +16,14 @@ internal sealed record Problem(string Title, int Status, string Code, string Det
 {
     public const string MediaType = "application/problem+json";
 
+    [Description("Distinguishes the refusals that share a code, such as PROTECTED and NOT_EMPTY.")]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Reason { get; init; }
+
+    [Description("The name of the resource or config that the reason concerns.")]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Subject { get; init; }
+
     [Description("If a request may have taken effect in part: the result of each record or receipt, in order.")]
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<ItemResult>? Results { get; init; }
@@ -25,10 +33,12 @@ internal sealed record Problem(string Title, int Status, string Code, string Det
     {
         ProblemException known => Of(known.Status, known.Code, known.Message, known.Remedy) with
         {
+            Reason = known.Cause is { } cause ? ErrorText.NameOf(cause.Reason) : null,
+            Subject = known.Cause?.Subject,
             Results = known.Results,
         },
-        AdminException failed => From(KafkaErrors.Of(failed.Code, failed.Message)),
-        SchemaRequestException registry => RegistryAccess.ProblemOf(registry),
+        AdminException failed => From(KafkaErrors.Of(failed.Code, failed.Message, failed.Cause)),
+        SchemaRequestException registry => From(RegistryAccess.ProblemOf(registry)),
         BadHttpRequestException bad => Of(bad.StatusCode, "INVALID_REQUEST", bad.Message, KafkaErrors.InvalidRemedy),
         _ => CallerClient.ProblemOf(failure) is { } known ? From(known) : null,
     };

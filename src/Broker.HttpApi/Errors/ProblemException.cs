@@ -1,3 +1,5 @@
+using Broker.Model;
+
 namespace Broker.HttpApi.Errors;
 
 /// <summary>Ends a request with an RFC 9457 problem details response.</summary>
@@ -15,6 +17,8 @@ internal sealed class ProblemException(int status, string code, string detail, s
 
     /// <summary>What the caller can do about it.</summary>
     public string Remedy => remedy;
+
+    internal ErrorCause? Cause { get; init; }
 
     internal TimeSpan? RetryAfter { get; init; }
 

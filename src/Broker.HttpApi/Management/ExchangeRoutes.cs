@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using Broker.Metadata.Exchanges;
+using Broker.Model;
 using Broker.Protocol.Admin.Exchanges;
 using Broker.Server.Services;
 
@@ -24,16 +25,15 @@ internal static class ExchangeRoutes
 
     private static async Task DeleteAsync(ManagementCall call)
     {
-        string inUse = $"{TopologyNames.OfExchange(call.Host!, NameOf(call.Name))} in use";
         try
         {
             await call.DeleteAsync(
                 ExchangeOperations.Delete, new(NameOf(call.Name), call.Host!, !call.Has("if-unused")));
         }
-        catch (AdminException refusal) when (refusal.Message.StartsWith(inUse, StringComparison.Ordinal))
+        catch (AdminException refusal) when (refusal.Cause?.Reason == RefusalReason.InUse)
         {
-            // Clients compare the text, and the operation's remedy names an option of the command line.
-            throw ManagementErrors.Invalid(inUse);
+            // Clients compare the text with RabbitMQ's, which has no remedy.
+            throw ManagementErrors.Invalid($"{TopologyNames.OfExchange(call.Host!, NameOf(call.Name))} in use");
         }
     }
 

@@ -122,9 +122,12 @@ internal static class QueueEndpoints
                 call.Http.Response.Headers["X-Kept-Topic"] = kept;
             return TypedResults.NoContent();
         }
-        catch (AdminException e) when (e is { Code: ErrorCode.PolicyViolation, IsProtection: false })
+        catch (AdminException e) when (e.Cause?.Reason == RefusalReason.NotEmpty)
         {
-            throw new ProblemException(409, ErrorText.NameOf(e.Code), DetailOf(e), "Drain it, or set force=true.");
+            throw new ProblemException(409, ErrorText.NameOf(e.Code), DetailOf(e), KafkaErrors.ForceRemedy)
+            {
+                Cause = e.Cause,
+            };
         }
         catch (AdminException e) when (e.Code == ErrorCode.NonEmptyGroup)
         {

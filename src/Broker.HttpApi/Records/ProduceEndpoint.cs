@@ -116,6 +116,7 @@ internal static class ProduceEndpoint
             $"{written} of {results.Length} records were acknowledged. records[{first}]: {problem.Message}",
             $"{problem.Remedy} Resend the 'failed' records; resending an 'unknown' one may duplicate it.")
         {
+            Cause = cause.Cause,
             Results = results,
         };
     }

@@ -1,4 +1,5 @@
 using Broker.HttpApi.Errors;
+using Broker.Protocol;
 using Broker.Schemas;
 using Broker.Server.Routing.Schemas;
 
@@ -14,9 +15,9 @@ internal static class RegistryAccess
         503, "SCHEMA_REGISTRY_NOT_AVAILABLE", "This broker is stopping, or runs without a schema registry.",
         "Use another broker.");
 
-    public static Problem ProblemOf(SchemaRequestException failure)
+    public static ProblemException ProblemOf(SchemaRequestException failure)
     {
-        (int status, string code, string remedy) = (failure.Status, failure.Code) switch
+        (int status, string code, string? remedy) = (failure.Status, failure.Code) switch
         {
             (403, _) => (403, "SUBJECT_AUTHORIZATION_FAILED",
                 "Ask an administrator to grant the permission with 'broker acl add --subject'."),
@@ -26,8 +27,10 @@ internal static class RegistryAccess
             (409, _) => (409, "INCOMPATIBLE_SCHEMA", "Change the schema, or the subject's compatibility level."),
             (429, _) => (429, "OVERLOADED", "Retry shortly, or use another broker."),
             ( >= 500, _) => (503, "SCHEMA_REGISTRY_NOT_AVAILABLE", KafkaErrors.UnavailableRemedy),
-            _ => (400, "INVALID_REQUEST", KafkaErrors.InvalidRemedy),
+            _ => (400, "INVALID_REQUEST", null),
         };
-        return Problem.Of(status, code, failure.Message, remedy);
+        return remedy is null
+            ? KafkaErrors.Of(ErrorCode.InvalidRequest, failure.Message)
+            : new(status, code, failure.Message, remedy);
     }
 }

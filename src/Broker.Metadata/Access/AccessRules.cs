@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Broker.Model;
 using Broker.Model.Acls;
 using Broker.Model.Quotas;
 

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Globalization;
+using Broker.Model;
 using static Broker.Metadata.TopicConfigDefinition;
 using static Broker.Metadata.TopicConfigTable;
 
@@ -57,8 +58,8 @@ internal static class ExtendedTopicConfigs
     {
         var settings = TopicSettings.From(configs);
         return settings.MinCompactionLagMs > settings.MaxCompactionLagMs
-            ? new Refusal(
-                RefusalReason.InvalidConfig,
+            ? Refusal.OfConfig(
+                MinCompactionLagMs,
                 $"Topic config '{MinCompactionLagMs}' is {settings.MinCompactionLagMs}; it must not exceed "
                 + $"'{MaxCompactionLagMs}', which is {settings.MaxCompactionLagMs}.")
             : null;

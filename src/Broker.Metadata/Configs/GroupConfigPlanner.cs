@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Globalization;
 using Broker.Metadata.Exchanges;
+using Broker.Model;
 
 namespace Broker.Metadata;
 
@@ -14,7 +15,7 @@ internal static class GroupConfigPlanner
         foreach (ConfigChange change in spec.Changes)
         {
             if (Apply(change, ref configs) is { } error)
-                return Plan.Refuse(RefusalReason.InvalidConfig, error);
+                return Refusal.OfConfig(change.Name, error);
         }
 
         if (DelayQueues.RefuseConfigs(image, spec.Group, before, configs) is { } refusal)
@@ -24,8 +25,8 @@ internal static class GroupConfigPlanner
         {
             if (Effective(lower) >= Effective(upper))
             {
-                return Plan.Refuse(
-                    RefusalReason.InvalidConfig,
+                return Refusal.OfConfig(
+                    lower,
                     $"Group config '{lower}' would be {Effective(lower)}; it must be less than '{upper}', which "
                     + $"would be {Effective(upper)}. Change both in one request.");
             }

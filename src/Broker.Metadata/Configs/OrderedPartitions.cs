@@ -54,8 +54,7 @@ internal static class OrderedPartitions
         if (!configs.TryGetValue(Config, out string? text))
             return null;
         return int.Parse(text, CultureInfo.InvariantCulture) > partitions
-            ? new Refusal(RefusalReason.InvalidConfig, $"{Config} cannot exceed the topic's "
-                + $"{CountText.Of(partitions, "partition")}.")
+            ? Refusal.OfConfig(Config, $"{Config} cannot exceed the topic's {CountText.Of(partitions, "partition")}.")
             : null;
     }
 }

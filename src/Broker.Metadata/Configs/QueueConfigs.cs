@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Globalization;
 using Broker.Metadata.Exchanges;
+using Broker.Model;
 
 namespace Broker.Metadata;
 

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Broker.Model;
 using static Broker.Metadata.TopicConfigDefinition;
 
 namespace Broker.Metadata;
@@ -39,7 +40,8 @@ internal static class TieringConfigs
         if (configs.GetValueOrDefault(Enable) != "true")
         {
             return wasEnabled && configs.GetValueOrDefault(DeleteOnDisable) != "true"
-                ? Invalid(
+                ? Refusal.OfConfig(
+                    Enable,
                     $"Turning {Enable} off deletes the records in remote storage. Confirm that with "
                     + $"{DeleteOnDisable}=true, or keep them readable with {Enable}=true and {CopyDisable}=true.")
                 : null;
@@ -58,25 +60,27 @@ internal static class TieringConfigs
     }
 
     private static Refusal? CheckAvailable(string topic, TopicDefaults defaults) =>
-        InternalTopics.IsInternal(topic) ? Invalid($"The internal topic '{topic}' cannot use tiered storage.")
-        : !defaults.HasRemoteStorage ? Invalid(
+        InternalTopics.IsInternal(topic)
+            ? Refusal.OfConfig(Enable, $"The internal topic '{topic}' cannot use tiered storage.")
+        : !defaults.HasRemoteStorage ? Refusal.OfConfig(
+            Enable,
             $"{Enable} needs remote storage, but the metadata leader has none. Set remote.storage.url on every broker "
             + "and restart them.")
         : null;
 
     private static Refusal? CheckPolicy(ImmutableSortedDictionary<string, string> configs) =>
         ConfigValues.Items(configs.GetValueOrDefault(TopicConfigTable.CleanupPolicy, "")).Contains("compact")
-            ? Invalid($"{Enable} needs {TopicConfigTable.CleanupPolicy}=delete: a compacted topic cannot be tiered.")
+            ? Refusal.OfConfig(
+                Enable, $"{Enable} needs {TopicConfigTable.CleanupPolicy}=delete: a compacted topic cannot be tiered.")
             : null;
 
     private static Refusal? CheckLimit(string name, long local, string totalName, long total, bool isCopyDisabled) =>
         local == SameAsTotal ? null
-        : total >= 0 && (local < 0 || local > total) ? Invalid(
-            $"Topic config '{name}' is {local}; it must be from 0 to '{totalName}', which is {total}, or -2.")
-        : isCopyDisabled && local != total ? Invalid(
+        : total >= 0 && (local < 0 || local > total) ? Refusal.OfConfig(
+            name, $"Topic config '{name}' is {local}; it must be from 0 to '{totalName}', which is {total}, or -2.")
+        : isCopyDisabled && local != total ? Refusal.OfConfig(
+            name,
             $"Topic config '{name}' is {local}; with {CopyDisable}=true it must be -2 or equal '{totalName}', because "
             + "new records are kept only locally.")
         : null;
-
-    private static Refusal Invalid(string message) => new(RefusalReason.InvalidConfig, message);
 }

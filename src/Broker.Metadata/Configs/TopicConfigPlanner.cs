@@ -93,7 +93,8 @@ internal static class TopicConfigPlanner
         {
             if (definition.Type != TopicConfigType.List)
             {
-                return Invalid($"Topic config '{change.Name}' is not a list: it can only be set or deleted.");
+                return Refusal.OfConfig(
+                    change.Name, $"Topic config '{change.Name}' is not a list: it can only be set or deleted.");
             }
 
             string list = configs.GetValueOrDefault(change.Name) ?? definition.Default;
@@ -105,7 +106,8 @@ internal static class TopicConfigPlanner
 
             if (value.Length == 0 && change.Name == TopicConfigTable.CleanupPolicy)
             {
-                return Invalid($"Topic config '{change.Name}' would be left empty; it must be {definition.Allowed}.");
+                return Refusal.OfConfig(
+                    change.Name, $"Topic config '{change.Name}' would be left empty; it must be {definition.Allowed}.");
             }
         }
 
@@ -118,7 +120,8 @@ internal static class TopicConfigPlanner
     {
         if (Differs(topic, configs, TopicConfigTable.Durability, out string durability))
         {
-            return Invalid(
+            return Refusal.OfConfig(
+                TopicConfigTable.Durability,
                 $"Topic '{topic.Name}' was created as '{durability}', and '{TopicConfigTable.Durability}' can't be "
                 + "changed because existing records were acknowledged under it. Create another topic and copy the "
                 + "records.");
@@ -146,7 +149,8 @@ internal static class TopicConfigPlanner
 
         if (Differs(topic, configs, TopicConfigTable.CleanupPolicy, out string policy))
         {
-            return Invalid(
+            return Refusal.OfConfig(
+                TopicConfigTable.CleanupPolicy,
                 $"'{TopicConfigTable.CleanupPolicy}' of the internal topic '{topic.Name}' must remain '{policy}': "
                 + "another policy would lose coordinator state or let the log grow without limit.");
         }
@@ -155,7 +159,8 @@ internal static class TopicConfigPlanner
         int inSync = Whole(configs, TopicConfigTable.MinInSyncReplicas) ?? defaults.MinInSyncReplicas;
         if (inSync > replicas)
         {
-            return Invalid(
+            return Refusal.OfConfig(
+                TopicConfigTable.MinInSyncReplicas,
                 $"'{TopicConfigTable.MinInSyncReplicas}' of the internal topic '{topic.Name}' would be {inSync}, but "
                 + $"one of its partitions has {CountText.Of(replicas, "replica")}, so writes would fail. Set "
                 + $"{replicas} or fewer, or add replicas first.");
@@ -164,7 +169,8 @@ internal static class TopicConfigPlanner
         int least = int.Parse(
             TopicConfigTable.Find(TopicConfigTable.MaxMessageBytes)!.Default, CultureInfo.InvariantCulture);
         return Whole(configs, TopicConfigTable.MaxMessageBytes) is { } most && most < least
-            ? Invalid(
+            ? Refusal.OfConfig(
+                TopicConfigTable.MaxMessageBytes,
                 $"'{TopicConfigTable.MaxMessageBytes}' of the internal topic '{topic.Name}' can't be less than "
                 + $"{least}: the coordinator could not store the metadata of a large group.")
             : null;
@@ -172,6 +178,4 @@ internal static class TopicConfigPlanner
 
     private static int? Whole(ImmutableSortedDictionary<string, string> configs, string name) =>
         configs.TryGetValue(name, out string? text) ? int.Parse(text, CultureInfo.InvariantCulture) : null;
-
-    private static Refusal Invalid(string message) => new(RefusalReason.InvalidConfig, message);
 }

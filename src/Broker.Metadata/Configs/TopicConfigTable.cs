@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Broker.Model;
 
 namespace Broker.Metadata;
 
@@ -153,7 +154,7 @@ internal static class TopicConfigTable
         }
 
         string suggestion = NearestName.Suggestion(name, ByName.Keys);
-        return Refuse($"There is no topic config '{name}'.{suggestion}");
+        return Refusal.OfConfig(name, $"There is no topic config '{name}'.{suggestion}");
     }
 
     /// <param name="stored">What is kept of a value that is allowed.</param>
@@ -163,12 +164,11 @@ internal static class TopicConfigTable
         if (value is null || !definition.Allows(definition.Normalize(value)))
         {
             string found = value is null ? "nothing" : $"'{value}'";
-            return Refuse($"Topic config '{definition.Name}' is {found}; it must be {definition.Allowed}.");
+            return Refusal.OfConfig(
+                definition.Name, $"Topic config '{definition.Name}' is {found}; it must be {definition.Allowed}.");
         }
 
         stored = definition.Name == UncleanLeaderElection ? "false" : definition.Normalize(value);
         return null;
     }
-
-    private static Refusal Refuse(string message) => new(RefusalReason.InvalidConfig, message);
 }

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Security.Cryptography;
 using System.Text;
 using Broker.Metadata.Fields;
+using Broker.Model;
 
 namespace Broker.Metadata.Exchanges;
 

@@ -1,4 +1,5 @@
 using Broker.Metadata.Exchanges.Policies;
+using Broker.Model;
 
 namespace Broker.Metadata.Exchanges;
 

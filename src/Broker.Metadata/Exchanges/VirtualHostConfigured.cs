@@ -1,4 +1,5 @@
 using System.Text;
+using Broker.Model;
 using MessagePack;
 
 namespace Broker.Metadata.Exchanges;

@@ -1,3 +1,5 @@
+using Broker.Model;
+
 namespace Broker.Metadata;
 
 /// <summary>A decision: the records that make it so, or why not. An empty list means that it is so already.</summary>

@@ -1,3 +1,5 @@
+using Broker.Model;
+
 namespace Broker.Metadata;
 
 /// <summary>Which names a topic may have: Kafka's rules.</summary>

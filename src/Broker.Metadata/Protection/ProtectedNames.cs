@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Broker.Metadata.Exchanges;
+using Broker.Model;
 
 namespace Broker.Metadata;
 
@@ -11,7 +12,7 @@ internal sealed record ProtectedNames(ImmutableSortedSet<string> Names, Immutabl
 
     private const int MaxNamed = 3;
 
-    /// <summary>Part of every refusal.</summary>
+    /// <summary>Part of every refusal. Release 1.4.0 recognizes a protection by it.</summary>
     private const string Remedy = "broker protection remove";
 
     public static ProtectedNames None { get; } = new(
@@ -23,9 +24,6 @@ internal sealed record ProtectedNames(ImmutableSortedSet<string> Names, Immutabl
     public IEnumerable<ProtectionChanged> All =>
         Names.Select(name => new ProtectionChanged(name, IsPrefix: false))
             .Concat(Prefixes.Select(prefix => new ProtectionChanged(prefix, IsPrefix: true)));
-
-    /// <summary>Tells a protection from the limits that have the same error code.</summary>
-    public static bool IsRefusal(string? message) => message?.Contains(Remedy, StringComparison.Ordinal) == true;
 
     public static Plan Change(ClusterImage image, ProtectionChanged change)
     {

@@ -1,3 +1,5 @@
+using Broker.Model;
+
 namespace Broker.Metadata;
 
 /// <summary>Changes teams, and checks topics against their limits on partitions and replicas.</summary>

@@ -34,7 +34,7 @@ internal sealed record PeerLinkState(BrokerId Peer, HostAndPort Address, bool Ou
     public bool IsRejected => Failure?.Error == PeerConnectionError.Protocol;
 
     /// <summary>Whether the peer rejected the last dial because it is connected to a copy of this broker.</summary>
-    public bool HasTwin => IsRejected && Failure!.Message.Contains(Handshake.TwinReason, StringComparison.Ordinal);
+    public bool HasTwin => Failure?.Reason == RefusalReason.CopiedDirectory;
 
     /// <summary>The broker through which requests reach the peer while the outbound connection is down.</summary>
     public BrokerId Relay { get; init; } = BrokerId.None;

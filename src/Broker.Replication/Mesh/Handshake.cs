@@ -10,9 +10,6 @@ namespace Broker.Replication;
 /// </summary>
 internal static class Handshake
 {
-    /// <summary>Part of the protocol: a refusal is only text, and the refused broker looks for these words.</summary>
-    public const string TwinReason = "is connected with a copy of the same data directory";
-
     /// <summary>Handshake frames are small, so a longer first frame belongs to another protocol.</summary>
     public const int MaxLength = 4096;
 
@@ -26,7 +23,9 @@ internal static class Handshake
 
     /// <summary>The listener's response. A null refusal accepts the connection.</summary>
     /// <param name="Version">The lower one of the two sides' newest versions, also in a refusal.</param>
-    public readonly record struct Welcome(PeerIdentity From, int Version, string? Refusal, byte[]? History = null);
+    /// <param name="Reason">A further field of some refusals, which the first version lacks.</param>
+    public readonly record struct Welcome(
+        PeerIdentity From, int Version, string? Refusal, RefusalReason? Reason = null, byte[]? History = null);
 
     public static byte[] WriteHello(in Hello hello)
     {
@@ -48,11 +47,14 @@ internal static class Handshake
     {
         var header = new ArrayBufferWriter<byte>();
         var writer = new MessagePackWriter(header);
-        writer.WriteArrayHeader(WelcomeFields);
+        bool hasReason = welcome is { Reason: not null, Version: > PeerVersions.First };
+        writer.WriteArrayHeader(hasReason ? WelcomeFields + 1 : WelcomeFields);
         writer.Write(Magic);
         WriteIdentity(ref writer, welcome.From);
         writer.Write(welcome.Version);
         writer.Write(welcome.Refusal);
+        if (hasReason)
+            writer.Write((short)welcome.Reason!);
         writer.WriteRaw(welcome.History.AsSpan());
         writer.Flush();
         return header.WrittenSpan.ToArray();
@@ -83,8 +85,12 @@ internal static class Handshake
     public static Welcome ReadWelcome(in HandshakeFrame frame, string remote) => Guarded(
         frame, remote, PeerFrameKind.Welcome, reader =>
         {
-            Expect(ref reader, WelcomeFields);
-            return new Welcome(ReadIdentity(ref reader), reader.ReadInt32(), reader.ReadString(), Rest(reader));
+            bool hasReason = reader.CreatePeekReader().ReadArrayHeader() > WelcomeFields;
+            Expect(ref reader, hasReason ? WelcomeFields + 1 : WelcomeFields);
+            Welcome welcome = new(ReadIdentity(ref reader), reader.ReadInt32(), reader.ReadString());
+            RefusalReason? reason =
+                hasReason ? (RefusalReason)reader.ReadInt16() : UntypedErrors.CauseOf(welcome.Refusal)?.Reason;
+            return welcome with { Reason = reason, History = Rest(reader) };
         });
 
     public static PeerIdentity ReadIdentity(in ReceivedFrame frame, string remote) => Guarded(
@@ -113,7 +119,8 @@ internal static class Handshake
     /// </summary>
     public static string? Twin(PeerIdentity? connected, PeerIdentity other) =>
         connected is { } first && first.Incarnation == other.Incarnation && first.Process != other.Process
-            ? $"another process of broker {other.Broker} {TwinReason} ({first}); stop one of them"
+            ? $"another process of broker {other.Broker} is connected with a copy of the same data directory "
+                + $"({first}); stop one of them"
             : null;
 
     /// <summary>Returns null if the cluster ids match, or if either broker does not know its cluster yet.</summary>

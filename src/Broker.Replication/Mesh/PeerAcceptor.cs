@@ -224,13 +224,14 @@ internal sealed class PeerAcceptor(PeerMeshContext context, PeerDirectory direct
                 connection.IsAuthenticated ? (PeerProof.Verified, null) : await ChallengeAsync(frames, first);
             PeerIdentity shown = context.Self;
             byte[]? history = null;
+            RefusalReason? reason = null;
             string? refusal = context.Authenticator?.Admit(context.Self, hello.From, proof);
             if (refusal is null)
             {
                 context.ClusterObserver?.Invoke(context.Self.Cluster, hello.From.Cluster);
                 ObserveProcess(hello.From, connection.Remote);
                 context.ObserveVersion(hello.From, hello.Newest);
-                refusal = RefusalOf(hello);
+                (refusal, reason) = RefusalOf(hello);
                 if (refusal is null)
                 {
                     refusal = context.History?.Import(hello.From.Broker, hello.History);
@@ -244,9 +245,15 @@ internal sealed class PeerAcceptor(PeerMeshContext context, PeerDirectory direct
             }
 
             byte[] welcome = Handshake.WriteWelcome(
-                new Handshake.Welcome(shown, Math.Min(hello.Newest, PeerVersions.Newest), refusal, history));
+                new Handshake.Welcome(shown, Math.Min(hello.Newest, PeerVersions.Newest), refusal, reason, history));
             if (refusal is not null && context.Refusals.IsNews(hello.From.Process, refusal))
-                context.Log.Refused(hello.From, connection.Remote, refusal);
+            {
+                if (reason == RefusalReason.Starting)
+                    context.Log.RefusedAtStart(hello.From.Broker, connection.Remote, refusal);
+                else
+                    context.Log.Refused(hello.From, connection.Remote, refusal);
+            }
+
             await frames.SendAsync(PeerFrameKind.Welcome, welcome, challenge?.ProveListener(welcome) ?? []);
             if (refusal is not null)
                 return null;
@@ -283,16 +290,22 @@ internal sealed class PeerAcceptor(PeerMeshContext context, PeerDirectory direct
             context.Duplicates.Observe(directory.RunningAs(caller.Broker), caller, address);
     }
 
-    private string? RefusalOf(in Handshake.Hello hello) =>
-        context.Versions.Refusal(context.Self.Broker, hello.From.Broker, hello.Oldest, hello.Newest)
-        ?? Handshake.Refusal(context.Self, hello)
-        ?? Handshake.Twin(directory.SessionWith(hello.From.Broker), hello.From)
-        ?? (context.Admitted?.Contains(hello.From.Broker) == false ? "the site is being switched without it" : null)
-        ?? (hello.Lane == PeerLane.Metadata && directory.Streams is null
-            ? "the metadata quorum is not running on this broker"
-            : hello.Lane == PeerLane.Routing && (directory.RoutingLanes is null || !context.IsOfThisCluster(hello.From))
-            ? "the broker does not serve clients yet"
-            : null);
+    private (string? Text, RefusalReason? Reason) RefusalOf(in Handshake.Hello hello)
+    {
+        string? mismatch = context.Versions.Refusal(context.Self.Broker, hello.From.Broker, hello.Oldest, hello.Newest)
+            ?? Handshake.Refusal(context.Self, hello);
+        if (mismatch is not null)
+            return (mismatch, null);
+        if (Handshake.Twin(directory.SessionWith(hello.From.Broker), hello.From) is { } twin)
+            return (twin, RefusalReason.CopiedDirectory);
+        if (context.Admitted?.Contains(hello.From.Broker) == false)
+            return ("the site is being switched without it", null);
+        if (hello.Lane == PeerLane.Metadata && directory.Streams is null)
+            return ("the metadata quorum is not running on this broker", RefusalReason.Starting);
+        if (hello.Lane == PeerLane.Routing && (directory.RoutingLanes is null || !context.IsOfThisCluster(hello.From)))
+            return ("the broker does not serve clients yet", RefusalReason.Starting);
+        return default;
+    }
 
     // With the incarnation, the caller could pose as this broker. Where brokers may lack credentials, the cluster id
     // must still fence one that a recovery left out.

@@ -97,9 +97,17 @@ internal sealed class PeerDialer(PeerMeshContext context)
             return welcome.From;
 
         if (context.Refusals.IsNews(welcome.From.Process, refusal))
-            context.Log.RefusedBy(target, address, refusal);
+        {
+            if (welcome.Reason == RefusalReason.Starting)
+                context.Log.RefusedAtStart(target, $"{address}", refusal);
+            else
+                context.Log.RefusedBy(target, address, refusal);
+        }
+
         throw new PeerConnectionException(PeerConnectionError.Protocol, $"{address} refused: {refusal}")
         {
+            Reason = welcome.Reason,
+
             // A listener hides its incarnation from a dialer that fails authentication.
             RefusedBy = isTrusted && !welcome.From.Incarnation.IsEmpty ? welcome.From : null,
         };

@@ -24,6 +24,9 @@ internal static partial class PeerLog
     [LoggerMessage(3006, LogLevel.Warning, "Rejected by broker {Broker} at {Address}: {Reason}")]
     public static partial void RefusedBy(this ILogger log, BrokerId broker, HostAndPort address, string reason);
 
+    [LoggerMessage(3013, LogLevel.Warning, "No connection with broker {Broker} at {Address} yet: {Reason}")]
+    public static partial void RefusedAtStart(this ILogger log, BrokerId broker, string address, string reason);
+
     [LoggerMessage(3007, LogLevel.Information, "Cannot reach broker {Broker} at {Address}: {Reason}")]
     public static partial void Unreachable(this ILogger log, BrokerId broker, HostAndPort address, string reason);
 

@@ -3,8 +3,8 @@ using Broker.Model;
 namespace Broker.Replication;
 
 /// <summary>
-/// The peer protocol versions that this broker speaks, and the peers that lack the newest. Both versions have the same
-/// messages. They differ only so that a broker can keep old releases from connecting to it. Thread-safe.
+/// The peer protocol versions that this broker speaks, and the peers that lack the newest. Version 2 adds a reason
+/// to a refused handshake, and lets a broker keep old releases from connecting to it. Thread-safe.
 /// </summary>
 /// <param name="memory">How long a peer counts as running after a handshake. A running peer redials sooner.</param>
 internal sealed class PeerVersions(TimeSpan memory, TimeProvider time)

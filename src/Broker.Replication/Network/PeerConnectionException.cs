@@ -1,3 +1,5 @@
+using Broker.Model;
+
 namespace Broker.Replication;
 
 /// <summary>
@@ -7,6 +9,9 @@ internal sealed class PeerConnectionException(PeerConnectionError error, string 
     : Exception(message, cause)
 {
     public PeerConnectionError Error { get; } = error;
+
+    /// <summary>Why the listener refused the handshake, if it gave a reason.</summary>
+    public RefusalReason? Reason { get; init; }
 
     /// <summary>The broker that refused the connection, if authentication succeeded; otherwise null.</summary>
     public PeerIdentity? RefusedBy { get; init; }

@@ -103,8 +103,8 @@ internal sealed partial class ConnectionAdmin(
         {
             throw new AdminException(
                 ErrorCode.InvalidRequest,
-                $"Closing it deletes its {closed.ExclusiveQueues} exclusive or temporary queue(s) and their messages; "
-                + "use the force option if you intend that.");
+                $"Closing it deletes its {closed.ExclusiveQueues} exclusive or temporary queue(s) and their messages.",
+                new(RefusalReason.InUse, request.Id));
         }
 
         if (!request.ValidateOnly)

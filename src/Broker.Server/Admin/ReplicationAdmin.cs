@@ -39,7 +39,7 @@ internal sealed class ReplicationAdmin(
         if (!validateOnly)
         {
             if (refusal is not null)
-                throw new AdminException(RefusalCode.Of(refusal.Reason), refusal.Message);
+                throw AdminException.Of(refusal);
             await StartAsync(call, targets is [] ? Confirmation(image, topic, factor) : targets);
             audit.Changed(call, ReplicationOperations.Set.Name, $"{Resource.Topic(name)}", $"factor={factor}");
         }

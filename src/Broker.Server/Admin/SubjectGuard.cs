@@ -35,7 +35,10 @@ internal sealed class SubjectGuard(
         {
             seen.UnionWith(topics);
             if (Array.Find(topics, Binds) is { } topic)
-                return guard.Deny(call, action, topic, ProtectedNames.Refuse(image, topic, consequence)!);
+            {
+                Refusal refusal = guard.Deny(call, action, topic, ProtectedNames.Refuse(image, topic, consequence)!);
+                return (ErrorCode.PolicyViolation, refusal.Message);
+            }
         }
 
         return topics is null

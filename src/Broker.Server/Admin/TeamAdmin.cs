@@ -41,7 +41,7 @@ internal sealed class TeamAdmin(
             limits.Prefix, limits.MaxPartitions, limits.MaxBytes, limits.MinReplicationFactor, limits.AllowRestore);
 
         if (TeamPlanner.Set(cluster.Image, team).Refusal is { } refusal)
-            throw new AdminException(RefusalCode.Of(refusal.Reason), refusal.Message);
+            throw AdminException.Of(refusal);
         if (!request.ValidateOnly)
         {
             string detail = $"maxPartitions={Text(team.MaxPartitions)} maxBytes={Text(team.MaxBytes)} "

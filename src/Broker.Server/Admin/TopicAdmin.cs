@@ -51,7 +51,7 @@ internal sealed class TopicAdmin(
     public async Task<TopicId> CreateAsync(CallContext call, TopicWish topic)
     {
         ChangeResult result = (await topics.CreateAsync(ToMutate(call), [topic], validateOnly: false))[0];
-        AdminException.ThrowIfFailed(result.Code, result.Message);
+        AdminException.ThrowIfFailed(result);
         return result.Decision!.Id;
     }
 
@@ -59,13 +59,13 @@ internal sealed class TopicAdmin(
     {
         ChangeResult result = (await topics.CreatePartitionsAsync(
             ToMutate(call), [new(topic, total, [])], validateOnly: false))[0];
-        AdminException.ThrowIfFailed(result.Code, result.Message);
+        AdminException.ThrowIfFailed(result);
     }
 
     public async Task DeleteAsync(CallContext call, string topic)
     {
         ChangeResult result = (await topics.DeleteAsync(ToMutate(call), [topic])).Single().Result;
-        AdminException.ThrowIfFailed($"Topic '{topic}'", result.Code, result.Message);
+        AdminException.ThrowIfFailed($"Topic '{topic}'", result.Code, result.Message, result.Cause);
     }
 
     /// <summary>Deletes records, and returns the number of their offsets.</summary>
@@ -92,11 +92,12 @@ internal sealed class TopicAdmin(
                 continue;
             string done = deleted > 0 ? $"Only the partitions before {name}-{index} were purged. " : "";
             ErrorCode error = await logs.DeleteRecordsAsync(call, topic, index, end);
-            string? cause = error == ErrorCode.PolicyViolation
+            Refusal? denial = error == ErrorCode.PolicyViolation
                 && ProtectionGuard.Refuse(cluster.Image, name, Removal.DeleteRecords) is { } refusal
-                    ? authorizer.Redact(call, refusal.Message)
+                    ? authorizer.Redact(call, refusal)
                     : null;
-            AdminException.ThrowIfFailed($"{done}Purging {name}-{index} failed", error, cause);
+            string failed = $"{done}Purging {name}-{index} failed";
+            AdminException.ThrowIfFailed(failed, error, denial?.Message, denial?.ToCause());
             deleted += end - start;
         }
 

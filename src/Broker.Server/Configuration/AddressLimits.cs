@@ -36,11 +36,11 @@ internal sealed record AddressLimits(string Text, Dictionary<string, int> ByAddr
     }
 
     /// <summary>A broker that admits no address could not even be told to change that.</summary>
-    public static void Check(ConnectionLimits limits, List<string> errors)
+    public static void Check(ConnectionLimits limits, SettingErrors errors)
     {
         if (limits.MaxConnectionsPerAddress == 0 && !Parse(limits.AddressOverrides)!.AdmitsAny)
         {
-            errors.Add($"{Settings.ConnectionsPerAddress.Key}: found 0, which admits no client unless "
+            errors.Add(Settings.ConnectionsPerAddress.Key, "found 0, which admits no client unless "
                 + $"{Settings.ConnectionOverrides.Key} allows an IP address.");
         }
     }

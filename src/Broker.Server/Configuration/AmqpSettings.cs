@@ -55,23 +55,23 @@ internal static class AmqpSettings
         text => text == "" || (Version.TryParse(text, out Version? parsed) && parsed.Build >= 0) ? text : null)
         .Declare(Section, (o, v) => o with { ReportedVersion = v.Length > 0 ? v : null }, Local);
 
-    public static void Check(BrokerOptions options, List<string> errors)
+    public static void Check(BrokerOptions options, SettingErrors errors)
     {
         if (options.Amqp.Bind is not { } bind)
             return;
 
         if (options.Listeners.Any(each => each.Name.Equals(Listener, StringComparison.OrdinalIgnoreCase)))
-            errors.Add($"{Bind.Key}: a Kafka listener is named '{Listener}'; rename that listener.");
+            errors.Add(Bind.Key, $"a Kafka listener is named '{Listener}'; rename that listener.");
         if (bind.Port != 0
             && (bind == options.PeerBind || bind == options.HttpBind || options.Listeners.Any(l => l.Bind == bind)))
         {
-            errors.Add($"{Bind.Key}: another listener also binds {bind}; use a different port.");
+            errors.Add(Bind.Key, $"another listener also binds {bind}; use a different port.");
         }
 
         // AMQP must not be a way around the listeners that authenticate.
         if (options.Security.RequiresAuthentication && !options.Security.RequiresLoginOn(Listener))
         {
-            errors.Add($"{SecurityProtocol.Key}: a Kafka listener requires authentication, so AMQP must too; "
+            errors.Add(SecurityProtocol.Key, "a Kafka listener requires authentication, so AMQP must too; "
                 + "set SASL_SSL, or SSL with ssl.client.auth=required.");
         }
     }

@@ -40,7 +40,7 @@ public static class BrokerOptionsLoader
         Func<string, byte[]> readFile,
         out IReadOnlyList<string> warnings)
     {
-        var errors = new List<string>();
+        SettingErrors errors = [];
         var notices = new List<string>();
         warnings = notices;
         return Read(fileName, content, environment, arguments, readFile, errors, notices).Options
@@ -55,13 +55,13 @@ public static class BrokerOptionsLoader
         IReadOnlyList<string> arguments,
         Func<string, byte[]> readFile)
     {
-        var errors = new List<string>();
+        SettingErrors errors = [];
         var (_, values, secrets) = Read(fileName, content, environment, arguments, readFile, errors, []);
 
         // An unknown key or a syntax error may quote a misplaced secret.
         IEnumerable<string> comments =
             from error in errors.Distinct()
-            let isSafe = Settings.All.Any(setting => error.StartsWith($"{setting.Key}:", StringComparison.Ordinal))
+            let isSafe = Settings.All.Any(setting => setting.Key == errors.Keys.GetValueOrDefault(error))
             select $"# error: {(isSafe ? secrets.Redact(error) : "run `broker config check` to see it")}\n";
         return new ConfigSummary(
             string.Concat(comments) + secrets.Format(values.Given),
@@ -76,7 +76,7 @@ public static class BrokerOptionsLoader
         IEnumerable<KeyValuePair<string, string>> environment,
         IReadOnlyList<string> arguments,
         Func<string, byte[]> readFile,
-        List<string> errors,
+        SettingErrors errors,
         List<string> notices)
     {
         KeyValuePair<string, string>[] variables = [.. environment];
@@ -128,7 +128,7 @@ public static class BrokerOptionsLoader
     internal static bool HasSettings(IReadOnlyDictionary<string, string> environment) =>
         SettingSource.FromEnvironment(environment).Count > 0 || KafkaVariables.ConfigureBroker(environment);
 
-    private static BrokerOptions? Bind(SettingValues values, List<string> errors)
+    private static BrokerOptions? Bind(SettingValues values, SettingErrors errors)
     {
         BrokerOptions options = SettingBinding.Bind(values);
         options = options with
@@ -147,7 +147,7 @@ public static class BrokerOptionsLoader
         return options;
     }
 
-    private static List<ListenerOptions> Listeners(SettingValues values, List<string> errors)
+    private static List<ListenerOptions> Listeners(SettingValues values, SettingErrors errors)
     {
         var listeners = new List<ListenerOptions>();
         foreach (string name in values.Listeners)

@@ -5,7 +5,7 @@ namespace Broker.Server.Configuration;
 
 /// <summary>Resolves <c>${provider:[path:]key}</c> for Kafka's file, directory and environment providers.</summary>
 internal sealed partial class ConfigProviders(
-    IEnumerable<KeyValuePair<string, string>> environment, Func<string, byte[]> readFile, List<string> errors)
+    IEnumerable<KeyValuePair<string, string>> environment, Func<string, byte[]> readFile, SettingErrors errors)
 {
     private const string Key = "config.providers";
     private const string Package = "org.apache.kafka.common.config.provider.";
@@ -47,7 +47,7 @@ internal sealed partial class ConfigProviders(
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or ArgumentException
             or ConfigurationException)
         {
-            errors.Add($"{text.Key}: cannot resolve '{key}' in {text.Origin}. {e.Message}");
+            errors.Add(text.Key, $"cannot resolve '{key}' in {text.Origin}. {e.Message}");
             return null;
         }
     }

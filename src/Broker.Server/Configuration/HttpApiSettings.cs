@@ -77,18 +77,18 @@ internal static class HttpApiSettings
         };
 
     /// <summary>Single sign-on yields tokens, so the API must accept them.</summary>
-    public static void Check(BrokerOptions options, List<string> errors)
+    public static void Check(BrokerOptions options, SettingErrors errors)
     {
         SecurityOptions security = options.Security;
         if (options.HttpApi.Oidc is null)
             return;
 
         if (!SecuritySettings.IsWebUrl(security.Tokens?.Issuer))
-            errors.Add($"{OidcClientId.Key}: set {SecuritySettings.Issuer.Key} to the identity provider's URL.");
+            errors.Add(OidcClientId.Key, $"set {SecuritySettings.Issuer.Key} to the identity provider's URL.");
         if (security.RequiresAuthentication
             && !security.Listeners.Values.Any(listener => listener.Mechanisms.Contains("OAUTHBEARER")))
         {
-            errors.Add($"{OidcClientId.Key}: no listener accepts tokens; add OAUTHBEARER to sasl.enabled.mechanisms.");
+            errors.Add(OidcClientId.Key, "no listener accepts tokens; add OAUTHBEARER to sasl.enabled.mechanisms.");
         }
     }
 

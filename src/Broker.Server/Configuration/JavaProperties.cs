@@ -9,7 +9,7 @@ internal static class JavaProperties
     /// <exception cref="ConfigurationException">An escape sequence is malformed.</exception>
     public static Dictionary<string, string> Parse(string fileName, string content)
     {
-        List<string> errors = [];
+        SettingErrors errors = [];
         Dictionary<string, string> values = PropertiesSyntax.Values(fileName, content, errors);
         return errors.Count == 0 ? values : throw new ConfigurationException(errors);
     }

@@ -3,7 +3,7 @@ using Broker.Server.Configuration.Authentication;
 namespace Broker.Server.Configuration;
 
 /// <summary>Carries over the security protocols of Kafka's listeners. None may fall back to plaintext.</summary>
-internal sealed class KafkaListenerSecurity(SettingList settings, List<string> errors, List<string> warnings)
+internal sealed class KafkaListenerSecurity(SettingList settings, SettingErrors errors, List<string> warnings)
 {
     private const string MapKey = "listener.security.protocol.map";
     private const string PeerKey = "security.inter.broker.protocol";
@@ -87,7 +87,7 @@ internal sealed class KafkaListenerSecurity(SettingList settings, List<string> e
             }
             else if (Upper(settings.Find(PeerKey)!.Value.Value) == Plaintext)
             {
-                errors.Add($"{PeerKey}: listener {Upper(encrypted)} uses {map[encrypted]} between nodes. "
+                errors.Add(PeerKey, $"listener {Upper(encrypted)} uses {map[encrypted]} between nodes. "
                     + $"Brokers authenticate each other with certificates: set {PeerKey}=SSL.");
             }
 
@@ -99,7 +99,7 @@ internal sealed class KafkaListenerSecurity(SettingList settings, List<string> e
             && (settings.Find("peer.secret") ?? settings.Find("peer.secret.file")) is null
             && !logins.DerivePeerSecret(authenticated))
         {
-            errors.Add($"peer.secret: listener {Upper(authenticated[0])} uses {SaslPlaintext} between nodes, which "
+            errors.Add("peer.secret", $"listener {Upper(authenticated[0])} uses {SaslPlaintext} between nodes, which "
                 + $"brokers replace with a shared secret: set peer.secret, or set {PeerKey}=SSL.");
         }
     }
@@ -133,8 +133,9 @@ internal sealed class KafkaListenerSecurity(SettingList settings, List<string> e
                 || !Protocols.Contains(Upper(protocol))
                 || !map.TryAdd(name.ToLowerInvariant(), Upper(protocol)))
             {
-                errors.Add(settings.Find(MapKey)!.Value.Invalid(
-                    $"one NAME:PROTOCOL per listener, with {string.Join(", ", Protocols)}"));
+                errors.AddInvalid(
+                    settings.Find(MapKey)!.Value,
+                    $"one NAME:PROTOCOL per listener, with {string.Join(", ", Protocols)}");
                 break;
             }
         }

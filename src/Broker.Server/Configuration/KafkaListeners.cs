@@ -9,7 +9,7 @@ namespace Broker.Server.Configuration;
 /// Translates Kafka's listener and quorum settings. The controller listener becomes the peer listener, and every other
 /// one a client listener with its name in lower case.
 /// </summary>
-internal sealed class KafkaListeners(SettingList settings, List<string> errors, List<string> warnings)
+internal sealed class KafkaListeners(SettingList settings, SettingErrors errors, List<string> warnings)
 {
     private const string AnyHost = "*";
     private const int PeerPortOffset = 100;
@@ -27,7 +27,7 @@ internal sealed class KafkaListeners(SettingList settings, List<string> errors, 
         List<Endpoint> bound = Parse("listeners");
         List<Endpoint> advertised = Parse("advertised.listeners");
         if (_controllerNames.Length > 1)
-            errors.Add(settings.Find("controller.listener.names")!.Value.Invalid("one listener name"));
+            errors.AddInvalid(settings.Find("controller.listener.names")!.Value, "one listener name");
 
         Endpoint? controller = bound.Find(each => each.Name == Controller);
         Endpoint? reachable = advertised.Find(each => each.Name == Controller) ?? controller;
@@ -59,7 +59,7 @@ internal sealed class KafkaListeners(SettingList settings, List<string> errors, 
         foreach (Endpoint client in advertised.Where(each => each.Name != Controller))
         {
             if (settings.Find(ListenerSettings.BindKey(client.Name)) is null)
-                errors.Add(client.Source.Invalid("only names that are also in listeners"));
+                errors.AddInvalid(client.Source, "only names that are also in listeners");
             else
                 settings.Derive(client.Source, ListenerSettings.AdvertisedKey(client.Name), client.Advertised);
         }
@@ -73,7 +73,7 @@ internal sealed class KafkaListeners(SettingList settings, List<string> errors, 
 
         string[] roles = settings.Items(source.Key);
         if (roles.Except(["broker", "controller"]).Any())
-            errors.Add(source.Invalid("broker, controller, or both"));
+            errors.AddInvalid(source, "broker, controller, or both");
 
         if (client is not null && voter is null && settings.Find(Settings.PeerBind.Key) is null)
         {
@@ -119,7 +119,7 @@ internal sealed class KafkaListeners(SettingList settings, List<string> errors, 
 
         const string Remedy = "Set controller.quorum.voters to a list of id@host:port.";
         if (own >= 0 ? Id != own + 1 : Id >= 1 && Id <= servers.Length)
-            errors.Add($"{source.Key}: cannot determine the voters' ids from {source.Origin}. {Remedy}");
+            errors.Add(source.Key, $"cannot determine the voters' ids from {source.Origin}. {Remedy}");
         else
             warnings.Add($"{source.Key} has no node ids; assuming {voters}. {Remedy}");
     }
@@ -135,7 +135,7 @@ internal sealed class KafkaListeners(SettingList settings, List<string> errors, 
                 || !HostAndPort.TryParse(rest.StartsWith(':') ? AnyHost + rest : rest, out HostAndPort address)
                 || endpoints.Exists(other => other.Name.Equals(name, StringComparison.OrdinalIgnoreCase)))
             {
-                errors.Add(source.Invalid("a comma-separated list of NAME://host:port with distinct names"));
+                errors.AddInvalid(source, "a comma-separated list of NAME://host:port with distinct names");
                 break;
             }
 

@@ -18,13 +18,13 @@ internal sealed partial class KafkaLogins
     private const int SecretIterations = 100_000;
 
     private readonly SettingList _settings;
-    private readonly List<string> _errors;
+    private readonly SettingErrors _errors;
     private readonly List<string> _warnings;
 
     /// <summary>The listener is empty for an entry that applies to all.</summary>
     private readonly List<(string Listener, JaasEntry Entry, SettingText Source)> _entries = [];
 
-    public KafkaLogins(SettingList settings, List<string> errors, List<string> warnings)
+    public KafkaLogins(SettingList settings, SettingErrors errors, List<string> warnings)
     {
         (_settings, _errors, _warnings) = (settings, errors, warnings);
         foreach (string key in settings.All.Select(text => text.Key).Where(key => JaasKey().IsMatch(key)).ToArray())
@@ -39,7 +39,7 @@ internal sealed partial class KafkaLogins
                 _entries.AddRange(entries.Select(entry => (listener, entry, source)));
             }
             else
-                errors.Add(source.Invalid($"{Plain}, {Scram} or OAuthBearerLoginModule, in JAAS syntax"));
+                errors.AddInvalid(source, $"{Plain}, {Scram} or OAuthBearerLoginModule, in JAAS syntax");
         }
     }
 
@@ -99,7 +99,7 @@ internal sealed partial class KafkaLogins
             bool isKafkas = _entries.Count > 0 || _settings.Find("sasl.mechanism.inter.broker.protocol") is not null;
             if (isKafkas && !listeners.Any(AcceptsTokens))
             {
-                _errors.Add("sasl.bootstrap.user: no user is defined, so nobody could log in. Set it and "
+                _errors.Add("sasl.bootstrap.user", "no user is defined, so nobody could log in. Set it and "
                     + "sasl.bootstrap.password; they replace kafka-storage --add-scram and a separate JAAS file.");
             }
 

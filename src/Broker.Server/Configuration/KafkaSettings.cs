@@ -22,14 +22,14 @@ internal static class KafkaSettings
     public static IReadOnlyList<SettingText> Translate(
         IEnumerable<IReadOnlyList<SettingText>> sources,
         SettingValues values,
-        List<string> errors,
+        SettingErrors errors,
         List<string> warnings)
     {
         var settings = new SettingList(sources.SelectMany(source => Rename(source, errors)));
         if (settings.Find(Settings.DataDirectory.Key) is { WrittenKey: "log.dirs" or "log.dir" } directories
             && directories.Value.Contains(',', StringComparison.Ordinal))
         {
-            errors.Add(directories.Invalid("one directory; combine several disks with RAID or LVM"));
+            errors.AddInvalid(directories, "one directory; combine several disks with RAID or LVM");
         }
 
         ShareListenerSettings(settings, errors);
@@ -38,7 +38,7 @@ internal static class KafkaSettings
     }
 
     /// <summary>Kafka configures token validation per listener. Here all listeners share it.</summary>
-    private static void ShareListenerSettings(SettingList settings, List<string> errors)
+    private static void ShareListenerSettings(SettingList settings, SettingErrors errors)
     {
         foreach (string scoped in settings.All.Select(text => text.Key).Distinct().ToArray())
         {
@@ -52,12 +52,12 @@ internal static class KafkaSettings
             }
 
             if (settings.Find(key) is { } other && other.Value != text.Value)
-                errors.Add($"{scoped}: differs from {other.WrittenKey ?? key}; all listeners share one {key}.");
+                errors.Add(scoped, $"differs from {other.WrittenKey ?? key}; all listeners share one {key}.");
             settings.AddDefault(text, key, text.Value);
         }
     }
 
-    private static List<SettingText> Rename(IReadOnlyList<SettingText> source, List<string> errors)
+    private static List<SettingText> Rename(IReadOnlyList<SettingText> source, SettingErrors errors)
     {
         bool hasLogDirs = source.Any(text => text.Key == "log.dirs");
         List<SettingText> renamed = [.. source.Where(text => !(hasLogDirs && text.Key == "log.dir")).Select(Rename)];

@@ -7,7 +7,7 @@ namespace Broker.Server.Configuration;
 /// Reads the <c>KAFKA_*</c> variables of the Apache, Confluent and Bitnami container images, and supplies what those
 /// images derive or default.
 /// </summary>
-internal sealed partial class KafkaVariables(Func<string, byte[]> readFile, List<string> errors, List<string> warnings)
+internal sealed partial class KafkaVariables(Func<string, byte[]> readFile, SettingErrors errors, List<string> warnings)
 {
     private const string Prefix = "KAFKA_";
     private const string BitnamiPrefix = "KAFKA_CFG_";
@@ -181,7 +181,7 @@ internal sealed partial class KafkaVariables(Func<string, byte[]> readFile, List
             : isBitnami || all.Find("zookeeper.connect") is null || all.Find("broker.id") is null;
         if (!isAlone || id is not ("0" or "1") || all.Find("process.roles") is { Value: "broker" })
         {
-            errors.Add($"{Settings.Voters.Key}: there is no ZooKeeper, so the brokers need a quorum. Set "
+            errors.Add(Settings.Voters.Key, "there is no ZooKeeper, so the brokers need a quorum. Set "
                 + "KAFKA_CONTROLLER_QUORUM_VOTERS on every broker, with one ID@HOST:9192 for each, comma-separated.");
             return [];
         }

@@ -6,7 +6,7 @@ namespace Broker.Server.Configuration;
 internal static class PropertiesFile
 {
     public static IReadOnlyList<SettingText> Parse(
-        string fileName, string content, List<string> errors, List<string> warnings)
+        string fileName, string content, SettingErrors errors, List<string> warnings)
     {
         Dictionary<string, (int Order, SettingText Setting)> settings = [];
         int order = 0;

@@ -114,7 +114,7 @@ internal static class RemoteStorageSettings
     public static string GoogleNeedsKey =>
         $"{Url.Key}: Google Cloud Storage needs a service account's HMAC key in {AccessKey.Key} and {SecretKey.Key}.";
 
-    public static void Check(BrokerOptions broker, List<string> errors)
+    public static void Check(BrokerOptions broker, SettingErrors errors)
     {
         RemoteStorageOptions options = broker.RemoteStorage;
         if (!options.IsEnabled)
@@ -122,32 +122,32 @@ internal static class RemoteStorageSettings
 
         StoreLocation? location = StoreLocation.Parse(options.Url);
         if (location is null)
-            errors.Add($"{Url.Key}: invalid value; expected: {StoreLocation.Forms}, without credentials or a query.");
+            errors.Add(Url.Key, $"invalid value; expected: {StoreLocation.Forms}, without credentials or a query.");
         if (options.Endpoint is { } endpoint && !(Uri.TryCreate(endpoint, UriKind.Absolute, out Uri? uri)
             && uri is { Scheme: "http" or "https", UserInfo: "", Query: "", Fragment: "" }))
         {
-            errors.Add($"{Endpoint.Key}: invalid value; expected: an HTTP(S) URL without credentials or a query.");
+            errors.Add(Endpoint.Key, "invalid value; expected: an HTTP(S) URL without credentials or a query.");
         }
 
         if ((options.AccessKey is null) != (options.SecretKey is null))
-            errors.Add($"{AccessKey.Key}: set both this and {SecretKey.Key}, or neither.");
+            errors.Add(AccessKey.Key, $"set both this and {SecretKey.Key}, or neither.");
         if (options is { KmsKey: not null, Encryption: null or "AES256" })
-            errors.Add($"{KmsKey.Key}: it needs {Encryption.Key}=aws:kms or aws:kms:dsse.");
+            errors.Add(KmsKey.Key, $"it needs {Encryption.Key}=aws:kms or aws:kms:dsse.");
         if (options.Encryption is not null && location is { Kind: not StoreKind.S3 })
-            errors.Add($"{Encryption.Key}: it applies only to an s3:// store. Remove it.");
+            errors.Add(Encryption.Key, "it applies only to an s3:// store. Remove it.");
         if (options.EncryptionScope is not null && location is { Kind: not StoreKind.Azure })
-            errors.Add($"{EncryptionScope.Key}: it applies only to an azure:// store. Remove it.");
+            errors.Add(EncryptionScope.Key, "it applies only to an azure:// store. Remove it.");
         if (location?.Kind == StoreKind.Azure && options.ConnectionString is null
             && options.Endpoint?.StartsWith("https://", StringComparison.Ordinal) != true)
         {
-            errors.Add($"{Url.Key}: Azure needs {ConnectionString.Key}, or for a managed identity {Endpoint.Key}, "
+            errors.Add(Url.Key, $"Azure needs {ConnectionString.Key}, or for a managed identity {Endpoint.Key}, "
                 + "such as https://ACCOUNT.blob.core.windows.net.");
         }
 
         if (location?.Kind == StoreKind.Google && options.AccessKey is null)
             errors.Add(GoogleNeedsKey);
         if (location?.Kind == StoreKind.Directory && IsInside(location.Prefix, broker.DataDirectory))
-            errors.Add($"{Url.Key}: the directory is inside data.dir; use one that outlives it and all brokers share.");
+            errors.Add(Url.Key, "the directory is inside data.dir; use one that outlives it and all brokers share.");
     }
 
     private static string? NullIfEmpty(string? text) => string.IsNullOrEmpty(text) ? null : text;

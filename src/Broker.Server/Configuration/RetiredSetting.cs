@@ -71,7 +71,7 @@ internal sealed class RetiredSetting(string key, string now) : SettingDefinition
         $"{Key}: this setting in {origin} selects a behavior of release 1.0.0 that was removed. {Meaning} Make sure "
         + $"that no application depends on the old behavior, and then {removal}.";
 
-    public void Report(SettingText text, List<string> errors, List<string> warnings)
+    public void Report(SettingText text, SettingErrors errors, List<string> warnings)
     {
         if (Refuses(text.Value))
             errors.Add(Refusal(text.Origin, "remove the setting"));

@@ -47,13 +47,13 @@ internal static class SchemaRegistrySettings
             port).Uri;
     }
 
-    public static void Check(BrokerOptions options, List<string> errors)
+    public static void Check(BrokerOptions options, SettingErrors errors)
     {
         if (options.SchemaRegistry.Bind is { Port: not 0 } bind
             && (bind == options.PeerBind || bind == options.HttpBind || bind == options.Amqp.Bind
                 || options.Listeners.Any(listener => listener.Bind == bind)))
         {
-            errors.Add($"{Bind.Key}: another listener also binds {bind}; use a different port.");
+            errors.Add(Bind.Key, $"another listener also binds {bind}; use a different port.");
         }
     }
 

@@ -25,7 +25,7 @@ internal static class SettingSource
 
     /// <summary>Reads JSON or Java properties, depending on the file's extension and first character.</summary>
     public static IReadOnlyList<SettingText> FromFile(
-        string name, string content, List<string> errors, List<string> warnings)
+        string name, string content, SettingErrors errors, List<string> warnings)
     {
         bool isJson = name.EndsWith(".json", StringComparison.OrdinalIgnoreCase)
             || content.TrimStart() is ['{' or '[' or '/', ..];
@@ -40,7 +40,7 @@ internal static class SettingSource
     }
 
     /// <summary>Nested objects become dotted keys, and an array becomes a comma-separated list.</summary>
-    public static IReadOnlyList<SettingText> FromJson(string origin, string json, List<string> errors)
+    public static IReadOnlyList<SettingText> FromJson(string origin, string json, SettingErrors errors)
     {
         OrderedDictionary<string, SettingText> found = [];
         try
@@ -85,7 +85,7 @@ internal static class SettingSource
     }
 
     /// <summary><c>--num.partitions=3</c> or <c>--num.partitions 3</c>.</summary>
-    public static IReadOnlyList<SettingText> FromArguments(IReadOnlyList<string> arguments, List<string> errors)
+    public static IReadOnlyList<SettingText> FromArguments(IReadOnlyList<string> arguments, SettingErrors errors)
     {
         var found = new List<SettingText>();
         for (int i = 0; i < arguments.Count; i++)
@@ -110,7 +110,7 @@ internal static class SettingSource
 
     private static void Flatten(
         string prefix, JsonElement value, string origin, OrderedDictionary<string, SettingText> found,
-        List<string> errors)
+        SettingErrors errors)
     {
         if (prefix.Length > MaxPrefixLength)
         {
@@ -124,7 +124,7 @@ internal static class SettingSource
             if (property.Value.ValueKind == JsonValueKind.Object)
                 Flatten(key + ".", property.Value, origin, found, errors);
             else if (found.ContainsKey(key))
-                errors.Add($"{key}: duplicate key in {origin}.");
+                errors.Add(key, $"duplicate key in {origin}.");
             else if (property.Value.ValueKind != JsonValueKind.Null)
                 found.Add(key, new SettingText(key, TextOf(property.Value), origin));
         }

@@ -23,6 +23,6 @@ internal readonly record struct SettingText(string Key, string Value, string Ori
     {
         bool isSecret = Key.Split('.').Any(word => word is "password" or "secret" or "jaas" or "headers");
         string shown = isSecret ? "" : $"'{SecretFilter.HideInUrl(Value)}' ";
-        return $"{WrittenKey ?? Key}: invalid value {shown}in {Origin}; expected: {expected}.";
+        return $"invalid value {shown}in {Origin}; expected: {expected}.";
     }
 }

@@ -7,7 +7,7 @@ namespace Broker.Server.Configuration;
 /// <summary>
 /// The merged settings of all sources. Later ones win; unknown keys and invalid values are collected as errors.
 /// </summary>
-internal sealed class SettingValues(List<string> errors)
+internal sealed class SettingValues(SettingErrors errors)
 {
     private readonly Dictionary<string, object> _values = new(StringComparer.Ordinal);
     private readonly SortedDictionary<string, string> _texts = new(StringComparer.Ordinal);
@@ -45,7 +45,7 @@ internal sealed class SettingValues(List<string> errors)
                 (_values[text.Key], _texts[text.Key]) = (value, Shown(setting, text.Value));
             else if (setting is not null)
             {
-                errors.Add(text.Invalid(setting.Allowed));
+                errors.AddInvalid(text, setting.Allowed);
                 _invalid.Add(text.Key);
             }
             else if (RetiredSetting.Find(text.Key) is not null)
@@ -76,8 +76,8 @@ internal sealed class SettingValues(List<string> errors)
         if (setting.Default is { } text)
             return setting.Read(text);
 
-        if (!_invalid.Contains(key) && !errors.Exists(error => error.StartsWith(key + ":", StringComparison.Ordinal)))
-            errors.Add($"{key}: required setting is missing; expected: {setting.Allowed}.");
+        if (!_invalid.Contains(key) && !errors.Keys.ContainsValue(key))
+            errors.Add(key, $"required setting is missing; expected: {setting.Allowed}.");
 
         return null;
     }

@@ -16,7 +16,7 @@ internal static class SettingsFile
         Func<string, bool> isExcluded,
         out IReadOnlyList<string> ignored)
     {
-        List<string> errors = [];
+        SettingErrors errors = [];
         IReadOnlyList<SettingText>[] sources =
             [SettingSource.FromFile(fileName, content, errors, []), SettingSource.FromArguments(arguments, errors)];
         SettingValues values = new(errors);

@@ -70,12 +70,12 @@ internal static class ShareSettings
         .. Bound(new(ShareConfigTable.MaxRecordLocks, 1, DefaultMaxLocks), limit: 1_000_000, MustAgree),
     ];
 
-    public static void Check(ShareGroupOptions options, List<string> errors)
+    public static void Check(ShareGroupOptions options, SettingErrors errors)
     {
         BrokerOptionsRules.Below(
             Heartbeat, options.Defaults.HeartbeatInterval, Session, options.Defaults.SessionTimeout, errors);
         foreach (ShareConfigBounds bounds in options.Bounds.Where(bounds => bounds.Min > bounds.Max))
-            errors.Add($"{bounds.MinKey}: found {bounds.Min}; must be at most {bounds.MaxKey}, which is {bounds.Max}.");
+            errors.Add(bounds.MinKey, $"found {bounds.Min}; must be at most {bounds.MaxKey}, which is {bounds.Max}.");
     }
 
     private static Setting<int>[] Bound(

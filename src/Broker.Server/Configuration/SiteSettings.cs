@@ -51,15 +51,15 @@ internal static class SiteSettings
         "Closes the client listeners after this long [without the store](second-site.md#two-active-sites); 0: never.")
         .Declare(Section, (o, v) => o with { Lease = v }, MustAgree(o => o.Site.Lease));
 
-    public static void Check(BrokerOptions broker, List<string> errors)
+    public static void Check(BrokerOptions broker, SettingErrors errors)
     {
         SiteOptions site = broker.Site;
         if (site.Name is null && (site.IsStandby || site.Brokers.Count > 0 || site.Lease > TimeSpan.Zero))
-            errors.Add($"{Name.Key}: required by the other site.* settings; give all brokers of a site one name.");
+            errors.Add(Name.Key, "required by the other site.* settings; give all brokers of a site one name.");
         if (site.Name is not null && !(broker.RemoteStorage.IsEnabled && broker.Backup.IsEnabled))
-            errors.Add($"{Name.Key}: sites follow each other's backups; set remote.storage.url and backup.enable.");
+            errors.Add(Name.Key, "sites follow each other's backups; set remote.storage.url and backup.enable.");
         if (site.Lease > TimeSpan.Zero && site.Lease < MinLease)
-            errors.Add($"{Lease.Key}: too short; expected: 0, or at least {MinLease.TotalMilliseconds}.");
+            errors.Add(Lease.Key, $"too short; expected: 0, or at least {MinLease.TotalMilliseconds}.");
     }
 
     private static List<BrokerId>? IdsOrNull(string text)

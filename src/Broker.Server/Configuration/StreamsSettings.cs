@@ -41,12 +41,12 @@ internal static class StreamsSettings
         .Declare(
             Section, (o, v) => o with { MaxStandbyReplicas = v }, MustAgree(o => o.Groups.Streams.MaxStandbyReplicas));
 
-    public static void Check(StreamsGroupOptions options, List<string> errors)
+    public static void Check(StreamsGroupOptions options, SettingErrors errors)
     {
         BrokerOptionsRules.Below(Heartbeat, options.HeartbeatInterval, Session, options.SessionTimeout, errors);
         if (options.StandbyReplicas > options.MaxStandbyReplicas)
         {
-            errors.Add($"{Standbys.Key}: found {options.StandbyReplicas}; must be at most {MaxStandbys.Key}, which is "
+            errors.Add(Standbys.Key, $"found {options.StandbyReplicas}; must be at most {MaxStandbys.Key}, which is "
                 + $"{options.MaxStandbyReplicas}.");
         }
     }

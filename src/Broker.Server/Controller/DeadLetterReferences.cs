@@ -1,4 +1,5 @@
 using Broker.Metadata;
+using Broker.Model;
 
 namespace Broker.Server.Controller;
 

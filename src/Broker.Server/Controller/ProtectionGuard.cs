@@ -1,5 +1,4 @@
 using Broker.Metadata;
-using Broker.Protocol;
 using Broker.Server.Security;
 
 namespace Broker.Server.Controller;
@@ -48,19 +47,18 @@ internal sealed class ProtectionGuard(IClusterView cluster, ImageLease? lease, A
     }
 
     /// <summary>Reviews a deletion before its first step, as a command and not as an expiry.</summary>
-    public async ValueTask<(ErrorCode Code, string? Message)?> CheckDeletionAsync(
-        CallContext call, string action, TopicImage topic) =>
+    public async ValueTask<Refusal?> CheckDeletionAsync(CallContext call, string action, TopicImage topic) =>
         await RefreshAsync(call) is var image && image.FindTopic(topic.Id) is not null
         && MetadataReview.Refuse(image, [new TopicDeleted(topic.Id)], ReviewContext.OfCommand) is { } refusal
             ? Deny(call, action, topic.Name, refusal)
             : null;
 
-    /// <summary>Audits a refusal, and returns its error without the names that the caller may not describe.</summary>
+    /// <summary>Audits a refusal, and returns it without the names that the caller may not describe.</summary>
     /// <param name="action">The operation's name in the audit log.</param>
-    public (ErrorCode Code, string? Message) Deny(CallContext call, string action, string topic, Refusal refusal)
+    public Refusal Deny(CallContext call, string action, string topic, Refusal refusal)
     {
         audit.Denied(call, action, $"{Resource.Topic(topic)}");
-        return (ErrorCode.PolicyViolation, authorizer.Redact(call, refusal.Message));
+        return authorizer.Redact(call, refusal);
     }
 
     /// <summary>A new protection is reported only once every broker has applied it, or has lost its lease.</summary>

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Broker.Model;
 using Broker.Model.Acls;
 using Broker.Protocol;
 using Broker.Protocol.Admin;
@@ -50,6 +51,7 @@ internal sealed class AdminHandler(AdminService admin, Authorizer authorizer)
         catch (AdminException failure)
         {
             (response.ErrorCode, response.ErrorMessage) = (failure.Code, failure.Message);
+            (response.ErrorReason, response.ErrorSubject) = ErrorCause.ToWire(failure.Cause);
         }
         catch (ListingRefusedException refusal)
         {

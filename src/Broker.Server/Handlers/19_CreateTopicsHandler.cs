@@ -31,6 +31,7 @@ internal sealed class CreateTopicsHandler(TopicService topics, ConfigService con
         {
             CreateTopicsResponse.CreatableTopicResult result = exchange.Response.Topics.Add();
             (result.Name, (result.ErrorCode, result.ErrorMessage)) = (specs[i].Name, results[i]);
+            (result.ErrorReason, result.ErrorSubject) = ErrorCause.ToWire(results[i].Cause);
             if (results[i].Decision is { Fault: ControllerFault.None or ControllerFault.TimedOut } created)
                 Fill(result, created, configs.OfNewTopic(call, specs[i]), shared);
         }

@@ -15,8 +15,6 @@ namespace Broker.Server.Network;
 /// </summary>
 internal sealed class ClientConnection : IDisposable, IOpenConnection
 {
-    internal const string IdleReason = "it was idle";
-
     /// <summary>Completed responses are batched into one send until they reach this size.</summary>
     private const int GatheredBytes = 256 * 1024;
 
@@ -227,7 +225,7 @@ internal sealed class ClientConnection : IDisposable, IOpenConnection
         string? reason = Interlocked.Exchange(ref _cutOff, "");
         if (failure is not ClientLostException lost)
             NetworkLog.Failed(_logger, _session.Client.Address, failure);
-        else if (reason == IdleReason)
+        else if (reason is not null && _clock.HasEndedIdle)
             NetworkLog.Ended(_logger, _session.Client.Address, reason);
         else if (reason is { Length: > 0 })
             NetworkLog.Closed(_logger, _session.Client.Address, reason);

@@ -20,6 +20,9 @@ internal sealed class ConnectionClock(
 
     public long LastActive => Volatile.Read(ref _received);
 
+    /// <summary>Whether it closed the connection for being idle, which is no fault of the client.</summary>
+    public bool HasEndedIdle { get; private set; }
+
     public void Start() => deadlines.Add(this, deadlines.After(NextLook));
 
     public void Stop()
@@ -61,8 +64,8 @@ internal sealed class ConnectionClock(
             cutOff("it does not read its responses");
         else if (sendBegun == 0 && Volatile.Read(ref _isMidFrame) && quiet >= limits.StallTime)
             cutOff("it stalled in the middle of a request");
-        else if (sendBegun == 0 && quiet >= limits.IdleTime && isIdle())
-            cutOff(ClientConnection.IdleReason);
+        else if (HasEndedIdle = sendBegun == 0 && quiet >= limits.IdleTime && isIdle())
+            cutOff("it was idle");
         else if (!Volatile.Read(ref _isStopped))
             deadlines.Add(this, deadlines.After(NextLook));
     }

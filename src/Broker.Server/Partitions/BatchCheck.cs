@@ -1,5 +1,6 @@
 using System.Globalization;
 using Broker.Metadata;
+using Broker.Model;
 using Broker.Protocol.Records;
 using Broker.Server.Configuration;
 
@@ -79,6 +80,7 @@ internal static class BatchCheck
 
     public static ProduceOutcome Full(TopicSettings settings, QueueTerms queue) => new(PartitionFault.BacklogFull)
     {
+        Reason = RefusalReason.BacklogFull,
         Message = $"the {(queue.Kind.OwnsTopic ? "queue" : "topic")} is full: this partition has reached "
             + $"{QueueConfigs.MaxBacklogBytes} ({settings.MaxBacklogBytes}); "
             + (queue.Kind.OwnsTopic ? "retry after its oldest jobs finish" : "delete records") + ", or raise the limit",
@@ -86,6 +88,7 @@ internal static class BatchCheck
 
     public static ProduceOutcome TooLong(QueueTerms queue) => new(PartitionFault.BacklogFull)
     {
+        Reason = RefusalReason.LengthLimit,
         Message = $"the queue is full: this partition would exceed {QueueConfigs.MaxBacklogRecords} "
             + $"({queue.MaxLength}); retry after workers have taken jobs, or raise the limit",
     };

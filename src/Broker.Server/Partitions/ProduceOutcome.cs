@@ -17,6 +17,9 @@ internal readonly record struct ProduceOutcome(PartitionFault Fault)
     /// <summary>An optional error message for the client.</summary>
     public string? Message { get; init; }
 
+    /// <summary>Which limit a <see cref="PartitionFault.BacklogFull"/> has reached.</summary>
+    public RefusalReason? Reason { get; init; }
+
     /// <summary>The sequence is out of order only because the partition has no state for the producer.</summary>
     public bool IsProducerUnknown { get; init; }
 

@@ -411,12 +411,13 @@ internal sealed class SharePartition : Deadline
     }
 
     /// <summary>Applies the acknowledgements in memory. They are confirmed only by <see cref="Flush"/>.</summary>
-    public (ErrorCode Code, string? Message) Acknowledge(string member, List<Acknowledgement> acknowledgements)
+    public (ErrorCode Code, string? Message, RefusalReason? Reason) Acknowledge(
+        string member, List<Acknowledgement> acknowledgements)
     {
         using (Enter(out DeliveryMachine? machine))
         {
-            (ErrorCode, string?) result = machine?.Acknowledge(member, acknowledgements)
-                ?? (_isClosed ? ErrorCode.NotLeaderOrFollower : ErrorCode.InvalidRecordState, null);
+            var result = machine?.Acknowledge(member, acknowledgements)
+                ?? (_isClosed ? ErrorCode.NotLeaderOrFollower : ErrorCode.InvalidRecordState, null, null);
             _lastUse = Uptime;
             WakeIfReady();
             return result;
@@ -586,6 +587,7 @@ internal sealed class SharePartition : Deadline
                 OldestAgeMs = backlog > 0 ? Reader.OldestAgeMs : 0,
                 PendingDeadLetters = machine?.DeadLetters.Length ?? 0,
                 DeadLetterError = machine?.DeadLetters.Count > 0 ? DeadLetters.Error : null,
+                DeadLetterCause = DeadLetters.Cause,
             };
         }
     }

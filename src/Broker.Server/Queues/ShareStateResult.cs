@@ -1,5 +1,6 @@
 using System.Text.Json.Serialization;
 using Broker.Metadata;
+using Broker.Model;
 using Broker.Protocol;
 using Broker.Server.Queues.DeadLetters;
 
@@ -59,6 +60,9 @@ internal sealed record ShareStateResult(ErrorCode Error, long StartOffset = -1, 
 
     /// <summary>Why the pending dead letters could not be written, if the last attempt failed.</summary>
     public string? DeadLetterError { get; init; }
+
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public ErrorCause? DeadLetterCause { get => field ?? UntypedErrors.CauseOf(DeadLetterError); init; }
 }
 
 /// <param name="State">The bits of its <see cref="Queues.State.RecordState"/>.</param>

@@ -182,7 +182,7 @@ internal sealed class ShareStates(
         results ??= await RouteAsync(group, steps, call.Timeout, AuditLog.Uncancelled);
         if (Array.Find(results, each => each.Refusal is not null)?.Refusal is not { } refusal)
             return results;
-        refusal = refusal with { Message = protection.Deny(call, $"{RemovalOf(steps)}", group, refusal).Message! };
+        refusal = protection.Deny(call, $"{RemovalOf(steps)}", group, refusal);
         return Array.ConvertAll(results, each => each.Refusal is null ? each : each with { Refusal = refusal });
     }
 

@@ -1,4 +1,4 @@
-using Broker.Metadata;
+using Broker.Model;
 using Broker.Protocol;
 using Broker.Server.Services;
 
@@ -12,14 +12,15 @@ internal sealed record RouteError(ErrorCode Code, string Message)
 
     public static RouteError CutOff { get; } = new(ErrorCode.BrokerNotAvailable, RefusalCode.CutOff);
 
-    public static RouteError TooLong { get; } = new(ErrorCode.PolicyViolation, "The queue is at its length limit.");
+    public static RouteError TooLong { get; } =
+        new(ErrorCode.PolicyViolation, "The queue is at its length limit.") { Cause = new(RefusalReason.LengthLimit) };
 
     /// <summary>The outcome is unknown, so repeating a write may duplicate it.</summary>
     public bool MayHaveSucceeded { get; init; }
 
-    /// <summary>Whether a queue's length limit refused the record. Other limits have the same code.</summary>
-    public bool IsLengthLimit => this == TooLong || (Code == ErrorCode.PolicyViolation
-        && Message.Contains(QueueConfigs.MaxBacklogRecords, StringComparison.Ordinal));
+    public ErrorCause? Cause { get; init; }
+
+    public bool IsLengthLimit => Cause?.Reason == RefusalReason.LengthLimit;
 }
 
 /// <summary>A value, or else the error.</summary>
@@ -29,5 +30,5 @@ internal readonly record struct Routed<T>(T? Value, RouteError? Error)
     public static implicit operator Routed<T>(RouteError error) => new(null, error);
 
     /// <summary>For admin operations.</summary>
-    public T OrThrow() => Value ?? throw new AdminException(Error!.Code, Error.Message);
+    public T OrThrow() => Value ?? throw new AdminException(Error!.Code, Error.Message, Error.Cause);
 }

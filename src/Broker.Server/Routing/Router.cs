@@ -84,9 +84,10 @@ internal sealed class Router(PeerLanes lanes, TunnelPool tunnels) : IRouter
     }
 
     /// <summary>
-    /// One attempt. Returns null once the batch is durable, or else the reason, worded to follow the topic's name.
+    /// One attempt. Returns null once the batch is durable, or else an error that is worded to follow the topic's name.
     /// </summary>
-    public async Task<string?> AppendDeadLettersAsync(TopicImage topic, int partition, byte[] batch)
+    public async Task<(string Message, ErrorCause? Cause)?> AppendDeadLettersAsync(
+        TopicImage topic, int partition, byte[] batch)
     {
         SharedBuffer buffer = SharedBuffer.Rent(batch.Length);
         batch.CopyTo(buffer.Memory);
@@ -96,8 +97,8 @@ internal sealed class Router(PeerLanes lanes, TunnelPool tunnels) : IRouter
         PartResult result = (await Leaders.CallAsync(call)).Parts[0];
         buffer.Release();
         return result.Error is ErrorCode.LeaderNotAvailable or ErrorCode.NetworkException
-            ? $"is unavailable. {result.Message}"
-            : result.Failure?.Message;
+            ? ($"is unavailable. {result.Message}", null)
+            : result.Failure is { } error ? (error.Message, error.Cause) : null;
     }
 
     public async Task RunAsync(CancellationToken stop)

@@ -1,8 +1,8 @@
 using System.Text.RegularExpressions;
 using Broker.Metadata;
 using Broker.Metadata.Exchanges;
+using Broker.Model;
 using Broker.Model.Acls;
-using Broker.Protocol;
 
 namespace Broker.Server.Security;
 
@@ -27,13 +27,6 @@ internal static partial class ProtectionVisibility
         this Authorizer authorizer, in CallContext call, string name, IEnumerable<string> known) =>
         authorizer.Allows(call, AclOperation.Describe, Resource.Cluster) || authorizer.CanSeeTopic(call, name)
         || known.Any(topic => topic.StartsWith(name, StringComparison.Ordinal));
-
-    /// <summary>Also covers the error for a new name that collides with another topic's.</summary>
-    public static (ErrorCode Code, string? Message) Redact(
-        this Authorizer authorizer, in CallContext call, (ErrorCode Code, string? Message) result) =>
-        result is (ErrorCode.PolicyViolation or ErrorCode.InvalidTopicException, { } refusal)
-            ? (result.Code, authorizer.Redact(call, refusal))
-            : result;
 
     public static Refusal Redact(this Authorizer authorizer, in CallContext call, Refusal refusal) =>
         refusal.Reason == RefusalReason.Protected

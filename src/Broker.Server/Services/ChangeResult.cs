@@ -1,22 +1,33 @@
 using System.Collections.Immutable;
 using Broker.Metadata;
+using Broker.Model;
 using Broker.Protocol;
 using Broker.Server.Controller;
 using Broker.Server.Security;
 
 namespace Broker.Server.Services;
 
-/// <summary>The result for one item of a batch of metadata changes.</summary>
+/// <summary>The result of a change, or of one item of a batch.</summary>
 internal readonly record struct ChangeResult(ErrorCode Code, string? Message)
 {
     /// <summary>The controller's result; null if the item was rejected before it got there.</summary>
     public TopicAnswer? Decision { get; init; }
 
-    public bool IsAtTeamLimit => Decision?.Refusal?.Reason == RefusalReason.TeamLimit;
+    public ErrorCause? Cause { get; init; }
 
-    /// <summary>Without the names that the caller may not describe.</summary>
+    public bool IsAtTeamLimit => Cause?.Reason == RefusalReason.TeamLimit;
+
+    public static implicit operator ChangeResult((ErrorCode Code, string? Message) result) =>
+        new(result.Code, result.Message);
+
+    public static ChangeResult Of(ControllerFault fault, Refusal? refusal) =>
+        (ChangeResult)RefusalCode.Of(fault, refusal) with { Cause = refusal?.ToCause() };
+
+    /// <summary>Without the names that the caller may not describe, in a protection or a collision of names.</summary>
     public ChangeResult For(in CallContext call, Authorizer authorizer) =>
-        this with { Message = authorizer.Redact(call, (Code, Message)).Message };
+        Code is ErrorCode.PolicyViolation or ErrorCode.InvalidTopicException && Message is not null
+            ? this with { Message = authorizer.Redact(call, Message) }
+            : this;
 
     /// <summary>Submits the items that pass validation together, and returns one result per item, in order.</summary>
     public static async Task<ChangeResult[]> OfBatchAsync<T>(
@@ -29,18 +40,14 @@ internal readonly record struct ChangeResult(ErrorCode Code, string? Message)
         for (int i = 0; i < items.Count; i++)
         {
             if (validate(items[i]) is { } error)
-                results[i] = new ChangeResult(error.Code, error.Message);
+                results[i] = error;
             else
                 valid.Add(i);
         }
 
         ImmutableArray<TopicAnswer> decisions = valid.Count == 0 ? [] : await submit([.. valid.Select(i => items[i])]);
         for (int i = 0; i < decisions.Length; i++)
-        {
-            (ErrorCode code, string? message) = RefusalCode.Of(decisions[i]);
-            results[valid[i]] = new ChangeResult(code, message) { Decision = decisions[i] };
-        }
-
+            results[valid[i]] = Of(decisions[i].Fault, decisions[i].Refusal) with { Decision = decisions[i] };
         return results;
     }
 }

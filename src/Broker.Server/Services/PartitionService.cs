@@ -53,7 +53,7 @@ internal sealed class PartitionService(
 
         // The broker itself deletes only dead letters that a redrive has copied.
         if (!call.IsAuthorized && await protection.FindAsync(call, wanted.Topic, Removal.DeleteRecords) is { } refusal)
-            return (protection.Deny(call, "DeleteRecords", wanted.Topic, refusal).Code, default);
+            return (RefusalCode.Of(protection.Deny(call, "DeleteRecords", wanted.Topic, refusal).Reason), default);
 
         DeleteOutcome outcome = await partition.DeleteRecordsAsync(before, call.Timeout, AuditLog.Uncancelled);
         error = FaultCode.OfDelete(outcome.Fault);

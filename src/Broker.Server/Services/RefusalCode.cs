@@ -1,4 +1,5 @@
 using Broker.Metadata;
+using Broker.Model;
 using Broker.Protocol;
 using Broker.Server.Controller;
 
@@ -12,8 +13,6 @@ internal static class RefusalCode
 
     /// <summary>The result of a revocation that is committed, and that some broker may not enforce.</summary>
     public const ErrorCode Unconfirmed = ErrorCode.BrokerNotAvailable;
-
-    public static (ErrorCode Code, string? Message) Of(TopicAnswer answer) => Of(answer.Fault, answer.Refusal);
 
     public static (ErrorCode Code, string? Message) Of(ControllerFault fault, Refusal? refusal) => fault switch
     {

@@ -34,6 +34,9 @@ internal sealed record HostReport(
     /// <summary>Why it could not take over at once; null if it could.</summary>
     public string? Problem { get; init; }
 
+    /// <summary>Set for some problems. It is stored after the profile, where release 1.4.0 stops reading.</summary>
+    public RefusalReason? Reason { get => field ?? UntypedErrors.CauseOf(Problem)?.Reason; init; }
+
     /// <summary>Null from a 1.3.0 host, and in place of a report that cannot be read.</summary>
     public HostProfile? Profile { get; init; }
 
@@ -72,6 +75,7 @@ internal sealed record HostReport(
             Staged = reader.ReadTime() is var time && time != DateTimeOffset.UnixEpoch ? time : null,
             Problem = reader.ReadString() is { Length: > 0 } problem ? problem : null,
             Profile = reader.HasMore() ? HostProfile.Read(reader) : null,
+            Reason = reader.HasMore() ? (RefusalReason)reader.ReadInt16() : null,
         };
     }
 
@@ -87,5 +91,10 @@ internal sealed record HostReport(
         writer.WriteTime(Staged ?? DateTimeOffset.UnixEpoch);
         writer.Write(Problem ?? "");
         Profile?.Write(writer);
+        if (Profile is not null && Reason is { } reason)
+            writer.Write((short)reason);
     });
 }
+
+/// <summary>Why a host could not take over at once.</summary>
+internal sealed record HostProblem(string Text, RefusalReason? Reason = null);

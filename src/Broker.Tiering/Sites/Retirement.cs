@@ -19,13 +19,13 @@ internal sealed class Retirement(SiteLog log, HostReports reports, SiteDirectory
     private long _lookedAt = time.GetTimestamp();
 
     /// <summary>Returns why the directory is kept; null if it was erased.</summary>
-    public async Task<string?> StepAsync(SiteRecord? record, CancellationToken stop)
+    public async Task<HostProblem?> StepAsync(SiteRecord? record, CancellationToken stop)
     {
         ClusterId cluster = _cluster ??= directory.PeekCluster();
         if (record is { CanBeUndone: true } && record.Replaces(cluster))
         {
             await UndoIfDueAsync(record, stop);
-            return $"it serves again if the switch to site '{record.Site}' is undone";
+            return new($"it serves again if the switch to site '{record.Site}' is undone");
         }
 
         if (record is not null && _known?.Number != record.Number)
@@ -37,8 +37,10 @@ internal sealed class Retirement(SiteLog log, HostReports reports, SiteDirectory
 
         if (_known is not { IsLossless: true } known)
         {
-            return "it has retired, and may have records that the active site lacks. Export them with 'broker site "
-                + "rescue', and then run 'broker site rejoin'";
+            return new(
+                "it has retired, and may have records that the active site lacks. Export them with 'broker site "
+                + "rescue', and then run 'broker site rejoin'",
+                RefusalReason.NeedsRescue);
         }
 
         // Until then, the old logs are the only second copy.
@@ -46,8 +48,8 @@ internal sealed class Retirement(SiteLog log, HostReports reports, SiteDirectory
         if (known.HasServed && (await archive.FindReadableAsync(stop) is not { IsComplete: true } latest
             || latest.Cluster.Root() != record!.Cluster.Root()))
         {
-            return $"it has retired, and becomes a standby after the first backup point of site '{record!.Site}'. If "
-                + "that site is lost, run 'broker site rejoin'";
+            return new($"it has retired, and becomes a standby after the first backup point of site '{record!.Site}'. "
+                + "If that site is lost, run 'broker site rejoin'");
         }
 
         directory.Erase();
@@ -59,7 +61,7 @@ internal sealed class Retirement(SiteLog log, HostReports reports, SiteDirectory
         try
         {
             return (await reports.ReadAllAsync(null, stop))
-                .Exists(each => each is { IsCurrent: true, Problem: Standby.Promoting } && each.Site == site);
+                .Exists(each => each is { IsCurrent: true, Reason: RefusalReason.Promoting } && each.Site == site);
         }
         catch (StoreException)
         {

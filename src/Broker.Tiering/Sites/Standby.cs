@@ -20,9 +20,6 @@ internal sealed partial class Standby(
 {
     public const string Condition = "standby_not_ready";
 
-    /// <summary>The problem of a host while it writes its directory for a promotion.</summary>
-    public const string Promoting = "it is being promoted";
-
     /// <summary>After a failover, the time that a running site needs to read its record and close.</summary>
     private static readonly TimeSpan RetirementTime = 2 * SiteLog.PollInterval;
 
@@ -36,7 +33,7 @@ internal sealed partial class Standby(
     private readonly StandbyChecks _checks = new(options, host.Probe, host.Environment.Time);
     private volatile SiteRecord? _record;
     private volatile StandbyFeed? _feed;
-    private volatile string? _problem = "reading the site log";
+    private volatile HostProblem? _problem = new("reading the site log");
     private volatile string? _configProblem;
     private volatile bool _isRetired;
     private volatile bool _isRecordUnreadable;
@@ -49,7 +46,7 @@ internal sealed partial class Standby(
     /// <summary>Readiness ignores these. Otherwise a rolling restart or upgrade could not continue.</summary>
     private string? OutsideProblem => _checks.LinkProblem ?? _feed?.UpgradeProblem;
 
-    private string? OwnProblem => _problem ?? _configProblem ?? (_feed is { } feed ? feed.Problem : "starting");
+    private string? OwnProblem => _problem?.Text ?? _configProblem ?? (_feed is { } feed ? feed.Problem : "starting");
 
     private bool WasRetired => _isRetired || _retirement is not null;
 
@@ -67,8 +64,8 @@ internal sealed partial class Standby(
         {
             for (string? logged = null; !await TryStepAsync(stop);)
             {
-                host.Report(ForProbe(OwnProblem));
-                if ((_problem ?? _configProblem ?? OutsideProblem) is { } problem && problem != logged)
+                host.Report(ProbeProblem);
+                if ((_problem?.Text ?? _configProblem ?? OutsideProblem) is { } problem && problem != logged)
                     LogProblem(logger, logged = problem);
                 bool isDue = (_record is { IsSwitching: true } record && record.Target == _own.Site)
                     || (_isRetired && _record is { CanBeUndone: true });
@@ -85,9 +82,10 @@ internal sealed partial class Standby(
     }
 
     // The readiness probe is anonymous, and the errors of a restore name topics.
-    private string? ForProbe(string? problem) => problem is not (null or Promoting) && _awaited == _record?.Cluster
-        ? "its promotion has failed; see its log, or the output of the switch or failover"
-        : problem;
+    private string? ProbeProblem =>
+        OwnProblem is not null && _problem?.Reason != RefusalReason.Promoting && _awaited == _record?.Cluster
+            ? "its promotion has failed; see its log, or the output of the switch or failover"
+            : OwnProblem;
 
     private void Register()
     {
@@ -109,7 +107,7 @@ internal sealed partial class Standby(
         catch (IOException failure)
             when (failure is not FlushFailedException && (WasRetired || failure is not DataDirectoryException))
         {
-            _problem = failure.Message;
+            _problem = new(failure.Message);
             return false;
         }
     }
@@ -149,8 +147,8 @@ internal sealed partial class Standby(
         (_retirement, _isRetired) = (null, false);
         if (record is null)
         {
-            _problem = $"no site is active in {log.Store.Url}. Check remote.storage.url, and that the other site's "
-                + "brokers have a site.name";
+            _problem = new($"no site is active in {log.Store.Url}. Check remote.storage.url, and that the other "
+                + "site's brokers have a site.name");
             return !options.Site.IsStandby && !directory.IsStaged;
         }
 
@@ -159,7 +157,8 @@ internal sealed partial class Standby(
         if (record.Site == _own.Site && (directory.StagedCluster.Root() == record.Cluster.Root()
             || (options.Site.IsStandby && record.Takeover is null)))
         {
-            _problem = $"it is a standby, but has the active site's site.name '{record.Site}'. Give each site its own";
+            _problem = new(
+                $"it is a standby, but has the active site's site.name '{record.Site}'. Give each site its own");
             return false;
         }
 
@@ -189,8 +188,8 @@ internal sealed partial class Standby(
         {
             // A retry keeps the error of the last attempt, so that it does not look like progress.
             if (_awaited != record.Cluster)
-                _problem = Promoting;
-            host.Report(ForProbe(_problem));
+                _problem = new("it is being promoted", RefusalReason.Promoting);
+            host.Report(ProbeProblem);
             try
             {
                 // First, because a promoted directory without its record would not learn that it has retired.
@@ -292,9 +291,8 @@ internal sealed partial class Standby(
                 HostRole role = _isRetired ? HostRole.Retired : HostRole.Standby;
                 if (reports)
                 {
-                    await _reports.WriteAsync(
-                        _own with { Role = role, Staged = _feed?.Staged, Problem = Problem, Profile = _checks.Profile },
-                        stop);
+                    HostReport report = _own with { Role = role, Staged = _feed?.Staged, Profile = _checks.Profile };
+                    await _reports.WriteAsync(report with { Problem = Problem, Reason = _problem?.Reason }, stop);
                 }
             }
             catch (IOException failure)

@@ -5,21 +5,6 @@ using Broker.Server.Extensions;
 
 namespace Broker.Tiering.Sites;
 
-/// <summary>A broker's response to a record of a switch.</summary>
-internal enum SwitchResponse
-{
-    /// <summary>It is unreachable, has no site, or has a newer record.</summary>
-    Absent,
-
-    /// <summary>It leads a partition with uncommitted records, or is still opening its replicas.</summary>
-    Lagging,
-
-    Done,
-
-    /// <summary>It has voted for the promotion, but may have acknowledged records that are not committed.</summary>
-    Unproven,
-}
-
 // An acks=1 record is acknowledged before it is committed, and a point has only committed records. So a switch is
 // lossless only if every broker that was running at its request can state that:
 //   - it has run ever since, because a crash loses the memory of what it acknowledged;
@@ -29,12 +14,8 @@ internal enum SwitchResponse
 /// <summary>Both ends of the call by which the leader takes the brokers through a switch. Thread-safe.</summary>
 internal sealed class SwitchCalls(StorageHost host, SiteFollower follower)
 {
-    private const string LaggingText = "lagging";
-    private const string UnprovenSuffix = " unproven";
-
-    /// <summary>Sends a record. The response is the number of the newest one, or <see cref="LaggingText"/>.</summary>
-    private static readonly PeerCall<ReadOnlyMemory<byte>, string> ApplyCall =
-        new(PeerMethods.ApplySiteRecord, PeerCodec.Bytes, PeerCodec.Text);
+    private static readonly PeerCall<ReadOnlyMemory<byte>, SwitchVote> ApplyCall =
+        new(PeerMethods.ApplySiteRecord, PeerCodec.Bytes, SwitchVote.Codec);
 
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(8);
 
@@ -56,18 +37,17 @@ internal sealed class SwitchCalls(StorageHost host, SiteFollower follower)
         SiteRecord record, IEnumerable<BrokerId> brokers, CancellationToken stop)
     {
         SortedDictionary<BrokerId, SwitchResponse> responses = [];
-        foreach ((BrokerId broker, Task<string?> call) in brokers.Select(id => (id, CallAsync(id))).ToArray())
+        foreach ((BrokerId broker, Task<SwitchVote?> call) in brokers.Select(id => (id, CallAsync(id))).ToArray())
         {
-            string? text = await call;
-            responses[broker] = text == LaggingText ? SwitchResponse.Lagging
-                : text == $"{record.Number}" ? SwitchResponse.Done
-                : text == $"{record.Number}{UnprovenSuffix}" ? SwitchResponse.Unproven
-                : SwitchResponse.Absent;
+            responses[broker] = await call is { } vote
+                && (vote.Response == SwitchResponse.Lagging || vote.Number == record.Number)
+                    ? vote.Response
+                    : SwitchResponse.Absent;
         }
 
         return responses;
 
-        async Task<string?> CallAsync(BrokerId broker) => broker == host.Context.Options.Id
+        async Task<SwitchVote?> CallAsync(BrokerId broker) => broker == host.Context.Options.Id
             ? await ApplyAsync(record)
             : (await host.Mesh.SendAsync(broker, ApplyCall, record.Encode(), CallTimeout, stop)).Value;
     }
@@ -93,20 +73,22 @@ internal sealed class SwitchCalls(StorageHost host, SiteFollower follower)
             .FirstOrDefault("");
     }
 
-    private async Task<string> ApplyAsync(SiteRecord record)
+    private async Task<SwitchVote> ApplyAsync(SiteRecord record)
     {
         if (record.Vote == ClosingVote.Prepared)
         {
             bool isProven = _isCommitted && follower.Baseline?.Truncations == host.Replicas.Truncations;
-            return follower.TryPrepare(record.Number) ? $"{record.Number}{(isProven ? "" : UnprovenSuffix)}" : "";
+            return follower.TryPrepare(record.Number)
+                ? new(isProven ? SwitchResponse.Done : SwitchResponse.Unproven, record.Number)
+                : new(SwitchResponse.Absent);
         }
 
         await follower.ApplyAsync(record);
         if (follower.Record?.Vote == ClosingVote.Abandoned)
-            return "";
+            return new(SwitchResponse.Absent);
         bool isDone = record.Phase == SitePhase.Closing ? await TryCommitLogsAsync()
             : record.Phase != SitePhase.Promoting || _hasOpenedReplicas;
-        return isDone ? $"{follower.Record?.Number}" : LaggingText;
+        return isDone ? new(SwitchResponse.Done, follower.Record?.Number) : new(SwitchResponse.Lagging);
     }
 
     /// <summary>False while a leader has uncommitted records. Those of other replicas only leave a doubt.</summary>

@@ -146,8 +146,9 @@ public sealed class ConsentTests(CliFixture cli) : IAsyncLifetime
         var refusal = await Assert.ThrowsAsync<RequestException>(() => _client.Admin.DeleteTopicAsync("jobs", Token));
         using HttpResponseMessage response = await http.DeleteAsync("api/v1/topics/jobs", Token);
 
-        Assert.Contains("1 unfinished job", refusal.Message);
-        Assert.Contains("1 unfinished job", (await RunAsync("topic delete jobs")).Error);
+        Assert.Matches(@"1 unfinished job.*\. To do it anyway, pass force: true\.$", refusal.Message);
+        Assert.Matches("1 unfinished job[^:]*add --force", (await RunAsync("topic delete jobs")).Error);
+        Assert.Contains("add --force", (await RunAsync("topic delete jobs --dry-run")).Output);
         Assert.Equal(409, (int)response.StatusCode);
         (await http.DeleteAsync("api/v1/topics/jobs?force=true", Token)).EnsureSuccessStatusCode();
         (await RunAsync("topic delete mail")).Success();

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Broker.Model;
 using Xunit;
 
 namespace Broker.Metadata.Tests;

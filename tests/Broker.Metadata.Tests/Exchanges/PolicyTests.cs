@@ -1,6 +1,7 @@
 using System.Text.RegularExpressions;
 using Broker.Metadata.Exchanges;
 using Broker.Metadata.Exchanges.Policies;
+using Broker.Model;
 using Xunit;
 using static Broker.Metadata.Tests.Exchanges.TopologyBench;
 
@@ -80,7 +81,7 @@ public sealed class PolicyTests
         Plan plan = PolicyPlanner.Change(_bench.Image, [Policy("p", definition)], out _);
 
         Refusal? refusal = MetadataReview.Refuse(_bench.Image, plan.Records, ReviewContext.BuiltIn);
-        Assert.Equal(isRefused, ProtectedNames.IsRefusal(refusal?.Message));
+        Assert.Equal(isRefused, refusal?.Reason == RefusalReason.Protected);
     }
 
     [Fact]

@@ -1,4 +1,5 @@
 using Broker.Model;
+using MessagePack;
 using Microsoft.Extensions.Time.Testing;
 using Xunit;
 
@@ -28,6 +29,21 @@ public sealed class PeerVersionsTests
 
         Assert.Equal((PeerVersions.First, refuses), (welcome.Version, welcome.Refusal is not null));
         Assert.Equal([Old.Broker], listener.Mesh.OldPeers);
+    }
+
+    [Theory]
+    [InlineData(PeerVersions.First, 4)]
+    [InlineData(PeerVersions.Newest, 5)]
+    public void Only_a_peer_of_this_release_gets_the_field_with_a_refusals_reason(int version, int fields)
+    {
+        string? text = version == PeerVersions.First ? Handshake.Twin(Old, Old with { Process = default }) : "no";
+        byte[] bytes = Handshake.WriteWelcome(new(Old, version, text, RefusalReason.CopiedDirectory, [1, 2]));
+
+        Handshake.Welcome read = Handshake.ReadWelcome(new(PeerFrameKind.Welcome, bytes, []), "");
+
+        Assert.Equal(fields, new MessagePackReader(bytes).ReadArrayHeader());
+        Assert.Equal(RefusalReason.CopiedDirectory, read.Reason);
+        Assert.Equal([1, 2], read.History);
     }
 
     [Fact]

@@ -155,10 +155,10 @@ public sealed class SchemaValidatorTests(OneBroker broker) : IClassFixture<OneBr
         builder.Append(1, null, "poison"u8.ToArray());
         var router = (Router)Cluster[1].Node.Host!.Router;
 
-        string? refusal = await router.AppendDeadLettersAsync(
+        var refusal = await router.AppendDeadLettersAsync(
             Cluster[1].Node.Cluster!.Image.FindTopic("dead")!, 0, builder.Build().ToArray());
 
-        Assert.StartsWith("validates schemas", refusal);
+        Assert.StartsWith("validates schemas", refusal?.Message);
         Assert.Equal(0, (await ProduceAsync(Cluster[1], "dead", [(null, null)])).BaseOffset.Value);
     }
 

@@ -121,6 +121,18 @@ public sealed class RoutedCallBytesTests : IDisposable
         });
     }
 
+    [Theory]
+    [InlineData("a text of any kind", true)]
+    [InlineData("the queue is full: this partition would exceed broker.backlog.max.records (5)", false)]
+    public void A_write_has_its_reason_from_this_release_and_from_1_4_0(string message, bool isTyped)
+    {
+        ErrorCause? cause = isTyped ? new(RefusalReason.LengthLimit) : null;
+        using ProtocolWriter written =
+            CallCodec.Write(new([new AppendResult(7, ErrorCode.PolicyViolation, message) { Cause = cause }]));
+
+        Assert.True(CallCodec.ReadResult(CallKind.Produce, written.ToArray()).Parts[0].Failure!.IsLengthLimit);
+    }
+
     [Fact]
     public void A_selector_or_a_workers_error_follows_the_golden_bytes()
     {

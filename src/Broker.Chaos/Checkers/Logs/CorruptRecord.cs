@@ -8,7 +8,6 @@ internal sealed class CorruptRecord : IChecker
     public string Name => "corrupt-record";
 
     public IEnumerable<Anomaly> Check(History history) =>
-        from operation in history.CompletionsOf(kind => kind.HasAll(Contents.Error))
-        where operation.Error?.StartsWith(Operation.CorruptRecord, StringComparison.Ordinal) == true
+        from operation in history.CompletionsOf(kind => kind.HasAll(Contents.CorruptRecord))
         select new Anomaly(Name, operation.Error!, [operation]);
 }

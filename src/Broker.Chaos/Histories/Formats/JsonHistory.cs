@@ -42,7 +42,10 @@ internal static class JsonHistory
             Enum.Parse<OperationType>(json.GetProperty("type").GetString()!, ignoreCase: true),
             function,
             ValueOf(function, json),
-            json.TryGetProperty("error", out JsonElement error) ? error.GetString() : null);
+            json.TryGetProperty("error", out JsonElement error) ? error.GetString() : null)
+        {
+            IsCorrupt = json.TryGetProperty("corrupt", out _),
+        };
     }
 
     private static void Write(Utf8JsonWriter json, Operation operation)
@@ -71,6 +74,8 @@ internal static class JsonHistory
         if (operation.Error is { } error)
         {
             json.WriteString("error", error);
+            if (operation.IsCorrupt)
+                json.WriteBoolean("corrupt", true);
         }
 
         json.WriteEndObject();

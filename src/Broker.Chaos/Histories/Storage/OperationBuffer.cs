@@ -65,7 +65,8 @@ internal sealed class OperationBuffer
 
     private OperationKind KindOf(Operation operation)
     {
-        Contents contents = ValueCodec.ContentsOf(operation.Value) | (operation.Error is null ? 0 : Contents.Error);
+        Contents contents = ValueCodec.ContentsOf(operation.Value) | (operation.Error is null ? 0 : Contents.Error)
+            | (operation.IsCorrupt ? Contents.CorruptRecord : 0);
         bool isNemesis = operation.Process == Operation.Nemesis;
         var key = (operation.Function, operation.Type, isNemesis, contents);
         return _kinds.TryGetValue(key, out OperationKind? kind)

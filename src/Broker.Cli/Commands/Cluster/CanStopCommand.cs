@@ -59,9 +59,8 @@ internal sealed class CanStopCommand : WatchableCommand
         return canStop;
     }
 
-    // A partition's reason begins with its name.
     private static IEnumerable<string> Summarize(IEnumerable<StopBlocker> blockers) => blockers
-        .GroupBy(each => each.Partition is null ? each.Reason : each.Reason.Split(' ', 2)[^1], each => each.Reason)
+        .GroupBy(each => each.Shortfall ?? each.Reason, each => each.Reason)
         .Select(same => same.Count() is > 1 and var count ? $"{same.First()} ({count} such partitions)" : same.First());
 
     private static async Task<IReadOnlyList<StopBlocker>> CheckAsync(

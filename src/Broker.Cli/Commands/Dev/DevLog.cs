@@ -7,10 +7,7 @@ namespace Broker.Cli.Commands.Dev;
 internal sealed class DevLog(ILoggerFactory inner, CancellationToken stop) : ILoggerFactory
 {
     /// <summary>The names of events, which are those of their logging methods.</summary>
-    private static readonly string[] Expected = ["ProcessGone", "Relaying", "Fenced"];
-
-    /// <summary>Why a broker that is still starting rejects a peer. Other rejections are shown.</summary>
-    private static readonly string[] NotReady = ["is not running on this broker", "does not serve clients yet"];
+    private static readonly string[] Expected = ["ProcessGone", "Relaying", "Fenced", "RefusedAtStart"];
 
     private volatile bool _hasStarted;
 
@@ -22,8 +19,7 @@ internal sealed class DevLog(ILoggerFactory inner, CancellationToken stop) : ILo
 
     public void Dispose() => inner.Dispose();
 
-    private bool Hides(EventId id, string message) => (!_hasStarted || stop.IsCancellationRequested)
-        && (Expected.Contains(id.Name) || NotReady.Any(reason => message.EndsWith(reason, StringComparison.Ordinal)));
+    private bool Hides(EventId id) => (!_hasStarted || stop.IsCancellationRequested) && Expected.Contains(id.Name);
 
     private sealed class Logger(DevLog log, ILogger inner) : ILogger
     {
@@ -37,9 +33,8 @@ internal sealed class DevLog(ILoggerFactory inner, CancellationToken stop) : ILo
             Func<TState, Exception?, string> formatter)
         {
             // As text: a generic call for each type of state would enlarge the native executable.
-            string message = formatter(state, exception);
-            if (!log.Hides(eventId, message))
-                inner.Log(logLevel, eventId, message, exception, static (text, _) => text);
+            if (!log.Hides(eventId))
+                inner.Log(logLevel, eventId, formatter(state, exception), exception, static (text, _) => text);
         }
     }
 }

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
 using Broker.Cli.Output;
+using Broker.Protocol;
 using Broker.Tiering.Sites;
 
 namespace Broker.Cli.Commands.Sites;
@@ -106,6 +107,7 @@ internal sealed class SiteStatusCommand : SiteCommand
                 ["lagSeconds"] = LagOf(host.Staged),
                 ["version"] = host.Version,
                 ["problem"] = review.Standby.ProblemOf(host),
+                ["reason"] = host.Reason is { } reason ? ErrorText.NameOf(reason) : null,
             }).ToJson(),
         }).ToJson(),
     };

@@ -68,10 +68,13 @@ internal sealed class ConfigRequests(BrokerClient client, CancellationToken toke
             }
 
             // The plan's review has decided on protections, and unlike this dry run knows the plan's other changes.
-            foreach (var result in (await client.SendToControllerAsync(request, token)).Responses
-                .Where(each => !validateOnly || !ProtectedNames.IsRefusal(each.ErrorMessage)))
+            foreach (var result in (await client.SendToControllerAsync(request, token)).Responses)
             {
-                batch.First(each => each.Name == result.ResourceName).Record(result.ErrorCode, result.ErrorMessage);
+                ErrorCause? cause = ErrorCause.FromWire(result.ErrorReason, result.ErrorSubject)
+                    ?? UntypedErrors.CauseOf(result.ErrorMessage);
+                Change change = batch.First(each => each.Name == result.ResourceName);
+                if (!validateOnly || cause?.Reason != RefusalReason.Protected)
+                    change.Record(result.ErrorCode, result.ErrorMessage, cause?.Subject);
             }
         }
     }

@@ -217,7 +217,7 @@ internal sealed class QueueKind() : ResourceKind("queues", "queue")
             update.Differences.RemoveAll(each => each.Key is not (TopicKind.Partitions or TopicKind.ReplicationFactor));
             await requests.UpdateAsync(update.Differences is [] ? [] : [update]);
             change.Warnings.AddRange(update.Warnings);
-            change.Error = update.Error;
+            (change.Error, change.FailedKey) = (update.Error, update.FailedKey);
         }
     }
 

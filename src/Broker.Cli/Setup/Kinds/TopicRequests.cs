@@ -38,7 +38,7 @@ internal sealed class TopicRequests(SetupPlan plan, bool validateOnly)
             foreach (var result in (await Cluster.Client.SendToControllerAsync(request, Cluster.Token)).Topics)
             {
                 (Change change, Resource topic) = batch.First(each => each.Topic.Name == result.Name);
-                Record(change, result.ErrorCode, result.ErrorMessage);
+                Record(change, result.ErrorCode, result.ErrorMessage, result.ErrorSubject);
                 change.NewPartitions[topic.Name] = (int?)topic.Number(Partitions) ?? Math.Max(1, result.NumPartitions);
                 if (validateOnly && change.Subject[ReplicationFactor] is null)
                     UseTeamMinimum(change, result.ReplicationFactor);
@@ -145,9 +145,9 @@ internal sealed class TopicRequests(SetupPlan plan, bool validateOnly)
     }
 
     // A dry run cannot know of a limit that the plan raises first. TeamKind checks the new one.
-    private void Record(Change change, ErrorCode code, string? message)
+    private void Record(Change change, ErrorCode code, string? message, string? key = null)
     {
         if (!validateOnly || code != ErrorCode.PolicyViolation || !TeamKind.RaisesLimitOf(plan, change.Name))
-            change.Record(code, message);
+            change.Record(code, message, key);
     }
 }

@@ -142,7 +142,8 @@ internal sealed class SessionPartition(QueueState state, TopicId topic, TopicPar
     }
 
     /// <param name="renewedUntil">The locks' new expiry time, if the request was a renewal.</param>
-    public void Apply(List<RecordLock> sent, ErrorCode code, string? message, long? renewedUntil)
+    public void Apply(
+        List<RecordLock> sent, ErrorCode code, string? message, long? renewedUntil, ErrorCause? cause = null)
     {
         Owner?.Activate(this);
         if (state.MovesLocks && (renewedUntil is not null || sent[0].Transaction?.MayRetry != false)
@@ -158,7 +159,7 @@ internal sealed class SessionPartition(QueueState state, TopicId topic, TopicPar
             return;
         }
 
-        AckResult result = ResultOf(code, message);
+        AckResult result = ResultOf(code, cause);
         if (result == AckResult.Refused)
             state.Warn($"acknowledging {name}", message ?? ErrorText.MessageFor(code));
 
@@ -258,13 +259,10 @@ internal sealed class SessionPartition(QueueState state, TopicId topic, TopicPar
 
     private static bool IsDue(RecordLock record) => record is { Transaction: not null, Result: null };
 
-    private static AckResult ResultOf(ErrorCode code, string? message) => code switch
+    private static AckResult ResultOf(ErrorCode code, ErrorCause? cause) => code switch
     {
         ErrorCode.None => AckResult.Confirmed,
-
-        // Disabled renewal has no error code of its own.
-        ErrorCode.InvalidRecordState when message?.Contains("enable", StringComparison.Ordinal) == true =>
-            AckResult.Refused,
+        _ when cause?.Reason == RefusalReason.RenewalDisabled => AckResult.Refused,
 
         // A new leader finds offsets that it has not delivered yet invalid.
         ErrorCode.InvalidRecordState or ErrorCode.InvalidRequest => AckResult.LockLost,

@@ -395,7 +395,9 @@ internal sealed class ShareSession(
             SessionPartition partition = records[0].Partition;
             var result = results[(partition.Topic, partition.Name.Partition)].FirstOrDefault();
             ErrorCode code = result?.ErrorCode ?? ErrorCode.UnknownServerError;
-            partition.Apply(records, code, result?.ErrorMessage, renewedUntil);
+            ErrorCause? cause = ErrorCause.FromWire(result?.ErrorReason ?? ErrorCause.NoReason)
+                ?? UntypedErrors.CauseOf(result?.ErrorMessage);
+            partition.Apply(records, code, result?.ErrorMessage, renewedUntil, cause);
             if (result is { ErrorCode: not ErrorCode.None, CurrentLeader: var leader })
                 metadata.Hint(partition.Name, leader.LeaderId, leader.LeaderEpoch, null);
             CheckLeader(partition, code);

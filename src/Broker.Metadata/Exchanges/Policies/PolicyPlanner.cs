@@ -1,3 +1,4 @@
+using Broker.Model;
 using ConfigMap = System.Collections.Immutable.ImmutableSortedDictionary<string, string>;
 
 namespace Broker.Metadata.Exchanges.Policies;

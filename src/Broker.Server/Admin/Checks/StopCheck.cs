@@ -93,8 +93,9 @@ internal sealed class StopCheck(
                 if (CheckPartition(diagnosis, minInSync, stopping) is not { } reason)
                     continue;
 
+                string name = $"{partition.Topic.Name}/{partition.Index}";
                 if (authorizer.CanSeeTopic(call, partition.Topic.Name))
-                    blockers.Add(new(partition.Name, $"{partition.Topic.Name}/{partition.Index} {reason}"));
+                    blockers.Add(new(partition.Name, $"{name} {reason}") { Shortfall = reason });
                 else
                     hidden++;
             }

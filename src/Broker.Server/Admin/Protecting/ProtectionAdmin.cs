@@ -56,7 +56,7 @@ internal sealed class ProtectionAdmin(
         (ClusterImage image, ProtectionChanged protection) = (cluster.Image, new(name, isPrefix));
         Plan plan = ProtectedNames.Change(image, protection with { IsProtected = isProtected });
         if (plan.Refusal is { } refusal)
-            throw new AdminException(RefusalCode.Of(refusal.Reason), refusal.Message);
+            throw AdminException.Of(refusal);
         ClusterImage alone = image with { Protections = ProtectedNames.None.Apply(protection) };
         bool mayExtend = !isAdministrator && isProtected && plan.Records.Count > 0;
         AdminException.ThrowIfFailed(mayExtend ? DenialOfDeadLetters(call, image, protection) : null);

@@ -4,7 +4,7 @@ using static Broker.Server.Configuration.Authentication.SecuritySettings;
 namespace Broker.Server.Configuration.Authentication;
 
 /// <summary>Binds the security settings. A mistake is an error and never leaves a port open silently.</summary>
-internal sealed class SecurityOptionsReader(SettingValues values, List<string> errors)
+internal sealed class SecurityOptionsReader(SettingValues values, SettingErrors errors)
 {
     private const string Peer = "peer";
     private const string Http = "http";
@@ -18,18 +18,18 @@ internal sealed class SecurityOptionsReader(SettingValues values, List<string> e
         foreach (string key in values.Given.Keys)
         {
             if (MatchOverride(key) is var (name, _) && !names.Contains(name, StringComparer.OrdinalIgnoreCase))
-                errors.Add($"{key}: there is no listener '{name}'; allowed: {string.Join(", ", names)}.");
+                errors.Add(key, $"there is no listener '{name}'; allowed: {string.Join(", ", names)}.");
         }
 
         int passwords = new[] { BootstrapPassword, BootstrapPasswordFile }.Count(each => Text(each) is not null);
         if (passwords != (Text(BootstrapUser) is null ? 0 : 1))
         {
-            errors.Add($"{BootstrapUser.Key}: set it together with either {BootstrapPassword.Key} "
+            errors.Add(BootstrapUser.Key, $"set it together with either {BootstrapPassword.Key} "
                 + $"or {BootstrapPasswordFile.Key}.");
         }
 
         if (Text(PeerSecret) is not null && Text(PeerSecretFile) is not null)
-            errors.Add($"{PeerSecret.Key}: set either it or {PeerSecretFile.Key}, not both.");
+            errors.Add(PeerSecret.Key, $"set either it or {PeerSecretFile.Key}, not both.");
 
         Dictionary<string, ListenerProtocol> listeners = ReadListeners();
         bool usesTokens = (Text(Issuer) ?? Text(KeysUrl)) is not null
@@ -74,7 +74,7 @@ internal sealed class SecurityOptionsReader(SettingValues values, List<string> e
             string? protocol = map.GetValueOrDefault(name)
                 ?? Array.Find(Protocols, each => each.Equals(name, StringComparison.OrdinalIgnoreCase));
             if (protocol is null && mayHaveTypo)
-                errors.Add($"{ProtocolMap.Key}: listener '{name}' is missing; add it, for example {name}:SASL_SSL.");
+                errors.Add(ProtocolMap.Key, $"listener '{name}' is missing; add it, for example {name}:SASL_SSL.");
             if (protocol is not (null or "PLAINTEXT"))
                 listeners[name] = ReadListener(name, protocol);
         }
@@ -132,9 +132,9 @@ internal sealed class SecurityOptionsReader(SettingValues values, List<string> e
         SslProtocols usable = CipherSuites.Restrict(enabled, Get(Ciphers, name));
         string key = OverrideOf(Ciphers, name) ?? Ciphers.Key;
         if (usable == SslProtocols.None)
-            errors.Add($"{key}: no suite belongs to a version in {TlsVersions.Key} on '{name}'; add one.");
+            errors.Add(key, $"no suite belongs to a version in {TlsVersions.Key} on '{name}'; add one.");
         else if (OperatingSystem.IsWindows() && Get(Ciphers, name).Count > 0)
-            errors.Add($"{key}: on Windows, the system's TLS policy selects the cipher suites; remove it.");
+            errors.Add(key, "on Windows, the system's TLS policy selects the cipher suites; remove it.");
         return usable;
     }
 
@@ -162,7 +162,7 @@ internal sealed class SecurityOptionsReader(SettingValues values, List<string> e
     private string Require(Setting<string> setting, string purpose, string? listener = null)
     {
         if (Text(setting, listener) is null)
-            errors.Add($"{setting.Key}: not given, but required for {purpose}.");
+            errors.Add(setting.Key, $"not given, but required for {purpose}.");
         return Get(setting, listener);
     }
 

@@ -98,7 +98,7 @@ internal static class DynamicSettings
     internal static string? CheckValues(
         BrokerOptions own, IEnumerable<KeyValuePair<string, string>> configs, BrokerOptions? current = null)
     {
-        List<string> errors = [];
+        SettingErrors errors = [];
         BrokerOptions changed = own;
         foreach ((string key, string value) in configs)
         {
@@ -106,11 +106,11 @@ internal static class DynamicSettings
             if (setting.Set(changed, value) is { } next)
                 changed = next;
             else
-                errors.Add($"{key}: found '{value}'; allowed: {setting.Definition.Allowed}.");
+                errors.Add(key, $"found '{value}'; allowed: {setting.Definition.Allowed}.");
         }
 
         // Only new errors count: defaults derived from a small heap need not meet the rules for files.
-        List<string> before = [], after = [];
+        SettingErrors before = [], after = [];
         BrokerOptionsRules.Check(current ?? own, before);
         BrokerOptionsRules.Check(changed, after);
         errors.AddRange(after.Except(before));

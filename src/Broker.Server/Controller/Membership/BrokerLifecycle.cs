@@ -1,4 +1,5 @@
 using Broker.Metadata;
+using Broker.Model;
 using Broker.Server.Controller.Messages;
 using Broker.Storage;
 using Microsoft.Extensions.Logging;

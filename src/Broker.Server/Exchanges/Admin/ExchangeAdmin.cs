@@ -3,6 +3,7 @@ using Broker.Metadata;
 using Broker.Metadata.Exchanges;
 using Broker.Metadata.Exchanges.Policies;
 using Broker.Metadata.Fields;
+using Broker.Model;
 using Broker.Model.Acls;
 using Broker.Protocol;
 using Broker.Protocol.Admin;
@@ -56,7 +57,7 @@ internal sealed class ExchangeAdmin(
         }
         catch (ReplyException refusal)
         {
-            throw new AdminException(refusal.KafkaCode, refusal.Message) { Reply = refusal.Code };
+            throw new AdminException(refusal.KafkaCode, refusal.Message, refusal.Cause) { Reply = refusal.Code };
         }
         catch (FormatException arguments)
         {
@@ -133,11 +134,13 @@ internal sealed class ExchangeAdmin(
         {
             return await session.DeleteExchangeAsync(request.Name, !request.Force, keepsDelayed: !request.Force);
         }
-        catch (ReplyException inUse) when (inUse.Code == ReplyCode.PreconditionFailed
-            && !ProtectedNames.IsRefusal(inUse.Message))
+        catch (ReplyException e) when (e.Cause?.Reason is RefusalReason.InvalidRequest or RefusalReason.NotEmpty)
         {
-            string remedy = inUse.KafkaCode == ErrorCode.InvalidRequest ? "remove its bindings" : "wait for its delays";
-            throw new AdminException(ErrorCode.PolicyViolation, $"{inUse.Message}; {remedy}, or force it (--force)");
+            // The planner refuses an exchange with bindings as an invalid request, which a broker of 1.4.0 understands.
+            (RefusalReason reason, string remedy) = e.Cause.Reason == RefusalReason.NotEmpty
+                ? (RefusalReason.NotEmpty, "wait for its delays")
+                : (RefusalReason.InUse, "remove its bindings");
+            throw new AdminException(ErrorCode.PolicyViolation, $"{e.Message}; {remedy}", new(reason, request.Name));
         }
     }
 
@@ -159,26 +162,17 @@ internal sealed class ExchangeAdmin(
         if (await session.LookUpAsync(request.Name, AclOperation.Delete) is not { } queue)
             return false;
 
-        try
+        CallContext authorized = call with { IsAuthorized = true };
+        if (queue.IsTransient && !request.Force
+            && await QueueDirectory.EndAsync(leaders, authorized, queue, ifUnused: false, ifEmpty: true) is null)
         {
-            CallContext authorized = call with { IsAuthorized = true };
-            if (queue.IsTransient && !request.Force
-                && await QueueDirectory.EndAsync(leaders, authorized, queue, ifUnused: false, ifEmpty: true) is null)
-            {
-                throw NeedsForce($"{queue} cannot be checked by its broker, and may have messages");
-            }
-
-            await session.DeleteQueueAsync(queue, ifEmpty: !request.Force);
-            return true;
-        }
-        catch (ReplyException notEmpty) when (notEmpty.KafkaCode == ErrorCode.PolicyViolation && !request.Force
-            && !ProtectedNames.IsRefusal(notEmpty.Message))
-        {
-            throw NeedsForce(notEmpty.Message);
+            throw new AdminException(
+                ErrorCode.PolicyViolation, $"{queue} cannot be checked by its broker, and may have messages",
+                new(RefusalReason.NotEmpty, queue.Name));
         }
 
-        static AdminException NeedsForce(string cause) =>
-            new(ErrorCode.PolicyViolation, $"{cause}; discard them with the force option");
+        await session.DeleteQueueAsync(queue, ifEmpty: !request.Force);
+        return true;
     }
 
     private async Task<bool> BindAsync(CallContext call, BindingDefinition binding, bool validateOnly)

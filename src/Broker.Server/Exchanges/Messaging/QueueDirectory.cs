@@ -89,7 +89,8 @@ internal sealed class QueueDirectory(
         return result.Failure switch
         {
             null => ((QueueResult)result).Counts,
-            { Code: ErrorCode.PolicyViolation } error => throw ReplyException.Of(error.Code, $"{queue} not empty"),
+            { Code: ErrorCode.PolicyViolation } error => throw ReplyException.Of(
+                error.Code, $"{queue} not empty", new(RefusalReason.NotEmpty, queue.Name)),
             { Code: ErrorCode.NonEmptyGroup } => throw new ReplyException(
                 ReplyCode.PreconditionFailed, $"{queue} in use"),
             { Code: ErrorCode.UnsupportedVersion or ErrorCode.UnknownTopicOrPartition } => null,
@@ -107,7 +108,7 @@ internal sealed class QueueDirectory(
         }
         catch (AdminException failure)
         {
-            throw ReplyException.Of(failure.Code, failure.Message);
+            throw ReplyException.Of(failure.Code, failure.Message, failure.Cause);
         }
     }
 

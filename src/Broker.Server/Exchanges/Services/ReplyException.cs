@@ -1,4 +1,5 @@
 using Broker.Metadata;
+using Broker.Model;
 using Broker.Protocol;
 using Broker.Server.Services;
 
@@ -40,12 +41,14 @@ internal sealed class ReplyException(ReplyCode code, string text) : Exception(te
         _ => ErrorCode.InvalidRequest,
     };
 
-    public static ReplyException Of(ErrorCode error, string? message) =>
-        new(CodeOf(error), message ?? ErrorText.MessageFor(error)) { KafkaCode = error };
+    public ErrorCause? Cause { get; private init; }
+
+    public static ReplyException Of(ErrorCode error, string? message, ErrorCause? cause = null) =>
+        new(CodeOf(error), message ?? ErrorText.MessageFor(error)) { KafkaCode = error, Cause = cause };
 
     public static ReplyException Of(Refusal refusal) => Of(
         refusal.Reason == RefusalReason.StaleBroker ? ErrorCode.RequestTimedOut : RefusalCode.Of(refusal.Reason),
-        refusal.Message);
+        refusal.Message, refusal.ToCause());
 
     /// <param name="problem">The text of a PRECONDITION_FAILED, or null.</param>
     public static void ThrowIfInvalid(string? problem)

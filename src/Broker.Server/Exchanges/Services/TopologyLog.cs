@@ -115,10 +115,10 @@ internal sealed class TopologyLog(
     {
         (ControllerFault fault, Refusal? refusal) =
             await controller.ChangeAsync([ChangePolicies.Of(changes)], call.Timeout, AuditLog.Uncancelled);
-        (ErrorCode code, string? message) = RefusalCode.Of(fault, refusal);
+        var result = ChangeResult.Of(fault, refusal);
         foreach ((string action, Resource resource, string detail) in changes.Select(Describe))
-            audit.Changed(call, action, resource, code, detail);
-        AdminException.ThrowIfFailed(authorizer.Redact(call, (code, message)));
+            audit.Changed(call, action, resource, result.Code, detail);
+        AdminException.ThrowIfFailed(result.For(call, authorizer));
     }
 
     /// <summary>

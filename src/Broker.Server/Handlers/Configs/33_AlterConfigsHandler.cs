@@ -26,8 +26,7 @@ internal sealed class AlterConfigsHandler(ConfigAlteration alteration)
                 [.. resource.Configs.Select(
                     config => new ConfigChange(config.Name, ConfigOperation.Set, config.Value))])),
         ];
-        IReadOnlyList<(ErrorCode Code, string? Message)> answers = await alteration.AlterAsync(
-            context.Call, resources, request.ValidateOnly);
+        var answers = await alteration.AlterAsync(context.Call, resources, request.ValidateOnly);
         for (int i = 0; i < resources.Length; i++)
         {
             AlterConfigsResponse.AlterConfigsResourceResponse result = exchange.Response.Responses.Add();

@@ -1,4 +1,5 @@
 using Broker.Metadata;
+using Broker.Model;
 using Broker.Protocol;
 using Broker.Protocol.Messages;
 using Broker.Server.Handlers.Dispatch;
@@ -27,13 +28,13 @@ internal sealed class IncrementalAlterConfigsHandler(ConfigAlteration alteration
                 [.. resource.Configs.Select(config => new ConfigChange(
                     config.Name, (ConfigOperation)config.ConfigOperation, config.Value))])),
         ];
-        IReadOnlyList<(ErrorCode Code, string? Message)> answers = await alteration.AlterAsync(
-            context.Call, resources, request.ValidateOnly);
+        var answers = await alteration.AlterAsync(context.Call, resources, request.ValidateOnly);
         for (int i = 0; i < resources.Length; i++)
         {
             IncrementalAlterConfigsResponse.AlterConfigsResourceResponse result = exchange.Response.Responses.Add();
             (result.ResourceType, result.ResourceName) = (resources[i].Type, resources[i].Name);
             (result.ErrorCode, result.ErrorMessage) = answers[i];
+            (result.ErrorReason, result.ErrorSubject) = ErrorCause.ToWire(answers[i].Cause);
         }
 
         return true;

@@ -69,6 +69,7 @@ internal sealed class ShareAcknowledgeHandler(QueueService queues, ShareSessions
         ShareAcknowledgeResponse.PartitionData data = response.Responses[^1].Partitions.Add();
         ErrorCode error = part.AcknowledgeError == ErrorCode.None ? part.Error : part.AcknowledgeError;
         (data.PartitionIndex, data.ErrorCode, data.ErrorMessage) = (part.Index, error, part.AcknowledgeMessage);
+        data.ErrorReason = (short?)part.AcknowledgeReason ?? ErrorCause.NoReason;
         if (!PartitionFinder.WantsHint(error)
             || !finder.TryFindHint(error, part.Topic, part.Index, listener, out var leader, out NodeAddress node))
         {

@@ -3,7 +3,6 @@ using Broker.Model;
 using Broker.Model.Acls;
 using Broker.Protocol;
 using Broker.Server.Controller;
-using Broker.Server.Queues.DeadLetters;
 using Broker.Server.Queues.Routing;
 using Broker.Server.Routing;
 using Broker.Server.Routing.Requests;
@@ -49,8 +48,8 @@ internal sealed class DeadLetterSpace(
     {
         if (cluster.Image.FindQueue(group)?.Topic is not { } queue)
             return false;
-        string full = $"'{deadLetters.Name}' {DeadLetterSender.Full}";
+        ErrorCause full = new(RefusalReason.BacklogFull, deadLetters.Name);
         return (await states.DescribeAsync(group, QueueContents.IdsOf(queue), DescribeTimeout, call.Cancellation))
-            .Any(each => each.DeadLetterError?.Contains(full, StringComparison.Ordinal) == true);
+            .Any(each => each.DeadLetterCause == full);
     }
 }

@@ -54,7 +54,7 @@ internal sealed class DeletionCheck(
         CallContext call, TopicImage queue, DeadLetterScan? letters, bool force, QueueDeletion? deletion = null)
     {
         if (!force && IsRestoring(queue))
-            throw Refusal("it is being restored; wait for that, or cancel it");
+            throw NotEmpty(queue, "it is being restored; wait for that");
         if (!force && deletion is not null)
             await contents.FenceAsync(call, queue, deletion);
 
@@ -78,8 +78,8 @@ internal sealed class DeletionCheck(
             : kept;
     }
 
-    private static AdminException Refusal(string text) =>
-        new(ErrorCode.PolicyViolation, $"{text} with the force option");
+    private static AdminException NotEmpty(TopicImage queue, string text) =>
+        new(ErrorCode.PolicyViolation, text, new(RefusalReason.NotEmpty, queue.Name));
 
     private async Task ScanAsync(CallContext call, DeadLetterScan? letters, QueueDeletion? deletion)
     {
@@ -112,18 +112,20 @@ internal sealed class DeletionCheck(
         await ScanAsync(call, letters, null);
         if (jobs > 0 || letters?.Own > 0)
         {
-            throw Refusal(
+            throw NotEmpty(
+                queue,
                 $"it has {CountText.Of(jobs, "unfinished job")} and {CountText.Of(letters?.Own ?? 0, "dead letter")}; "
-                + "finish them, or discard them");
+                + "finish them first");
         }
 
         foreach (TopicImage topic in letters is { ReasonToKeep: null } ? [queue, letters.Topic] : new[] { queue })
         {
             if (!IsRestoring(topic) && await unread.FindAsync(call, queue.Name, topic) is var (group, count))
             {
-                throw Refusal(
+                throw NotEmpty(
+                    queue,
                     $"{NameOf(call, group)} has not read {CountText.Of(count, "record")} of '{topic.Name}'; "
-                    + "let it finish, or discard them");
+                    + "let it finish first");
             }
         }
     }

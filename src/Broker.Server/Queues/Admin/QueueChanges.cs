@@ -76,10 +76,10 @@ internal sealed class QueueChanges(
         ClusterImage before = cluster.Image;
         (ControllerFault fault, Refusal? refusal) =
             await controller.ChangeAsync([.. steps], call.Timeout, AuditLog.Uncancelled);
-        (ErrorCode code, string? message) = authorizer.Redact(call, RefusalCode.Of(fault, refusal));
+        ChangeResult result = ChangeResult.Of(fault, refusal).For(call, authorizer);
         foreach ((string action, Resource resource, string detail) in steps.SelectMany(Describe))
-            audit.Changed(call, action, resource, code, detail);
-        AdminException.ThrowIfFailed(code, message);
+            audit.Changed(call, action, resource, result.Code, detail);
+        AdminException.ThrowIfFailed(result);
 
         IEnumerable<(string, Resource, string)> Describe(ControllerRequest step) => step switch
         {
@@ -97,7 +97,7 @@ internal sealed class QueueChanges(
 
         IEnumerable<(string, Resource, string)> Deleted(IEnumerable<TopicId> topics) =>
             from topic in topics.Select(before.FindTopic).OfType<TopicImage>()
-            where code != ErrorCode.None || cluster.Image.FindTopic(topic.Id) is null
+            where result.Code != ErrorCode.None || cluster.Image.FindTopic(topic.Id) is null
             select ("DeleteTopic", Resource.Topic(topic.Name), "");
     }
 

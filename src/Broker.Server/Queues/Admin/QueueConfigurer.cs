@@ -40,8 +40,8 @@ internal sealed class QueueConfigurer(IClusterView cluster, ConfigAlteration con
 
         async Task AlterAsync(bool validateOnly)
         {
-            foreach ((ErrorCode code, string? message) in await configs.AlterAsync(call, resources, validateOnly))
-                AdminException.ThrowIfFailed(code, message);
+            foreach (ChangeResult result in await configs.AlterAsync(call, resources, validateOnly))
+                AdminException.ThrowIfFailed(result);
         }
     }
 }

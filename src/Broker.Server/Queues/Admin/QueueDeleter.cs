@@ -74,8 +74,8 @@ internal sealed class QueueDeleter(
             AdminException.ThrowIfFailed(topics.Denial(call, AclOperation.Delete, topic.Name));
 
         // Once it has begun, the controller cannot distinguish this deletion from an expiry.
-        if (!isExpiry)
-            AdminException.ThrowIfFailed(await protection.CheckDeletionAsync(call, "DeleteQueue", queue));
+        if (!isExpiry && await protection.CheckDeletionAsync(call, "DeleteQueue", queue) is { } refusal)
+            throw AdminException.Of(refusal);
 
         // Checked before the fences too, so that a refused deletion does not pause a busy queue's producers.
         call = call with { IsAuthorized = true, Cancellation = AuditLog.Uncancelled };

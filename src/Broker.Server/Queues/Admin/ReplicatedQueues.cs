@@ -1,5 +1,6 @@
 using Broker.Metadata;
 using Broker.Metadata.Exchanges;
+using Broker.Model;
 using Broker.Model.Acls;
 using Broker.Protocol;
 using Broker.Server.Configuration.Live;
@@ -43,7 +44,7 @@ internal sealed class ReplicatedQueues(
         }
         catch (AdminException failure)
         {
-            throw ReplyException.Of(failure.Code, $"cannot declare {queue}: {failure.Message}");
+            throw ReplyException.Of(failure.Code, $"cannot declare {queue}: {failure.Message}", failure.Cause);
         }
 
         ReplyException.ThrowIfInvalid($"all topic names for {queue} are taken; choose another name");
@@ -59,12 +60,10 @@ internal sealed class ReplicatedQueues(
         }
         catch (AdminException failure) when (log.Image.FindTopic(queue.Id) is not null)
         {
-            throw ReplyException.Of(failure.Code, failure.Code switch
-            {
-                ErrorCode.PolicyViolation when ifEmpty && !failure.IsProtection => $"{queue} not empty",
-                ErrorCode.NonEmptyGroup => $"{queue} in use: {failure.Message}",
-                _ => $"cannot delete {queue}: {failure.Message}",
-            });
+            string text = failure.Cause?.Reason == RefusalReason.NotEmpty ? $"{queue} not empty"
+                : failure.Code == ErrorCode.NonEmptyGroup ? $"{queue} in use: {failure.Message}"
+                : $"cannot delete {queue}: {failure.Message}";
+            throw ReplyException.Of(failure.Code, text, failure.Cause);
         }
         catch (AdminException)
         {

@@ -41,6 +41,9 @@ internal sealed class DeadLetterPump(SharePartition share, QueueResources resour
     /// <summary>Why some or all dead letters wait, or null.</summary>
     public string? Error { get; private set; }
 
+    /// <summary>Why a dead-letter topic refused the last write, while letters wait.</summary>
+    public ErrorCause? Cause { get; private set; }
+
     /// <summary>Whether several attempts in a row have failed, for at least one target.</summary>
     public bool IsBlocked { get; private set; }
 
@@ -173,7 +176,7 @@ internal sealed class DeadLetterPump(SharePartition share, QueueResources resour
                 resources.DeadLetters.Exchanges?.Value.ReportClosed(_declaration.Value);
 
             // Under the lock, so that the next dead letter starts the pump again.
-            (Error, IsBlocked, _failure, _firstMoving) = (null, false, default, long.MaxValue);
+            (Error, Cause, IsBlocked, _failure, _firstMoving) = (null, null, false, default, long.MaxValue);
             (_lanes, _writes, _purgeable, _isRunning) = (null!, null, null, 0);
             return false;
         }
@@ -254,7 +257,7 @@ internal sealed class DeadLetterPump(SharePartition share, QueueResources resour
         if (topic is null)
             return await resources.DeadLetters.ProvideTopicAsync(share.Group, name);
         int target = (int)((share.Store.Id.Index + _failedSends) % topic.Partitions.Count);
-        string? error = await resources.DeadLetters.SendAsync(topic, target, bytes);
+        (string? error, Cause) = await resources.DeadLetters.SendAsync(topic, target, bytes);
         _failedSends += error is null ? 0u : 1u;
         if (error is null)
             Place(selection, batch, []);

@@ -12,15 +12,12 @@ namespace Broker.Server.Queues.DeadLetters;
 /// <summary>Sends dead letters to the leader of their partition, and appends them there. Thread-safe.</summary>
 internal sealed class DeadLetterSender(HostedPartitions partitions, Authorizer authorizer, Deadlines deadlines)
 {
-    /// <summary>A redrive recognizes this text in stored dead letters, so it must not change.</summary>
-    public const string Full = "is full.";
-
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
 
     /// <summary>
     /// Appends a batch at its leader. On failure, returns the text of <see cref="Explain"/>. Null during startup.
     /// </summary>
-    public Func<TopicImage, int, byte[], Task<string?>>? Route { get; set; }
+    public Func<TopicImage, int, byte[], Task<(string Message, ErrorCause? Cause)?>>? Route { get; set; }
 
     /// <summary>Creates a dead-letter topic. On failure, returns the reason. Null during startup.</summary>
     public Func<string, Task<string?>>? CreateTopic { get; set; }
@@ -37,7 +34,7 @@ internal sealed class DeadLetterSender(HostedPartitions partitions, Authorizer a
         PartitionFault.InvalidRecord =>
             "validates schemas, which a dead letter may not match. Use another topic, or turn its validation off.",
         PartitionFault.BacklogFull =>
-            $"{Full} Run `broker queue redrive`, delete the records that you have handled with "
+            "is full. Run `broker queue redrive`, delete the records that you have handled with "
             + $"`broker topic delete-records`, or raise its {QueueConfigs.MaxBacklogBytes}.",
         PartitionFault.OverBudget =>
             "refuses writes, because it is being copied from another cluster, or a limit is reached.",
@@ -75,11 +72,12 @@ internal sealed class DeadLetterSender(HostedPartitions partitions, Authorizer a
         || (DeadLetterOwner.Of(queue, image) is var owner && DeadLetterOwner.Permissions([queue], target)
             .All(each => authorizer.Allows(owner, each.Operation, Resource.Topic(each.Topic))));
 
-    /// <summary>Returns null once the batch is durable, or else the reason.</summary>
-    public async Task<string?> SendAsync(TopicImage topic, int index, byte[] batch) =>
-        Route is not { } route ? "The broker is starting."
-        : await route(topic, index, batch) is { } state ? $"Dead-letter topic '{topic.Name}' {state}"
-        : null;
+    /// <summary>Returns no error once the batch is durable.</summary>
+    public async Task<(string? Error, ErrorCause? Cause)> SendAsync(TopicImage topic, int index, byte[] batch) =>
+        Route is not { } route ? ("The broker is starting.", null)
+        : await route(topic, index, batch) is var (state, cause)
+            ? ($"Dead-letter topic '{topic.Name}' {state}", cause is null ? null : new(cause.Reason, topic.Name))
+        : default((string?, ErrorCause?));
 
     /// <summary>Skips max.message.bytes: a record that was accepted once must fit with the added headers.</summary>
     public async Task<PartitionFault> AppendAsync(PartitionId id, ProduceBatch batch)

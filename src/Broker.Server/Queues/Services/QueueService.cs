@@ -244,7 +244,8 @@ internal sealed class QueueService(
         string? timedOut = part.Acknowledgements.Exists(static each => each.Type == AcknowledgeType.Renew)
             ? Renewals.OnRenewal(share, round.Member, call)
             : null;
-        (part.AcknowledgeError, part.AcknowledgeMessage) = share.Acknowledge(round.Member, part.Acknowledgements);
+        (part.AcknowledgeError, part.AcknowledgeMessage, part.AcknowledgeReason) =
+            share.Acknowledge(round.Member, part.Acknowledgements);
         Task<bool> committed = share.Flush();
         if (part.AcknowledgeError != ErrorCode.None)
         {

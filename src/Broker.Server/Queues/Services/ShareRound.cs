@@ -1,4 +1,5 @@
 using Broker.Metadata;
+using Broker.Model;
 using Broker.Protocol;
 using Broker.Server.Partitions.Transactions;
 using Broker.Server.Queues.Consumers;
@@ -110,6 +111,8 @@ internal sealed class SharePart(TopicRef wanted, int index, ShareDelivery delive
     public ErrorCode AcknowledgeError { get; set; }
 
     public string? AcknowledgeMessage { get; set; }
+
+    public RefusalReason? AcknowledgeReason { get; set; }
 
     /// <summary>If the caller sets it, as for a transient queue, it has authorized the round.</summary>
     public SharePartition? Share { get; set; }

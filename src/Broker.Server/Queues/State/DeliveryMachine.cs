@@ -450,10 +450,14 @@ internal sealed class DeliveryMachine
     }
 
     /// <summary>Applies all of the acknowledgements or, with an error, none.</summary>
-    public (ErrorCode Code, string? Message) Acknowledge(string member, List<Acknowledgement> acknowledgements)
+    public (ErrorCode Code, string? Message, RefusalReason? Reason) Acknowledge(
+        string member, List<Acknowledgement> acknowledgements)
     {
-        if (Validate(member, acknowledgements, ignoreBelow: _logStart) is { } error)
-            return error;
+        const string NoRenewal = "The group has share.renew.acknowledge.enable=false.";
+        if (!Config.RenewEnabled && acknowledgements.Exists(static each => each.Type == AcknowledgeType.Renew))
+            return (ErrorCode.InvalidRecordState, NoRenewal, RefusalReason.RenewalDisabled);
+        if (Validate(member, acknowledgements, ignoreBelow: _logStart) is var (code, message))
+            return (code, message, null);
 
         foreach (Acknowledgement each in acknowledgements)
         {
@@ -653,8 +657,6 @@ internal sealed class DeliveryMachine
             return (ErrorCode.InvalidRequest, "Acknowledgements need a known type and ascending, distinct offsets.");
         }
 
-        if (each.Type == AcknowledgeType.Renew && !Config.RenewEnabled)
-            return (ErrorCode.InvalidRecordState, "The group has share.renew.acknowledge.enable=false.");
         if (_locks.HoldsAll(member, Math.Max(each.First, ignoreBelow), each.Last + 1))
             return null;
 

@@ -85,13 +85,17 @@ internal sealed partial class LocalCalls(
         return new(call.Partition, FaultCode.OfProduce(outcome.Fault), message)
         {
             BaseOffset = outcome.BaseOffset.Value,
+            Cause = outcome.Reason is { } reason ? new(reason) : null,
         };
     }
 
     private async ValueTask<PartResult> AppendDeadLettersAsync(DeadLettersCall call)
     {
         PartitionFault fault = await deadLetters.AppendAsync(new(call.Topic, call.Partition), call.Batch);
-        return new(call.Partition, FaultCode.OfProduce(fault), DeadLetterSender.Explain(fault));
+        return new(call.Partition, FaultCode.OfProduce(fault), DeadLetterSender.Explain(fault))
+        {
+            Cause = fault == PartitionFault.BacklogFull ? new(RefusalReason.BacklogFull) : null,
+        };
     }
 
     private async ValueTask<TransactionResult> InitTransactionAsync(InitTransactionCall call)

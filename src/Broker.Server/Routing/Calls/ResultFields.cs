@@ -1,3 +1,4 @@
+using Broker.Model;
 using Broker.Protocol;
 using Broker.Server.Partitions.Transactions;
 using Broker.Server.Queues.State;
@@ -22,7 +23,7 @@ internal readonly record struct ResultFields(
 
     public static ResultFields Of(PartResult part) => part switch
     {
-        AppendResult result => None with { Offset = result.BaseOffset },
+        AppendResult result => OfWrite(result) with { Offset = result.BaseOffset },
         OffsetResult result => None with { Offset = result.Offset },
         LogReadResult read => OfPoll(read) with { Offset = read.Start, End = read.End, Aborted = read.Aborted },
         ReceiveResult result => OfPoll(result) with
@@ -34,12 +35,12 @@ internal readonly record struct ResultFields(
         DescribeGroupResult result => None with { Topics = result.Topics, End = result.Members },
         QueueResult { Counts: var (messages, bytes, consumers) } result =>
             OfPoll(result) with { Offset = messages, End = bytes, LockDurationMs = consumers },
-        _ => None,
+        _ => OfWrite(part),
     };
 
     public PartResult ToResult(CallKind kind, int index, ErrorCode error, string? message) => kind switch
     {
-        CallKind.Produce => new AppendResult(index, error, message) { BaseOffset = Offset },
+        CallKind.Produce => new AppendResult(index, error, message) { BaseOffset = Offset, Cause = CauseOf(message) },
         CallKind.ListOffsets => new OffsetResult(index, error, message) { Offset = Offset },
         CallKind.Read or CallKind.Browse => new LogReadResult(index, error, message)
         {
@@ -67,8 +68,13 @@ internal readonly record struct ResultFields(
             Ranges = Ranges,
             Counts = new(Offset, End, LockDurationMs),
         },
-        _ => new PartResult(index, error, message),
+        _ => new PartResult(index, error, message) { Cause = CauseOf(message) },
     };
+
+    // The layout has no tagged fields, so a write's reason takes a field that release 1.4.0 ignores for it.
+    private static ResultFields OfWrite(PartResult part) => None with { End = ErrorCause.ToWire(part.Cause).Reason };
+
+    private ErrorCause? CauseOf(string? message) => ErrorCause.FromWire((short)End) ?? UntypedErrors.CauseOf(message);
 
     private static ResultFields OfPoll(PollResult result) =>
         None with { Records = result.Records, Ranges = result.Ranges, IsDownloading = result.IsDownloading };

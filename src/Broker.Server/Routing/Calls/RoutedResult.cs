@@ -1,3 +1,4 @@
+using Broker.Model;
 using Broker.Protocol;
 using Broker.Server.Routing.Operations;
 
@@ -27,6 +28,9 @@ internal sealed class RoutedResult(PartResult[] parts) : IDisposable
 /// </param>
 internal record PartResult(int Index, ErrorCode Error, string? Message = null)
 {
+    /// <summary>Only a write has one. Its subject is not sent to a peer.</summary>
+    public ErrorCause? Cause { get; init; }
+
     /// <summary>Whether an earlier attempt of the call had an unknown outcome.</summary>
     public bool WasUncertain { get; init; }
 
@@ -43,5 +47,5 @@ internal record PartResult(int Index, ErrorCode Error, string? Message = null)
 
     public RouteError? Failure => Error == ErrorCode.None
         ? null
-        : new RouteError(Error, Message ?? ErrorText.MessageFor(Error)) { MayHaveSucceeded = IsUncertain };
+        : new(Error, Message ?? ErrorText.MessageFor(Error)) { MayHaveSucceeded = IsUncertain, Cause = Cause };
 }

@@ -26,13 +26,12 @@ internal sealed class ConfigAlteration(
     // These requests have no timeout field.
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(10);
 
-    private static readonly (ErrorCode, string?) NoLeader =
-        (ErrorCode.RequestTimedOut, "The metadata quorum has no reachable leader.");
+    private static readonly ChangeResult NoLeader = ChangeResult.Of(ControllerFault.NoController, null);
 
     public OrderGuard? Order { private get; init; }
 
     /// <returns>One result per resource, in order.</returns>
-    public async Task<IReadOnlyList<(ErrorCode Code, string? Message)>> AlterAsync(
+    public async Task<IReadOnlyList<ChangeResult>> AlterAsync(
         CallContext call, IReadOnlyList<ConfigResource> resources, bool validateOnly)
     {
         CancellationToken cancellation = AuditLog.Uncancelled;
@@ -43,7 +42,7 @@ internal sealed class ConfigAlteration(
             || await cluster.BarrierAsync(Limit, cancellation);
         HashSet<(sbyte, string)> twice =
             DuplicateNames.In(resources.Select(resource => (resource.Type, resource.Name)));
-        var answers = new (ErrorCode, string?)[resources.Count];
+        var answers = new ChangeResult[resources.Count];
         var wishes = ImmutableArray.CreateBuilder<TopicConfigWish>();
         var asked = new List<int>();
         // A new log level may silence the audit log, so it takes effect after this request is audited.
@@ -78,25 +77,25 @@ internal sealed class ConfigAlteration(
             ImmutableArray<TopicAnswer> granted = await controller.AlterTopicConfigsAsync(
                 wishes.ToImmutable(), validateOnly, Limit, cancellation);
             for (int i = 0; i < granted.Length; i++)
-                answers[asked[i]] = RefusalCode.Of(granted[i]);
+                answers[asked[i]] = ChangeResult.Of(granted[i].Fault, granted[i].Refusal);
         }
 
         for (int i = 0; i < answers.Length && !validateOnly; i++)
-            Audit(call, resources[i], answers[i].Item1);
+            Audit(call, resources[i], answers[i].Code);
         for (int i = 0; i < answers.Length && defersLevels; i++)
         {
-            if (resources[i].Type == ConfigResource.BrokerLogger && answers[i].Item1 == ErrorCode.None)
+            if (resources[i].Type == ConfigResource.BrokerLogger && answers[i].Code == ErrorCode.None)
                 answers[i] = loggers.Alter(resources[i], validateOnly: false);
         }
 
-        return Array.ConvertAll(answers, answer => authorizer.Redact(call, answer));
+        return Array.ConvertAll(answers, answer => answer.For(call, authorizer));
     }
 
     /// <summary>
     /// Authorizes and validates a change to a topic or a group on this broker's image, without the metadata leader.
     /// The metadata budget is not checked. Null if the change is valid.
     /// </summary>
-    public (ErrorCode, string?)? Validate(in CallContext call, ConfigResource resource)
+    public ChangeResult? Validate(in CallContext call, ConfigResource resource)
     {
         Resource guarded = ConfigResource.ProtectedBy(resource.Type, resource.Name);
         if ((authorizer.Denial(call, AclOperation.AlterConfigs, guarded) ?? Objection(resource, [])) is { } objection)
@@ -114,12 +113,12 @@ internal sealed class ConfigAlteration(
         {
             if (CheckTopic(call, resource) is { } denial)
                 return denial;
-            if (WishOf(resource, isCurrent: true, out (ErrorCode, string?) error) is not { } spec)
+            if (WishOf(resource, isCurrent: true, out ChangeResult error) is not { } spec)
                 return error;
             plan = TopicConfigPlanner.Change(image, spec, options.At(image).TopicDefaultsFor([]));
         }
 
-        return plan.Refusal is null ? null : RefusalCode.Of(ControllerFault.Refused, plan.Refusal);
+        return plan.Refusal is null ? null : ChangeResult.Of(ControllerFault.Refused, plan.Refusal);
     }
 
     // Values are left out, so that a secret can never reach the log.
@@ -159,7 +158,7 @@ internal sealed class ConfigAlteration(
                 + "SUBTRACT (3).");
     }
 
-    private TopicConfigWish? WishOf(ConfigResource resource, bool isCurrent, out (ErrorCode, string?) answer)
+    private TopicConfigWish? WishOf(ConfigResource resource, bool isCurrent, out ChangeResult answer)
     {
         if (cluster.Image.FindTopic(resource.Name) is not { } topic)
         {
@@ -185,7 +184,7 @@ internal sealed class ConfigAlteration(
         group.Name, group.ReplacesAll, DeadLetterOwner.Record(call, group.Changes),
         GroupConfigEntries.Defaults(options.StaticAt(image), image));
 
-    private async Task<(ErrorCode, string?)> AlterGroupAsync(
+    private async Task<ChangeResult> AlterGroupAsync(
         CallContext call, ConfigResource resource, bool validateOnly, CancellationToken cancellation)
     {
         ClusterImage image = cluster.Image;
@@ -194,10 +193,10 @@ internal sealed class ConfigAlteration(
 
         (ControllerFault fault, Refusal? refusal) = await controller.AlterGroupConfigsAsync(
             SpecOf(call, resource, image), validateOnly, Limit, cancellation);
-        return RefusalCode.Of(fault, refusal);
+        return ChangeResult.Of(fault, refusal);
     }
 
-    private async Task<(ErrorCode, string?)> AlterBrokerAsync(
+    private async Task<ChangeResult> AlterBrokerAsync(
         ConfigResource resource, bool isCurrent, bool validateOnly, CancellationToken cancellation)
     {
         // Kafka returns INVALID_REQUEST for any invalid broker config; INVALID_CONFIG is for topics.
@@ -217,6 +216,6 @@ internal sealed class ConfigAlteration(
                 ConfigLog.HasNoEffect(logger, change.Name);
         }
 
-        return RefusalCode.Of(fault, refusal);
+        return ChangeResult.Of(fault, refusal);
     }
 }

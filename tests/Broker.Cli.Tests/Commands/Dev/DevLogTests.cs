@@ -8,7 +8,7 @@ public sealed class DevLogTests
 {
     [Theory]
     [InlineData("ProcessGone", "Broker 2 is down", 1)]
-    [InlineData("RefusedBy", "Rejected by broker 3: the metadata quorum is not running on this broker", 1)]
+    [InlineData("RefusedAtStart", "No connection with broker 3 yet", 1)]
     [InlineData("RefusedBy", "Rejected by broker 3: it belongs to another cluster", 3)]
     public void An_expected_warning_is_shown_only_between_the_start_and_the_stop(string name, string text, int shown)
     {

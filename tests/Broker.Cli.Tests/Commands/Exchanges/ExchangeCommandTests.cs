@@ -16,7 +16,7 @@ public sealed class ExchangeCommandTests(CliFixture cli)
         JsonNode described = JsonNode.Parse((await RunAsync("exchange describe cli:x --format json")).Success())!;
         Assert.False((bool)described["exchange"]!["durable"]!);
         Assert.Equal("""{"a":1,"b":"1","x-match":"any"}""", described["bindings"]![0]!["arguments"]!.ToJsonString());
-        Assert.Contains("force", (await RunAsync("exchange delete cli:x")).Error);
+        Assert.Contains("add --force", (await RunAsync("exchange delete cli:x")).Error);
         Assert.Equal(1, (await RunAsync($"exchange unbind {binding} --key typo")).Code);
         Assert.Equal(2, (await RunAsync($"exchange unbind {binding} --queue too")).Code);
         Assert.Matches("cli:x +topic", (await RunAsync("vhost describe")).Success());

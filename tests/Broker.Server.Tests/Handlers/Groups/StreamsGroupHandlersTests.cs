@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Broker.Metadata;
+using Broker.Model;
 using Broker.Model.Acls;
 using Broker.Protocol;
 using Broker.Protocol.Messages;

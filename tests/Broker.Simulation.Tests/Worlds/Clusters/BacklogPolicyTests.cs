@@ -298,7 +298,7 @@ public sealed class BacklogPolicyTests
         ConfigResource change = new(type, name, false, [new(config, ConfigOperation.Set, value)]);
         var results = world.Brokers.Run(
             world.Entry, () => ServicesOf(world).ConfigAlteration.AlterAsync(Caller, [change], validateOnly: false));
-        Assert.Equal(expected, results[0].Item1);
+        Assert.Equal(expected, results[0].Code);
         world.Wait(1);
     }
 

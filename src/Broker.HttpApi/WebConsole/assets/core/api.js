@@ -3,15 +3,22 @@ const TIMEOUT_MS = 60_000;
 
 /** @typedef {Record<string, string | number | boolean | null | undefined>} Query */
 
+/** The API's remedies for these reasons name its parameters. @type {Record<string, string | undefined>} */
+const REMEDIES = {
+    NOT_EMPTY: "To delete it anyway, select Force.",
+    IN_USE: "Stop the clients that use it, and try again.",
+};
+
 /** A problem-details response. Status 0 means that there was no response. */
 export class ApiError extends Error {
-    /** @param {{ status: number, title?: string, detail?: string, remedy?: string }} problem */
+    /** @param {{ status: number, title?: string, detail?: string, remedy?: string, reason?: string }} problem */
     constructor(problem) {
         super(problem.detail ?? problem.title ?? `The request failed with status ${problem.status}.`);
         this.status = problem.status;
 
         // Advice on how to write a request does not help someone who fills in a form.
-        this.remedy = problem.status === 401 || problem.remedy?.includes("openapi.json") ? undefined : problem.remedy;
+        const isForPrograms = problem.status === 401 || (problem.status === 400 && problem.reason !== undefined);
+        this.remedy = REMEDIES[problem.reason ?? ""] ?? (isForPrograms ? undefined : problem.remedy);
     }
 }
 
