@@ -1,11 +1,13 @@
 using Broker.Model;
+using Broker.Server.Health;
+using Broker.Server.Security;
 using Microsoft.Extensions.Logging;
 
 namespace Broker.Server.Discarding;
 
 /// <summary>
-/// Counts and logs what this broker deletes. The first deletion of a subject by a rule is logged at once, and later
-/// ones as one sum per <see cref="Window"/>. Thread-safe.
+/// The one record of what this broker discards, from which the log, the metrics and health derive. The first deletion
+/// of a subject by a rule is logged at once, and later ones as one sum per <see cref="Window"/>. Thread-safe.
 /// </summary>
 internal sealed partial class DiscardLog(TimeProvider time, ILogger logger)
 {
@@ -15,6 +17,7 @@ internal sealed partial class DiscardLog(TimeProvider time, ILogger logger)
     internal const int MaxWindows = 4_096;
 
     internal static readonly TimeSpan Window = TimeSpan.FromMinutes(1);
+    internal static readonly TimeSpan WarningTime = TimeSpan.FromMinutes(10);
 
     private readonly Lock _gate = new();
     private readonly Dictionary<DiscardReason, long> _totals = [];
@@ -22,6 +25,16 @@ internal sealed partial class DiscardLog(TimeProvider time, ILogger logger)
     // Both have the same causes. A count is what has not been logged yet.
     private readonly Dictionary<Cause, (long Count, Offset? Before)> _unlogged = [];
     private readonly Queue<(Cause Cause, long Since)> _windows = new();
+
+    /// <summary>When each resource last had a loss. Beyond <see cref="MaxWindows"/>, the resource is null.</summary>
+    private readonly Dictionary<(Affected? Resource, DiscardReason Reason), long> _losses = [];
+
+    /// <summary>The losses within the <see cref="WarningTime"/>, the latest first.</summary>
+    public (Affected? Resource, DiscardReason Reason)[] RecentLosses()
+    {
+        lock (_gate)
+            return [.. _losses.OrderByDescending(each => each.Value).Select(each => each.Key)];
+    }
 
     public long TotalOf(DiscardReason reason)
     {
@@ -32,18 +45,26 @@ internal sealed partial class DiscardLog(TimeProvider time, ILogger logger)
     /// <param name="subject">A partition's name, or whatever else held the data.</param>
     /// <param name="rule">The rule's name, value and source.</param>
     /// <param name="before">The new log start offset, if the deletion has moved it.</param>
-    public void Add(string subject, DiscardReason reason, long count, string rule, Offset? before = null)
+    /// <param name="lostBy">The queue, topic or group that health names, if no rule asked for the deletion.</param>
+    public void Add(
+        string subject, DiscardReason reason, long count, string rule, Offset? before = null, Affected[]? lostBy = null)
     {
         if (count <= 0)
             return;
 
-        var cause = new Cause(subject, reason, rule);
+        var cause = new Cause(subject, reason, rule, IsLoss: lostBy is not null);
         lock (_gate)
         {
             _totals[reason] = _totals.GetValueOrDefault(reason) + count;
+            foreach (Affected resource in lostBy ?? [])
+            {
+                bool fits = _losses.Count < MaxWindows || _losses.ContainsKey((resource, reason));
+                _losses[(fits ? resource : null, reason)] = time.GetTimestamp();
+            }
+
             bool isFull = _windows.Count >= MaxWindows;
             if (isFull && reason.IsPerJob && !_unlogged.ContainsKey(cause))
-                cause = new Cause("other queues", reason, "their own rules");
+                cause = cause with { Subject = "other queues", Rule = "their own rules" };
             if (_unlogged.TryGetValue(cause, out var earlier))
             {
                 _unlogged[cause] = (earlier.Count + count, before);
@@ -56,11 +77,21 @@ internal sealed partial class DiscardLog(TimeProvider time, ILogger logger)
         }
     }
 
+    /// <summary>Adds messages that a queue has lost, although no rule asked for that.</summary>
+    public void AddLoss(string queue, DiscardReason reason, long count, string cause) =>
+        Add(AuditLog.Escape(queue), reason, count, cause, lostBy: [new(Affected.Queue, queue)]);
+
     /// <summary>Call it periodically.</summary>
     public void FlushDue()
     {
         lock (_gate)
         {
+            foreach ((var loss, long at) in _losses)
+            {
+                if (time.GetElapsedTime(at) >= WarningTime)
+                    _losses.Remove(loss);
+            }
+
             while (_windows.TryPeek(out var oldest) && time.GetElapsedTime(oldest.Since) >= Window)
             {
                 if (EndOldestWindow())
@@ -95,20 +126,22 @@ internal sealed partial class DiscardLog(TimeProvider time, ILogger logger)
 
     private void Write(Cause cause, long count, Offset? before)
     {
+        (string subject, DiscardReason reason, string rule, bool isLoss) = cause;
+        LogLevel level = isLoss ? LogLevel.Warning : LogLevel.Information;
         if (before is { } start)
-            LogTruncated(logger, cause.Subject, count, cause.Reason.Items, start.Value, cause.Reason.Name, cause.Rule);
+            LogTruncated(logger, subject, count, reason.Items, start.Value, reason.Name, rule);
         else
-            LogDeleted(logger, cause.Subject, count, cause.Reason.Items, cause.Reason.Name, cause.Rule);
+            LogDeleted(logger, level, subject, count, reason.Items, reason.Name, rule);
     }
 
-    [LoggerMessage(2950, LogLevel.Information, "{Subject}: deleted {Count} {Items}, reason {Reason}: {Rule}")]
+    [LoggerMessage(EventId = 2950, Message = "{Subject}: deleted {Count} {Items}, reason {Reason}: {Rule}")]
     private static partial void LogDeleted(
-        ILogger logger, string subject, long count, string items, string reason, string rule);
+        ILogger logger, LogLevel level, string subject, long count, string items, string reason, string rule);
 
     [LoggerMessage(2951, LogLevel.Information,
         "{Subject}: deleted {Count} {Items} before offset {Offset}, reason {Reason}: {Rule}")]
     private static partial void LogTruncated(
         ILogger logger, string subject, long count, string items, long offset, string reason, string rule);
 
-    private sealed record Cause(string Subject, DiscardReason Reason, string Rule);
+    private sealed record Cause(string Subject, DiscardReason Reason, string Rule, bool IsLoss);
 }

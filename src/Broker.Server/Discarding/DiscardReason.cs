@@ -19,6 +19,9 @@ internal sealed record DiscardReason(string Name, string Items = "record(s)", bo
         Rejected = new("queue_rejected", "job(s)", IsPerJob: true),
         Unroutable = new("queue_unroutable", "message(s)", IsPerJob: true),
         Duplicate = new("queue_duplicate", "job(s)", IsPerJob: true),
+        Refused = new("queue_refused", "message(s)", IsPerJob: true),
+        Removed = new("queue_removed", "unfinished job(s)"),
+        Corrupt = new("queue_corrupt", "message(s)"),
         Purged = new("queue_purge", "job(s)"),
         UnusedQueue = new("queue_unused", "job(s)"),
         Offsets = new("offset_expiry", "committed offset(s)"),
@@ -29,7 +32,7 @@ internal sealed record DiscardReason(string Name, string Items = "record(s)", bo
     public static readonly IReadOnlyList<DiscardReason> All =
     [
         RetentionTime, RetentionSize, Compaction, TieringDisabled, DeleteRecords, Finished, Expired, Overflow,
-        Exhausted, Rejected, Unroutable, Duplicate, Purged, UnusedQueue, Offsets, Producers, TransactionalIds,
-        BackupPoints,
+        Exhausted, Rejected, Unroutable, Duplicate, Refused, Removed, Corrupt, Purged, UnusedQueue, Offsets, Producers,
+        TransactionalIds, BackupPoints,
     ];
 }

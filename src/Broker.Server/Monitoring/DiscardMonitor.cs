@@ -4,7 +4,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Broker.Server.Monitoring;
 
-/// <summary>Shows a pause of deletions in health and the log, and what was deleted in a metric.</summary>
+/// <summary>Shows losses and a pause of deletions in health, and what was deleted in a metric.</summary>
 internal sealed partial class DiscardMonitor(DiscardGate gate, TimeProvider time, ILogger logger)
 {
     public const string Condition = "deletion_paused";
@@ -18,6 +18,14 @@ internal sealed partial class DiscardMonitor(DiscardGate gate, TimeProvider time
     public void Register(HealthConditions health, BrokerMeter meter)
     {
         health.AddOwn(Condition, Severity.Warning, () => gate.IsOpen ? null : _warning);
+        health.Add(
+            "queue_discards", Severity.Warning,
+            () => gate.Log.RecentLosses() is [_, ..] losses
+                ? "jobs or messages were lost in the last 10 minutes "
+                    + $"({string.Join(", ", losses.Select(each => each.Reason.Name).Distinct().Order())}); the "
+                    + "broker's log has each cause, and a dead-letter topic keeps failed jobs"
+                : null,
+            (_, _) => gate.Log.RecentLosses().Select(each => each.Resource).OfType<Affected>());
         meter.Counters(
             "broker.deleted", null, "Records, jobs and other state that this broker has deleted.",
             () => meter.By("reason", DiscardReason.All.Select(each => (each.Name, gate.Log.TotalOf(each)))));

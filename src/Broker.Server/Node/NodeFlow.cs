@@ -19,7 +19,7 @@ internal static class NodeFlow
         TopologyService topology, BrokerEnvironment environment)
     {
         FlowMonitor monitor =
-            new(services.ExchangeTraffic, services.Time, services.Loggers.CreateLogger("Broker.Groups"));
+            new(services.ExchangeTraffic, shares.Discards.Log, services.Loggers.CreateLogger("Broker.Groups"));
         MemoryBudget unwritten = HeapShare.AmqpUnwritten.NewBudget(services.Options.Resources);
         monitor.Register(parts.Health, parts.Metrics.Meter, shares.Transient, unwritten);
         Lazy<DeadLetterRouter> deadLetters = new(() =>
@@ -39,6 +39,7 @@ internal static class NodeFlow
             {
                 LargeMessages = HeapShare.AmqpLargeMessages.NewBudget(services.Options.Resources),
                 States = shares.States,
+                Discards = shares.Discards.Log,
             };
         }
 

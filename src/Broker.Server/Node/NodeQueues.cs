@@ -59,7 +59,7 @@ internal sealed class NodeQueues
         };
         var files = new SpillFiles(
             parts.Storage.Resources.FileSystem, Path.Combine(parts.Storage.Root, SpillFiles.DirectoryName), disk,
-            HeapShare.TransientQueues.NewBudget(options.Resources), _resources.Logger);
+            HeapShare.TransientQueues.NewBudget(options.Resources), discards.Log, _resources.Logger);
         files.DeleteLeftovers();
         Transient = new TransientQueues(parts.Identity.Process, files, _resources);
         partitions.Configured += Replicas.Review;

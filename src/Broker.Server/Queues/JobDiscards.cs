@@ -1,5 +1,6 @@
 using Broker.Metadata;
 using Broker.Server.Discarding;
+using Broker.Server.Health;
 using Broker.Server.Queues.State;
 using Broker.Server.Security;
 
@@ -33,20 +34,28 @@ internal sealed class JobDiscards(SharePartition share, DeliveryMachine machine,
     };
 
     /// <summary>Call it under the share-partition's lock.</summary>
-    public void Report(DeliveryCounts counts)
+    public void Report(Dictionary<(DeliveryEvent Kind, bool IsLoss), long> counts)
     {
-        for (DeliveryEvent kind = 0; kind <= DeliveryEvent.Removed; kind++)
+        foreach (((DeliveryEvent kind, bool isLoss), long count) in counts)
         {
-            if (counts[kind] == 0)
-                continue;
             (DiscardReason reason, string rule) = CauseOf(kind);
-            resources.Discards.Log.Add(Subject, reason, counts[kind], rule);
+            resources.Discards.Log.Add(Subject, reason, count, rule, lostBy: isLoss ? [.. Resources()] : null);
         }
+    }
+
+    private IEnumerable<Affected> Resources()
+    {
+        yield return _image.FindTopic(share.Store.Id.Topic) is { } topic
+            ? Affected.Of(topic, share.Store.Id.Index)
+            : new(Affected.Queue, share.Topic);
+        if (!share.IsQueue)
+            yield return new(Affected.Group, share.Group);
     }
 
     private (DiscardReason, string Rule) CauseOf(DeliveryEvent kind) => kind switch
     {
         DeliveryEvent.Purged => (DiscardReason.Purged, "a client's request"),
+        DeliveryEvent.Removed => (DiscardReason.Removed, "retention or a client's request moved the log start"),
         DeliveryEvent.Deduplicated =>
             (DiscardReason.Duplicate, Explain(Queue, RuleResolver.Deduplication, Config.DeduplicationWindowMs)),
         DeliveryEvent.Expired => (DiscardReason.Expired, WithoutLetter(Config.HasTtl

@@ -4,7 +4,7 @@ using Broker.Server.Health;
 
 namespace Broker.Server.Queues;
 
-/// <summary>The ways in which jobs get stuck or lost. They are warnings, because the brokers themselves work.</summary>
+/// <summary>The ways in which jobs get stuck. They are warnings, because the brokers themselves work.</summary>
 internal static class QueueHealth
 {
     private const long MaxKeptBytes = 1 << 30;
@@ -54,10 +54,6 @@ internal static class QueueHealth
             "dead_letters_blocked",
             () => Shares(share => share.DeadLetters.IsBlocked),
             "cannot write their dead letters; `broker queue describe` shows the cause");
-        Add(
-            "queue_discards",
-            () => Shares(share => share.HasDiscardedRecently),
-            "lost unfinished records of a share group in the last 10 minutes; give the group a dead-letter topic");
         Add(
             "queue_kept_by_reader",
             () => FindReaders(replicas),

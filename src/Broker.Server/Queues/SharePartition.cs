@@ -112,8 +112,6 @@ internal sealed class SharePartition : Deadline
 
     public DeadLetterPump DeadLetters { get; }
 
-    public bool HasDiscardedRecently => Has(machine => Uptime - machine.LastLoss < HealthWindowMs);
-
     /// <summary>Whether a queue has old jobs, and no worker has fetched for as long.</summary>
     public bool IsUnattended
     {

@@ -61,5 +61,21 @@ public sealed class DiscardLogTests : IDisposable
         Assert.StartsWith("late:", _logger.Lines.Last());
     }
 
+    [Fact]
+    public void Losses_are_listed_for_ten_minutes_and_name_a_limited_number_of_queues()
+    {
+        _log.Add("t-0", DiscardReason.RetentionTime, 1, "rule");
+        Assert.Empty(_log.RecentLosses());
+        for (int i = 0; i < DiscardLog.MaxWindows + 100; i++)
+            _log.AddLoss($"q{i}", DiscardReason.Refused, 1, "cause");
+        Assert.Equal(DiscardLog.MaxWindows + 1, _log.RecentLosses().Length);
+
+        _time.Advance(DiscardLog.WarningTime / 2);
+        _log.AddLoss("q7", DiscardReason.Refused, 1, "cause");
+        _time.Advance(DiscardLog.WarningTime / 2);
+        _log.FlushDue();
+        Assert.Equal("q7", Assert.Single(_log.RecentLosses()).Resource?.Name);
+    }
+
     public void Dispose() => _logger.Dispose();
 }

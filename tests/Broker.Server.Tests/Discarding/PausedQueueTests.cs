@@ -31,7 +31,7 @@ public sealed class PausedQueueTests
         expiredBelow = isRaised ? 0 : 6;
         Assert.True(bench.Machine.PauseDiscards(false));
         Assert.Equal(6 - expiredBelow, bench.Fetch("a", 10).Count);
-        Assert.Equal(expiredBelow, bench.Machine.TakeDiscarded()?[DeliveryEvent.Expired] ?? 0);
+        Assert.Equal(expiredBelow, bench.Machine.TakeDiscarded()?[(DeliveryEvent.Expired, true)] ?? 0);
     }
 
     [Fact]

@@ -3,6 +3,7 @@ using Broker.Metadata.Fields;
 using Broker.Model;
 using Broker.Model.Quotas;
 using Broker.Replication;
+using Broker.Server.Discarding;
 using Broker.Server.Exchanges.Messaging.Messages;
 using Broker.Server.Exchanges.Services;
 using Broker.Server.Queues.Messaging;
@@ -75,8 +76,9 @@ internal sealed class ChannelPublisher(MessageConnection connection, IChannelSin
     /// <param name="copies">The number of all its targets.</param>
     public void Send(PendingMessage message, RouteTarget[] targets, int copies)
     {
-        (bool isRouted, string host) = (copies > 0, connection.Topology.VirtualHost);
-        Monitor.Count(isRouted ? FlowEvent.Published : FlowEvent.Unroutable, host, message.Message.Exchange, copies);
+        bool isRouted = copies > 0;
+        Monitor.Count(isRouted ? FlowEvent.Published : FlowEvent.Unroutable);
+        Monitor.CountRouted(connection.Topology.VirtualHost, message.Message.Exchange, copies);
         if (targets.Length == 0)
         {
             if (!isRouted && message.IsMandatory && !_isClosing)
@@ -165,12 +167,12 @@ internal sealed class ChannelPublisher(MessageConnection connection, IChannelSin
     }
 
     /// <summary>A message is lost, and no confirm can report that.</summary>
-    public void Fail(ReplyException error, string? queue = null)
+    public void Fail(ReplyException error, string queue)
     {
         (bool isFirst, _hasFailed) = (!_hasFailed, true);
         _hasFailedUnseen |= _isClosing && isFirst;
         if (_hasLeft)
-            Monitor.ReportLoss("a queue refused them after their publisher left; use confirms", queue, error.Message);
+            connection.Flow.Discards.AddLoss(queue, DiscardReason.Refused, 1, $"its publisher left; {error.Message}");
         else if (isFirst && !_isClosing)
             sink.OnFailed(error);
     }

@@ -31,8 +31,8 @@ internal sealed class DeadLetterRouter(
 
     private CallContext Self => CallContext.OfBroker(router.Leaders.Cluster.Self, CancellationToken.None);
 
-    /// <summary>Makes one attempt, for messages that no queue keeps. Returns whether all targets have them.</summary>
-    public async Task<bool> TrySendAsync(ExchangeLetters letters)
+    /// <summary>Makes one attempt, for messages that no queue keeps. Returns how many of them a target lacks.</summary>
+    public async Task<int> SendOnceAsync(ExchangeLetters letters, int count)
     {
         (IReadOnlyList<RoutedLetter> routed, string? error) = await RouteAsync(letters, static _ => []);
         var copies = routed.SelectMany(each => each.Targets, (letter, target) => (letter, target));
@@ -51,7 +51,7 @@ internal sealed class DeadLetterRouter(
 
         foreach (RoutedLetter letter in routed.Where(each => each.Error is null && each.Targets.Any()))
             CountWritten(letter);
-        return error is null && routed.All(each => each.Error is null);
+        return error is null ? routed.Count(each => each.Error is not null) : count;
     }
 
     public async Task<(IReadOnlyList<RoutedLetter> Letters, string? Error)> RouteAsync(
@@ -121,17 +121,12 @@ internal sealed class DeadLetterRouter(
     public void CountWritten(RoutedLetter letter)
     {
         (QueueDeclaration queue, int copies) = (((Letter)letter).Queue, ((Letter)letter).Copies);
-        FlowEvent outcome = copies == 0 ? FlowEvent.Discarded : FlowEvent.Republished;
-        if (queue.HoldsDelays)
-            monitor.Count(outcome); // Its exchange counted it when it was published.
-        else
-            monitor.Count(outcome, queue.VirtualHost, queue.Settings.DeadLetterExchange!, copies);
-    }
+        if (copies > 0)
+            monitor.Count(FlowEvent.Republished);
 
-    public void ReportClosed(Guid queue)
-    {
-        if (Topology.FindQueue(new(queue)) is null)
-            monitor.ReportLoss("a queue was deleted while its dead letters waited; keep their targets writable");
+        // A delayed exchange has counted the message when it was published.
+        if (!queue.HoldsDelays)
+            monitor.CountRouted(queue.VirtualHost, queue.Settings.DeadLetterExchange!, copies);
     }
 
     private static string? HeaderOf(IncomingRecord record, string name)
@@ -158,9 +153,15 @@ internal sealed class DeadLetterRouter(
         string rule = queue.HoldsDelays
             ? $"delayed exchange {exchange}"
             : JobDiscards.Explain(Image.QueueOf(queue), RuleResolver.Exchange, exchange);
+        (DiscardReason reason, int count) = (DiscardReason.Unroutable, unrouted.Count);
+        if (!queue.HoldsDelays && Topology.FindExchange(queue.VirtualHost, queue.Settings.DeadLetterExchange!) is null)
+        {
+            discards.Log.AddLoss(queue.Topic, reason, count, $"{rule} does not exist; declare it");
+            return;
+        }
+
         discards.Log.Add(
-            AuditLog.Escape(queue.Topic), DiscardReason.Unroutable, unrouted.Count,
-            $"{rule} routes them to no queue, or only in a cycle");
+            AuditLog.Escape(queue.Topic), reason, count, $"{rule} routes them to no queue, or only in a cycle");
     }
 
     private List<Letter> Decode(QueueDeclaration queue, ExchangeLetters letters)
@@ -238,8 +239,6 @@ internal sealed class DeadLetterRouter(
                 letter.Error = $"Exchange '{exchange}' routes '{letter.Key}' to no queue. Bind one.";
             else if (written is [] && targets is not [] && targets.All(IsCycle) && KeepsCycle(queue, letter, targets))
                 letter.Error = $"Exchange '{exchange}' routes '{letter.Key}' only in a cycle. Bind another queue.";
-            else if (Topology.FindExchange(queue.VirtualHost, exchange) is null && !queue.HoldsDelays)
-                monitor.ReportLoss("a queue's dead-letter exchange does not exist; declare it", queue.Topic);
 
             letter.IsPurgeable = letter.Error is not null && !KeepsUnrouted(queue);
             targets = Array.FindAll(targets, each => !written.Contains(each.Id));

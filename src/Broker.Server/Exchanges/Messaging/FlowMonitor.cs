@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Broker.Server.Discarding;
 using Broker.Server.Health;
 using Broker.Server.Monitoring;
 using Broker.Server.Queues.Transient;
@@ -19,44 +20,23 @@ internal enum FlowEvent
     /// <summary>Refused after its publisher had left, which therefore does not know.</summary>
     Abandoned,
     Republished,
-
-    /// <summary>A dead letter that no queue took, or that had gone round in a cycle.</summary>
-    Discarded,
 }
 
 /// <summary>The metrics and health of exchanges and transient queues. Thread-safe.</summary>
-internal sealed partial class FlowMonitor(ExchangeTraffic traffic, TimeProvider time, ILogger logger)
+internal sealed partial class FlowMonitor(ExchangeTraffic traffic, DiscardLog discards, ILogger logger)
 {
-    private static readonly TimeSpan WarningTime = TimeSpan.FromMinutes(10);
-
-    private readonly long[] _counts = new long[(int)FlowEvent.Discarded + 1];
-    private volatile Loss? _loss;
+    private readonly long[] _counts = new long[(int)FlowEvent.Republished + 1];
     private ImmutableHashSet<Outbox> _blocked = [];
 
     public bool HasBlocked => !Volatile.Read(ref _blocked).IsEmpty;
 
     public void Count(FlowEvent kind) => Interlocked.Increment(ref _counts[(int)kind]);
 
-    /// <summary>Also counts the message, and its copies, for the rates of its exchange.</summary>
-    public void Count(FlowEvent kind, string host, string exchange, int copies)
-    {
-        Count(kind);
-        traffic.Count(host, exchange, copies);
-    }
+    /// <summary>Counts a message, and its copies, for the rates of its exchange.</summary>
+    public void CountRouted(string host, string exchange, int copies) => traffic.Count(host, exchange, copies);
 
     public void SetBlocked(Outbox outbox, bool isBlocked) =>
         ImmutableInterlocked.Update(ref _blocked, all => isBlocked ? all.Add(outbox) : all.Remove(outbox));
-
-    /// <param name="cause">With its remedy. It names no queue.</param>
-    /// <param name="queue">Null if it is unknown or deleted.</param>
-    /// <param name="detail">For the log, which gets a cause at most once a second.</param>
-    public void ReportLoss(string cause, string? queue = null, string detail = "")
-    {
-        if (_loss is { } last && last.Cause == cause && time.GetElapsedTime(last.At).TotalSeconds < 1)
-            return;
-        _loss = new(cause, queue, time.GetTimestamp());
-        LogLoss(cause, detail);
-    }
 
     [LoggerMessage(LogLevel.Warning, "A closed channel has {Count} unconfirmed message(s) for {Queue}, which refuses "
         + "them. They are retried, and lost if this broker stops.")]
@@ -93,16 +73,10 @@ internal sealed partial class FlowMonitor(ExchangeTraffic traffic, TimeProvider 
                 ? "a transient queue's dead letters wait for a full, unavailable or forbidden queue; drain it"
                 : null,
             (_, _) => WithBlockedLetters());
-        transient.Files.Lost += () => ReportLoss("a file of a transient queue was missing or corrupt; check the disk");
-        health.Add(
-            "exchange_discards", Severity.Warning,
-            () => _loss is { } loss && time.GetElapsedTime(loss.At) < WarningTime
-                ? $"messages were discarded in the last 10 minutes: {loss.Cause}"
-                : null,
-            (_, _) => _loss?.Queue is { } name ? [Queue(name)] : []);
         meter.Counters("broker.exchange.messages", null, "Messages in exchanges, by outcome.", () => meter.By(
             "outcome",
-            Enum.GetValues<FlowEvent>().Select(kind => ($"{kind}".ToLowerInvariant(), _counts[(int)kind]))));
+            Enum.GetValues<FlowEvent>().Select(kind => ($"{kind}".ToLowerInvariant(), _counts[(int)kind]))
+                .Append(("discarded", discards.TotalOf(DiscardReason.Unroutable)))));
         meter.Gauge("broker.exchange.blocked", null, "Publishers that wait for a queue.", () => _blocked.Count);
         meter.Gauge("broker.exchange.unwritten", "By", "Published messages not yet written.", () => unwritten.Used);
         meter.Gauge("broker.transient.queues", null, "Transient queues owned.", () => transient.All().Length);
@@ -119,9 +93,4 @@ internal sealed partial class FlowMonitor(ExchangeTraffic traffic, TimeProvider 
             where queue.Store.DiskBytes > 0 && queue.Share.Describe() is var state && state.Backlog > state.InFlight
             select queue.Store;
     }
-
-    [LoggerMessage(LogLevel.Warning, "Messages were discarded: {Cause}. {Detail}")]
-    private partial void LogLoss(string cause, string detail);
-
-    private sealed record Loss(string Cause, string? Queue, long At);
 }

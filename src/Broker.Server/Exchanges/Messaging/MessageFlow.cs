@@ -2,6 +2,7 @@ using System.Runtime.CompilerServices;
 using Broker.Metadata;
 using Broker.Metadata.Exchanges;
 using Broker.Metadata.Fields;
+using Broker.Server.Discarding;
 using Broker.Server.Exchanges.Messaging.Messages;
 using Broker.Server.Exchanges.Services;
 using Broker.Server.Queues;
@@ -35,6 +36,8 @@ internal sealed record MessageFlow(
     public required MemoryBudget LargeMessages { get; init; }
 
     public required ShareStates States { get; init; }
+
+    public required DiscardLog Discards { get; init; }
 
     /// <summary>The queue's current rules. They are resolved once for each image.</summary>
     public QueueRules RulesOf(QueueDeclaration queue)

@@ -3,12 +3,14 @@ using Broker.Metadata.Exchanges;
 using Broker.Model;
 using Broker.Protocol;
 using Broker.Protocol.Records;
+using Broker.Server.Discarding;
 using Broker.Server.Exchanges.Services;
 using Broker.Server.Queues;
 using Broker.Server.Queues.DeadLetters;
 using Broker.Server.Queues.Messaging;
 using Broker.Server.Routing;
 using Broker.Server.Routing.Writing;
+using Broker.Server.Security;
 using Broker.Server.Timing;
 
 namespace Broker.Server.Exchanges.Messaging;
@@ -110,11 +112,8 @@ internal sealed class Outbox(ChannelPublisher owner, MessageConnection connectio
             connection.Copies.Leave(SizeOf(batch));
             if (RefusedIn(results) is [_, ..] full && target.Owner is null && Rules is { Deduplicates: true })
                 await AcceptRepeatsAsync(full, records, results);
-            if (RefusedIn(results) is [_, ..] refused
-                && Rules is { OfRefused: Overflow.DeadLetterRefused, DeadLetterExchange: not null })
-            {
-                await DeadLetterAsync(Encode(refused.Select(i => records[i])));
-            }
+            if (RefusedIn(results) is [_, ..] refused && Rules is { OfRefused: > Overflow.Reject } rules)
+                await OverflowAsync(rules, [.. refused.Select(i => records[i])], batch[0].Confirm is not null);
 
             (List<PendingMessage> done, List<PendingMessage> left, string? reason) = (new(batch.Count), [], null);
             for (int i = 0; i < batch.Count; i++)
@@ -216,14 +215,19 @@ internal sealed class Outbox(ChannelPublisher owner, MessageConnection connectio
             results[position] = default;
     }
 
-    /// <summary>One attempt: the queue has refused these messages, and keeps nothing to repeat it from.</summary>
-    private async Task DeadLetterAsync(byte[] refused)
+    /// <summary>A dead letter gets one attempt, because the queue keeps nothing to repeat it from.</summary>
+    private async Task OverflowAsync(QueueRules rules, OutgoingRecord[] refused, bool isConfirmed)
     {
-        ExchangeLetters letters = new(target.Id.Value, refused, ExchangeLetters.Overflow);
-        if (!await Serial.Outside(() => connection.Flow.DeadLetters.TrySendAsync(letters)))
+        (MessageFlow flow, DiscardReason reason) = (connection.Flow, DiscardReason.Overflow);
+        if (rules is { OfRefused: Overflow.DeadLetterRefused, DeadLetterExchange: not null })
         {
-            connection.Flow.Monitor.ReportLoss(
-                "a full queue's dead-letter queue refused its overflow; drain both", target.Name);
+            ExchangeLetters letters = new(target.Id.Value, Encode(refused), ExchangeLetters.Overflow);
+            int lost = await Serial.Outside(() => flow.DeadLetters.SendOnceAsync(letters, refused.Length));
+            flow.Discards.AddLoss(target.Name, reason, lost, "it is full, and its dead-letter queue refused them too");
+        }
+        else if (!isConfirmed)
+        {
+            flow.Discards.Add(AuditLog.Escape(target.Name), reason, refused.Length, "reject-publish without confirms");
         }
     }
 }

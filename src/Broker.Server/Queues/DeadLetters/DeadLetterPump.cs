@@ -2,6 +2,7 @@ using Broker.Metadata;
 using Broker.Model;
 using Broker.Replication;
 using Broker.Server.Controller;
+using Broker.Server.Discarding;
 using Broker.Server.Queues.State;
 using Broker.Server.Timing;
 
@@ -35,6 +36,7 @@ internal sealed class DeadLetterPump(SharePartition share, QueueResources resour
     private LetterLanes _lanes = null!;
     private LetterWrites? _writes;
     private TopicId _declaration;
+    private long _pending;
     private uint _failedSends;
     private bool _hasLoggedLoop;
 
@@ -166,14 +168,19 @@ internal sealed class DeadLetterPump(SharePartition share, QueueResources resour
         {
             if (machine is { DeadLetters.Count: > 0 })
             {
+                _pending = machine.DeadLetters.Length;
                 selection = _lanes.Select(machine.DeadLetters, machine.UnreadLetters, share.Uptime, version);
                 _failure = selection is null ? default : _failure;
                 Publish();
                 return true;
             }
 
-            if (machine is null && !_lanes.IsEmpty && !_declaration.IsEmpty)
-                resources.DeadLetters.Exchanges?.Value.ReportClosed(_declaration.Value);
+            if (machine is null && !_lanes.IsEmpty && !_declaration.IsEmpty
+                && resources.Cluster.Image.Topology.FindQueue(_declaration) is null)
+            {
+                resources.Discards.Log.AddLoss(
+                    share.Topic, DiscardReason.Removed, _pending, "it was deleted while its dead letters waited");
+            }
 
             // Under the lock, so that the next dead letter starts the pump again.
             (Error, Cause, IsBlocked, _failure, _firstMoving) = (null, null, false, default, long.MaxValue);

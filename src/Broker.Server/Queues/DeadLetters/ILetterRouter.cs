@@ -15,9 +15,6 @@ internal interface ILetterRouter
 
     /// <summary>Counts a letter that its last target has accepted.</summary>
     void CountWritten(RoutedLetter letter);
-
-    /// <summary>Call it when a queue closes while dead letters wait. If it was deleted, they are lost.</summary>
-    void ReportClosed(Guid queue);
 }
 
 /// <summary>A letter with neither targets nor an error is finished.</summary>

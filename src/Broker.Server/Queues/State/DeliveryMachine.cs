@@ -136,8 +136,6 @@ internal sealed class DeliveryMachine
     /// <summary>Whether later records have lately spent long waiting for the retries of ungrouped ones.</summary>
     public bool WaitsForRetries => !Config.OvertakesRetries && _backoffs.IsLong(_now);
 
-    public long? LastLoss => _failures.LastLoss;
-
     public long? OldestHold => _holds.Oldest;
 
     public long UntilLockExpiry => InFlight == 0 ? long.MaxValue : _locks.NextExpiry - _uptime;
@@ -228,7 +226,7 @@ internal sealed class DeliveryMachine
         _passed.Remove(0, logStart);
         Store(Ledger.Start, logStart, RecordState.Finished);
         ForgetDelays();
-        _failures.CountLoss(DeliveryEvent.Removed, removed, _uptime);
+        _failures.CountWithdrawn(DeliveryEvent.Removed, removed);
         return removed;
     }
 
@@ -241,10 +239,10 @@ internal sealed class DeliveryMachine
 
     /// <summary>Counts pending dead letters that finish without a copy of their content.</summary>
     public void CountDiscarded(RecordStatus reason, long records) =>
-        _failures.CountDiscarded(reason, records, _uptime, Config.HasDeadLetters);
+        _failures.CountDiscarded(reason, records, Config.HasDeadLetters);
 
     /// <inheritdoc cref="FailedRecords.TakeDiscarded"/>
-    public DeliveryCounts? TakeDiscarded() => _failures.TakeDiscarded();
+    public Dictionary<(DeliveryEvent Kind, bool IsLoss), long>? TakeDiscarded() => _failures.TakeDiscarded();
 
     /// <summary>Finds the next offsets to read, if a lock is free.</summary>
     public bool TryFindReady(long from, long limit, out OffsetRun<bool> run)
@@ -495,7 +493,7 @@ internal sealed class DeliveryMachine
     {
         // A record that finishes may unblock the next of its group.
         bool hasGroups = Index is { Groups: > 0 };
-        return Ledger.Holds.ContainsKey(producer) && (_holds.End(producer, isCommit, Changes, _uptime) || hasGroups);
+        return Ledger.Holds.ContainsKey(producer) && (_holds.End(producer, isCommit, Changes) || hasGroups);
     }
 
     /// <summary>Releases the records of a member that has left.</summary>
@@ -713,7 +711,7 @@ internal sealed class DeliveryMachine
     {
         RecordState state = _retries.Discards ? RecordState.Finished : new(reason, deliveries);
         Store(first, end, state);
-        _failures.Add(first, end, reason, state, _uptime);
+        _failures.Add(first, end, reason, state);
     }
 
     private void TakeReady(long first, long end)

@@ -35,7 +35,7 @@ internal sealed class TransactionHolds(
 
     /// <summary>Ends the holds of a producer that has some. Returns whether any record remains unfinished.</summary>
     /// <param name="changes">Receives the changes that must be replicated.</param>
-    public bool End(ProducerId producer, bool isCommit, RangeMap<RecordState> changes, long uptime)
+    public bool End(ProducerId producer, bool isCommit, RangeMap<RecordState> changes)
     {
         RangeMap<Hold> holds = ledger.Holds[producer];
         bool remains = false;
@@ -48,7 +48,7 @@ internal sealed class TransactionHolds(
             else if (!outcome.IsDeadLetter)
                 ready.Add(run.First, run.End, outcome.NotBefore);
             else
-                failures.Add(run.First, run.End, outcome.Status, stored, uptime);
+                failures.Add(run.First, run.End, outcome.Status, stored);
 
             // The marker implies this change. Writing it too makes the copy wait until the marker is committed.
             if (stored.IsDeadLetter)

@@ -155,7 +155,7 @@ internal sealed class LocalStore(string name, QueueRules rules, ShareBudget budg
     /// <summary>The records of a corrupt file are lost. The read skips them, so that the later ones get out.</summary>
     private async Task<FetchOutcome> ReadFileAsync(Chunk chunk, LogSlices into)
     {
-        (SharedBuffer? buffer, bool isLost) = await files.ReadAsync(chunk.File!, name);
+        (SharedBuffer? buffer, bool isLost) = await files.ReadAsync(chunk.File!, name, chunk.End - chunk.First);
         if (buffer is not null)
             into.AddBatches(buffer.Memory, buffer, new(chunk.First), new(chunk.End));
         else if (isLost)

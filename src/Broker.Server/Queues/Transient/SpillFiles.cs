@@ -1,4 +1,5 @@
 using Broker.Model;
+using Broker.Server.Discarding;
 using Broker.Server.Partitions.Reading;
 using Broker.Storage;
 using Microsoft.Extensions.Logging;
@@ -7,7 +8,10 @@ namespace Broker.Server.Queues.Transient;
 
 internal sealed record SpillFile(long Number, int Bytes, uint Checksum)
 {
-    public bool IsDeleted { get; set; }
+    private bool _isGone;
+
+    /// <summary>Notes that it is deleted or lost. Returns true only the first time.</summary>
+    public bool TryEnd() => !Interlocked.Exchange(ref _isGone, true);
 }
 
 /// <summary>
@@ -15,7 +19,7 @@ internal sealed record SpillFile(long Number, int Bytes, uint Checksum)
 /// take no more disk space than they leave free, so replicated logs keep the rest. Thread-safe.
 /// </summary>
 internal sealed partial class SpillFiles(
-    IFileSystem files, string directory, DiskReads disk, MemoryBudget memory, ILogger logger)
+    IFileSystem files, string directory, DiskReads disk, MemoryBudget memory, DiscardLog discards, ILogger logger)
 {
     public const string DirectoryName = "transient";
 
@@ -34,9 +38,6 @@ internal sealed partial class SpillFiles(
 
     /// <summary>The number of writes that have failed. Writes do not overlap.</summary>
     public long Refusals { get; private set; }
-
-    /// <summary>Raised when a file cannot be read back.</summary>
-    public event Action? Lost;
 
     /// <summary>Call it at startup. It blocks.</summary>
     public void DeleteLeftovers()
@@ -79,7 +80,31 @@ internal sealed partial class SpillFiles(
     });
 
     /// <returns>The content, which the caller must release; or else whether it is lost for good.</returns>
-    public Task<(SharedBuffer? Content, bool IsLost)> ReadAsync(SpillFile file, string queue) => disk.RunAsync(() =>
+    public Task<(SharedBuffer? Content, bool IsLost)> ReadAsync(SpillFile file, string queue, long messages) =>
+        disk.RunAsync(() => Read(file, queue, messages));
+
+    public void Delete(SpillFile file)
+    {
+        file.TryEnd();
+        _ = disk.RunAsync(() =>
+        {
+            try
+            {
+                if (files.FileExists(PathOf(file)))
+                    files.DeleteFile(PathOf(file));
+            }
+            catch (IOException failure)
+            {
+                LogFailure(failure.Message);
+            }
+
+            return Interlocked.Add(ref _bytes, -SizeOf(file));
+        });
+    }
+
+    private static long SizeOf(SpillFile file) => (file.Bytes + BlockBytes - 1L) / BlockBytes * BlockBytes;
+
+    private (SharedBuffer?, bool) Read(SpillFile file, string queue, long messages)
     {
         SharedBuffer buffer = SharedBuffer.Rent(file.Bytes);
         bool isLost = true;
@@ -99,35 +124,10 @@ internal sealed partial class SpillFiles(
         }
 
         buffer.Release();
-        if (isLost && !file.IsDeleted)
-        {
-            LogLoss(PathOf(file), queue);
-            Lost?.Invoke();
-        }
-
-        return ((SharedBuffer?)null, isLost);
-    });
-
-    public void Delete(SpillFile file)
-    {
-        file.IsDeleted = true;
-        _ = disk.RunAsync(() =>
-        {
-            try
-            {
-                if (files.FileExists(PathOf(file)))
-                    files.DeleteFile(PathOf(file));
-            }
-            catch (IOException failure)
-            {
-                LogFailure(failure.Message);
-            }
-
-            return Interlocked.Add(ref _bytes, -SizeOf(file));
-        });
+        if (isLost && file.TryEnd())
+            discards.AddLoss(queue, DiscardReason.Corrupt, messages, $"{directory} has a missing or corrupt file");
+        return (null, isLost);
     }
-
-    private static long SizeOf(SpillFile file) => (file.Bytes + BlockBytes - 1L) / BlockBytes * BlockBytes;
 
     private SpillFile? Refuse()
     {
@@ -139,7 +139,4 @@ internal sealed partial class SpillFiles(
 
     [LoggerMessage(LogLevel.Warning, "A file of a transient queue cannot be accessed: {Cause}")]
     private partial void LogFailure(string cause);
-
-    [LoggerMessage(LogLevel.Error, "{Path} is missing or corrupt. Its messages of transient queue {Queue} are lost.")]
-    private partial void LogLoss(string path, string queue);
 }

@@ -4,6 +4,7 @@ using Broker.Metadata.Exchanges;
 using Broker.Metadata.Fields;
 using Broker.Model;
 using Broker.Protocol.Admin.Exchanges;
+using Broker.Server.Discarding;
 using Broker.Server.Exchanges.Messaging;
 using Broker.Server.Exchanges.Messaging.Messages;
 using Broker.Server.Exchanges.Services;
@@ -153,6 +154,13 @@ internal sealed class ChannelClient : IChannelSink
 
     public bool Warns(string condition) => _world.World.Seats
         .Any(seat => seat.Node!.Host!.Health.Current().Any(each => each.Kind == condition));
+
+    /// <summary>The cluster's totals by reason, without finished jobs.</summary>
+    public string Discarded() => string.Join(' ',
+        from reason in DiscardReason.All.Except([DiscardReason.Finished])
+        let count = _world.World.Seats.Sum(seat => seat.Node!.Replicas!.Discards.Gate.Log.TotalOf(reason))
+        where count > 0
+        select $"{reason.Name}={count}");
 
     /// <summary>Closes the channel, and checks that nothing has failed or is left.</summary>
     public void Close(ConsumerEnd end = ConsumerEnd.Cancelled)

@@ -256,11 +256,12 @@ public sealed class ExchangeRedriveTests : IDisposable
         _client.Send("full", "L");
         _client.Declare("work", true, DeadLetters);
         Reject("work", "a b c");
-        Assert.False(_client.Warns("exchange_discards"));
+        Assert.False(_client.Warns("queue_discards"));
 
         _world.Finish(_world.Start(_client.Id, QueueOperations.Delete, new("work", Force: true)));
 
-        _world.Until(() => _client.Warns("exchange_discards"));
+        _world.Until(() => _client.Warns("queue_discards"));
+        Assert.Equal("queue_removed=3", _client.Discarded());
     }
 
     private string ExactIdOf(string queue) => $"transient:{_client.Find(queue)!.Id}";

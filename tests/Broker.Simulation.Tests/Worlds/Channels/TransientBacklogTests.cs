@@ -134,7 +134,7 @@ public sealed class TransientBacklogTests : IDisposable
         _world.Until(() => _client.Find("q") is null);
 
         Assert.Equal(Enumerable.Range(0, (3 * Messages) - 1), NumbersOf(_client).Distinct());
-        Assert.False(_owner.Warns("exchange_discards"));
+        Assert.False(_owner.Warns("queue_discards"));
     }
 
     [Fact]
@@ -165,7 +165,8 @@ public sealed class TransientBacklogTests : IDisposable
         _world.Until(() => NumbersOf(_client).Contains(Messages - 1));
 
         Assert.InRange(Messages - _client.Received.Count, 1, 11);
-        Assert.True(_owner.Warns("exchange_discards"));
+        Assert.True(_owner.Warns("queue_discards"));
+        Assert.Equal($"queue_corrupt={Messages - _client.Received.Count}", _owner.Discarded());
     }
 
     [Fact]
