@@ -103,7 +103,7 @@ internal sealed class VirtualHost(Connection connection, string? hostname)
         MessageConnection messages = await OpenAsync();
         await Serial.Outside(async () => await messages.Topology.LookUpAsync(queue, AclOperation.Write));
         return messages.Topology.Route("", queue, headers: default) is [var target]
-            ? QueueDirectory.DestinationOf(target)
+            ? Destination.Of(target)
             : throw messages.NotFound(queue);
     }
 }

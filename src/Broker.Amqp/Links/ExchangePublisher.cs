@@ -1,5 +1,6 @@
 using Broker.Amqp.Connections;
 using Broker.Amqp.Messages;
+using Broker.Metadata;
 using Broker.Metadata.Exchanges;
 using Broker.Model.Quotas;
 using Broker.Server.Exchanges.Messaging;
@@ -147,7 +148,7 @@ internal sealed class ExchangePublisher(Connection connection) : IChannelSink
         {
             RoutedMessage message = new(record, sent.Address, connection.VirtualHost.IsDefault);
             RouteTarget[] targets = _channel.Route(message.Pending);
-            bool isDelayed = Array.Exists(targets, each => QueueDirectory.DestinationOf(each).HoldsDelays);
+            bool isDelayed = Array.Exists(targets, static each => each.Kind.RoutesWhenDue);
             PendingMessage pending = isDelayed ? message.Delayed() : message.Pending;
             _unconfirmed[++_sequence] = (sent, targets.Length);
             _channel.Send(pending, targets, targets.Length);

@@ -1,4 +1,5 @@
 using Broker.Amqp.Connections;
+using Broker.Metadata;
 using Broker.Model.Acls;
 using Broker.Protocol;
 using Broker.Replication;
@@ -131,7 +132,7 @@ internal abstract class Link(Session session, Attach request)
                     + "'broker queue create' or 'broker topic create'.");
         }
 
-        if (found.HoldsDelays)
+        if (found.Kind.RoutesWhenDue)
         {
             return new RouteError(
                 ErrorCode.UnknownTopicOrPartition,

@@ -66,8 +66,8 @@ internal sealed class RouteMatcher
         // Last, so that a queue which a binding selects too does not count as selected by name.
         for (int i = 0; i < _keys.Count && _visited.Contains(""); i++)
         {
-            if (image.FindDeclaration(host, _keys[i]) is { } queue)
-                Add(image, queue.Id, isByName: true);
+            if (image.FindQueueId(host, _keys[i]) is { } queue)
+                Add(image, queue, isByName: true);
             else if (GeneratedTopics.IsTemporary(_keys[i]) && image.FindTopic(_keys[i]) is { } replies)
                 Add(image, replies.Id, isByName: true); // Requesters of other protocols have no virtual host.
         }
@@ -163,6 +163,6 @@ internal sealed class RouteMatcher
     private void Add(ClusterImage image, TopicId id, bool isByName)
     {
         if (_found.Add(id))
-            _targets.Add(new(image.FindTopic(id), image.Topology.FindQueue(id), isByName));
+            _targets.Add(image.TargetOf(id, isByName));
     }
 }

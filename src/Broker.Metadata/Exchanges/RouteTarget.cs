@@ -9,4 +9,6 @@ namespace Broker.Metadata.Exchanges;
 internal readonly record struct RouteTarget(TopicImage? Topic, QueueDeclaration? Queue, bool IsByName)
 {
     public TopicId Id => Topic?.Id ?? Queue!.Id;
+
+    public QueueKind Kind => Queue?.Kind ?? QueueImage.KindOfUndeclared(Topic!.Name, Topic);
 }

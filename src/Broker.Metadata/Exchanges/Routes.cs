@@ -107,8 +107,8 @@ internal sealed class Routes
         (ClusterImage image, string host, _, string? key) = _start;
         if (name == "" && key is null)
             Add(TopicId.Empty, conditions.Add("a queue's name"));
-        else if (name == "" && image.FindDeclaration(host, key!) is { } queue)
-            Add(queue.Id, conditions);
+        else if (name == "" && image.FindQueueId(host, key!) is { } queue)
+            Add(queue, conditions);
         if (name == "" || image.Topology.FindExchange(host, name) is not { } exchange)
             return;
 

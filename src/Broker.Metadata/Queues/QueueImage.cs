@@ -18,13 +18,8 @@ internal sealed class QueueImage
     internal QueueImage(ClusterImage image, string name, TopicImage? topic)
     {
         (_image, Name) = (image, name);
-        bool isQueue = topic is { Settings.IsQueue: true };
-        Declaration = isQueue ? image.Topology.FindQueue(topic!.Id) : null;
-        Kind = Declaration?.Kind
-            ?? (isQueue ? GeneratedTopics.IsTemporary(name) ? QueueKind.Temporary : QueueKind.Native
-                : topic is not null && DeadLetterTopics.IsDefaultName(name) ? QueueKind.DeadLetters
-                : SubscriptionConfigs.IsDurable(name) ? QueueKind.Subscription
-                : QueueKind.ShareGroup);
+        Declaration = topic is { Settings.IsQueue: true } ? image.Topology.FindQueue(topic.Id) : null;
+        Kind = Declaration?.Kind ?? KindOfUndeclared(name, topic);
         Topic = Kind.ReadsNamesake ? topic : null;
     }
 
@@ -143,6 +138,13 @@ internal sealed class QueueImage
     /// <summary>The group whose default dead-letter topic has this name, or null. Neither need exist.</summary>
     public static string? SenderByName(string topic) =>
         DeadLetterTopics.IsDefaultName(topic) ? topic[..^QueueConfigs.DeadLetterSuffix.Length] : null;
+
+    /// <param name="topic">The topic with this name, if any.</param>
+    public static QueueKind KindOfUndeclared(string name, TopicImage? topic) =>
+        topic is { Settings.IsQueue: true } ? GeneratedTopics.IsTemporary(name) ? QueueKind.Temporary : QueueKind.Native
+        : topic is not null && DeadLetterTopics.IsDefaultName(name) ? QueueKind.DeadLetters
+        : SubscriptionConfigs.IsDurable(name) ? QueueKind.Subscription
+        : QueueKind.ShareGroup;
 
     public QueueRules RulesWith(QueueRules defaults, IReadOnlyList<ShareConfigBounds> bounds) =>
         Resolver.Resolve(defaults, bounds);

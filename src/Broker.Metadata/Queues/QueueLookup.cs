@@ -34,6 +34,13 @@ internal static class QueueLookup
         public QueueImage? FindQueue(string host, string name) =>
             image.FindDeclaration(host, name) is { } queue ? new(image, queue) : null;
 
+        /// <summary>For the path of every message, which must not allocate a <see cref="QueueImage"/>.</summary>
+        public TopicId? FindQueueId(string host, string name) => image.FindDeclaration(host, name)?.Id;
+
+        /// <summary>The topic or queue with this id, which must exist.</summary>
+        public RouteTarget TargetOf(TopicId id, bool isByName = false) =>
+            new(image.FindTopic(id), image.Topology.FindQueue(id), isByName);
+
         /// <summary>For a declaration that need not be in this image.</summary>
         public QueueImage QueueOf(QueueDeclaration queue) => new(image, queue);
 

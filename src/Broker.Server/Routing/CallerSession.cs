@@ -73,13 +73,9 @@ internal sealed class CallerSession(Router router, CallerAccess access, IHeldRec
                 : new RouteError(ErrorCode.UnknownTopicOrPartition, $"Topic '{name}' does not exist.");
         }
 
-        string? delays = DelayQueues.RefuseWrites(Image, topic);
-        if (delays is not null && operation == AclOperation.Write)
-            return new RouteError(ErrorCode.InvalidTopicException, delays);
-
-        return new Routed<Destination>(
-            new(name, topic.Id, topic.Partitions.Count, topic.Settings.IsQueue) { HoldsDelays = delays is not null },
-            null);
+        return operation == AclOperation.Write && DelayQueues.RefuseWrites(Image, topic) is { } delays
+            ? new RouteError(ErrorCode.InvalidTopicException, delays)
+            : new Routed<Destination>(Destination.Of(Image, topic), null);
     }
 
     public async ValueTask<Routed<Destination>> ResolveQueueAsync(string name, AclOperation operation)

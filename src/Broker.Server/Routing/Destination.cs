@@ -1,4 +1,5 @@
 using Broker.Metadata;
+using Broker.Metadata.Exchanges;
 using Broker.Model;
 using Broker.Server.Security;
 
@@ -8,17 +9,28 @@ namespace Broker.Server.Routing;
 /// <param name="Partitions">
 /// The count when it was resolved. Writes and receives also use partitions added later.
 /// </param>
-/// <param name="IsQueue">Whether the share group of the same name owns it.</param>
-internal sealed record Destination(string Name, TopicId Id, int Partitions, bool IsQueue)
+/// <param name="Kind">A plain topic has that of any other share group.</param>
+internal sealed record Destination(string Name, TopicId Id, int Partitions, QueueKind Kind)
 {
     public const string TemporaryPrefix = TemporaryNames.Prefix;
 
-    /// <summary>The broker that has a transient queue in its memory; null for a topic.</summary>
+    /// <summary>The broker that has the queue in its memory; otherwise null.</summary>
     public BrokerId? Owner { get; init; }
 
-    /// <summary>The queue of a delayed exchange.</summary>
-    public bool HoldsDelays { get; init; }
+    public bool IsQueue => Kind.OwnsMessages;
 
-    /// <summary>An ordinary topic from which the share group of the same name receives, as from a queue.</summary>
-    public bool IsDeadLetterTopic => !IsQueue && DeadLetterTopics.IsDefaultName(Name);
+    public bool IsDeadLetterTopic => Kind.IsDeadLetterTopic;
+
+    /// <summary>A replicated queue whose topic is deleted counts as having one partition.</summary>
+    public static Destination Of(RouteTarget target) =>
+        new(target.Topic?.Name ?? target.Queue!.Topic, target.Id, target.Topic?.Partitions.Count ?? 1, target.Kind)
+        {
+            Owner = target.Kind.IsInMemory ? target.Queue!.Owner : null,
+        };
+
+    /// <param name="queue">It must have a topic or a declaration.</param>
+    public static Destination Of(QueueImage queue) => Of(new RouteTarget(queue.Topic, queue.Address, IsByName: false));
+
+    public static Destination Of(ClusterImage image, TopicImage topic) =>
+        Of(image.TargetOf(topic.Id) with { Topic = topic });
 }

@@ -1,4 +1,5 @@
 using Broker.Amqp.Messages;
+using Broker.Metadata;
 using Broker.Model.Acls;
 using Broker.Protocol;
 using Broker.Server.Queues.Messaging;
@@ -213,8 +214,13 @@ internal sealed class MemoryRouter(TimeProvider time) : IRouter
             _router.Unlock(job => job.Holder == _id, failures: 1);
         }
 
-        private Routed<Destination> Find(string name) =>
-            new(new Destination(name, default, 1, _router._groups.ContainsKey(name)), null);
+        private Routed<Destination> Find(string name) => new(new Destination(name, default, 1, KindOf(name)), null);
+
+        private QueueKind KindOf(string name) => _router._groups.ContainsKey(name)
+            ? name.StartsWith(Destination.TemporaryPrefix, StringComparison.Ordinal)
+                ? QueueKind.Temporary
+                : QueueKind.Native
+            : name.EndsWith(".dlq", StringComparison.Ordinal) ? QueueKind.DeadLetters : QueueKind.ShareGroup;
 
         private IncomingRecord Lock(string group, IncomingRecord record)
         {

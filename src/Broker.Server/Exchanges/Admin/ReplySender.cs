@@ -65,7 +65,7 @@ internal sealed class ReplySender(Router router, TopologyService topology, Queue
     {
         TopologySession session = await topology.OpenAsync(call, host);
         return ReplyAddress.Resolve(host, name)
-            ?? (session.Route("", name, default) is [var target] ? QueueDirectory.DestinationOf(target) : null);
+            ?? (session.Route("", name, default) is [var target] ? Destination.Of(target) : null);
     }
 
     private async Task<Destination?> FindTopicAsync(CallContext call, string name)

@@ -97,7 +97,7 @@ internal sealed class ChannelPublisher(MessageConnection connection, IChannelSin
         {
             if (!_outboxes.TryGetValue(target.Id, out Outbox? outbox))
             {
-                outbox = new(this, connection, QueueDirectory.DestinationOf(target));
+                outbox = new(this, connection, Destination.Of(target));
                 _outboxes.Add(target.Id, outbox);
                 Writer.Hold();
             }

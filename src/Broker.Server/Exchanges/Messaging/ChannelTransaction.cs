@@ -51,7 +51,7 @@ internal sealed class ChannelTransaction(MessageConnection connection, ChannelPu
             foreach ((int index, RouteTarget each) in targets.Where(each => each.Topic is not null).Index())
             {
                 if (!written.TryGetValue(each.Id, out Target? target))
-                    written[each.Id] = target = new(QueueDirectory.DestinationOf(each));
+                    written[each.Id] = target = new(Destination.Of(each));
                 int size = index == 0 ? PendingMessage.CopyCost : message.Size;
                 Publication copy = new(target, message.RecordFor(target.Topic), size, 0, false);
                 if (work.Publish(publisher.Writer, copy) is { } full)

@@ -89,7 +89,8 @@ internal sealed class DeadLetterRouter(
         QueueRules? rules = !to.IsQueue ? null
             : Topology.FindQueue(to.Id) is { } queue ? RuleResolver.For(Image, queue).Resolve()
             : new RuleResolver(Image, to.Name).Resolve();
-        bool stamps = ((Letter)letters[0]).Queue.HoldsDelays && !to.HoldsDelays && rules is { Deduplicates: true };
+        bool stamps = ((Letter)letters[0]).Queue.HoldsDelays && !to.Kind.RoutesWhenDue
+            && rules is { Deduplicates: true };
 
         // Of one batch, a transient queue with a byte limit takes whichever letters fit.
         long? maxBytes = to.Owner is not null && rules is { DropsBeyondBytes: null } ? rules.MaxBytes : null;
@@ -242,7 +243,7 @@ internal sealed class DeadLetterRouter(
 
             letter.IsPurgeable = letter.Error is not null && !KeepsUnrouted(queue);
             targets = Array.FindAll(targets, each => !written.Contains(each.Id));
-            letter.Destinations = [.. targets.Where(each => !IsCycle(each)).Select(QueueDirectory.DestinationOf)];
+            letter.Destinations = [.. targets.Where(each => !IsCycle(each)).Select(Destination.Of)];
             letter.Copies = written.Length + letter.Destinations.Length;
         }
         catch (ReplyException denial)

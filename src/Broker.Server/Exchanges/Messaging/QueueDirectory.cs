@@ -26,18 +26,7 @@ internal sealed class QueueDirectory(
 
     private ClusterImage Image => leaders.Cluster.Image;
 
-    public static Destination DestinationOf(RouteTarget target) => target.Topic is { } topic
-        ? new(topic.Name, topic.Id, topic.Partitions.Count, topic.Settings.IsQueue)
-        {
-            HoldsDelays = target.Queue is { HoldsDelays: true },
-        }
-        : new(target.Queue!.Topic, target.Id, 1, IsQueue: true) { Owner = target.Queue.Owner };
-
-    public Destination DestinationOf(QueueDeclaration queue) =>
-        new(queue.Topic, queue.Id, Image.FindTopic(queue.Id)?.Partitions.Count ?? 1, IsQueue: true)
-        {
-            Owner = queue.IsTransient ? queue.Owner : null,
-        };
+    public Destination DestinationOf(QueueDeclaration queue) => Destination.Of(Image.QueueOf(queue));
 
     public bool Exists(Destination target) => target switch
     {

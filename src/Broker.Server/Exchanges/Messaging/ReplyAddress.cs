@@ -2,6 +2,7 @@ using System.Buffers.Text;
 using System.Globalization;
 using System.Security.Cryptography;
 using System.Text;
+using Broker.Metadata;
 using Broker.Metadata.Exchanges;
 using Broker.Model;
 using Broker.Server.Routing;
@@ -30,6 +31,6 @@ internal static class ReplyAddress
         }
 
         var id = new Guid(SHA256.HashData(Encoding.UTF8.GetBytes($"{name} {host}")).AsSpan(0, 16));
-        return new(TopologyNames.DirectReplyTo, new(id), 1, IsQueue: true) { Owner = new BrokerId(broker) };
+        return new(TopologyNames.DirectReplyTo, new(id), 1, QueueKind.DirectReply) { Owner = new BrokerId(broker) };
     }
 }

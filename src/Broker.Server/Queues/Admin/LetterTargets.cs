@@ -42,8 +42,8 @@ internal sealed class LetterTargets(IClusterView cluster, QueueNames names, Auth
     }
 
     public Destination? Find(TopicId id) => cluster.Image.FindTopic(id) is { } topic
-        ? QueueContents.DestinationOf(topic)
-        : cluster.Image.FindQueue(id) is { } queue ? new(queue.Name, id, 1, IsQueue: true) { Owner = queue.Owner }
+        ? Destination.Of(cluster.Image, topic)
+        : cluster.Image.FindQueue(id) is { } queue ? Destination.Of(queue)
         : null;
 
     public Destination? FindVisible(in CallContext call, TopicId id) =>

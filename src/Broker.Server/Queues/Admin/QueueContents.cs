@@ -1,4 +1,5 @@
 using Broker.Metadata;
+using Broker.Metadata.Exchanges;
 using Broker.Model;
 using Broker.Protocol;
 using Broker.Server.Queues.DeadLetters;
@@ -85,7 +86,7 @@ internal sealed class QueueContents(ShareStates states, QueueRequests groups, IR
     }
 
     public static Destination DestinationOf(TopicImage topic) =>
-        new(topic.Name, topic.Id, topic.Partitions.Count, topic.Settings.IsQueue);
+        Destination.Of(new RouteTarget(topic, null, IsByName: false));
 
     public static IReadOnlyList<IncomingRecord> RecordsOf(FetchResult page) =>
         page.Error is { } error ? throw new AdminException(error.Code, error.Message) : page.Records;

@@ -41,7 +41,7 @@ internal sealed class TemporaryQueues(IClusterView cluster, AdminService admin, 
             ? await ErrorOf(admin.RunAsync(access.Authorized, QueueOperations.Create, queue))
             : await CreateTopicAsync(access.Authorized, name);
         if (error is null && cluster.Image.FindTopic(name) is { } topic)
-            return new(new Destination(name, topic.Id, 1, isQueue), null);
+            return new(Destination.Of(cluster.Image, topic), null);
 
         lock (_inUse)
             _inUse.Remove(name);

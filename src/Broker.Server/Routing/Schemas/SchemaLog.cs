@@ -45,7 +45,7 @@ internal sealed class SchemaLog(Router router, InternalTopic log) : ISchemaLog
     {
         ReadPosition[] position = [new(0, offset)];
         using ICallerSession session = router.Open(Self);
-        var topic = new Destination(InternalTopics.Schemas, Topic?.Id ?? TopicId.Empty, 1, IsQueue: false);
+        var topic = new Destination(InternalTopics.Schemas, Topic?.Id ?? TopicId.Empty, 1, QueueKind.ShareGroup);
         return (await session.ReadAsync(topic, position, Page, stop), position[0].Offset);
     }
 

@@ -24,7 +24,8 @@ public sealed class QueueWatchTests
     public QueueWatchTests()
     {
         Random random = new(1);
-        _queues = [.. Enumerable.Range(0, Queues).Select(i => new Destination($"q{i}", TopicId.New(random), 1, true))];
+        _queues = [.. Enumerable.Range(0, Queues)
+            .Select(i => new Destination($"q{i}", TopicId.New(random), 1, QueueKind.Native))];
         QueueWatch watch = new(Exists, () => false, ids => _refreshed = ids?.ToArray(), _time);
         (_watch = watch).Loaded(ClusterImage.Empty);
         foreach (Destination queue in _queues)

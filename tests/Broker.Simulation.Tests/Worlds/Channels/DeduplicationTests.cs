@@ -43,7 +43,7 @@ public sealed class DeduplicationTests
     {
         using var world = new RoutedWorld();
         new ChannelClient(world, 0).Declare("q", true, (Window, 600_000));
-        Destination queue = new("q", new ChannelClient(world, 0).Find("q")!.Id, 1, IsQueue: true);
+        Destination queue = new("q", new ChannelClient(world, 0).Find("q")!.Id, 1, QueueKind.Declared);
         ChannelClient client = new(world, world.FollowersOf(queue).Item1);
         Send(client, "a b");
         Assert.Equal("a b", client.Drain("q"));
@@ -66,7 +66,7 @@ public sealed class DeduplicationTests
 
         world.World.RunFor(TimeSpan.FromSeconds(150));
 
-        Assert.Empty(world.ReadAll(client.Id, new("q", client.Find("q")!.Id, 1, IsQueue: true)));
+        Assert.Empty(world.ReadAll(client.Id, new("q", client.Find("q")!.Id, 1, QueueKind.Declared)));
     }
 
     [Fact]
@@ -148,7 +148,7 @@ public sealed class DeduplicationTests
         using var world = new RoutedWorld();
         ChannelClient client = new(world, 0);
         client.Declare("q", true, (Window, 600_000), ("x-max-length", 2), ("x-overflow", "reject-publish"));
-        Destination queue = new("q", client.Find("q")!.Id, 1, IsQueue: true);
+        Destination queue = new("q", client.Find("q")!.Id, 1, QueueKind.Declared);
 
         Assert.Equal([true, true, true, true, true, false], "a a a b a c".Split(' ').Select(IsAccepted));
         Assert.Equal("a b", client.Drain("q"));
@@ -212,7 +212,7 @@ public sealed class DeduplicationTests
     {
         using var world = new RoutedWorld();
         new ChannelClient(world, 0).Declare("q", true, (Window, 600_000));
-        Destination queue = new("q", new ChannelClient(world, 0).Find("q")!.Id, 1, IsQueue: true);
+        Destination queue = new("q", new ChannelClient(world, 0).Find("q")!.Id, 1, QueueKind.Declared);
         ChannelClient client = new(world, world.FollowersOf(queue).Item1);
         world.Run(client.Id, () => client.Connection.Topology.DeclareExchangeAsync(
             "later", ExchangeDeclaration.Delayed, isDurable: true, isAutoDelete: false, isInternal: false,

@@ -1,3 +1,4 @@
+using Broker.Metadata;
 using Broker.Metadata.Exchanges;
 using Broker.Metadata.Fields;
 using Broker.Server.Exchanges.Messaging.Messages;
@@ -163,7 +164,7 @@ public sealed class LetterProgressTests
     public void A_letter_waits_if_its_only_target_is_deleted_during_the_write()
     {
         using Setup test = new("durable");
-        var source = test.World.LeaderOf(new("wait", test.Client.Find("wait")!.Id, 1, IsQueue: true));
+        var source = test.World.LeaderOf(new("wait", test.Client.Find("wait")!.Id, 1, QueueKind.Declared));
         Destination lost = Enumerable.Range(0, 20).Select(i => test.World.Create($"lost{i}", 1, false, replicas: 1))
             .First(at => test.World.LeaderOf(at) != test.Client.Id && test.World.LeaderOf(at) != source);
         test.Bind("out", lost.Name, "slow", BindingKind.Topic);

@@ -146,7 +146,7 @@ public sealed class DeclarationTests : IDisposable
     public void An_auto_delete_spares_a_queue_with_a_consumer_on_another_broker_until_that_has_left(bool isIsolated)
     {
         QueueDeclaration queue = Declare(_one, new("q", true, IsAutoDelete: true));
-        Destination topic = new(queue.Topic, queue.Id, 1, IsQueue: true);
+        Destination topic = new(queue.Topic, queue.Id, 1, QueueKind.Declared);
         _world.Produce(_one.Broker, topic, "job");
         _world.Work(_other.Broker, topic, Settlement.Accept);
         IDisposable consumer = _world.Run(_other.Broker, () => Task.FromResult(

@@ -1,3 +1,4 @@
+using Broker.Metadata;
 using Broker.Model;
 using Broker.Protocol;
 using Broker.Protocol.Admin;
@@ -31,7 +32,7 @@ public sealed class QueueExpiryTests : IDisposable
     {
         _world.Finish(_world.Start(MetadataLeader, QueueOperations.Create, Creation));
         Wait(2);
-        _queue = new(Name, _world.World.Metadata.Image.FindTopic(Name)!.Id, 1, IsQueue: true);
+        _queue = new(Name, _world.World.Metadata.Image.FindTopic(Name)!.Id, 1, QueueKind.Native);
         _entry = _world.World.Seats.Select(seat => seat.Id).Except([MetadataLeader, _world.LeaderOf(_queue)]).First();
         _world.Produce(_entry, _queue, "job");
     }

@@ -199,7 +199,7 @@ public sealed class QueueReferenceTests : IDisposable
 
         Func<bool> Send()
         {
-            var topic = new Destination(Letters, Image.FindTopic(Letters)?.Id ?? default, 1, false);
+            var topic = new Destination(Letters, Image.FindTopic(Letters)?.Id ?? default, 1, QueueKind.DeadLetters);
             var sending = Brokers.Start(Entry, () => _world.Open().ProduceAsync(topic, [letter]));
             return () =>
             {

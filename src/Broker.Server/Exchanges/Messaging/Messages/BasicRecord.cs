@@ -3,6 +3,7 @@ using System.Globalization;
 using System.Security.Cryptography;
 using System.Text;
 using System.Text.Unicode;
+using Broker.Metadata;
 using Broker.Metadata.Exchanges;
 using Broker.Metadata.Fields;
 using Broker.Protocol.Records;
@@ -93,7 +94,7 @@ internal static class BasicRecord
     public static OutgoingRecord For(
         Destination target, OutgoingRecord record, string routingKey, FieldTable headers = default,
         bool isMandatory = false) =>
-        target.HoldsDelays && DelayQueues.DelayOf(headers) is { } delay
+        target.Kind.RoutesWhenDue && DelayQueues.DelayOf(headers) is { } delay
             ? DelayedMessage.Wrap(record, delay, isMandatory)
         : target.IsQueue || routingKey == "" ? record
         : record with { Key = Encoding.UTF8.GetBytes(routingKey) };
