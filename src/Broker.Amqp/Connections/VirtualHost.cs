@@ -59,7 +59,7 @@ internal sealed class VirtualHost(Connection connection, string? hostname)
         var node = DestinationName.Parse(address, wantsQueue);
         (string name, bool? isQueue) = node;
         ClusterImage image = Services.Image();
-        bool isDeclared = image.FindDeclaration(Name, name) is { IsNative: false }
+        bool isDeclared = image.FindQueue(Name, name)?.Declaration is not null
             || ReplyAddress.Resolve(Name, name) is not null;
         if (!isDeclared && name.StartsWith(Destination.TemporaryPrefix, StringComparison.Ordinal))
             return null;

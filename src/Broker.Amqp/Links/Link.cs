@@ -139,11 +139,12 @@ internal abstract class Link(Session session, Attach request)
                 $"'{address}' holds the waiting messages of a delayed exchange, and is not an address.");
         }
 
-        return wantsQueue != !found.IsQueue || (found.IsDeadLetterTopic && operation == AclOperation.Read)
+        bool isQueue = found.Kind.OwnsMessages;
+        return wantsQueue != !isQueue || (found.Kind.IsDeadLetterTopic && operation == AclOperation.Read)
             ? new Routed<Destination>(found, null)
             : new RouteError(
                 ErrorCode.InconsistentTopicId,
-                found.IsQueue ? $"'{address}' is a queue, not a topic." : $"'{address}' is a topic, not a queue.");
+                isQueue ? $"'{address}' is a queue, not a topic." : $"'{address}' is a topic, not a queue.");
     }
 
     /// <exception cref="AmqpFault">The address is unusable.</exception>

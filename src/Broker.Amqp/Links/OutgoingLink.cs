@@ -164,19 +164,19 @@ internal sealed class OutgoingLink(Session session, Attach request) : Link(sessi
             : declared is not null ? declared.Destination
             : address != "" ? await ResolveAsync(node, AclOperation.Read)
             : throw new AmqpFault(AmqpFault.InvalidField, "A receiver needs the address of a queue or topic.");
-        bool isQueue = destination.IsQueue || (node.IsQueue ?? TakesDeadLetters(destination, source));
+        bool isQueue = destination.Kind.OwnsMessages || (node.IsQueue ?? TakesDeadLetters(destination, source));
         ConsumerSpec spec = isQueue ? QueueSpec(destination, source) : await SubscribeAsync(destination, source);
         spec = spec with { AutoAccepts = _presettles, IsExclusive = Has(source.Capabilities, "exclusive") };
         if (spec is { IsExclusive: true, TakesLocks: false })
             throw new AmqpFault(AmqpFault.InvalidField, "A browser or an unnamed subscriber cannot be exclusive.");
-        spec = declared?.Adapt(spec) ?? spec;
-        _consumer = await Consumer.OpenAsync(declared?.Client ?? Connection.Client, spec, this, Stopping);
+        _consumer = await (declared?.OpenAsync(spec, this, Stopping)
+            ?? Consumer.OpenAsync(Connection.Client, spec, this, Stopping));
         Hold();
         _declared = spec.TakesLocks ? declared : null;
-        await (_declared?.JoinAsync(end => Stop(LinkEnd.Failed, AmqpFault.Of(end))) ?? Task.CompletedTask);
+        await (_declared?.JoinAsync(_consumer, () => Fail(_declared.NotFound()), Fail) ?? Task.CompletedTask);
+        _declared?.Recheck();
         _consumer.SetCredit(_granted, _isDraining);
-        _hasDeadLetters = _subscription?.IsDurable ?? (spec.TakesLocks && destination.IsQueue
-            && !destination.Name.StartsWith(Destination.TemporaryPrefix, StringComparison.Ordinal));
+        _hasDeadLetters = _subscription?.IsDurable ?? (spec.TakesLocks && GivesUpOnFailures(destination.Kind));
 
         Source result = _subscription is { IsDurable: true } ? DurableSource(destination.Name) : new();
         result.Address = source.Dynamic == true ? destination.Name : address;
@@ -184,6 +184,8 @@ internal sealed class OutgoingLink(Session session, Attach request) : Link(sessi
         (result.Capabilities, result.Outcomes) = (source.Capabilities, source.Outcomes);
         result.DistributionMode = isQueue && spec.TakesLocks ? "move" : "copy";
         response.Source = result;
+
+        void Fail(ReplyException end) => Stop(LinkEnd.Failed, AmqpFault.Of(end));
     }
 
     protected override async Task ServeAsync()
@@ -210,6 +212,7 @@ internal sealed class OutgoingLink(Session session, Attach request) : Link(sessi
         };
         if (consumer is not null)
             await consumer.FinishAsync(end);
+        _declared?.Close();
         if (_declared is not null)
             await _declared.LeaveAsync(consumer!, mayDelete: End != LinkEnd.Interrupted);
         if (_subscription is not null)
@@ -219,6 +222,14 @@ internal sealed class OutgoingLink(Session session, Attach request) : Link(sessi
     private static string? ErrorOf(Outcome? outcome) => outcome is Rejected { Error: { } error }
         ? error.Condition.Value + (error.Description is { } text ? $": {text}" : "")
         : null;
+
+    /// <summary>Whether a failed delivery may count, because the queue's rules decide about the job.</summary>
+    private static bool GivesUpOnFailures(QueueKind kind) => kind switch
+    {
+        QueueKind.Native or QueueKind.Declared or QueueKind.Transient => true,
+        QueueKind.Temporary or QueueKind.Delay or QueueKind.DirectReply or QueueKind.DeadLetters
+            or QueueKind.Subscription or QueueKind.ShareGroup => false,
+    };
 
     private static Source DurableSource(string topic) =>
         new() { Address = topic, Durable = (uint)TerminusDurability.UnsettledState, ExpiryPolicy = "never" };
@@ -248,7 +259,7 @@ internal sealed class OutgoingLink(Session session, Attach request) : Link(sessi
     }
 
     /// <summary>Read on a dead-letter topic alone is enough to subscribe to it.</summary>
-    private bool TakesDeadLetters(Destination topic, Source source) => topic.IsDeadLetterTopic
+    private bool TakesDeadLetters(Destination topic, Source source) => topic.Kind.IsDeadLetterTopic
         && source.Durable is null or 0 && !Has(source.Capabilities, "shared")
         && Caller.AuthorizeGroup(topic.Name) is null;
 

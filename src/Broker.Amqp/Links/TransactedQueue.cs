@@ -1,3 +1,4 @@
+using Broker.Metadata;
 using Broker.Protocol;
 using Broker.Server.Exchanges.Services;
 using Broker.Server.Queues.Messaging;
@@ -15,7 +16,7 @@ internal sealed class TransactedQueue(IncomingLink link, string name) : IPublish
         try
         {
             Destination queue = await link.Connection.VirtualHost.FindForWritingAsync(name);
-            return queue.Owner is null
+            return !queue.Kind.IsInMemory
                 ? new Routed<Destination>(queue, null)
                 : new RouteError(ErrorCode.InvalidRequest, $"It cannot send to the transient queue '{name}'.");
         }

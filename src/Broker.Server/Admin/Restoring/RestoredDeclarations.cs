@@ -90,7 +90,7 @@ internal static class RestoredDeclarations
             notes.Add($"{copy.Name} keeps its TTL or expiry. To keep all messages, restore it under another name.");
         try
         {
-            new TopologyAccess(authorizer).RequireDeadLetters(call, current, queue);
+            new TopologyAccess(authorizer).RequireDeadLetters(call, current, current.QueueOf(queue));
             return KeepDeliveryLimit(old, queue, applied, notes);
         }
         catch (ReplyException denial)

@@ -19,11 +19,11 @@ internal sealed class DefinitionListing(
 {
     /// <summary>A generated name lets a user write to the queue, so only its creator and operators see it.</summary>
     public static bool Sees(Authorizer authorizer, in CallContext call, QueueDeclaration queue) =>
-        queue.IsTransient && TopologyNames.IsReserved(queue.Name)
+        queue.Kind.IsInMemory && TopologyNames.IsReserved(queue.Name)
             ? queue.Principal == $"{call.Principal}"
                 || (authorizer.Allows(call, AclOperation.Describe, Resource.Cluster)
                     && authorizer.Allows(call, AclOperation.Describe, TopologyAccess.ResourceOf(queue)))
-            : queue.IsNative ? authorizer.CanSeeTopic(call, queue.Topic)
+            : !queue.Kind.IsDeclared ? authorizer.CanSeeTopic(call, queue.Topic)
             : authorizer.Allows(call, AclOperation.Describe, TopologyAccess.ResourceOf(queue));
 
     public async Task<TopologyDefinitions> ListAsync(CallContext call, ListDefinitionsRequest request)
@@ -75,12 +75,12 @@ internal sealed class DefinitionListing(
         FieldJson.FromTable(policy))
     {
         DeclaredPolicy = policy == queue.Policy ? null : FieldJson.FromTable(queue.Policy) ?? [],
-        Topic = queue.IsTransient ? null : queue.Topic,
-        Owner = queue.IsTransient ? queue.Owner.Value : null,
+        Topic = queue.Kind.IsInMemory ? null : queue.Topic,
+        Owner = queue.Kind.IsInMemory ? queue.Owner.Value : null,
         Exclusive = queue.IsExclusive,
-        DelayedExchange = queue.HoldsDelays ? queue.Settings.DeadLetterExchange : null,
+        DelayedExchange = queue.Kind.RoutesWhenDue ? image.QueueOf(queue).DeadLetterExchange : null,
         AppliedPolicies = RuleListing.StatusOf(queue.Applied),
-        Settings = RuleListing.Of(image, queue, options.At(image).Groups.Share),
+        Settings = RuleListing.Of(image.QueueOf(queue), options.At(image).Groups.Share),
     };
 
     private static PolicyDefinition Describe(PolicyDeclaration policy) => new(

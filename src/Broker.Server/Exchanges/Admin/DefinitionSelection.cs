@@ -30,7 +30,7 @@ internal sealed class DefinitionSelection(
 
     public QueueDeclaration[] Queues => field ??= !Includes(DefinitionKinds.Queues) ? []
         : _filter.Name is not { } name ? AllQueues
-        : _topology.FindDeclared(_host, name) is { } one && SeesQueue(one) ? [one]
+        : image.FindQueue(_host, name)?.Declaration is { } one && SeesQueue(one) ? [one]
         : [];
 
     private ExchangeImage[] AllExchanges => field ??=
@@ -105,7 +105,7 @@ internal sealed class DefinitionSelection(
 
     /// <summary>An exchange, a queue and a topic can all have the name.</summary>
     private IEnumerable<BindingDeclaration> BindingsTo(string name) =>
-        new[] { image.FindDeclaration(_host, name)?.Id, image.FindTopic(name)?.Id }.OfType<TopicId>().Distinct()
+        new[] { image.FindQueueId(_host, name), image.FindTopic(name)?.Id }.OfType<TopicId>().Distinct()
             .SelectMany(id => _topology.BindingsTo(id)).Concat(_topology.BindingsTo(_host, name))
             .Where(each => each.VirtualHost == _host && each.Destination == name);
 
@@ -116,6 +116,6 @@ internal sealed class DefinitionSelection(
 
     private bool SeesDestination(BindingDeclaration binding) =>
         binding.Kind == BindingKind.Exchange ? SeesExchange(binding.VirtualHost, binding.Destination)
-        : _topology.FindQueue(binding.Target) is { } queue ? SeesQueue(queue)
+        : image.TargetOf(binding.Target).Queue is { } queue ? SeesQueue(queue)
         : authorizer.CanSeeTopic(call, image.FindTopic(binding.Target)!.Name);
 }

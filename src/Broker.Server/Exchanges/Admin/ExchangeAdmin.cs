@@ -78,9 +78,9 @@ internal sealed class ExchangeAdmin(
     /// A listed queue can be declared again. If policies supply its listed values here too, it gets no copy of them,
     /// which would outlast a change of those policies.
     /// </summary>
-    private static FieldTable OwnPolicyOf(QueueDefinition queue, ExchangeTopology topology)
+    private static FieldTable OwnPolicyOf(QueueDefinition queue, ClusterImage image)
     {
-        QueueDeclaration? own = topology.FindDeclared(queue.VirtualHost, queue.Name);
+        QueueDeclaration? own = image.FindQueue(queue.VirtualHost, queue.Name)?.Declaration;
         FieldTable given = FieldJson.ToTable(queue.Policy);
 
         // Its policies may have changed since it was listed.
@@ -96,7 +96,7 @@ internal sealed class ExchangeAdmin(
             {
                 Policy = FieldJson.ToTable(queue.DeclaredPolicy),
             };
-            own = own with { Applied = topology.SelectPolicies(own) };
+            own = own with { Applied = image.Topology.SelectPolicies(own) };
         }
 
         return own is not null && PolicyArguments.Of(own) == given ? own.Policy : given;
@@ -151,7 +151,7 @@ internal sealed class ExchangeAdmin(
         TopologySession session = await topology.OpenForAdminAsync(call, queue.VirtualHost, validateOnly);
         QueueSpec spec = new(queue.Name, queue.Durable, false, queue.AutoDelete, FieldJson.ToTable(queue.Arguments))
         {
-            Policy = OwnPolicyOf(queue, log.Image.Topology),
+            Policy = OwnPolicyOf(queue, log.Image),
         };
         return (await session.DeclareQueueAsync(spec)).IsNew;
     }
@@ -163,7 +163,7 @@ internal sealed class ExchangeAdmin(
             return false;
 
         CallContext authorized = call with { IsAuthorized = true };
-        if (queue.IsTransient && !request.Force
+        if (queue.Kind.IsInMemory && !request.Force
             && await QueueDirectory.EndAsync(leaders, authorized, queue, ifUnused: false, ifEmpty: true) is null)
         {
             throw new AdminException(

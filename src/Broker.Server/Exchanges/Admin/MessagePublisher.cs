@@ -1,4 +1,5 @@
 using System.Text;
+using Broker.Metadata;
 using Broker.Metadata.Exchanges;
 using Broker.Metadata.Fields;
 using Broker.Model.Quotas;
@@ -79,6 +80,7 @@ internal sealed class MessagePublisher(
                 targets = [];
         }
 
+        ClusterImage image = flow.Value.Router.Leaders.Cluster.Image;
         return new(
             [.. targets.Where(IsVisible).Select(Describe).OrderBy(each => each.Name, StringComparer.Ordinal)],
             targets.Length);
@@ -87,12 +89,11 @@ internal sealed class MessagePublisher(
             ? DefinitionListing.Sees(authorizer, call, queue)
             : authorizer.CanSeeTopic(call, target.Topic!.Name);
 
-        RouteDestination Describe(RouteTarget target) => target switch
-        {
-            { Queue: { HoldsDelays: true } delays } => new(delays.Settings.DeadLetterExchange!, "delay", delays.Topic),
-            { Queue: { } queue } => new(queue.Name, "queue", target.Topic?.Name),
-            { Topic: var topic } => new(topic!.Name, topic.Settings.IsQueue ? "queue" : "topic", topic.Name),
-        };
+        RouteDestination Describe(RouteTarget target) => target.Kind.RoutesWhenDue
+            ? new(image.QueueOf(target.Queue!).DeadLetterExchange!, "delay", target.Topic!.Name)
+            : new(target.Queue?.Name ?? target.Topic!.Name, TypeOf(target.Kind), target.Topic?.Name);
+
+        static string TypeOf(QueueKind kind) => kind.OwnsMessages ? "queue" : "topic";
     }
 
     /// <returns>False if the message had no destination.</returns>

@@ -54,7 +54,7 @@ internal sealed class ReplySender(Router router, TopologyService topology, Queue
     private string HostOf(string topic)
     {
         ClusterImage image = router.Leaders.Cluster.Image;
-        return image.FindTopic(topic) is { } found && image.Topology.FindQueue(found.Id) is { } declared
+        return image.FindQueue(topic)?.Declaration is { } declared
             ? declared.VirtualHost
             : image.Topology.Hosts.Where(host => topic.StartsWith(host.Value, StringComparison.Ordinal))
                 .OrderByDescending(host => host.Value.Length).Select(host => host.Key)

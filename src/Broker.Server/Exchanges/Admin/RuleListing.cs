@@ -22,10 +22,9 @@ internal static class RuleListing
         ? [Describe(PolicyRules.AlternateExchange, FieldValue.Of(name), SourceOfAlternate(exchange))]
         : null;
 
-    public static EffectiveSetting[]? Of(ClusterImage image, QueueDeclaration queue, ShareGroupOptions options)
+    public static EffectiveSetting[]? Of(QueueImage queue, ShareGroupOptions options)
     {
-        QueueImage found = image.QueueOf(queue);
-        QueueRules rules = options.For(found);
+        QueueRules rules = options.For(queue);
         bool usesExchange = rules.UsesDeadLetterExchange || rules.OfRefused == Overflow.DeadLetterRefused;
         (string overflow, Overflow action) =
             rules.MaxLength is null ? (BytesOverflow, rules.BytesOverflow) : (LengthOverflow, rules.LengthOverflow);
@@ -33,10 +32,10 @@ internal static class RuleListing
         int deliveries = rules.DeliveryCountLimit;
         EffectiveSetting?[] all =
         [
-            Number(ConsumerTimeout, Positive((long)rules.ConsumerTimeout.TotalMilliseconds)),
+            Number(ConsumerTimeout, Positive((long?)rules.ConsumerTimeout?.TotalMilliseconds)),
             Text(Exchange, usesExchange ? rules.DeadLetterExchange : null),
             Text(RoutingKey, usesExchange ? rules.DeadLetterRoutingKey : null),
-            found.SourceOf(Strategy) == default
+            queue.SourceOf(Strategy) == default
                 ? null
                 : Text(Strategy, rules.KeepsUnrouted ? "at-least-once" : "at-most-once"),
             rules.DeadLetterTopic is { } topic
@@ -53,20 +52,20 @@ internal static class RuleListing
             Number(Bytes, rules.MaxBytes),
             hasTwo ? Text(BytesOverflow, NameOf(rules.BytesOverflow)) : null,
             Number(Ttl, rules.TtlMs),
-            found.SourceOf(overflow) == default && action == Overflow.DropOldest
+            queue.SourceOf(overflow) == default && action == Overflow.DropOldest
                 ? null
                 : Text(overflow, NameOf(action))! with { Name = AppliedPolicies.KeyOf(LengthOverflow) },
         ];
         return all.OfType<EffectiveSetting>().ToArray() is [_, ..] set ? set : null;
 
-        static long? Positive(long number) => number > 0 ? number : null;
+        static long? Positive(long? number) => number > 0 ? number : null;
 
-        EffectiveSetting? Number(string rule, long? value) => value is null && found.SourceOf(rule) == default
+        EffectiveSetting? Number(string rule, long? value) => value is null && queue.SourceOf(rule) == default
             ? null
-            : Describe(AppliedPolicies.KeyOf(rule), FieldValue.Of(value ?? Unlimited), found.SourceOf(rule));
+            : Describe(AppliedPolicies.KeyOf(rule), FieldValue.Of(value ?? Unlimited), queue.SourceOf(rule));
 
         EffectiveSetting? Text(string rule, string? value) =>
-            value is null ? null : Describe(AppliedPolicies.KeyOf(rule), FieldValue.Of(value), found.SourceOf(rule));
+            value is null ? null : Describe(AppliedPolicies.KeyOf(rule), FieldValue.Of(value), queue.SourceOf(rule));
     }
 
     private static string NameOf(Overflow overflow) => overflow switch

@@ -1,6 +1,6 @@
+using Broker.Metadata;
 using Broker.Metadata.Exchanges;
 using Broker.Metadata.Fields;
-using Broker.Model.Acls;
 using Broker.Protocol;
 using Broker.Replication;
 using Broker.Server.Exchanges.Messaging.Messages;
@@ -8,7 +8,6 @@ using Broker.Server.Exchanges.Services;
 using Broker.Server.Queues.Messaging;
 using Broker.Server.Queues.Services;
 using Broker.Server.Routing;
-using Broker.Server.Timing;
 
 namespace Broker.Server.Exchanges.Messaging;
 
@@ -32,11 +31,10 @@ internal sealed class ChannelConsumer(
     /// <summary>A get fetches only if it has counted a message, but another consumer may take that first.</summary>
     private static readonly TimeSpan GetWait = TimeSpan.FromMilliseconds(50);
 
-    private readonly Destination _destination = connection.Flow.Queues.DestinationOf(queue);
+    private readonly DeclaredSource _source = new(connection, queue);
     private readonly Lease _memory = connection.Client.State.NewPart();
     private readonly CancellationTokenSource _stop = new();
     private readonly TaskCompletionSource _stopped = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private readonly Wake _recheck = new();
     private readonly List<Delivery> _withheld = [];
     private Consumer _consumer = null!;
     private Task _running = Task.CompletedTask;
@@ -59,36 +57,32 @@ internal sealed class ChannelConsumer(
 
     public bool IsActive => !_stop.IsCancellationRequested;
 
-    public bool IsForReplies => queue is { IsTransient: true, Topic: TopologyNames.DirectReplyTo };
+    public bool IsForReplies => Kind.IsReplyAddress;
 
     bool IDeliverySink.IsWritable => tag is null || sink.IsWritable;
 
     private MessageFlow Flow => connection.Flow;
 
-    private bool DeletesQueue => tag is not null && queue is { IsAutoDelete: true, IsTransient: false };
+    private QueueKind Kind => _source.Destination.Kind;
 
     public async Task OpenAsync(bool isExclusive, int priority = 0)
     {
         if (!_memory.TryTake(Cost))
             throw new ReplyException(ReplyCode.ResourceError, "the broker's memory is full; cancel unused consumers");
-        ConsumerSpec spec = new(_destination, queue.Topic)
+        ConsumerSpec spec = new(_source.Destination, queue.Topic)
         {
             AutoAccepts = noAck,
             IsExclusive = isExclusive,
             Priority = IsForReplies ? 0 : priority,
             IsSequential = false,
             IsPassive = tag is null,
-            StaysAttached = true,
-            Timeout = queue.IsTransient ? connection.Flow.RulesOf(queue).ConsumerTimeout : null,
+            DefaultTimeout = TimeSpan.FromMilliseconds(ShareConfigTable.DefaultConsumerTimeoutMs),
         };
         try
         {
             if (IsForReplies)
                 Flow.Transient.AddUndeclared(queue.Id, connection.Topology.Charged);
-
-            // A transient queue has no group, so its ACLs are those that the topology has checked.
-            ClientContext client = queue.IsTransient ? connection.Authorized : connection.Client;
-            _consumer = await Consumer.OpenAsync(client, spec, this, _stop.Token);
+            _consumer = await _source.OpenAsync(spec, this, _stop.Token);
         }
         catch (MessagingException failure)
         {
@@ -99,16 +93,21 @@ internal sealed class ChannelConsumer(
         }
 
         deliveries.Consumers.Add(this);
-        connection.Client.Guard(WatchAsync());
-        if (DeletesQueue)
-            await Serial.Outside(() => Flow.Queues.ExpireWhenAbandonedAsync(queue));
+        await _source.JoinAsync(_consumer, OnDeleted, Fail);
+
+        // A get fails by itself, and a consumer that has not started yet checks again when it does.
+        void OnDeleted()
+        {
+            if (!_running.IsCompleted)
+                OnQueueGone();
+        }
     }
 
     public void Start()
     {
         UpdateCredit();
         connection.Client.Guard(_running = RunAsync());
-        _recheck.Set();
+        _source.Recheck();
     }
 
     public async Task<GetResult?> GetAsync()
@@ -144,8 +143,8 @@ internal sealed class ChannelConsumer(
     }
 
     /// <summary>Call <see cref="OnSettled"/> afterwards, or at the end of the transaction.</summary>
-    public void Apply(Delivery delivery, Settlement outcome, LocalTransaction? transaction = null) => _consumer.Settle(
-        delivery, outcome, null, transaction is not null && Flow.Queues.Exists(_destination) ? transaction : null);
+    public void Apply(Delivery delivery, Settlement outcome, LocalTransaction? transaction = null) =>
+        _consumer.Settle(delivery, outcome, null, transaction is not null && _source.Exists ? transaction : null);
 
     public void OnSettled()
     {
@@ -175,8 +174,8 @@ internal sealed class ChannelConsumer(
     {
         // A native queue has a low delivery limit and a backoff, which prefetched messages must not use up.
         await Waiting.FirstAsync(_running);
-        bool counts = end == ConsumerEnd.Cancelled && !queue.IsNative;
-        bool endsWithSession = !queue.IsTransient && (end == ConsumerEnd.Lost || _consumer.Eviction is not null);
+        bool counts = end == ConsumerEnd.Cancelled && Kind.IsDeclared;
+        bool endsWithSession = !Kind.IsInMemory && (end == ConsumerEnd.Lost || _consumer.Eviction is not null);
         foreach (Delivery delivery in endsWithSession ? [] : held)
             _consumer.Settle(delivery, counts ? Settlement.Release : Settlement.Interrupt);
 
@@ -190,7 +189,7 @@ internal sealed class ChannelConsumer(
     int? IDeliverySink.Encode(IncomingRecord record, int failures)
     {
         _encoded = BasicRecord.Read(record, queue.Name, connection.Refine, connection.Topology.MessageKey);
-        if (failures > 0 && queue.Settings.IsQuorum)
+        if (failures > 0 && Flow.RulesOf(queue).IsQuorum)
         {
             var properties = BasicProperties.Parse(_encoded.Properties);
             FieldTable headers =
@@ -241,39 +240,13 @@ internal sealed class ChannelConsumer(
             await Task.Yield();
             await _consumer.RunAsync();
         }
-        catch (MessagingException failure) when (Flow.Queues.IsGone(_destination, failure.Error))
+        catch (MessagingException failure) when (Flow.Queues.IsGone(_source.Destination, failure.Error))
         {
             OnQueueGone();
         }
         catch (MessagingException failure)
         {
             Fail(Translate(failure.Error));
-        }
-    }
-
-    private async Task WatchAsync()
-    {
-        Flow.Watch.Add(_recheck.Set, _destination);
-        try
-        {
-            while (true)
-            {
-                await _recheck.WaitAsync();
-                if (_finishing is not null)
-                    return;
-                if (!Flow.Queues.Exists(_destination) && !_running.IsCompleted)
-                    OnQueueGone();
-                else if (!IsForReplies)
-                    connection.Topology.Authorize(queue, AclOperation.Read);
-            }
-        }
-        catch (ReplyException denial)
-        {
-            Fail(denial);
-        }
-        finally
-        {
-            Flow.Watch.Remove(_recheck.Set, _destination);
         }
     }
 
@@ -364,11 +337,9 @@ internal sealed class ChannelConsumer(
         if (tag is null)
             return;
         await Waiting.FirstAsync(_running);
-        await _consumer.DetachAsync();
+        await _source.LeaveAsync(_consumer, mayDelete);
         if (IsForReplies)
             Serial.Outside(() => Flow.Transient.Remove(queue.Id));
-        else if (DeletesQueue && mayDelete && Flow.Queues.Exists(_destination))
-            await Serial.Outside(() => Flow.Queues.DeleteIfUnusedAsync(queue));
     }
 
     private void FinishIfIdle()
@@ -381,7 +352,7 @@ internal sealed class ChannelConsumer(
     {
         Stop();
         await Task.Yield();
-        _recheck.Set();
+        _source.Close();
         await _consumer.FinishAsync(ConsumerEnd.Lost);
         _consumer.Dispose();
         deliveries.Consumers.Remove(this);
@@ -390,7 +361,7 @@ internal sealed class ChannelConsumer(
     private ReplyException Translate(RouteError error) => error.Code switch
     {
         SoleConsumers.Refused => new(ReplyCode.AccessRefused, $"{queue} in exclusive use"),
-        ErrorCode.UnknownTopicOrPartition => connection.NotFound(queue.Name),
+        ErrorCode.UnknownTopicOrPartition => _source.NotFound(),
         _ => ReplyException.Of(error.Code, $"cannot consume from {queue}: {error.Message}"),
     };
 }

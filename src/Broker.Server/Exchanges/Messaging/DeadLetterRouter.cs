@@ -60,17 +60,20 @@ internal sealed class DeadLetterRouter(
         try
         {
             await topology.RefreshAsync(Self);
-            if (Topology.FindQueue(new(letters.Queue)) is not { } queue)
+            if (Image.FindQueue(new TopicId(letters.Queue)) is not { Declaration: { } declared } queue)
                 return ([], "The queue was deleted.");
-            if (queue.Settings.DeadLetterExchange is null)
+            if (queue.DeadLetterExchange is null)
                 return ([], "A policy has removed the dead-letter exchange.");
-            if (letters.Reason is null && RuleResolver.For(Image, queue).DeadLetterTopicName != "")
+            if (letters.Reason is null && queue.DeadLetterTopic is not null)
                 return ([], "A config has replaced the dead-letter exchange with a topic.");
             List<Letter> decoded = await router.Decompression.RunAsync(() => Decode(queue, letters));
 
-            // A message that its queue has refused was never stored.
-            bool mayDiscard = queue.IsTransient || letters.Reason is not null
-                || (discards.Allows(new(queue.Id, 0)) && Topology.FindQueue(queue.Id) == queue);
+            // The gate confirms only the rules that are read after it. A message that its queue has refused was never
+            // stored.
+            bool isConfirmed = discards.Allows(new(queue.Id, 0));
+            QueueImage? same = Image.FindQueue(queue.Id) is { } now && now.Declaration == declared ? now : null;
+            bool mayDiscard = queue.Kind.IsInMemory || letters.Reason is not null || (isConfirmed && same is not null);
+            queue = same ?? queue;
             foreach (Letter letter in decoded.Where(each => each.Error is null))
                 Route(queue, letter, writtenOf(letter.Offset));
             Discard(queue, decoded.FindAll(each => each is { Error: null, Copies: 0 }), mayDiscard);
@@ -86,14 +89,12 @@ internal sealed class DeadLetterRouter(
     public async Task<LetterRefusal?[]> WriteAsync(TopicId target, IReadOnlyList<RoutedLetter> letters)
     {
         Destination to = ((Letter)letters[0]).Destinations.First(each => each.Id == target);
-        QueueRules? rules = !to.IsQueue ? null
-            : Topology.FindQueue(to.Id) is { } queue ? RuleResolver.For(Image, queue).Resolve()
-            : new RuleResolver(Image, to.Name).Resolve();
-        bool stamps = ((Letter)letters[0]).Queue.HoldsDelays && !to.Kind.RoutesWhenDue
+        QueueRules? rules = Image.FindQueue(to.Id)?.Rules;
+        bool stamps = ((Letter)letters[0]).Queue.Kind.RoutesWhenDue && !to.Kind.RoutesWhenDue
             && rules is { Deduplicates: true };
 
         // Of one batch, a transient queue with a byte limit takes whichever letters fit.
-        long? maxBytes = to.Owner is not null && rules is { DropsBeyondBytes: null } ? rules.MaxBytes : null;
+        long? maxBytes = to.Kind.IsInMemory && rules is { DropsBeyondBytes: null } ? rules.MaxBytes : null;
         using ICallerSession session = router.Open(Self);
         List<LetterRefusal?> refusals = [];
         foreach (Letter[] some in letters.Cast<Letter>().Chunk(maxBytes is null ? letters.Count : 1))
@@ -111,7 +112,7 @@ internal sealed class DeadLetterRouter(
 
         // If the target is deleted, the next routing decides about the letter. Only a reply address is no route.
         LetterRefusal? RefusalOf(Letter letter, ProduceResult result) =>
-            result.Error is { } error && !(to.Name == TopologyNames.DirectReplyTo && queues.IsGone(to, error))
+            result.Error is { } error && !(to.Kind.IsReplyAddress && queues.IsGone(to, error))
                 ? new(
                     $"The dead-letter exchange cannot write to '{to.Name}': {error.Message}",
                     error.Code is ErrorCode.MessageTooLarge or ErrorCode.RecordListTooLarge or ErrorCode.InvalidRecord
@@ -126,8 +127,8 @@ internal sealed class DeadLetterRouter(
             monitor.Count(FlowEvent.Republished);
 
         // A delayed exchange has counted the message when it was published.
-        if (!queue.HoldsDelays)
-            monitor.CountRouted(queue.VirtualHost, queue.Settings.DeadLetterExchange!, copies);
+        if (!queue.Kind.RoutesWhenDue)
+            monitor.CountRouted(queue.VirtualHost, ((Letter)letter).Message.Exchange, copies);
     }
 
     private static string? HeaderOf(IncomingRecord record, string name)
@@ -138,12 +139,12 @@ internal sealed class DeadLetterRouter(
         return found;
     }
 
-    private void Discard(QueueDeclaration queue, List<Letter> unrouted, bool isAllowed)
+    private void Discard(QueueImage queue, List<Letter> unrouted, bool isAllowed)
     {
         if (unrouted is [])
             return;
 
-        string exchange = $"'{AuditLog.Escape(queue.Settings.DeadLetterExchange!)}'";
+        string name = queue.DeadLetterExchange!, exchange = $"'{AuditLog.Escape(name)}'";
         if (!isAllowed)
         {
             string error = $"Exchange {exchange} routes them to no queue, and deletion is paused: see cluster health.";
@@ -151,21 +152,21 @@ internal sealed class DeadLetterRouter(
             return;
         }
 
-        string rule = queue.HoldsDelays
+        string rule = queue.Kind.RoutesWhenDue
             ? $"delayed exchange {exchange}"
-            : JobDiscards.Explain(Image.QueueOf(queue), RuleResolver.Exchange, exchange);
+            : JobDiscards.Explain(queue, RuleResolver.Exchange, exchange);
         (DiscardReason reason, int count) = (DiscardReason.Unroutable, unrouted.Count);
-        if (!queue.HoldsDelays && Topology.FindExchange(queue.VirtualHost, queue.Settings.DeadLetterExchange!) is null)
+        if (!queue.Kind.RoutesWhenDue && Topology.FindExchange(queue.Declaration!.VirtualHost, name) is null)
         {
-            discards.Log.AddLoss(queue.Topic, reason, count, $"{rule} does not exist; declare it");
+            discards.Log.AddLoss(queue.Name, reason, count, $"{rule} does not exist; declare it");
             return;
         }
 
         discards.Log.Add(
-            AuditLog.Escape(queue.Topic), reason, count, $"{rule} routes them to no queue, or only in a cycle");
+            AuditLog.Escape(queue.Name), reason, count, $"{rule} routes them to no queue, or only in a cycle");
     }
 
-    private List<Letter> Decode(QueueDeclaration queue, ExchangeLetters letters)
+    private List<Letter> Decode(QueueImage queue, ExchangeLetters letters)
     {
         List<Letter> decoded = [];
         MessageKeyCreated? signer = Topology.MessageKey;
@@ -187,7 +188,7 @@ internal sealed class DeadLetterRouter(
             }
             catch (ReplyException invalid)
             {
-                decoded.Add(new(offset, queue, new("", "", default, default), default, null)
+                decoded.Add(new(offset, queue.Declaration!, new("", "", default, default), default, null)
                 {
                     Error = $"Offset {offset} is no valid message: {invalid.Message}",
                 });
@@ -198,10 +199,11 @@ internal sealed class DeadLetterRouter(
     }
 
     private Letter Decode(
-        QueueDeclaration queue, IncomingRecord dead, long offset, string? reason, MessageKeyCreated? signer, long now)
+        QueueImage queue, IncomingRecord dead, long offset, string? reason, MessageKeyCreated? signer, long now)
     {
-        (BasicMessage message, FieldTable? routed) = (BasicRecord.Read(dead, queue.Name, refine, signer), null);
-        if (queue.HoldsDelays)
+        BasicMessage message = BasicRecord.Read(dead, queue.Declaration!.Name, refine, signer);
+        FieldTable? routed = null;
+        if (queue.Kind.RoutesWhenDue)
             (message, routed) = DelayedMessage.Unwrap(message, RemainingMsOf(dead));
         else
             message = DeathHistory.Add(message, queue, reason ?? HeaderOf(dead, QueueHeaders.DeadLetterReason)!, now);
@@ -218,8 +220,8 @@ internal sealed class DeadLetterRouter(
         }
 
         FieldTable headers = (routed ?? properties.Headers!.Value).With("BCC", message.HiddenKeys);
-        bool isMandatory = queue.HoldsDelays && HeaderOf(dead, DelayedMessage.MandatoryHeader) is not null;
-        return new(offset, queue, message, headers, record) { IsMandatory = isMandatory };
+        bool isMandatory = queue.Kind.RoutesWhenDue && HeaderOf(dead, DelayedMessage.MandatoryHeader) is not null;
+        return new(offset, queue.Declaration!, message, headers, record) { IsMandatory = isMandatory };
     }
 
     private long RemainingMsOf(IncomingRecord delayed) =>
@@ -230,18 +232,18 @@ internal sealed class DeadLetterRouter(
             : 0;
 
     /// <summary>Sets the targets that lack the letter, or its error.</summary>
-    private void Route(QueueDeclaration queue, Letter letter, TopicId[] written)
+    private void Route(QueueImage queue, Letter letter, TopicId[] written)
     {
-        string exchange = queue.Settings.DeadLetterExchange!;
+        string exchange = queue.DeadLetterExchange!;
         try
         {
             RouteTarget[] targets = topology.RouteDeadLetter(queue, letter.Key, letter.Headers, letter.Message);
-            if (targets.Length == 0 && (KeepsUnrouted(queue) || (written is [] && NeedsRoute(queue, letter))))
+            if (targets.Length == 0 && (queue.KeepsUnrouted || (written is [] && NeedsRoute(queue, letter))))
                 letter.Error = $"Exchange '{exchange}' routes '{letter.Key}' to no queue. Bind one.";
             else if (written is [] && targets is not [] && targets.All(IsCycle) && KeepsCycle(queue, letter, targets))
                 letter.Error = $"Exchange '{exchange}' routes '{letter.Key}' only in a cycle. Bind another queue.";
 
-            letter.IsPurgeable = letter.Error is not null && !KeepsUnrouted(queue);
+            letter.IsPurgeable = letter.Error is not null && !queue.KeepsUnrouted;
             targets = Array.FindAll(targets, each => !written.Contains(each.Id));
             letter.Destinations = [.. targets.Where(each => !IsCycle(each)).Select(Destination.Of)];
             letter.Copies = written.Length + letter.Destinations.Length;
@@ -252,18 +254,18 @@ internal sealed class DeadLetterRouter(
         }
 
         bool IsCycle(RouteTarget target) =>
-            target.Queue is not null && !queue.HoldsDelays && DeathHistory.IsCycle(letter.Headers, target.Queue.Name);
+            target.Queue is not null && !queue.Kind.RoutesWhenDue
+            && DeathHistory.IsCycle(letter.Headers, target.Queue.Name);
     }
 
     /// <summary>A queue may be deleted, as if it were empty, while its messages wait for a delay elsewhere.</summary>
-    private static bool NeedsRoute(QueueDeclaration queue, Letter letter) =>
-        queue.HoldsDelays ? letter.IsMandatory : !queue.IsTransient && DeathHistory.IsDueRetry(letter.Headers);
+    private static bool NeedsRoute(QueueImage queue, Letter letter) =>
+        queue.Kind.RoutesWhenDue ? letter.IsMandatory
+        : !queue.Kind.IsInMemory && DeathHistory.IsDueRetry(letter.Headers);
 
-    private bool KeepsCycle(QueueDeclaration queue, Letter letter, RouteTarget[] targets) => KeepsUnrouted(queue)
-        || !(queue.IsTransient || DeathHistory.IsGivenUp(letter.Headers, targets.Any(each => each.Id != queue.Id)));
-
-    private bool KeepsUnrouted(QueueDeclaration queue) =>
-        RuleResolver.For(Image, queue).KeepsUnrouted || ProtectedNames.KeepsUnrouted(Image, queue);
+    private static bool KeepsCycle(QueueImage queue, Letter letter, RouteTarget[] targets) => queue.KeepsUnrouted
+        || !(queue.Kind.IsInMemory
+            || DeathHistory.IsGivenUp(letter.Headers, targets.Any(each => each.Id != queue.Id)));
 
     /// <param name="Headers">For routing, so including <c>BCC</c>.</param>
     /// <param name="Record">Null if the message is invalid.</param>

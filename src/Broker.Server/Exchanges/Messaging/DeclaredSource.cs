@@ -1,3 +1,4 @@
+using Broker.Metadata;
 using Broker.Metadata.Exchanges;
 using Broker.Model.Acls;
 using Broker.Server.Exchanges.Services;
@@ -8,69 +9,87 @@ using Broker.Server.Timing;
 namespace Broker.Server.Exchanges.Messaging;
 
 /// <summary>
-/// What a queue's declaration means to a <see cref="Consumer"/> that has no channel: its permissions, its timeout and
-/// the queue's automatic deletion. Use it in the connection's <see cref="Serial"/>.
+/// What a queue of a virtual host means to a <see cref="Consumer"/> of either protocol: its permissions, its end and
+/// its automatic deletion. Use it in the connection's <see cref="Serial"/>.
 /// </summary>
 internal sealed class DeclaredSource(MessageConnection messages, QueueDeclaration queue)
 {
     private readonly Wake _recheck = new();
-    private bool _hasLeft;
+    private bool _isClosed;
 
     public Destination Destination { get; } = messages.Flow.Queues.DestinationOf(queue);
 
-    /// <summary>A transient queue has no group, so its ACLs are those that the topology checks.</summary>
-    public ClientContext Client => queue.IsTransient ? messages.Authorized : messages.Client;
+    public bool Exists => Queues.Exists(Destination);
 
     private QueueDirectory Queues => messages.Flow.Queues;
 
-    private bool DeletesQueue => queue is { IsAutoDelete: true, IsTransient: false };
+    private QueueKind Kind => Destination.Kind;
+
+    /// <summary>The owner of a queue in memory deletes that queue itself.</summary>
+    private bool DeletesQueue => queue.IsAutoDelete && !Kind.IsInMemory;
 
     /// <exception cref="ReplyException">The queue cannot serve such a consumer.</exception>
-    public ConsumerSpec Adapt(ConsumerSpec spec) =>
-        queue.IsTransient && (spec.Browses || spec.Selector is not null)
-            ? throw new ReplyException(
-                ReplyCode.NotImplemented, $"{queue} is transient; browsers and selectors need a durable queue")
-            : spec with
-            {
-                StaysAttached = spec.TakesLocks,
-                Timeout = queue.IsTransient ? messages.Flow.RulesOf(queue).ConsumerTimeout : null,
-            };
-
-    /// <summary>Call it once a consumer that takes locks is open, and <see cref="LeaveAsync"/> at its end.</summary>
-    /// <param name="ended">Called if the queue is deleted or the permission revoked.</param>
-    public async Task JoinAsync(Action<ReplyException> ended)
+    /// <inheritdoc cref="Consumer.OpenAsync"/>
+    public Task<Consumer> OpenAsync(ConsumerSpec spec, IDeliverySink sink, CancellationToken stop)
     {
-        messages.Client.Guard(WatchAsync(ended));
-        if (DeletesQueue)
+        if (Kind.IsInMemory && (spec.Browses || spec.Selector is not null))
+        {
+            throw new ReplyException(
+                ReplyCode.NotImplemented, $"{queue} is transient; browsers and selectors need a durable queue");
+        }
+
+        // A queue in memory has no group, so its ACLs are those that the topology checks.
+        ClientContext client = Kind.IsInMemory ? messages.Authorized : messages.Client;
+        return Consumer.OpenAsync(client, spec with { StaysAttached = spec.TakesLocks }, sink, stop);
+    }
+
+    /// <summary>
+    /// Call it once a consumer that takes locks is open. Until <see cref="Close"/>, it reports the queue's deletion and
+    /// a revoked permission, because a consumer without credit makes no call that could fail.
+    /// </summary>
+    public async Task JoinAsync(Consumer consumer, Action deleted, Action<ReplyException> denied)
+    {
+        messages.Client.Guard(WatchAsync(deleted, denied));
+        if (DeletesQueue && !consumer.Spec.IsPassive)
             await Serial.Outside(() => Queues.ExpireWhenAbandonedAsync(queue));
     }
+
+    /// <summary>Covers the changes between the look-up of the queue and <see cref="JoinAsync"/>.</summary>
+    public void Recheck() => _recheck.Set();
 
     /// <param name="mayDelete">False if the client is expected to return through another broker.</param>
     public async Task LeaveAsync(Consumer consumer, bool mayDelete)
     {
-        _hasLeft = true;
-        _recheck.Set();
         await consumer.DetachAsync();
-        if (DeletesQueue && mayDelete && Queues.Exists(Destination))
+        if (DeletesQueue && mayDelete && Exists)
             await Serial.Outside(() => Queues.DeleteIfUnusedAsync(queue));
     }
 
-    /// <summary>A consumer without credit makes no call that could fail.</summary>
-    private async Task WatchAsync(Action<ReplyException> ended)
+    public void Close()
+    {
+        _isClosed = true;
+        _recheck.Set();
+    }
+
+    public ReplyException NotFound() => messages.NotFound(queue.Name);
+
+    private async Task WatchAsync(Action deleted, Action<ReplyException> denied)
     {
         messages.Flow.Watch.Add(_recheck.Set, Destination);
         try
         {
-            for (; !_hasLeft; await _recheck.WaitAsync())
+            await _recheck.WaitAsync();
+            for (; !_isClosed; await _recheck.WaitAsync())
             {
-                if (!Queues.Exists(Destination))
-                    throw messages.NotFound(queue.Name);
-                messages.Topology.Authorize(queue, AclOperation.Read);
+                if (!Exists)
+                    deleted();
+                else if (!Kind.IsReplyAddress)
+                    messages.Topology.Authorize(queue, AclOperation.Read);
             }
         }
-        catch (ReplyException end)
+        catch (ReplyException denial)
         {
-            ended(end);
+            denied(denial);
         }
         finally
         {

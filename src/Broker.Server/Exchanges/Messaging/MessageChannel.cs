@@ -1,5 +1,6 @@
 using System.Buffers.Text;
 using System.Security.Cryptography;
+using Broker.Metadata;
 using Broker.Metadata.Exchanges;
 using Broker.Metadata.Fields;
 using Broker.Model;
@@ -106,7 +107,7 @@ internal sealed class MessageChannel
                 throw new ReplyException(ReplyCode.NotAllowed, $"attempt to reuse consumer tag '{tag}'");
             QueueDeclaration found =
                 queue == TopologyNames.DirectReplyTo ? NewReplyQueue(noAck) : await PrepareAsync(queue, arguments);
-            if (isExclusive && !found.IsNative && _connection.Flow.RulesOf(found).HasSingleActiveConsumer)
+            if (isExclusive && found.Kind.IsDeclared && _connection.Flow.RulesOf(found).HasSingleActiveConsumer)
                 throw new ReplyException(ReplyCode.AccessRefused, $"{found} in exclusive use");
             ChannelConsumer consumer = new(_connection, _deliveries, _sink, found, tag == "" ? NewTag() : tag, noAck);
             await consumer.OpenAsync(
@@ -211,8 +212,7 @@ internal sealed class MessageChannel
             : $"invalid arg 'x-stream-offset' for {queue}: streams are unsupported; read a topic with a Kafka client");
 
         // What overflowed before the consumer came must not reach it.
-        bool hasLimit = queue is { IsNative: false }
-            && _connection.Flow.RulesOf(queue) is not { MaxLength: null, MaxBytes: null };
+        bool hasLimit = _connection.Flow.RulesOf(queue) is not { MaxLength: null, MaxBytes: null };
         await (hasLimit ? _connection.CountAsync(queue) : _connection.FlushAsync(queue.Id));
         return queue;
     }

@@ -1,3 +1,4 @@
+using Broker.Metadata;
 using Broker.Metadata.Exchanges;
 using Broker.Model;
 using Broker.Model.Acls;
@@ -77,7 +78,7 @@ internal sealed class MessageConnection(
         for (int attempt = 0; attempt < MaxDeclarations; attempt++)
         {
             (QueueDeclaration queue, bool isNew) = await Serial.Outside(() => topology.DeclareQueueAsync(spec));
-            QueueCounts? counts = isNew && !queue.IsTransient ? default(QueueCounts) : await CountAsync(queue);
+            QueueCounts? counts = isNew && !queue.Kind.IsInMemory ? default(QueueCounts) : await CountAsync(queue);
             if (counts is not null || isNew)
                 return new(queue.Name, counts?.Messages ?? 0, counts?.Consumers ?? 0);
             await Serial.Outside(async () =>
@@ -117,7 +118,7 @@ internal sealed class MessageConnection(
 
         async Task DeleteAsync()
         {
-            if (queue.IsTransient)
+            if (queue.Kind.IsInMemory)
             {
                 counts = await QueueDirectory.EndAsync(flow.Router.Leaders, Authorized.Caller, queue, ifUnused, ifEmpty)
                     ?? counts;

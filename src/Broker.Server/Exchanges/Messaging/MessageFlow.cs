@@ -45,7 +45,7 @@ internal sealed record MessageFlow(
         ClusterImage image = Router.Leaders.Cluster.Image;
         if (!_rules.TryGetValue(queue, out var known) || known.Index != image.Index)
         {
-            known = new(image.Index, Router.Options.At(image).Groups.Share.For(queue, image));
+            known = new(image.Index, Router.Options.At(image).Groups.Share.For(image.QueueOf(queue)));
             _rules.AddOrUpdate(queue, known);
         }
 

@@ -42,7 +42,7 @@ internal sealed class Outbox(ChannelPublisher owner, MessageConnection connectio
 
     /// <summary>The log knows only the size of whole records, so publishers enforce this limit on bodies.</summary>
     private long? MaxBytes =>
-        Queue is { IsTransient: false } && Rules is { DropsBeyondBytes: null } rules ? rules.MaxBytes : null;
+        !target.Kind.IsInMemory && Rules is { DropsBeyondBytes: null } rules ? rules.MaxBytes : null;
 
     private QueueRules? Rules => Queue is null ? null : connection.Flow.RulesOf(Queue);
 
@@ -91,7 +91,7 @@ internal sealed class Outbox(ChannelPublisher owner, MessageConnection connectio
             for (long bytes = batch[0].Size; _waiting.TryPeek(out var next) && (bytes += next.Size) <= MaxBatchBytes;)
                 batch.Add(_waiting.Dequeue());
             await connection.Copies.EnterAsync(SizeOf(batch));
-            if (batch[0].Confirm is null || target.Owner is not null || MaxBytes is not null)
+            if (batch[0].Confirm is null || target.Kind.IsInMemory || MaxBytes is not null)
                 await WriteAsync(batch);
             else
                 connection.Client.Guard(WriteAsync(batch));
@@ -110,7 +110,7 @@ internal sealed class Outbox(ChannelPublisher owner, MessageConnection connectio
                 ? WriteWithinAsync(records, max, isConfirmed: batch[0].Confirm is not null)
                 : owner.Writer.WriteAsync(target, records));
             connection.Copies.Leave(SizeOf(batch));
-            if (RefusedIn(results) is [_, ..] full && target.Owner is null && Rules is { Deduplicates: true })
+            if (RefusedIn(results) is [_, ..] full && !target.Kind.IsInMemory && Rules is { Deduplicates: true })
                 await AcceptRepeatsAsync(full, records, results);
             if (RefusedIn(results) is [_, ..] refused && Rules is { OfRefused: > Overflow.Reject } rules)
                 await OverflowAsync(rules, [.. refused.Select(i => records[i])], batch[0].Confirm is not null);
@@ -159,11 +159,8 @@ internal sealed class Outbox(ChannelPublisher owner, MessageConnection connectio
     /// </summary>
     private void OnTargetDeleted(PendingMessage message, RouteError error)
     {
-        // A direct reply is routed without a look at its requester, so one that has left is not a race. Nor is the loss
-        // of a transient queue's broker, which takes the stored messages along too.
-        bool isExpected = target.Name == TopologyNames.DirectReplyTo
-            || (Queue is not null && connection.Flow.Queues.IsLost(Queue));
-        if ((isExpected && !message.IsMandatory) || --message.Targets > 0)
+        if ((!message.IsMandatory && Queue is { } queue && connection.Flow.Queues.HasVanished(queue))
+            || --message.Targets > 0)
             return;
 
         // A return would state that no consumer has received the message.

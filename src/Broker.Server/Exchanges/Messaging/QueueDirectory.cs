@@ -28,23 +28,27 @@ internal sealed class QueueDirectory(
 
     public Destination DestinationOf(QueueDeclaration queue) => Destination.Of(Image.QueueOf(queue));
 
-    public bool Exists(Destination target) => target switch
-    {
-        { Owner: null } => Image.FindTopic(target.Id) is not null,
-        { Name: TopologyNames.DirectReplyTo, Owner: { } owner } =>
-            owner == leaders.Cluster.Self || leaders.Cluster.IsAlive(owner),
-        _ => Image.Topology.FindQueue(target.Id) is not null && !LostQueues.Contains(leaders.Cluster, target.Id),
-    };
+    public bool Exists(Destination target) =>
+        !target.Kind.IsInMemory ? Image.FindTopic(target.Id) is not null
+        : target.Kind.IsReplyAddress
+            ? target.Owner == leaders.Cluster.Self || leaders.Cluster.IsAlive(target.Owner!.Value)
+        : Image.FindQueue(target.Id) is not null && !LostQueues.Contains(leaders.Cluster, target.Id);
 
     /// <summary>Whether a call has failed because its queue is deleted. Only a topic's leader can lag.</summary>
     public bool IsGone(Destination target, RouteError error) =>
-        !Exists(target) || (target.Owner is not null && error.Code == ErrorCode.UnknownTopicOrPartition);
+        !Exists(target) || (target.Kind.IsInMemory && error.Code == ErrorCode.UnknownTopicOrPartition);
 
-    /// <summary>Whether this is a transient queue that has ended with its broker's process.</summary>
-    public bool IsLost(QueueDeclaration queue) => queue.IsTransient
-        && (leaders.Cluster.HasExited(queue.Owner)
+    /// <summary>Whether a queue that is gone has ended without a deletion, which a publisher must expect.</summary>
+    public bool HasVanished(QueueDeclaration queue) => queue.Kind switch
+    {
+        // A reply is routed without a look at its requester, which may have left long ago.
+        QueueKind.DirectReply => true,
+        QueueKind.Transient => leaders.Cluster.HasExited(queue.Owner)
             || Image.Brokers.GetValueOrDefault(queue.Owner) is not { IsAlive: true } owner
-            || owner.Process != queue.Process);
+            || owner.Process != queue.Process,
+        QueueKind.Native or QueueKind.Declared or QueueKind.Temporary or QueueKind.Delay or QueueKind.DeadLetters
+            or QueueKind.Subscription or QueueKind.ShareGroup => false,
+    };
 
     /// <summary>Applies the limits and expiry that are due, and is a use. Null if the queue is deleted.</summary>
     /// <exception cref="ReplyException">The queue is unavailable.</exception>
@@ -90,7 +94,7 @@ internal sealed class QueueDirectory(
     /// <summary>Spares the messages that consumers hold. Returns how many it removed.</summary>
     public async Task<long> PurgeAsync(CallContext call, Destination queue)
     {
-        string id = queue.Owner is null ? queue.Name : TransientIds.Of(queue.Id);
+        string id = queue.Kind.IsInMemory ? TransientIds.Of(queue.Id) : queue.Name;
         try
         {
             return (await admin.RunAsync(call, QueueOperations.Purge, new(id))).Purged;
@@ -107,7 +111,7 @@ internal sealed class QueueDirectory(
     /// </summary>
     public async Task ExpireWhenAbandonedAsync(QueueDeclaration queue)
     {
-        if (Image.FindTopic(queue.Id) is null || RuleResolver.For(Image, queue).ExpiresMs is not null)
+        if (Image.FindQueue(queue.Id) is not { Rules.ExpiresMs: null })
             return;
         ConfigChange expiry = new(QueueConfigs.UnusedExpiryMs, ConfigOperation.Set, AbandonedExpiryMs);
         ConfigResource change = new(ConfigResource.Topic, queue.Topic, ReplacesAll: false, [expiry]);

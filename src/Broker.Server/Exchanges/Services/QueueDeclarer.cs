@@ -33,9 +33,9 @@ internal sealed class QueueDeclarer(
         };
         for (int attempt = 0; attempt < MaxAttempts; attempt++)
         {
-            if (log.Image.FindDeclaration(host, wanted.Name) is not { } current)
+            if (log.Image.FindQueue(host, wanted.Name) is not { Address: { } current })
             {
-                QueueDeclaration queue = Prepare(call, wanted, spec.IsTransient, connection);
+                QueueDeclaration queue = Prepare(call, wanted, spec.IsInMemory, connection);
                 if (await TryCreateAsync(call, queue, validateOnly) is { } created)
                     return (created, true);
                 continue;
@@ -57,13 +57,13 @@ internal sealed class QueueDeclarer(
 
     /// <inheritdoc cref="IReplicatedQueues.DeleteAsync"/>
     public Task DeleteAsync(CallContext call, QueueDeclaration queue, bool ifEmpty, Func<Task>? confirm = null) =>
-        queue.IsTransient
+        queue.Kind.IsInMemory
             ? log.ChangeAsync(call, new DeclarationRemoved(queue))
             : replicated.DeleteAsync(call, queue, ifEmpty, confirm);
 
     public void Touch(QueueDeclaration queue)
     {
-        if (!queue.IsTransient)
+        if (!queue.Kind.IsInMemory)
             replicated.Touch(queue);
     }
 
@@ -94,12 +94,12 @@ internal sealed class QueueDeclarer(
                 ? $"{queue} ended with its broker, and declaring it needs the metadata quorum; start the stopped voters"
                 : $"{queue} is being deleted, or its broker is unreachable; try again");
 
-        bool Exists(ClusterImage image) => image.FindDeclaration(queue.VirtualHost, queue.Name)?.Id == queue.Id;
+        bool Exists(ClusterImage image) => image.FindQueueId(queue.VirtualHost, queue.Name) == queue.Id;
 
-        bool IsEnding(ClusterImage image) => queue.IsTransient
+        bool IsEnding(ClusterImage image) => queue.Kind.IsInMemory
             ? IsLost(queue) || (queue.Owner != cluster.Self
                 && (!cluster.IsAlive(queue.Owner) || cluster.IsUnreachable(queue.Owner)))
-            : image.QueueDeletions.GetValueOrDefault(queue.Topic)?.Topic == queue.Id;
+            : image.QueueOf(queue).State.IsDeleting;
     }
 
     /// <summary>With ACLs, the name grants access, so it must not come from the seeded source.</summary>
@@ -118,22 +118,22 @@ internal sealed class QueueDeclarer(
             Process = isTransient ? process : default,
             Connection = connection,
             Principal = TopicService.ChargedPrincipal(call),
-            Creator = wanted.Settings.DeadLetterExchange is null ? "" : DeadLetterOwner.Encode(call),
         };
         access.RequireQueue(call, AclOperation.Create, queue);
         ReplyException.ThrowIfInvalid(DeclarationRules.Check(queue));
-        access.RequireDeadLetters(call, log.Image, queue);
-        return queue;
+        QueueImage drafted = log.Image.QueueOf(queue);
+        access.RequireDeadLetters(call, log.Image, drafted);
+        return drafted.DeadLetterExchange is null ? queue : queue with { Creator = DeadLetterOwner.Encode(call) };
     }
 
     private async Task<QueueDeclaration?> TryCreateAsync(CallContext call, QueueDeclaration queue, bool validateOnly)
     {
         try
         {
-            await (queue.IsTransient
+            await (queue.Kind.IsInMemory
                 ? log.ChangeAsync(call, queue, validateOnly)
                 : replicated.CreateAsync(call, queue, validateOnly));
-            return validateOnly ? queue : log.Image.Topology.FindQueue(queue.Id);
+            return validateOnly ? queue : log.Image.FindQueue(queue.Id)?.Declaration;
         }
         catch (ReplyException taken) when (taken.KafkaCode == ErrorCode.TopicAlreadyExists)
         {

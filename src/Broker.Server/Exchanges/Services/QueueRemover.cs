@@ -34,8 +34,8 @@ internal sealed class QueueRemover(
         () => FindStuck().Length is > 0 and int count
             ? $"{count} exclusive or auto-delete queue(s) cannot be deleted; restart stopped brokers"
             : null,
-        (image, _) => FindStuck().Select(id => image.Topology.FindQueue(id)).OfType<QueueDeclaration>()
-            .Select(queue => new Affected(Affected.Queue, queue.Topic)));
+        (image, _) => FindStuck().Select(id => image.FindQueue(id)).OfType<QueueImage>()
+            .Select(queue => new Affected(Affected.Queue, queue.Name)));
 
     public long OpenConnection()
     {
@@ -48,9 +48,9 @@ internal sealed class QueueRemover(
 
     public int CountQueuesOf(long connection)
     {
-        ExchangeTopology topology = log.Image.Topology;
+        ClusterImage image = log.Image;
         lock (_gate)
-            return _owned.GetValueOrDefault(connection)?.Count(each => topology.FindQueue(each.Id) is not null) ?? 0;
+            return _owned.GetValueOrDefault(connection)?.Count(each => image.FindQueue(each.Id) is not null) ?? 0;
     }
 
     public Task CloseConnectionAsync(long connection)
@@ -106,7 +106,7 @@ internal sealed class QueueRemover(
             lock (_gate)
             {
                 if (_owned.TryGetValue(queue.Connection, out owned) && owned.Count == owned.Capacity)
-                    owned.RemoveAll(each => image.Topology.FindQueue(each.Id) is null);
+                    owned.RemoveAll(each => image.FindQueue(each.Id) is null);
                 owned?.Add(queue);
             }
 
@@ -149,7 +149,7 @@ internal sealed class QueueRemover(
     {
         try
         {
-            await (queue.IsTransient
+            await (queue.Kind.IsInMemory
                 ? log.ChangeAsync(self, new DeclarationRemoved(queue))
                 : replicated.AutoDeleteAsync(self, queue, since));
             return true;

@@ -10,5 +10,5 @@ internal sealed record QueueSpec(
     /// <summary>Only an admin operation sets it.</summary>
     public FieldTable Policy { get; init; }
 
-    public bool IsTransient => IsExclusive || (!IsDurable && (IsAutoDelete || Name == ""));
+    public bool IsInMemory => IsExclusive || (!IsDurable && (IsAutoDelete || Name == ""));
 }

@@ -23,7 +23,7 @@ internal sealed class TopologyAccess(Authorizer authorizer)
     public static Resource ResourceOf(QueueDeclaration queue, AclResourceType type = AclResourceType.Topic) =>
         new(type, queue.Topic)
         {
-            Declared = queue.IsNative ? default : (queue.VirtualHost, DelayQueues.TopicStemOf(queue)),
+            Declared = queue.Kind.IsDeclared ? (queue.VirtualHost, DelayQueues.TopicStemOf(queue)) : default,
         };
 
     public static CallContext AuthorOf(PolicyDeclaration policy) => DeadLetterOwner.Decode(policy.Creator);
@@ -88,7 +88,7 @@ internal sealed class TopologyAccess(Authorizer authorizer)
         if (!authorizer.IsEnabled || IsGranted(call, operation, queue))
             return;
         (ErrorCode, string?)? denial = Denial(call, operation, ResourceOf(queue));
-        if (operation == AclOperation.Read && !queue.IsTransient && !queue.Id.IsEmpty)
+        if (operation == AclOperation.Read && !queue.Kind.IsInMemory && !queue.Id.IsEmpty)
             denial ??= Denial(call, operation, ResourceOf(queue, AclResourceType.Group));
         if (denial is { } found)
             throw Refuse(call, operation, $"{queue}", found);
@@ -99,13 +99,14 @@ internal sealed class TopologyAccess(Authorizer authorizer)
         authorizer.Allows(call, AclOperation.Read, ResourceOf(queue)) || IsGranted(call, AclOperation.Read, queue);
 
     /// <summary>A policy outlasts its author's permissions, but its dead letters do not pass a later denial.</summary>
-    public void RequireNoDenial(in CallContext author, QueueDeclaration queue)
+    public void RequireNoDenial(in CallContext author, QueueImage source)
     {
+        QueueDeclaration queue = source.Declaration!;
         if (authorizer.Allows(author, AclOperation.Alter, Resource.Cluster))
             return;
         if (authorizer.HasDenyAcl(author, AclOperation.Read, ResourceOf(queue)))
             RequireQueue(author, AclOperation.Read, queue);
-        if (queue.Settings.DeadLetterExchange is [_, ..] exchange
+        if (source.DeadLetterExchange is [_, ..] exchange
             && authorizer.HasDenyAcl(author, AclOperation.Write, ResourceOf(queue.VirtualHost, exchange)))
         {
             RequireExchange(author, AclOperation.Write, queue.VirtualHost, exchange);
@@ -113,11 +114,11 @@ internal sealed class TopologyAccess(Authorizer authorizer)
     }
 
     /// <summary>A dead-letter exchange reads the queue, and publishes on the caller's behalf.</summary>
-    public void RequireDeadLetters(in CallContext call, ClusterImage image, QueueDeclaration queue)
+    public void RequireDeadLetters(in CallContext call, ClusterImage image, QueueImage source)
     {
         // The author of a policy was authorized for the whole virtual host. A delay queue belongs to its exchange.
-        if (queue is not { VirtualHost: var host, Settings.DeadLetterExchange: { } exchange, DeadLetterPolicy: null }
-            || queue.HoldsDelays)
+        if (source.Declaration is not { VirtualHost: var host, DeadLetterPolicy: null } queue
+            || source.DeadLetterExchange is not { } exchange || source.Kind.RoutesWhenDue)
         {
             return;
         }
@@ -125,8 +126,8 @@ internal sealed class TopologyAccess(Authorizer authorizer)
         RequireQueue(call, AclOperation.Read, queue);
         if (exchange != "")
             RequireExchange(call, AclOperation.Write, host, exchange);
-        else if (queue.Settings.DeadLetterRoutingKey is { } key)
-            RequireQueue(call, AclOperation.Write, image.FindDeclaration(host, key) ?? Absent(host, key));
+        else if (source.Rules.DeadLetterRoutingKey is { } key)
+            RequireQueue(call, AclOperation.Write, image.FindQueue(host, key)?.Address ?? Absent(host, key));
     }
 
     public void Require(in CallContext call, AclOperation operation, Resource resource)
@@ -140,17 +141,14 @@ internal sealed class TopologyAccess(Authorizer authorizer)
     {
         foreach (RouteTarget target in authorizer.IsEnabled ? targets : [])
         {
-            if (target.IsByName)
-                RequireQueue(call, AclOperation.Write, target.Queue ?? Native(target.Topic!));
+            if (target is { IsByName: true, Queue: { } queue })
+                RequireQueue(call, AclOperation.Write, queue);
+            else if (target.IsByName && Denial(call, AclOperation.Write, Resource.Topic(target.Topic!.Name)) is { } no)
+                throw Refuse(call, AclOperation.Write, TopologyNames.OfQueue(host, NameOf(target.Topic.Name)), no);
         }
 
-        QueueDeclaration Native(TopicImage topic) =>
-            new(host, topic.Name[(GeneratedTopics.IsTemporary(topic.Name) ? 0 : TopologyNames.PrefixOf(host).Length)..])
-            {
-                Id = topic.Id,
-                Topic = topic.Name,
-                IsNative = true,
-            };
+        string NameOf(string topic) =>
+            GeneratedTopics.IsTemporary(topic) ? topic : topic[TopologyNames.PrefixOf(host).Length..];
     }
 
     private static ReplyException Refuse(
@@ -180,7 +178,7 @@ internal sealed class TopologyAccess(Authorizer authorizer)
     /// </summary>
     private bool IsGranted(in CallContext call, AclOperation operation, QueueDeclaration queue) =>
         queue.Name.StartsWith(TopologyNames.GeneratedPrefix, StringComparison.Ordinal)
-        && (queue.Id.IsEmpty || (queue.IsTransient && (operation is AclOperation.Write or AclOperation.Describe
+        && (queue.Id.IsEmpty || (queue.Kind.IsInMemory && (operation is AclOperation.Write or AclOperation.Describe
             || (queue.Principal ?? $"{Principal.Anonymous}") == $"{call.Principal}")))
         && (AllowsAny(call, AclOperation.Read, queue.VirtualHost)
             || AllowsAny(call, AclOperation.Write, queue.VirtualHost));

@@ -1,5 +1,7 @@
+using Broker.Metadata;
 using Broker.Metadata.Exchanges;
 using Broker.Metadata.Fields;
+using Broker.Model;
 using Broker.Server.Queues.DeadLetters;
 using Broker.Server.Security;
 
@@ -48,27 +50,28 @@ internal sealed class TopologyService(
     /// The queue's creator may not write to the exchange, or to a queue that the default exchange selects.
     /// </exception>
     public RouteTarget[] RouteDeadLetter(
-        QueueDeclaration queue, string routingKey, FieldTable headers, IRoutedProperties? properties = null)
+        QueueImage queue, string routingKey, FieldTable headers, IRoutedProperties? properties = null)
     {
-        (string host, string exchange) = (queue.VirtualHost, queue.Settings.DeadLetterExchange!);
+        QueueDeclaration declared = queue.Declaration!;
+        (string host, string exchange) = (declared.VirtualHost, queue.DeadLetterExchange!);
         RouteMatcher matcher = new();
         RouteTarget[] targets = TopologySession.WithoutNamedDelayQueues(
             matcher.Match(log.Routes, host, exchange, routingKey, headers, properties));
         TopologySession.RequireDelayQueue(matcher);
 
         // A queue from before logins were required keeps the destination that its arguments name.
-        if (access.IsEnabled && DeadLetterOwner.Decode(queue.DeadLetterCreator) is var user
+        if (access.IsEnabled && DeadLetterOwner.Decode(declared.DeadLetterCreator) is var user
             && user.Principal != Principal.Anonymous)
         {
             access.RequireDeadLetters(user, log.Image, queue);
-            if (queue.DeadLetterPolicy is not null)
+            if (declared.DeadLetterPolicy is not null)
                 access.RequireNoDenial(user, queue);
         }
 
-        QueueDeclaration? named =
-            exchange == "" && queue.Settings.DeadLetterRoutingKey is { } key ? log.Image.FindDeclaration(host, key) : null;
-        if (Array.FindAll(targets, each => each.IsByName && each.Id != named?.Id) is [_, ..] others)
-            access.RequireTargets(DeadLetterOwner.Decode(queue.DeadLetterCreator), host, others);
+        TopicId? named =
+            exchange == "" && queue.Rules.DeadLetterRoutingKey is { } key ? log.Image.FindQueueId(host, key) : null;
+        if (Array.FindAll(targets, each => each.IsByName && each.Id != named) is [_, ..] others)
+            access.RequireTargets(DeadLetterOwner.Decode(declared.DeadLetterCreator), host, others);
         return targets;
     }
 }

@@ -51,9 +51,7 @@ internal sealed class TopologySession(
 
     /// <summary>Only its exchange writes to the queue of a delayed exchange, so its name selects nothing.</summary>
     public static RouteTarget[] WithoutNamedDelayQueues(RouteTarget[] targets) =>
-        Array.Exists(targets, static each => each is { IsByName: true, Queue.HoldsDelays: true })
-            ? Array.FindAll(targets, static each => each is not { IsByName: true, Queue.HoldsDelays: true })
-            : targets;
+        Array.Exists(targets, NamesDelays) ? Array.FindAll(targets, static each => !NamesDelays(each)) : targets;
 
     /// <summary>Needs no permission, because the cluster has only one key, which no client can read.</summary>
     public Task ProvideMessageKeyAsync() =>
@@ -162,7 +160,8 @@ internal sealed class TopologySession(
     public async ValueTask<QueueDeclaration?> TryFindQueueAsync(string name, AclOperation operation)
     {
         if (await LookUpAsync(Strip(name), operation) is not { } queue || queues.IsLost(queue)
-            || (queue.HoldsDelays && operation != AclOperation.Describe) || !await queues.StaysAsync(caller, queue))
+            || (queue.Kind.RoutesWhenDue && operation != AclOperation.Describe)
+            || !await queues.StaysAsync(caller, queue))
         {
             return null;
         }
@@ -207,6 +206,9 @@ internal sealed class TopologySession(
     private static string Strip(string name) =>
         name.Replace("\n", "", StringComparison.Ordinal).Replace("\r", "", StringComparison.Ordinal);
 
+    private static bool NamesDelays(RouteTarget target) =>
+        target is { IsByName: true, Queue: { } queue } && queue.Kind.RoutesWhenDue;
+
     private static ReplyException Refused(string text) => new(ReplyCode.AccessRefused, text);
 
     private static void RequireUnreserved(string kind, string name)
@@ -237,9 +239,9 @@ internal sealed class TopologySession(
     public async ValueTask<QueueDeclaration?> LookUpAsync(string name, AclOperation operation)
     {
         await RefreshAsync();
-        if (log.Image.FindDeclaration(host, name) is null)
+        if (log.Image.FindQueueId(host, name) is null)
             await log.CatchUpAsync(caller);
-        QueueDeclaration? queue = log.Image.FindDeclaration(host, name);
+        QueueDeclaration? queue = log.Image.FindQueue(host, name)?.Address;
         Authorize(queue ?? TopologyAccess.Absent(host, name), operation);
         return queue;
     }
@@ -272,7 +274,7 @@ internal sealed class TopologySession(
         if (log.Image.FindTopic(name) is null)
             await log.CatchUpAsync(caller);
         TopicId id = log.Image.FindTopic(name)?.Id ?? TopicId.Empty;
-        return isBound && log.Image.Topology.FindQueue(id) is { HoldsDelays: true }
+        return isBound && log.Image.FindQueue(id) is { } queue && queue.Kind.RoutesWhenDue
             ? throw Refused($"cannot bind to topic '{name}', which holds the messages of a delayed exchange")
             : id;
     }
@@ -283,7 +285,7 @@ internal sealed class TopologySession(
             throw Refused("cannot bind or unbind to a volatile (direct reply-to) queue");
         if (await LookUpAsync(binding.Destination, AclOperation.Write) is not { } queue)
             return TopicId.Empty;
-        if (isBound && queue.HoldsDelays)
+        if (isBound && queue.Kind.RoutesWhenDue)
             throw new ReplyException(ReplyCode.NotFound, $"no {queue}");
 
         // RabbitMQ reports a missing exchange or binding before the lock.

@@ -1,3 +1,4 @@
+using Broker.Metadata;
 using Broker.Model.Acls;
 using Broker.Model.Quotas;
 using Broker.Protocol;
@@ -88,7 +89,7 @@ internal sealed class Consumer : IDisposable
         _rounds = new(source, client.Guard, OnSettled, OnWorkEnded);
         if (!spec.TakesLocks)
             return;
-        if (spec is { IsPassive: false, Destination.Owner: null })
+        if (!spec.IsPassive && !spec.Destination.Kind.IsInMemory)
             _listing = client.Consumers.List(spec.Group!, client.Protocol, client.Caller, lingers: false);
         _watch = new(
             client, spec, unsettled, () => _outstanding, why => Evict(new(ErrorCode.PolicyViolation, why)));

@@ -1,3 +1,4 @@
+using Broker.Metadata;
 using Broker.Model.Quotas;
 using Broker.Protocol;
 using Broker.Replication;
@@ -123,7 +124,8 @@ internal sealed class LocalTransaction(ClientContext client, ICallerSession owne
             return new(ErrorCode.InvalidRecordState, "A received message was delivered again after a leader change.");
 
         // Releases follow the commit. If a failure prevents that, their messages return all the same.
-        var settled = _receives.FindAll(each => each.Consumer.Spec is { TakesLocks: true, Destination.Owner: null }
+        var settled = _receives.FindAll(each => each.Consumer.Spec is { TakesLocks: true } spec
+            && !spec.Destination.Kind.IsInMemory
             && (each.Delivery.Outcome, IncludesRejections) is (Settlement.Accept, _) or (Settlement.Reject, true));
         if (records.Count + settled.Count > 1)
             return await WriteAtomicallyAsync(records, settled);

@@ -48,7 +48,7 @@ public sealed class TopologySessionTests
             () => Task.FromResult(red.Route("red.x", "blue.q", default)),
             () => Task.FromResult(
                 red.Route("", own.Name, FieldTable.Of(("BCC", FieldValue.OfArray([FieldValue.Of("blue.q")]))))),
-            () => Task.FromResult(cluster[1].Node.Host!.Topology.RouteDeadLetter(own, "blue.q", default)));
+            () => Task.FromResult(RouteDeadLetter(cluster, own, "blue.q")));
         TopologyDefinitions seen = await ListAsync(cluster, "red");
         Assert.Equal(("red.x", own.Name), (Assert.Single(seen.Exchanges).Name, Assert.Single(seen.Queues).Name));
     }
@@ -58,7 +58,6 @@ public sealed class TopologySessionTests
     {
         await using TestCluster cluster = await StartSecuredAsync();
         await using BrokerClient root = await cluster.ConnectAsync(Token);
-        TopologyService service = cluster[1].Node.Host!.Topology;
         TopologySession red = await OpenAsync(cluster, "red");
         TopologySession blue = await OpenAsync(cluster, "blue");
         AclBinding grant = new("User:red", AclOperation.All, AclResourceType.Topic, "exchange:blue.x");
@@ -67,11 +66,11 @@ public sealed class TopologySessionTests
         QueueSpec spec = new("red.q", false, IsExclusive: true, Arguments: Text("x-dead-letter-exchange", "blue.x"));
         QueueDeclaration queue = (await red.DeclareQueueAsync(spec)).Queue;
         await red.BindAsync("blue.x", BindingKind.Queue, "red.q", "", default);
-        Assert.Single(service.RouteDeadLetter(queue, "", default));
+        Assert.Single(RouteDeadLetter(cluster, queue, ""));
 
         await root.Acls.CreateAsync([grant with { Permission = AclPermission.Deny }], Token);
 
-        await DeniedAsync(() => Task.FromResult(service.RouteDeadLetter(queue, "", default)));
+        await DeniedAsync(() => Task.FromResult(RouteDeadLetter(cluster, queue, "")));
         Assert.Single((await ListAsync(cluster, "blue")).Bindings);
         Assert.True(await blue.UnbindAsync("blue.x", BindingKind.Queue, "red.q", "", default));
     }
@@ -176,6 +175,10 @@ public sealed class TopologySessionTests
             new([new("all", "", FieldJson.FromTable(FieldTable.Of(("max-length", FieldValue.Of(length))))!)], []),
             Token);
     }
+
+    private static RouteTarget[] RouteDeadLetter(TestCluster cluster, QueueDeclaration queue, string key) =>
+        cluster[1].Node.Host!.Topology
+            .RouteDeadLetter(cluster[1].Node.Host!.Cluster.Image.QueueOf(queue), key, default);
 
     private static FieldTable Text(string name, string value) => FieldTable.Of((name, FieldValue.Of(value)));
 

@@ -1,4 +1,5 @@
 using System.Text;
+using Broker.Metadata;
 using Broker.Metadata.Exchanges;
 using Broker.Metadata.Fields;
 using Broker.Protocol.Records;
@@ -22,11 +23,11 @@ internal static class DeathHistory
     /// <summary>Returns the message as the queue's dead-letter exchange gets it.</summary>
     /// <param name="cause">A constant of <see cref="ExchangeLetters"/>.</param>
     /// <param name="now">Seconds since 1970.</param>
-    public static BasicMessage Add(BasicMessage message, QueueDeclaration queue, string cause, long now)
+    public static BasicMessage Add(BasicMessage message, QueueImage queue, string cause, long now)
     {
         var properties = BasicProperties.Parse(message.Properties);
         var headers = FieldTable.Of((properties.Headers ?? default).Fields.Where(each => IsKept(each.Name)));
-        (FieldValue name, FieldValue exchange) = (FieldValue.Of(queue.Name), FieldValue.Of(message.Exchange));
+        FieldValue name = FieldValue.Of(queue.Declaration!.Name), exchange = FieldValue.Of(message.Exchange);
         var reason = FieldValue.Of(cause switch
         {
             ExchangeLetters.Overflow => Overflow,
@@ -48,9 +49,9 @@ internal static class DeathHistory
         foreach (string at in prefixes)
             headers = headers.With($"{at}-exchange", exchange).With($"{at}-queue", name).With($"{at}-reason", reason);
 
-        string? key = queue.Settings.DeadLetterRoutingKey;
+        string? key = queue.Rules.DeadLetterRoutingKey;
         properties = properties with { Expiration = null, Headers = key is null ? headers : headers.Without("CC") };
-        return new(queue.Settings.DeadLetterExchange!, key ?? message.RoutingKey, properties.ToBytes(), message.Body)
+        return new(queue.DeadLetterExchange!, key ?? message.RoutingKey, properties.ToBytes(), message.Body)
         {
             HiddenKeys = key is null ? message.HiddenKeys : default,
             IsDeadLetter = true,

@@ -1,4 +1,5 @@
 using System.Text;
+using Broker.Metadata;
 using Broker.Metadata.Exchanges;
 using Broker.Metadata.Fields;
 using Broker.Protocol.Records;
@@ -21,6 +22,9 @@ public sealed class BasicRecordTests
     }.With(BasicField.CorrelationId, [0xff]);
 
     private static readonly BasicMessage Message = new("x", "k", Properties.ToBytes(), "body"u8.ToArray());
+
+    private static QueueImage Queue => ClusterImage.Empty.QueueOf(
+        new("/", "q", Arguments: FieldTable.Of(("x-dead-letter-exchange", FieldValue.Of("")))));
 
     [Fact]
     public void Other_protocols_see_text_headers_and_this_one_the_same_bytes()
@@ -59,14 +63,13 @@ public sealed class BasicRecordTests
     public void Any_envelope_gives_a_message_that_can_be_delivered_and_dead_lettered()
     {
         var random = new Random(1);
-        QueueDeclaration queue = new("/", "q", Arguments: FieldTable.Of(("x-dead-letter-exchange", FieldValue.Of(""))));
         for (int i = 0; i < 5000; i++)
         {
             byte[] envelope = BasicRecord.Write(Message, Properties).Headers![^1].Value!;
             envelope[random.Next(envelope.Length)] = (byte)random.Next(256);
             int length = i % 4 == 0 ? random.Next(envelope.Length) : envelope.Length;
             BasicMessage read = Read([new(BasicRecord.Envelope, envelope[..length])]);
-            BasicMessage dead = DeathHistory.Add(read, queue, "expired", 1);
+            BasicMessage dead = DeathHistory.Add(read, Queue, "expired", 1);
             OutgoingRecord letter = BasicRecord.Write(dead, BasicProperties.Parse(dead.Properties));
             Assert.True(Read([.. letter.Headers!]).IsDeadLetter);
         }
@@ -77,8 +80,7 @@ public sealed class BasicRecordTests
     [InlineData("expired", false)]
     public void Only_a_history_that_ends_with_a_rejection_cannot_start_a_cycle(string reason, bool isHarmless)
     {
-        QueueDeclaration queue = new("/", "q", Arguments: FieldTable.Of(("x-dead-letter-exchange", FieldValue.Of(""))));
-        var headers = BasicProperties.Parse(DeathHistory.Add(Message, queue, reason, 1).Properties).Headers!.Value;
+        var headers = BasicProperties.Parse(DeathHistory.Add(Message, Queue, reason, 1).Properties).Headers!.Value;
 
         Assert.Equal(isHarmless, DeathHistory.EndsWithRejection(headers));
         Assert.Equal(!isHarmless, DeathHistory.IsCycle(headers, "q"));
