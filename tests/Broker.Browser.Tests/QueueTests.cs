@@ -100,7 +100,8 @@ public sealed class QueueTests(ConsoleFixture fixture) : ConsoleTest(fixture)
         await Button("Create").ClickAsync();
         await Link("Policies").ClickAsync();
         ILocator values = Rows.Locator("td:nth-child(2)");
-        await Expect(values).ToHaveTextAsync(["1,000", "Drop the oldest", "90m", "7d", "On", "Off", "Off"]);
+        await Expect(values).ToHaveTextAsync(
+            ["1,000", "Drop the oldest", "90m", "7d", "On", "30m for AMQP 0-9-1", "Off"]);
         await ScreenshotAsync("policies");
 
         await Button("Edit policies").ClickAsync();

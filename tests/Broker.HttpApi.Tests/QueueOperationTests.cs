@@ -103,7 +103,7 @@ public sealed class QueueOperationTests(ApiCluster cluster)
             expected with
             {
                 MaxLength = null,
-                ConsumerTimeoutMs = null,
+                ConsumerTimeoutMs = 0,
                 SingleActiveConsumer = false,
                 UnusedExpiryMs = null,
             },

@@ -35,7 +35,10 @@ public sealed record QueueSettings
     /// <summary>Only one consumer receives jobs. Another takes over when it leaves.</summary>
     public bool SingleActiveConsumer { get; init; }
 
-    /// <summary>An AMQP receiver is detached if its oldest job stays unsettled this long. Null for never.</summary>
+    /// <summary>
+    /// A consumer loses its jobs if its oldest one stays unsettled this long. Zero or infinite for never. Null for 30
+    /// minutes over AMQP 0-9-1, and otherwise never.
+    /// </summary>
     public TimeSpan? ConsumerTimeout { get; init; }
 
     /// <summary>Later jobs pass an ungrouped one that backs off, even with a single AMQP receiver.</summary>
@@ -94,7 +97,7 @@ public sealed record QueueSettings
         Overflow = Overflow == QueueOverflow.DropOldest ? QueuePolicies.DropOldest : null,
         UnusedExpiryMs = Milliseconds(UnusedExpiry),
         SingleActiveConsumer = SingleActiveConsumer ? true : null,
-        ConsumerTimeoutMs = Milliseconds(ConsumerTimeout),
+        ConsumerTimeoutMs = ConsumerTimeout is null ? null : Milliseconds(ConsumerTimeout) ?? 0,
         RetryOvertaking = RetryOvertaking ? true : null,
     };
 

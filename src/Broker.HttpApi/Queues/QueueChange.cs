@@ -27,7 +27,7 @@ internal record QueueChange
     [Description("Only one consumer receives, while the others stand by.")]
     public bool? SingleActiveConsumer { get; init; }
 
-    [Description("How long an AMQP receiver may leave its oldest job unsettled; 0 for no limit.")]
+    [Description("How long a consumer may leave its oldest job unsettled; 0 for no limit, -1 for the default.")]
     public long? ConsumerTimeoutMs { get; init; }
 
     [Description("Later jobs pass an ungrouped one that backs off, even with a single AMQP receiver.")]

@@ -38,6 +38,9 @@ internal static class ShareConfigTable
 
     internal const long MaxDeduplicationWindowMs = 7 * 86_400_000;
 
+    /// <summary>As in RabbitMQ. JMS programs expect no limit, so other protocols have none unless one is set.</summary>
+    public const int DefaultConsumerTimeoutMs = 1_800_000;
+
     private const string ByDuration = "by_duration:";
 
     public static readonly ImmutableArray<TopicConfigDefinition> All =
@@ -65,7 +68,9 @@ internal static class ShareConfigTable
             "latest, earliest, or by_duration: and an ISO 8601 duration in days or less, such as by_duration:PT1H",
             text => text is "latest" or "earliest" || ResetDurationOf(text) is not null,
             "Where the group starts in a partition for which it has no delivery state.").Discards,
-        Whole(ConsumerTimeoutMs, 0, 0, int.MaxValue, "A consumer's time to settle its oldest job; 0: no limit.").Keeps,
+        Whole(
+            ConsumerTimeoutMs, DefaultConsumerTimeoutMs, 0, int.MaxValue,
+            "A consumer's time to settle its oldest job; 0: no limit. The default applies only to AMQP 0-9-1.").Keeps,
         Whole(
             DeduplicationWindowMs, 0, 0, MaxDeduplicationWindowMs,
             "A record is dropped if an earlier one within this time has its message id; 0: never.").Discards,

@@ -82,8 +82,8 @@ internal sealed record QueueRules
 
     public bool RenewEnabled { get; init; } = true;
 
-    /// <summary>How long a consumer with session locks may take to settle its oldest record. Zero: no limit.</summary>
-    public TimeSpan ConsumerTimeout { get; init; }
+    /// <summary>A consumer's time to settle its oldest record. Zero: no limit. Null: its protocol's default.</summary>
+    public TimeSpan? ConsumerTimeout { get; init; }
 
     public bool ReadCommitted { get; init; }
 

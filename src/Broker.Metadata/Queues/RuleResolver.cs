@@ -116,7 +116,7 @@ internal sealed class RuleResolver
             DeduplicationWindowMs = Limit(DeduplicationWindowMs) ?? 0,
             OvertakesRetries = Text(RetryOvertaking) == "true",
             HasSingleActiveConsumer = Text(SingleActiveConsumer) == "true",
-            ConsumerTimeout = Time(ConsumerTimeoutMs) ?? TimeSpan.Zero,
+            ConsumerTimeout = Time(ConsumerTimeoutMs),
             RenewEnabled = Text(RenewEnable) != "false",
             ReadCommitted = Text(IsolationLevel) == "read_committed",
             OffsetReset = reset switch

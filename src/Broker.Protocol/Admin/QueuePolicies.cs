@@ -37,7 +37,10 @@ internal sealed record QueuePolicies
     /// <summary>Whether only one consumer receives, while the others stand by.</summary>
     public bool? SingleActiveConsumer { get; init; }
 
-    /// <summary>How long an AMQP receiver may leave its oldest job unsettled; 0 for no limit.</summary>
+    /// <summary>
+    /// How long a consumer may leave its oldest job unsettled; 0 for no limit. A change to -1 restores the default,
+    /// which a description shows as null: 30 minutes for AMQP 0-9-1, and otherwise no limit.
+    /// </summary>
     public long? ConsumerTimeoutMs { get; init; }
 
     /// <summary>Whether later jobs pass an ungrouped one that backs off, even with a single AMQP receiver.</summary>
@@ -57,7 +60,7 @@ internal sealed record QueuePolicies
         Add(OverflowConfig, Overflow, off: null);
         Add(ExpiryConfig, Text(UnusedExpiryMs), off: "0");
         Add(SingleConsumerConfig, Flag(SingleActiveConsumer), off: "false");
-        Add(TimeoutConfig, Text(ConsumerTimeoutMs), off: "0");
+        Add(TimeoutConfig, Text(ConsumerTimeoutMs), off: "-1");
         Add(OvertakingConfig, Flag(RetryOvertaking), off: "false");
         return all;
 

@@ -1,3 +1,4 @@
+using Broker.Metadata;
 using Broker.Replication;
 using Broker.Server.Network.Tunnels;
 using Broker.Server.Queues.Messaging;
@@ -72,10 +73,7 @@ internal static class NodeRouting
     public static ConsumerRegistry StartConsumers(NodeServices services, PeerMesh mesh)
     {
         var peers = new ConsumerPeers(mesh, services.Cluster);
-        var stalls = new StalledConsumers(
-            services.Time,
-            group => services.Options.Groups.Share.For(group, services.Cluster.Image).ConsumerTimeout,
-            services.QueueService.Renewals);
+        var stalls = new StalledConsumers(services.Time, TimeoutOf, services.QueueService.Renewals);
         stalls.Register(services.Health);
         var consumers = new ConsumerRegistry(services.Cluster.Self, peers, stalls, services.Time, services.Ids)
         {
@@ -84,5 +82,9 @@ internal static class NodeRouting
         };
         peers.Serve(consumers);
         return consumers;
+
+        TimeSpan? TimeoutOf(ConsumerSpec consumer) => (consumer.Destination.Kind.IsInMemory
+            ? services.Cluster.Image.FindQueue(consumer.Destination.Id)
+            : services.Cluster.Image.GroupOf(consumer.Group!))?.Rules.ConsumerTimeout;
     }
 }

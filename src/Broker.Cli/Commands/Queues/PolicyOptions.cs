@@ -69,7 +69,9 @@ internal sealed class PolicyOptions
             policies?.MaxLength is { } length ? $"max length {length} per partition ({policies.Overflow})" : null,
             Duration("unused expiry", policies?.UnusedExpiryMs),
             policies?.SingleActiveConsumer == true ? "single active consumer" : null,
-            Duration("consumer timeout", policies?.ConsumerTimeoutMs),
+            policies?.ConsumerTimeoutMs == 0
+                ? "no consumer timeout"
+                : Duration("consumer timeout", policies?.ConsumerTimeoutMs),
             policies?.RetryOvertaking == true ? "retry overtaking" : null,
         ];
         if (string.Join(", ", parts.OfType<string>()) is [_, ..] text)

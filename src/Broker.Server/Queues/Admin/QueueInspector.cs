@@ -77,7 +77,7 @@ internal sealed class QueueInspector(
                 : QueuePolicies.Reject,
             UnusedExpiryMs = config.ExpiresMs,
             SingleActiveConsumer = config.HasSingleActiveConsumer,
-            ConsumerTimeoutMs = (long)config.ConsumerTimeout.TotalMilliseconds is > 0 and long ms ? ms : null,
+            ConsumerTimeoutMs = (long?)config.ConsumerTimeout?.TotalMilliseconds,
             RetryOvertaking = config.OvertakesRetries,
         };
     }

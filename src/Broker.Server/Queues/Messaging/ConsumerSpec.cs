@@ -30,8 +30,8 @@ internal sealed record ConsumerSpec(Destination Destination, string? Group)
     /// <summary>It counts as a consumer after a change of leader or lane, even while it has no credit.</summary>
     public bool StaysAttached { get; init; }
 
-    /// <summary>Replaces the group's consumer timeout, for a transient queue. Zero is no limit.</summary>
-    public TimeSpan? Timeout { get; init; }
+    /// <summary>The consumer timeout if the queue's rules have none. Zero is no limit.</summary>
+    public TimeSpan DefaultTimeout { get; init; }
 
     public bool TakesLocks => Group is not null && !Browses;
 }

@@ -41,7 +41,7 @@ internal sealed class StallWatch(
         try
         {
             string? reason = null;
-            while (oldest.IsOutstanding && (reason = stalls.Check(stall, outstanding(), spec.Timeout)) is null)
+            while (oldest.IsOutstanding && (reason = stalls.Check(stall, outstanding(), spec)) is null)
                 await Task.Delay(Tick, client.Time);
             return reason;
         }

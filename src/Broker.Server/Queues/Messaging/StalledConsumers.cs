@@ -14,10 +14,10 @@ internal sealed record StallReport(int Consumers, long Jobs, StalledConsumer[] L
 internal sealed record StalledConsumer(string Group, string ClientId, string Host, int Jobs, long HeldMs);
 
 /// <summary>How long each of this broker's consumers has left its oldest message unsettled. Thread-safe.</summary>
-/// <param name="timeoutOf">Returns a group's consumer timeout, or zero for none.</param>
+/// <param name="timeoutOf">Returns the timeout in the current rules of a consumer's queue, if they have one.</param>
 /// <param name="renewals">Adds the consumers that renew timed locks in the partitions that this broker leads.</param>
 internal sealed class StalledConsumers(
-    TimeProvider time, Func<string, TimeSpan> timeoutOf, RenewalWatch? renewals = null)
+    TimeProvider time, Func<ConsumerSpec, TimeSpan?> timeoutOf, RenewalWatch? renewals = null)
 {
     public const string Condition = "queue_consumer_stalled";
 
@@ -54,10 +54,9 @@ internal sealed class StalledConsumers(
     }
 
     /// <summary>Notes how many jobs the consumer holds. Returns why it must be evicted, or null.</summary>
-    /// <param name="own">Replaces the timeout of the group.</param>
-    public string? Check(Stall stall, int jobs, TimeSpan? own = null)
+    public string? Check(Stall stall, int jobs, ConsumerSpec consumer)
     {
-        TimeSpan timeout = own ?? timeoutOf(stall.Group);
+        TimeSpan timeout = timeoutOf(consumer) ?? consumer.DefaultTimeout;
         lock (_stalls)
         {
             (stall.Jobs, stall.Timeout) = (jobs, timeout);
@@ -67,7 +66,7 @@ internal sealed class StalledConsumers(
 
         return timeout > TimeSpan.Zero && time.GetElapsedTime(stall.Since) >= timeout
             ? $"The consumer did not settle its oldest message within {(long)timeout.TotalMilliseconds} ms. Open a new "
-                + "consumer, and raise share.consumer.timeout.ms if jobs take that long."
+                + "consumer, and raise share.consumer.timeout.ms or the policy consumer-timeout if jobs take that long."
             : null;
     }
 

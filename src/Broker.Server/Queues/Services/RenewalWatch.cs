@@ -32,7 +32,7 @@ internal sealed class RenewalWatch(ShareReplicas replicas)
             if (share.Uptime - members.SweptAt >= SweepMs)
                 members.Sweep(machine.Locks, share.Uptime);
 
-            long timeoutMs = (long)machine.Config.ConsumerTimeout.TotalMilliseconds;
+            long timeoutMs = (long)(machine.Config.ConsumerTimeout?.TotalMilliseconds ?? 0);
             if (timeoutMs == 0 || share.Uptime - watch.Since < timeoutMs)
                 return null;
             share.Acknowledge(member, watch.Releases(machine.Locks));

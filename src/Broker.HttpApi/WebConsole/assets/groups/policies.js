@@ -27,6 +27,14 @@ const DURATION = {
     field: (label, name, value) => durationInput(label, name, { value, placeholder: "Off; 30s, 5m, 7d…" }),
 };
 
+/** An empty value is the default, and 0 is off. @type {Kind} */
+const TIMEOUT = {
+    text: ms => ms === 0 ? "0" : DURATION.text(ms),
+    parse: (text, label) => optionalDuration(text, label) ?? -1,
+    show: ms => ms == null ? "30m for AMQP 0-9-1" : DURATION.show(ms || null),
+    field: (label, name, value) => durationInput(label, name, { value, placeholder: "Default; 5m, 2h, or 0 for off" }),
+};
+
 /** @type {Kind} */
 const LIMIT = {
     text: jobs => `${jobs ?? ""}`,
@@ -69,7 +77,7 @@ const POLICIES = [
         effect: "One consumer receives, and the others stand by.",
     },
     {
-        name: "consumerTimeoutMs", label: "Consumer timeout", kind: DURATION,
+        name: "consumerTimeoutMs", label: "Consumer timeout", kind: TIMEOUT,
         effect: "An AMQP receiver loses its jobs if it leaves its oldest one unsettled for this long.",
     },
     {
