@@ -139,8 +139,8 @@ internal abstract class Link(Session session, Attach request)
                 $"'{address}' holds the waiting messages of a delayed exchange, and is not an address.");
         }
 
-        bool isQueue = found.Kind.OwnsMessages;
-        return wantsQueue != !isQueue || (found.Kind.IsDeadLetterTopic && operation == AclOperation.Read)
+        bool isQueue = found.Kind.OwnsRecords;
+        return wantsQueue != !isQueue || (found.Kind.HoldsDeadLetters && operation == AclOperation.Read)
             ? new Routed<Destination>(found, null)
             : new RouteError(
                 ErrorCode.InconsistentTopicId,

@@ -5,6 +5,7 @@ using Broker.Amqp.Wire;
 using Broker.Metadata;
 using Broker.Model.Acls;
 using Broker.Server.Exchanges.Messaging;
+using Broker.Server.Exchanges.Services;
 using Broker.Server.Queues.Messaging;
 using Broker.Server.Routing;
 using Microsoft.Azure.Amqp;
@@ -164,7 +165,7 @@ internal sealed class OutgoingLink(Session session, Attach request) : Link(sessi
             : declared is not null ? declared.Destination
             : address != "" ? await ResolveAsync(node, AclOperation.Read)
             : throw new AmqpFault(AmqpFault.InvalidField, "A receiver needs the address of a queue or topic.");
-        bool isQueue = destination.Kind.OwnsMessages || (node.IsQueue ?? TakesDeadLetters(destination, source));
+        bool isQueue = destination.Kind.OwnsRecords || (node.IsQueue ?? TakesDeadLetters(destination, source));
         ConsumerSpec spec = isQueue ? QueueSpec(destination, source) : await SubscribeAsync(destination, source);
         spec = spec with { AutoAccepts = _presettles, IsExclusive = Has(source.Capabilities, "exclusive") };
         if (spec is { IsExclusive: true, TakesLocks: false })
@@ -259,7 +260,7 @@ internal sealed class OutgoingLink(Session session, Attach request) : Link(sessi
     }
 
     /// <summary>Read on a dead-letter topic alone is enough to subscribe to it.</summary>
-    private bool TakesDeadLetters(Destination topic, Source source) => topic.Kind.IsDeadLetterTopic
+    private bool TakesDeadLetters(Destination topic, Source source) => topic.Kind.HoldsDeadLetters
         && source.Durable is null or 0 && !Has(source.Capabilities, "shared")
         && Caller.AuthorizeGroup(topic.Name) is null;
 

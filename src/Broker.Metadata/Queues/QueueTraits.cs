@@ -39,20 +39,6 @@ internal static class QueueTraits
             Native or Declared or Temporary or Delay or DeadLetters or Subscription or ShareGroup => false,
         };
 
-        /// <summary>Whether clients address it as a queue: its messages belong to it, in either store.</summary>
-        public bool OwnsMessages => kind switch
-        {
-            Native or Declared or Temporary or Delay or Transient or DirectReply => true,
-            DeadLetters or Subscription or ShareGroup => false,
-        };
-
-        /// <summary>Whether it is an ordinary topic from which clients may also receive as from a queue.</summary>
-        public bool IsDeadLetterTopic => kind switch
-        {
-            DeadLetters => true,
-            Native or Declared or Temporary or Delay or Transient or DirectReply or Subscription or ShareGroup => false,
-        };
-
         /// <summary>Whether it belongs to a virtual host, and so has RabbitMQ's names and defaults.</summary>
         public bool IsDeclared => kind switch
         {

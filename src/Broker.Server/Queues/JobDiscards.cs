@@ -48,7 +48,7 @@ internal sealed class JobDiscards(SharePartition share, DeliveryMachine machine,
         yield return _image.FindTopic(share.Store.Id.Topic) is { } topic
             ? Affected.Of(topic, share.Store.Id.Index)
             : new(Affected.Queue, share.Topic);
-        if (!share.IsQueue)
+        if (!share.Kind.OwnsRecords)
             yield return new(Affected.Group, share.Group);
     }
 

@@ -17,9 +17,9 @@ internal sealed record Destination(string Name, TopicId Id, int Partitions, Queu
     /// <summary>The broker that has the queue in its memory; otherwise null.</summary>
     public BrokerId? Owner { get; init; }
 
-    public bool IsQueue => Kind.OwnsMessages;
+    public bool IsQueue => Kind.OwnsRecords;
 
-    public bool IsDeadLetterTopic => Kind.IsDeadLetterTopic;
+    public bool IsDeadLetterTopic => Kind.HoldsDeadLetters;
 
     /// <summary>A replicated queue whose topic is deleted counts as having one partition.</summary>
     public static Destination Of(RouteTarget target) =>

@@ -93,7 +93,7 @@ internal sealed class MessagePublisher(
             ? new(image.QueueOf(target.Queue!).DeadLetterExchange!, "delay", target.Topic!.Name)
             : new(target.Queue?.Name ?? target.Topic!.Name, TypeOf(target.Kind), target.Topic?.Name);
 
-        static string TypeOf(QueueKind kind) => kind.OwnsMessages ? "queue" : "topic";
+        static string TypeOf(QueueKind kind) => kind.OwnsRecords ? "queue" : "topic";
     }
 
     /// <returns>False if the message had no destination.</returns>

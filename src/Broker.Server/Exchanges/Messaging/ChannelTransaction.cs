@@ -80,7 +80,7 @@ internal sealed class ChannelTransaction(MessageConnection connection, ChannelPu
             ? "partial tx completion: a transient queue is full, unavailable or deleted"
             : null);
         if (work.SendCount + outcomes.Count > 1)
-            await Waiting.AllAsync(written.Values.Where(each => each.Topic.Kind.OwnsMessages).Select(AwaitMarkerAsync));
+            await Waiting.AllAsync(written.Values.Where(each => each.Topic.Kind.OwnsRecords).Select(AwaitMarkerAsync));
     }
 
     /// <summary>Markers follow the commit, and the client expects to get its messages at once.</summary>

@@ -176,7 +176,7 @@ internal sealed class DeadLetterPump(SharePartition share, QueueResources resour
             }
 
             if (machine is null && !_lanes.IsEmpty && !_declaration.IsEmpty
-                && resources.Cluster.Image.Topology.FindQueue(_declaration) is null)
+                && resources.Cluster.Image.FindQueue(_declaration) is null)
             {
                 resources.Discards.Log.AddLoss(
                     share.Topic, DiscardReason.Removed, _pending, "it was deleted while its dead letters waited");

@@ -96,7 +96,7 @@ internal static class BasicRecord
         bool isMandatory = false) =>
         target.Kind.RoutesWhenDue && DelayQueues.DelayOf(headers) is { } delay
             ? DelayedMessage.Wrap(record, delay, isMandatory)
-        : target.Kind.OwnsMessages || routingKey == "" ? record
+        : target.Kind.OwnsRecords || routingKey == "" ? record
         : record with { Key = Encoding.UTF8.GetBytes(routingKey) };
 
     /// <summary>Returns a valid message, whatever the record.</summary>
