@@ -90,7 +90,7 @@ public sealed class ConnectionRaceTests
             () => stalls.End(stalls.Begin("other", default)),
             () => report = stalls.Query(new("g", 0, Releases: true)));
 
-        Assert.Equal(report!.Consumers == 1, stalls.Check(stall!, 1) is not null);
+        Assert.Equal(report!.Consumers == 1, stalls.Check(stall!, 1, new(null!, "g")) is not null);
     });
 
     [Fact]

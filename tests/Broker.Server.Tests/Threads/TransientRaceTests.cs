@@ -81,6 +81,7 @@ public sealed class TransientRaceTests
             Logger = NullLogger.Instance,
             Budgets = new StateBudgets(),
         };
-        return new("q", rules, new(null!, "", bench.Reads, memory, NullLogger.Instance), resources, _ => unused());
+        SpillFiles files = new(null!, "", bench.Reads, memory, resources.Discards.Log, NullLogger.Instance);
+        return new("q", rules, files, resources, _ => unused());
     }
 }

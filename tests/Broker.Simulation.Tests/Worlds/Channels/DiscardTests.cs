@@ -1,4 +1,6 @@
+using Broker.Metadata;
 using Broker.Server.Queues.Messaging;
+using Broker.Server.Services.Configs;
 using Broker.Simulation.Tests.Worlds.Clusters;
 using Xunit;
 
@@ -64,12 +66,16 @@ public sealed class DiscardTests : IDisposable
     [Fact]
     public void Messages_that_are_refused_after_their_publisher_has_left_are_a_loss()
     {
-        _client.Declare("q", true);
-        _client.Wait(async channel =>
-        {
-            await channel.PublishAsync(ChannelClient.Message("", "q", new string('x', 6 << 20)), mandatory: false);
-            await channel.CloseAsync(ConsumerEnd.Lost);
-        });
+        _world.Create("q", configs: [new(QueueConfigs.MaxBacklogRecords, "1")]);
+        Fill("q");
+        _client.Send("q", new string('x', 3000));
+        Assert.False(_client.Run(() => _client.Channel.CloseAsync(ConsumerEnd.Lost)));
+        Expect("", warns: false);
+
+        ConfigResource smaller =
+            new(ConfigResource.Topic, "q", ReplacesAll: false, [new("max.message.bytes", ConfigOperation.Set, "2000")]);
+        ConfigAlteration configs = _world.World.Seat(_client.Id).Node!.Services!.ConfigAlteration;
+        _world.Run(_client.Id, () => configs.AlterAsync(RoutedWorld.Caller, [smaller], validateOnly: false));
         Expect("queue_refused=1", warns: true);
     }
 
