@@ -21,8 +21,8 @@ internal sealed class ShareOffsetService(
         if (found.Error is not (ErrorCode.None or ErrorCode.GroupIdNotFound))
             return Outcome(found, []);
 
-        bool isQueue = cluster.Image.FindTopic(group) is { Settings.IsQueue: true };
-        IEnumerable<string> topics = isQueue ? found.Group.Topics.Add(group) : found.Group.Topics;
+        IEnumerable<string> topics =
+            cluster.Image.FindQueue(group) is null ? found.Group.Topics : found.Group.Topics.Add(group);
         wanted ??= topics.Where(topic => authorizer.CanSeeTopic(call, topic)).SelectMany(PartitionsOf);
         SharePartitionOffset[] parts = Resolve(call, AclOperation.Describe, wanted);
         await RunAsync(parts, valid => states.DescribeAsync(group, IdsOf(valid), call.Timeout, call.Cancellation));
