@@ -30,15 +30,15 @@ internal sealed partial record Affected(
     [GeneratedRegex(@"\b[Bb]roker(s|\(s\))? ((?<id>[0-9]+)(, | and )?)+")]
     private static partial Regex BrokerMention { get; }
 
-    public static Affected Of(TopicImage topic, int? partition = null, string? note = null) =>
-        new(topic.Settings.IsQueue ? Queue : Topic, topic.Name, partition, note);
+    public static Affected Of(ClusterImage image, TopicImage topic, int? partition = null, string? note = null) =>
+        new(image.FindQueue(topic) is null ? Topic : Queue, topic.Name, partition, note);
 
     /// <summary>Omits the partitions of deleted topics.</summary>
     public static IEnumerable<Affected> Partitions(ClusterImage image, IEnumerable<PartitionId> ids) =>
         from id in ids.Order()
         let topic = image.FindTopic(id.Topic)
         where topic is not null
-        select Of(topic, id.Index);
+        select Of(image, topic, id.Index);
 
     /// <summary>For a message that quotes an error, which may name any topic.</summary>
     public static IEnumerable<Affected> MentionedTopics(ClusterImage image, string message) =>
@@ -46,7 +46,7 @@ internal sealed partial record Affected(
         let name = mention.Groups["name"].Value
         let index = mention.Groups["index"]
         let partition = index.Success ? int.Parse(index.Value, CultureInfo.InvariantCulture) : (int?)null
-        let found = image.FindTopic(name) is { } topic ? Of(topic, partition) : new(Unknown, name)
+        let found = image.FindTopic(name) is { } topic ? Of(image, topic, partition) : new(Unknown, name)
         select found with { IsMentioned = true };
 
     public static IEnumerable<Affected> MentionedBrokers(ClusterImage image, string message) =>

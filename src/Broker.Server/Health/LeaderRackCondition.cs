@@ -28,9 +28,9 @@ internal static class LeaderRackCondition
 
             bool isOutside = topic.Partitions.Any(partition => partition.Target.All(each => racks.RankOf(each) > 0));
             if (racks.Unknown.FirstOrDefault() is { } unknown)
-                yield return Affected.Of(topic, note: $"names rack '{unknown}', which has no broker");
+                yield return Affected.Of(image, topic, note: $"names rack '{unknown}', which has no broker");
             else if (isOutside && image.Brokers.Keys.Any(broker => racks.RankOf(broker) == 0 && image.IsAlive(broker)))
-                yield return Affected.Of(topic, note: "partitions have no replica in its first leader rack");
+                yield return Affected.Of(image, topic, note: "partitions have no replica in its first leader rack");
         }
     }
 }

@@ -12,5 +12,5 @@ internal static class RemoteStorageCondition
             ? null
             : "The cluster has tiered topics, but this broker has no remote storage, so it can neither upload their "
                 + "records nor read evicted ones. Set remote.storage.url as on the other brokers and restart it.",
-        (now, _) => now.Topics.Values.Where(topic => topic.Settings.IsTiered).Select(topic => Affected.Of(topic)));
+        (now, _) => from topic in now.Topics.Values where topic.Settings.IsTiered select Affected.Of(now, topic));
 }

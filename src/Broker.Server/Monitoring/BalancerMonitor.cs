@@ -59,7 +59,7 @@ internal static class BalancerMonitor
         from topic in image.Topics.Values
         from partition in topic.Partitions.Index()
         where partition.Item.Reassignment is not null
-        select Affected.Of(topic, partition.Index, "being moved");
+        select Affected.Of(image, topic, partition.Index, "being moved");
 
     private static string? Maintenance(ClusterImage image) =>
         image.Brokers.Keys.Where(image.IsInMaintenance).ToList() is [var first, ..] brokers

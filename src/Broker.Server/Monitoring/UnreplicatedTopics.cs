@@ -18,10 +18,10 @@ internal sealed class UnreplicatedTopics(IClusterView cluster, LiveOptions optio
     {
         health.Add(
             Condition, Severity.Warning, () => cluster.Controller == cluster.Self ? Describe() : null,
-            (image, _) => Find(image).Select(topic => Affected.Of(topic)));
+            (image, _) => Find(image).Select(topic => Affected.Of(image, topic)));
         health.Add(
             Condition, Severity.Warning, () => cluster.Controller == cluster.Self ? DescribeUnwritable() : null,
-            (image, _) => FindUnwritable(image).Select(topic => Affected.Of(topic)));
+            (image, _) => FindUnwritable(image).Select(topic => Affected.Of(image, topic)));
     }
 
     private IEnumerable<TopicImage> FindUnwritable(ClusterImage image)

@@ -68,7 +68,7 @@ internal sealed class NodeQueues
         Readers = new TopicReaderSearch(cluster, mesh, groups);
         Readers.Serve();
         Cleaner = new QueueCleaner(Replicas, host, Readers, _resources, options.Topics.RetentionCheckInterval);
-        QueueHealth.Register(parts.Health, Replicas);
+        QueueHealth.Register(parts.Health, Replicas, Transient);
     }
 
     public ShareReplicas Replicas { get; } = new();

@@ -46,7 +46,7 @@ internal sealed class JobDiscards(SharePartition share, DeliveryMachine machine,
     private IEnumerable<Affected> Resources()
     {
         yield return _image.FindTopic(share.Store.Id.Topic) is { } topic
-            ? Affected.Of(topic, share.Store.Id.Index)
+            ? Affected.Of(_image, topic, share.Store.Id.Index)
             : new(Affected.Queue, share.Topic);
         if (!share.Kind.OwnsRecords)
             yield return new(Affected.Group, share.Group);

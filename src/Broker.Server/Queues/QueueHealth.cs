@@ -1,6 +1,7 @@
 using Broker.Metadata;
 using Broker.Model;
 using Broker.Server.Health;
+using Broker.Server.Queues.Transient;
 
 namespace Broker.Server.Queues;
 
@@ -9,7 +10,7 @@ internal static class QueueHealth
 {
     private const long MaxKeptBytes = 1 << 30;
 
-    public static void Register(HealthConditions health, ShareReplicas replicas)
+    public static void Register(HealthConditions health, ShareReplicas replicas, TransientQueues transient)
     {
         Add(
             "queue_full",
@@ -52,7 +53,8 @@ internal static class QueueHealth
             "cannot index, expire or delete their jobs; the broker's log has the exception");
         Add(
             "dead_letters_blocked",
-            () => Shares(share => share.DeadLetters.IsBlocked),
+            () => Shares(share => share.DeadLetters.IsBlocked).Concat(
+                from queue in transient.All() where queue.Share.DeadLetters.IsBlocked select new Found(queue.Store.Id)),
             "cannot write their dead letters; `broker queue describe` shows the cause");
         Add(
             "queue_kept_by_reader",
@@ -69,14 +71,18 @@ internal static class QueueHealth
             (image, _) => find().SelectMany(each => ResourcesOf(image, each)));
     }
 
-    // A queue's own group has the queue's name.
+    // A queue's own group has the queue's name. A queue in memory has no topic.
     private static IEnumerable<Affected> ResourcesOf(ClusterImage image, Found found)
     {
-        if (image.FindTopic(found.Partition.Topic) is not { } topic)
+        QueueImage? queue = image.FindQueue(found.Partition.Topic);
+        if (image.FindTopic(found.Partition.Topic) is { } topic)
+            yield return Affected.Of(image, topic, found.Partition.Index);
+        else if (queue is not null)
+            yield return new(Affected.Queue, queue.Name);
+        else
             yield break;
 
-        yield return Affected.Of(topic, found.Partition.Index);
-        if (found.Group is { } group && group != image.FindQueue(topic)?.Name)
+        if (found.Group is { } group && group != queue?.Name)
             yield return new(Affected.Group, group);
     }
 

@@ -113,7 +113,7 @@ internal sealed class HealthCheck(
         if (topics.Contains(false))
             names.Add($"{topics[false].Count()} that you may not describe");
         AffectedResource[] first =
-            [.. topics[true].Take(HealthCondition.MaxNamed).Select(topic => Affected.Of(topic).ToResource())];
+            [.. topics[true].Take(HealthCondition.MaxNamed).Select(topic => Affected.Of(image, topic).ToResource())];
         return names.Count == 0 ? [] : [ClusterFindings.TwoReplicas(names) with { Resources = first }];
     }
 }

@@ -51,7 +51,7 @@ internal sealed partial class FlowMonitor(ExchangeTraffic traffic, DiscardLog di
                 : null,
             (_, _) => _blocked.Select(each => Queue(each.Target.Name)).OrderBy(each => each.Name));
         health.Add(
-            "transient_queues_full", Severity.Warning,
+            "queue_full", Severity.Warning,
             () => transient.IsFull
                 ? "transient queues lack memory and disk space, and refuse messages; consume or purge them"
                 : null,
@@ -67,12 +67,6 @@ internal sealed partial class FlowMonitor(ExchangeTraffic traffic, DiscardLog di
                 : null,
             (_, _) => Backlogs().OrderByDescending(each => each.DiskBytes)
                 .Select(each => Queue(each.Topic, $"{(each.DiskBytes >> 20) + 1} MiB on disk")));
-        health.Add(
-            "transient_dead_letters_blocked", Severity.Warning,
-            () => WithBlockedLetters().Any()
-                ? "a transient queue's dead letters wait for a full, unavailable or forbidden queue; drain it"
-                : null,
-            (_, _) => WithBlockedLetters());
         meter.Counters("broker.exchange.messages", null, "Messages in exchanges, by outcome.", () => meter.By(
             "outcome",
             Enum.GetValues<FlowEvent>().Select(kind => ($"{kind}".ToLowerInvariant(), _counts[(int)kind]))
@@ -84,9 +78,6 @@ internal sealed partial class FlowMonitor(ExchangeTraffic traffic, DiscardLog di
         meter.Gauge("broker.transient.disk", "By", "Files of transient queues.", () => transient.Files.Bytes);
 
         static Affected Queue(string name, string? note = null) => new(Affected.Queue, name, Note: note);
-
-        IEnumerable<Affected> WithBlockedLetters() =>
-            transient.All().Where(each => each.Share.DeadLetters.IsBlocked).Select(each => Queue(each.Store.Topic));
 
         IEnumerable<LocalStore> Backlogs() =>
             from queue in transient.All()

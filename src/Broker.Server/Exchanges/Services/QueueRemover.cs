@@ -30,7 +30,7 @@ internal sealed class QueueRemover(
     public Func<TopicId, Task> AwaitLetters { private get; set; } = static _ => Task.CompletedTask;
 
     public void Register(HealthConditions health) => health.Add(
-        "queue_auto_delete_stuck", Severity.Warning,
+        "queue_deletion_stuck", Severity.Warning,
         () => FindStuck().Length is > 0 and int count
             ? $"{count} exclusive or auto-delete queue(s) cannot be deleted; restart stopped brokers"
             : null,

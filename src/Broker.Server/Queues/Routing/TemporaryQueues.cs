@@ -51,7 +51,7 @@ internal sealed class TemporaryQueues(IClusterView cluster, AdminService admin, 
     /// <summary>If it fails, a sweep repeats it.</summary>
     public async Task DeleteAsync(CallContext caller, string name)
     {
-        if (cluster.Image.FindTopic(name) is { Settings.IsQueue: true })
+        if (cluster.Image.FindQueue(name) is not null)
             await ErrorOf(admin.RunAsync(caller, QueueOperations.Delete, new(name, Force: true)));
         else
             await topics.DeleteAsync(caller, [name]);
@@ -91,8 +91,8 @@ internal sealed class TemporaryQueues(IClusterView cluster, AdminService admin, 
 
     private bool IsOrphan(TopicImage topic)
     {
-        if (!topic.Name.StartsWith(Destination.TemporaryPrefix, StringComparison.Ordinal)
-            || topic.Settings is { IsQueue: false, RetentionBytes: not MaxBytes }
+        if (!GeneratedTopics.IsTemporary(topic.Name)
+            || (topic.Settings.RetentionBytes != MaxBytes && cluster.Image.FindQueue(topic) is null)
             || topic.Name.Split('.') is not [_, var broker, var random] || !Guid.TryParseExact(random, "N", out _)
             || !int.TryParse(broker, NumberStyles.None, CultureInfo.InvariantCulture, out int owner))
         {

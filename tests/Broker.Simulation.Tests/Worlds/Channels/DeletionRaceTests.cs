@@ -156,7 +156,7 @@ public sealed class DeletionRaceTests : IDisposable
         _world.World.RunFor(TimeSpan.FromSeconds(70));
 
         Assert.NotNull(_owner.Find("q"));
-        Assert.True(_owner.Warns(isDurable ? "dead_letters_blocked" : "transient_dead_letters_blocked"));
+        Assert.True(_owner.Warns("dead_letters_blocked"));
         _cleaner.Consume("full", noAck: true);
         _cleaner.Expect("first dead");
         _world.Until(() => _owner.Find("q") is null);

@@ -35,7 +35,7 @@ public sealed class LetterProgressTests
         Assert.Equal("1 c 2 e 3", test.Client.Drain("healthy"));
         Assert.Equal(4, test.Source.PendingDeadLetters);
         Assert.Contains("'small'", test.Source.DeadLetterError);
-        Assert.True(test.Client.Warns($"{(source == "transient" ? "transient_" : "")}dead_letters_blocked"));
+        Assert.True(test.Client.Warns("dead_letters_blocked"));
 
         test.Client.Consume("small", noAck: true);
         test.Client.Expect("a b c d e");

@@ -225,13 +225,18 @@ public sealed class QueueArgumentTests : IDisposable
         Assert.Equal((1, 0), _client.Count("full"));
         _client.Send("loop", "a");
         _world.World.RunFor(TimeSpan.FromSeconds(5));
-        string condition = isDurable ? "dead_letters_blocked" : "transient_dead_letters_blocked";
-        Assert.True(_client.Warns(condition));
+        var resources =
+            from seat in _world.World.Seats
+            from condition in seat.Node!.Host!.Health.Current(seat.Node.Host.Cluster.Image)
+            where condition.Kind == "dead_letters_blocked"
+            from resource in condition.Resources!
+            select (resource.Type, resource.Name);
+        Assert.Equal([("queue", "loop")], resources);
 
         _client.Consume("full");
         _client.Expect("first a");
         Assert.Equal(("a", ""), (_client.Drain("free"), _client.Drain("loop")));
-        Assert.False(_client.Warns(condition));
+        Assert.False(_client.Warns("dead_letters_blocked"));
     }
 
     [Fact]

@@ -97,7 +97,7 @@ public sealed class TransientBacklogTests : IDisposable
         _world.Until(() => _owner.Confirmed.Count == 14);
 
         Assert.DoesNotContain(false, _owner.Confirmed.Values);
-        Assert.False(_owner.Warns("transient_queues_full"));
+        Assert.False(_owner.Warns("queue_full"));
     }
 
     [Fact]
@@ -130,7 +130,7 @@ public sealed class TransientBacklogTests : IDisposable
         _owner.Start(() => _owner.Host.Topology.RemoveQueueAsync(_owner.Find("q")!));
         _world.World.RunFor(TimeSpan.FromSeconds(35));
         Assert.InRange(_client.Received.Count, 1, (3 * Messages) - 2);
-        Assert.False(_owner.Warns("queue_auto_delete_stuck"));
+        Assert.False(_owner.Warns("queue_deletion_stuck"));
         _world.Until(() => _client.Find("q") is null);
 
         Assert.Equal(Enumerable.Range(0, (3 * Messages) - 1), NumbersOf(_client).Distinct());
@@ -148,7 +148,7 @@ public sealed class TransientBacklogTests : IDisposable
 
         Assert.InRange(stored, 50, Messages - 1);
         Assert.InRange(Queues.Files.Bytes, 1 << 20, 2 << 20);
-        Assert.True(_owner.Warns("transient_queues_full"));
+        Assert.True(_owner.Warns("queue_full"));
         Fill("other", messages: 15);
         Assert.Equal(stored + 15, _client.Confirmed.Count(each => each.Value));
         _client.Consume("q", noAck: true);
