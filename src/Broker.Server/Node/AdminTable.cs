@@ -42,7 +42,8 @@ internal static class AdminTable
     {
         QueueDeleter deleter = AddQueues(services, control, router, consumers, check, parts, work);
         AddRestores(services, control, router, parts.Extensions, deleter, reports, work);
-        StallAdmin stalls = new(services.Cluster, consumers, services.Authorizer, services.Audit);
+        QueueNames names = new(services.Cluster, router.Subscriptions, services.Authorizer);
+        StallAdmin stalls = new(services.Cluster, names, consumers, services.Authorizer, services.Audit);
         services.Admin.Add(QueueOperations.Release, stalls.ReleaseAsync);
         AddChecks(services, control, router);
         AddCopies(services, control, router);

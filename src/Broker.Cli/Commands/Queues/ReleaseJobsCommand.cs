@@ -27,23 +27,24 @@ internal sealed class ReleaseJobsCommand : ClientCommand
     protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
     {
         TimeSpan heldFor = parsed.GetDuration(_heldFor) ?? TimeSpan.FromMinutes(10);
-        string group = await QueueArgument.FindReplicatedAsync(
-            client, new(parsed.GetRequiredValue(_group), parsed.GetValue(_host)), token);
-        if (await StopsAtAsync(
-            $"release the jobs that consumers of '{group}' have held for {heldFor}",
-            _ => client.Queues.DescribeAsync(group, token)))
-        {
+        QueueName queue =
+            await QueueArgument.FindAsync(client, new(parsed.GetRequiredValue(_group), parsed.GetValue(_host)), token);
+        string group = queue.Id;
+        string action = $"release the jobs that consumers of '{group}' have held for {heldFor}";
+        if (await StopsAtAsync(action, _ => RequireAsync()))
             return;
-        }
 
         ReleaseJobsResponse result = await client.Queues.ReleaseAsync(group, heldFor, token);
         if (result.Consumers == 0)
-            await client.Queues.DescribeAsync(group, token); // Fails for a mistyped name.
+            await RequireAsync();
         if (parsed.GetValue(_format) == OutputFormat.Json)
             Json.Print(new JsonObject { ["consumers"] = result.Consumers, ["jobs"] = result.Jobs });
         else if (result.Consumers == 0)
             Console.WriteLine($"no receiver of '{group}' has stalled for that long; see --held-for");
         else
             Console.WriteLine($"released {result.Jobs} job(s) of {result.Consumers} receiver(s)");
+
+        // Fails for a mistyped name. A transient queue has been found already.
+        Task RequireAsync() => queue.Owner is null ? client.Queues.DescribeAsync(group, token) : Task.CompletedTask;
     }
 }

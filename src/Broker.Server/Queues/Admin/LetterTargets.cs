@@ -36,7 +36,7 @@ internal sealed class LetterTargets(IClusterView cluster, QueueNames names, Auth
 
         // Any other topic or queue may have been the group's dead-letter topic before.
         return rules.DeadLetterExchange is { } exchange
-            && (image.FindQueue(target.Id) is null || Routes.TargetsOf(image, host, exchange).Contains(target.Id))
+            && (!target.Kind.OwnsRecords || Routes.TargetsOf(image, host, exchange).Contains(target.Id))
                 ? target
                 : null;
     }

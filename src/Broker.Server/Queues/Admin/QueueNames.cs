@@ -141,7 +141,7 @@ internal sealed class QueueNames(IClusterView cluster, ShareSubscriptions groups
         && !authorizer.Allows(call, AclOperation.Describe, Resource.Cluster);
 
     private QueueImage? FindExact(in CallContext call, string name) =>
-        TransientIds.Parse(name) is { } id && cluster.Image.FindQueue(id) is { Owner: not null } queue
+        TransientIds.Parse(name) is { } id && cluster.Image.FindQueue(id) is { } queue && queue.Kind.IsInMemory
             ? Visible(call, queue)
             : null;
 

@@ -1,3 +1,4 @@
+using Broker.Metadata;
 using Broker.Model;
 using Broker.Model.Acls;
 using Broker.Protocol;
@@ -11,16 +12,20 @@ namespace Broker.Server.Queues.Admin;
 
 /// <summary>Releases the jobs of the stalled consumers of all brokers. Thread-safe.</summary>
 internal sealed class StallAdmin(
-    IClusterView cluster, ConsumerRegistry consumers, Authorizer authorizer, AuditLog audit)
+    IClusterView cluster, QueueNames names, ConsumerRegistry consumers, Authorizer authorizer, AuditLog audit)
 {
     public async Task<ReleaseJobsResponse> ReleaseAsync(CallContext call, ReleaseJobsRequest request)
     {
-        Resource group = Resource.Group(request.Group);
-        AdminException.ThrowIfFailed(authorizer.Denial(call, AclOperation.Read, group));
+        QueueImage queue = await names.FindAsync(call, request.Group);
+        Resource group = Resource.Group(queue.Name);
+        if (queue.Kind.IsInMemory)
+            names.RequireRead(call, queue);
+        else
+            AdminException.ThrowIfFailed(authorizer.Denial(call, AclOperation.Read, group));
         if (request.HeldMs < 1000)
             throw new AdminException(ErrorCode.InvalidRequest, "The time held must be at least one second.");
 
-        var query = new StallQuery(request.Group, request.HeldMs, Releases: true);
+        var query = new StallQuery(queue.ExactId, request.HeldMs, Releases: true);
         var calls = cluster.Image.Brokers.Keys.Where(id => id == cluster.Self || cluster.IsAlive(id))
             .Select(id => (id, consumers.QueryStallsAsync(id, query))).ToArray();
         ReleaseJobsResponse total = new(0, 0);

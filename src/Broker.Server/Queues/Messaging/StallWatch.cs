@@ -1,3 +1,5 @@
+using Broker.Metadata;
+
 namespace Broker.Server.Queues.Messaging;
 
 /// <summary>
@@ -37,7 +39,8 @@ internal sealed class StallWatch(
     private async Task<string?> WatchAsync(Delivery oldest)
     {
         StalledConsumers stalls = client.Consumers.Stalls;
-        StalledConsumers.Stall stall = stalls.Begin(spec.Group!, client.Caller);
+        string? exactId = spec.Destination.Kind.IsInMemory ? TransientIds.Of(spec.Destination.Id) : null;
+        StalledConsumers.Stall stall = stalls.Begin(spec.Group!, client.Caller, exactId);
         try
         {
             string? reason = null;

@@ -39,9 +39,10 @@ internal sealed class StalledConsumers(
             Note: $"client '{each.ClientId}' at {each.Host} holds {each.Jobs}, stalled for {each.HeldMs / 60_000} "
                 + "minutes")));
 
-    public Stall Begin(string group, in CallContext caller)
+    /// <param name="exactId">Of a transient queue, whose name a share group may have too.</param>
+    public Stall Begin(string group, in CallContext caller, string? exactId = null)
     {
-        var stall = new Stall(group, caller.ClientId, caller.Address, time.GetTimestamp());
+        var stall = new Stall(group, exactId ?? group, caller.ClientId, caller.Address, time.GetTimestamp());
         lock (_stalls)
             _stalls.Add(stall);
         return stall;
@@ -106,7 +107,7 @@ internal sealed class StalledConsumers(
             foreach (Stall stall in _stalls)
             {
                 long heldMs = (long)time.GetElapsedTime(stall.Since).TotalMilliseconds;
-                if (stall.IsReleased || heldMs < query.HeldMs || (query.Group ?? stall.Group) != stall.Group)
+                if (stall.IsReleased || heldMs < query.HeldMs || (query.Group ?? stall.ExactId) != stall.ExactId)
                     continue;
                 stall.IsReleased = query.Releases;
                 found.Add(new(stall.Group, stall.ClientId, stall.Host, stall.Jobs, heldMs));
@@ -118,9 +119,11 @@ internal sealed class StalledConsumers(
     }
 
     /// <summary>The time during which one message is a consumer's oldest. The owner's lock guards it.</summary>
-    public sealed class Stall(string group, string clientId, string host, long since)
+    public sealed class Stall(string group, string exactId, string clientId, string host, long since)
     {
         public string Group => group;
+
+        public string ExactId => exactId;
 
         public string ClientId => clientId;
 
