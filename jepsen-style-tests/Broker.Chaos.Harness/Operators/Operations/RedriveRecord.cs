@@ -3,7 +3,7 @@ using Broker.Protocol.Admin;
 
 namespace Broker.Chaos.Harness.Operators.Operations;
 
-/// <summary>Copies a group's last dead letter.</summary>
+/// <summary>Copies a group's last dead letter, if that still waits.</summary>
 internal sealed class RedriveRecord() : OperatorAction("redrive-record", weight: 2)
 {
     public override bool IsAudited => true;
@@ -17,13 +17,16 @@ internal sealed class RedriveRecord() : OperatorAction("redrive-record", weight:
 
         string target = step.NameOf("to") ?? step.Name;
         context.Ledger.Redrive(step.Name, target);
-        await context.Calls.RunAsync(
+        RedriveResponse result = await context.Calls.RunAsync(
             QueueOperations.RedriveRecord,
             new(step.Name, letter.At.Partition, letter.Offset, letter.At.Topic, step.NameOf("to")));
 
-        // The load may have finished the copy already.
-        return step.Has(Step.Load) ? Effect.Any : new($"a new copy of message {letter.Id}", after =>
-            after.In(target).Except(before.Records).Any(each => each.Id == letter.Id));
+        // The load may have finished the copy already, and an attempt that a fault interrupted may have made it.
+        bool isCopied = result.Redriven == 1;
+        return step.Has(Step.Load) || (!isCopied && step.Has(Step.Fault))
+            ? Effect.Any
+            : new($"{(isCopied ? "a" : "no")} new copy of message {letter.Id}", after =>
+                isCopied == after.In(target).Except(before.Records).Any(each => each.Id == letter.Id));
     }
 
     public override bool IsCause(ErrorCode code, Step step, ClusterView view) =>

@@ -1,3 +1,4 @@
+using System.Text.Json.Nodes;
 using Broker.Metadata.Exchanges;
 using Broker.Protocol.Admin;
 using Broker.Server.Exchanges.Messaging;
@@ -125,6 +126,22 @@ public sealed class ExchangeRedriveTests : IDisposable
 
         Assert.Contains("transient queue", Assert.Throws<AdminException>(() => Redrive(new("work"))).Message);
         Assert.Empty(_world.ReadAll(_client.Id, namesake));
+    }
+
+    [Theory]
+    [InlineData(true, "queue:", "After HasMore IsMoved Redriven Skipped Source Until")]
+    [InlineData(false, "", "Ends Positions Redriven Run Skipped Topic")]
+    public void A_cursor_has_the_format_that_released_brokers_read(bool isQueue, string prefix, string fields)
+    {
+        _world.Create("failures", isQueue: isQueue);
+        _client.BindFanout("failures", isQueue ? BindingKind.Queue : BindingKind.Topic);
+        _client.Declare("work", true, DeadLetters);
+
+        string cursor = _world.Finish(_world.Start(_client.Id, QueueOperations.Redrive, new("work"))).Cursor!;
+
+        Assert.StartsWith(prefix + "{", cursor);
+        JsonObject state = JsonNode.Parse(cursor[prefix.Length..])!.AsObject();
+        Assert.Equal(fields, string.Join(' ', state.Select(each => each.Key).Order(StringComparer.Ordinal)));
     }
 
     [Fact]
