@@ -9,7 +9,7 @@ internal sealed class ListingCursor(IObjectStore store, string prefix, Func<Task
     private ObjectPage? _page;
     private int _at;
 
-    /// <summary>Null if the key is not listed, or was passed already.</summary>
+    /// <summary>Null proves nothing: the key may have been passed, or the store may list it out of order.</summary>
     public async Task<ObjectInfo?> FindAsync(string key, CancellationToken cancellation)
     {
         while (true)

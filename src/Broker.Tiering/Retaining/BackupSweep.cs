@@ -63,8 +63,6 @@ internal static class BackupSweep
 
             await Concurrently.ForEachAsync(
                 garbage, Width, async key => (await archive.Store.DeleteAsync(key, cancellation)).ThrowIfFailed());
-            if (page is [.., var last] && BackupObject.PointOf(last.Key) > upTo)
-                return;
         }
     }
 }

@@ -189,5 +189,5 @@ internal sealed class RecordErasure(BackupArchive archive, BrokerOptions options
     private IAsyncEnumerable<RemoteEntry> ListDeletedAsync(PartitionId id, CancellationToken cancellation) =>
         archive.Store.ListPagesAsync(RemoteKeys.PrefixOf(id), cancellation)
             .SelectMany(page => page.Select(each => RemoteKeys.Parse(each.Key)).OfType<RemoteEntry>())
-            .TakeWhile(each => each.First < _starts[id]).Where(each => !each.IsPage);
+            .Where(each => each.First < _starts[id] && !each.IsPage);
 }

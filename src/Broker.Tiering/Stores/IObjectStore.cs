@@ -50,7 +50,8 @@ internal interface IObjectStore : IDisposable
     Task<StoreResult<ObjectInfo>> HeadAsync(string key, CancellationToken cancellation);
 
     /// <summary>
-    /// Lists the keys that start with a prefix, in ordinal order. A page may be empty and still have a successor.
+    /// Lists the keys that start with a prefix. Most stores sort them, but S3 does not promise that for every bucket,
+    /// so only speed may depend on it. A page may be empty and still have a successor.
     /// </summary>
     Task<StoreResult<ObjectPage>> ListAsync(string prefix, string? pageToken, CancellationToken cancellation);
 
@@ -76,7 +77,7 @@ internal sealed record ObjectPage(IReadOnlyList<ObjectInfo> Objects, string? Nex
 
 internal static class ObjectListing
 {
-    /// <summary>Lists all pages. Only for prefixes whose number of keys is bounded.</summary>
+    /// <summary>Lists all pages, in ordinal order. Only for prefixes whose number of keys is bounded.</summary>
     public static async Task<StoreResult<List<ObjectInfo>>> ListAllAsync(
         this IObjectStore store, string prefix, CancellationToken cancellation)
     {
@@ -92,6 +93,7 @@ internal static class ObjectListing
         }
         while (token is not null);
 
+        objects.Sort((a, b) => string.CompareOrdinal(a.Key, b.Key));
         return StoreResult.Of(objects);
     }
 }

@@ -1,3 +1,6 @@
+using System.Text;
+using Broker.Model;
+
 namespace Broker.Tiering.Stores;
 
 /// <summary>Objects in memory, which outlive the stores that share them. Tests may change them directly.</summary>
@@ -6,6 +9,9 @@ internal sealed class MemoryBucket(TimeProvider time)
     private readonly Lock _gate = new();
     private readonly SortedDictionary<string, (byte[] Data, DateTimeOffset Modified)> _objects =
         new(StringComparer.Ordinal);
+
+    /// <summary>Lists keys in the order of their hashes, as an S3 directory bucket may.</summary>
+    public bool IsUnordered { get; set; }
 
     /// <summary>In ordinal order.</summary>
     public IReadOnlyList<string> Keys
@@ -55,13 +61,18 @@ internal sealed class MemoryBucket(TimeProvider time)
 
     public ObjectPage List(string prefix, string after)
     {
+        uint start = RankOf(after);
         lock (_gate)
         {
             return ObjectPage.Of(
                 from each in _objects
                 where each.Key.StartsWith(prefix, StringComparison.Ordinal)
-                    && string.CompareOrdinal(each.Key, after) > 0
+                let rank = RankOf(each.Key)
+                where after == "" || (rank != start ? rank > start : string.CompareOrdinal(each.Key, after) > 0)
+                orderby rank
                 select new ObjectInfo(each.Key, each.Value.Data.Length, each.Value.Modified));
         }
     }
+
+    private uint RankOf(string key) => IsUnordered ? Crc32C.Compute(Encoding.UTF8.GetBytes(key)) : 0;
 }

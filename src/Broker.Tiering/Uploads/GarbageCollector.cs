@@ -32,38 +32,17 @@ internal sealed class GarbageCollector(IObjectStore store, ManifestPages pages)
         due = due?.Precedes(manifest) == true ? due : null;
         List<long>? remaining = null;
         Func<RemoteEntry, Task<bool>>? isInBackup = null;
-        await using IAsyncEnumerator<RemoteEntry> live = pages
-            .WalkAsync(id, manifest.Entries, entry => entry.Next > manifest.Start, cancellation)
-            .GetAsyncEnumerator(cancellation);
-        bool hasLive = await live.MoveNextAsync();
-        List<RemoteEntry> referenced = [];
         long count = 0;
         await foreach (IReadOnlyList<ObjectInfo> listed in store.ListPagesAsync(RemoteKeys.PrefixOf(id), cancellation))
         {
             List<string> garbage = [];
-            foreach (ObjectInfo info in listed)
+            foreach ((string key, RemoteEntry found) in await FindUnreferencedAsync(id, manifest, listed, cancellation))
             {
-                if (RemoteKeys.Parse(info.Key) is not { } found)
-                    continue;
-
-                // A store that lists out of order must not make a referenced object look like garbage.
-                if (referenced is [var passed, ..] && found.First < passed.First)
-                    continue;
-
-                for (; hasLive && live.Current.First <= found.First; hasLive = await live.MoveNextAsync())
-                {
-                    referenced.RemoveAll(entry => entry.First < live.Current.First);
-                    referenced.Add(live.Current);
-                }
-
-                if (!IsCollectable(found, manifest) || referenced.Exists(entry => RemoteKeys.Of(id, entry) == info.Key))
-                    continue;
-
                 bool isDue = due?.Contains(found) == true;
                 if (isDue && OlderPoints is { } older)
                     isDue = !await (isInBackup ??= await older.NeedsOfAsync(id, cancellation))(found);
                 if (isDue)
-                    garbage.Add(info.Key);
+                    garbage.Add(key);
                 else if ((remaining ??= []).Count < Garbage.MaxIds && found.Next > manifest.Start)
                     remaining.Add(Garbage.IdOf(found));
             }
@@ -109,6 +88,27 @@ internal sealed class GarbageCollector(IObjectStore store, ManifestPages pages)
         }
 
         return remaining.Count > 0 ? new Garbage([.. remaining.Order()]) : null;
+    }
+
+    /// <summary>Reads only the manifest's pages that cover the listed offsets.</summary>
+    private async Task<Dictionary<string, RemoteEntry>> FindUnreferencedAsync(
+        PartitionId id, RemoteManifest manifest, IReadOnlyList<ObjectInfo> listed, CancellationToken cancellation)
+    {
+        Dictionary<string, RemoteEntry> found = [];
+        foreach (ObjectInfo info in listed)
+        {
+            if (RemoteKeys.Parse(info.Key) is { } entry && IsCollectable(entry, manifest))
+                found[info.Key] = entry;
+        }
+
+        if (found.Count == 0)
+            return found;
+        (Offset first, Offset last) = (found.Values.Min(each => each.First), found.Values.Max(each => each.First));
+        await foreach (RemoteEntry live in pages.WalkAsync(id, manifest.Entries, IsInRange, cancellation))
+            found.Remove(RemoteKeys.Of(id, live));
+        return found;
+
+        bool IsInRange(RemoteEntry entry) => entry.Next > manifest.Start && entry.Next >= first && entry.First <= last;
     }
 
     // A later version may list an object that was uploaded for it. An object of another lineage may hold records that

@@ -60,9 +60,8 @@ internal sealed class OriginCopy(PartitionId id, Partition partition, UploadReso
 
     // A page comes before its objects in the manifest, but not in the listing.
     private async Task<bool> IsOwnAsync(ListingCursor own, RemoteEntry entry, CancellationToken cancellation) =>
-        entry.IsPage
-            ? (await shared.OwnStore.HeadAsync(RemoteKeys.Of(id, entry), cancellation)).IsOk
-            : await own.FindAsync(RemoteKeys.Of(id, entry), cancellation) is not null;
+        (!entry.IsPage && await own.FindAsync(RemoteKeys.Of(id, entry), cancellation) is not null)
+        || (await shared.OwnStore.HeadAsync(RemoteKeys.Of(id, entry), cancellation)).IsOk;
 
     /// <summary>Returns the error if the origin has lost the object.</summary>
     private async Task<string?> TryCopyAsync(RemoteEntry entry, CancellationToken cancellation)

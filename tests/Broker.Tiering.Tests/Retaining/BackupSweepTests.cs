@@ -43,6 +43,21 @@ public sealed class BackupSweepTests
     }
 
     [Fact]
+    public async Task A_store_that_lists_in_no_order_has_the_same_latest_point_and_keeps_no_garbage()
+    {
+        _bucket.IsUnordered = true;
+        for (int i = 0; i < 2 * ObjectPage.MaxObjects; i++)
+            await _archive.WriteAsync(i % 2 == 0 ? 1 : 100, Guid.NewGuid(), new byte[1], Token);
+        for (int number = 1; number <= 12; number++)
+        {
+            await WriteAsync(number, lastComplete: null);
+            Assert.Equal(number, await _archive.LatestNumberAsync(Token));
+        }
+
+        Assert.Equal([11, 12, 100], _bucket.Keys.Select(BackupObject.PointOf).OfType<long>().Distinct());
+    }
+
+    [Fact]
     public async Task Points_thin_out_with_age_and_the_bucket_holds_exactly_their_objects()
     {
         (_retention, var random) = (new(2, Hours: 3, Days: 2), new Random(1));

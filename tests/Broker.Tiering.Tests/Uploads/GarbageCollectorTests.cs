@@ -33,6 +33,21 @@ public sealed class GarbageCollectorTests
     }
 
     [Fact]
+    public async Task A_store_that_lists_in_no_order_keeps_no_garbage_and_loses_nothing()
+    {
+        _archive.Bucket.IsUnordered = true;
+        await _archive.AppendAsync(1);
+        for (int i = 0; i < 12; i++)
+        {
+            _archive.Upload(_archive.Draft(), records: 3);
+            await _archive.AppendAsync(100, records: 1);
+        }
+
+        await _archive.SweepAsync();
+        await _archive.AssertOnlyLiveAsync();
+    }
+
+    [Fact]
     public async Task A_deposed_leader_deletes_nothing_that_a_later_manifest_lists()
     {
         await _archive.AppendAsync(2);
