@@ -25,7 +25,7 @@ internal sealed record RestoreRequest
     /// <summary>Overrides <see cref="ClusterRestore.Objection"/>, and does not wait for the old cluster.</summary>
     public bool Force { get; init; }
 
-    /// <summary>Allows a point that is unproven, has lost objects, or has a retired setting that kept data.</summary>
+    /// <summary>Allows a point that is partial, has lost objects, or has a retired setting that kept data.</summary>
     public bool AcceptsLoss { get; init; }
 
     /// <summary>Downloads all tiered objects to find the corrupt ones, however long that takes.</summary>
@@ -149,7 +149,7 @@ internal sealed class ClusterRestore
         {
             if (Objection is not null && !_request.Force)
                 throw new BackupException(Objection);
-            RequireProof();
+            RequireConsistency();
             if (Plan.DroppedSetting is { } dropped && !_request.AcceptsLoss)
                 throw new BackupException($"Cannot restore: {dropped}. To restore anyway, add --accept-data-loss.");
             RequireSameRules();
@@ -311,14 +311,25 @@ internal sealed class ClusterRestore
         }
     }
 
-    private void RequireProof()
+    // Even without a transaction, a group may have committed the input of records that an older partition lacks.
+    private void RequireConsistency()
     {
-        if (Plan.Point is not { IsUnproven: true } point || _request.AcceptsLoss)
+        if (Plan.Point is not { IsComplete: false } point || _request.AcceptsLoss)
             return;
+        string cause = point.IsUnproven
+            ? "may hold a part of a transaction or lack schemas, because partitions had no leader"
+            : $"is partial: {CarriedCuts.Describe(Plan.Original, point.Carried.Keys)} had no leader, and may lack "
+                + "records whose input counts as processed";
         throw new BackupException(
-            $"Backup point {point.Number} may hold a part of a transaction or lack schemas, because partitions had no "
-            + "leader. To restore it, add --accept-data-loss."
+            $"Backup point {point.Number} {cause}. To restore it, add --accept-data-loss."
             + (point.LastComplete is { } complete ? $" For the last complete point, add --point {complete}." : ""));
+    }
+
+    /// <summary>The old cluster may have written a point since the plan. A partial one needs consent too.</summary>
+    private async Task<long> SelectLatestAsync(CancellationToken cancellation)
+    {
+        BackupPoint latest = await _source.ReadPointAsync(null, cancellation);
+        return _request.AcceptsLoss ? latest.Number : latest.LastComplete ?? latest.Number;
     }
 
     // The plan knows only the configuration of the broker that began the restore.
@@ -403,13 +414,13 @@ internal sealed class ClusterRestore
 
         if (claim?.Cluster != record.Cluster && !_isProvisional)
             (await StoreOwnership.TransferAsync(_store, record.Cluster, cancellation)).ThrowIfFailed();
-        long number = record.Point ?? (await _source.ReadPointAsync(null, cancellation)).Number;
+        long number = record.Point ?? await SelectLatestAsync(cancellation);
         record = await _restores.MarkTransferredAsync(record with { Point = number }, cancellation);
         Plan = new RestorePlan(
             record,
             record.Point == Plan.Point.Number ? Plan.Point : await _source.ReadPointAsync(record.Point, cancellation));
 
-        RequireProof();
+        RequireConsistency();
         if (record is { IsPromotion: false, Source: "" })
             await new SiteLog(_store).RecordRestoreAsync(_options.Site.Name ?? "", Plan, cancellation);
         var accepted = new AcceptedLosses(_store, Plan, _options.Id);

@@ -37,7 +37,11 @@ public sealed class LeaderlessBackupTests
             await site.NextPointAsync(carried: 1);
         }
 
-        await using TestCluster restored = await site.RestoreAsync("new", 2);
+        // A group may have committed input whose output the older partition lacks.
+        var refused = await Assert.ThrowsAsync<BackupException>(() => site.RestoreAsync("new", 2));
+        Assert.Contains("lonely-0", refused.Message);
+        Assert.Contains("For the last complete point, add --point", refused.Message);
+        await using TestCluster restored = await site.RestoreAsync("new", 2, acceptsLoss: true);
         await using BrokerClient reader = await restored.ConnectAsync(Token);
         Assert.Equal(["before", "after"], (await ReadAsync(reader, "orders")).Select(each => each.Value));
         Assert.Equal(["before"], (await ReadAsync(reader, "lonely")).Select(each => each.Value));

@@ -33,7 +33,7 @@ internal sealed class RestoreCommand : BucketCommand
 
     private readonly Option<bool> _acceptLoss = new("--accept-data-loss")
     {
-        Description = "Restore a point that has lost objects, or may split a transaction",
+        Description = "Restore a point that has lost objects, or is partial",
     };
 
     private readonly Option<bool> _ifNeeded = new("--if-needed")
@@ -203,7 +203,7 @@ internal sealed class RestoreCommand : BucketCommand
         if (plan.Point.LastComplete is { } complete)
         {
             Console.WriteLine(
-                "The partitions without a leader are older, and group offsets beyond their ends are lowered. To "
+                "The partitions without a leader are older than the rest, so this point needs --accept-data-loss. To "
                 + $"restore all topics to one earlier moment instead, add --point {complete}.");
         }
 
