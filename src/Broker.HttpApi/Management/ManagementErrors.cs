@@ -17,7 +17,7 @@ internal static class ManagementErrors
 
     public static Task WriteAsync(HttpContext http, Problem problem)
     {
-        (int status, string error) = problem.Status switch
+        (int status, string name) = problem.Status switch
         {
             int own when char.IsLower(problem.Code[0]) => (own, problem.Code),
             401 => (401, "not_authorized"),
@@ -30,9 +30,9 @@ internal static class ManagementErrors
         };
 
         // The remedies of invalid requests name the routes of the broker's own API. A denial has its own remedy.
-        string reason = error == "Object Not Found" ? "Not Found"
-            : status is 400 or 404 || error == "not_authorised" ? problem.Detail
+        string reason = name == "Object Not Found" ? "Not Found"
+            : status is 400 or 404 || name == "not_authorised" ? problem.Detail
             : $"{problem.Detail} {problem.Remedy}".TrimEnd();
-        return ManagementCall.WriteAsync(http, new JsonObject { ["error"] = error, ["reason"] = reason }, status);
+        return ManagementCall.WriteAsync(http, new JsonObject { ["error"] = name, ["reason"] = reason }, status);
     }
 }

@@ -27,9 +27,6 @@ internal sealed partial record Affected(
     [GeneratedRegex(@"'(?<name>[\w.-]+)'|(?<![\w.-])(?<name>[\w.-]+)-(?<index>[0-9]{1,9})(?![\w-])")]
     public static partial Regex TopicMention { get; }
 
-    [GeneratedRegex(@"\b[Bb]roker(s|\(s\))? ((?<id>[0-9]+)(, | and )?)+")]
-    private static partial Regex BrokerMention { get; }
-
     public static Affected Of(ClusterImage image, TopicImage topic, int? partition = null, string? note = null) =>
         new(image.FindQueue(topic) is null ? Topic : Queue, topic.Name, partition, note);
 
@@ -49,10 +46,9 @@ internal sealed partial record Affected(
         let found = image.FindTopic(name) is { } topic ? Of(image, topic, partition) : new(Unknown, name)
         select found with { IsMentioned = true };
 
-    public static IEnumerable<Affected> MentionedBrokers(ClusterImage image, string message) =>
-        from id in BrokerMention.Matches(message).SelectMany(mention => mention.Groups["id"].Captures)
-        where image.Brokers.Keys.Any(broker => $"{broker}" == id.Value)
-        select new Affected(Broker, id.Value, IsMentioned: true);
+    /// <summary>For brokers that the message names.</summary>
+    public static IEnumerable<Affected> Brokers(params IEnumerable<BrokerId> ids) =>
+        ids.Where(id => id != BrokerId.None).Select(id => new Affected(Broker, $"{id}", IsMentioned: true));
 
     public AffectedResource ToResource() => new(Type, Name, Partition);
 

@@ -40,19 +40,18 @@ internal static class BalancerMonitor
             () => balancer.Current is { State: BalancerActivity.Stuck } stuck
                 ? $"the balancer is stuck. {stuck.Message}"
                 : null,
-            (image, message) =>
-                Affected.MentionedBrokers(image, message).ToList() is [_, ..] brokers ? brokers : Moving(image));
+            (image, _) => balancer.Current?.Blocker is { } broker ? Affected.Brokers(broker) : Moving(image));
         health.Add(
             LeaderRackCondition.Kind, Severity.Warning,
             () => balancer.Current is null ? null : LeaderRackCondition.Describe(cluster.Image),
             (image, _) => LeaderRackCondition.FindTopics(image));
-        health.Add("reassignment_blocked", Severity.Warning, blocked.Describe, (image, message) =>
-            [.. Affected.MentionedBrokers(image, message), .. Affected.Partitions(image, blocked.Partitions)]);
+        health.Add("reassignment_blocked", Severity.Warning, blocked.Describe, (image, _) =>
+            [.. Affected.Brokers(blocked.Brokers), .. Affected.Partitions(image, blocked.Partitions)]);
 
         // The metadata leader reports it, because a broker in maintenance may be down.
         health.Add(
             "maintenance", Severity.Warning, () => balancer.Current is null ? null : Maintenance(cluster.Image),
-            Affected.MentionedBrokers);
+            (image, _) => Affected.Brokers(image.Brokers.Keys.Where(image.IsInMaintenance)));
     }
 
     private static IEnumerable<Affected> Moving(ClusterImage image) =>

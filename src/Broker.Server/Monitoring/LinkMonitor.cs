@@ -32,11 +32,20 @@ internal sealed partial class LinkMonitor(
     /// <summary>An election or a leadership transfer takes up to three round trips.</summary>
     private TimeSpan LongestRoundTrip => options.Raft.ElectionMin / 3;
 
+    private IEnumerable<PeerLinkState> Broken =>
+        Links.Where(link => IsBroken(link) && _samplesBroken.GetValueOrDefault(link.Peer) >= SamplesToReport);
+
+    private PeerLinkState? Slowest =>
+        Links.Where(link => link.Outbound && link.RoundTrip > LongestRoundTrip).MaxBy(link => link.RoundTrip);
+
     public void Register(HealthConditions health, BrokerMeter meter)
     {
         health.AddOwn("broker_isolated", Severity.Failure, DescribeIsolation);
-        health.Add("link_down", Severity.Failure, DescribeBroken, Affected.MentionedBrokers);
-        health.Add("link_slow", Severity.Warning, DescribeSlow, Affected.MentionedBrokers);
+        health.Add(
+            "link_down", Severity.Failure, DescribeBroken,
+            (_, _) => Affected.Brokers(Broken.Select(link => link.Peer).Prepend(cluster.Self)));
+        health.Add(
+            "link_slow", Severity.Warning, DescribeSlow, (_, _) => Affected.Brokers(Slowest?.Peer ?? BrokerId.None));
         meter.Gauges(
             "broker.peer.link.up", null, "1 if the connection with a peer that was dialled in this direction works.",
             () => Links.SelectMany(link => (Measurement<long>[])
@@ -81,9 +90,7 @@ internal sealed partial class LinkMonitor(
 
     private string? DescribeBroken()
     {
-        string[] broken = [.. Links
-            .Where(link => IsBroken(link) && _samplesBroken.GetValueOrDefault(link.Peer) >= SamplesToReport)
-            .Select(Describe)];
+        string[] broken = [.. Broken.Select(Describe)];
         return broken.Length == 0
             ? null
             : $"{string.Join(' ', broken)} Check the network and the firewall between their peer ports. If opening a "
@@ -101,8 +108,7 @@ internal sealed partial class LinkMonitor(
     }
 
     private string? DescribeSlow() =>
-        Links.Where(link => link.Outbound && link.RoundTrip > LongestRoundTrip).MaxBy(link => link.RoundTrip) is
-        { RoundTrip: { } roundTrip } slowest
+        Slowest is { RoundTrip: { } roundTrip } slowest
             ? string.Create(
                 CultureInfo.InvariantCulture,
                 $"The round trip to broker {slowest.Peer} takes {roundTrip.TotalMilliseconds:0} ms, so elections may "

@@ -20,8 +20,10 @@ internal sealed class SettingDifferences(IClusterView cluster, LiveOptions optio
 
     public void Register(HealthConditions health)
     {
-        health.Add(Condition, Severity.Warning, () => IsReporter ? Describe() : null, Affected.MentionedBrokers);
-        health.Add(Condition, Severity.Warning, DescribeMissingLogin, Affected.MentionedBrokers);
+        health.Add(
+            Condition, Severity.Warning, () => IsReporter ? Describe() : null,
+            (image, _) => Affected.Brokers(options.ValuesByBroker(image).Keys));
+        health.Add(Condition, Severity.Warning, DescribeMissingLogin, (_, _) => Affected.Brokers(cluster.Self));
     }
 
     public string? Describe()

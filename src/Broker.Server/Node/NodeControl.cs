@@ -80,8 +80,8 @@ internal sealed class NodeControl
         Probe = sight.Within(SurveyTimeout);
         _balancer = new Balancer(decisions, log, Probe, disks, _voterRepair, balancing, time, logger);
         _drainer = new Drainer(decisions, log, Probe, balancing, time, logger);
-        parts.Health.Add("drain_stuck", Severity.Warning, _drainer.DescribeStuck, (image, message) =>
-            [.. Affected.MentionedBrokers(image, message), .. Affected.Partitions(image, _drainer.Remaining(image))]);
+        parts.Health.Add("drain_stuck", Severity.Warning, _drainer.DescribeStuck, (image, _) =>
+            [.. Affected.Brokers(_drainer.StuckBrokers), .. Affected.Partitions(image, _drainer.Remaining(image))]);
         Func<IReadOnlyCollection<BrokerId>> voterIds =
             () => (log as IMetadataVoters)?.Voters ?? [.. options.MetadataVoters.Select(voter => voter.Id)];
         Func<ClusterImage, TopicDefaults> defaults = image => LiveOptions.At(image).TopicDefaultsFor(voterIds());

@@ -29,6 +29,8 @@ internal sealed class BlockedMoves
 
     public IReadOnlySet<PartitionId> Partitions => _moves.Keys.ToImmutableSortedSet();
 
+    public IEnumerable<BrokerId> Brokers => _moves.Values.Select(obstacle => obstacle.Broker);
+
     public void Set(IReadOnlyDictionary<PartitionId, MoveObstacle> moves) =>
         _moves = moves.ToImmutableSortedDictionary();
 

@@ -33,6 +33,21 @@ public sealed class AffectedResourceTests
     }
 
     [Fact]
+    public async Task A_condition_lists_the_brokers_that_it_is_about()
+    {
+        await using TestCluster cluster = await TestCluster.StartAsync(2, Token);
+        await using BrokerClient client = await cluster.ConnectAsync(Token);
+        await client.Balancer.SetMaintenanceAsync(new(2), true, Token);
+
+        HealthCondition? found = null;
+        await Eventually.HoldsAsync(() => (found = cluster.Brokers
+            .SelectMany(broker => broker.Node.Host!.Health.Current(broker.Node.Cluster!.Image))
+            .FirstOrDefault(each => each.Kind == "maintenance")) is not null);
+
+        Assert.Equal([new(Affected.Broker, "2", IsMentioned: true)], found!.Resources);
+    }
+
+    [Fact]
     public async Task No_route_gives_a_caller_a_name_that_it_may_not_describe()
     {
         await using TestCluster cluster = await TestCluster.StartSecureAsync(new() { Brokers = 2 }, Token);
@@ -99,19 +114,5 @@ public sealed class AffectedResourceTests
         Assert.Equal(Enumerable.Range(1, 10).Select(number => $"g\n{number}"), named.Select(each => each.Name));
         Assert.StartsWith("Stuck. Affected: group 'g?1', group 'g?2', ", text);
         Assert.EndsWith("group 'g?10', 1 that you may not describe, 489 more", text);
-    }
-
-    [Theory]
-    [InlineData("The link from broker 1 to broker 2 is down (broker-3:9192).", "1 2")]
-    [InlineData("maintenance mode is on for broker(s) 2, 3, which will not", "2 3")]
-    [InlineData("Brokers 1 and 3 differ from broker 7 for 2 s", "1 3")]
-    public void Registered_brokers_are_found_in_a_message(string message, string ids)
-    {
-        ClusterImage image = ClusterImage.Empty with
-        {
-            Brokers = ClusterImage.Empty.Brokers.Add(new(1), null!).Add(new(2), null!).Add(new(3), null!),
-        };
-
-        Assert.Equal(ids.Split(' '), Affected.MentionedBrokers(image, message).Select(each => each.Name));
     }
 }

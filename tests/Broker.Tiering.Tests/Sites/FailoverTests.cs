@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using Broker.Client;
+using Broker.Model;
 using Broker.Server;
 using Broker.Storage;
 using Broker.Tiering.Backups;
@@ -215,6 +216,9 @@ public sealed class FailoverTests
         await sites.FailOverAsync("b");
         await sites.UntilAsync("the retirement", () => sites.A[0].Node!.IsStandby);
         Assert.Contains("broker site rescue", await UntilProblemAsync(sites, "retired"));
+        await sites.UntilSurveyAsync(
+            "the retired host's report",
+            survey => survey.Standbys.Any(site => site.Hosts.Any(host => host.Reason == RefusalReason.NeedsRescue)));
     }
 
     [Fact]

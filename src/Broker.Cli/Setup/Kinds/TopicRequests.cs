@@ -97,6 +97,7 @@ internal sealed class TopicRequests(SetupPlan plan, bool validateOnly)
         }
         else if (change.Differs(Partitions))
         {
+            change.FailedKey = Partitions;
             change.Error ??= $"its partition count is {change.Current![Partitions]}, and partitions cannot be removed; "
                 + "keep that number, or use a new name";
         }

@@ -11,6 +11,9 @@ internal sealed record BalancerPlan(IReadOnlyList<PlannedMove> Moves, string? Ho
 {
     public static readonly BalancerPlan Empty = new([], null, null);
 
+    /// <summary>The broker that the obstacle is about, if any.</summary>
+    public BrokerId? Blocker { get; init; }
+
     /// <param name="disks">A live broker without a report is unreachable.</param>
     public static BalancerPlan Make(
         ClusterImage image,
@@ -37,7 +40,11 @@ internal sealed record BalancerPlan(IReadOnlyList<PlannedMove> Moves, string? Ho
         string? hold = absent.Length == 0 ? null : HoldOf(image, absent[0].Id);
         List<PlannedMove> moves = layout.Moves();
         bool isFinal = hold is null && moves.Count == 0;
-        return new BalancerPlan(moves, hold, ObstacleOf(layout, blocked) ?? (isFinal ? RackObstacleOf(layout) : null));
+        PlannedBroker? full = DiskRelief.Overfull(layout).MaxBy(broker => broker.Usage);
+        return new BalancerPlan(moves, hold, ObstacleOf(full, blocked) ?? (isFinal ? RackObstacleOf(layout) : null))
+        {
+            Blocker = (full ?? blocked)?.Id,
+        };
     }
 
     private static string? RackObstacleOf(ReplicaLayout layout) => RackRepair.CountBlocked(layout) is > 0 and var count
@@ -51,9 +58,9 @@ internal sealed record BalancerPlan(IReadOnlyList<PlannedMove> Moves, string? Ho
         : image.IsAlive(broker) ? $"Broker {broker} did not report its disk usage."
         : $"Broker {broker} is down and still has replicas.";
 
-    private static string? ObstacleOf(ReplicaLayout layout, PlannedBroker? blocked)
+    private static string? ObstacleOf(PlannedBroker? full, PlannedBroker? blocked)
     {
-        if (DiskRelief.Overfull(layout).MaxBy(broker => broker.Usage) is { } full)
+        if (full is not null)
         {
             return $"The disk of broker {full.Id} stays {Math.Round(100 * full.Usage)}% full, because its partitions "
                 + "are pinned, miss a replica or fit nowhere else. Start or add a broker, grow the disk, lower "

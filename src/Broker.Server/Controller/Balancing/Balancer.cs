@@ -180,8 +180,11 @@ internal sealed class Balancer(
             : voters?.Obstacle is { } obstacle ? (BalancerActivity.Stuck, obstacle)
             : round.Assess(settings, Now);
         int running = state == BalancerActivity.Disabled ? 0 : round.Moves.Count;
-        return new Summary(state, message, running, round.Queue.Count, round.Queue.Bytes);
+        BrokerId? blocker = voters?.Obstacle is null ? round.Queue.Plan.Blocker : voters.Blocker;
+        return new Summary(state, message, running, round.Queue.Count, round.Queue.Bytes, blocker);
     }
 
-    internal sealed record Summary(BalancerActivity State, string Message, int Running, int Planned, long PlannedBytes);
+    /// <param name="Blocker">The broker that a stuck balancer's obstacle is about, if any.</param>
+    internal sealed record Summary(
+        BalancerActivity State, string Message, int Running, int Planned, long PlannedBytes, BrokerId? Blocker);
 }

@@ -32,9 +32,11 @@ internal sealed class Drainer(
     /// <summary>Why a drain is stuck, without topic names; null if none is, or another broker leads.</summary>
     public string? DescribeStuck() => _drains.Select(drain => drain.Stuck).OfType<string>().FirstOrDefault();
 
+    public IEnumerable<BrokerId> StuckBrokers => _drains.Where(at => at.Stuck is not null).Select(at => at.Broker);
+
     /// <summary>The partitions that the stuck drains still have to move.</summary>
-    public IEnumerable<PartitionId> Remaining(ClusterImage image) => _drains.Where(drain => drain.Stuck is not null)
-        .SelectMany(drain => DrainMoves.ReplicasOn(image, drain.Broker));
+    public IEnumerable<PartitionId> Remaining(ClusterImage image) =>
+        StuckBrokers.SelectMany(broker => DrainMoves.ReplicasOn(image, broker));
 
     public async Task RunAsync(CancellationToken cancellation)
     {

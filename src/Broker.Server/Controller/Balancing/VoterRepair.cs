@@ -33,6 +33,9 @@ internal sealed class VoterRepair(
     /// <summary>Why a voter cannot be replaced, with the remedy. Any thread.</summary>
     public string? Obstacle => _obstacle;
 
+    /// <summary>The broker that <see cref="Obstacle"/> is about.</summary>
+    public BrokerId Blocker { get; private set; }
+
     /// <summary>The voters that this broker has removed. Any thread.</summary>
     public long Changes => Interlocked.Read(ref _changes);
 
@@ -92,6 +95,7 @@ internal sealed class VoterRepair(
             if (outcome.Status is not (VoterStatus.Done or VoterStatus.AlreadyVotes))
             {
                 _refused.Add(broker);
+                Blocker = broker;
                 BalancerLog.VoterNotAdded(logger, broker, outcome.Message);
                 return $"Broker {broker} could not be added as a metadata voter: {outcome.Message}.";
             }
@@ -119,6 +123,7 @@ internal sealed class VoterRepair(
     private async Task<string?> ReplaceAsync(VoterReplacement replacement, CancellationToken cancellation)
     {
         (BrokerId old, BrokerId? next, bool isStuck, string cause) = replacement;
+        Blocker = old;
         if (isStuck)
             return $"Metadata voter {old} {cause}, and no observer can replace it. Restart it or add a broker.";
 

@@ -59,6 +59,15 @@ internal sealed partial class RollbackDetector(
         }
     }
 
+    public BrokerId[] Refused
+    {
+        get
+        {
+            lock (_gate)
+                return [.. _conflicts.Keys];
+        }
+    }
+
     public bool HasMet(BrokerId peer)
     {
         lock (_gate)

@@ -75,7 +75,9 @@ internal sealed partial class RollbackGuard
         mesh.Serve(Call, Respond);
 
         bool wasRolledBack = _saved.WasRolledBack;
-        health.Add("history_diverged", Severity.Failure, () => _detector.Conflict, Affected.MentionedBrokers);
+        health.Add(
+            "history_diverged", Severity.Failure, () => _detector.Conflict,
+            (_, _) => Affected.Brokers(_detector.Refused));
         health.AddOwn("data_rolled_back", Severity.Warning, () =>
             wasRolledBack && _sources is { } own && _time.GetElapsedTime(own.Began) < NoticePeriod ? Notice : null);
 
