@@ -41,7 +41,7 @@ public sealed class AffectedResourceTests
 
         HealthCondition? found = null;
         await Eventually.HoldsAsync(() => (found = cluster.Brokers
-            .SelectMany(broker => broker.Node.Host!.Health.Current(broker.Node.Cluster!.Image))
+            .SelectMany(broker => broker.Node.Services!.Health.Current(broker.Node.Cluster!.Image))
             .FirstOrDefault(each => each.Kind == "maintenance")) is not null);
 
         Assert.Equal([new(Affected.Broker, "2", IsMentioned: true)], found!.Resources);

@@ -83,9 +83,7 @@ internal sealed class DeletionReviewer(
         string contents = backlog is { } count ? $"has {CountText.Of(count, "message")}" : "may have messages";
         return new([], [], InUse: page.Queues is [{ Consumers: > 0 }] ? "it has consumers" : null)
         {
-            NeedsForce = change.ChecksContents && backlog != 0
-                ? $"it {contents}; discard them with the force option"
-                : null,
+            NeedsForce = change.ChecksContents && backlog != 0 ? $"it {contents}" : null,
         };
     }
 
@@ -101,7 +99,8 @@ internal sealed class DeletionReviewer(
         }
         catch (AdminException e) when (e.Code is ErrorCode.PolicyViolation or ErrorCode.NonEmptyGroup)
         {
-            return e.Message;
+            // Force deletes a topic in spite of its consumers, but not a queue.
+            return e.Code == ErrorCode.NonEmptyGroup && change.Kind != ProposedChange.Topic ? null : e.Message;
         }
     }
 

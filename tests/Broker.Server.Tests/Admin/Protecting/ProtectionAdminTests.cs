@@ -336,7 +336,7 @@ public sealed class ProtectionAdminTests
         Assert.Null(await ReviewAsync());
 
         await client.Exchanges.PublishAsync(new("", "brief"), validateOnly: false, Token);
-        Assert.Equal("it has 1 message; discard them with the force option", await ReviewAsync());
+        Assert.Equal("it has 1 message", await ReviewAsync());
         await Assert.ThrowsAnyAsync<RequestException>(() => client.Exchanges.DeleteQueueAsync("brief", token: Token));
 
         await client.Queues.PurgeAsync("brief", token: Token);
