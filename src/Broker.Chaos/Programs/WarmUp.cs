@@ -52,11 +52,9 @@ internal sealed class WarmUp(UserProgram program, RecordFeed feed, Func<long> cl
     {
         if (_killedAt is null && program.Exits is [var exit, ..])
         {
-            string hint = exit.Output.Contains("is not a queue", StringComparison.Ordinal)
-                ? "\nIf its input or output is a queue, pass --input-type queue or --output-type queue."
-                : "";
             throw new ClusterException(
-                $"the program exited with code {exit.Code} while it was starting; {exit.Output}{hint}");
+                $"the program exited with code {exit.Code} while it was starting; {exit.Output}\n"
+                + "If its input or output is a queue, pass --input-type queue or --output-type queue.");
         }
 
         feed.Results?.ThrowIfStale();
