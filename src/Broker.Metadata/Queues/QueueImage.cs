@@ -56,8 +56,10 @@ internal sealed class QueueImage
     /// <summary>The broker that has a queue in its memory; otherwise null.</summary>
     public BrokerId? Owner => Kind.IsInMemory ? Declaration!.Owner : null;
 
-    public QueueState State => Topic is not { Id: var id } ? QueueState.Live
-        : Deletion?.Topic == id ? QueueState.Deleting
+    public QueueState State => Topic is not null && Deletion?.Topic == Id ? QueueState.Deleting : PriorState;
+
+    /// <summary>Its state without a deletion in progress, to which it returns if that is refused.</summary>
+    public QueueState PriorState => Topic is not { Id: var id } ? QueueState.Live
         : _image.TopicRestores.ContainsKey(id) ? QueueState.Restoring
         : _image.RunningCopyOf(id) is not null ? QueueState.Copying
         : QueueState.Live;

@@ -72,6 +72,19 @@ internal static class QueueTraits
             QueueState.Deleting => true,
             QueueState.Live or QueueState.Copying or QueueState.Restoring => false,
         };
+
+        public bool IsRestoring => state switch
+        {
+            QueueState.Restoring => true,
+            QueueState.Live or QueueState.Copying or QueueState.Deleting => false,
+        };
+
+        /// <summary>Whether its jobs are still arriving from elsewhere, so that no consumer is expected yet.</summary>
+        public bool IsFilling => state switch
+        {
+            QueueState.Copying or QueueState.Restoring => true,
+            QueueState.Live or QueueState.Deleting => false,
+        };
     }
 
     extension(QueueDeclaration queue)

@@ -71,8 +71,8 @@ internal sealed class DeletionReviewer(
         ScanOf(call, image, change) is { ReasonToKeep: null } letters ? letters.Topic.Name : null;
 
     private DeadLetterScan? ScanOf(CallContext call, ClusterImage image, ProposedChange change) =>
-        change.Kind == ProposedChange.Queue && image.FindQueue(change.Name)?.Topic is { } queue
-            ? check.BeginScan(call, image, queue, force: false)
+        change.Kind == ProposedChange.Queue && image.FindQueue(change.Name) is { } queue
+            ? check.BeginScan(call, queue, force: false)
             : null;
 
     /// <summary>A listing has the backlog by which the owner refuses a deletion, and does not count as a use.</summary>
@@ -90,7 +90,7 @@ internal sealed class DeletionReviewer(
     private async Task<string?> CheckContentsAsync(CallContext call, ClusterImage image, ProposedChange change)
     {
         AdminException.ThrowIfFailed(authorizer.Denial(call, AclOperation.Delete, Resource.Group(change.Name)));
-        TopicImage queue = image.FindTopic(change.Name)!;
+        QueueImage queue = image.FindQueue(change.Name)!;
         DeadLetterScan? letters = ScanOf(call, image, change);
         try
         {

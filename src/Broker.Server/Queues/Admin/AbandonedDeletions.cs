@@ -33,8 +33,8 @@ internal sealed class AbandonedDeletions(
             ? $"{count} queue deletion(s) wait for the metadata quorum or a group coordinator; restart stopped brokers"
                 + (_lastError is not ErrorCode.None and var code ? $" (last error: {ErrorText.NameOf(code)})" : "")
             : null,
-        (image, _) => image.QueueDeletions.Where(each => IsStuck(each.Value.Index))
-            .Select(each => new Affected(Affected.Queue, each.Key)));
+        (image, _) => image.DeletingQueues.Where(each => IsStuck(each.Deletion!.Index))
+            .Select(each => new Affected(Affected.Queue, each.Name)));
 
     public async Task RunAsync(CancellationToken stop)
     {
@@ -42,17 +42,17 @@ internal sealed class AbandonedDeletions(
         while (true)
         {
             ClusterImage image = watch.Image;
-            _seen = image.QueueDeletions.Values
-                .ToDictionary(each => each.Index, each => _seen.GetValueOrDefault(each.Index, time.GetTimestamp()));
+            _seen = image.DeletingQueues.Select(each => each.Deletion!.Index)
+                .ToDictionary(index => index, index => _seen.GetValueOrDefault(index, time.GetTimestamp()));
             if (watch.Leadership.Leader == cluster.Self)
             {
-                Task[] ending = [.. image.QueueDeletions.Where(each => IsAbandoned(image, each.Value))
-                    .Select(each => EndAsync(self, each.Key, each.Value))];
+                Task[] ending = [.. image.DeletingQueues.Where(each => IsAbandoned(image, each.Deletion!))
+                    .Select(each => EndAsync(self, each.Name, each.Deletion!))];
                 await Waiting.AllAsync(ending).OrCancelledAsync(stop);
             }
 
             if (_seen.Count == 0)
-                await watch.UntilAsync(next => !next.QueueDeletions.IsEmpty, Timeout.InfiniteTimeSpan, stop);
+                await watch.UntilAsync(next => next.DeletingQueues.Any(), Timeout.InfiniteTimeSpan, stop);
             await Task.Delay(Interval, time, stop);
         }
     }

@@ -23,25 +23,29 @@ internal sealed class DeletionCheck(
     Authorizer authorizer,
     TimeProvider time)
 {
+    /// <summary>The topics that a deletion removes.</summary>
+    public static TopicImage[] TopicsOf(QueueImage queue, DeadLetterScan? letters) =>
+        letters is { ReasonToKeep: null } ? [letters.Topic, queue.Topic!] : [queue.Topic!];
+
     /// <summary>Null if the queue has no topic with the default name for its dead letters.</summary>
-    public DeadLetterScan? BeginScan(CallContext call, ClusterImage image, TopicImage queue, bool force)
+    public DeadLetterScan? BeginScan(CallContext call, QueueImage queue, bool force)
     {
-        if (image.FindTopic(QueueConfigs.DeadLetterTopicOf(queue.Name)) is not { } topic)
-            return null;
-
         // A declared queue was created without one, so the name alone does not make the topic its own.
-        bool isConfigured = DeadLetterReferences.TopicOf(image, queue.Name) == topic.Name;
-        if (!isConfigured && image.Topology.FindQueue(queue.Id) is not null)
+        bool isConfigured = queue.DeadLetterTopic == queue.DefaultDeadLetters?.Name;
+        if (queue.DefaultDeadLetters is not { } topic || (!isConfigured && queue.Declaration is not null))
             return null;
 
+        QueueImage letters = cluster.Image.GroupOf(topic.Name);
         return new(queue.Name, topic, contents, groups, time)
         {
             IsForced = force,
             IsConfigured = isConfigured,
-            ReasonToKeep = topic.Settings.IsQueue ? "it is a queue"
-                : IsRestoring(topic) && !IsRestoring(queue) ? "it is being restored"
-                : ProtectedNames.Covering(image, topic.Name).Any() ? "it is protected"
-                : DescribeUser(call, topic, queue),
+            ReasonToKeep = letters.Kind.OwnsTopic ? "it is a queue"
+                : letters.State.IsRestoring && !queue.PriorState.IsRestoring ? "it is being restored"
+                : letters.Protections.Any() ? "it is protected"
+                : DeadLetterReferences.FindUser(cluster.Image, topic.Name, queue.Name) is { } group
+                    ? $"it is the dead-letter topic of {NameOf(call, group)}"
+                : null,
         };
     }
 
@@ -51,25 +55,25 @@ internal sealed class DeletionCheck(
     /// </summary>
     /// <param name="deletion">If it has begun, the topics are fenced first, so that the result stays true.</param>
     public async Task RequireUnusedAsync(
-        CallContext call, TopicImage queue, DeadLetterScan? letters, bool force, QueueDeletion? deletion = null)
+        CallContext call, QueueImage queue, DeadLetterScan? letters, bool force, QueueDeletion? deletion = null)
     {
-        if (!force && IsRestoring(queue))
+        if (!force && queue.PriorState.IsRestoring)
             throw NotEmpty(queue, "it is being restored; wait for that");
         if (!force && deletion is not null)
-            await contents.FenceAsync(call, queue, deletion);
+            await contents.FenceAsync(call, queue.Topic!, deletion);
 
         (string[] topics, bool hasMembers, RouteError? error) = await subscriptions.DescribeAsync(call, queue.Name);
         if (error is { Code: not ErrorCode.GroupIdNotFound })
             throw new AdminException(error.Code, error.Message);
         await ScanAsync(call, letters, deletion);
         if (!force)
-            await RequireEmptyAsync(call, queue, letters, topics.Where(topic => topic != queue.Name));
+            await RequireEmptyAsync(call, queue, letters, topics.Except([queue.Name]));
         if (hasMembers)
             throw QueueRequests.Failure(ErrorCode.NonEmptyGroup, null);
     }
 
     /// <summary>What the deletion of the queue has left behind; null for nothing.</summary>
-    public string? NoteOf(CallContext call, TopicImage queue, DeadLetterScan? letters)
+    public string? NoteOf(CallContext call, QueueImage queue, DeadLetterScan? letters)
     {
         string? kept = letters?.ReasonToKeep is { } reason ? $"Topic '{letters.Topic.Name}' was kept: {reason}." : null;
         return DeadLetterReferences.FindUser(cluster.Image, queue.Name, queue.Name) is { } group
@@ -78,13 +82,14 @@ internal sealed class DeletionCheck(
             : kept;
     }
 
-    private static AdminException NotEmpty(TopicImage queue, string text) =>
+    private static AdminException NotEmpty(QueueImage queue, string text) =>
         new(ErrorCode.PolicyViolation, text, new(RefusalReason.NotEmpty, queue.Name));
 
     private async Task ScanAsync(CallContext call, DeadLetterScan? letters, QueueDeletion? deletion)
     {
         // A topic that is being restored has only what its backup has.
-        if (letters is null || letters.Topic.Settings.IsQueue || IsRestoring(letters.Topic))
+        QueueImage? group = letters is null ? null : cluster.Image.GroupOf(letters.Topic.Name);
+        if (letters is null || group!.Kind.OwnsTopic || group.State.IsRestoring)
             return;
 
         // The deletion must still have time after a scan that gives up.
@@ -104,10 +109,10 @@ internal sealed class DeletionCheck(
     // A record is written to its new topic before it leaves the old one. So that none is missed without fences, the
     // dead letters are read both before and after the jobs.
     private async Task RequireEmptyAsync(
-        CallContext call, TopicImage queue, DeadLetterScan? letters, IEnumerable<string> otherTopics)
+        CallContext call, QueueImage queue, DeadLetterScan? letters, IEnumerable<string> others)
     {
         long jobs = 0;
-        foreach (TopicImage topic in otherTopics.Select(cluster.Image.FindTopic).OfType<TopicImage>().Append(queue))
+        foreach (TopicImage topic in others.Select(cluster.Image.FindTopic).Append(queue.Topic).OfType<TopicImage>())
             jobs += await contents.CountJobsAsync(call, queue.Name, topic);
         await ScanAsync(call, letters, null);
         if (jobs > 0 || letters?.Own > 0)
@@ -118,9 +123,10 @@ internal sealed class DeletionCheck(
                 + "finish them first");
         }
 
-        foreach (TopicImage topic in letters is { ReasonToKeep: null } ? [queue, letters.Topic] : new[] { queue })
+        foreach (TopicImage topic in TopicsOf(queue, letters))
         {
-            if (!IsRestoring(topic) && await unread.FindAsync(call, queue.Name, topic) is var (group, count))
+            if (!cluster.Image.GroupOf(topic.Name).State.IsRestoring
+                && await unread.FindAsync(call, queue.Name, topic) is var (group, count))
             {
                 throw NotEmpty(
                     queue,
@@ -129,13 +135,6 @@ internal sealed class DeletionCheck(
             }
         }
     }
-
-    private bool IsRestoring(TopicImage topic) => cluster.Image.TopicRestores.ContainsKey(topic.Id);
-
-    private string? DescribeUser(CallContext call, TopicImage topic, TopicImage queue) =>
-        DeadLetterReferences.FindUser(cluster.Image, topic.Name, queue.Name) is { } group
-            ? $"it is the dead-letter topic of {NameOf(call, group)}"
-            : null;
 
     private string NameOf(CallContext call, string group) =>
         authorizer.Allows(call with { IsAuthorized = false }, AclOperation.Describe, Resource.Group(group))

@@ -39,6 +39,13 @@ internal sealed class QueueChanges(
     public ControllerRequest Create(CallContext call, TopicWish topic) => new CreateTopics(
         [TopicService.Charge(call, topic) with { Id = ids.NewTopicId() }], ValidateOnly: false);
 
+    /// <summary>Raises only Kafka's default limit, and none that the request or an operator has chosen.</summary>
+    public TopicWish WithSizeLimit(TopicWish queue, int bytes) =>
+        options.At(cluster.Image).Topics.MaxMessageBytes != TopicSettings.Default.MaxMessageBytes
+        || queue.Configs.Any(each => each.Key == TopicConfigTable.MaxMessageBytes)
+            ? queue
+            : queue with { Configs = [.. queue.Configs, new(TopicConfigTable.MaxMessageBytes, $"{bytes}")] };
+
     /// <summary>Waits until this broker's image has every change that was committed before the call.</summary>
     public async Task CatchUpAsync(CallContext call)
     {
@@ -62,9 +69,7 @@ internal sealed class QueueChanges(
         if (!await controller.UntilAsync(IsDecided, call.Timeout, call.Cancellation))
             throw new AdminException(ErrorCode.RequestTimedOut, "the queue is being deleted; try again");
 
-        bool IsDecided(ClusterImage image) =>
-            image.QueueDeletions.GetValueOrDefault(queue) is not { } deletion
-            || image.FindTopic(deletion.Topic) is null;
+        bool IsDecided(ClusterImage image) => !image.GroupOf(queue).State.IsDeleting;
     }
 
     /// <summary>Returns once this broker's image has the outcome.</summary>

@@ -118,7 +118,7 @@ internal sealed class QueueCreator(
         Validate(call, ConfigResource.Group, name, ofGroup);
         ClusterImage image = cluster.Image;
         TopicImage? topic = image.FindTopic(name);
-        bool exists = topic is { Settings.IsQueue: true };
+        bool exists = image.FindQueue(topic) is not null;
         if (topic is not null && !exists && !request.ConvertTopic)
         {
             throw new AdminException(
@@ -129,22 +129,14 @@ internal sealed class QueueCreator(
 
         if (topic is not null)
             Validate(call, ConfigResource.Topic, name, ofTopic);
+        var stored = image.ConfigsOfGroup(name);
+        foreach ((string key, string value) in QueueConfigs.NewGroupConfigs)
+            ofGroup.TryAdd(key, stored.GetValueOrDefault(key, value));
+        if (!stored.ContainsKey(ShareConfigTable.MaxRecordLocks) && options.Own.Groups.Share.HasDefaultLockLimits)
+            ofGroup.TryAdd(ShareConfigTable.MaxRecordLocks, ShareConfigTable.LocksByMemory);
         if (exists)
             ofGroup.Clear();
-        if (!exists)
-        {
-            foreach ((string key, string value) in QueueConfigs.NewGroupConfigs)
-                ofGroup.TryAdd(key, image.ConfigsOfGroup(name).GetValueOrDefault(key, value));
-        }
-
-        // A limit that an operator has chosen for the brokers also applies to new queues.
-        if (!exists && !image.ConfigsOfGroup(name).ContainsKey(ShareConfigTable.MaxRecordLocks)
-            && options.Own.Groups.Share.HasDefaultLockLimits)
-        {
-            ofGroup.TryAdd(ShareConfigTable.MaxRecordLocks, ShareConfigTable.LocksByMemory);
-        }
-
-        string? current = image.ConfigsOfGroup(name).GetValueOrDefault(DeadLetterConfig) is [_, ..] set ? set : null;
+        string? current = stored.GetValueOrDefault(DeadLetterConfig) is [_, ..] set ? set : null;
 
         // The group's config can be older than the queue, which would discard what it dead-letters to itself.
         if (!exists && current == name)
@@ -152,8 +144,7 @@ internal sealed class QueueCreator(
         deadLetters = (exists ? current ?? deadLetters : deadLetters ?? current)
             ?? (request.IsTemporary ? "" : QueueConfigs.DeadLetterTopicOf(name));
         if (!exists && !needsDeadLetters && current is null && authorizer.IsEnabled
-            && image.FindTopic(deadLetters) is { } taken && image.Topology.FindQueue(taken.Id) is { } declared
-            && !authorizer.HaveSameAcls(deadLetters, name))
+            && image.FindQueue(deadLetters)?.Declaration is { } declared && !authorizer.HaveSameAcls(deadLetters, name))
         {
             throw new AdminException(
                 ErrorCode.InvalidConfig, $"'{deadLetters}' is {declared}; name a topic in {DeadLetterConfig}");
@@ -164,7 +155,7 @@ internal sealed class QueueCreator(
 
         List<ControllerRequest> steps = await PlanGroupAsync(call, name, ofGroup, deadLetters, replicas);
         if (topic is null)
-            steps.Add(changes.Create(call, WithSizeLimit(spec)));
+            steps.Add(changes.Create(call, changes.WithSizeLimit(spec, MaxMessageBytes)));
         else if (!exists)
             steps.Add(QueueChanges.Configure(topic, ofTopic));
         await topics.CheckTeamLimitsAsync(call, [.. steps.OfType<CreateTopics>().SelectMany(step => step.Wishes)]);
@@ -194,7 +185,7 @@ internal sealed class QueueCreator(
     private bool IsComplete(string name, bool needsDeadLetters)
     {
         ClusterImage image = cluster.Image;
-        return image.FindTopic(name) is { Settings.IsQueue: true } && !image.QueueDeletions.ContainsKey(name)
+        return image.FindQueue(name) is { Deletion: null }
             && image.ConfigsOfGroup(name).GetValueOrDefault(DeadLetterConfig) switch
             {
                 null => false,
@@ -202,13 +193,6 @@ internal sealed class QueueCreator(
                 var letters => image.FindTopic(letters) is { } topic && !IsAutoCreated(topic, name),
             };
     }
-
-    /// <summary>Raises only Kafka's default limit, and none that the request or an operator has chosen.</summary>
-    private TopicWish WithSizeLimit(TopicWish queue) =>
-        options.At(cluster.Image).Topics.MaxMessageBytes != TopicSettings.Default.MaxMessageBytes
-        || queue.Configs.Any(each => each.Key == TopicConfigTable.MaxMessageBytes)
-            ? queue
-            : queue with { Configs = [.. queue.Configs, new(TopicConfigTable.MaxMessageBytes, $"{MaxMessageBytes}")] };
 
     private async Task<SafeDefaultsResponse> TryApplySafeDefaultsAsync(CallContext call, string group)
     {
@@ -239,7 +223,7 @@ internal sealed class QueueCreator(
         ClusterImage image = cluster.Image;
         return QueueConfigs.SafeGroupDefaults.Add(DeadLetterConfig, QueueConfigs.DeadLetterTopicOf(group))
             .Add(ShareConfigTable.IsolationLevel, "read_committed")
-            .RemoveRange([.. image.ConfigsOfGroup(group).Keys, .. QueueConfigs.GroupDefaults(group, image).Keys])
+            .RemoveRange([.. image.ConfigsOfGroup(group).Keys, .. image.GroupOf(group).ConfigDefaults.Keys])
             .ToDictionary(each => each.Key, string? (each) => each.Value);
     }
 

@@ -1,6 +1,4 @@
-using System.Collections.Immutable;
 using Broker.Metadata;
-using Broker.Model;
 using Broker.Model.Acls;
 using Broker.Protocol;
 using Broker.Protocol.Admin;
@@ -42,7 +40,7 @@ internal sealed class QueueDeleter(
         string name = request.Name;
         AdminException.ThrowIfFailed(authorizer.Denial(call, AclOperation.Delete, Resource.Group(name)));
         await changes.CatchUpAsync(call);
-        if (cluster.Image.FindTopic(name) is not { Settings.IsQueue: true } queue)
+        if (cluster.Image.FindQueue(name) is not { } queue)
         {
             return request.KeepsDeadLetters
                 ? new(await FinishAsync(call, name))
@@ -64,17 +62,17 @@ internal sealed class QueueDeleter(
     /// <param name="confirm">Runs just before step 4, when the queue takes no more jobs, and throws to keep it.</param>
     /// <param name="isExpiry">The queue's own rules delete it, which a protection allows.</param>
     public async Task<DeleteQueueResponse> DeleteQueueAsync(
-        CallContext call, TopicImage queue, bool force, Func<Task>? confirm = null, bool keepsLetters = false,
+        CallContext call, QueueImage queue, bool force, Func<Task>? confirm = null, bool keepsLetters = false,
         bool isExpiry = false)
     {
-        (string name, ClusterImage image) = (queue.Name, cluster.Image);
-        DeadLetterScan? letters = keepsLetters ? null : check.BeginScan(call, image, queue, force);
+        string name = queue.Name;
+        DeadLetterScan? letters = keepsLetters ? null : check.BeginScan(call, queue, force);
         AdminException.ThrowIfFailed(authorizer.Denial(call, AclOperation.AlterConfigs, Resource.Group(name)));
-        foreach (TopicImage topic in TopicsOf(queue, letters))
+        foreach (TopicImage topic in DeletionCheck.TopicsOf(queue, letters))
             AdminException.ThrowIfFailed(topics.Denial(call, AclOperation.Delete, topic.Name));
 
         // Once it has begun, the controller cannot distinguish this deletion from an expiry.
-        if (!isExpiry && await protection.CheckDeletionAsync(call, "DeleteQueue", queue) is { } refusal)
+        if (!isExpiry && await protection.CheckDeletionAsync(call, "DeleteQueue", queue.Topic!) is { } refusal)
             throw AdminException.Of(refusal);
 
         // Checked before the fences too, so that a refused deletion does not pause a busy queue's producers.
@@ -86,7 +84,7 @@ internal sealed class QueueDeleter(
         string detail = (force ? "force" : "") + (kept is null ? "" : $" kept={kept}");
         audit.Changed(call, "DeleteQueue", $"{Resource.Topic(name)}", detail.TrimStart());
         string? note = check.NoteOf(call, queue, letters);
-        bool discards = kept is not null && force && !ProtectedNames.Covering(cluster.Image, kept).Any();
+        bool discards = kept is not null && force && !cluster.Image.GroupOf(kept).Protections.Any();
         if (discards && !await TryDiscardAsync(call, name, letters!))
             note += $" So that no redrive returns the queue's own dead letters, reset group '{Redriver.IdOf(name)}'.";
         await LeaveFailureAsync(FinishAsync(call, name));
@@ -96,19 +94,14 @@ internal sealed class QueueDeleter(
     /// <summary>Runs the last step of a deletion. False if no deletion of this name has got that far.</summary>
     public async Task<bool> FinishAsync(CallContext call, string name)
     {
-        ClusterImage image = cluster.Image;
-        if (image.QueueDeletions.GetValueOrDefault(name) is not { } deletion
-            || image.FindTopic(deletion.Topic) is not null)
-        {
+        QueueImage group = cluster.Image.GroupOf(name);
+        if (group.Deletion is not { } deletion || group.State.IsDeleting)
             return false;
-        }
 
         // The group stays if a member has joined it, or if it belongs to a new queue by now.
-        RouteError? error = image.FindTopic(name) is { Settings.IsQueue: true }
-            ? null
-            : await subscriptions.DeleteAsync(call with { IsAuthorized = true }, name);
-        Check(error);
-        if (image.FindTopic(QueueConfigs.DeadLetterTopicOf(name)) is null)
+        if (!group.Kind.OwnsTopic)
+            Check(await subscriptions.DeleteAsync(call with { IsAuthorized = true }, name));
+        if (group.DefaultDeadLetters is null)
             Check(await DeleteDeadLetterGroupAsync(call with { IsAuthorized = true }, name));
         await changes.CommitAsync(call, new EndQueueDeletion(name, deletion.Index, IsRollback: false));
         return true;
@@ -123,11 +116,6 @@ internal sealed class QueueDeleter(
     /// <summary>Changes nothing if the topics are already deleted.</summary>
     public Task RollBackAsync(CallContext call, string name, QueueDeletion deletion) =>
         changes.CommitAsync(call, new EndQueueDeletion(name, deletion.Index, IsRollback: true));
-
-    private static TopicImage[] TopicsOf(TopicImage queue, DeadLetterScan? letters) =>
-        letters is { ReasonToKeep: null } ? [letters.Topic, queue] : [queue];
-
-    private static ImmutableArray<TopicId> IdsOf(TopicImage[] topics) => [.. topics.Select(topic => topic.Id)];
 
     private static async Task LeaveFailureAsync(Task step)
     {
@@ -192,25 +180,25 @@ internal sealed class QueueDeleter(
     }
 
     private async Task DeleteAtomicallyAsync(
-        CallContext call, TopicImage queue, DeadLetterScan? letters, bool force, Func<Task>? confirm)
+        CallContext call, QueueImage queue, DeadLetterScan? letters, bool force, Func<Task>? confirm)
     {
         var own = new QueueDeletion(queue.Id, cluster.Self, cluster.Image.Brokers[cluster.Self].Process);
         await changes.CommitAsync(call, new BeginQueueDeletion(queue.Name, own));
-        if (cluster.Image.QueueDeletions.GetValueOrDefault(queue.Name) is { } deletion && deletion.Topic == queue.Id)
+        if (cluster.Image.FindQueue(queue.Id) is { Deletion: { } deletion } begun && begun.State.IsDeleting)
         {
             try
             {
                 if (force && confirm is null)
-                    await contents.TryFenceAsync(call, queue, deletion);
+                    await contents.TryFenceAsync(call, queue.Topic!, deletion);
                 else if (force)
-                    await contents.FenceAsync(call, queue, deletion);
+                    await contents.FenceAsync(call, queue.Topic!, deletion);
                 await check.RequireUnusedAsync(call, queue, letters, force, deletion);
                 if (confirm is not null)
                     await confirm();
-                TopicImage[] deleted = TopicsOf(queue, letters);
+                TopicImage[] deleted = DeletionCheck.TopicsOf(queue, letters);
                 int count = deleted.Sum(topic => topic.Partitions.Count);
                 await changes.CommitAsync(
-                    call, new CommitQueueDeletion(queue.Name, deletion.Index, IdsOf(deleted), count));
+                    call, new CommitQueueDeletion(queue.Name, deletion.Index, [.. deleted.Select(t => t.Id)], count));
             }
             catch (AdminException) when (IsDeleted())
             {

@@ -53,22 +53,17 @@ internal sealed partial class QueueExpiry(
         CallContext call, string name, Func<Task<CreateQueueResponse>> create)
     {
         CreateQueueResponse response = await create();
-        bool isEnding = uses.Touch(name)
-            ? cluster.Image.QueueDeletions.ContainsKey(name)
-            : cluster.Image.FindTopic(name) is null;
-        if (response.Created || !isEnding)
-            return response;
-        await watch.UntilAsync(image => !image.QueueDeletions.ContainsKey(name), call.Timeout / 2, call.Cancellation);
-        return await create();
+        uses.Touch(name);
+        return response.Created || cluster.Image.FindQueue(name)?.State.IsDeleting == false ? response : await create();
     }
 
     /// <summary>The state of each partition of a queue that is about to delete itself.</summary>
     /// <exception cref="AdminException">A partition is unavailable, or has dead letters to write first.</exception>
     public static async Task<ShareStateResult[]> DescribeEndingAsync(
-        CallContext self, ShareStates states, TopicImage queue)
+        CallContext self, ShareStates states, QueueImage queue)
     {
         ShareStateResult[] found =
-            await states.DescribeAsync(queue.Name, QueueContents.IdsOf(queue), self.Timeout, self.Cancellation);
+            await states.DescribeAsync(queue.Name, QueueContents.IdsOf(queue.Topic!), self.Timeout, self.Cancellation);
         foreach ((int index, ShareStateResult result) in found.Index())
         {
             AdminException.ThrowIfFailed($"{queue.Name}-{index}", result.Error);
@@ -186,21 +181,19 @@ internal sealed partial class QueueExpiry(
             await ConfirmAsync();
         }
 
-        async Task<TopicImage> ConfirmAsync()
+        async Task<QueueImage> ConfirmAsync()
         {
-            ClusterImage image = cluster.Image;
-            if (image.FindTopic(queue.Id) is not { } topic || image.TopicRestores.ContainsKey(queue.Id)
-                || image.RunningCopyOf(queue.Id) is not null
-                || new RuleResolver(image, topic.Name).ExpiresMs != queue.ExpiryMs)
+            if (cluster.Image.FindQueue(queue.Id) is not { } current || current.PriorState.IsFilling
+                || current.Rules.ExpiresMs != queue.ExpiryMs)
             {
                 uses.Touch(queue.Name);
                 throw new AdminException(ErrorCode.NonEmptyGroup, null);
             }
 
-            ShareStateResult[] found = await DescribeEndingAsync(self, states, topic);
+            ShareStateResult[] found = await DescribeEndingAsync(self, states, current);
             uses.Touch(queue.Name, found.Min(each => each.IdleMs));
             jobs = found.Sum(each => Math.Max(0, each.Backlog));
-            return IsDue(queue) ? topic : throw new AdminException(ErrorCode.NonEmptyGroup, null);
+            return IsDue(queue) ? current : throw new AdminException(ErrorCode.NonEmptyGroup, null);
         }
     }
 

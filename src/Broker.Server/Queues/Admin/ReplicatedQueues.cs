@@ -55,8 +55,8 @@ internal sealed class ReplicatedQueues(
         access.Require(call, AclOperation.Delete, Resource.Group(queue.Topic));
         try
         {
-            if (log.Image.FindTopic(queue.Id) is { } topic)
-                await deleter.DeleteQueueAsync(call, topic, force: !ifEmpty, confirm);
+            if (log.Image.FindQueue(queue.Id) is { } found)
+                await deleter.DeleteQueueAsync(call, found, force: !ifEmpty, confirm);
         }
         catch (AdminException failure) when (log.Image.FindTopic(queue.Id) is not null)
         {
@@ -75,22 +75,22 @@ internal sealed class ReplicatedQueues(
 
     public async Task AutoDeleteAsync(CallContext self, QueueDeclaration queue, long since)
     {
-        if (log.Image.FindTopic(queue.Id) is not { } topic)
+        if (log.Image.FindQueue(queue.Id) is not { Topic: { } topic } found)
             return;
         try
         {
-            if (new RuleResolver(log.Image, topic.Name).ExpiresMs is null)
+            if (found.Rules.ExpiresMs is null)
             {
                 await changes.CommitAsync(
                     self, QueueChanges.Configure(topic, new() { [QueueConfigs.UnusedExpiryMs] = AbandonedExpiryMs }));
             }
 
-            await deleter.DeleteQueueAsync(self, topic, force: true, RequireUnusedAsync, isExpiry: true);
+            await deleter.DeleteQueueAsync(self, found, force: true, RequireUnusedAsync, isExpiry: true);
             await log.PublishAsync(self);
         }
         catch (AdminException failure)
         {
-            if (log.Image.FindTopic(queue.Id) is not null && RuleResolver.For(log.Image, queue).ExpiresMs is null)
+            if (log.Image.FindQueue(queue.Id) is { Rules.ExpiresMs: null })
                 throw ReplyException.Of(failure.Code, failure.Message);
         }
 
@@ -102,7 +102,7 @@ internal sealed class ReplicatedQueues(
             if (((await consumers.IdleMsAsync([queue.Topic], self.Cancellation))?[0] ?? 0) < requiredMs)
                 throw new AdminException(ErrorCode.NonEmptyGroup, null);
 
-            await QueueExpiry.DescribeEndingAsync(self, states, topic);
+            await QueueExpiry.DescribeEndingAsync(self, states, found);
         }
     }
 
@@ -116,7 +116,7 @@ internal sealed class ReplicatedQueues(
     private async Task<bool> TryCreateAsync(CallContext call, QueueDeclaration queue, bool validateOnly)
     {
         (string name, ClusterImage image) = (queue.Topic, log.Image);
-        if (image.FindDeclaration(queue.VirtualHost, queue.Name) is not null)
+        if (image.FindQueue(queue.VirtualHost, queue.Name) is not null)
             throw new AdminException(ErrorCode.TopicAlreadyExists, null);
         if (!IsFree(image, name) || access.NeedsAlias(call, queue))
             return false;
@@ -124,8 +124,9 @@ internal sealed class ReplicatedQueues(
         access.RequireQueue(call, AclOperation.Create, queue);
         access.Require(call, AclOperation.AlterConfigs, TopologyAccess.ResourceOf(queue, AclResourceType.Group));
         CallContext authorized = call with { IsAuthorized = true };
-        (Dictionary<string, string?> ofTopic, Dictionary<string, string?> ofGroup) = ConfigsOf(queue.Settings);
-        var spec = new TopicWish(name, queue.Id, 1, -1, [], [.. ofTopic]) { Principal = queue.Principal };
+        (Dictionary<string, string?> ofTopic, Dictionary<string, string?> ofGroup) = ConfigsOf(image.QueueOf(queue));
+        TopicWish spec = changes.WithSizeLimit(
+            new(name, queue.Id, 1, -1, [], [.. ofTopic]) { Principal = queue.Principal }, MaxMessageBytes);
         try
         {
             // Validated first, so that a refusal leaves no share group behind.
@@ -156,27 +157,20 @@ internal sealed class ReplicatedQueues(
         return true;
     }
 
-    private (Dictionary<string, string?> Topic, Dictionary<string, string?> Group) ConfigsOf(QueueArguments arguments)
+    private (Dictionary<string, string?> Topic, Dictionary<string, string?> Group) ConfigsOf(QueueImage queue)
     {
         // As in RabbitMQ, only its arguments, the disk and its team limit the backlog.
         var topic = QueueCreator.InOrder(
             QueueConfigs.TopicDefaults.Remove(QueueConfigs.MaxBacklogBytes).Add(QueueConfigs.IsQueue, "true"));
-        Dictionary<string, string?> group = new()
-        {
-            [ShareConfigTable.DeadLetterTopic] = "",
-            [ShareConfigTable.RetryBackoffMs] = "0",
-        };
-
-        // Limits that an operator has chosen for the brokers apply to these queues too.
-        if (options.At(log.Image).Topics.MaxMessageBytes == TopicSettings.Default.MaxMessageBytes)
-            topic[TopicConfigTable.MaxMessageBytes] = $"{MaxMessageBytes}";
+        Dictionary<string, string?> group =
+            new() { [ShareConfigTable.DeadLetterTopic] = "", [ShareConfigTable.RetryBackoffMs] = "0" };
         if (options.Own.Groups.Share.HasDefaultLockLimits)
             group[ShareConfigTable.MaxRecordLocks] = ShareConfigTable.LocksByMemory;
 
         // A quorum queue has priorities without an argument.
-        if (arguments.IsQuorum)
+        if (queue.Rules.IsQuorum)
             group[ShareConfigTable.PriorityEnable] = "true";
-        foreach ((_, string config, string value) in arguments.ToConfigs())
+        foreach ((string config, string value) in queue.ImpliedConfigs)
             (GroupConfigTable.Find(config) is null ? topic : group)[config] = value;
         return (topic, group);
     }
