@@ -136,10 +136,11 @@ internal sealed class QueueCreator(
             ofGroup.TryAdd(ShareConfigTable.MaxRecordLocks, ShareConfigTable.LocksByMemory);
         if (exists)
             ofGroup.Clear();
-        string? current = stored.GetValueOrDefault(DeadLetterConfig) is [_, ..] set ? set : null;
+        string? current = stored.GetValueOrDefault(DeadLetterConfig);
 
-        // The group's config can be older than the queue, which would discard what it dead-letters to itself.
-        if (!exists && current == name)
+        // Dead letters that are off stay off, unless the request names a topic. A config that is older than the queue
+        // does not count if the queue would discard them, or dead-letter to itself.
+        if (exists ? current == "" && needsDeadLetters : current == "" || current == name)
             current = null;
         deadLetters = (exists ? current ?? deadLetters : deadLetters ?? current)
             ?? (request.IsTemporary ? "" : QueueConfigs.DeadLetterTopicOf(name));
