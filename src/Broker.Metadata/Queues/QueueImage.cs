@@ -114,10 +114,9 @@ internal sealed class QueueImage
     /// <summary>The group configs whose defaults differ for its kind.</summary>
     public ImmutableDictionary<string, string> ConfigDefaults => Kind switch
     {
-        QueueKind.Native or QueueKind.Declared or QueueKind.Temporary or QueueKind.Delay =>
-            QueueConfigs.SafeGroupDefaults
-                .Add(ShareConfigTable.IsolationLevel, "read_committed")
-                .Add(ShareConfigTable.DeadLetterTopic, Name + QueueConfigs.DeadLetterSuffix),
+        QueueKind.Native or QueueKind.Declared or QueueKind.Delay =>
+            DefaultsWith(DeadLetterExchange is null ? Name + QueueConfigs.DeadLetterSuffix : ""),
+        QueueKind.Temporary => DefaultsWith(deadLetterTopic: ""),
         QueueKind.DeadLetters => QueueConfigs.SafeGroupDefaults,
         QueueKind.Subscription => SubscriptionConfigs.Defaults(Name),
         QueueKind.Transient or QueueKind.DirectReply or QueueKind.ShareGroup =>
@@ -153,4 +152,8 @@ internal sealed class QueueImage
 
     /// <param name="rule">A constant of <see cref="RuleResolver"/>.</param>
     public RuleSource SourceOf(string rule) => Resolver.SourceOf(rule);
+
+    private static ImmutableDictionary<string, string> DefaultsWith(string deadLetterTopic) =>
+        QueueConfigs.SafeGroupDefaults.Add(ShareConfigTable.IsolationLevel, "read_committed")
+            .Add(ShareConfigTable.DeadLetterTopic, deadLetterTopic);
 }
