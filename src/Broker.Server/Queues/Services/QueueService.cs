@@ -286,6 +286,12 @@ internal sealed class QueueService(
         if (replicas.Find(new PartitionId(topic.Id, part.Index)) is not { } replica)
             return ErrorCode.NotLeaderOrFollower;
 
+        if (part.Fetches && replica.Terms.Kind.RoutesWhenDue && group == topic.Name)
+        {
+            part.Message = "The messages of a delayed exchange wait here. Consume a queue that is bound to it.";
+            return ErrorCode.InvalidTopicException;
+        }
+
         error = replica.Find(group, create: part.Fetches, out SharePartition? share, out string? refusal);
         part.Share = share;
         part.Message = refusal ?? part.Message;
