@@ -164,7 +164,12 @@ internal sealed class ChangeReviewer(
         (string loss, Removal removal) = change.Kind == Topic
             ? (DataLoss.OfTopic, Removal.DeleteRecords)
             : ("its waiting and delayed jobs are discarded", Removal.PurgeJobs);
-        return new([new(loss)], [], ProtectionGuard.Refuse(image, change.Name, removal)?.Message);
+        bool isCopy = change.Kind == Topic && image.FindTopic(change.Name) is { } topic
+            && image.RunningCopyOf(topic.Id) is not null;
+        return new(
+            [new(loss)], [],
+            ProtectionGuard.Refuse(image, change.Name, removal)?.Message
+                ?? (isCopy ? "it is being copied from another cluster; delete its records there" : null));
     }
 
     private static object SubjectOf(ProposedChange change) => change.Kind == AclEntry
