@@ -101,15 +101,15 @@ internal static class ExchangeEndpoints
         call.Require(AclOperation.Describe, Resource.Group(group));
         ClusterImage image = call.Services.Cluster.Image;
         List<BindingDefinition> bindings = [];
-        if (image.FindTopic(group) is { Settings.IsQueue: true } topic)
+        if (image.FindQueue(group) is { } queue)
         {
             foreach ((string host, string name) in
-                image.Topology.BindingsTo(topic.Id).Select(each => (each.VirtualHost, each.Destination)).Distinct())
+                image.Topology.BindingsTo(queue.Id).Select(each => (each.VirtualHost, each.Destination)).Distinct())
             {
                 TopologyDefinitions listed = await ListAsync(call, host, new(DefinitionKinds.Bindings, name));
                 bindings.AddRange(listed.Bindings.Where(each => each.DestinationType switch
                 {
-                    BindingDefinition.Queue => image.FindDeclaration(host, each.Destination)?.Id == topic.Id,
+                    BindingDefinition.Queue => image.FindQueue(host, each.Destination)?.Id == queue.Id,
                     BindingDefinition.Topic => each.Destination == group,
                     _ => false,
                 }));

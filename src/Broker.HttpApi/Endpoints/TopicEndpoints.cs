@@ -42,11 +42,10 @@ internal static class TopicEndpoints
         ApiCall call, string? search, [FromQuery(Name = "internal")] bool? withInternal, string? after, int? limit,
         string? sort, bool? descending, bool? usage)
     {
-        TopicListing.Sort by = Inputs.Choice<TopicListing.Sort>("sort", sort) ?? TopicListing.Sort.Name;
         IEnumerable<TopicImage> topics = (await call.RunAsync(caller => call.Admin.Topics.ListAsync(caller)))
             .Where(topic => withInternal == true || !InternalTopics.IsInternal(topic.Name))
             .Where(topic => Paging.Matches(topic.Name, search));
-        return (await TopicListing.PageAsync(call, topics, by, descending == true, usage == true, after, limit))
+        return (await TopicListing.PageAsync(call, topics, sort, descending, usage == true, after, limit))
             .Select(each => Describe(call, each.Topic) with { Usage = each.Usage });
     }
 

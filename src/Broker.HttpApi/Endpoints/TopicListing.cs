@@ -9,24 +9,11 @@ namespace Broker.HttpApi.Endpoints;
 /// <summary>Sorts and pages topics, and adds their usage.</summary>
 internal static class TopicListing
 {
-    internal enum Sort
-    {
-        Name,
-        Partitions,
-        Bytes,
-        RecordsIn,
-        BytesIn,
-        BytesOut,
-        Consumers,
-        Replicas,
-        Status,
-    }
-
     public static async Task<Page<(TopicImage Topic, TopicUsageInfo? Usage)>> PageAsync(
-        ApiCall call, IEnumerable<TopicImage> topics, Sort sort, bool descending, bool withUsage, string? after,
+        ApiCall call, IEnumerable<TopicImage> topics, string? sort, bool? descending, bool withUsage, string? after,
         int? limit)
     {
-        if (!withUsage && sort is (Sort.Name or Sort.Partitions or Sort.Replicas or Sort.Status))
+        if (!withUsage && sort is not ("bytes" or "records_in" or "bytes_in" or "bytes_out" or "consumers"))
             return PageOf(_ => null);
 
         ClusterActivity activity = call.Resolve<ClusterActivity>();
@@ -36,9 +23,16 @@ internal static class TopicListing
         return PageOf(UsageOf) with { Unavailable = ClusterEndpoints.IdsOf(usage.Unavailable.Union(lags.Unavailable)) };
 
         Page<(TopicImage Topic, TopicUsageInfo? Usage)> PageOf(Func<TopicImage, TopicUsageInfo?> usageOf) =>
-            Paging.Of(
-                topics.Select(topic => (Topic: topic, Usage: usageOf(topic))),
-                each => KeyOf(call, sort, each.Topic, each.Usage), after, limit, descending);
+            new Sorting<(TopicImage Topic, TopicUsageInfo? Usage)>(sort, descending)
+                .Text("name", each => each.Topic.Name).Number("partitions", each => each.Topic.Partitions.Count)
+                .Number("bytes", each => each.Usage?.Bytes).Number("records_in", each => each.Usage?.RecordsInPerSecond)
+                .Number("bytes_in", each => each.Usage?.BytesInPerSecond)
+                .Number("bytes_out", each => each.Usage?.BytesOutPerSecond)
+                .Number("consumers", each => each.Usage?.Consumers)
+                .Number("replicas", each => call.Admin.Topics.PartitionsOf(each.Topic).Min(one => one.Replicas.Count))
+                .Number("status", each => call.Admin.Topics.PartitionsOf(each.Topic)
+                    .Max(one => one.Leader == BrokerId.None ? 2 : one.InSync.Count < one.Replicas.Count ? 1 : 0))
+                .PageOf(topics.Select(topic => (topic, usageOf(topic))), each => each.Topic.Name, after, limit);
 
         TopicUsageInfo UsageOf(TopicImage topic)
         {
@@ -47,26 +41,6 @@ internal static class TopicListing
                 found?.Bytes, found?.Rate?.Records, found?.Rate?.BytesIn, found?.Rate?.BytesOut,
                 ActivityEndpoints.ConsumersOf(call, lags, topic.Name).Count());
         }
-    }
-
-    // An unknown value sorts below 0.
-    private static string KeyOf(ApiCall call, Sort sort, TopicImage topic, TopicUsageInfo? usage)
-    {
-        double? value = sort switch
-        {
-            Sort.Partitions => topic.Partitions.Count,
-            Sort.Replicas => call.Admin.Topics.PartitionsOf(topic).Min(each => each.Replicas.Count),
-            Sort.Status => call.Admin.Topics.PartitionsOf(topic)
-                .Max(each => each.Leader == BrokerId.None ? 2 : each.InSync.Count < each.Replicas.Count ? 1 : 0),
-            Sort.Bytes => usage?.Bytes,
-            Sort.RecordsIn => usage?.RecordsInPerSecond,
-            Sort.BytesIn => usage?.BytesInPerSecond,
-            Sort.BytesOut => usage?.BytesOutPerSecond,
-            _ => usage?.Consumers,
-        };
-        return sort == Sort.Name
-            ? topic.Name
-            : FormattableString.Invariant($"{(value + 1) ?? 0:0000000000000000000.000},{topic.Name}");
     }
 }
 

@@ -24,7 +24,7 @@ internal static class QueueRoutes
     /// <summary>Adds the counts that RabbitMQ has for a queue, and for all of them together.</summary>
     public static JsonObject With(this JsonObject json, QueueDepth? depth) => depth is null
         ? json
-        : json.With("messages", depth.Ready + depth.Unacknowledged + (depth.PendingDeadLetters ?? 0))
+        : json.With("messages", depth.Backlog)
             .With("messages_ready", depth.Ready).With("messages_unacknowledged", depth.Unacknowledged);
 
     private static async Task ListAsync(ManagementCall call)

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text.Json.Nodes;
 using Broker.HttpApi.Statistics;
+using Broker.Metadata;
 using Broker.Protocol.Admin.Exchanges;
 using Broker.Server.Monitoring;
 
@@ -30,19 +31,19 @@ internal sealed class QueueStatistics(ManagementCall call)
         QueueDepth?[] depths =
         [
             .. from queue in queues
-               where call.Api.Services.Cluster.Image.FindDeclaration(queue.VirtualHost, queue.Name) is not null
+               where call.Api.Services.Cluster.Image.FindQueue(queue.VirtualHost, queue.Name) is not null
                select survey.DepthOf(queue),
         ];
-        return depths.Contains(null) ? null : QueueSurvey.Sum(depths!);
+        return depths.Contains(null) ? null : QueueDepth.Sum(depths!);
     }
 
     public JsonObject AddTo(JsonObject json, QueueDefinition queue, QueueDepth? depth)
     {
-        if (depth is not null && call.Api.Services.Cluster.Image.FindDeclaration(queue.VirtualHost, queue.Name) is { } found)
+        if (depth is not null && call.Api.Services.Cluster.Image.FindQueue(queue.VirtualHost, queue.Name) is { } found)
         {
             json.With("messages_dlx", depth.PendingDeadLetters);
             LengthSample[] samples = call.Api.Resolve<LengthHistory>()
-                .Add(found.Id, new(_now, depth.Ready, depth.Unacknowledged, depth.PendingDeadLetters ?? 0));
+                .Add(found.Id, new(_now, depth.Ready, depth.Unacknowledged, depth.PendingDeadLetters));
             foreach ((string name, Func<LengthSample, long> length) in Lengths)
                 json[$"{name}_details"] = DetailsOf(samples, length);
         }

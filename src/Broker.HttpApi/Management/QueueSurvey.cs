@@ -22,8 +22,6 @@ internal sealed class QueueSurvey(ClusterImage image, QueueDepths depths, Dictio
         return new(image, depths, await depths.SurveyAsync(ids, findsOldest: false, timeout, call.Token));
     }
 
-    public static QueueDepth Sum(IEnumerable<QueueDepth> depths) => QueueDepth.Sum(depths);
-
     /// <summary>Null unless all its partitions have reported.</summary>
     public QueueDepth? DepthOf(QueueDefinition queue) =>
         IdOf(image, queue) is { } id ? found.GetValueOrDefault(id) : null;
@@ -32,5 +30,5 @@ internal sealed class QueueSurvey(ClusterImage image, QueueDepths depths, Dictio
         IdOf(image, queue) is { } id ? depths.LeaderOf(id, partition: 0) : BrokerId.None;
 
     private static TopicId? IdOf(ClusterImage image, QueueDefinition queue) =>
-        image.FindDeclaration(queue.VirtualHost, queue.Name)?.Id;
+        image.FindQueue(queue.VirtualHost, queue.Name)?.Id;
 }

@@ -3,6 +3,7 @@ using System.Diagnostics.CodeAnalysis;
 using System.Text;
 using Broker.HttpApi.Pipeline;
 using Broker.HttpApi.Records;
+using Broker.Metadata;
 using Broker.Model.Quotas;
 using Broker.Protocol;
 using Broker.Protocol.Admin;
@@ -42,7 +43,7 @@ internal static class JobEndpoints
         ReleaseJobsResponse result = await call.RunAsync(QueueOperations.Release, new(group, heldMs));
 
         // Fails for a mistyped name.
-        if (result.Consumers == 0 && !QueueEndpoints.IsQueue(call, group))
+        if (result.Consumers == 0 && call.Services.Cluster.Image.FindQueue(group) is null)
             call.Require((await call.Session.FindSubscriptionAsync(group)).Error);
         return result;
     }

@@ -3,14 +3,13 @@ using Broker.HttpApi.Endpoints;
 using Broker.HttpApi.Errors;
 using Broker.HttpApi.Pipeline;
 using Broker.Metadata;
-using Broker.Metadata.Exchanges;
 using Broker.Model;
 using Broker.Model.Acls;
 using Broker.Model.Quotas;
 using Broker.Protocol;
 using Broker.Protocol.Admin;
 using Broker.Server.Exchanges.Services;
-using Broker.Server.Queues.Admin;
+using Broker.Server.Monitoring;
 using Broker.Server.Queues.Services;
 using Broker.Server.Security;
 using Broker.Server.Services;
@@ -77,33 +76,34 @@ internal static class QueueEndpoints
 
     internal static async Task<QueueInfo> DescribeAsync(ApiCall call, string group)
     {
-        if (await call.RunAsync(caller => call.Admin.Queues.FindTransientAsync(caller, group)) is { } transient)
-            return await DescribeTransientAsync(call, transient);
-        var (queue, partitions) = await call.RunAsync(caller => call.Admin.Groups.DescribeShareAsync(caller, group));
-        string[] operations = call.OperationsOn(Resource.Group(group));
-        string? deadLetters = operations.Contains(nameof(AclOperation.DescribeConfigs))
-            ? call.Services.Options.Groups.Share.For(group, call.Services.Cluster.Image).DeadLetterTopic
-            : null;
-        QueueUsage usage = await call.RunAsync(QueueOperations.DescribeUsage, new(group));
-        bool isKnown = partitions.All(each => each.Error is null);
-        return new QueueInfo(
-            group, queue.State, isKnown ? partitions.Sum(each => each.Backlog) : null, deadLetters, operations,
-            [.. queue.Members.Select(GroupMemberInfo.Of)], [.. partitions.Select(QueuePartition.Of)])
+        if (await call.RunAsync(caller => call.Admin.Queues.FindTransientAsync(caller, group)) is { } row)
         {
-            OwnsTopic = IsQueue(call, group),
-            Protections = ProtectedNames.HasJobs(call.Services.Cluster.Image, group)
-                ? CoveringProtection.Of(call, group)
-                : [],
-            DeclaredAs = DeclaredName.Of(call, group),
-            Consumers = usage.Consumers,
-            DeadLetters = usage.DeadLetters,
-            Policies = usage.Policies,
-            ActiveConsumer = usage.ActiveConsumer,
-            Readers = usage.Readers ?? [],
-            ConsumerCount = QueueReceiver.Count(queue.Members.Length, usage.Consumers),
-            InFlight = isKnown ? partitions.Sum(each => each.InFlight) : null,
-            Delayed = isKnown ? partitions.Sum(each => each.Delayed) : null,
-            PendingDeadLetters = isKnown ? partitions.Sum(each => each.PendingDeadLetters) : null,
+            CallContext counting = call.Context with { Timeout = QueueListing.CountTimeout };
+            await call.Admin.Queues.Counter.ReadAllAsync(counting, [row]);
+
+            // A transient queue has no group, so the ACLs of its topic name and its declared name apply.
+            string[] allowed = call.OperationsOn(TopologyAccess.ResourceOf(row.Queue.Declaration!));
+            return QueueInfo.Of(group, row.Queue, row.Group.State, allowed, row.Depth, new([], null)) with
+            {
+                DeclaredAs = DeclaredName.Of(row.Queue),
+                ConsumerCount = row.Consumers ?? 0,
+            };
+        }
+
+        var (found, partitions) = await call.RunAsync(caller => call.Admin.Groups.DescribeShareAsync(caller, group));
+        QueueUsage usage = await call.RunAsync(QueueOperations.DescribeUsage, new(group));
+        QueueImage queue = call.Services.Cluster.Image.GroupOf(group);
+        string[] operations = call.OperationsOn(Resource.Group(group));
+        return QueueInfo.Of(group, queue, found.State, operations, QueueDepth.Of(partitions), usage) with
+        {
+            DeadLetterTopic = operations.Contains(nameof(AclOperation.DescribeConfigs))
+                ? queue.Rules.DeadLetterTopic
+                : null,
+            Members = [.. found.Members.Select(GroupMemberInfo.Of)],
+            Partitions = [.. partitions.Select(QueuePartition.Of)],
+            Protections = queue.Protections.Any() ? CoveringProtection.Of(call, group) : [],
+            DeclaredAs = call.Services.Authorizer.CanSeeTopic(call.Context, group) ? DeclaredName.Of(queue) : null,
+            ConsumerCount = QueueReceiver.Count(found.Members.Length, usage.Consumers),
         };
     }
 
@@ -155,32 +155,6 @@ internal static class QueueEndpoints
             ? RedriveAllAsync(call, group, request)
             : RedriveOneAsync(call, group, request));
         return new(result.DeadLetterTopic, result.Redriven, result.Skipped, result.IsComplete);
-    }
-
-    internal static bool IsQueue(ApiCall call, string name) =>
-        call.Services.Cluster.Image.FindTopic(name) is { Settings.IsQueue: true };
-
-    /// <summary>It has no group, so the ACLs of its topic name and its declared name apply.</summary>
-    private static async Task<QueueInfo> DescribeTransientAsync(ApiCall call, QueueRow row)
-    {
-        await call.Admin.Queues.Counter.ReadAllAsync(call.Context with { Timeout = QueueListing.CountTimeout }, [row]);
-        (QueueDeclaration queue, QueueSummary counts) = (row.Queue.Declaration!, row.ToSummary());
-        string[] operations = call.OperationsOn(TopologyAccess.ResourceOf(queue));
-        return new(row.Id, counts.State, counts.Backlog, null, operations, [], [])
-        {
-            OwnsTopic = false,
-            Protections = [],
-            DeclaredAs = DeclaredName.Of(queue),
-            Consumers = [],
-            DeadLetters = null,
-            Policies = null,
-            ActiveConsumer = null,
-            Readers = [],
-            ConsumerCount = counts.Consumers ?? 0,
-            InFlight = counts.InFlight,
-            Delayed = counts.Delayed,
-            PendingDeadLetters = counts.PendingDeadLetters,
-        };
     }
 
     private static async Task<RedriveResponse> RedriveAllAsync(ApiCall call, string group, RedriveRequest request)
@@ -265,7 +239,7 @@ internal sealed record QueueInfo(
     [Description("The consumers of all protocols.")]
     public int ConsumerCount { get; init; }
 
-    [Description("The part of the backlog that consumers hold. Null if unknown.")]
+    [Description("The part of the backlog that consumers or transactions hold. Null if unknown.")]
     public required long? InFlight { get; init; }
 
     [Description("The part of the backlog that waits for a time or for its delayed exchange. Null if unknown.")]
@@ -285,6 +259,22 @@ internal sealed record QueueInfo(
 
     [Description("The other groups that keep finished jobs on disk, because they have not read them.")]
     public required IReadOnlyList<QueueReader> Readers { get; init; }
+
+    public static QueueInfo Of(
+        string id, QueueImage queue, string state, string[] operations, QueueDepth? depth, QueueUsage usage) =>
+        new(id, state, depth?.Backlog, null, operations, [], [])
+        {
+            OwnsTopic = queue.Kind.OwnsTopic,
+            Protections = [],
+            Consumers = usage.Consumers,
+            DeadLetters = usage.DeadLetters,
+            Policies = usage.Policies,
+            ActiveConsumer = usage.ActiveConsumer,
+            Readers = usage.Readers ?? [],
+            InFlight = depth?.Unacknowledged,
+            Delayed = depth?.Delayed,
+            PendingDeadLetters = depth?.PendingDeadLetters,
+        };
 }
 
 internal sealed record QueuePartition(

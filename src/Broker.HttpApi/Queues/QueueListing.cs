@@ -2,7 +2,7 @@ using System.ComponentModel;
 using System.Text.Json.Serialization;
 using Broker.HttpApi.Endpoints;
 using Broker.HttpApi.Statistics;
-using Broker.Metadata.Exchanges;
+using Broker.Metadata;
 using Broker.Server.Queues.Admin;
 using Broker.Server.Security;
 
@@ -55,13 +55,13 @@ internal static class QueueListing
         return GroupPage.Of(
             page.Select(each => GroupSummary.Of(each.Group) with
             {
-                DeclaredAs = each.Name.Name is null ? null : DeclaredName.Of(each.Queue.Declaration!),
+                DeclaredAs = each.Name.Name is null ? null : DeclaredName.Of(each.Queue),
                 QueueUsage = usage == true ? UsageOf(each) : null,
             }),
             unavailable);
 
         double? RateOf(QueueRow row, JobStep step) =>
-            row is { IsDescribable: true, IsTransient: false } && rates.Value is { } known
+            row is { IsDescribable: true, Queue.Owner: null } && rates.Value is { } known
             && (row.Store is null || call.Services.Authorizer.CanSeeTopic(call.Context, row.Id))
                 ? Math.Round(known.GetValueOrDefault((row.Id, step)), 3)
                 : null;
@@ -94,15 +94,10 @@ internal sealed record DeclaredName(string Name, string VirtualHost)
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public int? Owner { get; init; }
 
-    public static DeclaredName Of(QueueDeclaration queue) =>
-        new(queue.Name, queue.VirtualHost) { Owner = queue.IsTransient ? queue.Owner.Value : null };
-
-    /// <summary>Null if the queue was not declared, or its topic is hidden from the caller.</summary>
-    public static DeclaredName? Of(ApiCall call, string group) =>
-        call.Services.Cluster.Image is var image && image.FindTopic(group) is { } topic
-        && image.Topology.FindQueue(topic.Id) is { } queue && call.Services.Authorizer.CanSeeTopic(call.Context, group)
-            ? Of(queue)
-            : null;
+    /// <summary>Null if the queue was not declared.</summary>
+    public static DeclaredName? Of(QueueImage queue) => queue.Declaration is { } declared
+        ? new(declared.Name, declared.VirtualHost) { Owner = queue.Owner?.Value }
+        : null;
 }
 
 internal sealed record QueueUsageInfo(

@@ -100,7 +100,7 @@ internal static class WorkerEndpoints
         };
 
     private static bool HasOwnTopic(ApiCall call, string group) =>
-        QueueEndpoints.IsQueue(call, group) || DeadLetterTopics.IsDefaultName(group);
+        call.Services.Cluster.Image.FindQueue(group) is not null || QueueImage.SenderByName(group) is not null;
 }
 
 /// <summary>The settlements that the API offers.</summary>

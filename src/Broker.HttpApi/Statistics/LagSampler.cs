@@ -1,4 +1,5 @@
 using Broker.HttpApi.Pipeline;
+using Broker.Metadata;
 using Broker.Server.Configuration;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
@@ -62,7 +63,7 @@ internal sealed partial class LagSampler(HttpApiHost host, ClusterActivity activ
         // The lags can be older than a new queue.
         IEnumerable<string> GroupsOf(string topic) => survey.ByTopic[topic].Where(each => each.IsShare)
             .Select(each => each.Group)
-            .Union(node.Cluster.Image.FindTopic(topic) is { Settings.IsQueue: true } ? [topic] : []);
+            .Union(node.Cluster.Image.FindQueue(topic) is not null ? [topic] : []);
     }
 
     [LoggerMessage(LogLevel.Warning, "Sampling the lag of groups failed")]

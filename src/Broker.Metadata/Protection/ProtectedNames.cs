@@ -133,8 +133,6 @@ internal sealed record ProtectedNames(ImmutableSortedSet<string> Names, Immutabl
 
     public static bool KeepsUnrouted(ClusterImage image, QueueDeclaration queue) => image.QueueOf(queue).KeepsUnrouted;
 
-    public static bool HasJobs(ClusterImage image, string name) => image.GroupOf(name).Protections.Any();
-
     /// <summary>Internal topics, and queues that end with their clients.</summary>
     public static bool IsExempt(ClusterImage image, string name) =>
         GeneratedTopics.IsOfBroker(name) || image.FindQueue(name) is { EndsWithClients: true };

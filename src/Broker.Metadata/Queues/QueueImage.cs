@@ -117,7 +117,7 @@ internal sealed class QueueImage
         QueueKind.Native or QueueKind.Declared or QueueKind.Delay =>
             DefaultsWith(DeadLetterExchange is null ? Name + QueueConfigs.DeadLetterSuffix : ""),
         QueueKind.Temporary => DefaultsWith(deadLetterTopic: ""),
-        QueueKind.DeadLetters => QueueConfigs.SafeGroupDefaults,
+        QueueKind.DeadLetters => QueueConfigs.SafeGroupDefaults.Add(ShareConfigTable.IsolationLevel, "read_committed"),
         QueueKind.Subscription => SubscriptionConfigs.Defaults(Name),
         QueueKind.Transient or QueueKind.DirectReply or QueueKind.ShareGroup =>
             ImmutableDictionary<string, string>.Empty,

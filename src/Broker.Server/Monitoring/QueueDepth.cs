@@ -1,37 +1,31 @@
 using System.Text.Json.Serialization;
+using Broker.Server.Queues.Services;
 
 namespace Broker.Server.Monitoring;
 
-/// <summary>The counts of a queue or partition.</summary>
-/// <param name="Ready">
-/// The count of AMQP's declare-ok. It includes the delayed messages, and those that back off.
-/// </param>
-internal sealed record QueueDepth(long Ready, long Unacknowledged, int Consumers)
+/// <summary>The counts of a queue or partition, as its leaders have reported them.</summary>
+/// <param name="Ready">The count of AMQP's declare-ok. It includes delayed messages, and those that back off.</param>
+/// <param name="Backlog">All unfinished messages.</param>
+/// <param name="PendingDeadLetters">They wait for their destination, and are neither ready nor unacknowledged.</param>
+/// <param name="OldestAgeMs">Null without a backlog, or unless it was requested.</param>
+internal sealed record QueueDepth(
+    long Ready, long Unacknowledged, int Consumers, long Backlog, long Delayed, long PendingDeadLetters,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] long? OldestAgeMs)
 {
-    /// <summary>All unfinished messages.</summary>
-    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
-    public long? Backlog { get; init; }
+    public static QueueDepth Of(long backlog, long inFlight, long delayed, long pending, long? oldestAgeMs) => new(
+        Math.Max(0, backlog - inFlight - pending), inFlight, 0, backlog, delayed, pending,
+        backlog > 0 ? oldestAgeMs : null);
 
-    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
-    public long? Delayed { get; init; }
+    /// <summary>Null if a partition is unavailable.</summary>
+    public static QueueDepth? Of(PartitionBacklog[] partitions) => partitions.Any(each => each.Error is not null)
+        ? null
+        : Sum(partitions.Select(each =>
+            Of(each.Backlog ?? 0, each.InFlight ?? 0, each.Delayed ?? 0, each.PendingDeadLetters, each.OldestAgeMs)));
 
-    /// <summary>They wait for their destination, and are neither ready nor unacknowledged.</summary>
-    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
-    public long? PendingDeadLetters { get; init; }
-
-    /// <summary>Null without a backlog, or unless it was requested.</summary>
-    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
-    public long? OldestAgeMs { get; init; }
-
-    /// <summary>A count is unknown if it is unknown in any of them.</summary>
     public static QueueDepth Sum(IEnumerable<QueueDepth> depths) => depths.Aggregate(
-        new QueueDepth(0, 0, 0) { Backlog = 0, Delayed = 0, PendingDeadLetters = 0 },
-        (sum, each) =>
-            new(sum.Ready + each.Ready, sum.Unacknowledged + each.Unacknowledged, sum.Consumers + each.Consumers)
-            {
-                Backlog = sum.Backlog + each.Backlog,
-                Delayed = sum.Delayed + each.Delayed,
-                PendingDeadLetters = sum.PendingDeadLetters + each.PendingDeadLetters,
-                OldestAgeMs = new[] { sum.OldestAgeMs, each.OldestAgeMs }.Max(),
-            });
+        Of(0, 0, 0, 0, null),
+        (sum, each) => new(
+            sum.Ready + each.Ready, sum.Unacknowledged + each.Unacknowledged, sum.Consumers + each.Consumers,
+            sum.Backlog + each.Backlog, sum.Delayed + each.Delayed, sum.PendingDeadLetters + each.PendingDeadLetters,
+            new[] { sum.OldestAgeMs, each.OldestAgeMs }.Max()));
 }

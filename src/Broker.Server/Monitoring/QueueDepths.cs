@@ -5,14 +5,13 @@ using Broker.Protocol;
 using Broker.Replication;
 using Broker.Server.Controller;
 using Broker.Server.Queues;
-using Broker.Server.Queues.State;
 using Broker.Server.Queues.Transient;
 using Broker.Server.Timing;
 
 namespace Broker.Server.Monitoring;
 
 /// <summary>
-/// Counts the messages of replicated and transient queues, with one call to each of their leaders or owners. That is
+/// Collects the counts of replicated and transient queues, with one call to each of their leaders or owners. That is
 /// no use of a queue, and wakes no Raft group. Callers authorize. Thread-safe.
 /// </summary>
 internal sealed partial class QueueDepths(
@@ -36,7 +35,7 @@ internal sealed partial class QueueDepths(
     /// <summary>The leader of a partition, or the owner of a transient queue.</summary>
     public BrokerId LeaderOf(TopicId queue, int partition) => cluster.Image.FindTopic(queue) is { } topic
         ? cluster.LeaderOf(topic, partition).Leader
-        : cluster.Image.Topology.FindQueue(queue)?.Owner ?? BrokerId.None;
+        : cluster.Image.FindQueue(queue)?.Owner ?? BrokerId.None;
 
     /// <summary>Omits a queue unless all its partitions report within the timeout.</summary>
     /// <param name="findsOldest">Also finds the age of each backlog, which can take a read from disk.</param>
@@ -76,38 +75,34 @@ internal sealed partial class QueueDepths(
         }
     }
 
-    private static QueueDepth? DepthOf(SharePartition share, bool hasOldest)
-    {
-        using (share.Enter(out DeliveryMachine? machine))
-        {
-            if (share.Describe() is not { Error: ErrorCode.None, StartOffset: >= 0 } state)
-                return null;
-            long ready = machine is null ? state.Backlog : BacklogTrimmer.ReadyIn(share, machine);
-            return new(ready, state.InFlight, 0)
-            {
-                Backlog = state.Backlog,
-                Delayed = state.Delayed,
-                PendingDeadLetters = state.PendingDeadLetters,
-                OldestAgeMs = hasOldest && state.Backlog > 0 ? state.OldestAgeMs : null,
-            };
-        }
-    }
-
-    private bool Exists(TopicId queue) =>
-        cluster.Image.FindTopic(queue) is not null || cluster.Image.Topology.FindQueue(queue) is not null;
+    private bool Exists(TopicId queue) => cluster.Image.FindQueue(queue) is not null;
 
     private async Task<QueueDepth?[]> ReadAsync(QueuePart[] parts)
     {
         var depths = new QueueDepth?[parts.Length];
+        long began = time.GetTimestamp();
         foreach ((int index, QueuePart part) in parts.Index())
         {
             SharePartition? share = replicas.Find(new(new TopicId(part.Queue), part.Partition)) is { } replica
                 ? Array.Find(replica.Led(), each => each.Kind.OwnsTopic)
                 : transient.Find(new(part.Queue))?.Share;
-            if (part.FindsOldest && share?.Describe() is { Backlog: > 0 })
+            if (share is null)
+                continue;
+
+            // One at a time, because a new leader has the backlogs of thousands of queues to read.
+            if (BacklogCounter.MaxWait - time.GetElapsedTime(began) is { Ticks: > 0 } left
+                && BacklogCounter.UpdateAsync(share) is { IsCompleted: false } update)
+            {
+                await update.WithinAsync(left, time, CancellationToken.None);
+            }
+
+            if (part.FindsOldest && share.Describe().Backlog > 0)
                 await share.Reader.FindOldestAsync();
-            if (share is not null && DepthOf(share, part.FindsOldest) is { } depth)
-                depths[index] = depth with { Consumers = share.Consumers.Count() };
+            if (share.Describe() is not { Error: ErrorCode.None, StartOffset: >= 0 } state)
+                continue;
+            long? age = part.FindsOldest ? state.OldestAgeMs : null;
+            depths[index] = QueueDepth.Of(state.Backlog, state.InFlight, state.Delayed, state.PendingDeadLetters, age)
+                with { Consumers = share.Consumers.Count() };
         }
 
         return depths;

@@ -52,7 +52,7 @@ internal sealed class QueueMetrics(ShareReplicas replicas, QueueTraffic traffic,
         maxSeries,
         (BrokerMeter.Other, BrokerMeter.Other)).Select(each => Measure(each.Key, each.Value));
 
-    // A collection never waits for the disk: a timestamp that is not in memory appears in the next one.
+    // A collection never waits for the disk: a timestamp or gap that is not in memory appears in the next one.
     private IEnumerable<Measurement<long>> OldestAges()
     {
         if (_refresh.IsCompleted)
@@ -64,7 +64,10 @@ internal sealed class QueueMetrics(ShareReplicas replicas, QueueTraffic traffic,
     private async Task RefreshAsync()
     {
         foreach (SharePartition share in replicas.Led())
+        {
+            await BacklogCounter.FindGapsAsync(share);
             await share.Reader.FindOldestAsync();
+        }
     }
 
     private IEnumerable<((string, string) Key, long Value)> Read(Func<ShareStateResult, long> figure) =>

@@ -84,7 +84,7 @@ internal static class AdminTable
         QueueRequests groups = new(router.Requests);
         QueueContents contents = new(services.ShareStates!, groups, router);
         DeletionCheck check = new(
-            services.Cluster, contents, new(services.Cluster, readers, contents, router, services.Time),
+            services.Cluster, contents, new(services.Cluster, readers, contents, services.Time),
             router.Subscriptions, groups, services.Authorizer, services.Time);
         ChangeReviewer reviewer = new(
             services.Cluster, new(readers, router.Subscriptions, consumers, check, services.Admin, services.Authorizer),
@@ -137,8 +137,8 @@ internal static class AdminTable
         services.Admin.Add(QueueOperations.ApplySafeDefaults, creator.ApplySafeDefaultsAsync);
         services.Admin.Add(QueueOperations.Delete, deleter.DeleteAsync);
         QueueInspector inspector = new(
-            cluster, consumers, contents, services.LiveOptions, services.QueueService.SoleConsumers,
-            services.ShareStates!, authorizer);
+            cluster, new(cluster, router.Subscriptions, authorizer), consumers, contents, services.LiveOptions,
+            services.QueueService.SoleConsumers, services.ShareStates!, authorizer);
         services.Admin.Add(QueueOperations.DescribeUsage, inspector.DescribeAsync);
 
         AbandonedDeletions abandoned = new(cluster, control.Watch, deleter, services.Time);

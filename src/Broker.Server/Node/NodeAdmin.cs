@@ -30,8 +30,7 @@ internal static class NodeAdmin
         depths.Serve();
         var counter = new QueueRowCounter(
             services.Cluster, depths, new OffsetRanges(mesh, replicas.Partitions), groups, router.Subscriptions,
-            new ShareGroupRequests(router.Requests), consumers, services.Admin, services.LiveOptions,
-            services.Authorizer, services.Time);
+            new ShareGroupRequests(router.Requests), consumers, services.Admin, services.Authorizer, services.Time);
         var names = new QueueNames(services.Cluster, router.Subscriptions, services.Authorizer);
         var queues = new QueueCatalog(services.Cluster, names, groups, counter, services.Authorizer);
         return new ResourceAdmins(topics, groups, configs, placement, queues);

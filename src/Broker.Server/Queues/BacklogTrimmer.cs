@@ -34,6 +34,7 @@ internal static class BacklogTrimmer
             if (share.Describe() is { StartOffset: >= 0, TakesDeadLetters: false })
                 return new(ErrorCode.PolicyViolation);
             share.ProvideLetterState();
+            await share.Gaps!.FindAsync(share.Store.LogStart);
             purged += LetterService.PurgeGivenUp(share, end);
         }
 
@@ -41,10 +42,14 @@ internal static class BacklogTrimmer
             && share.Config.OffsetReset == ShareOffsetReset.Earliest)
             await share.Replace(share.Store.LogStart, onlyIfMissing: true);
 
-        // The index distinguishes jobs from transaction markers and aborted records.
+        // Transaction markers and aborted records are finished too, but not counted.
         await share.Indexer.CatchUpAsync(null);
-        await share.Reader.FindOldestAsync();
-        share.Update(machine => purged += machine.Cuts.Purge(Math.Min(end, share.Limit)));
+        await BacklogCounter.FindGapsAsync(share);
+        share.Update(machine =>
+        {
+            long limit = Math.Min(end, share.Limit);
+            purged += machine.Cuts.Purge(limit, BacklogCounter.UnindexedGaps(share, machine, 0, limit));
+        });
         long unrouted = await share.DeadLetters.PurgeAsync(end);
         return await share.Flush() && await share.ConfirmLeadershipAsync()
             ? new(ErrorCode.None) { Purged = purged + unrouted }
@@ -85,28 +90,12 @@ internal static class BacklogTrimmer
         }
     }
 
-    /// <summary>Applies the limits and expiry that are due, and then counts the records that wait.</summary>
-    public static async ValueTask<(long Records, long Bytes)> CountAsync(SharePartition share)
-    {
-        if (!share.ProvideState())
-            return default;
-        await share.Indexer.CatchUpAsync(null);
-        await share.Indexer.SweepAsync();
-        DropOverflow(share);
-        using (share.Enter(out DeliveryMachine? machine))
-            return machine is null ? default : (ReadyIn(share, machine), machine.Cuts.WaitingBytes());
-    }
-
-    /// <summary>The records that wait, as every count reports them. Call it under the share-partition's lock.</summary>
-    public static long ReadyIn(SharePartition share, DeliveryMachine machine) =>
-        Math.Max(0, share.Limit - machine.Cuts.NotWaiting);
-
     /// <summary>Applies the limits and expiry that are due, and waits for the resulting dead letters.</summary>
     public static async Task SendDueLettersAsync(SharePartition share, TimeSpan? timeout)
     {
         if (!share.Config.HasDeadLetters)
             return;
-        await CountAsync(share);
+        await BacklogCounter.UpdateAsync(share);
         await share.DeadLetters.DrainAsync(timeout);
     }
 }

@@ -24,6 +24,9 @@ internal interface IQueueStore
     /// <summary>Null for a local store. That has no later leader, so its state is never written.</summary>
     Partition? Partition { get; }
 
+    /// <summary>For the current term. Null for a local store, which has only jobs.</summary>
+    LogGaps? Gaps => null;
+
     bool IsAttached { get; }
 
     long LogStart { get; }

@@ -40,7 +40,7 @@ internal sealed record QueueOutlook(string? Work, long Progress, long UntilDue, 
             }
 
             bool isReady = isRead && (machine.UntilDue <= 0 || machine.TryFindReady(0, share.Limit, out _));
-            string? work = isReady || state.InFlight > 0 || state.PendingDeadLetters > 0
+            string? work = isReady || machine.InFlight + machine.Ledger.Held > 0 || state.PendingDeadLetters > 0
                 ? $"'{share.Group}' has {state.InFlight} of {state.Backlog} jobs of {share.Store.Id} in flight, after "
                     + $"{share.Counts[DeliveryEvent.Delivered]} deliveries"
                 : null;

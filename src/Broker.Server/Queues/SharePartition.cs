@@ -59,7 +59,7 @@ internal sealed class SharePartition : Deadline
         QueueResources resources, long inheritedEnd = 0)
     {
         (Store, Group, Term, Counts, _resources) = (store, group, term, counts, resources);
-        (_budget, _createdAt, _skipped) = (store.Budget, resources.Deadlines.Now, resources.Skipped);
+        (Gaps, _budget, _createdAt, _skipped) = (store.Gaps, store.Budget, resources.Deadlines.Now, resources.Skipped);
         _machine = ledger is null ? null : new DeliveryMachine(ledger, Counts, resources.MaxEntries);
         _machine?.Succession.TakeOver(inheritedEnd);
         Consumers = new PartitionConsumers(this, ledger?.SoleConsumer, resources.Cluster);
@@ -69,6 +69,9 @@ internal sealed class SharePartition : Deadline
     }
 
     public IQueueStore Store { get; }
+
+    /// <inheritdoc cref="IQueueStore.Gaps"/>
+    public LogGaps? Gaps { get; }
 
     public bool IsReplicated => Store.Partition is not null;
 
@@ -473,7 +476,7 @@ internal sealed class SharePartition : Deadline
         }
     }
 
-    /// <summary>Finishes the offset of a committed marker, which would count as a job until the next fetch.</summary>
+    /// <summary>Finishes the offset of a committed marker, which an idle group would never pass.</summary>
     public void SkipMarker(long offset)
     {
         lock (_gate)
@@ -567,23 +570,18 @@ internal sealed class SharePartition : Deadline
             if (_isClosed || !Store.IsAttached || Start is not { } start)
                 return new(_isClosed ? ErrorCode.NotLeaderOrFollower : ErrorCode.None, LeaderEpoch: Term.Value);
 
-            long done = machine?.Ledger is { } ledger ? ledger.Start + ledger.Finished + ledger.Parked : start;
-            long backlog = Math.Max(0, Store.EndOf(readCommitted: false) - done);
-            long inFlight = machine is null ? 0 : machine.InFlight + machine.Ledger.Held;
-
-            // The messages of a delayed exchange wait for their expiry, and then become dead letters.
-            long delayed = Kind.RoutesWhenDue
-                ? backlog - inFlight - (machine?.DeadLetters.Length ?? 0)
-                : machine?.Delayed ?? 0;
-            return new ShareStateResult(ErrorCode.None, start, Term.Value, backlog)
+            JobCounts jobs = BacklogCounter.Count(this, machine, start);
+            return new ShareStateResult(ErrorCode.None, start, Term.Value, jobs.Backlog)
             {
                 IsReset = machine?.Ledger.ConfigIndex == long.MaxValue,
                 TakesDeadLetters = machine is { Ledger.TakesDeadLetters: true },
-                InFlight = inFlight,
-                Delayed = Math.Clamp(delayed, 0, backlog),
-                IdleMs = inFlight > 0 || _waiters.Count > 0 ? 0 : IdleMsSince(_lastUse),
-                OldestAgeMs = backlog > 0 ? Reader.OldestAgeMs : 0,
-                PendingDeadLetters = machine?.DeadLetters.Length ?? 0,
+                InFlight = jobs.InFlight,
+
+                // The messages of a delayed exchange wait for their expiry, and then become dead letters.
+                Delayed = Kind.RoutesWhenDue ? jobs.Ready : Math.Clamp(machine?.Delayed ?? 0, 0, jobs.Ready),
+                IdleMs = machine?.InFlight + machine?.Ledger.Held > 0 || _waiters.Count > 0 ? 0 : IdleMsSince(_lastUse),
+                OldestAgeMs = jobs.Backlog > 0 ? Reader.OldestAgeMs : 0,
+                PendingDeadLetters = jobs.PendingDeadLetters,
                 DeadLetterError = machine?.DeadLetters.Count > 0 ? DeadLetters.Error : null,
                 DeadLetterCause = DeadLetters.Cause,
             };
@@ -750,7 +748,10 @@ internal sealed class SharePartition : Deadline
         _resources.LeaderMemory.Add(optional - _chargedToLeader);
         (_charged, _chargedToLeader) = (entries, optional);
         if (Group == Topic)
-            Store.Partition?.NotWaiting = Store.Terms.MaxLength is not null ? machine?.Cuts.NotWaiting ?? -1 : -1;
+        {
+            bool isLimited = Store.Terms.MaxLength is not null && !_isClosed && Store.IsAttached;
+            Store.Partition?.NotWaiting = isLimited ? BacklogCounter.NotWaiting(this, machine) : -1;
+        }
     }
 
     private byte[] TakeChanges()

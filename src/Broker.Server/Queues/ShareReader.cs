@@ -50,7 +50,6 @@ internal sealed class ShareReader(SharePartition share, QueueResources resources
     private static readonly TimeSpan OldestTimeout = TimeSpan.FromSeconds(1);
 
     private readonly Turns _turns = new(1);
-    private readonly MarkerSkipper _markers = new(share);
     private volatile Oldest _oldest = new(-1, -1);
     private volatile Task _oldestDownload = Task.CompletedTask;
 
@@ -181,11 +180,10 @@ internal sealed class ShareReader(SharePartition share, QueueResources resources
         return (read.NextOffset.Value < limit ? enough : read.Bytes, limit - ready.First);
     }
 
-    /// <summary>Moves the start offset past markers, and looks up its timestamp if it has changed.</summary>
+    /// <summary>Looks up the start offset's timestamp, if that offset has changed.</summary>
     /// <param name="awaitsDownload">Waits briefly for a remote batch. Its lookup continues in the background.</param>
     public async Task FindOldestAsync(bool awaitsDownload = false)
     {
-        await _markers.SkipAsync();
         long start;
         using (share.Enter(out _))
             start = share.Start ?? -1;

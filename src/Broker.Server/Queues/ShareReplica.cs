@@ -35,6 +35,10 @@ internal sealed class ShareReplica(Partition partition, string topic, QueueResou
     private UncommittedRecords<Change>? _uncommitted;
     private Dictionary<string, SharePartition>? _led;
     private Term? _term;
+    private LogGaps? _gaps;
+
+    // No marker is at or after this offset.
+    private long _markersEnd;
 
     // The keys of _committed for other threads, and the groups that the budget and the metrics count.
     private string[] _stored = [];
@@ -56,6 +60,15 @@ internal sealed class ShareReplica(Partition partition, string topic, QueueResou
     public PartitionId Id => partition.Id;
 
     public QueueTerms Terms => partition.Queue;
+
+    public LogGaps Gaps
+    {
+        get
+        {
+            lock (_gate)
+                return _gaps ??= new(this, _markersEnd, resources.Indexing);
+        }
+    }
 
     public bool IsAttached => partition.IsAttached;
 
@@ -166,7 +179,7 @@ internal sealed class ShareReplica(Partition partition, string topic, QueueResou
     {
         SharePartition[] led;
         lock (_gate)
-            (led, _led, _term) = (Led(), null, null);
+            (led, _led, _term, _gaps) = (Led(), null, null, null);
         foreach (SharePartition each in led)
             each.Close();
         CountGroups();
@@ -199,9 +212,16 @@ internal sealed class ShareReplica(Partition partition, string topic, QueueResou
         {
             (_uncommitted ??= new()).Appended(entry.Index, [new Change(entry.Payload.ToArray(), default)]);
         }
-        else if ((_uncommitted is not null || _committed is not null) && MarkerIn(entry) is { } marker)
+        else if (MarkerIn(entry) is { } marker)
         {
-            (_uncommitted ??= new()).Appended(entry.Index, [new Change(null, marker)]);
+            lock (_gate)
+            {
+                _markersEnd = Math.Max(_markersEnd, marker.Offset.Value + 1);
+                _gaps?.AddMarker(marker.Offset.Value);
+            }
+
+            if (_uncommitted is not null || _committed is not null)
+                (_uncommitted ??= new()).Appended(entry.Index, [new Change(null, marker)]);
             foreach (SharePartition share in Led())
                 share.EndTransaction(marker.Producer, marker.IsCommit);
         }
@@ -250,6 +270,8 @@ internal sealed class ShareReplica(Partition partition, string topic, QueueResou
     {
         if (term != _term && !partition.IsRestoring)
         {
+            // This replica has not seen the markers that precede its checkpoint.
+            _markersEnd = Math.Max(_markersEnd, CommittedEnd);
             StepDown();
             Dictionary<string, SharePartition>? led = _committed?.ToDictionary(
                 each => each.Key, each => Lead(each.Key, term, WorkingCopy(each.Value)));
@@ -265,6 +287,7 @@ internal sealed class ShareReplica(Partition partition, string topic, QueueResou
     void IReplicaStateMachine.LogStartMoved(Offset logStart)
     {
         Inner.LogStartMoved(logStart);
+        _gaps?.Forget(logStart.Value);
         Refresh();
     }
 

@@ -8,7 +8,7 @@ namespace Broker.Server.Queues;
 
 /// <summary>A share group's progress in one partition.</summary>
 /// <param name="StartOffset">The first unfinished offset, or -1 if the group has no state here.</param>
-/// <param name="Backlog">Unfinished offsets below the high watermark (Kafka's lag), or -1 without state.</param>
+/// <param name="Backlog">Unfinished jobs below the high watermark (Kafka's lag), or -1 without state.</param>
 internal sealed record ShareStateResult(ErrorCode Error, long StartOffset = -1, int LeaderEpoch = -1, long Backlog = -1)
 {
     /// <summary>The start offset was set explicitly, and no member has fetched since.</summary>

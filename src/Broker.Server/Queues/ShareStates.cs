@@ -38,6 +38,10 @@ internal sealed class ShareStates(
         string group, IReadOnlyList<PartitionId> partitions, TimeSpan timeout, CancellationToken cancellation) =>
         RouteAsync(group, partitions, new Describe(), timeout, cancellation);
 
+    /// <summary>Sets the backlog to the number of records in a range. A leader of 1.4.0 leaves it at -1.</summary>
+    public Task<ShareStateResult[]> CountRecordsAsync(CallContext call, PartitionId partition, LetterRange range) =>
+        RouteAsync("", [partition], new CountRecords(range), call.Timeout, call.Cancellation);
+
     /// <summary>Discards the state and starts at the given offsets, which are clamped to the log's range.</summary>
     public Task<ShareStateResult[]> ResetAsync(
         CallContext call, string group, IEnumerable<(PartitionId Partition, long StartOffset)> offsets) =>
@@ -138,8 +142,9 @@ internal sealed class ShareStates(
         return new(ErrorCode.None) { Purged = end - first };
     }
 
-    private static async Task<ShareStateResult> DescribeAsync(ShareReplica replica, SharePartition share)
+    private async Task<ShareStateResult> DescribeAsync(ShareReplica replica, SharePartition share)
     {
+        await BacklogCounter.UpdateAsync(share).WithinAsync(BacklogCounter.MaxWait, time, CancellationToken.None);
         await share.Reader.FindOldestAsync(awaitsDownload: true);
         ShareStateResult described = share.Describe();
         if (share.Kind.OwnsRecords && replica.SlowestReader is { } reader)
@@ -257,12 +262,16 @@ internal sealed class ShareStates(
                 return replica.IsLeading && await new FenceProposal(deletion).ProposeAsync(replica.Partition.Replica)
                     ? new(ErrorCode.None)
                     : NotLeader;
+            case CountRecords((long first, long end)) when replica.IsLeading:
+                LogGaps gaps = replica.Gaps;
+                await gaps.FindAsync(first).WithinAsync(BacklogCounter.MaxWait, time, CancellationToken.None);
+                return new(ErrorCode.None, Backlog: end - first - gaps.CountIn(first, end, readCommitted: true));
             case Letters({ Action: LetterAction.Lease or LetterAction.SharedLease or LetterAction.Release } lease):
                 return replica.IsLeading
                     ? new(ErrorCode.None) { Letters = _leases.Serve(step.Partition, lease) }
                     : NotLeader;
             case Letters(LetterRequest request):
-                return await LetterService.ServeAsync(replica, request) is { } report
+                return await LetterService.ServeAsync(replica, request, time) is { } report
                     ? new(ErrorCode.None) { Letters = report }
                     : NotLeader;
 

@@ -12,6 +12,8 @@ internal abstract record StateOperation
 
     public sealed record DescribeJobs(long[] Offsets) : StateOperation;
 
+    public sealed record CountRecords(LetterRange Range) : StateOperation;
+
     public sealed record Start : StateOperation;
 
     public sealed record Reset(long StartOffset) : StateOperation;
@@ -46,7 +48,7 @@ internal sealed record ShareStateCall(
         ShareStateTarget[] targets = Array.ConvertAll(steps, step => new ShareStateTarget(
             step.Partition.Topic.Value, step.Partition.Index, (step.Operation as Reset)?.StartOffset,
             (step.Operation as DescribeJobs)?.Offsets, (step.Operation as Letters)?.Request,
-            (step.Operation as FindIds)?.Ids));
+            (step.Operation as FindIds)?.Ids, (step.Operation as CountRecords)?.Range));
         return new(
             group, type is Reset or Delete, targets, (type as StateOperation.Fence)?.Deletion ?? 0, type is Purge,
             (type as Purge)?.Before, type is Start, type is Trim);
@@ -61,6 +63,7 @@ internal sealed record ShareStateCall(
         (_, { Letters: { } request }) => new Letters(request),
         (_, { Ids: { } ids }) => new FindIds(ids),
         (_, { Offsets: { } offsets }) => new DescribeJobs(offsets),
+        (_, { Range: { } range }) => new CountRecords(range),
         ({ Starts: true }, _) => new Start(),
         ({ Purges: true }, _) => new Purge(Before),
         ({ Trims: true }, _) => new Trim(),
@@ -76,7 +79,8 @@ internal sealed record ShareStateTarget(
     long? Start,
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] long[]? Offsets = null,
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] LetterRequest? Letters = null,
-    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] UInt128[]? Ids = null);
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] UInt128[]? Ids = null,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] LetterRange? Range = null);
 
 [JsonSerializable(typeof(ShareStateCall))]
 [JsonSerializable(typeof(ShareStateResult[]))]

@@ -18,6 +18,7 @@ public sealed class StateOperationTests
         [
             (new Describe(), false, "null", ""),
             (new DescribeJobs([4, 5]), false, "null,'Offsets':[4,5]", ""),
+            (new CountRecords(new(4, 6)), false, "null,'Range':{'First':4,'End':6}", ""),
             (new Start(), false, "null", ",'Starts':true"),
             (new Reset(0), true, "0", ""),
             (new Delete(), true, "null", ""),

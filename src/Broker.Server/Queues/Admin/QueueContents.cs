@@ -13,9 +13,6 @@ namespace Broker.Server.Queues.Admin;
 /// <summary>Fences a queue and counts what its deletion would discard. The caller authorizes. Thread-safe.</summary>
 internal sealed class QueueContents(ShareStates states, QueueRequests groups, IRouter router)
 {
-    private static readonly FetchOptions CountedPage =
-        new(10_000, TimeSpan.Zero) { MaxBytes = 1 << 20, SkipsDeleted = true, AllowsLargeRecords = true };
-
     public DeadLetterStates Letters { get; } = new(states);
 
     /// <summary>On return, the topic accepts no more records until the deletion has ended.</summary>
@@ -27,9 +24,7 @@ internal sealed class QueueContents(ShareStates states, QueueRequests groups, IR
         states.FenceAsync(deletion.Index, IdsOf(topic), AbandonedDeletions.Limit / 5, call.Cancellation);
 
     /// <summary>The waiting ones. An upper bound if the topic has other records too.</summary>
-    /// <param name="readsFirstPage">Leaves out transaction markers and aborted records within one page.</param>
-    public async Task<long> CountDeadLettersAsync(
-        CallContext call, string group, TopicImage topic, bool readsFirstPage = false)
+    public async Task<long> CountDeadLettersAsync(CallContext call, string group, TopicImage topic)
     {
         long[] firsts = await FindAsync(call, topic, ReadPosition.Earliest);
         long[] ends = await FindAsync(call, topic, ReadPosition.Latest);
@@ -41,28 +36,31 @@ internal sealed class QueueContents(ShareStates states, QueueRequests groups, IR
         foreach ((int index, long first) in firsts.Index())
         {
             long position = Math.Max(first, redriven.GetValueOrDefault(new(topic.Name, index)).Offset);
-            if (readsFirstPage && position < ends[index])
-            {
-                (var page, position) =
-                    await ReadLettersAsync(call, DestinationOf(topic), new(index, position), CountedPage);
-                waiting += page.Count;
-            }
-
             waiting += await CountLettersAsync(call, topic, index, new(position, ends[index]));
         }
 
         return waiting;
     }
 
-    /// <summary>The offsets of a range that a redrive would examine.</summary>
+    /// <summary>The records of a range that a redrive would examine.</summary>
     public async Task<long> CountLettersAsync(CallContext call, TopicImage topic, int partition, LetterRange range)
     {
         Destination destination = DestinationOf(topic);
-        long count = (await Letters.SendAsync(call, destination, partition, LetterAction.Count, range)).Unsettled;
+        if (destination.IsDeadLetterTopic)
+            return (await Letters.SendAsync(call, destination, partition, LetterAction.Count, range)).Unsettled;
+
+        long count = await CountRecordsAsync(call, topic, partition, range);
         return count > 0 && await FindReceiversAsync(call, destination, partition) is { } receivers
             ? Math.Min(count, receivers.Backlog)
             : count;
     }
+
+    /// <summary>Leaves out transaction markers and aborted records, unless the leader runs release 1.4.0.</summary>
+    public async Task<long> CountRecordsAsync(CallContext call, TopicImage topic, int partition, LetterRange range) =>
+        range.First >= range.End ? 0
+        : await states.CountRecordsAsync(call, new(topic.Id, partition), range) is [{ Error: ErrorCode.None } found]
+            ? (found.Backlog < 0 ? range.End - range.First : found.Backlog)
+            : throw NoLeader(topic.Name, partition);
 
     /// <summary>A page of dead letters without the settled ones, and the offset after it.</summary>
     public async Task<(IReadOnlyList<IncomingRecord> Records, long Next)> ReadLettersAsync(
@@ -97,7 +95,7 @@ internal sealed class QueueContents(ShareStates states, QueueRequests groups, IR
     /// </summary>
     private async Task<ShareStateResult?> FindReceiversAsync(CallContext call, Destination topic, int partition)
     {
-        if (!DeadLetterTopics.IsDefaultName(topic.Name) || topic.IsDeadLetterTopic)
+        if (QueueImage.SenderByName(topic.Name) is null || topic.IsDeadLetterTopic)
             return null;
 
         return await states.DescribeAsync(topic.Name, [new(topic.Id, partition)], call.Timeout, call.Cancellation)
@@ -125,12 +123,10 @@ internal sealed class QueueContents(ShareStates states, QueueRequests groups, IR
             return found.Sum(each => Math.Max(0, each.Backlog));
 
         // A leader with stale metadata reports no backlog for a converted topic. All of its records are jobs.
-        long[] records = await CountFromAsync(call, topic, await FindAsync(call, topic, ReadPosition.Earliest));
-        return found.Zip(records, (each, all) => each.Backlog < 0 ? all : each.Backlog).Sum();
+        long[] starts = await FindAsync(call, topic, ReadPosition.Earliest);
+        long[] ends = await FindAsync(call, topic, ReadPosition.Latest);
+        return found.Select((each, i) => each.Backlog < 0 ? Math.Max(0, ends[i] - starts[i]) : each.Backlog).Sum();
     }
-
-    private async Task<long[]> CountFromAsync(CallContext call, TopicImage topic, long[] starts) =>
-        [.. (await FindAsync(call, topic, ReadPosition.Latest)).Zip(starts, (end, start) => Math.Max(0, end - start))];
 
     public async Task<long[]> FindAsync(CallContext call, TopicImage topic, long timestamp)
     {

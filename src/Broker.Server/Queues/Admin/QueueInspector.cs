@@ -1,4 +1,5 @@
 using Broker.Metadata;
+using Broker.Model;
 using Broker.Model.Acls;
 using Broker.Protocol.Admin;
 using Broker.Server.Configuration;
@@ -13,8 +14,8 @@ namespace Broker.Server.Queues.Admin;
 
 /// <summary>Reports what a share group's coordinator does not know about it. Thread-safe.</summary>
 internal sealed class QueueInspector(
-    IClusterView cluster, ConsumerRegistry registry, QueueContents contents, LiveOptions options,
-    SoleConsumers soleConsumers, ShareStates states, Authorizer authorizer)
+    IClusterView cluster, QueueNames names, ConsumerRegistry registry, QueueContents contents,
+    LiveOptions options, SoleConsumers soleConsumers, ShareStates states, Authorizer authorizer)
 {
     private static readonly TimeSpan CountTimeout = TimeSpan.FromSeconds(2);
 
@@ -24,12 +25,17 @@ internal sealed class QueueInspector(
         Task<QueueReceiver[]> consumers = registry.FindAsync(request.Group);
         if (request.OnlyConsumers)
             return new(await consumers, null);
+
+        // A transient queue has no group, so the configs and dead letters under its name are not its own.
+        if ((await names.ResolveAsync(call, new(request.Group))).Kind.IsInMemory)
+            return new(await consumers, null);
+        QueueImage queue = cluster.Image.GroupOf(request.Group);
         Task<ActiveConsumer?> active = FindActiveAsync(request.Group);
-        Task<QueueReader[]> readers = FindReadersAsync(call, request.Group);
-        long? deadLetters = await CountDeadLettersAsync(call, request.Group);
+        Task<QueueReader[]> readers = FindReadersAsync(call, queue);
+        long? deadLetters = await CountDeadLettersAsync(call, queue);
         return new(await consumers, deadLetters)
         {
-            Policies = DescribePolicies(call, request.Group),
+            Policies = DescribePolicies(call, queue),
             ActiveConsumer = await active,
             Readers = await readers,
         };
@@ -41,14 +47,15 @@ internal sealed class QueueInspector(
             : null;
 
     // The owner of a queue must know who reads it, although the group belongs to another team.
-    private async Task<QueueReader[]> FindReadersAsync(CallContext call, string name)
+    private async Task<QueueReader[]> FindReadersAsync(CallContext call, QueueImage queue)
     {
-        if (cluster.Image.FindTopic(name) is not { Settings.IsQueue: true } queue)
+        if (!queue.Kind.OwnsTopic)
             return [];
-        bool isOwner = authorizer.Allows(call, AclOperation.Delete, Resource.Topic(name));
+        bool isOwner = authorizer.Allows(call, AclOperation.Delete, Resource.Topic(queue.Name));
+        PartitionId[] ids = QueueContents.IdsOf(queue.Topic!);
         return
         [
-            .. from state in await states.DescribeAsync(name, QueueContents.IdsOf(queue), CountTimeout, default)
+            .. from state in await states.DescribeAsync(queue.Name, ids, CountTimeout, default)
                let reader = state.SlowestReader
                where reader is not null
                group reader.Jobs by reader.Group into jobs
@@ -57,17 +64,16 @@ internal sealed class QueueInspector(
         ];
     }
 
-    private QueuePolicies? DescribePolicies(CallContext call, string group)
+    private QueuePolicies? DescribePolicies(CallContext call, QueueImage queue)
     {
-        ClusterImage image = cluster.Image;
-        TopicSettings? queue = image.FindTopic(group) is { Settings.IsQueue: true } topic ? topic.Settings : null;
-        if (!authorizer.Allows(call, AclOperation.DescribeConfigs, Resource.Group(group))
-            || (queue is not null && !authorizer.Allows(call, AclOperation.DescribeConfigs, Resource.Topic(group))))
+        if (!authorizer.Allows(call, AclOperation.DescribeConfigs, Resource.Group(queue.Name))
+            || (queue.Kind.OwnsTopic
+                && !authorizer.Allows(call, AclOperation.DescribeConfigs, Resource.Topic(queue.Name))))
         {
             return null;
         }
 
-        QueueRules config = options.At(image).Groups.Share.For(group, image);
+        QueueRules config = options.At(cluster.Image).Groups.Share.For(queue);
         return new()
         {
             TtlMs = config.TtlMs,
@@ -82,20 +88,16 @@ internal sealed class QueueInspector(
         };
     }
 
-    private async Task<long?> CountDeadLettersAsync(CallContext call, string group)
+    private async Task<long?> CountDeadLettersAsync(CallContext call, QueueImage queue)
     {
-        QueueRules rules = options.Own.Groups.Share.For(group, cluster.Image);
-        if (DeadLetterTopics.Find(group, rules, cluster.Image) is not { } name || !authorizer.CanSeeTopic(call, name))
+        if (queue.WaitingLetters is not { } name || !authorizer.CanSeeTopic(call, name))
             return null;
 
         try
         {
             call = call with { IsAuthorized = true, Timeout = CountTimeout };
-
-            // An exactly-once handler of a topic writes its dead letters in transactions.
-            bool isQueue = cluster.Image.FindTopic(group) is { Settings.IsQueue: true };
             return cluster.Image.FindTopic(name) is { } topic
-                ? await contents.CountDeadLettersAsync(call, group, topic, readsFirstPage: !isQueue)
+                ? await contents.CountDeadLettersAsync(call, queue.Name, topic)
                 : 0;
         }
         catch (AdminException)

@@ -22,8 +22,6 @@ internal sealed class QueueRow(QueueImage queue, QueueName name, CoordinatedGrou
     /// <summary>The id of its own topic, or of the transient queue. Null for another share group.</summary>
     public TopicId? Store => queue.Kind.OwnsTopic || queue.Kind.IsInMemory ? queue.Id : null;
 
-    public bool IsTransient => queue.Kind.IsInMemory;
-
     /// <summary>Whether the caller may see its counts. Describe on the cluster only lists a group.</summary>
     public required bool IsDescribable { get; init; }
 
@@ -45,7 +43,7 @@ internal sealed class QueueRow(QueueImage queue, QueueName name, CoordinatedGrou
     {
         Members = Members,
         Consumers = Consumers,
-        Backlog = Depth?.Backlog ?? Depth?.Ready + Depth?.Unacknowledged,
+        Backlog = Depth?.Backlog,
         InFlight = Depth?.Unacknowledged,
         Delayed = Depth?.Delayed,
         PendingDeadLetters = Depth?.PendingDeadLetters,

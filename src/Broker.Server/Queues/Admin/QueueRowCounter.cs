@@ -4,12 +4,10 @@ using Broker.Protocol;
 using Broker.Protocol.Admin;
 using Broker.Replication;
 using Broker.Server.Admin;
-using Broker.Server.Configuration.Live;
 using Broker.Server.Controller;
 using Broker.Server.Monitoring;
 using Broker.Server.Queues.Messaging;
 using Broker.Server.Queues.Routing;
-using Broker.Server.Queues.Services;
 using Broker.Server.Security;
 using Broker.Server.Services;
 
@@ -22,7 +20,7 @@ namespace Broker.Server.Queues.Admin;
 /// </summary>
 internal sealed class QueueRowCounter(
     IClusterView cluster, QueueDepths depths, OffsetRanges ranges, GroupAdmin groups, ShareSubscriptions subscriptions,
-    ShareGroupRequests shares, ConsumerRegistry consumers, AdminService admin, LiveOptions options,
+    ShareGroupRequests shares, ConsumerRegistry consumers, AdminService admin,
     Authorizer authorizer, TimeProvider time)
 {
     private const int MaxDescribed = 1000;
@@ -42,8 +40,8 @@ internal sealed class QueueRowCounter(
             await ReadTopicsAsync(call, rows);
 
             // A queue's group may also read other topics.
-            await DescribeAsync(call, rows.Where(row => row is { IsTransient: false, Topics: { } topics }
-                && (IsSurveyed(row) ? Array.Exists(topics, topic => topic != row.Id) : row.Depth is null)));
+            await DescribeAsync(call, rows.Where(row => row is { Queue.Owner: null, Topics: { } topics }
+                && (row.Store is not null ? Array.Exists(topics, topic => topic != row.Id) : row.Depth is null)));
             await CountConsumersAsync(call, rows);
         }
     }
@@ -52,7 +50,7 @@ internal sealed class QueueRowCounter(
     public async Task ReadMessagesAsync(CallContext call, IReadOnlyList<QueueRow> rows)
     {
         await SurveyAsync(call, rows, findsOldest: false);
-        await DescribeAsync(call, rows.Where(each => !IsSurveyed(each)));
+        await DescribeAsync(call, rows.Where(each => each.Store is null));
     }
 
     /// <param name="rows">Among those without known consumers, the most important ones first.</param>
@@ -70,8 +68,8 @@ internal sealed class QueueRowCounter(
         (QueueRow Row, PartitionId[] Partitions)[] letters =
         [
             .. from row in rows
-               where row is { IsDescribable: true, IsTransient: false, DeadLetters: null }
-               let name = options.At(image).Groups.Share.For(row.Id, image).DeadLetterTopic
+               where row is { IsDescribable: true, DeadLetters: null }
+               let name = row.Queue.WaitingLetters
                where name is not null && authorizer.CanSeeTopic(call, name)
                select (row, image.FindTopic(name) is { } topic ? QueueContents.IdsOf(topic) : []),
         ];
@@ -91,34 +89,20 @@ internal sealed class QueueRowCounter(
             (row, usage) => row.DeadLetters = usage.DeadLetters);
     }
 
-    private static QueueDepth DepthOf(PartitionBacklog partition)
-    {
-        (long backlog, long inFlight) = (partition.Backlog ?? 0, partition.InFlight ?? 0);
-        return new(Math.Max(0, backlog - inFlight - partition.PendingDeadLetters), inFlight, 0)
-        {
-            Backlog = backlog,
-            Delayed = partition.Delayed ?? 0,
-            PendingDeadLetters = partition.PendingDeadLetters,
-            OldestAgeMs = backlog > 0 ? partition.OldestAgeMs : null,
-        };
-    }
-
     /// <summary>Leaders report in bulk only the group that owns a queue's topic.</summary>
-    private static bool IsSurveyed(QueueRow row) => row.IsTransient || row.Store is not null;
-
     private async Task SurveyAsync(CallContext call, IEnumerable<QueueRow> rows, bool findsOldest)
     {
         QueueRow[] queues =
         [
-            .. rows.Where(each => each is { IsDescribable: true, Depth: null } && IsSurveyed(each)
-                && (each.IsTransient || authorizer.CanSeeTopic(call, each.Id))),
+            .. rows.Where(each => each is { IsDescribable: true, Depth: null, Store: not null }
+                && (each.Queue.Kind.IsInMemory || authorizer.CanSeeTopic(call, each.Id))),
         ];
         Dictionary<TopicId, QueueDepth> found = await depths.SurveyAsync(
             queues.Select(each => each.Store!.Value), findsOldest, call.Timeout / 2, call.Cancellation);
         foreach (QueueRow row in queues)
         {
             row.Depth = found.GetValueOrDefault(row.Store!.Value);
-            if (row.IsTransient)
+            if (row.Queue.Kind.IsInMemory)
                 row.Consumers = row.Depth?.Consumers;
         }
     }
@@ -126,9 +110,8 @@ internal sealed class QueueRowCounter(
     /// <summary>The coordinator asks the leaders of all topics that the group reads.</summary>
     private Task DescribeAsync(CallContext call, IEnumerable<QueueRow> rows) => ForEachAsync(
         call, rows, row => shares.FetchBacklogAsync(call, row.Id),
-        (row, partitions) => row.Depth = Array.Exists(partitions, each => each.Error is not null)
-            ? null
-            : QueueDepth.Sum(partitions.Select(DepthOf)) with { Consumers = row.Depth?.Consumers ?? 0 });
+        (row, partitions) => row.Depth =
+            QueueDepth.Of(partitions) is { } sum ? sum with { Consumers = row.Depth?.Consumers ?? 0 } : null);
 
     private Task ReadTopicsAsync(CallContext call, IEnumerable<QueueRow> rows) => ForEachAsync(
         call, rows.Where(each => each.Topics is null),
@@ -143,7 +126,7 @@ internal sealed class QueueRowCounter(
 
     private async Task CountConsumersAsync(CallContext call, IEnumerable<QueueRow> rows)
     {
-        QueueRow[] missing = [.. rows.Where(each => each is { IsTransient: false, Consumers: null })];
+        QueueRow[] missing = [.. rows.Where(each => each is { Queue.Owner: null, Consumers: null })];
         Dictionary<string, int> members = await groups.CountMembersAsync(call, missing.Select(each => each.Group));
         QueueRow[] known = Array.FindAll(missing, each => members.ContainsKey(each.Id));
         await ForEachAsync(

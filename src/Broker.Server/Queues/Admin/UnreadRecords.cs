@@ -1,6 +1,7 @@
 using Broker.Metadata;
 using Broker.Protocol;
 using Broker.Server.Controller;
+using Broker.Server.Queues.DeadLetters;
 using Broker.Server.Routing;
 using Broker.Server.Security;
 using Broker.Server.Services;
@@ -12,11 +13,11 @@ namespace Broker.Server.Queues.Admin;
 /// queue. The caller authorizes. Thread-safe.
 /// </summary>
 internal sealed class UnreadRecords(
-    IClusterView cluster, ITopicReaders readers, QueueContents contents, IRouter router, TimeProvider time)
+    IClusterView cluster, ITopicReaders readers, QueueContents contents, TimeProvider time)
 {
     private static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>The first such group, and the offsets that it has left; null if there is none.</summary>
+    /// <summary>The first such group, and the records that it has left; null if there is none.</summary>
     public async Task<(string Group, long Count)?> FindAsync(CallContext call, string queue, TopicImage topic)
     {
         long[] starts = await contents.FindAsync(call, topic, ReadPosition.Earliest);
@@ -38,9 +39,8 @@ internal sealed class UnreadRecords(
             long unread = 0;
             foreach ((int index, long committed) in found.Offsets[group].Index())
             {
-                long from = Math.Max(committed, starts[index]);
-                if (from < ends[index] && await HasRecordsAsync(call, topic, new(index, from), ends[index]))
-                    unread += ends[index] - from;
+                LetterRange range = new(Math.Max(committed, starts[index]), ends[index]);
+                unread += await contents.CountRecordsAsync(call, topic, index, range);
             }
 
             if (unread > 0)
@@ -48,16 +48,6 @@ internal sealed class UnreadRecords(
         }
 
         return null;
-    }
-
-    /// <summary>False if only transaction markers follow the position. A consumer need not commit past those.</summary>
-    private async Task<bool> HasRecordsAsync(CallContext call, TopicImage topic, ReadPosition from, long end)
-    {
-        using ICallerSession session = router.Open(call);
-        ReadPosition[] next = [from];
-        FetchOptions one = new(1, TimeSpan.Zero) { SkipsDeleted = true, AllowsLargeRecords = true };
-        FetchResult page = await session.ReadAsync(QueueContents.DestinationOf(topic), next, one, call.Cancellation);
-        return QueueContents.RecordsOf(page).Count > 0 || next[0].Offset < end;
     }
 
     /// <summary>Waits for coordinators that are moving or loading, because any of them may have a reader.</summary>

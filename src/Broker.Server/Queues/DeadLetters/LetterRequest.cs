@@ -44,7 +44,7 @@ internal readonly record struct LetterRange(long First, long End)
 }
 
 /// <summary>A record is settled if it is handled, or was redriven on its own. A redrive leaves it out.</summary>
-/// <param name="Unsettled">The number of other offsets that are in the ranges and in the log.</param>
+/// <param name="Unsettled">For a count: the other records that are in the ranges and in the log.</param>
 /// <param name="IsHeld">
 /// Nothing changed: a claim met a record that an open transaction has acknowledged, or a lease met another one.
 /// </param>

@@ -1,5 +1,6 @@
 using Broker.Metadata;
 using Broker.Protocol;
+using Broker.Replication;
 using Broker.Server.Queues.State;
 
 namespace Broker.Server.Queues.DeadLetters;
@@ -8,7 +9,7 @@ namespace Broker.Server.Queues.DeadLetters;
 internal static class LetterService
 {
     /// <summary>Null if this broker is not the leader, or its metadata is older than the caller's.</summary>
-    public static async Task<LetterReport?> ServeAsync(ShareReplica replica, LetterRequest request)
+    public static async Task<LetterReport?> ServeAsync(ShareReplica replica, LetterRequest request, TimeProvider time)
     {
         bool changes = request.Action is not (LetterAction.Count or LetterAction.List);
         if (replica.Find(replica.Topic, create: changes, out SharePartition? share) == ErrorCode.NotLeaderOrFollower)
@@ -20,7 +21,10 @@ internal static class LetterService
             .. request.Ranges.Select(range => new LetterRange(Math.Max(range.First, start), Math.Min(range.End, end)))
                 .Where(range => range.First < range.End),
         ];
-        var report = new LetterReport(ranges.Sum(range => range.End - range.First), []);
+        LogGaps? gaps = request.Action == LetterAction.Count ? replica.Gaps : null;
+        if (gaps is not null && ranges is [var first, ..])
+            await gaps.FindAsync(first.First).WithinAsync(BacklogCounter.MaxWait, time, CancellationToken.None);
+        var report = new LetterReport(ranges.Sum(range => RecordsIn(range.First, range.End, gaps)), []);
 
         // A full budget refuses the state, and must not prevent a redrive.
         if (share is null)
@@ -30,7 +34,7 @@ internal static class LetterService
 
         if (changes)
             share.ProvideLetterState();
-        share.Update(machine => report = Apply(machine, request.Action, ranges));
+        share.Update(machine => report = Apply(machine, request.Action, ranges, gaps));
         return await share.Flush() && await share.ConfirmLeadershipAsync() ? report : null;
     }
 
@@ -45,13 +49,14 @@ internal static class LetterService
                 if (run.Value != LetterLedger.GivenUp)
                     continue;
                 machine.Park(run.First, run.End, RecordState.Finished);
-                purged += run.Length;
+                purged += RecordsIn(run.First, run.End, share.Gaps);
             }
         });
         return purged;
     }
 
-    internal static LetterReport Apply(DeliveryMachine machine, LetterAction action, LetterRange[] ranges)
+    internal static LetterReport Apply(
+        DeliveryMachine machine, LetterAction action, LetterRange[] ranges, LogGaps? gaps = null)
     {
         ShareLedger ledger = machine.Ledger;
         if (action == LetterAction.Claim && ledger.TakesDeadLetters
@@ -65,7 +70,7 @@ internal static class LetterService
         foreach ((long first, long end, RecordState state) in RunsOf(ledger, ranges))
         {
             if (state != LetterLedger.RedrivenAhead && (state != RecordState.Finished || !ledger.TakesDeadLetters))
-                unsettled += end - first;
+                unsettled += RecordsIn(first, end, gaps);
             else if (action is LetterAction.List or LetterAction.Claim)
                 settled.Add(new(first, end));
 
@@ -79,6 +84,9 @@ internal static class LetterService
 
         return new(unsettled, [.. settled]);
     }
+
+    private static long RecordsIn(long first, long end, LogGaps? gaps) =>
+        end - first - (gaps?.CountIn(first, end, readCommitted: true) ?? 0);
 
     private static RecordState? MarkOf(LetterAction action, RecordState state) =>
         state.Status is RecordStatus.Finished or RecordStatus.Held ? null : action switch

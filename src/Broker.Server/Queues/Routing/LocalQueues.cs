@@ -223,7 +223,7 @@ internal sealed class LocalQueues(
             await BacklogTrimmer.SendDueLettersAsync(share, LetterTimeout);
         }
 
-        (long records, long bytes) = await BacklogTrimmer.CountAsync(share);
+        (long records, long bytes) = await BacklogCounter.CountReadyAsync(share);
         return share.IsClosed
             ? new(index, ErrorCode.NotLeaderOrFollower)
             : new(index, ErrorCode.None) { Counts = new(records, bytes, share.Consumers.Count()) };

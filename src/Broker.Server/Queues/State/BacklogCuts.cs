@@ -15,12 +15,13 @@ internal sealed class BacklogCuts(DeliveryMachine machine, ReadySet ready, Faile
     private bool DropsByPriority => machine.Config is { HasPriorities: true, DropsByPriority: true };
 
     /// <summary>Finishes the waiting records below an offset, and returns their number.</summary>
-    public long Purge(long limit)
+    /// <param name="unindexedGaps">How many of their offsets the index does not know to have no record.</param>
+    public long Purge(long limit, long unindexedGaps = 0)
     {
         OffsetSet waiting = WaitingBelow(limit);
 
         // Indexing the few records that remain is cheaper than unlinking all others.
-        long before = NotWaiting - GapsFrom(limit);
+        long before = NotWaiting - GapsFrom(limit) + unindexedGaps;
         machine.ResetIndex();
         foreach (OffsetRun<bool> run in waiting.Within(0, limit))
             machine.Withdraw(run.First, run.End, RecordState.Finished);

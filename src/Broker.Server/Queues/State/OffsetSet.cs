@@ -99,6 +99,26 @@ internal sealed class OffsetSet
     public bool Contains(long offset) => _pages.TryFind(offset / Size, out OffsetRun<Page> part)
         && part.First == offset / Size && part.Value.Bits?.IsSet((int)(offset % Size)) != false;
 
+    /// <summary>The number of offsets in a range. It visits the runs of the first and last page only.</summary>
+    public long CountIn(long first, long end)
+    {
+        long count = 0;
+        foreach (OffsetRun<Page> part in _pages.Within(first / Size, ((end - 1) / Size) + 1))
+        {
+            (long from, long to) = (Math.Max(first, part.First * Size), Math.Min(end, part.End * Size));
+            if (part.Value.Bits is { } bits && to - from == Size)
+            {
+                count += bits.Length;
+                continue;
+            }
+
+            foreach (OffsetRun<bool> run in Within(from, to))
+                count += run.Length;
+        }
+
+        return count;
+    }
+
     public void Add(long first, long end) => Fill(first, end, true);
 
     public void Add(OffsetSet other)

@@ -77,7 +77,7 @@ internal sealed class TransientQueue : Deadline
             UInt128[] ids = Rules.Deduplicates ? MessageIds.In(batches) : [];
             bool[] found = ids is [] ? [] : await MessageIds.FindAsync(Share, ids);
             HashSet<UInt128> known = [.. ids.Where((_, i) => found[i])];
-            return Append(batches, await BacklogTrimmer.CountAsync(Share), credit, ids, known);
+            return Append(batches, await BacklogCounter.CountReadyAsync(Share), credit, ids, known);
         }
         finally
         {
@@ -106,7 +106,7 @@ internal sealed class TransientQueue : Deadline
         while (true)
         {
             long end = Store.EndOf(readCommitted: false);
-            long messages = (await BacklogTrimmer.CountAsync(Share)).Records;
+            long messages = (await BacklogCounter.CountReadyAsync(Share)).Records;
             lock (_gate)
             {
                 long added = Store.EndOf(readCommitted: false) - end;

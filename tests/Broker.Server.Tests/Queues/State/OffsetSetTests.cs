@@ -29,6 +29,8 @@ public sealed class OffsetSetTests
                 Assert.Equal((flags.Count(flag => flag), expected.LastOrDefault().End), (set.Length, set.End));
                 Assert.InRange(set.Count, expected.Count, expected.Count + (Span / OffsetBitmap.Size));
                 Assert.Equal(RunsOf(flags, false), RunsOf(set.Complement()));
+                Assert.Equal(flags[(first / 3)..end].Count(flag => flag), set.CountIn(first / 3, end));
+                Assert.Equal(flags[first..].Count(flag => flag), set.CountIn(first, long.MaxValue));
             }
         }
     }

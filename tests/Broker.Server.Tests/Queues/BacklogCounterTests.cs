@@ -7,7 +7,7 @@ using Xunit;
 namespace Broker.Server.Tests.Queues;
 
 [Trait("Tier", "Default")]
-public sealed class MarkerSkipperTests
+public sealed class BacklogCounterTests
 {
     [Fact(Timeout = 60_000)]
     public async Task Markers_and_aborted_records_are_not_jobs_of_an_unordered_queue()
