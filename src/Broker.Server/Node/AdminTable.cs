@@ -40,9 +40,11 @@ internal static class AdminTable
         NodeServices services, NodeControl control, Router router, ConsumerRegistry consumers,
         DeletionCheck check, NodeParts parts, BrokerReports reports, NodeWork work)
     {
-        QueueDeleter deleter = AddQueues(services, control, router, consumers, check, parts, work);
-        AddRestores(services, control, router, parts.Extensions, deleter, reports, work);
         QueueNames names = new(services.Cluster, router.Subscriptions, services.Authorizer);
+        QueueChanges changes = new(
+            services.Cluster, control.Client, services.LiveOptions, services.Ids, services.Authorizer, services.Audit);
+        QueueDeleter deleter = AddQueues(services, control, router, consumers, names, changes, check, parts, work);
+        AddRestores(services, control, router, parts.Extensions, changes, deleter, reports, work);
         StallAdmin stalls = new(services.Cluster, names, consumers, services.Authorizer, services.Audit);
         services.Admin.Add(QueueOperations.Release, stalls.ReleaseAsync);
         AddChecks(services, control, router);
@@ -51,7 +53,7 @@ internal static class AdminTable
         AddTeams(services, control);
         AddReplication(services, control);
         AddConnections(services, parts);
-        return AddExchanges(services, control, router, consumers, deleter, parts, work);
+        return AddExchanges(services, control, router, consumers, changes, deleter, parts, work);
     }
 
     /// <summary>Adds the operations that need the message flow, and begins to serve all of them.</summary>
@@ -113,67 +115,53 @@ internal static class AdminTable
     }
 
     private static QueueDeleter AddQueues(
-        NodeServices services, NodeControl control, Router router, ConsumerRegistry consumers, DeletionCheck check,
-        NodeParts parts, NodeWork work)
+        NodeServices services, NodeControl control, Router router, ConsumerRegistry consumers, QueueNames names,
+        QueueChanges changes, DeletionCheck check, NodeParts parts, NodeWork work)
     {
         (IClusterView cluster, Authorizer authorizer) = (services.Cluster, services.Authorizer);
         (TopicService topics, AuditLog audit) = (services.TopicService, services.Audit);
         QueueRequests groups = new(router.Requests);
-        QueueChanges changes =
-            new(cluster, control.Client, services.LiveOptions, services.Ids, services.Authorizer, audit);
         QueueContents contents = new(services.ShareStates!, groups, router);
         QueueDeleter deleter = new(
             cluster, changes, check, contents, router.Subscriptions, groups, new(router.Requests, router.Leaders),
             topics, services.ProtectionGuard, authorizer, audit);
         QueueCreator creator = new(
             cluster, changes, deleter, groups, router.Subscriptions, topics, services.ConfigAlteration,
-            services.LiveOptions, authorizer, audit);
-        QueueExpiry expiry = StartExpiry(services, control, consumers, deleter, parts, work);
-        services.Admin.Add(
-            QueueOperations.Create,
-            (call, request) => expiry.RenewAsync(call, request.Name, () => creator.CreateAsync(call, request)));
+            services.QueueUses, authorizer, audit);
+        services.Admin.Add(QueueOperations.Create, creator.CreateAsync);
         QueueConfigurer configurer = new(cluster, services.ConfigAlteration, authorizer);
         services.Admin.Add(QueueOperations.Configure, configurer.ConfigureAsync);
         services.Admin.Add(QueueOperations.ApplySafeDefaults, creator.ApplySafeDefaultsAsync);
         services.Admin.Add(QueueOperations.Delete, deleter.DeleteAsync);
         QueueInspector inspector = new(
-            cluster, new(cluster, router.Subscriptions, authorizer), consumers, contents, services.LiveOptions,
-            services.QueueService.SoleConsumers, services.ShareStates!, authorizer);
+            cluster, names, consumers, contents, services.LiveOptions, services.QueueService.SoleConsumers,
+            services.ShareStates!, authorizer);
         services.Admin.Add(QueueOperations.DescribeUsage, inspector.DescribeAsync);
 
+        parts.Log.Subscribe(services.QueueUses);
+        QueueExpiry expiry = new(
+            cluster, control.Watch, services.QueueUses, consumers, services.ShareStates!, deleter, audit,
+            services.Deletions!, services.Time, services.Loggers.CreateLogger("Broker.Groups"));
+        expiry.Register(parts.Health);
+        work.Add(expiry.RunAsync);
         AbandonedDeletions abandoned = new(cluster, control.Watch, deleter, services.Time);
         abandoned.Register(services.Health);
         work.Add(abandoned.RunAsync);
         return deleter;
     }
 
-    private static QueueExpiry StartExpiry(
-        NodeServices services, NodeControl control, ConsumerRegistry consumers, QueueDeleter deleter, NodeParts parts,
-        NodeWork work)
-    {
-        parts.Log.Subscribe(services.QueueUses);
-        QueueExpiry expiry = new(
-            services.Cluster, control.Watch, services.QueueUses, consumers, services.ShareStates!, deleter,
-            services.Audit, services.Deletions!, services.Time, services.Loggers.CreateLogger("Broker.Groups"));
-        expiry.Register(parts.Health);
-        work.Add(expiry.RunAsync);
-        return expiry;
-    }
-
     private static TopologyService AddExchanges(
-        NodeServices services, NodeControl control, Router router, ConsumerRegistry consumers, QueueDeleter deleter,
-        NodeParts parts, NodeWork work)
+        NodeServices services, NodeControl control, Router router, ConsumerRegistry consumers, QueueChanges changes,
+        QueueDeleter deleter, NodeParts parts, NodeWork work)
     {
         (IClusterView cluster, TimeProvider time) = (services.Cluster, services.Time);
         TopologyLog log = new(
             cluster, control.Client, control.Watch, control.Client.Lease!, control.Reviews, services.Authorizer,
             services.Audit, time);
         TopologyAccess access = new(services.Authorizer);
-        QueueChanges changes =
-            new(cluster, control.Client, services.LiveOptions, services.Ids, services.Authorizer, services.Audit);
         ReplicatedQueues replicated = new(
             log, access, changes, deleter, new(router.Requests), router.Subscriptions, services.TopicService,
-            consumers, services.ShareStates!, services.LiveOptions, time);
+            consumers, services.ShareStates!, time);
         QueueRemover cleanup =
             new(log, replicated, CallContext.OfBroker(cluster.Self, work.Stopping), parts.Identity.Process, time);
         cleanup.Register(services.Health);
@@ -229,12 +217,10 @@ internal static class AdminTable
     }
 
     private static void AddRestores(
-        NodeServices services, NodeControl control, Router router, NodeExtensions extensions, QueueDeleter deleter,
-        BrokerReports reports, NodeWork work)
+        NodeServices services, NodeControl control, Router router, NodeExtensions extensions, QueueChanges changes,
+        QueueDeleter deleter, BrokerReports reports, NodeWork work)
     {
         (IClusterView cluster, Authorizer authorizer) = (services.Cluster, services.Authorizer);
-        QueueChanges changes =
-            new(cluster, control.Client, services.LiveOptions, services.Ids, services.Authorizer, services.Audit);
         IBackupCatalog? backups = extensions.Find<IBackups>()?.Catalog;
         TopicRestorer restorer = new(
             cluster, backups, changes, PrepareQueueAsync, services.TopicService, services.LiveOptions, services.Ids,

@@ -46,6 +46,13 @@ internal sealed class QueueChanges(
             ? queue
             : queue with { Configs = [.. queue.Configs, new(TopicConfigTable.MaxMessageBytes, $"{bytes}")] };
 
+    /// <summary>Memory limits a new queue's locks, unless the request or an operator has chosen a limit.</summary>
+    public void AddLockLimit(Dictionary<string, string?> ofGroup)
+    {
+        if (options.Own.Groups.Share.HasDefaultLockLimits)
+            ofGroup.TryAdd(ShareConfigTable.MaxRecordLocks, ShareConfigTable.LocksByMemory);
+    }
+
     /// <summary>Waits until this broker's image has every change that was committed before the call.</summary>
     public async Task CatchUpAsync(CallContext call)
     {

@@ -3,10 +3,10 @@ using Broker.Metadata;
 using Broker.Model.Acls;
 using Broker.Protocol;
 using Broker.Protocol.Admin;
-using Broker.Server.Configuration.Live;
 using Broker.Server.Controller;
 using Broker.Server.Controller.Messages;
 using Broker.Server.Queues.Routing;
+using Broker.Server.Queues.Services;
 using Broker.Server.Security;
 using Broker.Server.Services;
 using Broker.Server.Services.Configs;
@@ -26,7 +26,7 @@ internal sealed class QueueCreator(
     ShareSubscriptions subscriptions,
     TopicService topics,
     ConfigAlteration configs,
-    LiveOptions options,
+    QueueUses uses,
     Authorizer authorizer,
     AuditLog audit)
 {
@@ -38,8 +38,15 @@ internal sealed class QueueCreator(
     /// <summary>An attempt fails if a client has created one of its two topics meanwhile.</summary>
     private const int MaxAttempts = 3;
 
-    public Task<CreateQueueResponse> CreateAsync(CallContext call, CreateQueueRequest request) =>
-        RetryAsync(() => TryCreateAsync(call, request));
+    /// <summary>Counts a repeated creation as a use. If that is too late, it creates the queue again.</summary>
+    public async Task<CreateQueueResponse> CreateAsync(CallContext call, CreateQueueRequest request)
+    {
+        CreateQueueResponse response = await RetryAsync(() => TryCreateAsync(call, request));
+        uses.Touch(request.Name);
+        return response.Created || cluster.Image.FindQueue(request.Name)?.State.IsDeleting == false
+            ? response
+            : await RetryAsync(() => TryCreateAsync(call, request));
+    }
 
     public Task<SafeDefaultsResponse> ApplySafeDefaultsAsync(CallContext call, SafeDefaultsRequest request) =>
         RetryAsync(() => TryApplySafeDefaultsAsync(call, request.Group));
@@ -132,8 +139,8 @@ internal sealed class QueueCreator(
         var stored = image.ConfigsOfGroup(name);
         foreach ((string key, string value) in QueueConfigs.NewGroupConfigs)
             ofGroup.TryAdd(key, stored.GetValueOrDefault(key, value));
-        if (!stored.ContainsKey(ShareConfigTable.MaxRecordLocks) && options.Own.Groups.Share.HasDefaultLockLimits)
-            ofGroup.TryAdd(ShareConfigTable.MaxRecordLocks, ShareConfigTable.LocksByMemory);
+        if (!stored.ContainsKey(ShareConfigTable.MaxRecordLocks))
+            changes.AddLockLimit(ofGroup);
         if (exists)
             ofGroup.Clear();
         string? current = stored.GetValueOrDefault(DeadLetterConfig);

@@ -1,7 +1,6 @@
 using Broker.Metadata;
 using Broker.Model;
 using Broker.Protocol;
-using Broker.Protocol.Admin;
 using Broker.Replication;
 using Broker.Server.Controller;
 using Broker.Server.Discarding;
@@ -47,15 +46,6 @@ internal sealed partial class QueueExpiry(
         "queue_expiry_waiting", Severity.Warning,
         () => Postponed() is [] ? null : "unused queues cannot expire; the broker's log has the cause",
         (_, _) => Postponed().Select(name => new Affected(Affected.Queue, name)));
-
-    /// <summary>Counts a repeated creation as a use. If that is too late, it creates the queue again.</summary>
-    public async Task<CreateQueueResponse> RenewAsync(
-        CallContext call, string name, Func<Task<CreateQueueResponse>> create)
-    {
-        CreateQueueResponse response = await create();
-        uses.Touch(name);
-        return response.Created || cluster.Image.FindQueue(name)?.State.IsDeleting == false ? response : await create();
-    }
 
     /// <summary>The state of each partition of a queue that is about to delete itself.</summary>
     /// <exception cref="AdminException">A partition is unavailable, or has dead letters to write first.</exception>

@@ -3,7 +3,6 @@ using Broker.Metadata.Exchanges;
 using Broker.Model;
 using Broker.Model.Acls;
 using Broker.Protocol;
-using Broker.Server.Configuration.Live;
 using Broker.Server.Controller.Messages;
 using Broker.Server.Exchanges.Services;
 using Broker.Server.Queues.Messaging;
@@ -21,7 +20,7 @@ namespace Broker.Server.Queues.Admin;
 internal sealed class ReplicatedQueues(
     TopologyLog log, TopologyAccess access, QueueChanges changes, QueueDeleter deleter, QueueRequests groups,
     ShareSubscriptions subscriptions, TopicService topics, ConsumerRegistry consumers, ShareStates states,
-    LiveOptions options, TimeProvider time) : IReplicatedQueues
+    TimeProvider time) : IReplicatedQueues
 {
     /// <summary>RabbitMQ's limit of 16 MiB for a body, and the properties.</summary>
     private const int MaxMessageBytes = 17 << 20;
@@ -164,8 +163,7 @@ internal sealed class ReplicatedQueues(
             QueueConfigs.TopicDefaults.Remove(QueueConfigs.MaxBacklogBytes).Add(QueueConfigs.IsQueue, "true"));
         Dictionary<string, string?> group =
             new() { [ShareConfigTable.DeadLetterTopic] = "", [ShareConfigTable.RetryBackoffMs] = "0" };
-        if (options.Own.Groups.Share.HasDefaultLockLimits)
-            group[ShareConfigTable.MaxRecordLocks] = ShareConfigTable.LocksByMemory;
+        changes.AddLockLimit(group);
 
         // A quorum queue has priorities without an argument.
         if (queue.Rules.IsQuorum)
