@@ -123,13 +123,13 @@ internal static class AdminTable
         QueueRequests groups = new(router.Requests);
         QueueContents contents = new(services.ShareStates!, groups, router);
         QueueDeleter deleter = new(
-            cluster, changes, check, contents, router.Subscriptions, groups, new(router.Requests, router.Leaders),
-            topics, services.ProtectionGuard, authorizer, audit);
+            cluster, names, changes, check, contents, router.Subscriptions, groups,
+            new(router.Requests, router.Leaders), topics, services.ProtectionGuard, authorizer, audit);
         QueueCreator creator = new(
             cluster, changes, deleter, groups, router.Subscriptions, topics, services.ConfigAlteration,
             services.QueueUses, authorizer, audit);
         services.Admin.Add(QueueOperations.Create, creator.CreateAsync);
-        QueueConfigurer configurer = new(cluster, services.ConfigAlteration, authorizer);
+        QueueConfigurer configurer = new(names, services.ConfigAlteration, authorizer);
         services.Admin.Add(QueueOperations.Configure, configurer.ConfigureAsync);
         services.Admin.Add(QueueOperations.ApplySafeDefaults, creator.ApplySafeDefaultsAsync);
         services.Admin.Add(QueueOperations.Delete, deleter.DeleteAsync);
@@ -187,7 +187,7 @@ internal static class AdminTable
         JobTopics topics = new(services.Cluster, router.Subscriptions, services.Authorizer);
         JobPurger purger = new(
             names, topics, services.ShareGroupService, services.ShareStates!, router.Leaders, services.Audit);
-        QueueTrimmer trimmer = new(services.Cluster, services.ShareStates!, services.Authorizer, services.Audit);
+        QueueTrimmer trimmer = new(names, services.ShareStates!, services.Authorizer, services.Audit);
         services.Admin.Add(QueueOperations.Trim, trimmer.TrimAsync);
         JobBrowser browser = new(
             services.Cluster, names, topics, router, services.ShareStates!, transient, services.QueueUses,

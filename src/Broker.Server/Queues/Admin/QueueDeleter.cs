@@ -24,6 +24,7 @@ namespace Broker.Server.Queues.Admin;
 /// <summary>Deletes a queue, or another share group. Thread-safe.</summary>
 internal sealed class QueueDeleter(
     IClusterView cluster,
+    QueueNames names,
     QueueChanges changes,
     DeletionCheck check,
     QueueContents contents,
@@ -165,6 +166,7 @@ internal sealed class QueueDeleter(
     {
         if (await FinishAsync(call, request.Name))
             return new(WasQueue: true);
+        await names.FindGroupAsync(call, request.Name, "delete it by its name in that virtual host");
         try
         {
             await groups.DeleteShareGroupAsync(call with { IsAuthorized = true }, request.Name);

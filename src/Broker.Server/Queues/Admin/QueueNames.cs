@@ -49,6 +49,14 @@ internal sealed class QueueNames(IClusterView cluster, ShareSubscriptions groups
         return await ResolveAsync(call, new(name));
     }
 
+    /// <summary>For an operation on the topic or share group with exactly this name, which need not exist.</summary>
+    /// <param name="remedy">Ends the error for a transient queue, which has neither.</param>
+    public async Task<QueueImage> FindGroupAsync(CallContext call, string name, string remedy) =>
+        await FindAsync(call, name) is { Kind.IsInMemory: true } transient
+            ? throw new AdminException(
+                ErrorCode.InvalidRequest, $"Transient {transient.Declaration} has no topic or share group; {remedy}.")
+            : cluster.Image.GroupOf(name);
+
     /// <summary>
     /// Uses this broker's metadata as it is. A name that no queue has means a share group, which need not exist.
     /// </summary>

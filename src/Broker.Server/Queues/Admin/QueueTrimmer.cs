@@ -2,7 +2,6 @@ using Broker.Metadata;
 using Broker.Model.Acls;
 using Broker.Protocol;
 using Broker.Protocol.Admin;
-using Broker.Server.Controller;
 using Broker.Server.Security;
 using Broker.Server.Services;
 
@@ -12,16 +11,14 @@ namespace Broker.Server.Queues.Admin;
 /// Deletes the finished jobs that only other groups keep in a queue. It never deletes an unfinished job, so a
 /// protection does not prevent it. Thread-safe.
 /// </summary>
-internal sealed class QueueTrimmer(IClusterView cluster, ShareStates states, Authorizer authorizer, AuditLog audit)
+internal sealed class QueueTrimmer(QueueNames names, ShareStates states, Authorizer authorizer, AuditLog audit)
 {
-    private static readonly TimeSpan CatchUpTimeout = TimeSpan.FromSeconds(1);
-
     public async Task<TrimQueueResponse> TrimAsync(CallContext call, TrimQueueRequest request)
     {
         string name = request.Name;
         AdminException.ThrowIfFailed(authorizer.Denial(call, AclOperation.Delete, Resource.Topic(name)));
-        await cluster.BarrierAsync(CatchUpTimeout, call.Cancellation);
-        if (cluster.Image.FindQueue(name)?.Topic is not { } queue)
+        QueueImage found = await names.FindGroupAsync(call, name, "it keeps no finished jobs");
+        if (found is not { Kind.OwnsTopic: true, Topic: { } queue })
             throw new AdminException(ErrorCode.UnknownTopicOrPartition, $"No queue is named '{name}'.");
 
         ShareStateResult[] results =
