@@ -96,7 +96,9 @@ internal sealed class ShareOffsetService(
         if (!await cluster.BarrierAsync(call.Timeout, AuditLog.Uncancelled))
             return new(share, ErrorCode.CoordinatorNotAvailable);
 
-        PartitionId[] partitions = [.. share.Topics.Select(name => cluster.Image.FindTopic(name)).OfType<TopicImage>()
+        // A queue's group lists its topic only once a Kafka worker has joined, but is protected before that.
+        string[] own = cluster.Image.FindQueue(group)?.Protections.Any() == true ? [group] : [];
+        PartitionId[] partitions = [.. share.Topics.Union(own).Select(cluster.Image.FindTopic).OfType<TopicImage>()
             .SelectMany(topic => topic.Partitions.Select((_, index) => new PartitionId(topic.Id, index)))];
         ShareStateResult[] results = await states.DeleteAsync(call, group, partitions);
 
