@@ -106,10 +106,14 @@ internal sealed class ChangeReviewer(
 
             // The name may be protected without a topic, and a command cannot bring an expiry forward.
             string? topic = own is { Kind: not DeclaredQueue } ? own.Name : null;
+
+            // Deleting a queue by the name of any other topic deletes only a share group.
+            bool staysAnyway = topic is null
+                || (own!.Kind == Queue && image.FindTopic(topic) is { } other && image.FindQueue(other) is null);
             return result with
             {
                 Discards = [.. Describe(review.LossesOf(made), change)],
-                Refusal = (topic is null ? null : ProtectedNames.Refuse(image, topic, ProtectedNames.Stays)?.Message)
+                Refusal = (staysAnyway ? null : ProtectedNames.Refuse(image, topic!, ProtectedNames.Stays)?.Message)
                     ?? refusal,
                 IsQueue = topic is null ? null : image.FindQueue(topic) is not null,
             };
