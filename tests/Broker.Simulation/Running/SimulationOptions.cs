@@ -1,6 +1,5 @@
 using System.Globalization;
 using Broker.Chaos.Harness.Operators;
-using Broker.Chaos.Harness.Operators.Rules;
 using Broker.Simulation.Worlds.Clusters;
 
 namespace Broker.Simulation.Running;
@@ -99,7 +98,7 @@ internal sealed record SimulationOptions
             {
                 [{ Name: "operator" } kind] when Step.Parse(steps) is var parsed =>
                     kind with { Run = (seed, lines) => OperatorWorld.Replay(seed, parsed, new(), lines) },
-                [{ Name: RuleWorld.Name } kind] when RuleSearch.Parse(steps) is var parsed =>
+                [{ Name: RuleWorld.Name } kind] when RuleWorld.Parse(steps) is var parsed =>
                     kind with { Run = (seed, lines) => RuleWorld.Replay(seed, parsed, new(), lines) },
                 _ => throw new FormatException("--steps needs --world operator or --world rules"),
             };

@@ -33,7 +33,7 @@ internal static class RuleSearch
         IOperatorTransport kafka = transport.Kafka;
         OperatorCalls calls = new(kafka, lane: 0, tally) { Entry = kafka.Brokers[seed % kafka.Brokers.Count] };
         RuleContext context = new(transport, calls, host, tally);
-        if (HasRaces(steps))
+        if (HeaderOf(steps) == RaceHeader)
         {
             RaceOperator races = new(context, seed);
             return new(await races.RunAsync(steps[1..]), 1 + races.Started);
@@ -50,10 +50,10 @@ internal static class RuleSearch
     {
         Shrinker shrinker = new(
             steps[..failure.Started], failure.Violation!,
-            shorter => HasRaces(shorter) == HasRaces(steps) ? run(shorter) : Task.FromResult<string?>(null));
+            shorter => HeaderOf(shorter) == HeaderOf(steps) ? run(shorter) : Task.FromResult<string?>(null));
         await shrinker.ShrinkAsync(maxRuns);
         return shrinker.Report(command);
     }
 
-    private static bool HasRaces(Step[] steps) => steps is [{ Text: RaceHeader }, ..];
+    private static string? HeaderOf(Step[] steps) => steps is [{ Verb: "with" } header, ..] ? header.Text : null;
 }

@@ -2,8 +2,10 @@ using Broker.Chaos.Harness.Operators;
 using Broker.Chaos.Harness.Operators.Rules;
 using Broker.Chaos.Harness.Operators.Rules.Races;
 using Broker.Chaos.Harness.Operators.Rules.Steps;
+using Broker.Metadata;
 using Broker.Simulation.Running;
 using Broker.Simulation.Worlds.Clusters;
+using Broker.Simulation.Worlds.Pairs;
 using Tiers;
 using Xunit;
 
@@ -12,6 +14,40 @@ namespace Broker.Simulation.Tests.Worlds.Clusters;
 [Trait("Tier", "Default")]
 public sealed class RuleWorldTests
 {
+    public static TheoryData<string> Columns => [.. Column.All.Select(column => $"{column}")];
+
+    [Theory]
+    [MemberData(nameof(Columns))]
+    public void Every_operation_has_its_stated_outcome_on_every_kind_of_queue(string name)
+    {
+        (Tally tally, Column column) = (new(), Column.All.Single(each => $"{each}" == name));
+
+        if (RuleWorld.Replay(1, PairSearch.Draw(1, column), tally).Finding is { } violations)
+            Assert.Fail(violations);
+
+        AssertReached(tally, PairTable.Rows.Select(row => $"{row.Verb} {column}"));
+    }
+
+    [Fact]
+    public void The_pairs_have_every_kind_and_state_and_one_outcome_each()
+    {
+        Assert.Equal(Enum.GetValues<QueueKind>(), Column.All.Select(column => column.Kind).Distinct());
+        Assert.Equal(Enum.GetValues<QueueState>(), Column.All.Select(column => column.State).Distinct());
+        Assert.All(PairTable.Rows, row => Assert.Equal(Column.All.Length, row.Outcomes.Count(cell => cell != ' ')));
+    }
+
+    [Fact]
+    [Trait("Tier", "Full")]
+    public void The_outcome_of_an_operation_does_not_depend_on_the_earlier_ones()
+    {
+        foreach (int seed in Search.Seeds(3 * Column.All.Length))
+        {
+            Step[] steps = PairSearch.Draw(seed, Column.All[seed % Column.All.Length]);
+            string replay = $"{WorldKind.Named(RuleWorld.Name).ReplayCommand(seed)} --steps '{Step.Format(steps)}'";
+            Searches.RunSeed(seed, replay, () => Assert.Null(RuleWorld.Search(seed, steps, new()).Finding));
+        }
+    }
+
     [Fact]
     public void Every_message_that_disappears_is_explained() => RunSequences([1, 3, 5]);
 

@@ -1,5 +1,6 @@
 using Broker.Chaos.Harness.Operators;
 using Broker.Chaos.Harness.Operators.Rules;
+using Broker.Metadata.Exchanges;
 using Broker.Metadata.Fields;
 using Broker.Model.Acls;
 using Broker.Protocol;
@@ -39,6 +40,9 @@ internal sealed class SimulatedChannel : IRuleChannel, IChannelSink
     private ReplyException? _failure;
 
     private SimulatedChannel(KafkaClient client, Life broker) => (_client, _broker) = (client, broker);
+
+    /// <summary>The ids of the messages that its consumers have received.</summary>
+    public List<int> Delivered { get; } = [];
 
     bool IChannelSink.IsWritable => true;
 
@@ -83,8 +87,33 @@ internal sealed class SimulatedChannel : IRuleChannel, IChannelSink
         return Task.FromResult(true);
     });
 
-    public Task<long> DeleteQueueAsync(string queue, bool ifEmpty) =>
-        CallAsync(() => _connection.DeleteQueueAsync(queue, ifUnused: false, ifEmpty));
+    public Task ConsumeAsync(string queue, bool noAck = false) => CallAsync(async () =>
+    {
+        await _channel!.ConsumeAsync(queue, "", noAck, isExclusive: false, default, static _ => { });
+        return true;
+    });
+
+    /// <summary>Returns the channel's reply address, which it learns from a request through an empty queue.</summary>
+    public async Task<string> ConsumeRepliesAsync(string requests)
+    {
+        await ConsumeAsync(TopologyNames.DirectReplyTo, noAck: true);
+        return await CallAsync(async () =>
+        {
+            BasicProperties properties = new() { ReplyTo = TopologyNames.DirectReplyTo };
+            _published.Add((0, new()));
+            await _channel!.PublishAsync(new("", requests, properties.ToBytes(), QueuedMessage.BodyOf(0)), false);
+            return BasicProperties.Parse((await _channel.GetAsync(requests, noAck: true))!.Message.Properties).ReplyTo!;
+        });
+    }
+
+    /// <summary>The ready messages, from a passive declaration.</summary>
+    public Task<long> CountAsync(string queue) =>
+        CallAsync(async () => (await _connection.InspectQueueAsync(queue)).Messages);
+
+    public Task<long> DeleteQueueAsync(string queue, bool ifEmpty) => DeleteQueueAsync(queue, ifEmpty, ifUnused: false);
+
+    public Task<long> DeleteQueueAsync(string queue, bool ifEmpty, bool ifUnused) =>
+        CallAsync(() => _connection.DeleteQueueAsync(queue, ifUnused, ifEmpty));
 
     public Task<long> PurgeAsync(string queue) => CallAsync(() => _connection.PurgeAsync(queue));
 
@@ -103,7 +132,7 @@ internal sealed class SimulatedChannel : IRuleChannel, IChannelSink
     Task IChannelSink.WhenProgress() => Task.CompletedTask;
 
     void IChannelSink.Deliver(string consumerTag, ulong deliveryTag, bool isRedelivered, BasicMessage message) =>
-        throw new InvalidOperationException("The channel has no consumer.");
+        Delivered.Add(QueuedMessage.Parse(message.Body.Span, message.RoutingKey).Id);
 
     // A return that follows its confirm is too late, as it is for a client.
     void IChannelSink.Return(BasicMessage message)
@@ -160,7 +189,8 @@ internal sealed class SimulatedChannel : IRuleChannel, IChannelSink
             throw error.Code switch
             {
                 ReplyCode.NotFound => new RefusalException(ErrorCode.UnknownTopicOrPartition, error.Message),
-                ReplyCode.PreconditionFailed => new RefusalException(ErrorCode.InvalidRequest, error.Message),
+                ReplyCode.PreconditionFailed or ReplyCode.AccessRefused =>
+                    new RefusalException(ErrorCode.InvalidRequest, error.Message),
                 _ => new RetryException(error.Message),
             };
         }

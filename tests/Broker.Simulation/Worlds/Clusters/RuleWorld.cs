@@ -8,6 +8,7 @@ using Broker.Server.Discarding;
 using Broker.Simulation.Clients;
 using Broker.Simulation.Clients.Queues;
 using Broker.Simulation.Running;
+using Broker.Simulation.Worlds.Pairs;
 
 namespace Broker.Simulation.Worlds.Clusters;
 
@@ -25,9 +26,14 @@ internal sealed class RuleWorld : IRuleTransport, IOperatorTransport
     private readonly KafkaClient _client;
     private readonly RuleFaults _faults;
 
-    private RuleWorld(int seed, TextWriter? lines)
+    private RuleWorld(int seed, Step[] steps, TextWriter? lines)
     {
-        _world = new ClusterWorld(seed, Options, lines);
+        // The pairs wait for the cleaner, which applies a new rule to an idle queue.
+        WorldOptions options =
+            Options with { HasTiering = PairSearch.NeedsBackups(steps), HasDefaultCleanup = !HasPairs(steps) };
+        _world = new ClusterWorld(seed, options, lines);
+        _world.Bucket?.HasBackups = true;
+        _world.Bucket?.Backup = new() { Interval = TimeSpan.FromSeconds(2), RetainedPoints = 10 };
         _client = _world.Workload.Add("operator");
         Brokers = [.. _world.Seats.Select(seat => seat.Id)];
         _faults = new RuleFaults(_world, _client.Time);
@@ -39,11 +45,17 @@ internal sealed class RuleWorld : IRuleTransport, IOperatorTransport
 
     public IReadOnlyList<BrokerId> Brokers { get; }
 
+    /// <exception cref="FormatException">A step is not understood.</exception>
+    public static Step[] Parse(string sequence) => PairSearch.Parse(sequence) ?? RuleSearch.Parse(sequence);
+
     /// <summary>Runs the sequence of a seed. If it fails, shrinks it, unless the run is traced.</summary>
-    public static WorldOutcome Search(int seed, Tally tally, TextWriter? lines = null)
+    public static WorldOutcome Search(int seed, Tally tally, TextWriter? lines = null) =>
+        Search(seed, RuleSearch.Draw(seed), tally, lines);
+
+    /// <summary>Runs a sequence. If it fails, shrinks it, unless the run is traced.</summary>
+    public static WorldOutcome Search(int seed, Step[] steps, Tally tally, TextWriter? lines = null)
     {
-        Step[] steps = RuleSearch.Draw(seed);
-        (SequenceResult result, string story) = new RuleWorld(seed, lines).Run(steps, tally);
+        (SequenceResult result, string story) = new RuleWorld(seed, steps, lines).Run(steps, tally);
         if (result.Violation is null)
             return new(null, story);
 
@@ -55,7 +67,7 @@ internal sealed class RuleWorld : IRuleTransport, IOperatorTransport
 
     public static WorldOutcome Replay(int seed, Step[] steps, Tally tally, TextWriter? lines = null)
     {
-        (SequenceResult result, string story) = new RuleWorld(seed, lines).Run(steps, tally);
+        (SequenceResult result, string story) = new RuleWorld(seed, steps, lines).Run(steps, tally);
         return new(result.Violation, story);
     }
 
@@ -90,6 +102,8 @@ internal sealed class RuleWorld : IRuleTransport, IOperatorTransport
 
     public void Log(string line) => _client.Note(line);
 
+    private static bool HasPairs(Step[] steps) => steps is [{ Text: PairSearch.Header }, ..];
+
     private (SequenceResult Result, string Story) Run(Step[] steps, Tally tally)
     {
         try
@@ -97,8 +111,9 @@ internal sealed class RuleWorld : IRuleTransport, IOperatorTransport
             SequenceResult result = new(null, steps.Length);
             _world.StartAll();
             _world.RunUntil(Options.Recovery, _world.AllReady);
-            Task running =
-                _client.Begin(async () => result = await RuleSearch.RunAsync(this, "shop", _world.Seed, steps, tally));
+            Task running = _client.Begin(async () => result = await (HasPairs(steps)
+                ? new PairSearch(_world, _client, tally).RunAsync(steps)
+                : RuleSearch.RunAsync(this, "shop", _world.Seed, steps, tally)));
             while (!running.IsCompleted && _world.Findings.First is null)
                 _world.RunFor(TimeSpan.FromMilliseconds(100));
             return (
