@@ -69,13 +69,15 @@ internal static class BacklogCounter
         await FindGapsAsync(share);
     }
 
-    /// <summary>Finds those after the index, and finishes those before the next job, which a fetch may leave.</summary>
+    /// <summary>Finds the gaps after the index, and finishes those before the next job.</summary>
     public static async Task FindGapsAsync(SharePartition share)
     {
+        if (share.Gaps is not { } gaps)
+            return;
         long? from;
         using (share.Enter(out DeliveryMachine? machine))
             from = machine?.Index?.End ?? machine?.Ledger.Start;
-        if (from is null || share.Gaps is not { } gaps)
+        if (from is null)
             return;
 
         await gaps.FindAsync(from.Value);
