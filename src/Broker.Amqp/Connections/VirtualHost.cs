@@ -6,6 +6,7 @@ using Broker.Server.Exchanges.Messaging;
 using Broker.Server.Exchanges.Services;
 using Broker.Server.Queues.Messaging;
 using Broker.Server.Routing;
+using Broker.Server.Security;
 
 namespace Broker.Amqp.Connections;
 
@@ -61,7 +62,7 @@ internal sealed class VirtualHost(Connection connection, string? hostname)
         ClusterImage image = Services.Image();
         bool isDeclared = image.FindQueue(Name, name)?.Declaration is not null
             || ReplyAddress.Resolve(Name, name) is not null;
-        if (!isDeclared && name.StartsWith(Destination.TemporaryPrefix, StringComparison.Ordinal))
+        if (!isDeclared && name.StartsWith(TemporaryNames.Prefix, StringComparison.Ordinal))
             return null;
         if (isQueue == false)
         {

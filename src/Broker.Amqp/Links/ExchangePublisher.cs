@@ -17,7 +17,7 @@ internal readonly record struct RoutedArrival(IncomingLink Link, Arrival Arrival
 /// Publishes a session's messages in the order of their arrival, as an AMQP 0-9-1 channel with confirms does, and
 /// reports each one to its link exactly once. Not thread-safe.
 /// </summary>
-internal sealed class ExchangePublisher(Connection connection) : IChannelSink
+internal sealed class ExchangePublisher(Connection connection) : IConfirmSink
 {
     private readonly Queue<(RoutedArrival Sent, MessageRecord Record)> _waiting = [];
     private readonly Dictionary<ulong, (RoutedArrival Sent, int Copies)> _unconfirmed = [];
@@ -30,8 +30,6 @@ internal sealed class ExchangePublisher(Connection connection) : IChannelSink
 
     /// <summary>The message of the next confirm has no copy.</summary>
     private bool _isReturned;
-
-    bool IChannelSink.IsWritable => true;
 
     /// <summary>The caller limits the messages that are not reported yet.</summary>
     public void Publish(RoutedArrival sent, MessageRecord record)
@@ -48,7 +46,7 @@ internal sealed class ExchangePublisher(Connection connection) : IChannelSink
             connection.Client.Guard(_channel.CloseAsync(awaitsBlocked: false));
     }
 
-    void IChannelSink.Confirm(ulong sequence, bool multiple, bool isAccepted)
+    void IConfirmSink.Confirm(ulong sequence, bool multiple, bool isAccepted)
     {
         (bool isReturned, _isReturned) = (_isReturned, false);
         for (ulong each = multiple ? _confirmed + 1 : sequence; each <= sequence; each++)
@@ -68,20 +66,12 @@ internal sealed class ExchangePublisher(Connection connection) : IChannelSink
             _confirmed = sequence;
     }
 
-    void IChannelSink.Return(BasicMessage message) => _isReturned = true;
+    void IConfirmSink.Return(BasicMessage message) => _isReturned = true;
 
-    void IChannelSink.OnFailed(ReplyException error)
+    void IConfirmSink.OnFailed(ReplyException error)
     {
         // The message's negative confirm follows, and rejects only that message.
     }
-
-    Task IChannelSink.WhenProgress() => Task.CompletedTask;
-
-    void IChannelSink.Deliver(string consumerTag, ulong deliveryTag, bool isRedelivered, BasicMessage message) =>
-        throw new InvalidOperationException("The channel has no consumer.");
-
-    void IChannelSink.OnCancelled(string consumerTag) =>
-        throw new InvalidOperationException("The channel has no consumer.");
 
     private AmqpFault RefusalOf(int copies)
     {
@@ -151,7 +141,7 @@ internal sealed class ExchangePublisher(Connection connection) : IChannelSink
             bool isDelayed = Array.Exists(targets, static each => each.Kind.RoutesWhenDue);
             PendingMessage pending = isDelayed ? message.Delayed() : message.Pending;
             _unconfirmed[++_sequence] = (sent, targets.Length);
-            _channel.Send(pending, targets, targets.Length);
+            _channel.Send(pending, targets);
             return null;
         }
         catch (ReplyException refusal)

@@ -1,8 +1,11 @@
 using Broker.Amqp.Connections;
 using Broker.Amqp.Messages;
+using Broker.Metadata;
 using Broker.Metadata.Exchanges;
 using Broker.Model.Acls;
 using Broker.Model.Quotas;
+using Broker.Protocol;
+using Broker.Server.Exchanges.Services;
 using Broker.Server.Queues.Messaging;
 using Broker.Server.Routing;
 using Microsoft.Azure.Amqp.Framing;
@@ -23,7 +26,7 @@ internal sealed class IncomingLink(Session session, Attach request)
     private RabbitAddress? _route;
 
     Task<Routed<Destination>> IPublishSink.ResolveAsync(DestinationName? address) => address is { } named
-        ? FindAsync(named, AclOperation.Write)
+        ? named.IsInHost ? FindInHostAsync(named.Name) : FindAsync(named, AclOperation.Write)
         : Task.FromResult(new Routed<Destination>(_destination, null));
 
     void IPublishSink.Confirm(List<Publication> batch, ProduceResult[]? results)
@@ -148,7 +151,22 @@ internal sealed class IncomingLink(Session session, Attach request)
 
         OutgoingRecord routed = new RoutedMessage(record, route, Connection.VirtualHost.IsDefault).Record;
         int size = record.Size + routed.Headers!.Sum(each => each.Value?.Length ?? 0);
-        return publication with { Sink = new TransactedQueue(this, route.Key), Record = routed, Size = size };
+        return publication with { Address = new(route.Key, true) { IsInHost = true }, Record = routed, Size = size };
+    }
+
+    private async Task<Routed<Destination>> FindInHostAsync(string name)
+    {
+        try
+        {
+            Destination queue = await Connection.VirtualHost.FindForWritingAsync(name);
+            return queue.Kind.IsInMemory
+                ? new RouteError(ErrorCode.InvalidRequest, $"It cannot send to the transient queue '{name}'.")
+                : new Routed<Destination>(queue, null);
+        }
+        catch (ReplyException refusal)
+        {
+            return new RouteError(refusal.KafkaCode, refusal.Message);
+        }
     }
 
     private void Finish(int count, long bytes)

@@ -39,17 +39,9 @@ internal sealed class JobDiscards(SharePartition share, DeliveryMachine machine,
         foreach (((DeliveryEvent kind, bool isLoss), long count) in counts)
         {
             (DiscardReason reason, string rule) = CauseOf(kind);
-            resources.Discards.Log.Add(Subject, reason, count, rule, lostBy: isLoss ? [.. Resources()] : null);
+            Affected[]? lostBy = isLoss ? [.. QueueHealth.ResourcesOf(_image, share.Store.Id, share.Group)] : null;
+            resources.Discards.Log.Add(Subject, reason, count, rule, lostBy: lostBy);
         }
-    }
-
-    private IEnumerable<Affected> Resources()
-    {
-        yield return _image.FindTopic(share.Store.Id.Topic) is { } topic
-            ? Affected.Of(_image, topic, share.Store.Id.Index)
-            : new(Affected.Queue, share.Topic);
-        if (!share.Kind.OwnsRecords)
-            yield return new(Affected.Group, share.Group);
     }
 
     private (DiscardReason, string Rule) CauseOf(DeliveryEvent kind) => kind switch

@@ -68,21 +68,21 @@ internal static class QueueHealth
 
         void Add(string kind, Func<IEnumerable<Found>> find, string message) => health.Add(
             kind, Severity.Warning, () => find().Count() is > 0 and int n ? $"{n} partition(s) {message}" : null,
-            (image, _) => find().SelectMany(each => ResourcesOf(image, each)));
+            (image, _) => find().SelectMany(each => ResourcesOf(image, each.Partition, each.Group)));
     }
 
-    // A queue's own group has the queue's name. A queue in memory has no topic.
-    private static IEnumerable<Affected> ResourcesOf(ClusterImage image, Found found)
+    /// <summary>A queue's own group has the queue's name. A queue in memory has no topic.</summary>
+    public static IEnumerable<Affected> ResourcesOf(ClusterImage image, PartitionId partition, string? group)
     {
-        QueueImage? queue = image.FindQueue(found.Partition.Topic);
-        if (image.FindTopic(found.Partition.Topic) is { } topic)
-            yield return Affected.Of(image, topic, found.Partition.Index);
+        QueueImage? queue = image.FindQueue(partition.Topic);
+        if (image.FindTopic(partition.Topic) is { } topic)
+            yield return Affected.Of(image, topic, partition.Index);
         else if (queue is not null)
             yield return new(Affected.Queue, queue.Name);
         else
             yield break;
 
-        if (found.Group is { } group && group != queue?.Name)
+        if (group is not null && group != queue?.Name)
             yield return new(Affected.Group, group);
     }
 

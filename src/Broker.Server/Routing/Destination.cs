@@ -1,7 +1,6 @@
 using Broker.Metadata;
 using Broker.Metadata.Exchanges;
 using Broker.Model;
-using Broker.Server.Security;
 
 namespace Broker.Server.Routing;
 
@@ -12,12 +11,8 @@ namespace Broker.Server.Routing;
 /// <param name="Kind">A plain topic has that of any other share group.</param>
 internal sealed record Destination(string Name, TopicId Id, int Partitions, QueueKind Kind)
 {
-    public const string TemporaryPrefix = TemporaryNames.Prefix;
-
     /// <summary>The broker that has the queue in its memory; otherwise null.</summary>
     public BrokerId? Owner { get; init; }
-
-    public bool IsQueue => Kind.OwnsRecords;
 
     public bool IsDeadLetterTopic => Kind.HoldsDeadLetters;
 

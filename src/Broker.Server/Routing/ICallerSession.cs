@@ -1,5 +1,6 @@
 using Broker.Model.Acls;
 using Broker.Server.Routing.Operations;
+using Broker.Server.Security;
 
 namespace Broker.Server.Routing;
 
@@ -126,7 +127,7 @@ internal interface ICallerSession : IDisposable
 
     /// <summary>
     /// Creates a queue with one partition and no dead-letter topic, whose name starts with
-    /// <see cref="Destination.TemporaryPrefix"/>. It is deleted when the session is disposed or its broker is gone.
+    /// <see cref="TemporaryNames.Prefix"/>. It is deleted when the session is disposed or its broker is gone.
     /// Needs Create on that topic, which a prefixed ACL can grant.
     /// </summary>
     Task<Routed<Destination>> CreateTemporaryQueueAsync();

@@ -137,6 +137,18 @@ public sealed class TransactionTests
         Assert.Empty(rig.Router.Logs["news"]);
     }
 
+    [Fact]
+    public void A_receiver_has_no_consumer_timeout_by_default()
+    {
+        using var rig = new Rig();
+        (Peer slow, byte[] transaction) = Process(rig);
+        rig.Advance(2);
+        rig.Services.Consumers.Stalls.AddTime(TimeSpan.FromHours(2));
+        rig.Advance(2);
+
+        Assert.IsType<Accepted>(slow.Discharge(Control, transaction));
+    }
+
     private static TransactionalState Accept(byte[] id) => new() { TxnId = id, Outcome = new Accepted() };
 
     private static void AssertRejected(string condition, DeliveryState? outcome) =>

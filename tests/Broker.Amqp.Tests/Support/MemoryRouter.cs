@@ -193,14 +193,14 @@ internal sealed class MemoryRouter(TimeProvider time) : IRouter
 
         public Task<Routed<Destination>> CreateTemporaryQueueAsync()
         {
-            _temporary = Destination.TemporaryPrefix + _id;
+            _temporary = TemporaryNames.Prefix + _id;
             (_router.Logs[_temporary], _router._groups[_temporary]) = ([], (_temporary, 0, []));
             return Task.FromResult(Find(_temporary));
         }
 
         public Task<Routed<Destination>> CreateTemporaryTopicAsync()
         {
-            _router.Logs[_temporary = Destination.TemporaryPrefix + _id] = [];
+            _router.Logs[_temporary = TemporaryNames.Prefix + _id] = [];
             return Task.FromResult(Find(_temporary));
         }
 
@@ -217,7 +217,7 @@ internal sealed class MemoryRouter(TimeProvider time) : IRouter
         private Routed<Destination> Find(string name) => new(new Destination(name, default, 1, KindOf(name)), null);
 
         private QueueKind KindOf(string name) => _router._groups.ContainsKey(name)
-            ? name.StartsWith(Destination.TemporaryPrefix, StringComparison.Ordinal)
+            ? name.StartsWith(TemporaryNames.Prefix, StringComparison.Ordinal)
                 ? QueueKind.Temporary
                 : QueueKind.Native
             : name.EndsWith(".dlq", StringComparison.Ordinal) ? QueueKind.DeadLetters : QueueKind.ShareGroup;

@@ -40,7 +40,7 @@ internal sealed class Rig : SynchronizationContext, ILogger, IDisposable
 
     public AmqpServices Services { get; }
 
-    public TimeSpan ConsumerTimeout { get; set; }
+    public TimeSpan? ConsumerTimeout { get; set; }
 
     public Claim[] OtherBrokers { get; set; } = [];
 

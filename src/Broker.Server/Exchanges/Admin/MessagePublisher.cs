@@ -106,7 +106,7 @@ internal sealed class MessagePublisher(
             Transit = flow.Value.Unwritten,
             Guard = work => _ = outcome.GuardAsync(work),
         };
-        MessageChannel channel = flow.Value.Connect(client, session, static () => { }).OpenChannel(outcome);
+        ChannelPublisher channel = new(flow.Value.Connect(client, session, static () => { }), outcome);
         new Serial().Post(() => client.Guard(PublishOnChannelAsync()));
         if (!await outcome.IsAccepted.WithinAsync(call.Timeout * 0.7, time, call.Cancellation))
         {
@@ -126,26 +126,26 @@ internal sealed class MessagePublisher(
         {
             try
             {
-                channel.SelectConfirms();
-                await channel.PublishAsync(message, mandatory: true);
+                await Serial.Outside(async () => await session.RefreshAsync());
+                channel.Confirms = true;
+                PendingMessage pending = channel.Prepare(message, isMandatory: true, replyAddress: null);
+                channel.Send(pending, channel.Route(pending));
                 await Waiting.FirstAsync(outcome.IsAccepted);
             }
             finally
             {
-                await channel.CloseAsync(ConsumerEnd.Lost);
+                await channel.CloseAsync(awaitsBlocked: false);
             }
         }
     }
 
-    private sealed class Outcome : IChannelSink
+    private sealed class Outcome : IConfirmSink
     {
         private readonly TaskCompletionSource<bool> _confirm = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
         public Task<bool> IsAccepted => _confirm.Task;
 
         public bool IsReturned { get; private set; }
-
-        public bool IsWritable => true;
 
         public async Task GuardAsync(Task work)
         {
@@ -158,14 +158,6 @@ internal sealed class MessagePublisher(
                 _confirm.TrySetException(failure);
             }
         }
-
-        public Task WhenProgress() => Task.CompletedTask;
-
-        public void Deliver(string consumerTag, ulong deliveryTag, bool isRedelivered, BasicMessage message) =>
-            throw new InvalidOperationException("The channel has no consumer.");
-
-        public void OnCancelled(string consumerTag) =>
-            throw new InvalidOperationException("The channel has no consumer.");
 
         public void Return(BasicMessage message) => IsReturned = true;
 

@@ -64,8 +64,8 @@ internal sealed class ReplySender(Router router, TopologyService topology, Queue
     private async Task<Destination?> FindQueueAsync(CallContext call, string host, string name)
     {
         TopologySession session = await topology.OpenAsync(call, host);
-        return ReplyAddress.Resolve(host, name)
-            ?? (session.Route("", name, default) is [var target] ? Destination.Of(target) : null);
+        return ReplyAddress.Resolve(host, name) is { } reply ? queues.DestinationOf(reply)
+            : session.Route("", name, default) is [var target] ? Destination.Of(target) : null;
     }
 
     private async Task<Destination?> FindTopicAsync(CallContext call, string name)

@@ -14,7 +14,7 @@ namespace Broker.Server.Exchanges.Messaging;
 /// <summary>
 /// Routes a channel's messages, writes a copy to each target, and confirms a message once all have it. Not thread-safe.
 /// </summary>
-internal sealed class ChannelPublisher(MessageConnection connection, IChannelSink sink)
+internal sealed class ChannelPublisher(MessageConnection connection, IConfirmSink sink)
 {
     private readonly Dictionary<TopicId, Outbox> _outboxes = [];
     private readonly LinkedList<ulong> _unconfirmed = [];
@@ -73,9 +73,10 @@ internal sealed class ChannelPublisher(MessageConnection connection, IChannelSin
         connection.Flow.Route(connection.Topology, pending.Message, pending.Headers);
 
     /// <param name="targets">Those that do not have the message yet.</param>
-    /// <param name="copies">The number of all its targets.</param>
-    public void Send(PendingMessage message, RouteTarget[] targets, int copies)
+    /// <param name="written">The number of its other targets.</param>
+    public void Send(PendingMessage message, RouteTarget[] targets, int written = 0)
     {
+        int copies = targets.Length + written;
         bool isRouted = copies > 0;
         Monitor.Count(isRouted ? FlowEvent.Published : FlowEvent.Unroutable);
         Monitor.CountRouted(connection.Topology.VirtualHost, message.Message.Exchange, copies);

@@ -46,17 +46,15 @@ internal sealed class ChannelTransaction(MessageConnection connection, ChannelPu
         List<(PendingMessage Message, RouteTarget[] Targets)> routed =
             _messages.ConvertAll(each => (each, publisher.Route(each)));
         var work = new LocalTransaction(connection.Authorized, publisher.Writer.Session) { IncludesRejections = true };
-        Dictionary<TopicId, Target> written = [];
+        Dictionary<TopicId, Destination> written = [];
         foreach ((PendingMessage message, RouteTarget[] targets) in routed)
         {
-            foreach ((int index, RouteTarget each) in targets.Where(each => each.Topic is not null).Index())
+            foreach ((int index, RouteTarget each) in targets.Where(each => !IsInMemory(each)).Index())
             {
-                if (!written.TryGetValue(each.Id, out Target? target))
-                    written[each.Id] = target = new(Destination.Of(each));
+                if (!written.TryGetValue(each.Id, out Destination? target))
+                    written[each.Id] = target = Destination.Of(each);
                 int size = index == 0 ? PendingMessage.CopyCost : message.Size;
-                Publication copy = new(target, message.RecordFor(target.Topic), size, 0, false);
-                if (work.Publish(publisher.Writer, copy) is { } full)
-                    work.Fail(full.Message);
+                work.Publish(publisher.Writer, target, message.RecordFor(target), size);
             }
         }
 
@@ -74,38 +72,18 @@ internal sealed class ChannelTransaction(MessageConnection connection, ChannelPu
         }
 
         foreach ((PendingMessage message, RouteTarget[] targets) in routed)
-            publisher.Send(message, Array.FindAll(targets, each => each.Topic is null), targets.Length);
+            publisher.Send(message, Array.FindAll(targets, IsInMemory), targets.Count(each => !IsInMemory(each)));
         await publisher.WhenEmpty().WithinAsync(connection.Client.Caller.Timeout, connection.Client.Time, default);
         ReplyException.ThrowIfInvalid(routed.Exists(each => each.Message is { IsRefused: true } or { CopiesLeft: > 0 })
             ? "partial tx completion: a transient queue is full, unavailable or deleted"
             : null);
         if (work.SendCount + outcomes.Count > 1)
-            await Waiting.AllAsync(written.Values.Where(each => each.Topic.Kind.OwnsRecords).Select(AwaitMarkerAsync));
+            await Waiting.AllAsync(written.Values.Where(each => each.Kind.OwnsRecords).Select(AwaitMarkerAsync));
     }
+
+    private static bool IsInMemory(RouteTarget target) => target.Topic is null;
 
     /// <summary>Markers follow the commit, and the client expects to get its messages at once.</summary>
-    private async Task AwaitMarkerAsync(Target queue) => await Waiting.FirstAsync(Serial.Outside(
-        () => connection.Flow.Queues.CountAsync(connection.Authorized.Caller, queue.Topic, awaitsPending: true)));
-
-    /// <summary>A resolved destination, which nothing needs to keep alive.</summary>
-    private sealed class Target(Destination topic) : IPublishSink
-    {
-        public Destination Topic => topic;
-
-        public CancellationToken Stopping => CancellationToken.None;
-
-        public Task<Routed<Destination>> ResolveAsync(DestinationName? address) =>
-            Task.FromResult(new Routed<Destination>(topic, null));
-
-        public void Confirm(List<Publication> batch, ProduceResult[]? results) =>
-            throw new InvalidOperationException("Only the commit reports the messages of a transaction.");
-
-        public void Hold()
-        {
-        }
-
-        public void Release()
-        {
-        }
-    }
+    private async Task AwaitMarkerAsync(Destination queue) => await Waiting.FirstAsync(Serial.Outside(
+        () => connection.Flow.Queues.CountAsync(connection.Authorized.Caller, queue, awaitsPending: true)));
 }

@@ -3,8 +3,21 @@ using Broker.Server.Exchanges.Services;
 
 namespace Broker.Server.Exchanges.Messaging;
 
-/// <summary>The protocol's side of a <see cref="MessageChannel"/>. It is called in the connection's serial.</summary>
-internal interface IChannelSink
+/// <summary>The protocol's side of a <see cref="ChannelPublisher"/>. It is called in the connection's serial.</summary>
+internal interface IConfirmSink
+{
+    /// <summary>Returns a mandatory message that no queue takes. Its confirm follows.</summary>
+    void Return(BasicMessage message);
+
+    /// <param name="multiple">Also covers all earlier messages that have no confirm yet.</param>
+    void Confirm(ulong sequence, bool multiple, bool isAccepted);
+
+    /// <summary>Background work has failed. The adapter must close the channel with this error.</summary>
+    void OnFailed(ReplyException error);
+}
+
+/// <summary>The protocol's side of a <see cref="MessageChannel"/>, which also has consumers.</summary>
+internal interface IChannelSink : IConfirmSink
 {
     /// <summary>False while the socket is full.</summary>
     bool IsWritable { get; }
@@ -14,15 +27,6 @@ internal interface IChannelSink
 
     void Deliver(string consumerTag, ulong deliveryTag, bool isRedelivered, BasicMessage message);
 
-    /// <summary>Returns a mandatory message that no queue takes. Its confirm follows.</summary>
-    void Return(BasicMessage message);
-
-    /// <param name="multiple">Also covers all earlier messages that have no confirm yet.</param>
-    void Confirm(ulong sequence, bool multiple, bool isAccepted);
-
     /// <summary>The broker has ended a consumer, because its queue is gone.</summary>
     void OnCancelled(string consumerTag);
-
-    /// <summary>Background work has failed. The adapter must close the channel with this error.</summary>
-    void OnFailed(ReplyException error);
 }

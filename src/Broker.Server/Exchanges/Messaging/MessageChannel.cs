@@ -35,9 +35,6 @@ internal sealed class MessageChannel
     public MessageChannel(MessageConnection connection, IChannelSink sink, Action<MessageChannel> closed) =>
         (_connection, _sink, _closed, _publisher) = (connection, sink, closed, new(connection, sink));
 
-    /// <inheritdoc cref="ChannelPublisher.LastRefusal"/>
-    public RouteError? LastRefusal => _publisher.LastRefusal;
-
     private ChannelTransaction Transaction =>
         _transaction ?? throw new ReplyException(ReplyCode.PreconditionFailed, "channel is not transactional");
 
@@ -65,7 +62,7 @@ internal sealed class MessageChannel
                 _publisher.Prepare(message, mandatory, _replies is { IsActive: true } ? _replies.Queue.Name : null);
             RouteTarget[] targets = _publisher.Route(pending);
             if (_transaction is null)
-                _publisher.Send(pending, targets, targets.Length);
+                _publisher.Send(pending, targets);
             else
                 _transaction.Publish(pending);
             return Task.CompletedTask;
@@ -222,9 +219,7 @@ internal sealed class MessageChannel
         ReplyException.ThrowIfInvalid(_replies is { IsActive: true } ? "reply consumer already set"
             : noAck ? null
             : "reply consumer cannot acknowledge");
-        (string host, BrokerId self) = (_connection.Topology.VirtualHost, Router.Leaders.Cluster.Self);
-        string address = ReplyAddress.Create(self, Router.Ids.NewGuid());
-        Destination queue = ReplyAddress.Resolve(host, address)!;
-        return new(host, address) { Id = queue.Id, Topic = queue.Name, Owner = self };
+        string address = ReplyAddress.Create(Router.Leaders.Cluster.Self, Router.Ids.NewGuid());
+        return ReplyAddress.Resolve(_connection.Topology.VirtualHost, address)!;
     }
 }

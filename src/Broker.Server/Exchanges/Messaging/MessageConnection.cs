@@ -93,8 +93,8 @@ internal sealed class MessageConnection(
     {
         if (name == TopologyNames.DirectReplyTo)
             return new(name, 0, 1);
-        Destination queue = ReplyAddress.Resolve(topology.VirtualHost, name)
-            ?? flow.Queues.DestinationOf(await FindAsync(name, AclOperation.Describe));
+        QueueDeclaration queue =
+            ReplyAddress.Resolve(topology.VirtualHost, name) ?? await FindAsync(name, AclOperation.Describe);
         QueueCounts counts = await CountAsync(queue) ?? throw NotFound(name);
         return new(name, counts.Messages, counts.Consumers);
     }
@@ -108,8 +108,7 @@ internal sealed class MessageConnection(
             return 0;
 
         // The first check keeps a refused deletion from pausing the publishers, and writes the due dead letters.
-        Destination destination = flow.Queues.DestinationOf(queue);
-        if (await CountAsync(destination, awaitsPending: true) is not { } counts)
+        if (await CountAsync(queue, awaitsPending: true) is not { } counts)
             return 0;
 
         Check(counts);
@@ -128,7 +127,8 @@ internal sealed class MessageConnection(
         }
 
         async Task RecountAsync() =>
-            Check(counts = await flow.Queues.CountAsync(Authorized.Caller, destination) ?? default);
+            Check(counts = await flow.Queues.CountAsync(Authorized.Caller, flow.Queues.DestinationOf(queue))
+                ?? default);
 
         void Check(QueueCounts current)
         {
@@ -139,26 +139,25 @@ internal sealed class MessageConnection(
 
     public async Task<long> PurgeAsync(string name)
     {
-        Destination queue = flow.Queues.DestinationOf(await FindAsync(name, AclOperation.Read));
+        QueueDeclaration queue = await FindAsync(name, AclOperation.Read);
         _ = await CountAsync(queue) ?? throw NotFound(name);
-        return await Serial.Outside(() => flow.Queues.PurgeAsync(Authorized.Caller, queue));
+        return await Serial.Outside(() => flow.Queues.PurgeAsync(Authorized.Caller, flow.Queues.DestinationOf(queue)));
     }
 
     public Task<QueueDeclaration> FindAsync(string name, AclOperation operation) =>
         Serial.Outside(async () => await topology.FindQueueAsync(name, operation));
 
     /// <summary>Also applies the queue's limits and expiry. Null if it is deleted.</summary>
-    public Task<QueueCounts?> CountAsync(QueueDeclaration queue) => CountAsync(flow.Queues.DestinationOf(queue));
+    public async Task<QueueCounts?> CountAsync(QueueDeclaration queue, bool awaitsPending = false)
+    {
+        await FlushAsync(queue.Id);
+        Destination destination = flow.Queues.DestinationOf(queue);
+        return await Serial.Outside(() => flow.Queues.CountAsync(Authorized.Caller, destination, awaitsPending));
+    }
 
     /// <summary>Waits for the publishes and outcomes so far, unless the queue blocks them.</summary>
     public Task FlushAsync(TopicId queue) => Waiting.AllAsync(_channels.SelectMany(each => each.Flush(queue)));
 
     public ReplyException NotFound(string name) =>
         new(ReplyCode.NotFound, $"no {TopologyNames.OfQueue(topology.VirtualHost, name)}");
-
-    private async Task<QueueCounts?> CountAsync(Destination queue, bool awaitsPending = false)
-    {
-        await FlushAsync(queue.Id);
-        return await Serial.Outside(() => flow.Queues.CountAsync(Authorized.Caller, queue, awaitsPending));
-    }
 }

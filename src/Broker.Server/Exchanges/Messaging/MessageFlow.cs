@@ -58,10 +58,9 @@ internal sealed record MessageFlow(
     {
         (string exchange, string key, _, _) = message;
         RouteTarget[] targets = topology.Route(exchange, key, headers, message);
-        if (exchange != "" || ReplyAddress.Resolve(topology.VirtualHost, key) is not { } reply)
-            return targets;
-        QueueDeclaration queue = new("", key) { Id = reply.Id, Topic = reply.Name, Owner = reply.Owner!.Value };
-        return [.. targets, new(null, queue, IsByName: true)];
+        return exchange == "" && ReplyAddress.Resolve(topology.VirtualHost, key) is { } reply
+            ? [.. targets, new(null, reply, IsByName: true)]
+            : targets;
     }
 
     /// <param name="changed">Called when the connection may have become or ceased to be full or blocked.</param>

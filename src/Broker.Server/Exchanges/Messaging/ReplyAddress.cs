@@ -2,10 +2,8 @@ using System.Buffers.Text;
 using System.Globalization;
 using System.Security.Cryptography;
 using System.Text;
-using Broker.Metadata;
 using Broker.Metadata.Exchanges;
 using Broker.Model;
-using Broker.Server.Routing;
 
 namespace Broker.Server.Exchanges.Messaging;
 
@@ -20,8 +18,8 @@ internal static class ReplyAddress
     public static string Create(BrokerId self, Guid random) =>
         $"{Prefix}{self.Value}.{Base64Url.EncodeToString(SHA256.HashData(random.ToByteArray()).AsSpan(0, 16))}";
 
-    /// <summary>Null if the name is no such address.</summary>
-    public static Destination? Resolve(string host, string name)
+    /// <summary>The declaration of its queue, which is not stored. Null if the name is no such address.</summary>
+    public static QueueDeclaration? Resolve(string host, string name)
     {
         if (!name.StartsWith(Prefix, StringComparison.Ordinal)
             || name[Prefix.Length..].Split('.') is not [var owner, _]
@@ -31,6 +29,6 @@ internal static class ReplyAddress
         }
 
         var id = new Guid(SHA256.HashData(Encoding.UTF8.GetBytes($"{name} {host}")).AsSpan(0, 16));
-        return new(TopologyNames.DirectReplyTo, new(id), 1, QueueKind.DirectReply) { Owner = new BrokerId(broker) };
+        return new(host, name) { Id = new(id), Topic = TopologyNames.DirectReplyTo, Owner = new(broker) };
     }
 }

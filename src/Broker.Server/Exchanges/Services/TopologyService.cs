@@ -11,9 +11,6 @@ namespace Broker.Server.Exchanges.Services;
 internal sealed class TopologyService(
     TopologyLog log, TopologyAccess access, QueueDeclarer queues, QueueRemover cleanup)
 {
-    /// <summary>Whether the image may be used for routing. Otherwise call <see cref="RefreshAsync"/> first.</summary>
-    public bool IsCurrent => log.IsCurrent;
-
     /// <summary>It must follow the metadata log before a connection declares an exclusive queue.</summary>
     public QueueRemover Remover => cleanup;
 

@@ -31,7 +31,7 @@ internal sealed class TopologySession(
 
     public bool ValidateOnly { get; init; }
 
-    /// <inheritdoc cref="TopologyService.IsCurrent"/>
+    /// <summary>Whether the image may be used for routing. Otherwise call <see cref="RefreshAsync"/> first.</summary>
     public bool IsCurrent => log.IsCurrent;
 
     /// <summary>The user whom budgets charge; null for an anonymous one.</summary>

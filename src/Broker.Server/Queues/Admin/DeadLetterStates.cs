@@ -1,3 +1,4 @@
+using Broker.Metadata;
 using Broker.Model;
 using Broker.Protocol;
 using Broker.Server.Queues.DeadLetters;
@@ -21,7 +22,7 @@ internal sealed class DeadLetterStates(ShareStates states)
     /// <exception cref="AdminException">The partition has no reachable leader.</exception>
     public async Task<LetterReport> SendAsync(CallContext call, Destination topic, int partition, LetterRequest request)
     {
-        if (!topic.IsDeadLetterTopic || request.Ranges.All(range => range.First >= range.End))
+        if (!topic.Kind.HoldsDeadLetters || request.Ranges.All(range => range.First >= range.End))
             return new(request.Ranges.Sum(range => Math.Max(0, range.End - range.First)), []);
 
         (PartitionId, LetterRequest) step = (new(topic.Id, partition), request);

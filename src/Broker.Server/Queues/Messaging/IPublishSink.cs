@@ -17,6 +17,9 @@ internal readonly record struct DestinationName(string Name, bool? IsQueue)
     /// <summary>Whether the address has RabbitMQ's form.</summary>
     public bool IsPath { get; private init; }
 
+    /// <summary>Whether it names a queue of the connection's virtual host.</summary>
+    public bool IsInHost { get; init; }
+
     /// <summary>Parses an address, also in the forms of ActiveMQ and RabbitMQ.</summary>
     /// <param name="isQueue">The kind that a capability or an annotation declares. A prefix overrides it.</param>
     public static DestinationName Parse(string address, bool? isQueue) =>

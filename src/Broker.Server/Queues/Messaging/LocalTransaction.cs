@@ -19,6 +19,7 @@ internal sealed class LocalTransaction(ClientContext client, ICallerSession owne
     private static readonly TimeSpan RejectionTimeout = TimeSpan.FromSeconds(2);
 
     private readonly List<Publication> _sends = [];
+    private readonly List<(Destination Topic, OutgoingRecord Record)> _records = [];
     private readonly List<(Consumer Consumer, Delivery Delivery)> _receives = [];
     private readonly Lease _memory = client.State.NewPart();
     private Publisher? _publisher;
@@ -30,7 +31,7 @@ internal sealed class LocalTransaction(ClientContext client, ICallerSession owne
     /// </summary>
     public bool IncludesRejections { get; init; }
 
-    public int SendCount => _sends.Count;
+    public int SendCount => _records.Count;
 
     /// <summary>The sends go to the partition of their first publisher's other messages.</summary>
     private ICallerSession Session => _publisher?.Session ?? owner;
@@ -41,17 +42,20 @@ internal sealed class LocalTransaction(ClientContext client, ICallerSession owne
     /// <returns>Null, or why the message does not fit.</returns>
     public RouteError? Publish(Publisher publisher, in Publication message)
     {
-        long limit = Math.Min(MaxBytes, _memory.BudgetCapacity / 4);
-        if (_memory.Bytes > limit)
-            return new(ErrorCode.PolicyViolation, $"A transaction sends at most {limit} bytes.");
-        if (!_memory.TryTake(message.Size))
-            return new(ErrorCode.PolicyViolation, "The broker's memory is full. End unused transactions, or retry.");
-
+        if (Reserve(publisher, message.Size) is { } full)
+            return full;
         _sends.Add(message);
         message.Sink.Hold();
-        if (_publisher is null)
-            (_publisher = publisher).Hold();
         return null;
+    }
+
+    /// <summary>For a destination that is resolved already. If the message does not fit, the commit fails.</summary>
+    public void Publish(Publisher publisher, Destination topic, OutgoingRecord record, int size)
+    {
+        if (Reserve(publisher, size) is { } full)
+            Fail(full.Message);
+        else
+            _records.Add((topic, record));
     }
 
     /// <summary>Only for <see cref="Consumer.Settle"/>.</summary>
@@ -104,16 +108,27 @@ internal sealed class LocalTransaction(ClientContext client, ICallerSession owne
         return error;
     }
 
+    private RouteError? Reserve(Publisher publisher, int size)
+    {
+        long limit = Math.Min(MaxBytes, _memory.BudgetCapacity / 4);
+        if (_memory.Bytes > limit)
+            return new(ErrorCode.PolicyViolation, $"A transaction sends at most {limit} bytes.");
+        if (!_memory.TryTake(size))
+            return new(ErrorCode.PolicyViolation, "The broker's memory is full. End unused transactions, or retry.");
+        if (_publisher is null)
+            (_publisher = publisher).Hold();
+        return null;
+    }
+
     private async Task<RouteError?> WriteAsync()
     {
         await client.ThrottleAsync(owner, ClientQuota.ProducerByteRate, CancellationToken.None);
-        List<(Destination Topic, OutgoingRecord Record)> records = [];
         foreach (Publication message in _sends)
         {
             (Destination? destination, RouteError? error) = await message.Sink.ResolveAsync(message.Address);
             if (destination is null)
                 return error! with { MayHaveSucceeded = false };
-            records.Add((destination, message.Record));
+            _records.Add((destination, message.Record));
         }
 
         if (_receives.Find(each => each.Consumer.Eviction is not null).Consumer is { } evicted)
@@ -127,17 +142,16 @@ internal sealed class LocalTransaction(ClientContext client, ICallerSession owne
         var settled = _receives.FindAll(each => each.Consumer.Spec is { TakesLocks: true } spec
             && !spec.Destination.Kind.IsInMemory
             && (each.Delivery.Outcome, IncludesRejections) is (Settlement.Accept, _) or (Settlement.Reject, true));
-        if (records.Count + settled.Count > 1)
-            return await WriteAtomicallyAsync(records, settled);
+        if (_records.Count + settled.Count > 1)
+            return await WriteAtomicallyAsync(settled);
 
         // A single operation is atomic by itself.
-        if (records is [var (topic, record)])
+        if (_records is [var (topic, record)])
             return (await Serial.Outside(() => Session.ProduceAsync(topic, [record])))[0].Error;
         return settled is [var (consumer, delivery)] ? await consumer.SettleAloneAsync(delivery) : null;
     }
 
-    private async Task<RouteError?> WriteAtomicallyAsync(
-        List<(Destination Topic, OutgoingRecord Record)> records, List<(Consumer Consumer, Delivery Delivery)> settled)
+    private async Task<RouteError?> WriteAtomicallyAsync(List<(Consumer Consumer, Delivery Delivery)> settled)
     {
         (ICallerTransaction? transaction, RouteError? error) =
             await Serial.Outside(() => Session.BeginTransactionAsync(CommitTimeout));
@@ -146,7 +160,7 @@ internal sealed class LocalTransaction(ClientContext client, ICallerSession owne
 
         Task<RouteError?>[] steps =
         [
-            .. records.GroupBy(each => each.Topic, each => each.Record)
+            .. _records.GroupBy(each => each.Topic, each => each.Record)
                 .Select(same => WriteAsync(transaction, same.Key, [.. same])),
             .. settled.GroupBy(each => (each.Consumer, each.Delivery.Receipt.Partition, each.Delivery.Outcome))
                 .Select(same => SettleAsync(transaction, same.Key.Consumer, [.. same.Select(each => each.Delivery)])),

@@ -183,9 +183,9 @@ internal sealed class ChannelClient : IChannelSink
         Received.Add(new(deliveryTag, isRedelivered, message, 0));
     }
 
-    void IChannelSink.Return(BasicMessage message) => Events.Add($"returned after {Confirmed.Count} confirms");
+    void IConfirmSink.Return(BasicMessage message) => Events.Add($"returned after {Confirmed.Count} confirms");
 
-    void IChannelSink.Confirm(ulong sequence, bool multiple, bool isAccepted)
+    void IConfirmSink.Confirm(ulong sequence, bool multiple, bool isAccepted)
     {
         Confirmed.Add(sequence, isAccepted);
         for (ulong earlier = 1; multiple && earlier < sequence; earlier++)
@@ -194,5 +194,5 @@ internal sealed class ChannelClient : IChannelSink
 
     void IChannelSink.OnCancelled(string consumerTag) => Events.Add($"cancelled {consumerTag}");
 
-    void IChannelSink.OnFailed(ReplyException error) => Events.Add($"failed {error.Code}");
+    void IConfirmSink.OnFailed(ReplyException error) => Events.Add($"failed {error.Code}");
 }

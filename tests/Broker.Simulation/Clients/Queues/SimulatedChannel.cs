@@ -135,13 +135,13 @@ internal sealed class SimulatedChannel : IRuleChannel, IChannelSink
         Delivered.Add(QueuedMessage.Parse(message.Body.Span, message.RoutingKey).Id);
 
     // A return that follows its confirm is too late, as it is for a client.
-    void IChannelSink.Return(BasicMessage message)
+    void IConfirmSink.Return(BasicMessage message)
     {
         int id = QueuedMessage.Parse(message.Body.Span, message.RoutingKey).Id;
         _published.Find(each => each.Id == id).Outcome.TrySetResult(false);
     }
 
-    void IChannelSink.Confirm(ulong sequence, bool multiple, bool isAccepted)
+    void IConfirmSink.Confirm(ulong sequence, bool multiple, bool isAccepted)
     {
         for (int i = multiple ? 0 : (int)sequence - 1; i < (int)sequence; i++)
             _published[i].Outcome.TrySetResult(isAccepted);
@@ -152,7 +152,7 @@ internal sealed class SimulatedChannel : IRuleChannel, IChannelSink
         // The next get fails too.
     }
 
-    void IChannelSink.OnFailed(ReplyException error) => Fail(error);
+    void IConfirmSink.OnFailed(ReplyException error) => Fail(error);
 
     private void Fail(ReplyException error)
     {
