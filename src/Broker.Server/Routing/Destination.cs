@@ -14,8 +14,6 @@ internal sealed record Destination(string Name, TopicId Id, int Partitions, Queu
     /// <summary>The broker that has the queue in its memory; otherwise null.</summary>
     public BrokerId? Owner { get; init; }
 
-    public bool IsDeadLetterTopic => Kind.HoldsDeadLetters;
-
     /// <summary>A replicated queue whose topic is deleted counts as having one partition.</summary>
     public static Destination Of(RouteTarget target) =>
         new(target.Topic?.Name ?? target.Queue!.Topic, target.Id, target.Topic?.Partitions.Count ?? 1, target.Kind)

@@ -46,7 +46,7 @@ internal sealed class QueueContents(ShareStates states, QueueRequests groups, IR
     public async Task<long> CountLettersAsync(CallContext call, TopicImage topic, int partition, LetterRange range)
     {
         Destination destination = DestinationOf(topic);
-        if (destination.IsDeadLetterTopic)
+        if (destination.Kind.HoldsDeadLetters)
             return (await Letters.SendAsync(call, destination, partition, LetterAction.Count, range)).Unsettled;
 
         long count = await CountRecordsAsync(call, topic, partition, range);
@@ -95,7 +95,7 @@ internal sealed class QueueContents(ShareStates states, QueueRequests groups, IR
     /// </summary>
     private async Task<ShareStateResult?> FindReceiversAsync(CallContext call, Destination topic, int partition)
     {
-        if (QueueImage.SenderByName(topic.Name) is null || topic.IsDeadLetterTopic)
+        if (QueueImage.SenderByName(topic.Name) is null || topic.Kind.HoldsDeadLetters)
             return null;
 
         return await states.DescribeAsync(topic.Name, [new(topic.Id, partition)], call.Timeout, call.Cancellation)

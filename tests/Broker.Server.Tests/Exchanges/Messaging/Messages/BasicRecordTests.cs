@@ -1,6 +1,5 @@
 using System.Text;
 using Broker.Metadata;
-using Broker.Metadata.Exchanges;
 using Broker.Metadata.Fields;
 using Broker.Protocol.Records;
 using Broker.Server.Exchanges.Messaging.Messages;
