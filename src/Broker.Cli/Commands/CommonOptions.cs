@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Globalization;
+using System.Text.Json.Nodes;
 using Broker.Cli.Output;
 using Broker.Model;
 
@@ -16,6 +17,19 @@ internal static class CommonOptions
             Description = "The output format",
             DefaultValueFactory = _ => OutputFormat.Text,
         };
+
+    /// <summary>Prints a command's result in its <see cref="Format"/>. A null line is left out.</summary>
+    public static void PrintResult(this ParseResult parsed, JsonObject json, params string?[] lines)
+    {
+        if (parsed.ValueOf<OutputFormat>("--format") == OutputFormat.Json)
+        {
+            Json.Print(json);
+            return;
+        }
+
+        foreach (string line in lines.OfType<string>())
+            Console.WriteLine(line);
+    }
 
     public static Argument<string> Topic() => new("topic") { Description = "The topic name" };
 

@@ -1,7 +1,5 @@
 using System.CommandLine;
-using System.Text.Json.Nodes;
 using Broker.Cli.Input;
-using Broker.Cli.Output;
 using Broker.Client;
 using Broker.Client.Security;
 using Broker.Model.Acls;
@@ -15,7 +13,6 @@ internal sealed class ChangeUserCommand : ClientCommand
 {
     private readonly bool _sets;
     private readonly Argument<string> _user = new("user") { Description = "The user name, without User:" };
-    private readonly Option<OutputFormat> _format = CommonOptions.Format();
 
     private readonly Option<int> _iterations = new("--iterations")
     {
@@ -30,7 +27,7 @@ internal sealed class ChangeUserCommand : ClientCommand
     {
         _sets = sets;
         Arguments.Add(_user);
-        Options.AddAll(_format, DryRun.Option());
+        Options.AddAll(CommonOptions.Format(), DryRun.Option());
         if (sets)
             Options.Add(_iterations);
     }
@@ -55,10 +52,9 @@ internal sealed class ChangeUserCommand : ClientCommand
         await revocation.AwaitAsync(password is not null
             ? client.Users.SetPasswordAsync(user, password, parsed.GetValue(_iterations), token)
             : client.Users.DeleteAsync(user, token));
-        if (parsed.GetValue(_format) == OutputFormat.Json)
-            Json.Print(new JsonObject { ["user"] = user, ["deleted"] = !_sets });
-        else
-            Console.WriteLine(_sets ? $"Set the password of '{user}'." : $"Deleted user '{user}'.");
+        parsed.PrintResult(
+            new() { ["user"] = user, ["deleted"] = !_sets },
+            _sets ? $"Set the password of '{user}'." : $"Deleted user '{user}'.");
         DependencyWarnings.Print(dependencies);
         ExitCode = revocation.Report();
         if (_sets && Profile is { } profile && Connection.Sasl is { Mechanism: not SaslMechanism.OAuthBearer } login

@@ -1,7 +1,5 @@
 using System.CommandLine;
-using System.Text.Json.Nodes;
 using Broker.Cli.Commands.Access;
-using Broker.Cli.Output;
 using Broker.Client;
 using Broker.Model.Acls;
 using Broker.Protocol;
@@ -12,13 +10,12 @@ namespace Broker.Cli.Commands.Apps;
 internal sealed class RemoveAppCommand : ClientCommand
 {
     private readonly Argument<string> _user = CredentialsCommand.NameArgument();
-    private readonly Option<OutputFormat> _format = CommonOptions.Format();
 
     public RemoveAppCommand()
         : base("remove", "Delete an application's user and the ACLs that allow it something; its data stays")
     {
         Arguments.Add(_user);
-        Options.AddAll(_format, DryRun.Option());
+        Options.AddAll(CommonOptions.Format(), DryRun.Option());
     }
 
     protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
@@ -49,10 +46,9 @@ internal sealed class RemoveAppCommand : ClientCommand
         if (exists)
             await revocation.AwaitAsync(client.Users.DeleteAsync(user, token));
         await revocation.AwaitAsync(client.Acls.DeleteAsync([allows], token));
-        if (parsed.GetValue(_format) == OutputFormat.Json)
-            Json.Print(new JsonObject { ["user"] = user, ["deleted"] = exists, ["deletedAcls"] = acls });
-        else
-            Console.WriteLine($"Deleted {subject}. Its topics, queues and groups stay.");
+        parsed.PrintResult(
+            new() { ["user"] = user, ["deleted"] = exists, ["deletedAcls"] = acls },
+            $"Deleted {subject}. Its topics, queues and groups stay.");
         ExitCode = revocation.Report();
     }
 }

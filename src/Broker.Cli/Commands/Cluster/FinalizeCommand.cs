@@ -1,5 +1,4 @@
 using System.CommandLine;
-using System.Text.Json.Nodes;
 using Broker.Cli.Output;
 using Broker.Client;
 using Broker.Client.Features;
@@ -11,11 +10,9 @@ namespace Broker.Cli.Commands.Cluster;
 /// </summary>
 internal sealed class FinalizeCommand : ClientCommand
 {
-    private readonly Option<OutputFormat> _format = CommonOptions.Format();
-
     public FinalizeCommand()
         : base("finalize", "Raise the feature level to the highest that all brokers support; this cannot be undone") =>
-        Options.AddAll(_format, DryRun.Option());
+        Options.AddAll(CommonOptions.Format(), DryRun.Option());
 
     protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
     {
@@ -34,10 +31,9 @@ internal sealed class FinalizeCommand : ClientCommand
         if (isRaised)
             await client.Features.RaiseAsync(level, token);
 
-        if (parsed.GetValue(_format) == OutputFormat.Json)
-            Json.Print(new JsonObject { ["level"] = level, ["raised"] = isRaised, ["heldBackBy"] = older.ToJson() });
-        else
-            Console.WriteLine($"the cluster is {(isRaised ? "now" : "already")} at feature level {level}");
+        parsed.PrintResult(
+            new() { ["level"] = level, ["raised"] = isRaised, ["heldBackBy"] = older.ToJson() },
+            $"the cluster is {(isRaised ? "now" : "already")} at feature level {level}");
 
         if (older.Length == 0)
             return;

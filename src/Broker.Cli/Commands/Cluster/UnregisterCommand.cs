@@ -1,6 +1,4 @@
 using System.CommandLine;
-using System.Text.Json.Nodes;
-using Broker.Cli.Output;
 using Broker.Client;
 using Broker.Model;
 using Broker.Model.Acls;
@@ -12,13 +10,12 @@ namespace Broker.Cli.Commands.Cluster;
 internal sealed class UnregisterCommand : ClientCommand
 {
     private readonly Argument<int> _broker = new("broker") { Description = "The id of the broker to unregister" };
-    private readonly Option<OutputFormat> _format = CommonOptions.Format();
 
     public UnregisterCommand()
         : base("unregister", "Remove a stopped broker that has no replicas and is not a metadata voter")
     {
         Arguments.Add(_broker);
-        Options.AddAll(_format, DryRun.Option());
+        Options.AddAll(CommonOptions.Format(), DryRun.Option());
     }
 
     protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
@@ -28,10 +25,7 @@ internal sealed class UnregisterCommand : ClientCommand
             return;
 
         await client.Admin.UnregisterBrokerAsync(new BrokerId(id), token);
-        if (parsed.GetValue(_format) == OutputFormat.Json)
-            Json.Print(new JsonObject { ["broker"] = id, ["unregistered"] = true });
-        else
-            Console.WriteLine($"unregistered broker {id}");
+        parsed.PrintResult(new() { ["broker"] = id, ["unregistered"] = true }, $"unregistered broker {id}");
         await Console.Error.WriteLineAsync(
             $"note: disable the service of broker {id}. If it starts again, it rejoins the cluster and gets replicas.");
     }

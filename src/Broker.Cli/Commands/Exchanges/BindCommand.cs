@@ -1,5 +1,4 @@
 using System.CommandLine;
-using Broker.Cli.Output;
 using Broker.Client;
 using Broker.Protocol;
 using Broker.Protocol.Admin.Exchanges;
@@ -10,7 +9,6 @@ namespace Broker.Cli.Commands.Exchanges;
 /// <summary><c>broker exchange bind</c> and <c>unbind</c>, which take the same options.</summary>
 internal sealed class BindCommand : ClientCommand
 {
-    private readonly Option<OutputFormat> _format = CommonOptions.Format();
     private readonly Argument<string> _name = DeclarationOptions.Exchange();
     private readonly Option<string> _host = DeclarationOptions.VirtualHost();
     private readonly bool _binds;
@@ -29,7 +27,7 @@ internal sealed class BindCommand : ClientCommand
     {
         _binds = binds;
         Arguments.Add(_name);
-        Options.AddAll([.. _destinations, _key, _arguments, _host, _format, DryRun.Option()]);
+        Options.AddAll([.. _destinations, _key, _arguments, _host, CommonOptions.Format(), DryRun.Option()]);
         if (!binds)
             Options.Add(LossConsent.Option());
     }
@@ -60,9 +58,9 @@ internal sealed class BindCommand : ClientCommand
             ? client.Exchanges.BindAsync(binding, token: token)
             : client.Exchanges.UnbindAsync(binding, token));
         if (_binds)
-            DeclarationOutput.PrintCreation(parsed.GetValue(_format), subject, changed);
+            DeclarationOutput.PrintCreation(parsed, subject, changed);
         else
-            ExitCode = DeclarationOutput.PrintDeletion(parsed.GetValue(_format), subject, changed);
+            ExitCode = DeclarationOutput.PrintDeletion(parsed, subject, changed);
     }
 
     private static string LossNameOf(BindingDefinition binding) => NamedLoss.NameOf(

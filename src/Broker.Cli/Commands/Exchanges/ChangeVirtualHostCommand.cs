@@ -1,5 +1,4 @@
 using System.CommandLine;
-using Broker.Cli.Output;
 using Broker.Client;
 using Broker.Model.Acls;
 using Broker.Protocol;
@@ -10,7 +9,6 @@ namespace Broker.Cli.Commands.Exchanges;
 /// <summary><c>broker vhost create</c> and <c>delete</c></summary>
 internal sealed class ChangeVirtualHostCommand : ClientCommand
 {
-    private readonly Option<OutputFormat> _format = CommonOptions.Format();
     private readonly Argument<string> _name = new("vhost") { Description = "The virtual host" };
     private readonly bool _creates;
 
@@ -21,7 +19,7 @@ internal sealed class ChangeVirtualHostCommand : ClientCommand
     {
         _creates = creates;
         Arguments.Add(_name);
-        Options.AddAll(_format, DryRun.Option());
+        Options.AddAll(CommonOptions.Format(), DryRun.Option());
     }
 
     protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
@@ -40,9 +38,9 @@ internal sealed class ChangeVirtualHostCommand : ClientCommand
             ? client.Exchanges.DeclareVirtualHostAsync(name, token: token)
             : client.Exchanges.DeleteVirtualHostAsync(name, token));
         if (_creates)
-            DeclarationOutput.PrintCreation(parsed.GetValue(_format), $"vhost '{name}'", changed);
+            DeclarationOutput.PrintCreation(parsed, $"vhost '{name}'", changed);
         else
-            ExitCode = DeclarationOutput.PrintDeletion(parsed.GetValue(_format), $"vhost '{name}'", changed);
+            ExitCode = DeclarationOutput.PrintDeletion(parsed, $"vhost '{name}'", changed);
         if (_creates && changed)
         {
             ProposedChange created = new(ProposedChange.Create, ProposedChange.VirtualHost, name);

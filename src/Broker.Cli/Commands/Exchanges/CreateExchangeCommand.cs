@@ -1,5 +1,4 @@
 using System.CommandLine;
-using Broker.Cli.Output;
 using Broker.Cli.Setup.Exchanges;
 using Broker.Client;
 using Broker.Metadata.Exchanges;
@@ -10,7 +9,6 @@ namespace Broker.Cli.Commands.Exchanges;
 /// <summary><c>broker exchange create</c></summary>
 internal sealed class CreateExchangeCommand : ClientCommand
 {
-    private readonly Option<OutputFormat> _format = CommonOptions.Format();
     private readonly Argument<string> _name = DeclarationOptions.Exchange();
     private readonly Option<string> _host = DeclarationOptions.VirtualHost();
     private readonly Option<bool> _durable = DeclarationOptions.Durable();
@@ -26,7 +24,8 @@ internal sealed class CreateExchangeCommand : ClientCommand
     {
         _type.AcceptOnlyFromAmong(ExchangeKind.Types);
         Arguments.Add(_name);
-        Options.AddAll(_type, _host, _durable, _autoDelete, _internal, _arguments, _format, DryRun.Option());
+        Options.AddAll(_type, _host, _durable, _autoDelete, _internal, _arguments);
+        Options.AddAll(CommonOptions.Format(), DryRun.Option());
     }
 
     protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
@@ -43,6 +42,6 @@ internal sealed class CreateExchangeCommand : ClientCommand
         }
 
         bool isNew = await client.Exchanges.DeclareAsync(exchange, token: token);
-        DeclarationOutput.PrintCreation(parsed.GetValue(_format), TopologyNames.OfExchange(host, name), isNew);
+        DeclarationOutput.PrintCreation(parsed, TopologyNames.OfExchange(host, name), isNew);
     }
 }

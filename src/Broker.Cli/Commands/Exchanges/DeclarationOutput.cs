@@ -1,3 +1,4 @@
+using System.CommandLine;
 using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Nodes;
@@ -10,21 +11,13 @@ namespace Broker.Cli.Commands.Exchanges;
 /// <summary>Exchanges, declared queues and bindings as tables and as JSON.</summary>
 internal static class DeclarationOutput
 {
-    public static void PrintCreation(OutputFormat format, string subject, bool isNew)
-    {
-        if (format == OutputFormat.Json)
-            Json.Print(new JsonObject { ["created"] = isNew });
-        else
-            Console.WriteLine(isNew ? $"created {subject}" : $"{subject} already exists");
-    }
+    public static void PrintCreation(ParseResult parsed, string subject, bool isNew) =>
+        parsed.PrintResult(new() { ["created"] = isNew }, isNew ? $"created {subject}" : $"{subject} already exists");
 
     /// <summary>Returns the exit code: a typo must not look like a deletion.</summary>
-    public static int PrintDeletion(OutputFormat format, string subject, bool existed)
+    public static int PrintDeletion(ParseResult parsed, string subject, bool existed)
     {
-        if (format == OutputFormat.Json)
-            Json.Print(new JsonObject { ["removed"] = existed });
-        else if (existed)
-            Console.WriteLine($"deleted {subject}");
+        parsed.PrintResult(new() { ["removed"] = existed }, existed ? $"deleted {subject}" : null);
         if (!existed)
             Console.Error.WriteLine($"broker: {subject} does not exist; see 'broker vhost list' and 'describe'");
         return existed ? 0 : 1;

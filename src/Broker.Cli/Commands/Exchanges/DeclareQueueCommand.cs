@@ -1,5 +1,4 @@
 using System.CommandLine;
-using Broker.Cli.Output;
 using Broker.Cli.Setup.Files;
 using Broker.Client;
 using Broker.Metadata.Exchanges;
@@ -10,7 +9,6 @@ namespace Broker.Cli.Commands.Exchanges;
 /// <summary><c>broker queue declare</c></summary>
 internal sealed class DeclareQueueCommand : ClientCommand
 {
-    private readonly Option<OutputFormat> _format = CommonOptions.Format();
     private readonly Argument<string> _name = new("name") { Description = "Its name in the virtual host" };
     private readonly Option<string> _host = DeclarationOptions.VirtualHost();
     private readonly Option<bool> _durable = DeclarationOptions.Durable();
@@ -24,7 +22,7 @@ internal sealed class DeclareQueueCommand : ClientCommand
         : base("declare", "Create a queue as an AMQP 0-9-1 client would, with RabbitMQ's arguments and defaults")
     {
         Arguments.Add(_name);
-        Options.AddAll(_host, _durable, _autoDelete, _arguments, _policy, _format, DryRun.Option());
+        Options.AddAll(_host, _durable, _autoDelete, _arguments, _policy, CommonOptions.Format(), DryRun.Option());
     }
 
     protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
@@ -43,6 +41,6 @@ internal sealed class DeclareQueueCommand : ClientCommand
         }
 
         bool isNew = await client.Exchanges.DeclareQueueAsync(queue, token: token);
-        DeclarationOutput.PrintCreation(parsed.GetValue(_format), TopologyNames.OfQueue(host, name), isNew);
+        DeclarationOutput.PrintCreation(parsed, TopologyNames.OfQueue(host, name), isNew);
     }
 }

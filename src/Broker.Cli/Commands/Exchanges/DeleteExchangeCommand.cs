@@ -1,5 +1,4 @@
 using System.CommandLine;
-using Broker.Cli.Output;
 using Broker.Client;
 using Broker.Metadata.Exchanges;
 using Broker.Model.Acls;
@@ -11,7 +10,6 @@ namespace Broker.Cli.Commands.Exchanges;
 /// <summary><c>broker exchange delete</c></summary>
 internal sealed class DeleteExchangeCommand : ClientCommand
 {
-    private readonly Option<OutputFormat> _format = CommonOptions.Format();
     private readonly Argument<string> _name = DeclarationOptions.Exchange();
     private readonly Option<string> _host = DeclarationOptions.VirtualHost();
     private readonly Option<bool> _force = new("--force") { Description = "Delete it with its bindings" };
@@ -20,7 +18,7 @@ internal sealed class DeleteExchangeCommand : ClientCommand
         : base("delete", "Delete an exchange that is not the source of a binding")
     {
         Arguments.Add(_name);
-        Options.AddAll(_host, _force, _format, DryRun.Option(), LossConsent.Option());
+        Options.AddAll(_host, _force, CommonOptions.Format(), DryRun.Option(), LossConsent.Option());
     }
 
     protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
@@ -35,8 +33,7 @@ internal sealed class DeleteExchangeCommand : ClientCommand
             return;
 
         bool existed = await client.Exchanges.DeleteAsync(name, host, parsed.GetValue(_force), token);
-        ExitCode =
-            DeclarationOutput.PrintDeletion(parsed.GetValue(_format), TopologyNames.OfExchange(host, name), existed);
+        ExitCode = DeclarationOutput.PrintDeletion(parsed, TopologyNames.OfExchange(host, name), existed);
 
         async Task ValidateAsync(Preflight check)
         {

@@ -1,6 +1,4 @@
 using System.CommandLine;
-using System.Text.Json.Nodes;
-using Broker.Cli.Output;
 using Broker.Client;
 
 namespace Broker.Cli.Commands.Groups;
@@ -9,13 +7,12 @@ namespace Broker.Cli.Commands.Groups;
 internal sealed class DeleteGroupCommand : ClientCommand
 {
     private readonly Argument<string> _group = CommonOptions.Group();
-    private readonly Option<OutputFormat> _format = CommonOptions.Format();
 
     public DeleteGroupCommand()
         : base("delete", "Delete a group that has no members, with its committed offsets")
     {
         Arguments.Add(_group);
-        Options.AddAll(_format, DryRun.Option());
+        Options.AddAll(CommonOptions.Format(), DryRun.Option());
     }
 
     protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
@@ -29,9 +26,6 @@ internal sealed class DeleteGroupCommand : ClientCommand
         }
 
         await client.Groups.DeleteAsync(group, token);
-        if (parsed.GetValue(_format) == OutputFormat.Json)
-            Json.Print(new JsonObject { ["deleted"] = group });
-        else
-            Console.WriteLine($"deleted group '{group}'");
+        parsed.PrintResult(new() { ["deleted"] = group }, $"deleted group '{group}'");
     }
 }

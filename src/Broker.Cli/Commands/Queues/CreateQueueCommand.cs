@@ -1,6 +1,4 @@
 using System.CommandLine;
-using System.Text.Json.Nodes;
-using Broker.Cli.Output;
 using Broker.Client;
 using Broker.Client.Administration;
 using Broker.Client.Queues;
@@ -13,7 +11,6 @@ namespace Broker.Cli.Commands.Queues;
 internal sealed class CreateQueueCommand : ClientCommand
 {
     private readonly Argument<string> _name = new("name") { Description = "The name of the topic and its share group" };
-    private readonly Option<OutputFormat> _format = CommonOptions.Format();
     private readonly PolicyOptions _policies = new();
     private readonly Option<int?> _partitions = new("--partitions", "-p")
     {
@@ -44,8 +41,8 @@ internal sealed class CreateQueueCommand : ClientCommand
         : base("create", "Create a queue that keeps each job until it is finished or dead-lettered; safe to repeat")
     {
         Arguments.Add(_name);
-        Options.AddAll(_partitions, _replication, _maxBytes, _configs, _convert, _format, DryRun.Option());
-        Options.AddAll([LossConsent.Option(), .. _policies.All]);
+        Options.AddAll(_partitions, _replication, _maxBytes, _configs, _convert, CommonOptions.Format());
+        Options.AddAll([DryRun.Option(), LossConsent.Option(), .. _policies.All]);
     }
 
     protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
@@ -67,10 +64,9 @@ internal sealed class CreateQueueCommand : ClientCommand
 
         bool isNew = await client.Queues.CreateAsync(name, settings, token);
         HasChangedRules = isNew && settings.ConvertTopic;
-        if (parsed.GetValue(_format) == OutputFormat.Json)
-            Json.Print(new JsonObject { ["name"] = name, ["created"] = isNew });
-        else
-            Console.WriteLine(isNew ? $"created queue '{name}'" : $"queue '{name}' already exists; its settings stay");
+        parsed.PrintResult(
+            new() { ["name"] = name, ["created"] = isNew },
+            isNew ? $"created queue '{name}'" : $"queue '{name}' already exists; its settings stay");
     }
 
     private static async Task<NamedLoss[]> LossesOfConversionAsync(

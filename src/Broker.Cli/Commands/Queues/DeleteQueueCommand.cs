@@ -1,7 +1,5 @@
 using System.CommandLine;
-using System.Text.Json.Nodes;
 using Broker.Cli.Commands.Exchanges;
-using Broker.Cli.Output;
 using Broker.Client;
 using Broker.Metadata.Exchanges;
 using Broker.Model.Acls;
@@ -14,7 +12,6 @@ namespace Broker.Cli.Commands.Queues;
 internal sealed class DeleteQueueCommand : ClientCommand
 {
     private readonly Argument<string> _group = QueueArgument.Name();
-    private readonly Option<OutputFormat> _format = CommonOptions.Format();
     private readonly Option<string?> _topic = new("--topic", "-t")
     {
         Description = "Delete only the group's delivery state for this topic",
@@ -34,7 +31,7 @@ internal sealed class DeleteQueueCommand : ClientCommand
         : base("delete", "Delete an empty queue with its topics, or another share group's state; stop workers first")
     {
         Arguments.Add(_group);
-        Options.AddAll(_topic, _force, _host, _format, DryRun.Option(), LossConsent.Option());
+        Options.AddAll(_topic, _force, _host, CommonOptions.Format(), DryRun.Option(), LossConsent.Option());
     }
 
     protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
@@ -70,8 +67,7 @@ internal sealed class DeleteQueueCommand : ClientCommand
         if (host is not null)
         {
             bool existed = await client.Exchanges.DeleteQueueAsync(group, host, parsed.GetValue(_force), token);
-            ExitCode =
-                DeclarationOutput.PrintDeletion(parsed.GetValue(_format), TopologyNames.OfQueue(host, group), existed);
+            ExitCode = DeclarationOutput.PrintDeletion(parsed, TopologyNames.OfQueue(host, group), existed);
             return;
         }
 
@@ -80,12 +76,11 @@ internal sealed class DeleteQueueCommand : ClientCommand
             result = await client.Queues.DeleteWithResultAsync(group, parsed.GetValue(_force), token);
         else
             await client.Queues.DeleteOffsetsAsync(group, topic, token);
-        if (parsed.GetValue(_format) == OutputFormat.Json)
-            Json.Print(new JsonObject { ["deleted"] = group, ["topic"] = topic, ["keptTopic"] = result.KeptTopic });
-        else if (result.WasQueue)
-            Console.WriteLine($"deleted queue '{group}' and its {(result.KeptTopic is null ? "topics" : "topic")}");
-        else
-            Console.WriteLine($"deleted {(topic is null ? "" : $"the state of '{topic}' in ")}share group '{group}'");
+        parsed.PrintResult(
+            new() { ["deleted"] = group, ["topic"] = topic, ["keptTopic"] = result.KeptTopic },
+            result.WasQueue
+                ? $"deleted queue '{group}' and its {(result.KeptTopic is null ? "topics" : "topic")}"
+                : $"deleted {(topic is null ? "" : $"the state of '{topic}' in ")}share group '{group}'");
         if (result.Note is not null)
             Console.Error.WriteLine(result.Note);
     }

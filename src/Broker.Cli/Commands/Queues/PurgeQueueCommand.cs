@@ -1,6 +1,4 @@
 using System.CommandLine;
-using System.Text.Json.Nodes;
-using Broker.Cli.Output;
 using Broker.Client;
 using Broker.Model.Acls;
 using Broker.Protocol.Admin;
@@ -13,7 +11,6 @@ internal sealed class PurgeQueueCommand : ClientCommand
 {
     private readonly Argument<string> _group = QueueArgument.Name();
     private readonly Option<string?> _host = QueueArgument.VirtualHost();
-    private readonly Option<OutputFormat> _format = CommonOptions.Format();
     private readonly Option<string?> _topic = new("--topic", "-t")
     {
         Description = "Default: a queue's own topic, or all topics of another share group",
@@ -28,7 +25,7 @@ internal sealed class PurgeQueueCommand : ClientCommand
         : base("purge", "Discard waiting and delayed jobs, and unroutable retries; held jobs and dead letters stay")
     {
         Arguments.Add(_group);
-        Options.AddAll(_host, _topic, _before, _format, DryRun.Option());
+        Options.AddAll(_host, _topic, _before, CommonOptions.Format(), DryRun.Option());
     }
 
     protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
@@ -44,10 +41,7 @@ internal sealed class PurgeQueueCommand : ClientCommand
             return;
 
         long purged = await client.Queues.PurgeAsync(queue.Id, parsed.GetValue(_topic), before, token);
-        if (parsed.GetValue(_format) == OutputFormat.Json)
-            Json.Print(new JsonObject { ["purged"] = purged });
-        else
-            Console.WriteLine($"purged {purged} job(s) from '{group}'");
+        parsed.PrintResult(new() { ["purged"] = purged }, $"purged {purged} job(s) from '{group}'");
 
         async Task ValidateAsync(Preflight check)
         {

@@ -1,6 +1,4 @@
 using System.CommandLine;
-using System.Text.Json.Nodes;
-using Broker.Cli.Output;
 using Broker.Client;
 using Broker.Client.Queues;
 using Broker.Model;
@@ -12,7 +10,6 @@ internal sealed class RedriveCommand : ClientCommand
 {
     private readonly Argument<string> _group = QueueArgument.Name();
     private readonly Option<string?> _host = QueueArgument.VirtualHost();
-    private readonly Option<OutputFormat> _format = CommonOptions.Format();
     private readonly Option<long?> _count = new("--count", "-n") { Description = "Stop after this many records" };
     private readonly Option<bool> _plan = new("--plan", "--dry-run") { Description = "Only count the records" };
     private readonly Option<string?> _from = new("--from-topic")
@@ -29,7 +26,7 @@ internal sealed class RedriveCommand : ClientCommand
         : base("redrive", "Send a group's dead letters back for processing, except those already redriven")
     {
         Arguments.Add(_group);
-        Options.AddAll(_count, _from, _to, _plan, _host, _format);
+        Options.AddAll(_count, _from, _to, _plan, _host, CommonOptions.Format());
     }
 
     protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
@@ -45,9 +42,8 @@ internal sealed class RedriveCommand : ClientCommand
         if (parsed.GetValue(_host) is { } host)
             group = (await QueueArgument.FindAsync(client, new(group, host), token)).Id;
         RedriveResult result = await client.Queues.RedriveAsync(group, options, token);
-        if (parsed.GetValue(_format) == OutputFormat.Json)
-        {
-            Json.Print(new JsonObject
+        parsed.PrintResult(
+            new()
             {
                 ["group"] = group,
                 ["deadLetterTopic"] = result.DeadLetterTopic,
@@ -55,14 +51,11 @@ internal sealed class RedriveCommand : ClientCommand
                 ["redriven"] = result.Redriven,
                 ["skipped"] = result.Skipped,
                 ["complete"] = result.IsComplete,
-            });
-            return;
-        }
-
-        Console.WriteLine($"{CountText.Of(result.Redriven, "record")} {(options.DryRun ? "would be " : "")}redriven "
-            + $"from '{result.DeadLetterTopic}'{(result.IsComplete ? "" : "; more remain")}");
-        if (result.Skipped > 0)
-            Console.WriteLine(
-                $"{CountText.Of(result.Skipped, "record")} skipped: of another group, or without content");
+            },
+            $"{CountText.Of(result.Redriven, "record")} {(options.DryRun ? "would be " : "")}redriven "
+                + $"from '{result.DeadLetterTopic}'{(result.IsComplete ? "" : "; more remain")}",
+            result.Skipped > 0
+                ? $"{CountText.Of(result.Skipped, "record")} skipped: of another group, or without content"
+                : null);
     }
 }

@@ -1,6 +1,4 @@
 using System.CommandLine;
-using System.Text.Json.Nodes;
-using Broker.Cli.Output;
 using Broker.Client;
 using Broker.Protocol.Admin;
 
@@ -11,7 +9,6 @@ internal sealed class ReleaseJobsCommand : ClientCommand
 {
     private readonly Argument<string> _group = QueueArgument.Name();
     private readonly Option<string?> _host = QueueArgument.VirtualHost();
-    private readonly Option<OutputFormat> _format = CommonOptions.Format();
     private readonly Option<string?> _heldFor = new("--held-for")
     {
         Description = "How long a receiver must have left its oldest job unsettled; default: 10m",
@@ -21,7 +18,7 @@ internal sealed class ReleaseJobsCommand : ClientCommand
         : base("release", "Take jobs back from stalled consumers, so that other workers get them")
     {
         Arguments.Add(_group);
-        Options.AddAll(_host, _heldFor, _format, DryRun.Option());
+        Options.AddAll(_host, _heldFor, CommonOptions.Format(), DryRun.Option());
     }
 
     protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
@@ -37,12 +34,11 @@ internal sealed class ReleaseJobsCommand : ClientCommand
         ReleaseJobsResponse result = await client.Queues.ReleaseAsync(group, heldFor, token);
         if (result.Consumers == 0)
             await RequireAsync();
-        if (parsed.GetValue(_format) == OutputFormat.Json)
-            Json.Print(new JsonObject { ["consumers"] = result.Consumers, ["jobs"] = result.Jobs });
-        else if (result.Consumers == 0)
-            Console.WriteLine($"no receiver of '{group}' has stalled for that long; see --held-for");
-        else
-            Console.WriteLine($"released {result.Jobs} job(s) of {result.Consumers} receiver(s)");
+        parsed.PrintResult(
+            new() { ["consumers"] = result.Consumers, ["jobs"] = result.Jobs },
+            result.Consumers == 0
+                ? $"no receiver of '{group}' has stalled for that long; see --held-for"
+                : $"released {result.Jobs} job(s) of {result.Consumers} receiver(s)");
 
         // Fails for a mistyped name. A transient queue has been found already.
         Task RequireAsync() => queue.Owner is null ? client.Queues.DescribeAsync(group, token) : Task.CompletedTask;

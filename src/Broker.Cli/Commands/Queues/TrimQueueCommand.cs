@@ -1,6 +1,4 @@
 using System.CommandLine;
-using System.Text.Json.Nodes;
-using Broker.Cli.Output;
 using Broker.Client;
 using Broker.Model.Acls;
 using Broker.Protocol;
@@ -12,13 +10,12 @@ internal sealed class TrimQueueCommand : ClientCommand
 {
     private readonly Argument<string> _queue = new("queue") { Description = "The queue" };
     private readonly Option<string?> _host = QueueArgument.VirtualHost();
-    private readonly Option<OutputFormat> _format = CommonOptions.Format();
 
     public TrimQueueCommand()
         : base("trim", "Delete the finished jobs that other groups have not read yet; unfinished jobs stay")
     {
         Arguments.Add(_queue);
-        Options.AddAll(_host, _format, DryRun.Option());
+        Options.AddAll(_host, CommonOptions.Format(), DryRun.Option());
     }
 
     protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
@@ -29,10 +26,7 @@ internal sealed class TrimQueueCommand : ClientCommand
             return;
 
         long deleted = await client.Queues.TrimAsync(queue, token);
-        if (parsed.GetValue(_format) == OutputFormat.Json)
-            Json.Print(new JsonObject { ["deleted"] = deleted });
-        else
-            Console.WriteLine($"deleted {deleted} finished job(s) of '{queue}'");
+        parsed.PrintResult(new() { ["deleted"] = deleted }, $"deleted {deleted} finished job(s) of '{queue}'");
 
         async Task ValidateAsync(Preflight check)
         {

@@ -1,8 +1,6 @@
 using System.CommandLine;
-using System.Text.Json.Nodes;
 using Broker.Cli.Commands.Backups;
 using Broker.Cli.Input;
-using Broker.Cli.Output;
 using Broker.Model;
 using Broker.Server.Configuration;
 using Broker.Tiering.Restoring;
@@ -31,15 +29,13 @@ internal sealed class ClaimRemoteStorageCommand : Command
         Description = "Take the prefix even if its owner seems to be running",
     };
 
-    private readonly Option<OutputFormat> _format = CommonOptions.Format();
-
     public ClaimRemoteStorageCommand()
         : base("claim", "Make a cluster the only one that may write to remote.storage.url")
     {
         _config.AddTo(this);
         Options.Add(_cluster);
         Options.Add(_origin);
-        Options.AddAll(_force, _format, DryRun.Option());
+        Options.AddAll(_force, CommonOptions.Format(), DryRun.Option());
         SetAction(RunAsync);
     }
 
@@ -75,9 +71,8 @@ internal sealed class ClaimRemoteStorageCommand : Command
 
         (await StoreOwnership.TransferAsync(store, cluster, stop)).ThrowIfFailed();
         await OfflineAudit.RecordAsync(new(store), "ClaimRemoteStorage", $"cluster={cluster}", stop);
-        if (parsed.GetValue(_format) == OutputFormat.Json)
-            Json.Print(new JsonObject { ["url"] = store.Url, ["cluster"] = cluster.ToString() });
-        else
-            Console.WriteLine($"Transferred {store.Url} to cluster {cluster}.");
+        parsed.PrintResult(
+            new() { ["url"] = store.Url, ["cluster"] = cluster.ToString() },
+            $"Transferred {store.Url} to cluster {cluster}.");
     }
 }

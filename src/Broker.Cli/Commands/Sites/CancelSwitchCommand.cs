@@ -1,7 +1,5 @@
 using System.CommandLine;
-using System.Text.Json.Nodes;
 using Broker.Cli.Commands.Backups;
-using Broker.Cli.Output;
 using Broker.Tiering.Sites;
 
 namespace Broker.Cli.Commands.Sites;
@@ -9,11 +7,9 @@ namespace Broker.Cli.Commands.Sites;
 /// <summary><c>broker site cancel</c>. Exits with 1 if it is too late.</summary>
 internal sealed class CancelSwitchCommand : SiteCommand
 {
-    private readonly Option<OutputFormat> _format = CommonOptions.Format();
-
     public CancelSwitchCommand()
         : base("cancel", "Cancel a switch, unless the other site already serves clients") =>
-        Options.AddAll(_format, DryRun.Option());
+        Options.AddAll(CommonOptions.Format(), DryRun.Option());
 
     protected override async Task<int> RunAsync(ParseResult parsed, Context context, CancellationToken token)
     {
@@ -35,10 +31,9 @@ internal sealed class CancelSwitchCommand : SiteCommand
         bool cancelled = record.Note.Length > 0;
         if (cancelled)
             await OfflineAudit.RecordAsync(new(context.Store), "CancelSiteSwitch", $"site={record.Site}", token);
-        if (parsed.GetValue(_format) == OutputFormat.Json)
-            Json.Print(new JsonObject { ["site"] = record.Site, ["cancelled"] = cancelled });
-        else
-            Console.WriteLine($"{(cancelled ? "Cancelled" : "No switch is in progress")}: {Describe(record)}.");
+        parsed.PrintResult(
+            new() { ["site"] = record.Site, ["cancelled"] = cancelled },
+            $"{(cancelled ? "Cancelled" : "No switch is in progress")}: {Describe(record)}.");
         return 0;
     }
 }

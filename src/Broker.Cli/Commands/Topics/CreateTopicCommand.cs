@@ -1,6 +1,4 @@
 using System.CommandLine;
-using System.Text.Json.Nodes;
-using Broker.Cli.Output;
 using Broker.Client;
 using Broker.Model;
 using Broker.Protocol;
@@ -31,8 +29,6 @@ internal sealed class CreateTopicCommand : ClientCommand
         Description = "Succeed without changes if the topic exists",
     };
 
-    private readonly Option<OutputFormat> _format = CommonOptions.Format();
-
     public CreateTopicCommand()
         : base("create", "Create a topic and wait until its partitions have leaders")
     {
@@ -40,7 +36,7 @@ internal sealed class CreateTopicCommand : ClientCommand
         Options.Add(_partitions);
         Options.Add(_replication);
         Options.Add(_configs);
-        Options.AddAll(_ifNotExists, _format, DryRun.Option());
+        Options.AddAll(_ifNotExists, CommonOptions.Format(), DryRun.Option());
     }
 
     protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
@@ -65,9 +61,8 @@ internal sealed class CreateTopicCommand : ClientCommand
             id = null;
         }
 
-        if (parsed.GetValue(_format) == OutputFormat.Json)
-            Json.Print(new JsonObject { ["name"] = name, ["id"] = id?.ToString(), ["created"] = id is not null });
-        else
-            Console.WriteLine(id is null ? $"topic '{name}' already exists" : $"created topic '{name}' ({id})");
+        parsed.PrintResult(
+            new() { ["name"] = name, ["id"] = id?.ToString(), ["created"] = id is not null },
+            id is null ? $"topic '{name}' already exists" : $"created topic '{name}' ({id})");
     }
 }

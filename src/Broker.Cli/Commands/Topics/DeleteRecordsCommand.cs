@@ -1,6 +1,4 @@
 using System.CommandLine;
-using System.Text.Json.Nodes;
-using Broker.Cli.Output;
 using Broker.Client;
 using Broker.Model;
 using Broker.Model.Acls;
@@ -20,14 +18,12 @@ internal sealed class DeleteRecordsCommand : ClientCommand
         Required = true,
     };
 
-    private readonly Option<OutputFormat> _format = CommonOptions.Format();
-
     public DeleteRecordsCommand()
         : base("delete-records", "Permanently delete a partition's records before an offset or time")
     {
         Arguments.Add(_partition);
         Options.Add(_before);
-        Options.AddAll(_format, DryRun.Option());
+        Options.AddAll(CommonOptions.Format(), DryRun.Option());
     }
 
     protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
@@ -48,10 +44,9 @@ internal sealed class DeleteRecordsCommand : ClientCommand
             return;
 
         Offset start = await DeleteAsync(client, partition, before, token);
-        if (parsed.GetValue(_format) == OutputFormat.Json)
-            Json.Print(new JsonObject { ["topic"] = topic, ["partition"] = index, ["logStart"] = start.Value });
-        else
-            Console.WriteLine($"{topic}/{index} now starts at offset {start}");
+        parsed.PrintResult(
+            new() { ["topic"] = topic, ["partition"] = index, ["logStart"] = start.Value },
+            $"{topic}/{index} now starts at offset {start}");
     }
 
     private static async Task<Offset> DeleteAsync(
