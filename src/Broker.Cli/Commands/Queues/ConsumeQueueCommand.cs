@@ -19,7 +19,6 @@ internal sealed class ConsumeQueueCommand : ClientCommand
     private readonly Option<string?> _group = new("--group", "-g") { Description = "Default: the queue's own group" };
     private readonly Option<long?> _count = new("--count", "-n") { Description = "Exit after this many records" };
     private readonly Option<Outcome?> _ack = new("--ack") { Description = "For each printed record; default: accept" };
-    private readonly Option<ConsumeFormat> _format = new("--format") { Description = "How to print each record" };
     private readonly Option<Start?> _from = new("--from")
     {
         Description = $"Where the group starts in partitions that it has never read; sets its {OffsetReset}",
@@ -46,21 +45,14 @@ internal sealed class ConsumeQueueCommand : ClientCommand
         Description = "Exit when no record arrives for this long, such as 5s",
     };
 
-    private readonly Option<string> _separator = new("--key-separator", "-k")
-    {
-        Description = "Text between key and value with --format keyvalue",
-        DefaultValueFactory = _ => @"\t",
-    };
-
-    private readonly DecodeOptions _decoding = new();
-    private readonly Option<string?> _registry = RegistryConnection.Option();
+    private readonly PrintOptions _printing = new();
 
     public ConsumeQueueCommand()
         : base("consume", "Join a share group, and print and acknowledge the records of a topic")
     {
         Arguments.Add(_topic);
-        Options.AddAll(_group, _from, _selector, _ack, _reason, _count, _untilEmpty, _idle, _format, _separator);
-        Options.AddAll(_host, _exclusive, _decoding.Decode, _registry, DryRun.Option());
+        Options.AddAll(_group, _from, _selector, _ack, _reason, _count, _untilEmpty, _idle);
+        Options.AddAll([.. _printing.All, _host, _exclusive, DryRun.Option()]);
     }
 
     private enum Outcome
@@ -97,9 +89,8 @@ internal sealed class ConsumeQueueCommand : ClientCommand
         if (parsed.GetValue(_group) is null && !await MayBeQueueAsync(client, topic, token))
             throw new UsageException($"'{topic}' is not a queue: --group is required, or run `broker queue create`");
 
-        using RegistryConnection registry = RegistryOf(client, parsed.GetValue(_registry));
-        RecordConverter? decoder = await _decoding.OpenAsync(parsed, registry, topic, token);
-        RecordPrinter printer = new(parsed.GetValue(_format), parsed.GetRequiredValue(_separator), decoder, token);
+        using RegistryConnection registry = RegistryOf(client, parsed.GetValue(_printing.Registry));
+        RecordPrinter printer = await _printing.OpenAsync(parsed, registry, topic, token);
         int partitions = await CountPartitionsAsync(client, topic, token);
         if (await StopsAtAsync(
             $"read '{topic}' in share group '{group}', and {$"{outcome}".ToLowerInvariant()} each record",

@@ -18,27 +18,18 @@ internal sealed class PeekQueueCommand : ClientCommand
     private readonly Option<string?> _host = QueueArgument.VirtualHost();
     private readonly Option<long?> _count = new("--count", "-n") { Description = "Print this many; default: 10" };
     private readonly Option<bool> _all = new("--all") { Description = "Print all unfinished jobs" };
-    private readonly Option<ConsumeFormat> _format = new("--format") { Description = "How to print each record" };
     private readonly Option<string?> _topic = new("--topic", "-t")
     {
         Description = "Needed only for a share group that reads several topics",
     };
 
-    private readonly Option<string> _separator = new("--key-separator", "-k")
-    {
-        Description = "Text between key and value with --format keyvalue",
-        DefaultValueFactory = _ => @"\t",
-    };
-
-    private readonly DecodeOptions _decoding = new();
-    private readonly Option<string?> _registry = RegistryConnection.Option();
+    private readonly PrintOptions _printing = new();
 
     public PeekQueueCommand()
         : base("peek", "Print unfinished jobs without taking them, by partition and offset")
     {
         Arguments.Add(_group);
-        Options.AddAll(_count, _all, _topic, _format, _separator, _decoding.Decode, _registry);
-        Options.Add(_host);
+        Options.AddAll([_count, _all, _topic, .. _printing.All, _host]);
     }
 
     protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
@@ -51,9 +42,8 @@ internal sealed class PeekQueueCommand : ClientCommand
         QueueName queue =
             await QueueArgument.FindAsync(client, new(parsed.GetRequiredValue(_group), parsed.GetValue(_host)), token);
         PeekJobsResponse page = await PeekAsync(parsed.GetValue(_topic), after: null);
-        using RegistryConnection registry = RegistryOf(client, parsed.GetValue(_registry));
-        RecordConverter? decoder = await _decoding.OpenAsync(parsed, registry, page.Topic, token);
-        RecordPrinter printer = new(parsed.GetValue(_format), parsed.GetRequiredValue(_separator), decoder, token);
+        using RegistryConnection registry = RegistryOf(client, parsed.GetValue(_printing.Registry));
+        RecordPrinter printer = await _printing.OpenAsync(parsed, registry, page.Topic, token);
         while (true)
         {
             foreach (PeekedJob job in page.Jobs)

@@ -43,33 +43,24 @@ internal sealed class ConsumeCommand : ClientCommand
         Description = "Exit at the current end of the topic instead of waiting for more records",
     };
 
-    private readonly Option<ConsumeFormat> _format = new("--format") { Description = "How to print each record" };
-    private readonly Option<string> _separator = new("--key-separator", "-k")
-    {
-        Description = "Text between key and value with --format keyvalue",
-        DefaultValueFactory = _ => @"\t",
-    };
-
-    private readonly DecodeOptions _decoding = new();
-    private readonly Option<string?> _registry = RegistryConnection.Option();
+    private readonly PrintOptions _printing = new();
 
     public ConsumeCommand()
         : base("consume", "Print the records of a topic")
     {
         Arguments.Add(_topic);
-        Option[] options = [_from, _last, _count, _untilEnd, _partition, _group, _isolation, _format, _separator];
-        Options.AddAll([.. options, _decoding.Decode, _registry, _host, DryRun.Option()]);
+        Options.AddAll(_from, _last, _count, _untilEnd, _partition, _group, _isolation);
+        Options.AddAll([.. _printing.All, _host, DryRun.Option()]);
     }
 
     protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
     {
         ConsumeRange range = RangeOf(parsed);
         ConsumerOptions options = OptionsOf(parsed, range);
-        using RegistryConnection registry = RegistryOf(client, parsed.GetValue(_registry));
+        using RegistryConnection registry = RegistryOf(client, parsed.GetValue(_printing.Registry));
         QueueName found = await QueueArgument.FindTopicOrQueueAsync(client, range.Topic, parsed.GetValue(_host), token);
         range = range with { Topic = QueueArgument.TopicOf(found) };
-        RecordConverter? decoder = await _decoding.OpenAsync(parsed, registry, range.Topic, token);
-        RecordPrinter printer = new(parsed.GetValue(_format), parsed.GetRequiredValue(_separator), decoder, token);
+        RecordPrinter printer = await _printing.OpenAsync(parsed, registry, range.Topic, token);
         string commits = options.GroupId is null ? "" : $", and commit the offsets of group '{options.GroupId}'";
         if (await StopsAtAsync($"read '{range.Topic}'{commits}", check => Task.WhenAll(
             check.RequireTopicAsync(range.Topic, AclOperation.Read, range.Partition ?? 0),
