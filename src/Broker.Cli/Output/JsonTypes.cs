@@ -1,6 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using Broker.Cli.Commands.Cluster;
+using Broker.Protocol.Admin;
 using Broker.Protocol.Admin.Tracing;
 using Broker.Storage.Inspection;
 
@@ -13,8 +14,12 @@ namespace Broker.Cli.Output;
     GenerationMode = JsonSourceGenerationMode.Metadata)]
 [JsonSerializable(typeof(IReadOnlyDictionary<string, string>))]
 [JsonSerializable(typeof(IReadOnlyDictionary<string, JsonElement>))]
+[JsonSerializable(typeof(IReadOnlyList<QueueReader>))]
+[JsonSerializable(typeof(IReadOnlyList<QueueReceiver>))]
+[JsonSerializable(typeof(ActiveConsumer))]
 [JsonSerializable(typeof(DumpedEntry))]
 [JsonSerializable(typeof(Leaver))]
+[JsonSerializable(typeof(QueuePolicies))]
 [JsonSerializable(typeof(TracedRecord))]
 [JsonSerializable(typeof(TraceGap))]
 [JsonSerializable(typeof(VerifyReport))]

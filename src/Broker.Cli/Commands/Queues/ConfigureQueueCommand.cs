@@ -69,7 +69,7 @@ internal sealed class ConfigureQueueCommand : ClientCommand
             {
                 ["id"] = group,
                 ["configs"] = values,
-                ["policies"] = PolicyOptions.ToJson(policies),
+                ["policies"] = JsonValue.Create(policies, JsonTypes.Default.QueuePolicies),
             });
             return;
         }

@@ -4,7 +4,6 @@ using Broker.Cli.Commands.Groups;
 using Broker.Cli.Output;
 using Broker.Client;
 using Broker.Client.Administration;
-using Broker.Client.Groups;
 using Broker.Client.Queues;
 using Broker.Metadata.Exchanges;
 using Broker.Model;
@@ -57,13 +56,12 @@ internal sealed class DescribeQueueCommand : WatchableCommand
             ["protocolType"] = "share",
             ["coordinator"] = queue.Coordinator.Value,
             ["configs"] = configs?.ToDictionary(config => config.Name, config => config.Value).ToJson(),
-            ["policies"] = PolicyOptions.ToJson(usage?.Policies),
+            ["policies"] = JsonValue.Create(usage?.Policies, JsonTypes.Default.QueuePolicies),
             ["members"] = queue.Members.Select(DescribeGroupCommand.ForMachines).ToJson(),
-            ["consumers"] = (usage?.Consumers ?? []).Select(ToJson).ToJson(),
-            ["activeConsumer"] = usage?.ActiveConsumer is { } active ? ToJson(active) : null,
+            ["consumers"] = JsonValue.Create(usage?.Consumers ?? [], JsonTypes.Default.IReadOnlyListQueueReceiver),
+            ["activeConsumer"] = JsonValue.Create(usage?.ActiveConsumer, JsonTypes.Default.ActiveConsumer),
             ["deadLetters"] = usage?.DeadLetters,
-            ["readers"] = (usage?.Readers ?? [])
-                .Select(each => new JsonObject { ["group"] = each.Group, ["jobs"] = each.Jobs }).ToJson(),
+            ["readers"] = JsonValue.Create(usage?.Readers ?? [], JsonTypes.Default.IReadOnlyListQueueReader),
             ["partitions"] = queue.Partitions.Select(ToJson).ToJson(),
         }));
     }
@@ -97,9 +95,9 @@ internal sealed class DescribeQueueCommand : WatchableCommand
                 ["owner"] = name.Owner,
                 ["state"] = queue.State,
                 ["consumerCount"] = queue.Consumers,
-                ["members"] = Array.Empty<MemberDescription>().Select(DescribeGroupCommand.ForMachines).ToJson(),
-                ["consumers"] = Array.Empty<QueueReceiver>().Select(ToJson).ToJson(),
-                ["partitions"] = Array.Empty<QueueProgress>().Select(ToJson).ToJson(),
+                ["members"] = new JsonArray(),
+                ["consumers"] = new JsonArray(),
+                ["partitions"] = new JsonArray(),
             }));
             return;
         }
@@ -129,7 +127,7 @@ internal sealed class DescribeQueueCommand : WatchableCommand
             Console.WriteLine($"{(isExclusive ? "exclusive" : "active")} consumer '{clientId}' at {host}");
         if (usage?.DeadLetters is { } count)
         {
-            string? topic = configs.FirstOrDefault(each => each.Name == "errors.deadletterqueue.topic.name")?.Value;
+            string? topic = configs.FirstOrDefault(each => each.Name == DeadLetterConfigs.GroupConfig)?.Value;
             Console.WriteLine($"dead letters {count}{(topic is null ? "" : $" in {topic}")}");
         }
 
@@ -174,22 +172,6 @@ internal sealed class DescribeQueueCommand : WatchableCommand
         ["deadLetterError"] = progress.DeadLetterError,
         ["error"] = progress.Error,
     });
-
-    private static JsonObject ToJson(QueueReceiver consumer) => new()
-    {
-        ["protocol"] = consumer.Protocol,
-        ["clientId"] = consumer.ClientId,
-        ["host"] = consumer.Host,
-        ["broker"] = consumer.Broker,
-        ["receivers"] = consumer.Receivers,
-    };
-
-    private static JsonObject ToJson(ActiveConsumer consumer) => new()
-    {
-        ["clientId"] = consumer.ClientId,
-        ["host"] = consumer.Host,
-        ["isExclusive"] = consumer.IsExclusive,
-    };
 
     private static string[] Row(QueueReceiver consumer) =>
     [

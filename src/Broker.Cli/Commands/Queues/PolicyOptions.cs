@@ -1,5 +1,4 @@
 using System.CommandLine;
-using System.Text.Json.Nodes;
 using Broker.Model;
 using Broker.Protocol.Admin;
 
@@ -48,17 +47,6 @@ internal sealed class PolicyOptions
     public PolicyOptions() => _overflow.AcceptOnlyFromAmong(QueuePolicies.Reject, QueuePolicies.DropOldest);
 
     public Option[] All => [_ttl, _maxLength, _overflow, _expiry, _singleConsumer, _timeout, _overtaking];
-
-    public static JsonObject? ToJson(QueuePolicies? policies) => policies is null ? null : new()
-    {
-        ["ttlMs"] = policies.TtlMs,
-        ["maxLength"] = policies.MaxLength,
-        ["overflow"] = policies.Overflow,
-        ["unusedExpiryMs"] = policies.UnusedExpiryMs,
-        ["singleActiveConsumer"] = policies.SingleActiveConsumer,
-        ["consumerTimeoutMs"] = policies.ConsumerTimeoutMs,
-        ["retryOvertaking"] = policies.RetryOvertaking,
-    };
 
     /// <summary>Prints one line with the policies that are on, if any is.</summary>
     public static void Print(QueuePolicies? policies)
