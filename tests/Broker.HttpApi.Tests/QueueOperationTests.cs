@@ -31,7 +31,7 @@ public sealed class QueueOperationTests(ApiCluster cluster)
         (await Api.SendAsync("GET queues/unshown/jobs")).Problem(404, "unshown");
 
         Assert.Equal(2, (int)(await Api.OkAsync("POST queues/shown/purge", "{}"))["purged"]!);
-        Assert.Empty((await cluster.Sdk.Queues.PeekAsync("shown", token: Token)).Jobs);
+        Assert.Empty((await cluster.Sdk.Queues.PeekAsync(new("shown"), Token)).Jobs);
         (await Api.SendAsync("POST queues/unshown/purge", "{}")).Problem(404, "unshown");
     }
 

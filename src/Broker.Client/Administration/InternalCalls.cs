@@ -62,8 +62,8 @@ internal static class InternalCalls
         ((QueueClient)queues).ReleaseAsync(group, heldFor, token);
 
     public static Task<PeekJobsResponse> PeekAsync(
-        this IQueueClient queues, string group, PeekOptions? options = null, CancellationToken token = default) =>
-        ((QueueClient)queues).PeekAsync(group, options, token);
+        this IQueueClient queues, PeekJobsRequest request, CancellationToken token = default) =>
+        ((QueueClient)queues).PeekAsync(request, token);
 
     public static Task<DeleteQueueResponse> DeleteWithResultAsync(
         this IQueueClient queues, string group, bool force, CancellationToken token) =>

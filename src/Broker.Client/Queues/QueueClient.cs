@@ -151,14 +151,11 @@ internal sealed class QueueClient : IQueueClient
     /// on the topic.
     /// </summary>
     /// <exception cref="RequestException">It is not authorized.</exception>
-    public async Task<PeekJobsResponse> PeekAsync(
-        string group, PeekOptions? options = null, CancellationToken token = default)
+    public Task<PeekJobsResponse> PeekAsync(PeekJobsRequest request, CancellationToken token = default)
     {
-        ArgumentException.ThrowIfNullOrEmpty(group);
-        options ??= new();
-        string failed = $"the jobs of '{group}' can't be shown";
-        PeekJobsRequest request = new(group, options.MaxRecords, options.After, options.Topic);
-        return await Operations.RunAsync(QueueOperations.Peek, request, failed, token).ConfigureAwait(false);
+        ArgumentException.ThrowIfNullOrEmpty(request.Group);
+        string failed = $"the jobs of '{request.Group}' can't be shown";
+        return Operations.RunAsync(QueueOperations.Peek, request, failed, token);
     }
 
     public async Task<IReadOnlyList<QueueProgress>> ListOffsetsAsync(string group, CancellationToken token = default)

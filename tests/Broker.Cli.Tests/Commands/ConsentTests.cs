@@ -98,7 +98,7 @@ public sealed class ConsentTests(CliFixture cli) : IAsyncLifetime
         Assert.Equal((2, 0), ((await RunAsync($"{Reset} --dry-run")).Code, (await RunAsync($"{Reset} --plan")).Code));
         Assert.Contains("--accept-data-loss orders", (await RunAsync("apply - --yes --convert-topics", Queue)).Error);
 
-        Assert.Single((await _client.Queues.PeekAsync("jobs", token: Token)).Jobs);
+        Assert.Single((await _client.Queues.PeekAsync(new("jobs"), Token)).Jobs);
         (await RunAsync($"{Reset} --accept-data-loss jobs")).Success();
     }
 

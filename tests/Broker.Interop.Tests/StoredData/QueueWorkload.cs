@@ -133,7 +133,7 @@ internal sealed class QueueWorkload(StoredCluster cluster)
         if (cluster.Has(PolicyLevel))
         {
             await UntilAsync("the delayed message", async () =>
-                (await Client.Queues.PeekAsync(DelayQueue, token: Token)).Jobs is [var job]
+                (await Client.Queues.PeekAsync(new(DelayQueue), Token)).Jobs is [var job]
                 && job.Value.AsSpan().SequenceEqual("postponed"u8));
         }
     }

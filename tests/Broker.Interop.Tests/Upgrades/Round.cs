@@ -51,7 +51,7 @@ internal sealed record Round(
         string? next = null;
         do
         {
-            var page = await Client.Queues.PeekAsync(queue, new() { After = next }, Token);
+            var page = await Client.Queues.PeekAsync(new(queue, After: next), Token);
             values.AddRange(page.Jobs.Select(job => Encoding.UTF8.GetString(job.Value!)));
             next = page.Next;
         }

@@ -3,7 +3,6 @@ using Broker.Cli.Commands.Records;
 using Broker.Cli.Input;
 using Broker.Cli.Output;
 using Broker.Client;
-using Broker.Client.Queues;
 using Broker.Protocol.Admin;
 
 namespace Broker.Cli.Commands.Queues;
@@ -54,12 +53,8 @@ internal sealed class PeekQueueCommand : ClientCommand
             page = await PeekAsync(page.Topic, page.Next);
         }
 
-        Task<PeekJobsResponse> PeekAsync(string? topic, string? after)
-        {
-            int limit = (int)Math.Min(remaining, MaxPage);
-            PeekOptions options = new() { MaxRecords = limit, After = after, Topic = topic };
-            return client.Queues.PeekAsync(queue.Id, options, token);
-        }
+        Task<PeekJobsResponse> PeekAsync(string? topic, string? after) =>
+            client.Queues.PeekAsync(new(queue.Id, (int)Math.Min(remaining, MaxPage), after, topic), token);
     }
 
     private static ConsumedRecord<byte[], byte[]> RecordOf(string topic, PeekedJob job) => new()

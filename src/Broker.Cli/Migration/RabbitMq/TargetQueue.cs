@@ -1,7 +1,6 @@
 using System.Text.Json;
 using Broker.Client;
 using Broker.Client.Administration;
-using Broker.Client.Queues;
 using Broker.Model;
 using Broker.Model.Acls;
 using Broker.Protocol;
@@ -51,7 +50,7 @@ internal sealed class TargetQueue(BrokerClient client, Producer producer, Target
 
         // A write does not count as a use of the queue, so its time may be nearly over. A peek restarts it.
         if (Limit("expires") is not null && !isDryRun)
-            await PeekAsync(new() { MaxRecords = 1 }, token);
+            await PeekAsync(limit: 1, after: null, token);
 
         // The limit of bytes refuses only AMQP publishers, and so matters here only if it drops messages.
         bool bytesDrop = (Setting("max-length-bytes-overflow") ?? Setting("overflow"))?.GetString()
@@ -151,7 +150,7 @@ internal sealed class TargetQueue(BrokerClient client, Producer producer, Target
         (long bytes, long largest, string? next) = (0, _written.Largest, null);
         do
         {
-            if (await PeekAsync(new() { MaxRecords = 1000, After = next }, token) is not { } page)
+            if (await PeekAsync(limit: 1000, next, token) is not { } page)
                 return;
             foreach (int size in page.Jobs.Select(each => each.Value?.Length ?? 0))
                 (bytes, largest) = (bytes + size, Math.Max(largest, size));
@@ -162,11 +161,11 @@ internal sealed class TargetQueue(BrokerClient client, Producer producer, Target
     }
 
     /// <summary>Null if the user may not read the queue, which a move does not require.</summary>
-    private async Task<PeekJobsResponse?> PeekAsync(PeekOptions options, CancellationToken token)
+    private async Task<PeekJobsResponse?> PeekAsync(int limit, string? after, CancellationToken token)
     {
         try
         {
-            return await client.Queues.PeekAsync(_partition.Topic, options, token);
+            return await client.Queues.PeekAsync(new(_partition.Topic, limit, after), token);
         }
         catch (RequestException e)
             when (e.Code is ErrorCode.GroupAuthorizationFailed or ErrorCode.TopicAuthorizationFailed)

@@ -70,7 +70,7 @@ public sealed class ProtectionAdminTests
         await ResetAsync(StartPosition.Earliest);
         await client.Admin.AlterTopicConfigsAsync("red.log", Set("retention.ms", "-1"), [], Token);
         await client.Admin.DeleteTopicAsync("blue.log", Token);
-        Assert.Single((await client.Queues.PeekAsync("red.jobs", token: Token)).Jobs);
+        Assert.Single((await client.Queues.PeekAsync(new("red.jobs"), Token)).Jobs);
         Assert.Equal(3, Assert.Single(await client.Protections.ListAsync(Token)).Topics);
 
         Assert.True((await client.Protections.RemoveAsync(new("red.", IsPrefix: true), Token)).Changed);
@@ -184,7 +184,7 @@ public sealed class ProtectionAdminTests
             Assert.Single((await client.Queues.DescribeUsageAsync("red.jobs", Token))!.Readers!));
         Assert.Equal(2, await client.Queues.TrimAsync("red.jobs", Token));
 
-        Assert.Equal(2, Assert.Single((await client.Queues.PeekAsync("red.jobs", token: Token)).Jobs).Offset);
+        Assert.Equal(2, Assert.Single((await client.Queues.PeekAsync(new("red.jobs"), Token)).Jobs).Offset);
         await UntilAsync(async () => Assert.Single(await client.Teams.ListAsync(Token)).Bytes < used);
         await WriteAsync(client, "red.jobs");
     }
