@@ -70,7 +70,7 @@ internal sealed record QueueDeclaration(string Name, QueueSettings Settings) : D
 
     public override short? Replicas => Settings.ReplicationFactor;
 
-    public override string[] Names => [Name, $"{Name}.dlq"];
+    public override string[] Names => [Name, DeadLetterConfigs.DefaultNameOf(Name)];
 
     public override IReadOnlyDictionary<string, string?> Configs
     {

@@ -1,5 +1,6 @@
 using Broker.Client.Administration;
 using Broker.Client.Hosting.Processing;
+using Broker.Client.Queues;
 using Broker.Client.Telemetry;
 using Broker.Protocol;
 using Microsoft.Extensions.Hosting;
@@ -152,7 +153,7 @@ internal sealed class DeclarationService(BrokerClient client, List<Declaration> 
         Dictionary<string, string?>? configs =
             topic is null ? null : await ConfigsAsync(ConfigResourceType.Topic, each.Name, stop).ConfigureAwait(false);
         bool isNoQueue = each is QueueDeclaration && configs is not null
-            && configs.GetValueOrDefault("broker.queue") != "true";
+            && configs.GetValueOrDefault(QueueClient.QueueConfig) != "true";
         if (topic is not null && !isNoQueue)
             return await CompareAsync(each, topic, configs ?? [], stop).ConfigureAwait(false);
 

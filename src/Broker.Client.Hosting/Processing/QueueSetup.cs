@@ -1,5 +1,5 @@
-using System.Globalization;
 using Broker.Client.Administration;
+using Broker.Client.Queues;
 using Broker.Client.Telemetry;
 using Broker.Protocol;
 using Microsoft.Extensions.Logging;
@@ -69,14 +69,13 @@ internal sealed class QueueSetup(
 
     private async Task ConfigureAsync(CancellationToken token)
     {
-        (string Name, long? Value)[] given =
-        [
-            ("share.delivery.count.limit", options.MaxAttempts),
-            ("share.retry.backoff.ms", (long?)options.RetryBackoff?.TotalMilliseconds),
-            ("share.retry.backoff.max.ms", (long?)options.RetryBackoffMax?.TotalMilliseconds),
-        ];
-        var changes = given.Where(each => each.Value is not null)
-            .ToDictionary(each => each.Name, each => each.Value?.ToString(CultureInfo.InvariantCulture));
+        QueueSettings given = new()
+        {
+            DeliveryLimit = options.MaxAttempts,
+            RetryBackoff = options.RetryBackoff,
+            RetryBackoffMax = options.RetryBackoffMax,
+        };
+        Dictionary<string, string?> changes = new(given.AllConfigs());
         if (changes.Count == 0)
             return;
         foreach (ConfigEntry config in await client.Queues.DescribeConfigsAsync(Group, token).ConfigureAwait(false))

@@ -22,8 +22,7 @@ internal static class ShareGroupCounts
         {
             try
             {
-                QueueDescription queue = await queues.DescribeAsync(id, cancel).ConfigureAwait(false);
-                found.Add(SummaryOf(queue, await queues.ListConsumersAsync(id, cancel).ConfigureAwait(false)));
+                found.Add(SummaryOf(await queues.DescribeAsync(id, cancel).ConfigureAwait(false)));
             }
             catch (RequestException e)
             {
@@ -34,23 +33,18 @@ internal static class ShareGroupCounts
         return new([.. found.OrderBy(each => each.Queue.Id, StringComparer.Ordinal)], [.. errors], Next: null);
     }
 
-    private static QueueSummary SummaryOf(QueueDescription queue, IReadOnlyList<QueueReceiver> others)
+    private static QueueSummary SummaryOf(QueueDescription queue)
     {
         IReadOnlyList<QueueProgress> all = queue.Partitions;
         return new(new(queue.Id), queue.State, [.. all.Select(each => each.Partition.Topic).Distinct()])
         {
             Members = queue.Members.Count,
-            Consumers = queue.Members.Count + others.Sum(each => Math.Max(1, each.Receivers)),
-            Backlog = Sum(each => each.Backlog),
-            InFlight = Sum(each => each.InFlight),
-            Delayed = Sum(each => each.Delayed),
-            PendingDeadLetters = Sum(each => each.InFlight is null ? null : each.PendingDeadLetters),
+            Consumers = queue.Members.Count,
+            Backlog = QueueProgress.Sum(all, each => each.Backlog),
+            InFlight = QueueProgress.Sum(all, each => each.InFlight),
+            Delayed = QueueProgress.Sum(all, each => each.Delayed),
+            PendingDeadLetters = QueueProgress.Sum(all, each => each.InFlight is null ? null : each.PendingDeadLetters),
             OldestAgeMs = (long?)all.Where(each => each.Backlog != 0).Max(each => each.OldestAge)?.TotalMilliseconds,
         };
-
-        long? Sum(Func<QueueProgress, long?> count) =>
-            all.All(each => count(each) is null) || all.Any(each => count(each) is null && each.Error is not null)
-                ? null
-                : all.Sum(count);
     }
 }

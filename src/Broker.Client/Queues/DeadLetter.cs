@@ -11,8 +11,6 @@ namespace Broker.Client.Queues;
 public sealed record DeadLetter(
     string Group, TopicPartition Partition, Offset Offset, int DeliveryCount, string Reason, DateTimeOffset? Timestamp)
 {
-    internal const string HandlerPrefix = DeadLetterOrigin.HandlerPrefix;
-
     /// <summary>The worker's reason, such as the type and message of a handler's exception; or null.</summary>
     public string? Error { get; init; }
 

@@ -16,19 +16,12 @@ internal sealed record QueueFigures(long? Backlog, long? InFlight, long? Delayed
         queue.Backlog, queue.InFlight, queue.Delayed, queue.PendingDeadLetters,
         queue.OldestAgeMs is { } age ? TimeSpan.FromMilliseconds(age) : null);
 
-    public static QueueFigures Of(params IReadOnlyList<QueueProgress> partitions)
-    {
-        return new(
-            Sum(each => each.Backlog), Sum(each => each.InFlight), Sum(each => each.Delayed),
-            partitions.Sum(each => each.PendingDeadLetters),
-            partitions.Where(each => each.Backlog != 0).Max(each => each.OldestAge));
-
-        long? Sum(Func<QueueProgress, long?> figure) =>
-            partitions.All(each => figure(each) is null)
-            || partitions.Any(each => figure(each) is null && each.Error is not null)
-                ? null
-                : partitions.Sum(figure);
-    }
+    public static QueueFigures Of(params IReadOnlyList<QueueProgress> partitions) => new(
+        QueueProgress.Sum(partitions, each => each.Backlog),
+        QueueProgress.Sum(partitions, each => each.InFlight),
+        QueueProgress.Sum(partitions, each => each.Delayed),
+        partitions.Sum(each => each.PendingDeadLetters),
+        partitions.Where(each => each.Backlog != 0).Max(each => each.OldestAge));
 
     public static string Text(long? number) => number?.ToString(CultureInfo.InvariantCulture) ?? "-";
 
