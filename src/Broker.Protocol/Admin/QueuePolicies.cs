@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Globalization;
 
 namespace Broker.Protocol.Admin;
@@ -6,7 +7,7 @@ namespace Broker.Protocol.Admin;
 /// The policies of a queue, each of which is a group or topic config. In a change, null keeps a policy. In a
 /// description, a number is null if its policy is off.
 /// </summary>
-internal sealed record QueuePolicies
+internal record QueuePolicies
 {
     /// <summary>The <see cref="Overflow"/> with which a full queue refuses producers.</summary>
     public const string Reject = "reject";
@@ -22,28 +23,26 @@ internal sealed record QueuePolicies
     private const string TimeoutConfig = "share.consumer.timeout.ms";
     private const string OvertakingConfig = "share.retry.overtaking.enable";
 
-    /// <summary>A job becomes a dead letter this long after it was due; 0 for never.</summary>
+    [Description("A job becomes a dead letter this long after it was due; 0 for never.")]
     public long? TtlMs { get; init; }
 
-    /// <summary>The maximum number of waiting jobs in each partition; -1 for no limit.</summary>
+    [Description("The maximum number of waiting jobs in each partition; -1 for no limit.")]
     public long? MaxLength { get; init; }
 
-    /// <summary><see cref="Reject"/> or <see cref="DropOldest"/>.</summary>
+    [Description("At maxLength: reject refuses producers, and drop-oldest dead-letters the oldest jobs.")]
     public string? Overflow { get; init; }
 
-    /// <summary>The queue is deleted, with its jobs, after this long without a consumer; 0 for never.</summary>
+    [Description("The queue is deleted, with its jobs, after this long without a consumer; 0 for never.")]
     public long? UnusedExpiryMs { get; init; }
 
-    /// <summary>Whether only one consumer receives, while the others stand by.</summary>
+    [Description("Only one consumer receives, while the others stand by.")]
     public bool? SingleActiveConsumer { get; init; }
 
-    /// <summary>
-    /// How long a consumer may leave its oldest job unsettled; 0 for no limit. A change to -1 restores the default,
-    /// which a description shows as null: 30 minutes for AMQP 0-9-1, and otherwise no limit.
-    /// </summary>
+    /// <summary>The default, which a description shows as null, is 30 minutes for AMQP 0-9-1, or else none.</summary>
+    [Description("How long a consumer may leave its oldest job unsettled; 0 for no limit, -1 for the default.")]
     public long? ConsumerTimeoutMs { get; init; }
 
-    /// <summary>Whether later jobs pass an ungrouped one that backs off, even with a single AMQP receiver.</summary>
+    [Description("Later jobs pass an ungrouped one that backs off, even with a single AMQP receiver.")]
     public bool? RetryOvertaking { get; init; }
 
     /// <summary>Whether a config is a policy or limit that is stored on the queue's topic, not on its group.</summary>
