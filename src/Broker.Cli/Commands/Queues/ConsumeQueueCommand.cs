@@ -3,6 +3,7 @@ using Broker.Cli.Commands.Records;
 using Broker.Cli.Input;
 using Broker.Cli.Output;
 using Broker.Client;
+using Broker.Metadata;
 using Broker.Model.Acls;
 using Broker.Protocol;
 
@@ -147,7 +148,7 @@ internal sealed class ConsumeQueueCommand : ClientCommand
     {
         try
         {
-            return topic.EndsWith(".dlq", StringComparison.Ordinal) || await client.Queues.ExistsAsync(topic, token);
+            return QueueImage.SenderByName(topic) is not null || await client.Queues.ExistsAsync(topic, token);
         }
         catch (RequestException e) when (e.Code is ErrorCode.TopicAuthorizationFailed or ErrorCode.RequestTimedOut)
         {

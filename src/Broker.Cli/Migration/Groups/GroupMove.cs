@@ -49,7 +49,7 @@ internal sealed class GroupMove(GroupListing listing)
         if (found.Offset is not { } offset)
             return;
 
-        if (IsShare && listing.Id == position.Partition.Topic && DeadLetterTopics.IsDefaultName(listing.Id)
+        if (IsShare && listing.Id == position.Partition.Topic && QueueImage.SenderByName(listing.Id) is not null
             && offset > 0)
         {
             Inexact.Add($"{position.Partition}: a redrive would repeat the dead letters that it has handled; "

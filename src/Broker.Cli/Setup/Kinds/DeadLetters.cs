@@ -14,10 +14,6 @@ internal static class DeadLetters
     public static string Of(ConfigSet group) =>
         group.Own.GetValueOrDefault(Config) ?? group.Inherited.GetValueOrDefault(Config, "");
 
-    /// <summary>The name of the queue whose default dead-letter topic this would be; empty for none.</summary>
-    public static string QueueOf(string topic) =>
-        DeadLetterTopics.IsDefaultName(topic) ? topic[..^QueueConfigs.DeadLetterSuffix.Length] : "";
-
     /// <summary>A dead-letter topic as the broker creates it.</summary>
     public static Resource NewTopic(string name, string? replicationFactor) =>
         WithDefaults(new(name) { [TopicKind.Partitions] = "1", [TopicKind.ReplicationFactor] = replicationFactor });
@@ -58,7 +54,7 @@ internal static class DeadLetters
         {
             string target = targets[owner.Name] = Of(kind, owner);
             bool comesWithQueue = kind == ResourceKinds.Queues && !topics.ContainsKey(owner.Name)
-                && QueueOf(target) == owner.Name;
+                && QueueImage.SenderByName(target) == owner.Name;
             if (target == "" || comesWithQueue || !known.Add(target))
                 continue;
             Resource topic = NewTopic(target, owner[TopicKind.ReplicationFactor]) with { Line = owner.Line };

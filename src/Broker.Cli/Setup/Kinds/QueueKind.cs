@@ -138,8 +138,7 @@ internal sealed class QueueKind() : ResourceKind("queues", "queue")
         HashSet<string> kept = [.. provided, .. created.Select(each => each.Name)];
 
         // A queue called NAME.dlq comes before NAME, which would otherwise create it as a plain topic.
-        foreach (var step in created.GroupBy(each => each.Name.AsSpan().Count(QueueConfigs.DeadLetterSuffix))
-            .OrderByDescending(each => each.Key))
+        foreach (var step in created.GroupBy(each => SuffixesOf(each.Name)).OrderByDescending(each => each.Key))
         {
             await cluster.ForEachAsync(
                 step, change => CreateAsync(plan, change, FirstDeadLetterTopic(change, provided)));
@@ -166,6 +165,10 @@ internal sealed class QueueKind() : ResourceKind("queues", "queue")
             changes.Where(change => change.Wanted is null),
             change => cluster.Client.Queues.DeleteAsync(change.Name, force: true, cluster.Token));
     }
+
+    /// <summary>How often the name ends in the suffix of a dead-letter topic.</summary>
+    private static int SuffixesOf(string name) =>
+        QueueImage.SenderByName(name) is { } sender ? SuffixesOf(sender) + 1 : 0;
 
     private static Field Policy(string name, string config, FieldType type) =>
         new(name, type, ConfigCatalog.Queue.Find(config)!.Description) { Key = config };

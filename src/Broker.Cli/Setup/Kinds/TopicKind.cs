@@ -68,7 +68,8 @@ internal sealed class TopicKind() : ResourceKind("topics", "topic")
                 // The file lists it, as a queue that it has yet to become.
                 topic = topic with { IsImplicit = true };
             }
-            else if (topics.GetValueOrDefault(DeadLetters.QueueOf(topic.Name)) is { Configs.IsQueue: true } queue)
+            else if (QueueImage.SenderByName(topic.Name) is { } sender
+                && topics.GetValueOrDefault(sender) is { Configs.IsQueue: true } queue)
             {
                 Resource standard = DeadLetters.NewTopic(topic.Name, $"{queue.Factors[^1]}");
                 standard[Name] = topic.Name;
@@ -127,7 +128,7 @@ internal sealed class TopicKind() : ResourceKind("topics", "topic")
         await requests.CreateAsync(
             from change in changes
             where change.Current is null
-            let queue = DeadLetters.QueueOf(change.Name)
+            let queue = QueueImage.SenderByName(change.Name) ?? ""
             let isOfQueue = plan.Cluster.Declared(ResourceKinds.Queues).ContainsKey(queue)
                 || topics.GetValueOrDefault(queue) is { Configs.IsQueue: true }
             select (change, isOfQueue ? DeadLetters.WithDefaults(change.Subject) : change.Subject));
