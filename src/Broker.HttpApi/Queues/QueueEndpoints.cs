@@ -94,7 +94,7 @@ internal static class QueueEndpoints
         QueueUsage usage = await call.RunAsync(QueueOperations.DescribeUsage, new(group));
         QueueImage queue = call.Services.Cluster.Image.GroupOf(group);
         string[] operations = call.OperationsOn(Resource.Group(group));
-        return QueueInfo.Of(group, queue, found.State, operations, QueueDepth.Of(partitions), usage) with
+        return QueueInfo.Of(group, queue, found.State, operations, PartitionBacklog.Sum(partitions), usage) with
         {
             DeadLetterTopic = operations.Contains(nameof(AclOperation.DescribeConfigs))
                 ? queue.Rules.DeadLetterTopic

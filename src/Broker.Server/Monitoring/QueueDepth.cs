@@ -1,5 +1,4 @@
 using System.Text.Json.Serialization;
-using Broker.Server.Queues.Services;
 
 namespace Broker.Server.Monitoring;
 
@@ -15,12 +14,6 @@ internal sealed record QueueDepth(
     public static QueueDepth Of(long backlog, long inFlight, long delayed, long pending, long? oldestAgeMs) => new(
         Math.Max(0, backlog - inFlight - pending), inFlight, 0, backlog, delayed, pending,
         backlog > 0 ? oldestAgeMs : null);
-
-    /// <summary>Null if a partition is unavailable.</summary>
-    public static QueueDepth? Of(PartitionBacklog[] partitions) => partitions.Any(each => each.Error is not null)
-        ? null
-        : Sum(partitions.Select(each =>
-            Of(each.Backlog ?? 0, each.InFlight ?? 0, each.Delayed ?? 0, each.PendingDeadLetters, each.OldestAgeMs)));
 
     public static QueueDepth Sum(IEnumerable<QueueDepth> depths) => depths.Aggregate(
         Of(0, 0, 0, 0, null),

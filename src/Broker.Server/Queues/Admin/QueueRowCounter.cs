@@ -8,6 +8,7 @@ using Broker.Server.Controller;
 using Broker.Server.Monitoring;
 using Broker.Server.Queues.Messaging;
 using Broker.Server.Queues.Routing;
+using Broker.Server.Queues.Services;
 using Broker.Server.Security;
 using Broker.Server.Services;
 
@@ -111,7 +112,7 @@ internal sealed class QueueRowCounter(
     private Task DescribeAsync(CallContext call, IEnumerable<QueueRow> rows) => ForEachAsync(
         call, rows, row => shares.FetchBacklogAsync(call, row.Id),
         (row, partitions) => row.Depth =
-            QueueDepth.Of(partitions) is { } sum ? sum with { Consumers = row.Depth?.Consumers ?? 0 } : null);
+            PartitionBacklog.Sum(partitions) is { } sum ? sum with { Consumers = row.Depth?.Consumers ?? 0 } : null);
 
     private Task ReadTopicsAsync(CallContext call, IEnumerable<QueueRow> rows) => ForEachAsync(
         call, rows.Where(each => each.Topics is null),

@@ -1,4 +1,5 @@
 using Broker.Model;
+using Broker.Server.Monitoring;
 
 namespace Broker.Server.Queues.Services;
 
@@ -11,4 +12,10 @@ internal sealed record PartitionBacklog(
     public long PendingDeadLetters { get; init; }
 
     public string? DeadLetterError { get; init; }
+
+    /// <summary>Null if a partition is unavailable.</summary>
+    public static QueueDepth? Sum(PartitionBacklog[] partitions) => partitions.Any(each => each.Error is not null)
+        ? null
+        : QueueDepth.Sum(partitions.Select(each => QueueDepth.Of(
+            each.Backlog ?? 0, each.InFlight ?? 0, each.Delayed ?? 0, each.PendingDeadLetters, each.OldestAgeMs)));
 }
