@@ -85,12 +85,8 @@ internal sealed class SubjectGuard(
     private async Task<string[]?> FindDeadLetterTopicsAsync(
         ClusterImage image, string[] topics, HashSet<string> seen, CancellationToken token)
     {
-        Dictionary<string, int> existing =
-            topics.Select(image.FindTopic).OfType<TopicImage>().ToDictionary(at => at.Name, at => at.Partitions.Count);
-
-        // Without that topic, no group has existed yet.
-        bool hasGroups = existing.Count > 0 && image.FindTopic(InternalTopics.ConsumerOffsets) is not null;
-        if ((hasGroups ? await readers.FindAsync(existing, token) : []) is not { } found)
+        IEnumerable<TopicImage> existing = topics.Select(image.FindTopic).OfType<TopicImage>();
+        if (await readers.FindAsync(existing, TimeSpan.Zero, token) is not { } found)
             return null;
 
         // NAME.dlq keeps its dead letters when the queue expires, or gets another dead-letter topic.

@@ -5,11 +5,13 @@ using Broker.Protocol;
 using Broker.Replication;
 using Broker.Server.Controller;
 using Broker.Server.Queues;
+using Broker.Server.Timing;
 
 namespace Broker.Server.Groups;
 
 /// <summary>Collects the readers of some topics from all group coordinators, and serves other brokers' calls.</summary>
-internal sealed class TopicReaderSearch(IClusterView cluster, PeerMesh mesh, GroupCoordinators groups) : ITopicReaders
+internal sealed class TopicReaderSearch(
+    IClusterView cluster, PeerMesh mesh, GroupCoordinators groups, TimeProvider time) : ITopicReaders
 {
     public static readonly PeerCall<Dictionary<string, int>, ReadersReport> Call = new(
         PeerMethods.TopicReaders,
@@ -44,6 +46,15 @@ internal sealed class TopicReaderSearch(IClusterView cluster, PeerMesh mesh, Gro
         }
 
         return all.Coordinators.Count == offsets.Partitions.Count ? all.Topics : null;
+    }
+
+    public async Task<Dictionary<string, TopicReaders>?> FindAsync(
+        IEnumerable<TopicImage> topics, TimeSpan timeout, CancellationToken token)
+    {
+        var counts = topics.DistinctBy(at => at.Name).ToDictionary(at => at.Name, at => at.Partitions.Count);
+        return counts.Count == 0 || cluster.Image.FindTopic(InternalTopics.ConsumerOffsets) is null
+            ? counts.ToDictionary(each => each.Key, each => TopicReaders.None(each.Value))
+            : await new Retries(time, timeout, token).RunAsync(() => FindAsync(counts, token), found => found is null);
     }
 
     private ReadersReport FindLocally(Dictionary<string, int> topics)

@@ -65,7 +65,7 @@ internal sealed class NodeQueues
         partitions.Configured += Replicas.Review;
         States = new(cluster, mesh, Replicas, new(cluster, control.Client.Lease, authorizer, audit), deadlines.Time);
         States.Serve();
-        Readers = new TopicReaderSearch(cluster, mesh, groups);
+        Readers = new TopicReaderSearch(cluster, mesh, groups, deadlines.Time);
         Readers.Serve();
         Cleaner = new QueueCleaner(Replicas, host, Readers, _resources, options.Topics.RetentionCheckInterval);
         QueueHealth.Register(parts.Health, Replicas, Transient);

@@ -3,6 +3,7 @@ using Broker.Metadata;
 using Broker.Model;
 using Broker.Protocol;
 using Broker.Server.Queues.DeadLetters;
+using Broker.Server.Queues.State;
 
 namespace Broker.Server.Queues;
 
@@ -14,7 +15,7 @@ internal sealed record ShareStateResult(ErrorCode Error, long StartOffset = -1, 
     /// <summary>The start offset was set explicitly, and no member has fetched since.</summary>
     public bool IsReset { get; init; }
 
-    /// <inheritdoc cref="State.ShareLedger.TakesDeadLetters"/>
+    /// <inheritdoc cref="ShareLedger.TakesDeadLetters"/>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool TakesDeadLetters { get; init; }
 
@@ -34,11 +35,12 @@ internal sealed record ShareStateResult(ErrorCode Error, long StartOffset = -1, 
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public long Purged { get; init; }
 
-    /// <summary>For each requested offset: -1 if it is locked, or else the end of its backoff or 0.</summary>
+    /// <summary>The <see cref="Details"/> as a peek of 1.4.0 reads them: -1 for a lock, or a backoff's end.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
-    public long[]? Jobs { get; init; }
+    public long[]? Jobs =>
+        Details?.Select(job => job.Delivery > 0 ? -1 : new RecordState(job.State).NotBefore).ToArray();
 
-    /// <summary>More about each of <see cref="Jobs"/>.</summary>
+    /// <summary>One for each requested offset; null if the group has no state here.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public JobDetail[]? Details { get; init; }
 
@@ -65,7 +67,15 @@ internal sealed record ShareStateResult(ErrorCode Error, long StartOffset = -1, 
     public ErrorCause? DeadLetterCause { get => field ?? UntypedErrors.CauseOf(DeadLetterError); init; }
 }
 
-/// <param name="State">The bits of its <see cref="Queues.State.RecordState"/>.</param>
+/// <param name="State">The bits of its <see cref="RecordState"/>.</param>
 /// <param name="Delivery">The number of the delivery that holds its lock; 0 without a lock.</param>
 /// <param name="ClientId">Of the lock's holder, unless an earlier leader granted the lock.</param>
-internal sealed record JobDetail(long State, int Delivery, string? ClientId = null, string? Host = null);
+internal sealed record JobDetail(long State, int Delivery, string? ClientId = null, string? Host = null)
+{
+    public static JobDetail At(DeliveryMachine machine, long offset)
+    {
+        RecordState state = offset < machine.Ledger.Start ? RecordState.Finished : machine.Ledger.At(offset).Value;
+        RecordLock held = machine.Locks.At(offset);
+        return new(state.Bits, held.Deliveries, held.Consumer?.ClientId, held.Consumer?.Host);
+    }
+}

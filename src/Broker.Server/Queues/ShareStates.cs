@@ -61,7 +61,7 @@ internal sealed class ShareStates(
         long deletion, IReadOnlyList<PartitionId> partitions, TimeSpan timeout, CancellationToken cancellation) =>
         RouteAsync("", partitions, new Fence(deletion), timeout, cancellation);
 
-    /// <summary>Sets <see cref="ShareStateResult.Jobs"/> where there is state.</summary>
+    /// <summary>Sets <see cref="ShareStateResult.Details"/> where there is state.</summary>
     public Task<ShareStateResult[]> DescribeJobsAsync(
         string group,
         IReadOnlyList<(PartitionId Partition, long[] Offsets)> jobs,
@@ -105,17 +105,8 @@ internal sealed class ShareStates(
             if (machine is null)
                 return share.IsClosed || !share.Store.IsAttached ? NotLeader : new(ErrorCode.None);
 
-            (long[] jobs, JobDetail[] details) = (new long[offsets.Length], new JobDetail[offsets.Length]);
-            foreach ((int i, long at) in offsets.Index())
-            {
-                RecordState state = at < machine.Ledger.Start ? RecordState.Finished : machine.Ledger.At(at).Value;
-                RecordLock held = machine.Locks.At(at);
-                jobs[i] = held.Member is null ? state.NotBefore : -1;
-                details[i] = new(state.Bits, held.Deliveries, held.Consumer?.ClientId, held.Consumer?.Host);
-            }
-
-            bool takesLetters = machine.Ledger.TakesDeadLetters;
-            return new(ErrorCode.None) { Jobs = jobs, Details = details, TakesDeadLetters = takesLetters };
+            JobDetail[] details = Array.ConvertAll(offsets, offset => JobDetail.At(machine, offset));
+            return new(ErrorCode.None) { Details = details, TakesDeadLetters = machine.Ledger.TakesDeadLetters };
         }
     }
 

@@ -1,4 +1,5 @@
 using System.Text.Json.Serialization;
+using Broker.Metadata;
 
 namespace Broker.Server.Queues;
 
@@ -39,4 +40,9 @@ internal interface ITopicReaders
     /// <param name="topics">Names and partition counts.</param>
     /// <returns>Null unless every coordinator responded.</returns>
     Task<Dictionary<string, TopicReaders>?> FindAsync(Dictionary<string, int> topics, CancellationToken token);
+
+    /// <summary>Retries while a coordinator is moving or loading. Finds no readers if no group has existed.</summary>
+    /// <returns>Null unless every coordinator responded within the timeout.</returns>
+    Task<Dictionary<string, TopicReaders>?> FindAsync(
+        IEnumerable<TopicImage> topics, TimeSpan timeout, CancellationToken token);
 }

@@ -48,9 +48,7 @@ internal sealed class CallerAccess(CallContext caller, IClusterView cluster, Aut
 
     public RouteError? AuthorizeGroup(AclOperation operation, string group) =>
         Authorize(operation, Resource.Group(group))
-        ?? (string.IsNullOrWhiteSpace(group) || group.Length > ShareGroupFinder.MaxIdLength
-            ? new(ErrorCode.InvalidGroupId, $"A group id needs 1 to {ShareGroupFinder.MaxIdLength} characters.")
-            : null);
+        ?? (ShareGroupFinder.CheckId(group) is { } invalid ? new(invalid.Code, invalid.Message!) : null);
 
     /// <inheritdoc cref="ICallerSession.WhenRevokedAsync"/>
     public async Task<RouteError?> WhenRevokedAsync(

@@ -43,4 +43,15 @@ public sealed class StateOperationTests
         static string Write((PartitionId, StateOperation)[] steps) =>
             JsonSerializer.Serialize(ShareStateCall.Of("g", steps), ShareStateJson.Default.ShareStateCall);
     }
+
+    [Fact]
+    public void A_description_of_jobs_also_has_the_numbers_that_a_peek_of_release_1_4_reads()
+    {
+        ShareStateResult[] sent = [new(default) { Details = [new(0, Delivery: 1), new(0, Delivery: 0)] }];
+        string json = JsonSerializer.Serialize(sent, ShareStateJson.Default.ShareStateResultArray);
+
+        Assert.Contains("\"Jobs\":[-1,0]", json, StringComparison.Ordinal);
+        ShareStateResult[] received = JsonSerializer.Deserialize(json, ShareStateJson.Default.ShareStateResultArray)!;
+        Assert.Equal(sent[0].Details, received[0].Details);
+    }
 }

@@ -26,13 +26,8 @@ internal sealed class DeletionReviewer(
     public async Task<Dictionary<ProposedChange, ChangeReview>> ReviewAsync(
         CallContext call, ClusterImage image, ProposedChange[] changes)
     {
-        Dictionary<string, int> topics = changes.Select(each => image.FindTopic(each.Name)).OfType<TopicImage>()
-            .Distinct().ToDictionary(topic => topic.Name, topic => topic.Partitions.Count);
-
-        // Without that topic, no group has existed yet.
-        bool hasGroups = image.FindTopic(InternalTopics.ConsumerOffsets) is not null;
-        Dictionary<string, TopicReaders>? found =
-            hasGroups && topics.Count > 0 ? await readers.FindAsync(topics, call.Cancellation) : [];
+        IEnumerable<TopicImage> topics = changes.Select(each => image.FindTopic(each.Name)).OfType<TopicImage>();
+        Dictionary<string, TopicReaders>? found = await readers.FindAsync(topics, TimeSpan.Zero, call.Cancellation);
         Dictionary<ProposedChange, ChangeReview> reviews = [];
         foreach (ProposedChange[] batch in changes.Distinct().Chunk(MaxLookups))
         {
@@ -49,18 +44,18 @@ internal sealed class DeletionReviewer(
             (string name, TopicReaders? used) = (change.Name, found?.GetValueOrDefault(change.Name));
             bool isQueue = image.FindQueue(name) is not null;
             bool isUnknown = found is null;
-            string[] warnings = (change.Kind == ProposedChange.Topic ? topics.ContainsKey(name) : isQueue)
+            string[] warnings = (change.Kind == ProposedChange.Topic ? image.FindTopic(name) is not null : isQueue)
                 ? [.. WarningsOf(call, name, used)]
                 : [$"there is no such {change.Kind}"];
             if (!isQueue && DeadLetterReferences.FindUser(image, name, except: "") is { } sender)
-                warnings = [.. warnings, $"it has the dead letters of {NameOf(call, sender)}"];
+                warnings = [.. warnings, $"it has the dead letters of {check.NameOf(call, sender)}"];
             return new([], warnings)
             {
                 NeedsForce = isQueue && change.ChecksContents ? await CheckContentsAsync(call, image, change) : null,
-                InUse = isQueue ? await DescribeConsumersAsync(call, name, hasGroups) : null,
+                InUse = isQueue ? await DescribeConsumersAsync(call, image, name) : null,
                 Owner = HasHiddenSender(call, image, name) ? "another group, as its dead-letter topic"
                     : isQueue ? null
-                    : used?.Generator is { } group ? $"the Kafka Streams application of {NameOf(call, group)}"
+                    : used?.Generator is { } group ? $"the Kafka Streams application of {check.NameOf(call, group)}"
                     : GeneratedTopics.OwnerOf(name, mayBeOfStreams: isUnknown),
             };
         }
@@ -113,14 +108,16 @@ internal sealed class DeletionReviewer(
     {
         string[] groups = [.. (used?.ShareGroups ?? []).Concat(used?.Offsets.Keys.AsEnumerable() ?? [])
             .Where(group => group != topic).Order(StringComparer.Ordinal)];
-        string[] names = [.. groups.Select(group => NameOf(call, group)).Distinct()];
+        string[] names = [.. groups.Select(group => check.NameOf(call, group)).Distinct()];
         string more = names.Length > MaxNames ? $" and {names.Length - MaxNames} more" : "";
         return names is [] ? [] : [$"it is read by {string.Join(", ", names.Take(MaxNames))}{more}"];
     }
 
     /// <summary>A queue whose coordinator does not respond counts as in use.</summary>
-    private async Task<string?> DescribeConsumersAsync(CallContext call, string queue, bool hasGroups)
+    private async Task<string?> DescribeConsumersAsync(CallContext call, ClusterImage image, string queue)
     {
+        // Without that topic, no group has existed yet.
+        bool hasGroups = image.FindTopic(InternalTopics.ConsumerOffsets) is not null;
         Task<QueueReceiver[]> attached = consumers.FindAsync(queue);
         (_, bool hasMembers, RouteError? error) =
             hasGroups ? await subscriptions.DescribeAsync(call with { IsAuthorized = true }, queue) : default;
@@ -130,7 +127,4 @@ internal sealed class DeletionReviewer(
             : error is { Code: not ErrorCode.GroupIdNotFound } ? "it may have consumers: its coordinator is unavailable"
             : null;
     }
-
-    private string NameOf(CallContext call, string group) =>
-        authorizer.Allows(call, AclOperation.Describe, Resource.Group(group)) ? $"group '{group}'" : "another group";
 }

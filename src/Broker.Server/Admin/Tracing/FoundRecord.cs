@@ -1,9 +1,9 @@
 using System.Text;
 using System.Text.Unicode;
-using Broker.Metadata;
 using Broker.Protocol.Admin.Tracing;
 using Broker.Protocol.Records;
 using Broker.Server.Exchanges.Messaging.Messages;
+using Broker.Server.Queues;
 using Broker.Server.Queues.Admin;
 using Broker.Server.Routing;
 
@@ -11,7 +11,7 @@ namespace Broker.Server.Admin.Tracing;
 
 /// <summary>What a matching record says about itself. It keeps none of the record's bytes.</summary>
 /// <param name="DeliverAt">The end of the delay that its headers set, in Unix milliseconds.</param>
-internal sealed record FoundRecord(TopicImage Topic, TracedRecord Record, long DeliverAt)
+internal sealed record FoundRecord(TraceSource Source, TracedRecord Record, long DeliverAt)
 {
     /// <summary>The state of a dead letter that is an ordinary message in its new queue.</summary>
     public const string Routed = "routed";
@@ -20,6 +20,9 @@ internal sealed record FoundRecord(TopicImage Topic, TracedRecord Record, long D
 
     /// <summary>A dead letter without the original's content, which a redrive skips.</summary>
     public bool IsOmitted { get; private init; }
+
+    /// <summary>The state that a transient queue's owner has reported; null for a record of a topic.</summary>
+    public JobDetail? Job { get; init; }
 
     /// <summary>The queue of a delayed exchange stores a message's properties only in its envelope.</summary>
     public static List<KeyValuePair<string, byte[]?>> HeadersOfDelayed(IncomingRecord record)
@@ -31,8 +34,8 @@ internal sealed record FoundRecord(TopicImage Topic, TracedRecord Record, long D
     }
 
     /// <param name="isDelayed">It is in the queue of a delayed exchange.</param>
-    public static FoundRecord Of(TopicImage topic, IncomingRecord record, bool isDelayed) =>
-        new(topic, Describe(topic.Name, record, isDelayed), JobBrowser.DueOf(record, isDelayed))
+    public static FoundRecord Of(TraceSource source, IncomingRecord record, bool isDelayed) =>
+        new(source, Describe(source.Name, record, isDelayed), JobBrowser.DueOf(record, isDelayed))
         {
             IsOmitted = RedriveBatch.HeadersOf(record).Exists(each => each.Key == QueueHeaders.DeadLetterOmitted),
         };

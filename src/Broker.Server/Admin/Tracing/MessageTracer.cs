@@ -44,7 +44,7 @@ internal sealed class MessageTracer(
             for (at = at.In(source); at.Partition < source.Partitions && !step.IsOver;)
             {
                 at = await (source.Transient is { } queue
-                    ? step.AdvanceAsync(queue, at, read => transient.ReadAsync(reader, queue, read))
+                    ? step.AdvanceAsync(source, at, read => transient.ReadAsync(reader, queue, read))
                     : step.AdvanceAsync(source.Topic!, at, call.Cancellation));
             }
 
@@ -54,8 +54,8 @@ internal sealed class MessageTracer(
 
         bool isDone = index == sources.Length;
         call = call with { Timeout = reader.Timeout };
-        Task<TracedRecord[]> stored = fates.DescribeAsync(call, step.Matches);
-        List<TracedRecord> others = await DescribeAsync(call, step.TransientMatches);
+        Task<TracedRecord[]> stored = fates.DescribeAsync(call, step.Matches.FindAll(each => each.Job is null));
+        List<TracedRecord> others = await DescribeAsync(call, step.Matches.FindAll(each => each.Job is not null));
         return new(
             [.. await stored, .. others], step.Gaps, step.Records, step.Bytes,
             sources.Take(index).Sum(source => source.Partitions) + (isDone ? 0 : at.Partition),
@@ -65,21 +65,21 @@ internal sealed class MessageTracer(
         };
     }
 
-    private async Task<List<TracedRecord>> DescribeAsync(CallContext call, List<TransientMatch> matches)
+    private async Task<List<TracedRecord>> DescribeAsync(CallContext call, List<FoundRecord> transients)
     {
         List<TracedRecord> records = [];
         long start = time.GetTimestamp();
-        foreach (IGrouping<QueueDeclaration, TransientMatch> ofQueue in matches.GroupBy(each => each.Queue))
+        foreach (IGrouping<QueueDeclaration, FoundRecord> ofQueue in transients.GroupBy(each => each.Source.Transient!))
         {
             QueueImage queue = cluster.Image.QueueOf(ofQueue.Key);
             string id = time.GetElapsedTime(start) < call.Timeout ? await names.IdOfAsync(call, queue) : queue.ExactId;
             records.AddRange(ofQueue.Select(each => each.Record with
             {
                 Topic = id,
-                Queue = each.Queue.Name,
-                VirtualHost = each.Queue.VirtualHost,
+                Queue = ofQueue.Key.Name,
+                VirtualHost = ofQueue.Key.VirtualHost,
                 IsTransient = true,
-                Groups = [fates.FateOf(id, each.Job, each.DeliverAt)],
+                Groups = [fates.FateOf(id, each.Job!, each.DeliverAt)],
                 HasAllGroups = true,
             }));
         }

@@ -28,18 +28,17 @@ internal sealed class RecordFates(
     /// <summary>Of each kind. Further groups are left out.</summary>
     private const int MaxGroups = 50;
 
-    private static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(200);
-
     /// <summary>Takes at most three times the call's timeout.</summary>
     public async Task<TracedRecord[]> DescribeAsync(CallContext call, List<FoundRecord> found)
     {
         if (found.Count == 0)
             return [];
         FoundRecord[][] partitions =
-            [.. found.GroupBy(each => $"{each.Topic.Name}/{each.Record.Partition}", (_, same) => same.ToArray())];
-        Dictionary<string, TopicReaders>? all = await FindReadersAsync(call, found);
+            [.. found.GroupBy(each => $"{each.Source.Name}/{each.Record.Partition}", (_, same) => same.ToArray())];
+        Dictionary<string, TopicReaders>? all =
+            await readers.FindAsync(found.Select(each => each.Source.Topic!), call.Timeout / 2, call.Cancellation);
         Task<TracedRecord[]>[] described =
-            [.. partitions.Select(each => DescribeAsync(call, each, all?.GetValueOrDefault(each[0].Topic.Name)))];
+            [.. partitions.Select(each => DescribeAsync(call, each, all?.GetValueOrDefault(each[0].Source.Name)))];
         await Waiting.AllAsync(described);
         List<TracedRecord> records = [];
         foreach (Task<TracedRecord[]> partition in described)
@@ -67,13 +66,13 @@ internal sealed class RecordFates(
         };
     }
 
-    private static bool HasNoState(ShareStateResult result) => result is { Error: ErrorCode.None, Jobs: null };
+    private static bool HasNoState(ShareStateResult result) => result is { Error: ErrorCode.None, Details: null };
 
     /// <param name="own">The state in the share group that has the name of the dead-letter topic, if any.</param>
     /// <param name="position">Of the redrive group; null if unknown.</param>
     private static string StateOfLetter(FoundRecord letter, ShareStateResult? own, int index, long? position)
     {
-        if (own is { Details: null } && !HasNoState(own))
+        if (own is { Error: not ErrorCode.None })
             return Unknown;
         RecordState state = new(own?.Details?[index].State ?? 0);
 
@@ -86,27 +85,10 @@ internal sealed class RecordFates(
             : "redriven";
     }
 
-    /// <summary>Null unless every coordinator responds within the timeout.</summary>
-    private async Task<Dictionary<string, TopicReaders>?> FindReadersAsync(CallContext call, List<FoundRecord> found)
-    {
-        Dictionary<string, int> topics = found.Select(each => each.Topic).DistinctBy(topic => topic.Name)
-            .ToDictionary(topic => topic.Name, topic => topic.Partitions.Count);
-
-        // Without that topic, no group has existed yet.
-        if (cluster.Image.FindTopic(InternalTopics.ConsumerOffsets) is null)
-            return topics.ToDictionary(each => each.Key, each => TopicReaders.None(each.Value));
-        for (long start = time.GetTimestamp(); ; await Task.Delay(RetryPause, time, call.Cancellation))
-        {
-            Dictionary<string, TopicReaders>? all = await readers.FindAsync(topics, call.Cancellation);
-            if (all is not null || time.GetElapsedTime(start) >= call.Timeout / 2)
-                return all;
-        }
-    }
-
     /// <param name="found">Of one partition.</param>
     private async Task<TracedRecord[]> DescribeAsync(CallContext call, FoundRecord[] found, TopicReaders? groups)
     {
-        (TopicImage topic, int partition) = (found[0].Topic, found[0].Record.Partition);
+        (TopicImage topic, int partition) = (found[0].Source.Topic!, found[0].Record.Partition);
         QueueImage own = cluster.Image.GroupOf(topic.Name);
         string[] shares = [.. Visible(call, (groups?.ShareGroups ?? []).Concat(own.Kind.OwnsTopic ? [topic.Name] : []))
             .OrderBy(group => group != topic.Name)];
@@ -155,7 +137,7 @@ internal sealed class RecordFates(
 
     private async Task<ShareStateResult> FindJobsAsync(CallContext call, string group, FoundRecord[] found)
     {
-        PartitionId partition = new(found[0].Topic.Id, found[0].Record.Partition);
+        PartitionId partition = new(found[0].Source.Id, found[0].Record.Partition);
         long[] offsets = Array.ConvertAll(found, each => each.Record.Offset);
         return (await states.DescribeJobsAsync(group, [(partition, offsets)], call.Timeout, call.Cancellation))[0];
     }
@@ -178,7 +160,7 @@ internal sealed class RecordFates(
     private TracedGroup FateOf(string group, ShareStateResult result, int index, FoundRecord found)
     {
         // A queue that nothing has fetched from has no state, and starts at its first record.
-        bool isQueue = cluster.Image.FindQueue(found.Topic)?.Name == group;
+        bool isQueue = cluster.Image.FindQueue(found.Source.Topic!)?.Name == group;
         JobDetail? job = result.Details?[index] ?? (isQueue && HasNoState(result) ? new(0, 0) : null);
         return job is null
             ? new(group, IsShareGroup: true, HasNoState(result) ? NotReached : Unknown)

@@ -8,6 +8,8 @@ namespace Broker.Server.Admin.Tracing;
 /// <param name="Key">A topic's name. Those of transient queues sort after all of them.</param>
 internal sealed record TraceSource(string Key, TopicId Id, TopicImage? Topic, QueueDeclaration? Transient)
 {
+    public string Name => Topic?.Name ?? Transient!.Topic;
+
     public int Partitions => Topic?.Partitions.Count ?? 1;
 
     public static TraceSource Of(TopicImage topic) => new(topic.Name, topic.Id, topic, null);

@@ -26,8 +26,6 @@ internal sealed class TraceStep(
 
     public List<FoundRecord> Matches { get; } = [];
 
-    public List<TransientMatch> TransientMatches { get; } = [];
-
     public List<TraceGap> Gaps { get; } = [];
 
     /// <summary>At most one for each topic and cause.</summary>
@@ -40,7 +38,7 @@ internal sealed class TraceStep(
     public bool IsOver => _isThrottled || IsFull || Gaps.Count + Unsearched.Count >= MaxGaps || Bytes >= MaxBytes
         || time.GetElapsedTime(_start) >= MaxTime;
 
-    private bool IsFull => Matches.Count + TransientMatches.Count >= MaxMatches;
+    private bool IsFull => Matches.Count >= MaxMatches;
 
     /// <summary>Finds a partition's range, or reads once. Returns the next position.</summary>
     public async Task<TraceCursor> AdvanceAsync(TopicImage topic, TraceCursor at, CancellationToken token)
@@ -67,8 +65,9 @@ internal sealed class TraceStep(
 
     /// <summary>Reads a transient queue once. Returns the next position.</summary>
     public async Task<TraceCursor> AdvanceAsync(
-        QueueDeclaration queue, TraceCursor at, Func<TransientRead, Task<TransientPage>> read)
+        TraceSource source, TraceCursor at, Func<TransientRead, Task<TransientPage>> read)
     {
+        QueueDeclaration queue = source.Transient!;
         TraceCursor named = at with { Topic = queue.Topic };
         try
         {
@@ -86,7 +85,7 @@ internal sealed class TraceStep(
                 if (message.Headers is null)
                     AddGap(named, "unreadable", $"Offset {record.Offset} of transient {queue} is too large.");
                 else if (IsMatch(named, record, holdsDelays: false))
-                    TransientMatches.Add(TransientMatch.Of(queue, record, message.Job));
+                    Matches.Add(FoundRecord.Of(source, record, isDelayed: false) with { Job = message.Job });
                 if (IsFull)
                     return at with { Offset = record.Offset + 1 };
             }
@@ -177,7 +176,7 @@ internal sealed class TraceStep(
             if (record.Large is not null)
                 AddGap(at, "unreadable", $"Offset {record.Offset} needs a broker with a larger heap.");
             else if (IsMatch(at, record, holdsDelays))
-                Matches.Add(FoundRecord.Of(topic, record, holdsDelays));
+                Matches.Add(FoundRecord.Of(TraceSource.Of(topic), record, holdsDelays));
             if (IsFull)
                 return at with { Offset = record.Offset + 1 };
         }

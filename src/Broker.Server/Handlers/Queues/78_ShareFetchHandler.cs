@@ -127,10 +127,10 @@ internal sealed class ShareFetchHandler(
         bool movesLocks = session.MovesLocks = request.MovesLocks;
         bool canSkip = fetched.Length >= QuietShares.MinPartitions && IsOrdinary(request);
         if (!canSkip)
-            session.Quiet?.Reset(round);
+            session.Quiet.Reset(round);
         fetched = request is { MaxRecords: > 0, MaxBytes: > 0 } ? fetched : [];
         List<PartitionId>? active = canSkip && fetched.Length > 0
-            ? session.Quiet?.TryBegin(round, ConditionsOf(fetched, context))
+            ? session.Quiet.TryBegin(round, ConditionsOf(fetched, context))
             : null;
         try
         {
@@ -139,8 +139,8 @@ internal sealed class ShareFetchHandler(
             if (active is not null)
             {
                 round.AddChanged = () => Array.ConvertAll(
-                    session.Quiet!.TakeChanged(finder.Authorizer.Version), id => parts.Fetch(id, movesLocks));
-                round.StopCompeting = session.Quiet!.StopCompeting;
+                    session.Quiet.TakeChanged(finder.Authorizer.Version), id => parts.Fetch(id, movesLocks));
+                round.StopCompeting = session.Quiet.StopCompeting;
             }
 
             round.Consumer = new(ConsumerLifetime.Session, request.IsExclusive);
@@ -150,7 +150,7 @@ internal sealed class ShareFetchHandler(
         finally
         {
             if (active is not null)
-                session.Quiet!.End(round);
+                session.Quiet.End(round);
         }
 
         if (!sessions.Delivered(session, round))

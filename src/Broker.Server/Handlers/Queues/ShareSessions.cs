@@ -66,7 +66,7 @@ internal sealed class ShareSessions(
             _sessions[session.Key] = session;
         }
 
-        known?.Quiet!.Close();
+        known?.Quiet.Close();
         if (evicted is not null)
             Release(evicted);
         session.Disconnect = call.Cancellation.UnsafeRegister(opened => OnDisconnect((Session)opened!), session);
@@ -154,12 +154,12 @@ internal sealed class ShareSessions(
         if (releases)
             Release(session);
         else
-            session.Quiet!.Close();
+            session.Quiet.Close();
     }
 
     private void Release(Session session)
     {
-        session.Quiet!.Close();
+        session.Quiet.Close();
         queues.Release(session.Key.Group, session.Key.Member, session.Delivered);
     }
 
@@ -215,8 +215,7 @@ internal sealed class ShareSessions(
         /// <summary>A copy of <see cref="Partitions"/>, which is replaced only when they change.</summary>
         public PartitionId[] Listed { get; set; } = [];
 
-        /// <summary>Null for a transient session.</summary>
-        public QuietShares? Quiet { get; init; }
+        public required QuietShares Quiet { get; init; }
 
         /// <summary>The partitions in which the member is a consumer, including forgotten ones.</summary>
         public HashSet<PartitionId> Delivered => delivered;

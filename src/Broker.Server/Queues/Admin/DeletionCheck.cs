@@ -82,6 +82,11 @@ internal sealed class DeletionCheck(
             : kept;
     }
 
+    public string NameOf(CallContext call, string group) =>
+        authorizer.Allows(call with { IsAuthorized = false }, AclOperation.Describe, Resource.Group(group))
+            ? $"group '{group}'"
+            : "another group";
+
     private static AdminException NotEmpty(QueueImage queue, string text) =>
         new(ErrorCode.PolicyViolation, text, new(RefusalReason.NotEmpty, queue.Name));
 
@@ -135,9 +140,4 @@ internal sealed class DeletionCheck(
             }
         }
     }
-
-    private string NameOf(CallContext call, string group) =>
-        authorizer.Allows(call with { IsAuthorized = false }, AclOperation.Describe, Resource.Group(group))
-            ? $"group '{group}'"
-            : "another group";
 }

@@ -103,16 +103,16 @@ internal sealed class JobBrowser(
             : throw new AdminException(
                 ErrorCode.InvalidRequest, "The cursor is invalid; use the 'next' of the previous page, unchanged.");
 
-    /// <param name="state">-1 for a locked job, and otherwise the end of its backoff.</param>
-    private static PeekedJob JobOf(IncomingRecord record, long state, long now, bool holdsDelays = false)
+    /// <param name="job">Null if the group has no state in the record's partition.</param>
+    private PeekedJob JobOf(IncomingRecord record, JobDetail? job, bool holdsDelays = false)
     {
-        long due = Math.Max(DueOf(record, holdsDelays), state);
+        long due = Math.Max(DueOf(record, holdsDelays), job?.Delivery == 0 ? new RecordState(job.State).NotBefore : 0);
         return new(
             record.Partition, record.Offset, record.Timestamp, record.Key?.ToArray(), record.Value?.ToArray(),
             RedriveBatch.HeadersOf(record), record.DeliveryCount)
         {
-            DelayedUntil = due > now ? due : null,
-            IsLocked = state < 0,
+            DelayedUntil = due > time.GetUtcNow().ToUnixTimeMilliseconds() ? due : null,
+            IsLocked = job?.Delivery > 0,
         };
     }
 
@@ -139,36 +139,29 @@ internal sealed class JobBrowser(
 
         IncomingRecord[] records = Array.ConvertAll(shown, each => each.ToRecord());
         session.Charge(ClientQuota.ConsumerByteRate, records.Sum(each => each.Size));
-        long now = time.GetUtcNow().ToUnixTimeMilliseconds();
-        IEnumerable<long> locks =
-            shown.Select(each => each.Job.Delivery > 0 ? -1 : new RecordState(each.Job.State).NotBefore);
         return new(
-            request.Group, [.. records.Zip(locks, (record, state) => JobOf(record, state, now))],
+            request.Group, [.. records.Zip(shown, (record, message) => JobOf(record, message.Job))],
             next < page.End ? FormattableString.Invariant($"0-{next}") : null);
     }
 
     private async Task<PeekedJob[]> DescribeAsync(
         CallContext call, string group, TopicImage topic, List<IncomingRecord> records)
     {
-        long[] found = new long[records.Count];
-        if (records.Count > 0)
+        (PartitionId Partition, long[] Offsets)[] parts =
+        [
+            .. from record in records
+               group record.Offset by record.Partition into part
+               select (new PartitionId(topic.Id, part.Key), part.ToArray()),
+        ];
+        ShareStateResult[] results = await states.DescribeJobsAsync(group, parts, call.Timeout, call.Cancellation);
+        var found = new JobDetail?[records.Count];
+        for (int i = 0, first = 0; i < parts.Length; first += parts[i++].Offsets.Length)
         {
-            (PartitionId Partition, long[] Offsets)[] parts =
-            [
-                .. from record in records
-                   group record.Offset by record.Partition into part
-                   select (new PartitionId(topic.Id, part.Key), part.ToArray()),
-            ];
-            ShareStateResult[] results = await states.DescribeJobsAsync(group, parts, call.Timeout, call.Cancellation);
-            for (int i = 0, first = 0; i < parts.Length; first += parts[i++].Offsets.Length)
-            {
-                AdminException.ThrowIfFailed($"{topic.Name}-{parts[i].Partition.Index}", results[i].Error);
-                results[i].Jobs?.CopyTo(found, first);
-            }
+            AdminException.ThrowIfFailed($"{topic.Name}-{parts[i].Partition.Index}", results[i].Error);
+            results[i].Details?.CopyTo(found, first);
         }
 
-        long now = time.GetUtcNow().ToUnixTimeMilliseconds();
         bool holdsDelays = cluster.Image.FindQueue(topic)?.Kind.RoutesWhenDue == true;
-        return [.. records.Zip(found, (record, state) => JobOf(record, state, now, holdsDelays))];
+        return [.. records.Zip(found, (record, job) => JobOf(record, job, holdsDelays))];
     }
 }

@@ -26,12 +26,7 @@ internal sealed class JobTopics(IClusterView cluster, ShareSubscriptions subscri
     public async Task<TopicImage[]> FindAsync(CallContext call, AclOperation operation, string group, string? only)
     {
         AdminException.ThrowIfFailed(authorizer.Denial(call, operation, Resource.Group(group)));
-        if (string.IsNullOrWhiteSpace(group) || group.Length > ShareGroupFinder.MaxIdLength)
-        {
-            throw new AdminException(
-                ErrorCode.InvalidGroupId, $"A group id needs 1 to {ShareGroupFinder.MaxIdLength} characters.");
-        }
-
+        AdminException.ThrowIfFailed(ShareGroupFinder.CheckId(group));
         bool isOwn = (only ?? group) == group && cluster.Image.GroupOf(group).Kind.ReadsNamesake;
         string[] read = isOwn ? [group] : await FindReadAsync(call, group);
         string[] names = only is null ? read : [only];

@@ -67,12 +67,8 @@ internal sealed partial class TransientReader(PeerMesh mesh, TransientQueues tra
     {
         using (share.Enter(out DeliveryMachine? machine))
         {
-            if (machine is null || offset < machine.Ledger.Start)
-                return null;
-            (RecordState state, RecordLock held) = (machine.Ledger.At(offset).Value, machine.Locks.At(offset));
-            return state.Status == RecordStatus.Finished
-                ? null
-                : new(state.Bits, held.Deliveries, held.Consumer?.ClientId, held.Consumer?.Host);
+            JobDetail? job = machine is null ? null : JobDetail.At(machine, offset);
+            return job is null || new RecordState(job.State).Status == RecordStatus.Finished ? null : job;
         }
     }
 

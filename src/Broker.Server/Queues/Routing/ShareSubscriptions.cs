@@ -38,7 +38,7 @@ internal sealed partial class ShareSubscriptions(
         if (await AlterAsync(caller, group, changes) is { } failure)
             return failure;
 
-        ReadPosition[] all = [.. Enumerable.Range(0, topic.Partitions.Count).Select(i => new ReadPosition(i, 0))];
+        ReadPosition[] all = ReadPosition.All(topic.Partitions.Count);
         PartResult[] results = await leaders.RetryAsync(new SubscribeCall(caller, topic.Id, all, group, holder));
         return Array.Find(results, static part => part.Error != ErrorCode.None)?.Failure;
     }

@@ -12,15 +12,17 @@ internal sealed class ShareGroupFinder(GroupCoordinators groups, Authorizer auth
     /// <summary>For ids that are stored once per member.</summary>
     public const int MaxIdLength = 1_000;
 
-    /// <returns>Null if the ACLs and the group id allow the operation.</returns>
-    public ShareResult? Reject(in CallContext call, AclOperation operation, string group)
-    {
-        if (authorizer.Denial(call, operation, Resource.Group(group)) is { } denial)
-            return ShareResult.Failed(group, denial.Code, denial.Message);
-        return string.IsNullOrWhiteSpace(group) || group.Length > MaxIdLength
-            ? ShareResult.Failed(group, ErrorCode.InvalidGroupId, $"A group id needs 1 to {MaxIdLength} characters.")
+    /// <returns>Null if the id is valid.</returns>
+    public static (ErrorCode Code, string? Message)? CheckId(string group) =>
+        string.IsNullOrWhiteSpace(group) || group.Length > MaxIdLength
+            ? (ErrorCode.InvalidGroupId, $"A group id needs 1 to {MaxIdLength} characters.")
             : null;
-    }
+
+    /// <returns>Null if the ACLs and the group id allow the operation.</returns>
+    public ShareResult? Reject(in CallContext call, AclOperation operation, string group) =>
+        (authorizer.Denial(call, operation, Resource.Group(group)) ?? CheckId(group)) is { } refusal
+            ? ShareResult.Failed(group, refusal.Code, refusal.Message)
+            : null;
 
     public ShareResult Describe(string group)
     {
