@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Broker.Metadata;
 using Broker.Model;
+using Broker.Protocol;
 
 namespace Broker.Server.Queues;
 
@@ -21,6 +22,14 @@ internal sealed class ShareReplicas
     internal IEnumerable<ShareReplica> Relevant => _relevant.Select(each => each.Value);
 
     public ShareReplica? Find(PartitionId id) => _replicas.GetValueOrDefault(id);
+
+    /// <summary>A group's share-partition, if it exists. The error is set unless this broker is the leader.</summary>
+    public (SharePartition? Share, ErrorCode Error) Find(PartitionId id, string group)
+    {
+        SharePartition? share = null;
+        ErrorCode error = Find(id)?.Find(group, create: false, out share) ?? ErrorCode.NotLeaderOrFollower;
+        return (share, error);
+    }
 
     /// <summary>The share-partitions that this broker leads, in no particular order.</summary>
     public IEnumerable<SharePartition> Led() =>

@@ -212,7 +212,8 @@ internal sealed class LocalQueues(
 
     private async ValueTask<QueueResult> CountAsync(CountCall call, int index, TransientQueue? queue)
     {
-        if (Find(new(call.Topic, index), call.Group, queue, out ErrorCode error) is not { } share)
+        (SharePartition? share, ErrorCode error) = Find(new(call.Topic, index), call.Group, queue);
+        if (share is null)
             return new(index, error);
 
         if (call.AwaitsPending)
@@ -231,17 +232,12 @@ internal sealed class LocalQueues(
 
     private PartResult Detach(DetachCall call, int index, TransientQueue? queue)
     {
-        SharePartition? share = Find(new(call.Topic, index), call.Group, queue, out ErrorCode error);
+        (SharePartition? share, ErrorCode error) = Find(new(call.Topic, index), call.Group, queue);
         if (share?.Consumers.Leave(NamedHolders.ConsumerOf(call.Holder.ToString())) == true)
             queue?.Touch();
         return new(index, error);
     }
 
-    private SharePartition? Find(PartitionId id, string group, TransientQueue? queue, out ErrorCode error)
-    {
-        SharePartition? share = queue?.Share;
-        error = share is not null ? ErrorCode.None
-            : replicas.Find(id)?.Find(group, create: false, out share) ?? ErrorCode.NotLeaderOrFollower;
-        return share;
-    }
+    private (SharePartition?, ErrorCode) Find(PartitionId id, string group, TransientQueue? queue) =>
+        queue is null ? replicas.Find(id, group) : (queue.Share, ErrorCode.None);
 }

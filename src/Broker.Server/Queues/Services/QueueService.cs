@@ -162,18 +162,13 @@ internal sealed class QueueService(
     public void Release(string group, string member, IEnumerable<PartitionId> partitions)
     {
         foreach (PartitionId id in partitions)
-        {
-            SharePartition? share = null;
-            replicas.Find(id)?.Find(group, false, out share);
-            share?.Release(member);
-        }
+            replicas.Find(id, group).Share?.Release(member);
     }
 
     /// <summary>Keeps the locks that a session held under the previous leader.</summary>
     public ErrorCode Claim(string group, string member, PartitionId id, IReadOnlyList<Acknowledgement> held)
     {
-        SharePartition? share = null;
-        ErrorCode error = replicas.Find(id)?.Find(group, false, out share) ?? ErrorCode.NotLeaderOrFollower;
+        (SharePartition? share, ErrorCode error) = replicas.Find(id, group);
         share?.Update(machine => machine.Succession.Claim(member, held));
         share?.Consumers.Reclaim(member, isWorking: held.Count > 0);
         return error;

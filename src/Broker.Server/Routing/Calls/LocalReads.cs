@@ -63,14 +63,10 @@ internal sealed class LocalReads(
         return new(wanted.Partition, error, found.Message) { Offset = found.Offset.Value };
     }
 
-    private ShareReplica? Replica(RoutedCall call, int index) => shares.Find(new PartitionId(call.Topic, index));
-
     /// <summary>Dead letters that wait only for a redrive precede the group's start offset.</summary>
     private long StartOf(BrowseCall call, int index)
     {
-        SharePartition? share = null;
-        Replica(call, index)?.Find(call.Group, create: false, out share);
-        if (share is null)
+        if (shares.Find(new(call.Topic, index), call.Group).Share is not { } share)
             return 0;
         using (share.Enter(out DeliveryMachine? machine))
             return (machine is { KeepsLetters: true } ? machine.Ledger.Start : share.Start) ?? 0;
@@ -91,8 +87,8 @@ internal sealed class LocalReads(
 
     private LogReadResult Unfinished(BrowseCall call, FetchPart part, LogReadResult read)
     {
-        SharePartition? share = null;
-        if (Replica(call, part.Index)?.Find(call.Group, create: false, out share) != ErrorCode.None)
+        (SharePartition? share, ErrorCode error) = shares.Find(new(call.Topic, part.Index), call.Group);
+        if (error != ErrorCode.None)
             return new(part.Index, ErrorCode.NotLeaderOrFollower);
 
         long first = part.Position.Offset.Value, end = part.Slices.Bytes > 0 ? part.Slices.NextOffset.Value : first;
