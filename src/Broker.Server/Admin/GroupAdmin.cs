@@ -76,7 +76,7 @@ internal sealed class GroupAdmin(
     {
         call = ForCoordinator(call, group);
         GroupMembership found = await groups.DescribeAsync(call, group);
-        Dictionary<TopicPartition, long> committed = await groups.FetchOffsetsAsync(call, group);
+        var committed = (await groups.FetchOffsetsAsync(call, group)).ToDictionary(p => p.Key, p => p.Value.Offset);
         var owners = found.Members.SelectMany(member => member.Assignment, (member, each) => (each, member.Id))
             .DistinctBy(owned => owned.each).ToDictionary();
         TopicPartition[] partitions = [.. owners.Keys.Union(committed.Keys)];
@@ -141,7 +141,7 @@ internal sealed class GroupAdmin(
 
         Dictionary<TopicPartition, long?> current = reset.IsShare
             ? (await shares.FetchBacklogAsync(call, group)).ToDictionary(p => p.Partition, p => p.StartOffset)
-            : (await groups.FetchOffsetsAsync(call, group)).ToDictionary(p => p.Key, long? (p) => p.Value);
+            : (await groups.FetchOffsetsAsync(call, group)).ToDictionary(p => p.Key, long? (p) => p.Value.Offset);
         ReadPosition[] targets = await FindTargetsAsync(call with { Timeout = LogRequests.ElectionTimeout }, reset);
         if (!reset.IsDryRun && targets.Length > 0)
             await ApplyAsync(call with { Cancellation = AuditLog.Uncancelled }, reset, targets);

@@ -62,10 +62,6 @@ internal static class Subscriptions
             : null;
     }
 
-    public static bool Assigns(ReadOnlyMemory<byte> assignment, string topic) =>
-        Read(assignment, ConsumerProtocolAssignment.MaxVersion, new ConsumerProtocolAssignment()) is { } given
-        && given.AssignedPartitions.Any(each => each.Topic == topic);
-
     /// <summary>The partitions of an assignment, in order. Empty if it is malformed.</summary>
     public static TopicPartition[] PartitionsOf(ReadOnlyMemory<byte> assignment) =>
         !assignment.IsEmpty

@@ -83,11 +83,11 @@ internal static class AdminTable
         services.Admin.Add(ProtectionOperations.List, protections.ListAsync);
         services.Admin.Add(ProtectionOperations.Add, protections.AddAsync);
         services.Admin.Add(ProtectionOperations.Remove, protections.RemoveAsync);
-        QueueRequests groups = new(router.Requests);
+        GroupRequests groups = new(router.Requests, router.Leaders);
         QueueContents contents = new(services.ShareStates!, groups, router);
         DeletionCheck check = new(
-            services.Cluster, contents, new(services.Cluster, readers, contents, services.Time),
-            router.Subscriptions, groups, services.Authorizer, services.Time);
+            services.Cluster, contents, new(readers, contents), router.Subscriptions, groups, services.Authorizer,
+            services.Time);
         ChangeReviewer reviewer = new(
             services.Cluster, new(readers, router.Subscriptions, consumers, check, services.Admin, services.Authorizer),
             services.LiveOptions, control.Reviews, services.Authorizer);
@@ -107,8 +107,8 @@ internal static class AdminTable
         transient.Serve();
         AddRedrives(services, router, names, AddJobs(services, router, names, transient), flow);
         RecordFates fates = new(
-            services.Cluster, queues.Readers, services.ShareStates!, new(router.Requests), services.Authorizer,
-            services.Time);
+            services.Cluster, queues.Readers, services.ShareStates!, new(router.Requests, router.Leaders),
+            services.Authorizer, services.Time);
         MessageTracer tracer =
             new(services.Cluster, router, names, transient, fates, services.Authorizer, services.Time);
         services.Admin.Add(TraceOperations.Trace, tracer.TraceAsync);
@@ -120,13 +120,14 @@ internal static class AdminTable
     {
         (IClusterView cluster, Authorizer authorizer) = (services.Cluster, services.Authorizer);
         (TopicService topics, AuditLog audit) = (services.TopicService, services.Audit);
-        QueueRequests groups = new(router.Requests);
+        GroupRequests groups = new(router.Requests, router.Leaders);
         QueueContents contents = new(services.ShareStates!, groups, router);
+        ShareGroupRequests shares = new(router.Requests);
         QueueDeleter deleter = new(
-            cluster, names, changes, check, contents, router.Subscriptions, groups,
-            new(router.Requests, router.Leaders), topics, services.ProtectionGuard, authorizer, audit);
+            cluster, names, changes, check, contents, router.Subscriptions, shares, groups, topics,
+            services.ProtectionGuard, authorizer, audit);
         QueueCreator creator = new(
-            cluster, changes, deleter, groups, router.Subscriptions, topics, services.ConfigAlteration,
+            cluster, changes, deleter, shares, router.Subscriptions, topics, services.ConfigAlteration,
             services.QueueUses, authorizer, audit);
         services.Admin.Add(QueueOperations.Create, creator.CreateAsync);
         QueueConfigurer configurer = new(names, services.ConfigAlteration, authorizer);
@@ -201,15 +202,15 @@ internal static class AdminTable
         NodeServices services, Router router, QueueNames names, JobBrowser browser, Lazy<MessageFlow> flow)
     {
         (IClusterView cluster, Authorizer authorizer) = (services.Cluster, services.Authorizer);
-        QueueRequests groups = new(router.Requests);
+        GroupRequests groups = new(router.Requests, router.Leaders);
         QueueContents contents = new(services.ShareStates!, groups, router);
         LogRequests logs = new(router.Requests, router.Leaders);
         DeadLetterSpace space = new(cluster, services.ShareStates!, groups, logs, authorizer);
         RedriveCapacity capacity = new(cluster, flow);
         RedriveRoutes routes = new(cluster, names, new(cluster, names, authorizer), authorizer);
         TopicLetters topics = new(
-            cluster, router, groups, contents, space, capacity, services.LiveOptions, services.Ids, services.Audit,
-            services.Time);
+            cluster, router, groups, new(router.Requests), contents, space, capacity, services.LiveOptions,
+            services.Ids, services.Audit, services.Time);
         QueueLetters queues = new(cluster, router, browser, capacity, services.Audit, services.Time);
         Redriver redriver = new(router, routes, topics, queues, services.Audit, services.Time);
         services.Admin.Add(QueueOperations.Redrive, redriver.StepAsync);
@@ -239,7 +240,7 @@ internal static class AdminTable
         async Task PrepareQueueAsync(CallContext call, string name)
         {
             await deleter.FinishAsync(call, name);
-            await new QueueRequests(router.Requests).CreateShareGroupAsync(call, name);
+            await new ShareGroupRequests(router.Requests).CreateAsync(call, name);
         }
     }
 

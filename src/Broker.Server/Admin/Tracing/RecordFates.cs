@@ -9,8 +9,8 @@ using Broker.Server.Controller;
 using Broker.Server.Queues;
 using Broker.Server.Queues.Admin;
 using Broker.Server.Queues.DeadLetters;
-using Broker.Server.Queues.Routing;
 using Broker.Server.Queues.State;
+using Broker.Server.Routing.Requests;
 using Broker.Server.Security;
 using Broker.Server.Services;
 
@@ -18,7 +18,7 @@ namespace Broker.Server.Admin.Tracing;
 
 /// <summary>Finds what the groups of a topic have done with some of its records. Thread-safe.</summary>
 internal sealed class RecordFates(
-    IClusterView cluster, ITopicReaders readers, ShareStates states, QueueRequests requests, Authorizer authorizer,
+    IClusterView cluster, ITopicReaders readers, ShareStates states, GroupRequests requests, Authorizer authorizer,
     TimeProvider time)
 {
     public const string Unknown = "unknown";

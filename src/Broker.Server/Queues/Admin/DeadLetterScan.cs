@@ -1,8 +1,8 @@
 using Broker.Metadata;
 using Broker.Model;
 using Broker.Protocol.Records;
-using Broker.Server.Queues.Routing;
 using Broker.Server.Routing;
+using Broker.Server.Routing.Requests;
 using Broker.Server.Security;
 
 namespace Broker.Server.Queues.Admin;
@@ -12,7 +12,7 @@ namespace Broker.Server.Queues.Admin;
 /// show that: a redrive passes the records of other groups, and a former user has no config. Not thread-safe.
 /// </summary>
 internal sealed class DeadLetterScan(
-    string queue, TopicImage topic, QueueContents contents, QueueRequests groups, TimeProvider time)
+    string queue, TopicImage topic, QueueContents contents, GroupRequests groups, TimeProvider time)
 {
     /// <summary>Bounds memory and requests. The records of further groups count as unhandled.</summary>
     private const int MaxGroups = 100;

@@ -3,7 +3,6 @@ using Broker.Model;
 using Broker.Model.Acls;
 using Broker.Protocol;
 using Broker.Server.Controller;
-using Broker.Server.Queues.Routing;
 using Broker.Server.Routing;
 using Broker.Server.Routing.Requests;
 using Broker.Server.Security;
@@ -12,7 +11,7 @@ namespace Broker.Server.Queues.Admin;
 
 /// <summary>Deletes handled dead letters when their topic is so full that it blocks a queue. Thread-safe.</summary>
 internal sealed class DeadLetterSpace(
-    IClusterView cluster, ShareStates states, QueueRequests groups, LogRequests logs, Authorizer authorizer)
+    IClusterView cluster, ShareStates states, GroupRequests groups, LogRequests logs, Authorizer authorizer)
 {
     private static readonly TimeSpan DescribeTimeout = TimeSpan.FromSeconds(2);
 

@@ -5,6 +5,7 @@ using Broker.Protocol;
 using Broker.Server.Controller;
 using Broker.Server.Queues.Routing;
 using Broker.Server.Routing;
+using Broker.Server.Routing.Requests;
 using Broker.Server.Security;
 using Broker.Server.Services;
 
@@ -19,7 +20,7 @@ internal sealed class DeletionCheck(
     QueueContents contents,
     UnreadRecords unread,
     ShareSubscriptions subscriptions,
-    QueueRequests groups,
+    GroupRequests groups,
     Authorizer authorizer,
     TimeProvider time)
 {
@@ -69,7 +70,7 @@ internal sealed class DeletionCheck(
         if (!force)
             await RequireEmptyAsync(call, queue, letters, topics.Except([queue.Name]));
         if (hasMembers)
-            throw QueueRequests.Failure(ErrorCode.NonEmptyGroup, null);
+            throw new AdminException(ErrorCode.NonEmptyGroup, GroupRequests.HasMembers);
     }
 
     /// <summary>What the deletion of the queue has left behind; null for nothing.</summary>

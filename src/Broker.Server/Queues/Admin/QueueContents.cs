@@ -3,15 +3,15 @@ using Broker.Metadata.Exchanges;
 using Broker.Model;
 using Broker.Protocol;
 using Broker.Server.Queues.DeadLetters;
-using Broker.Server.Queues.Routing;
 using Broker.Server.Routing;
+using Broker.Server.Routing.Requests;
 using Broker.Server.Security;
 using Broker.Server.Services;
 
 namespace Broker.Server.Queues.Admin;
 
 /// <summary>Fences a queue and counts what its deletion would discard. The caller authorizes. Thread-safe.</summary>
-internal sealed class QueueContents(ShareStates states, QueueRequests groups, IRouter router)
+internal sealed class QueueContents(ShareStates states, GroupRequests groups, IRouter router)
 {
     public DeadLetterStates Letters { get; } = new(states);
 

@@ -22,7 +22,7 @@ internal sealed class QueueCreator(
     IClusterView cluster,
     QueueChanges changes,
     QueueDeleter deleter,
-    QueueRequests groups,
+    ShareGroupRequests groups,
     ShareSubscriptions subscriptions,
     TopicService topics,
     ConfigAlteration configs,
@@ -115,7 +115,7 @@ internal sealed class QueueCreator(
             if (!request.IsTemporary)
                 AdminException.ThrowIfFailed(authorizer.Denial(call, AclOperation.Read, Resource.Group(name)));
             if (lacksGroup)
-                await groups.CreateShareGroupAsync(call, name);
+                await groups.CreateAsync(call, name);
             return new(Created: false);
         }
 
@@ -171,7 +171,7 @@ internal sealed class QueueCreator(
         {
             AdminException.ThrowIfFailed(authorizer.Denial(call, AclOperation.Read, Resource.Group(name)));
             await deleter.FinishAsync(call, name);
-            await groups.CreateShareGroupAsync(call, name);
+            await groups.CreateAsync(call, name);
         }
 
         await changes.CommitAsync(call, steps);

@@ -29,8 +29,8 @@ internal sealed class QueueDeleter(
     DeletionCheck check,
     QueueContents contents,
     ShareSubscriptions subscriptions,
-    QueueRequests groups,
-    GroupRequests offsets,
+    ShareGroupRequests shares,
+    GroupRequests groups,
     TopicService topics,
     ProtectionGuard protection,
     Authorizer authorizer,
@@ -143,7 +143,7 @@ internal sealed class QueueDeleter(
 
         try
         {
-            await offsets.CommitAsync(
+            await groups.CommitAsync(
                 call with { Timeout = call.Timeout / 6 }, Redriver.IdOf(queue), letters.Topic.Name,
                 ends.Select((end, index) => new ReadPosition(index, end)), letters.Topic.Id);
             return true;
@@ -169,13 +169,13 @@ internal sealed class QueueDeleter(
         await names.FindGroupAsync(call, request.Name, "delete it by its name in that virtual host");
         try
         {
-            await groups.DeleteShareGroupAsync(call with { IsAuthorized = true }, request.Name);
+            await shares.DeleteAsync(call with { IsAuthorized = true }, request.Name);
             return new(WasQueue: false);
         }
         catch (AdminException e) when (request.IsRetry && e.Code == ErrorCode.GroupIdNotFound)
         {
             // A consumer group of this name gives the same error, and still exists.
-            if (await groups.IsConsumerGroupAsync(call with { IsAuthorized = true }, request.Name))
+            if (await groups.FindAsync(call with { IsAuthorized = true }, request.Name) is not null)
                 throw;
             return new(WasQueue: cluster.Image.FindTopic(request.Name) is null);
         }

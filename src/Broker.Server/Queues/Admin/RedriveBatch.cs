@@ -7,13 +7,15 @@ using Broker.Server.Exchanges.Messaging.Messages;
 using Broker.Server.Queues.DeadLetters;
 using Broker.Server.Queues.Routing;
 using Broker.Server.Routing;
+using Broker.Server.Routing.Requests;
 using Broker.Server.Security;
 using Broker.Server.Services;
 
 namespace Broker.Server.Queues.Admin;
 
 /// <summary>Turns a group's dead letters back into records for their topics. Not thread-safe.</summary>
-internal sealed class RedriveBatch(RedriveStep step, QueueRequests groups, RedriveEncoder encoder)
+internal sealed class RedriveBatch(
+    RedriveStep step, GroupRequests groups, ShareGroupRequests shares, RedriveEncoder encoder)
 {
     private readonly Dictionary<string, Destination> _origins = [];
     private readonly List<Copy> _copies = [];
@@ -90,9 +92,7 @@ internal sealed class RedriveBatch(RedriveStep step, QueueRequests groups, Redri
     private async Task<Destination> ResolveAsync(string name)
     {
         // Any writer of the dead-letter topic can forge the headers, and the copy is written as the caller.
-        CallContext own = step.Call with { IsAuthorized = true };
-        if (name != step.Declared?.Topic && !await groups.ShareGroupReadsAsync(own, step.Group, name)
-            && !await groups.ConsumerGroupReadsAsync(own, step.Group, name))
+        if (name != step.Declared?.Topic && !await GroupReadsAsync(step.Call with { IsAuthorized = true }, name))
         {
             throw new AdminException(
                 ErrorCode.UnknownTopicOrPartition,
@@ -102,6 +102,13 @@ internal sealed class RedriveBatch(RedriveStep step, QueueRequests groups, Redri
         return (await step.Session.ResolveAsync(name, step.IsDryRun ? AclOperation.Describe : AclOperation.Write))
             .OrThrow();
     }
+
+    /// <summary>Whether the group has a position in the topic, or a member with one of its partitions.</summary>
+    private async Task<bool> GroupReadsAsync(CallContext call, string topic) =>
+        (await shares.FetchBacklogAsync(call, step.Group)).Any(each => each.Partition.Topic == topic)
+        || (await groups.FetchOffsetsAsync(call, step.Group)).Keys.Any(each => each.Topic == topic)
+        || (await groups.FindAsync(call, step.Group))?.Members
+            .Any(member => member.Assignment.Any(each => each.Topic == topic)) == true;
 
     /// <param name="Offset">In the dead-letter topic.</param>
     private sealed record Copy(long Offset, Destination Target, OutgoingRecord Record);

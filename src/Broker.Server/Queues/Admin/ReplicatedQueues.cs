@@ -18,7 +18,7 @@ namespace Broker.Server.Queues.Admin;
 /// topic, the group's configs and the declaration are one metadata change. Thread-safe.
 /// </summary>
 internal sealed class ReplicatedQueues(
-    TopologyLog log, TopologyAccess access, QueueChanges changes, QueueDeleter deleter, QueueRequests groups,
+    TopologyLog log, TopologyAccess access, QueueChanges changes, QueueDeleter deleter, ShareGroupRequests groups,
     ShareSubscriptions subscriptions, TopicService topics, ConsumerRegistry consumers, ShareStates states,
     TimeProvider time) : IReplicatedQueues
 {
@@ -141,7 +141,7 @@ internal sealed class ReplicatedQueues(
             if (Array.Exists(read, other => other != name && image.FindTopic(other) is not null))
                 return false;
 
-            await groups.CreateShareGroupAsync(authorized, name);
+            await groups.CreateAsync(authorized, name);
             await changes.CommitAsync(
                 call, new CreateTopics([spec], ValidateOnly: false), changes.ReplaceConfigs(name, ofGroup),
                 ChangeTopology.Of(queue));

@@ -8,6 +8,7 @@ using Broker.Server.Controller;
 using Broker.Server.Queues.DeadLetters;
 using Broker.Server.Queues.Routing;
 using Broker.Server.Routing;
+using Broker.Server.Routing.Requests;
 using Broker.Server.Routing.Writing;
 using Broker.Server.Security;
 using Broker.Server.Services;
@@ -20,8 +21,9 @@ namespace Broker.Server.Queues.Admin;
 /// if it then fails, they wait for the next redrive. Thread-safe.
 /// </summary>
 internal sealed class TopicLetters(
-    IClusterView cluster, Router router, QueueRequests groups, QueueContents contents, DeadLetterSpace space,
-    RedriveCapacity capacity, LiveOptions options, RandomIds ids, AuditLog audit, TimeProvider time)
+    IClusterView cluster, Router router, GroupRequests groups, ShareGroupRequests shares, QueueContents contents,
+    DeadLetterSpace space, RedriveCapacity capacity, LiveOptions options, RandomIds ids, AuditLog audit,
+    TimeProvider time)
 {
     private static readonly TimeSpan TransactionTimeout = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan HoldTimeout = TimeSpan.FromSeconds(3);
@@ -70,7 +72,7 @@ internal sealed class TopicLetters(
         if (QueueContents.RecordsOf(page) is not [var found] || found.Offset != offset)
             throw new AdminException(ErrorCode.ResourceNotFound, $"There is no record in {position}.");
 
-        RedriveBatch batch = new(step, groups, Encoder);
+        RedriveBatch batch = new(step, groups, shares, Encoder);
         await batch.AddAsync(found, batch.OriginOf(found) ?? throw new AdminException(
             ErrorCode.InvalidRequest,
             $"The record in {position} is not a dead letter of '{step.Group}', or it has only its origin. "
@@ -126,7 +128,7 @@ internal sealed class TopicLetters(
         if (cursor.NextPartition() is not (>= 0 and int partition))
             return (cursor, false);
 
-        (RedriveBatch batch, TopicCursor before) = (new(step, groups, Encoder), cursor);
+        (RedriveBatch batch, TopicCursor before) = (new(step, groups, shares, Encoder), cursor);
         (cursor, bool isAtLimit) = await FillAsync(step, batch, cursor, partition, limit);
         await batch.RequireFitAsync(capacity);
         if (transaction is null)
@@ -146,7 +148,7 @@ internal sealed class TopicLetters(
             TopicCursor.CopiedFrom(committed.GetValueOrDefault(new(source.Name, partition))), batch.SkippedUpTo);
         try
         {
-            await groups.CommitOffsetAsync(
+            await groups.CommitInTransactionAsync(
                 call, id, transaction.Enlist(), new(source.Name, partition), cursor.Positions[partition],
                 cursor.ToMetadata(copiedFrom));
             await batch.WriteAsync(transaction.ProduceAsync);

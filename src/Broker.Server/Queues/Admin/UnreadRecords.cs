@@ -1,6 +1,5 @@
 using Broker.Metadata;
 using Broker.Protocol;
-using Broker.Server.Controller;
 using Broker.Server.Queues.DeadLetters;
 using Broker.Server.Routing;
 using Broker.Server.Security;
@@ -12,22 +11,22 @@ namespace Broker.Server.Queues.Admin;
 /// Finds the groups, other than a queue's own, that have not read all records of a topic that is deleted with the
 /// queue. The caller authorizes. Thread-safe.
 /// </summary>
-internal sealed class UnreadRecords(
-    IClusterView cluster, ITopicReaders readers, QueueContents contents, TimeProvider time)
+internal sealed class UnreadRecords(ITopicReaders readers, QueueContents contents)
 {
-    private static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(100);
-
     /// <summary>The first such group, and the records that it has left; null if there is none.</summary>
     public async Task<(string Group, long Count)?> FindAsync(CallContext call, string queue, TopicImage topic)
     {
         long[] starts = await contents.FindAsync(call, topic, ReadPosition.Earliest);
         long[] ends = await contents.FindAsync(call, topic, ReadPosition.Latest);
-        if (starts.SequenceEqual(ends) || cluster.Image.FindTopic(InternalTopics.ConsumerOffsets) is null)
+        if (starts.SequenceEqual(ends))
             return null;
 
         // The other checks of a deletion cover these groups.
         string[] own = [queue, topic.Name, Redriver.IdOf(queue)];
-        TopicReaders found = await FindReadersAsync(call, topic);
+        TopicReaders found = (await readers.FindAsync([topic], call.Timeout / 3, call.Cancellation))?[topic.Name]
+            ?? throw new AdminException(
+                ErrorCode.CoordinatorNotAvailable,
+                $"a group coordinator is unavailable, so the readers of '{topic.Name}' are unknown; try again");
         foreach (string group in found.ShareGroups.Except(own).Order(StringComparer.Ordinal))
         {
             if (await contents.CountJobsAsync(call, group, topic) is > 0 and long jobs)
@@ -48,21 +47,5 @@ internal sealed class UnreadRecords(
         }
 
         return null;
-    }
-
-    /// <summary>Waits for coordinators that are moving or loading, because any of them may have a reader.</summary>
-    private async Task<TopicReaders> FindReadersAsync(CallContext call, TopicImage topic)
-    {
-        for (long began = time.GetTimestamp(); time.GetElapsedTime(began) < call.Timeout / 3;)
-        {
-            var found = await readers.FindAsync(new() { [topic.Name] = topic.Partitions.Count }, call.Cancellation);
-            if (found?[topic.Name] is { } all)
-                return all;
-            await Task.Delay(RetryPause, time, call.Cancellation);
-        }
-
-        throw new AdminException(
-            ErrorCode.CoordinatorNotAvailable,
-            $"a group coordinator is unavailable, so the readers of '{topic.Name}' are unknown; try again");
     }
 }

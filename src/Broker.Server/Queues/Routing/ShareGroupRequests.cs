@@ -5,12 +5,36 @@ using Broker.Server.Queues.Services;
 using Broker.Server.Routing;
 using Broker.Server.Routing.Requests;
 using Broker.Server.Security;
+using Broker.Server.Services;
 
 namespace Broker.Server.Queues.Routing;
 
 /// <summary>Like <see cref="GroupRequests"/>, for share groups.</summary>
 internal sealed class ShareGroupRequests(BrokerRequests requests)
 {
+    /// <summary>Succeeds if the share group exists, and fails if a consumer group has the id.</summary>
+    public async Task CreateAsync(CallContext call, string group)
+    {
+        // A reset of no partitions creates the group.
+        AlterShareGroupOffsetsRequest request = new() { GroupId = group };
+        var response = await requests.ToCoordinatorAsync(call, group, request, 0, each => each.ErrorCode);
+        if (response.ErrorCode != ErrorCode.NonEmptyGroup)
+            AdminException.ThrowIfFailed(response.ErrorCode, response.ErrorMessage);
+    }
+
+    /// <summary>Refuses a consumer group.</summary>
+    public async Task DeleteAsync(CallContext call, string group)
+    {
+        ShareGroupDescribeRequest describe = new() { GroupIds = { group } };
+        var found = (await requests.ToCoordinatorAsync(call, group, describe, 1, r => r.Groups[0].ErrorCode)).Groups[0];
+        AdminException.ThrowIfFailed(found.ErrorCode, found.ErrorMessage);
+
+        DeleteGroupsRequest delete = new() { GroupsNames = { group } };
+        var deleted = await requests.ToCoordinatorAsync(call, group, delete, 2, each => each.Results[0].ErrorCode);
+        if (deleted.Results[0].ErrorCode is not (ErrorCode.None or ErrorCode.GroupIdNotFound) and var error)
+            throw new AdminException(error, error == ErrorCode.NonEmptyGroup ? GroupRequests.HasMembers : null);
+    }
+
     public async Task<GroupMembership> DescribeAsync(CallContext call, string group)
     {
         var reply = await requests.TryCoordinatorAsync(

@@ -1,6 +1,7 @@
 using Broker.Model;
 using Broker.Protocol;
 using Broker.Protocol.Messages;
+using Broker.Server.Partitions.Transactions;
 using Broker.Server.Routing.Calls;
 using Broker.Server.Security;
 using Broker.Server.Services;
@@ -13,7 +14,7 @@ namespace Broker.Server.Routing.Requests;
 /// </summary>
 internal sealed class GroupRequests(BrokerRequests requests, LeaderCalls leaders)
 {
-    private const string HasMembers = "it has members; stop them first, or wait for their sessions to time out.";
+    public const string HasMembers = "it has members; stop them first, or wait for their sessions to time out";
 
     /// <summary>The groups that a broker coordinates. Null if it does not respond, or keeps loading them.</summary>
     /// <param name="types">Empty for groups of all types.</param>
@@ -30,7 +31,12 @@ internal sealed class GroupRequests(BrokerRequests requests, LeaderCalls leaders
             : null;
     }
 
-    public async Task<GroupMembership> DescribeAsync(CallContext call, string group)
+    public async Task<GroupMembership> DescribeAsync(CallContext call, string group) =>
+        await FindAsync(call, group) ?? throw new AdminException(
+            ErrorCode.GroupIdNotFound, $"Group '{group}': the group does not exist: it has no members or offsets.");
+
+    /// <summary>Null if no group has this id, or a share group has.</summary>
+    public async Task<GroupMembership?> FindAsync(CallContext call, string group)
     {
         // Version 5 is the last that also describes groups of the consumer protocol (KIP-848).
         var reply = await requests.TryCoordinatorAsync(
@@ -38,7 +44,7 @@ internal sealed class GroupRequests(BrokerRequests requests, LeaderCalls leaders
         Check(group, reply.Error, reply.Message);
         DescribeGroupsResponse.DescribedGroup found = reply.Response!.Groups[0];
         if (found.GroupState == "Dead")
-            Check(group, ErrorCode.GroupIdNotFound, "the group does not exist: it has no members or offsets.");
+            return null;
 
         IEnumerable<AssignedMember> members = found.Members
             .OrderBy(each => each.ClientId, StringComparer.Ordinal)
@@ -86,24 +92,52 @@ internal sealed class GroupRequests(BrokerRequests requests, LeaderCalls leaders
         return StreamsDetails.Of(reply.Response!.Groups[0]);
     }
 
-    public async Task<Dictionary<TopicPartition, long>> FetchOffsetsAsync(CallContext call, string group)
+    /// <param name="stableIn">Fetches only this topic's offsets, once no transaction has any pending.</param>
+    public async Task<Dictionary<TopicPartition, (long Offset, string? Metadata)>> FetchOffsetsAsync(
+        CallContext call, string group, Destination? stableIn = null)
     {
-        var request = new OffsetFetchRequest();
-        request.Groups.Add(new() { GroupId = group, Topics = null });
-        var reply = await requests.TryCoordinatorAsync(call, group, request, 9, each => each.Groups[0].ErrorCode);
-        Check(group, reply.Error, reply.Message);
-        Dictionary<TopicPartition, long> committed = [];
-        foreach (var topic in reply.Response!.Groups[0].Topics)
+        OffsetFetchRequest request = new() { GroupId = group, Topics = null };
+        if (stableIn is { } only)
         {
-            foreach (var partition in topic.Partitions)
-            {
-                Check(group, partition.ErrorCode, null);
-                if (partition.CommittedOffset >= 0)
-                    committed[new(topic.Name, partition.PartitionIndex)] = partition.CommittedOffset;
-            }
+            // A request for all topics would omit a partition whose first commit is pending.
+            request.RequireStable = true;
+            request.Topics = new();
+            request.Topics.Add().Name = only.Name;
+            foreach (int index in Enumerable.Range(0, only.Partitions))
+                request.Topics[0].PartitionIndexes.Add(index);
         }
 
-        return committed;
+        var reply = await requests.TryCoordinatorAsync(call, group, request, 7, ErrorOf);
+        Check(group, reply.Error, reply.Message);
+        return reply.Response!.Topics.SelectMany(topic => topic.Partitions, (topic, part) => (topic.Name, Part: part))
+            .Where(each => each.Part.CommittedOffset >= 0)
+            .ToDictionary(
+                each => new TopicPartition(each.Name, each.Part.PartitionIndex),
+                each => (each.Part.CommittedOffset, each.Part.Metadata));
+
+        static ErrorCode ErrorOf(OffsetFetchResponse response) =>
+            response.Topics.SelectMany(topic => topic.Partitions).Select(part => part.ErrorCode)
+                .Select(code => code == ErrorCode.UnstableOffsetCommit ? ErrorCode.CoordinatorLoadInProgress : code)
+                .FirstOrDefault(code => code != ErrorCode.None, response.ErrorCode);
+    }
+
+    /// <summary>Adds one offset to a transaction.</summary>
+    public async Task CommitInTransactionAsync(
+        CallContext call, string group, TransactionClaim claim, TopicPartition partition, long offset, string metadata)
+    {
+        TxnOffsetCommitRequest request = new()
+        {
+            TransactionalId = claim.Id,
+            GroupId = group,
+            ProducerId = claim.Producer,
+            ProducerEpoch = claim.Epoch,
+        };
+        request.Topics.Add().Name = partition.Topic;
+        request.Topics[0].Partitions.Add(
+            new() { PartitionIndex = partition.Partition, CommittedOffset = offset, CommittedMetadata = metadata });
+        AdminException.ThrowIfFailed(ErrorOf(await requests.ToCoordinatorAsync(call, group, request, 5, ErrorOf)));
+
+        static ErrorCode ErrorOf(TxnOffsetCommitResponse response) => response.Topics[0].Partitions[0].ErrorCode;
     }
 
     /// <summary>Commits without being a member, which only an empty group accepts.</summary>
@@ -160,7 +194,8 @@ internal sealed class GroupRequests(BrokerRequests requests, LeaderCalls leaders
         new(ErrorCode.GroupSubscribedToTopic, $"Group '{group}' has a member that is subscribed to '{topic}'.");
 
     public static void Check(string group, ErrorCode code, string? message) =>
-        AdminException.ThrowIfFailed($"Group '{group}'", code, code == ErrorCode.NonEmptyGroup ? HasMembers : message);
+        AdminException.ThrowIfFailed(
+            $"Group '{group}'", code, code == ErrorCode.NonEmptyGroup ? $"{HasMembers}." : message);
 }
 
 internal sealed record CoordinatedGroup(

@@ -63,8 +63,8 @@ public sealed class QueueViewTests : IDisposable
         Run(QueueOperations.Create, new("stored"));
         _world.Run(_client.Id, async () =>
         {
-            QueueRequests groups = new(_client.Host.Flow.Router.Requests);
-            await groups.CreateShareGroupAsync(RoutedWorld.Caller, "audit");
+            ShareGroupRequests groups = new(_client.Host.Flow.Router.Requests);
+            await groups.CreateAsync(RoutedWorld.Caller, "audit");
             return true;
         });
         Run(ExchangeOperations.DeclareHost, new(new("shop")));
