@@ -110,7 +110,8 @@ internal static class QueueEndpoints
     internal static async Task<NoContent> ConfigureAsync(ApiCall call, string group)
     {
         QueueChange change = await JsonBody.ReadAsync(call, ApiJson.Default.QueueChange);
-        await call.ConfirmAsync(call.RunAsync(QueueOperations.Configure, new(group, change.ToConfigs())));
+        await call.ConfirmAsync(
+            call.RunAsync(QueueOperations.Configure, new(group, change.ToConfigs(), ResetsOverflow: true)));
         return TypedResults.NoContent();
     }
 

@@ -131,8 +131,6 @@ internal sealed record ProtectedNames(ImmutableSortedSet<string> Names, Immutabl
                 + $"{string.Join(" and ", commands)}.")
             : null;
 
-    public static bool KeepsUnrouted(ClusterImage image, QueueDeclaration queue) => image.QueueOf(queue).KeepsUnrouted;
-
     /// <summary>Internal topics, and queues that end with their clients.</summary>
     public static bool IsExempt(ClusterImage image, string name) =>
         GeneratedTopics.IsOfBroker(name) || image.FindQueue(name) is { EndsWithClients: true };

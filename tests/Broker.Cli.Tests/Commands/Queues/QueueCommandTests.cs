@@ -221,7 +221,9 @@ public sealed class QueueCommandTests(CliFixture cli)
         Assert.Contains("(transient queue 'brief:one'", await RunAsync("trace brief-7 -t brief:one"));
         Assert.Contains("--field any adds", await RunAsync("trace hello -t brief:one"));
         Assert.Contains("is transient", (await cli.RunAsync("queue", "consume", "brief:one")).Error);
+        Assert.Contains("1 message", (await cli.RunAsync("queue", "delete", "brief:one", "--dry-run")).Output);
         Assert.Equal(1, (int)(await JsonAsync("queue purge brief:one"))["purged"]!);
+        await RunAsync("queue delete brief:one --dry-run");
         await RunAsync("queue delete brief:one --force");
         Assert.DoesNotContain("brief:one", await RunAsync("queue list"));
     }
