@@ -47,6 +47,7 @@ public sealed class TeamGateTests : IDisposable
     {
         _bench.Dispose();
         _bench = new(_cluster.AddTopic("jobs", 1, (QueueConfigs.IsQueue, "true")).Settings);
+        _bench.Partition.Queue = new(QueueKind.Native);
         _bench.Group.Lead(term: 1);
         Limit(0);
 
