@@ -11,8 +11,8 @@ namespace Broker.Server.Node;
 internal static class NodeFlow
 {
     /// <summary>
-    /// Registers the metrics, and builds nothing else until it is used. A broker without an AMQP listener needs only
-    /// the dead-letter exchanges, and only if it leads a queue that has one.
+    /// Registers the metrics and the watch of transient queues, and builds nothing else until it is used. A broker
+    /// without an AMQP listener needs only the dead-letter exchanges, and only if it leads a queue that has one.
     /// </summary>
     public static Lazy<MessageFlow> Prepare(
         NodeServices services, NodeParts parts, NodeQueues shares, Router router, ConsumerRegistry consumers,
@@ -25,14 +25,16 @@ internal static class NodeFlow
         Lazy<DeadLetterRouter> deadLetters = new(() =>
             new(router, topology, NewDirectory(), monitor, shares.Discards, environment.Refine));
         shares.DeadLetters.Exchanges = new(() => deadLetters.Value);
+
+        // An admin operation can declare a transient queue on a broker that has no AMQP client.
+        QueueDirectory queues = NewDirectory();
+        var watch = new QueueWatch(queues.Exists, shares.Transient.HasAny, shares.Transient.Refresh, services.Time);
+        shares.Transient.Delete = topology.RemoveQueueAsync;
+        parts.Log.Subscribe(watch);
         return new(Start);
 
         MessageFlow Start()
         {
-            QueueDirectory queues = NewDirectory();
-            var watch = new QueueWatch(queues.Exists, shares.Transient.HasAny, shares.Transient.Refresh, services.Time);
-            shares.Transient.Delete = topology.RemoveQueueAsync;
-            parts.Log.Subscribe(watch);
             topology.Remover.AwaitLetters = shares.Transient.AwaitLettersAsync;
             parts.Log.Subscribe(topology.Remover);
             return new(router, queues, shares.Transient, watch, deadLetters.Value, monitor, unwritten)

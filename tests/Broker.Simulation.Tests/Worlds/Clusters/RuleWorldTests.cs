@@ -44,9 +44,19 @@ public sealed class RuleWorldTests
         {
             Step[] steps = PairSearch.Draw(seed, Column.All[seed % Column.All.Length]);
             string replay = $"{WorldKind.Named(RuleWorld.Name).ReplayCommand(seed)} --steps '{Step.Format(steps)}'";
-            Searches.RunSeed(seed, replay, () => Assert.Null(RuleWorld.Search(seed, steps, new()).Finding));
+            Searches.RunSeed(seed, replay, () =>
+            {
+                if (RuleWorld.Search(seed, steps, new()).Finding is { } violation)
+                    Assert.Fail(violation);
+            });
         }
     }
+
+    [Theory]
+    [InlineData(4, "expire-by-policy Transient; expire-by-policy Transient")]
+    [InlineData(1, "dead-letter-topic Declared; create Declared; get-reject Declared")]
+    public void Pairs_that_once_depended_on_their_order_have_their_outcomes(int seed, string steps) =>
+        Assert.Null(RuleWorld.Replay(seed, RuleWorld.Parse($"{PairSearch.Header}; {steps}"), new()).Finding);
 
     [Fact]
     public void Every_message_that_disappears_is_explained() => RunSequences([1, 3, 5]);

@@ -51,7 +51,9 @@ internal static class Removing
     public static async Task<bool> ResetAsync(Trial trial)
     {
         (Subject queue, long second) = (trial.Queue, 1);
-        await TryAsync(async () => second = (await trial.Subjects.PeekAsync(queue))[1].Offset);
+
+        // Even a reset that must wait adds the topic to the group, whose deletion then waits too.
+        queue.IsSpent = !await TryAsync(async () => second = (await trial.Subjects.PeekAsync(queue))[1].Offset);
         await trial.Calls.ResetAsync(queue.Id, queue.Topic, second);
 
         // A dead letter that its group has skipped still waits for a redrive.
