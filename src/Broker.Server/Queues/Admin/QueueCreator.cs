@@ -59,6 +59,12 @@ internal sealed class QueueCreator(
     private static bool IsAutoCreated(TopicImage deadLetters, string group) =>
         deadLetters.Configs.IsEmpty && deadLetters.Name == QueueConfigs.DeadLetterTopicOf(group);
 
+    /// <summary>The group's dead-letter topic. Empty for none, and null if no config has set a default one.</summary>
+    private static string? ChosenDeadLetters(ClusterImage image, string group) =>
+        image.FindQueue(group) is { DeadLetterTopic: null }
+            ? ""
+            : image.ConfigsOfGroup(group).GetValueOrDefault(DeadLetterConfig);
+
     private static async Task<T> RetryAsync<T>(Func<Task<T>> attempt)
     {
         for (int left = MaxAttempts; ; left--)
@@ -143,7 +149,7 @@ internal sealed class QueueCreator(
             changes.AddLockLimit(ofGroup);
         if (exists)
             ofGroup.Clear();
-        string? current = stored.GetValueOrDefault(DeadLetterConfig);
+        string? current = ChosenDeadLetters(image, name);
 
         // Dead letters that are off stay off, unless the request names a topic. A config that is older than the queue
         // does not count if the queue would discard them, or dead-letter to itself.
@@ -194,7 +200,7 @@ internal sealed class QueueCreator(
     {
         ClusterImage image = cluster.Image;
         return image.FindQueue(name) is { Deletion: null }
-            && image.ConfigsOfGroup(name).GetValueOrDefault(DeadLetterConfig) switch
+            && ChosenDeadLetters(image, name) switch
             {
                 null => false,
                 "" => !needsDeadLetters,
@@ -223,7 +229,7 @@ internal sealed class QueueCreator(
             await changes.CommitAsync(call, await PlanGroupAsync(call, group, missing, topic ?? "", -1));
         }
 
-        return new(cluster.Image.ConfigsOfGroup(group).GetValueOrDefault(DeadLetterConfig) != "");
+        return new(ChosenDeadLetters(cluster.Image, group) != "");
     }
 
     private Dictionary<string, string?> MissingDefaults(string group)
