@@ -52,8 +52,13 @@ internal static class Removing
     {
         (Subject queue, long second) = (trial.Queue, 1);
 
-        // Even a reset that must wait adds the topic to the group, whose deletion then waits too.
-        queue.IsSpent = !await TryAsync(async () => second = (await trial.Subjects.PeekAsync(queue))[1].Offset);
+        // A reset that times out has added the topic to the group, and may still take effect when a restore ends.
+        if (!await TryAsync(async () => second = (await trial.Subjects.PeekAsync(queue))[1].Offset))
+        {
+            (queue.IsSpent, queue.MayRepeat) = (true, true);
+            queue.Messages.RemoveAt(0);
+        }
+
         await trial.Calls.ResetAsync(queue.Id, queue.Topic, second);
 
         // A dead letter that its group has skipped still waits for a redrive.
