@@ -79,7 +79,12 @@ public sealed class HonestyTests
             .Where(type => type.Modifiers.Any(SyntaxKind.StaticKeyword))
             .SelectMany(type => type.Members.OfType<MethodDeclarationSyntax>())
             .Where(method => !method.Modifiers.Any(SyntaxKind.PrivateKeyword))
-            .Select(method => method.Identifier.ValueText);
+            .Select(method => method.Identifier.ValueText)
+            .Concat(
+                from block in types.SelectMany(type => type.ChildNodes().OfType<TypeDeclarationSyntax>())
+                where block.Keyword.Text == "extension"
+                from property in block.Members.OfType<PropertyDeclarationSyntax>()
+                select property.Identifier.ValueText);
         return types.Select(SourceFile.NameOf).Concat(members);
     }
 

@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Broker.Metadata;
 using Broker.Metadata.Exchanges;
 using Broker.Model.Acls;
 using Broker.Protocol.Admin.Exchanges;

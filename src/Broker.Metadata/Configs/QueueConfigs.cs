@@ -77,14 +77,6 @@ internal static class QueueConfigs
             .Add(ShareConfigTable.AutoOffsetReset, "earliest")
             .Add(ShareConfigTable.RetryBackoffMs, "1000");
 
-    /// <summary>The group configs whose defaults differ for a queue, its dead letters or a subscription.</summary>
-    public static ImmutableDictionary<string, string> GroupDefaults(string group, ClusterImage image) =>
-        image.FindTopic(group) is not { Settings.IsQueue: true }
-            ? DefaultsOfOtherGroup(group, image)
-            : SafeGroupDefaults
-                .Add(ShareConfigTable.IsolationLevel, "read_committed")
-                .Add(ShareConfigTable.DeadLetterTopic, group + DeadLetterSuffix);
-
     /// <summary>For a topic that is not in an image yet.</summary>
     public static bool MakesQueue(IReadOnlyDictionary<string, string> configs) =>
         configs.GetValueOrDefault(IsQueue) == "true";
@@ -120,9 +112,4 @@ internal static class QueueConfigs
             : null;
         return error is null ? null : new Refusal(RefusalReason.InvalidConfig, error);
     }
-
-    private static ImmutableDictionary<string, string> DefaultsOfOtherGroup(string group, ClusterImage image) =>
-        DeadLetterTopics.IsDefaultName(group) && image.FindTopic(group) is not null ? SafeGroupDefaults
-        : SubscriptionConfigs.IsDurable(group) ? SubscriptionConfigs.Defaults(group)
-        : ImmutableDictionary<string, string>.Empty;
 }

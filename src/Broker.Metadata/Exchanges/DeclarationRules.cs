@@ -157,12 +157,12 @@ internal static class DeclarationRules
             }
         }
 
-        string? unsupported = next.Settings switch
+        string? unsupported = next.DeclaredRules switch
         {
-            { MessageTtlMs: 0 } => "x-message-ttl",
-            { DeadLettersRejected: true } => "x-overflow",
+            { TtlMs: 0 } => "x-message-ttl",
+            { BytesOverflow: Overflow.DeadLetterRefused } => "x-overflow",
             { DeadLetterExchange: not null } => "x-dead-letter-exchange",
-            { MaxLengthBytes: not null } => "x-max-length-bytes",
+            { MaxBytes: not null } => "x-max-length-bytes",
             _ => next.Arguments["x-delivery-limit"].IsMissing ? null : "x-delivery-limit",
         };
         return unsupported is null

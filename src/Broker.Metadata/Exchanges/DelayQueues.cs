@@ -46,6 +46,12 @@ internal static class DelayQueues
                 + "is written to it directly. Publish to the exchange."
             : null;
 
+    /// <summary>The queues that have lost or regained their exchange. Without it, a queue expires.</summary>
+    public static IEnumerable<TopicId> WithChangedExpiry(ClusterImage before, ClusterImage after) =>
+        before.Topology.OrphanedQueues is var earlier && earlier == after.Topology.OrphanedQueues
+            ? []
+            : earlier.SymmetricExcept(after.Topology.OrphanedQueues);
+
     public static string NameOf(string exchange) => Prefix + (Encoding.UTF8.GetByteCount(exchange) <= MaxPlainBytes
         ? exchange
         : Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(exchange))));

@@ -98,7 +98,7 @@ internal sealed record ExchangeTopology
     public ExchangeImage? FindExchange(string host, string name) => ExchangesByName.GetValueOrDefault((host, name));
 
     /// <summary>Null for a native queue, and for any other topic.</summary>
-    public QueueDeclaration? FindQueue(TopicId id) => QueuesById.GetValueOrDefault(id);
+    public QueueDeclaration? FindDeclared(TopicId id) => QueuesById.GetValueOrDefault(id);
 
     public bool Contains(BindingDeclaration binding) =>
         FindExchange(binding.VirtualHost, binding.Source)?.Bindings.Contains(binding) == true;
@@ -107,8 +107,8 @@ internal sealed record ExchangeTopology
     public TopologyRecord? Find(TopologyRecord? declaration) => declaration switch
     {
         ExchangeDeclaration exchange => FindExchange(exchange.VirtualHost, exchange.Name)?.Declaration,
-        QueueDeclaration queue => FindQueue(queue.Id),
-        PoliciesApplied { Queue.IsEmpty: false } applied => FindQueue(applied.Queue),
+        QueueDeclaration queue => FindDeclared(queue.Id),
+        PoliciesApplied { Queue.IsEmpty: false } applied => FindDeclared(applied.Queue),
         PoliciesApplied applied => FindExchange(applied.VirtualHost, applied.Name)?.Declaration,
         BindingDeclaration binding when FindExchange(binding.VirtualHost, binding.Source) is { } source
             && source.Bindings.TryGetValue(binding, out BindingDeclaration stored) => stored,
@@ -210,7 +210,7 @@ internal sealed record ExchangeTopology
     internal ExchangeTopology RemoveTarget(TopicId id, bool keepsTopic = false)
     {
         ExchangeTopology next = Remove(BindingsTo(id).Where(each => !keepsTopic || each.Kind != BindingKind.Topic));
-        return FindQueue(id) is not { } queue ? next : next.Count(queue, -1).TrackTransient(queue, false) with
+        return FindDeclared(id) is not { } queue ? next : next.Count(queue, -1).TrackTransient(queue, false) with
         {
             QueuesByName = QueuesByName.Remove((queue.VirtualHost, queue.Name)),
             QueuesById = QueuesById.Remove(id),
@@ -298,7 +298,7 @@ internal sealed record ExchangeTopology
     {
         QueuesByName = QueuesByName.SetItem((queue.VirtualHost, queue.Name), queue),
         QueuesById = QueuesById.SetItem(queue.Id, queue),
-        Fallbacks = Fallbacks.Replace(FindQueue(queue.Id), queue),
+        Fallbacks = Fallbacks.Replace(FindDeclared(queue.Id), queue),
     };
 
     private ExchangeTopology TrackTransient(QueueDeclaration queue, bool exists)

@@ -50,9 +50,6 @@ internal sealed record QueueDeclaration(
     public bool IsNative { get; init; }
 
     [IgnoreMember]
-    public bool IsTransient => Owner != BrokerId.None;
-
-    [IgnoreMember]
     public bool IsExclusive => Connection != 0;
 
     [IgnoreMember]
@@ -66,22 +63,10 @@ internal sealed record QueueDeclaration(
     [IgnoreMember]
     internal QueueOverrides? Overrides { get; init; }
 
-    /// <summary>The waiting messages of a delayed exchange, which is also its dead-letter exchange.</summary>
-    [IgnoreMember]
-    internal bool HoldsDelays => Name.StartsWith(DelayQueues.Prefix, StringComparison.Ordinal);
-
     /// <summary>As in RabbitMQ, a queue that cannot be a quorum queue is classic whatever the default.</summary>
     [IgnoreMember]
     internal bool TakesDefaultType =>
         IsDurable && !IsAutoDelete && !this.Kind.RoutesWhenDue && Settings[QueueArguments.TypeArgument].IsMissing;
-
-    /// <summary>The policy that has set its dead-letter exchange; null if none has.</summary>
-    [IgnoreMember]
-    internal PolicyDeclaration? DeadLetterPolicy => Settings.PolicyOf("x-dead-letter-exchange");
-
-    /// <summary>The user on whose behalf its dead letters are published.</summary>
-    [IgnoreMember]
-    internal string DeadLetterCreator => DeadLetterPolicy?.Creator ?? Creator;
 
     public override string ToString() => TopologyNames.OfQueue(VirtualHost, Name);
 }

@@ -31,7 +31,7 @@ internal static class TopologyPlanner
         PolicyDeclaration policy => RequireHost(image, policy.VirtualHost),
         VirtualHostConfigured set => RequireHost(image, set.VirtualHost),
         PoliciesApplied applied when image.Topology.Find(applied) is null => Missing($"'{applied.Name}'"),
-        QueueOverrides set when image.Topology.FindQueue(set.Queue) is null => Missing($"queue id {set.Queue}"),
+        QueueOverrides set when image.Topology.FindDeclared(set.Queue) is null => Missing($"queue id {set.Queue}"),
         _ => null,
     };
 
@@ -39,7 +39,7 @@ internal static class TopologyPlanner
     {
         VirtualHostDeclaration host => topology.Hosts.ContainsKey(host.Name),
         ExchangeDeclaration exchange => topology.FindExchange(exchange.VirtualHost, exchange.Name) is not null,
-        QueueDeclaration queue => topology.FindQueue(queue.Id) is not null,
+        QueueDeclaration queue => topology.FindDeclared(queue.Id) is not null,
         BindingDeclaration binding => topology.Contains(binding),
         VirtualHostConfigured set => !set.Changes(topology.SettingsOf(set.VirtualHost)),
         MessageKeyCreated => topology.MessageKey is not null,

@@ -193,13 +193,6 @@ internal sealed record ClusterImage
     internal TopicCopyState? RunningCopyOf(TopicId id) =>
         TopicCopies.TryGetValue(id, out TopicCopyState? copy) && copy.CutoverEnd is null ? copy : null;
 
-    /// <summary>The declared queue, or else the native one whose name is this one after the host's prefix.</summary>
-    public QueueDeclaration? FindDeclaration(string host, string name) => Topology.FindDeclared(host, name)
-        ?? (Topology.Hosts.TryGetValue(host, out string? prefix)
-            && FindTopic(prefix + name) is { Settings.IsQueue: true } topic && Topology.FindQueue(topic.Id) is null
-                ? new QueueDeclaration(host, name) { Id = topic.Id, Topic = topic.Name, IsNative = true }
-                : null);
-
     public PartitionImage? FindPartition(PartitionId id) =>
         FindTopic(id.Topic) is { } topic && (uint)id.Index < (uint)topic.Partitions.Count
             ? topic.Partitions[id.Index]

@@ -18,7 +18,7 @@ internal sealed class QueueImage
     internal QueueImage(ClusterImage image, string name, TopicImage? topic)
     {
         (_image, Name) = (image, name);
-        Declaration = topic is { Settings.IsQueue: true } ? image.Topology.FindQueue(topic.Id) : null;
+        Declaration = topic is { Settings.IsQueue: true } ? image.Topology.FindDeclared(topic.Id) : null;
         Kind = Declaration?.Kind ?? KindOfUndeclared(name, topic);
         Topic = Kind.ReadsNamesake ? topic : null;
     }
@@ -26,7 +26,7 @@ internal sealed class QueueImage
     internal QueueImage(ClusterImage image, QueueDeclaration queue)
     {
         (_image, Name, Kind) = (image, queue.Topic, queue.Kind);
-        Declaration = queue.IsNative ? null : Kind.IsInMemory ? queue : image.Topology.FindQueue(queue.Id) ?? queue;
+        Declaration = queue.IsNative ? null : Kind.IsInMemory ? queue : image.Topology.FindDeclared(queue.Id) ?? queue;
         Topic = Kind.IsInMemory ? null : image.FindTopic(queue.Id);
         Address = Declaration ?? queue;
     }
@@ -77,7 +77,11 @@ internal sealed class QueueImage
     /// The topic in which its dead letters wait, if any. A consumer group's handler writes them itself, by default to a
     /// topic that no config names.
     /// </summary>
-    public string? WaitingLetters => Kind.IsInMemory ? null : DeadLetterTopics.Find(Name, Rules, _image);
+    public string? WaitingLetters => Kind.IsInMemory ? null
+        : Rules.HasDeadLetters || _image.ConfigsOfGroup(Name).ContainsKey(ShareConfigTable.DeadLetterTopic)
+            ? DeadLetterTopic
+        : DefaultDeadLetters is { Settings.IsQueue: false } topic ? topic.Name
+        : null;
 
     /// <summary>The topic that has the default name for its dead letters, whatever its rules are.</summary>
     public TopicImage? DefaultDeadLetters =>

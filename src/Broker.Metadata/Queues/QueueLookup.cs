@@ -27,7 +27,7 @@ internal static class QueueLookup
 
         /// <summary>A replicated or transient queue.</summary>
         public QueueImage? FindQueue(TopicId id) => image.FindTopic(id) is { } topic ? image.FindQueue(topic)
-            : image.Topology.FindQueue(id) is { } transient ? new(image, transient)
+            : image.Topology.FindDeclared(id) is { } transient ? new(image, transient)
             : null;
 
         /// <summary>The declared queue, or else the native one that has this name after the host's prefix.</summary>
@@ -39,7 +39,19 @@ internal static class QueueLookup
 
         /// <summary>The topic or queue with this id, which must exist.</summary>
         public RouteTarget TargetOf(TopicId id, bool isByName = false) =>
-            new(image.FindTopic(id), image.Topology.FindQueue(id), isByName);
+            new(image.FindTopic(id), image.Topology.FindDeclared(id), isByName);
+
+        /// <summary>A native queue has no stored declaration, so this derives one for the virtual host.</summary>
+        public QueueDeclaration? FindDeclaration(string host, string name) => image.Topology.FindDeclared(host, name)
+            ?? (image.Topology.Hosts.TryGetValue(host, out string? prefix)
+                && image.FindTopic(prefix + name) is { Settings.IsQueue: true } topic
+                && image.Topology.FindDeclared(topic.Id) is null
+                    ? new QueueDeclaration(host, name) { Id = topic.Id, Topic = topic.Name, IsNative = true }
+                    : null);
+
+        /// <summary>The transient queues for which ACLs use this name.</summary>
+        public IEnumerable<QueueImage> TransientQueuesNamed(string name) =>
+            image.Topology.TransientsNamed(name).Select(image.QueueOf);
 
         /// <summary>For a declaration that need not be in this image.</summary>
         public QueueImage QueueOf(QueueDeclaration queue) => new(image, queue);

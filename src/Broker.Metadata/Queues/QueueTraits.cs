@@ -1,4 +1,6 @@
 using Broker.Metadata.Exchanges;
+using Broker.Metadata.Exchanges.Policies;
+using Broker.Model;
 using static Broker.Metadata.QueueKind;
 
 namespace Broker.Metadata;
@@ -92,10 +94,16 @@ internal static class QueueTraits
         /// <summary>The rules that its arguments and policies give, before any config overrides them.</summary>
         public QueueRules DeclaredRules => new RuleResolver(queue).Resolve();
 
+        /// <summary>The policy that has set its dead-letter exchange; null if none has.</summary>
+        public PolicyDeclaration? DeadLetterPolicy => queue.Settings.PolicyOf(RuleResolver.Exchange);
+
+        /// <summary>The user on whose behalf its dead letters are published.</summary>
+        public string DeadLetterCreator => queue.DeadLetterPolicy?.Creator ?? queue.Creator;
+
         /// <summary>A declaration keeps its kind, so a long-lived object needs no image to know it.</summary>
         public QueueKind Kind =>
-            queue.IsTransient ? queue.Topic == TopologyNames.DirectReplyTo ? DirectReply : Transient
-            : queue.HoldsDelays ? Delay
+            queue.Owner != BrokerId.None ? queue.Topic == TopologyNames.DirectReplyTo ? DirectReply : Transient
+            : queue.Name.StartsWith(DelayQueues.Prefix, StringComparison.Ordinal) ? Delay
             : !queue.IsNative ? Declared
             : GeneratedTopics.IsTemporary(queue.Topic) ? Temporary
             : Native;

@@ -44,11 +44,6 @@ internal sealed class RuleResolver
     /// <summary>For a declaration without its configs. Those that its arguments imply stand in.</summary>
     public RuleResolver(QueueDeclaration queue) => (_declared, _kind, _set) = (queue, queue.Kind, ImpliedValueOf);
 
-    public RuleResolver(ClusterImage image, string name)
-        : this(image, image.GroupOf(name))
-    {
-    }
-
     /// <summary>A queue in memory has no configs, so those that its arguments imply stand in.</summary>
     public RuleResolver(ClusterImage image, QueueImage queue)
     {
@@ -66,8 +61,6 @@ internal sealed class RuleResolver
 
     public Dictionary<string, string> Implied =>
         field ??= Arguments.ToConfigs().ToDictionary(each => each.Config, each => each.Value);
-
-    public static RuleResolver For(ClusterImage image, QueueDeclaration queue) => new(image, image.QueueOf(queue));
 
     /// <summary>The configured or default dead-letter topic, which need not exist. Empty for none.</summary>
     /// <remarks>A delayed exchange's queue has none, because its dead letters are the messages that are due.</remarks>

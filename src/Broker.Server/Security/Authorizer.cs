@@ -204,8 +204,7 @@ internal sealed class Authorizer(
     /// <summary>A topic is created together with its declaration, so a decision about that topic stays valid.</summary>
     private Resource WithDeclaredQueue(Resource resource) =>
         resource is { Declared.Host: null, Type: AclResourceType.Topic or AclResourceType.Group }
-        && Image() is var image && image.FindTopic(resource.Name) is { } topic
-        && image.Topology.FindQueue(topic.Id) is { } queue
+        && Image().FindQueue(resource.Name)?.Declaration is { } queue
             ? resource with { Declared = (queue.VirtualHost, DelayQueues.TopicStemOf(queue)) }
             : resource;
 

@@ -99,7 +99,7 @@ public sealed class PolicyTests
         Assert.Equal(["unrouted"], _bench.Route("x"));
         Assert.Equal(before.Bytes, after.Bytes);
         Assert.Equal("amq.fanout", after.FindExchange("/", "x")!.Declaration.Alternate);
-        Assert.Equal(5, after.FindQueue(Queue.Id)!.Settings.MessageTtlMs);
+        Assert.Equal(5, after.FindDeclared(Queue.Id)!.Settings.MessageTtlMs);
     }
 
     [Theory]

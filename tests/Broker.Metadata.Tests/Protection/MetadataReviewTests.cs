@@ -214,7 +214,7 @@ public sealed class MetadataReviewTests
         GroupConfigsChanged stored = new(Queue, image.ConfigsOfGroup(Queue).SetItem(config, value));
 
         Assert.NotNull(DelayQueues.RefuseConfigs(image, Queue, image.ConfigsOfGroup(Queue), stored.Configs));
-        Assert.Equal(new RuleResolver(image, Queue).Resolve(), new RuleResolver(image.Then(stored), Queue).Resolve());
+        Assert.Equal(image.GroupOf(Queue).Rules, image.Then(stored).GroupOf(Queue).Rules);
     }
 
     [Fact]

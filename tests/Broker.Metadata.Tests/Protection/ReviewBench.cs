@@ -19,7 +19,7 @@ internal sealed class ReviewBench
 
     public ClusterImage Image { get; set; } = Cluster.OfSize(1);
 
-    public QueueRules RulesOf(string name) => new RuleResolver(Image, name).Resolve();
+    public QueueRules RulesOf(string name) => Image.GroupOf(name).Rules;
 
     public ReviewBench Run(string steps)
     {

@@ -25,9 +25,9 @@ public sealed class RuleResolverTests
     [InlineData("queue q", null, "Default")]
     public void A_config_overrides_arguments_and_policies(string steps, long? ttl, string source)
     {
-        RuleResolver resolver = new(new ReviewBench(steps).Image, "q");
+        QueueImage queue = new ReviewBench(steps).Image.GroupOf("q");
 
-        Assert.Equal((ttl, source), (resolver.Resolve().TtlMs, $"{resolver.SourceOf(RuleResolver.Ttl).Kind}"));
+        Assert.Equal((ttl, source), (queue.Rules.TtlMs, $"{queue.SourceOf(RuleResolver.Ttl).Kind}"));
     }
 
     [Theory]

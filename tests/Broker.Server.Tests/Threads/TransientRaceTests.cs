@@ -17,8 +17,8 @@ namespace Broker.Server.Tests.Threads;
 [Collection(nameof(Interleavings))]
 public sealed class TransientRaceTests
 {
-    private static readonly QueueRules Plain = RuleResolver
-        .For(ClusterImage.Empty, new("/", "q") { Id = new(new(1, 0, 0, new byte[8])), Owner = new(1) }).Resolve();
+    private static readonly QueueRules Plain = ClusterImage.Empty
+        .QueueOf(new("/", "q") { Id = new(new(1, 0, 0, new byte[8])), Owner = new(1) }).Rules;
     private static readonly ConsumerIdentity Consumer = new(ConsumerLifetime.Session);
 
     [Fact]

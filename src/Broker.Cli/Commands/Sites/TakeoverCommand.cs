@@ -98,7 +98,7 @@ internal abstract class TakeoverCommand : SiteCommand
     {
         (ClusterImage image, BackupPoint? point) = (outcome.Point?.DecodeImage() ?? ClusterImage.Empty, outcome.Point);
         int aborted = point?.Partitions.Values.SelectMany(each => each.OpenProducers).Distinct().Count() ?? 0;
-        string[] transient = [.. image.Topology.Queues.Where(each => each.IsTransient).Select(each => each.Topic)];
+        string[] transient = [.. image.DeclaredQueues.Where(each => each.Kind.IsInMemory).Select(each => each.Name)];
         string[] warnings = [.. (outcome.Review?.Shortfalls ?? []).Prepend(outcome.Warning).OfType<string>()];
         string? inherited = outcome.Review?.Inherited is [_, ..] settings ? settings : null;
         if (isJson)

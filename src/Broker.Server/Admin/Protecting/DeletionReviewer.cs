@@ -101,8 +101,8 @@ internal sealed class DeletionReviewer(
 
     /// <summary>A plan keeps only the dead-letter topics of groups whose configs it can read.</summary>
     private bool HasHiddenSender(CallContext call, ClusterImage image, string topic) =>
-        image.Totals.GroupsByDeadLetterTopic.GetValueOrDefault(topic)?.Any(group =>
-            group != topic && !authorizer.Allows(call, AclOperation.DescribeConfigs, Resource.Group(group))) == true;
+        DeadLetterReferences.GroupsNaming(image, topic).Any(group =>
+            group != topic && !authorizer.Allows(call, AclOperation.DescribeConfigs, Resource.Group(group)));
 
     private IEnumerable<string> WarningsOf(CallContext call, string topic, TopicReaders? used)
     {

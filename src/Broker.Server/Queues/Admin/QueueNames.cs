@@ -154,7 +154,7 @@ internal sealed class QueueNames(IClusterView cluster, ShareSubscriptions groups
             : null;
 
     private IEnumerable<QueueImage> TransientsNamed(CallContext call, string name) =>
-        cluster.Image.Topology.TransientsNamed(name).Select(cluster.Image.QueueOf).Where(each => IsVisible(call, each));
+        cluster.Image.TransientQueuesNamed(name).Where(each => IsVisible(call, each));
 
     /// <summary>False for a group that is hidden from the caller, as it is in a list.</summary>
     private async Task<bool> IsShareGroupAsync(CallContext call, string name)

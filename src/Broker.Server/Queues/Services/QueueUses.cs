@@ -133,8 +133,7 @@ internal sealed class QueueUses(TimeProvider time) : IMetadataSubscriber
                     hasChanged |= Track(image, topic);
             }
 
-            var (before, after) = (_image.Topology.OrphanedQueues, image.Topology.OrphanedQueues);
-            foreach (TopicId id in before == after ? [] : before.SymmetricExcept(after))
+            foreach (TopicId id in DelayQueues.WithChangedExpiry(_image, image))
                 hasChanged |= image.FindTopic(id) is { } topic && Track(image, topic);
 
             _image = image;

@@ -1,5 +1,6 @@
 using System.Text;
 using System.Text.Json;
+using Broker.Metadata;
 using Broker.Metadata.Exchanges;
 using Broker.Metadata.Fields;
 using Broker.Model;

@@ -2,7 +2,7 @@ using System.Globalization;
 using Broker.Metadata.Exchanges.Policies;
 using Broker.Metadata.Fields;
 
-namespace Broker.Metadata.Exchanges;
+namespace Broker.Metadata;
 
 /// <summary>
 /// A queue's validated arguments, merged with its policies. A config may override them, so they are only a source of

@@ -15,17 +15,6 @@ internal static class DeadLetterTopics
     public static string OfSubscription(string group) => QueueConfigs.DeadLetterTopicOf(
         $"{group[..Math.Min(group.Length, MaxReadableLength)]}-{SubscriptionConfigs.HashOf(group)}");
 
-    /// <summary>
-    /// The topic in which a group's dead letters wait, if any. A consumer group's handler writes them itself, by
-    /// default to a topic that no config names.
-    /// </summary>
-    internal static string? Find(string group, QueueRules rules, ClusterImage image) =>
-        rules.HasDeadLetters || image.ConfigsOfGroup(group).ContainsKey(ShareConfigTable.DeadLetterTopic)
-            ? rules.DeadLetterTopic
-            : image.FindTopic(QueueConfigs.DeadLetterTopicOf(group)) is { Settings.IsQueue: false } topic
-                ? topic.Name
-                : null;
-
     /// <summary>Whether it is the default of a subscription, which the broker creates and writes by itself.</summary>
     public static bool IsImplicit(string group, string topic) =>
         SubscriptionConfigs.IsDurable(group) && topic == OfSubscription(group);
