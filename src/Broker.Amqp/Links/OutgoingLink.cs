@@ -174,7 +174,7 @@ internal sealed class OutgoingLink(Session session, Attach request) : Link(sessi
             ?? Consumer.OpenAsync(Connection.Client, spec, this, Stopping));
         Hold();
         _declared = spec.TakesLocks ? declared : null;
-        await (_declared?.JoinAsync(_consumer, () => Fail(_declared.NotFound()), Fail) ?? Task.CompletedTask);
+        await (_declared?.JoinAsync(_consumer, end => Stop(LinkEnd.Failed, AmqpFault.Of(end))) ?? Task.CompletedTask);
         _declared?.Recheck();
         _consumer.SetCredit(_granted, _isDraining);
         _hasDeadLetters = _subscription?.IsDurable ?? (spec.TakesLocks && GivesUpOnFailures(destination.Kind));
@@ -185,8 +185,6 @@ internal sealed class OutgoingLink(Session session, Attach request) : Link(sessi
         (result.Capabilities, result.Outcomes) = (source.Capabilities, source.Outcomes);
         result.DistributionMode = isQueue && spec.TakesLocks ? "move" : "copy";
         response.Source = result;
-
-        void Fail(ReplyException end) => Stop(LinkEnd.Failed, AmqpFault.Of(end));
     }
 
     protected override async Task ServeAsync()

@@ -93,12 +93,14 @@ internal sealed class ChannelConsumer(
         }
 
         deliveries.Consumers.Add(this);
-        await _source.JoinAsync(_consumer, OnDeleted, Fail);
+        await _source.JoinAsync(_consumer, OnEnded);
 
         // A get fails by itself, and a consumer that has not started yet checks again when it does.
-        void OnDeleted()
+        void OnEnded(ReplyException end)
         {
-            if (!_running.IsCompleted)
+            if (end.Code != ReplyCode.NotFound)
+                Fail(end);
+            else if (!_running.IsCompleted)
                 OnQueueGone();
         }
     }
@@ -361,7 +363,7 @@ internal sealed class ChannelConsumer(
     private ReplyException Translate(RouteError error) => error.Code switch
     {
         SoleConsumers.Refused => new(ReplyCode.AccessRefused, $"{queue} in exclusive use"),
-        ErrorCode.UnknownTopicOrPartition => _source.NotFound(),
+        ErrorCode.UnknownTopicOrPartition => connection.NotFound(queue.Name),
         _ => ReplyException.Of(error.Code, $"cannot consume from {queue}: {error.Message}"),
     };
 }

@@ -79,7 +79,7 @@ internal sealed class ChannelPublisher(MessageConnection connection, IConfirmSin
         int copies = targets.Length + written;
         bool isRouted = copies > 0;
         Monitor.Count(isRouted ? FlowEvent.Published : FlowEvent.Unroutable);
-        Monitor.CountRouted(connection.Topology.VirtualHost, message.Message.Exchange, copies);
+        Monitor.Traffic.Count(connection.Topology.VirtualHost, message.Message.Exchange, copies);
         if (targets.Length == 0)
         {
             if (!isRouted && message.IsMandatory && !_isClosing)

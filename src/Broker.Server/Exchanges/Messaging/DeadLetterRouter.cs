@@ -24,6 +24,7 @@ internal sealed class DeadLetterRouter(
     Func<IncomingRecord, BasicProperties, BasicProperties>? refine) : ILetterRouter
 {
     private const int MaxBytesInFlight = 2 << 20;
+    private const string RoutesNowhere = "routes them to no queue, or only in a cycle";
 
     private ClusterImage Image => router.Leaders.Cluster.Image;
 
@@ -128,7 +129,7 @@ internal sealed class DeadLetterRouter(
 
         // A delayed exchange has counted the message when it was published.
         if (!queue.Kind.RoutesWhenDue)
-            monitor.CountRouted(queue.VirtualHost, ((Letter)letter).Message.Exchange, copies);
+            monitor.Traffic.Count(queue.VirtualHost, ((Letter)letter).Message.Exchange, copies);
     }
 
     private static string? HeaderOf(IncomingRecord record, string name)
@@ -157,13 +158,9 @@ internal sealed class DeadLetterRouter(
             : JobDiscards.Explain(queue, RuleResolver.Exchange, exchange);
         (DiscardReason reason, int count) = (DiscardReason.Unroutable, unrouted.Count);
         if (!queue.Kind.RoutesWhenDue && Topology.FindExchange(queue.Declaration!.VirtualHost, name) is null)
-        {
             discards.Log.AddLoss(queue.Name, reason, count, $"{rule} does not exist; declare it");
-            return;
-        }
-
-        discards.Log.Add(
-            AuditLog.Escape(queue.Name), reason, count, $"{rule} routes them to no queue, or only in a cycle");
+        else
+            discards.Log.Add(AuditLog.Escape(queue.Name), reason, count, $"{rule} {RoutesNowhere}");
     }
 
     private List<Letter> Decode(QueueImage queue, ExchangeLetters letters)

@@ -47,9 +47,9 @@ internal sealed class DeclaredSource(MessageConnection messages, QueueDeclaratio
     /// Call it once a consumer that takes locks is open. Until <see cref="Close"/>, it reports the queue's deletion and
     /// a revoked permission, because a consumer without credit makes no call that could fail.
     /// </summary>
-    public async Task JoinAsync(Consumer consumer, Action deleted, Action<ReplyException> denied)
+    public async Task JoinAsync(Consumer consumer, Action<ReplyException> ended)
     {
-        messages.Client.Guard(WatchAsync(deleted, denied));
+        messages.Client.Guard(WatchAsync(ended));
         if (DeletesQueue && !consumer.Spec.IsPassive)
             await Serial.Outside(() => Queues.ExpireWhenAbandonedAsync(queue));
     }
@@ -71,9 +71,7 @@ internal sealed class DeclaredSource(MessageConnection messages, QueueDeclaratio
         _recheck.Set();
     }
 
-    public ReplyException NotFound() => messages.NotFound(queue.Name);
-
-    private async Task WatchAsync(Action deleted, Action<ReplyException> denied)
+    private async Task WatchAsync(Action<ReplyException> ended)
     {
         messages.Flow.Watch.Add(_recheck.Set, Destination);
         try
@@ -82,14 +80,14 @@ internal sealed class DeclaredSource(MessageConnection messages, QueueDeclaratio
             for (; !_isClosed; await _recheck.WaitAsync())
             {
                 if (!Exists)
-                    deleted();
+                    ended(messages.NotFound(queue.Name));
                 else if (!Kind.IsReplyAddress)
                     messages.Topology.Authorize(queue, AclOperation.Read);
             }
         }
         catch (ReplyException denial)
         {
-            denied(denial);
+            ended(denial);
         }
         finally
         {

@@ -28,12 +28,11 @@ internal sealed partial class FlowMonitor(ExchangeTraffic traffic, DiscardLog di
     private readonly long[] _counts = new long[(int)FlowEvent.Republished + 1];
     private ImmutableHashSet<Outbox> _blocked = [];
 
+    public ExchangeTraffic Traffic => traffic;
+
     public bool HasBlocked => !Volatile.Read(ref _blocked).IsEmpty;
 
     public void Count(FlowEvent kind) => Interlocked.Increment(ref _counts[(int)kind]);
-
-    /// <summary>Counts a message, and its copies, for the rates of its exchange.</summary>
-    public void CountRouted(string host, string exchange, int copies) => traffic.Count(host, exchange, copies);
 
     public void SetBlocked(Outbox outbox, bool isBlocked) =>
         ImmutableInterlocked.Update(ref _blocked, all => isBlocked ? all.Add(outbox) : all.Remove(outbox));

@@ -7,7 +7,6 @@ using Broker.Replication;
 using Broker.Server.Controller;
 using Broker.Server.Exchanges.Services;
 using Broker.Server.Queues.Messaging;
-using Broker.Server.Queues.Transient;
 using Broker.Server.Routing;
 using Broker.Server.Routing.Calls;
 using Broker.Server.Routing.Operations;

@@ -26,7 +26,7 @@ internal sealed class StalledConsumers(
 
     private const int MaxReported = 100;
 
-    private readonly HashSet<Stall> _stalls = [];
+    private readonly HashSet<Stall> _stalls = new(ReferenceEqualityComparer.Instance);
 
     public void Register(HealthConditions health) => health.Add(
         Condition, Severity.Warning,
@@ -42,7 +42,7 @@ internal sealed class StalledConsumers(
     /// <param name="exactId">Of a transient queue, whose name a share group may have too.</param>
     public Stall Begin(string group, in CallContext caller, string? exactId = null)
     {
-        var stall = new Stall(group, exactId ?? group, caller.ClientId, caller.Address, time.GetTimestamp());
+        var stall = new Stall(group, exactId ?? group, caller.ClientId, caller.Address) { Since = time.GetTimestamp() };
         lock (_stalls)
             _stalls.Add(stall);
         return stall;
@@ -119,17 +119,9 @@ internal sealed class StalledConsumers(
     }
 
     /// <summary>The time during which one message is a consumer's oldest. The owner's lock guards it.</summary>
-    public sealed class Stall(string group, string exactId, string clientId, string host, long since)
+    public sealed record Stall(string Group, string ExactId, string ClientId, string Host)
     {
-        public string Group => group;
-
-        public string ExactId => exactId;
-
-        public string ClientId => clientId;
-
-        public string Host => host;
-
-        public long Since { get; set; } = since;
+        public long Since { get; set; }
 
         /// <summary>Zero for none.</summary>
         public TimeSpan Timeout { get; set; }
