@@ -285,6 +285,7 @@ internal sealed class QueueClient : IQueueClient
         {
             PendingDeadLetters = partition.PendingDeadLetters,
             DeadLetterError = partition.DeadLetterError,
+            Finished = Known(partition.Finished),
         };
 
         long? Known(long value) => isKnown && value >= 0 ? value : null;

@@ -24,6 +24,9 @@ public sealed record QueueProgress(
     /// <summary>Why they could not be written.</summary>
     public string? DeadLetterError { get; init; }
 
+    /// <summary>The finished offsets after the start offset. Null from Apache Kafka.</summary>
+    internal long? Finished { get; init; }
+
     /// <summary>Null if no partition reports the count, or if an unavailable one does not.</summary>
     internal static long? Sum(IReadOnlyList<QueueProgress> all, Func<QueueProgress, long?> count) =>
         all.All(each => count(each) is null) || all.Any(each => count(each) is null && each.Error is not null)

@@ -576,6 +576,7 @@ internal sealed class SharePartition : Deadline
                 IsReset = machine?.Ledger.ConfigIndex == long.MaxValue,
                 TakesDeadLetters = machine is { Ledger.TakesDeadLetters: true },
                 InFlight = jobs.InFlight,
+                Finished = machine?.Ledger.Finished + machine?.Ledger.Parked ?? 0,
 
                 // The messages of a delayed exchange wait for their expiry, and then become dead letters.
                 Delayed = Kind.RoutesWhenDue ? jobs.Ready : Math.Clamp(machine?.Delayed ?? 0, 0, jobs.Ready),

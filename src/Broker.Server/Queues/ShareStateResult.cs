@@ -21,6 +21,10 @@ internal sealed record ShareStateResult(ErrorCode Error, long StartOffset = -1, 
 
     public long InFlight { get; init; }
 
+    /// <summary>The finished offsets after the start offset. Null from 1.4.0.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public long? Finished { get; init; }
+
     /// <summary>Records that are backing off, or that a fetch has found to be not yet due.</summary>
     public long Delayed { get; init; }
 

@@ -147,11 +147,11 @@ internal static class GroupPositions
             : [.. all.Where(each => each.StartOffset is not null)];
     }
 
-    // The lag is the distance to the end, less the records after the start offset that are finished.
+    // Kafka's lag is the distance to the end, less the records after the start offset that are finished.
     private static string? ProblemOf(QueueProgress progress, Offset end) =>
         progress.InFlight > 0 ? $"its workers hold {CountText.Of(progress.InFlight.Value, "record")}; stop them"
         : progress.PendingDeadLetters > 0 ? "it has dead letters that are not written yet; see `broker queue describe`"
-        : end - progress.StartOffset!.Value - (progress.Backlog ?? 0) is > 0 and var finished
+        : (progress.Finished ?? end - progress.StartOffset!.Value - (progress.Backlog ?? 0)) is > 0 and var finished
             ? $"up to {CountText.Of(finished, "finished record")} after its start offset would be delivered again; "
                 + "let it finish the others"
         : null;

@@ -49,5 +49,6 @@ internal sealed class DescribeShareGroupOffsetsHandler(ShareOffsetService offset
             entry.StartOffset = -1;
         (entry.InFlight, entry.Delayed, entry.OldestAgeMs) = (state.InFlight, state.Delayed, state.OldestAgeMs);
         (entry.PendingDeadLetters, entry.DeadLetterError) = (state.PendingDeadLetters, state.DeadLetterError);
+        entry.Finished = state.Finished ?? -1;
     }
 }

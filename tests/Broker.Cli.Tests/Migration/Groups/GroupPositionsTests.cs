@@ -21,4 +21,14 @@ public sealed class GroupPositionsTests
 
         Assert.Equal((offset, isInexact), (position.Offset, position.Problem is not null));
     }
+
+    [Theory]
+    [InlineData(0, false)]
+    [InlineData(2, true)]
+    public void Markers_that_the_lag_leaves_out_are_not_finished_records(long finished, bool isInexact)
+    {
+        QueueProgress progress = new(new("jobs", 0), new Offset(362), 30, 0, null, null, null) { Finished = finished };
+
+        Assert.Equal(isInexact, GroupPositions.PositionOf(progress, new(400), progress).Problem is not null);
+    }
 }
