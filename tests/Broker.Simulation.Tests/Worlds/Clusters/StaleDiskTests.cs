@@ -69,11 +69,11 @@ public sealed class StaleDiskTests : IDisposable
         Assert.Equal(1, restored.Resets);
     }
 
+    public static TheoryData<int> Delays => [.. Enumerable.Range(0, 15).Select(step => 2_000 + (200 * step))];
+
     /// <summary>The peer passes its news on once a second, so the metadata leader can be known earlier.</summary>
     [Theory]
-    [InlineData(3_000)]
-    [InlineData(3_300)]
-    [InlineData(3_600)]
+    [MemberData(nameof(Delays))]
     public void A_restored_broker_learns_of_its_rollback_from_a_peer_that_meets_the_witness_later(int delayMs)
     {
         Destination queue = Create();
