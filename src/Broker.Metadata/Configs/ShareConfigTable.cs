@@ -69,8 +69,8 @@ internal static class ShareConfigTable
             text => text is "latest" or "earliest" || ResetDurationOf(text) is not null,
             "Where the group starts in a partition for which it has no delivery state.").Discards,
         Whole(
-            ConsumerTimeoutMs, DefaultConsumerTimeoutMs, 0, int.MaxValue,
-            "A consumer's time to settle its oldest job; 0: no limit. The default applies only to AMQP 0-9-1.").Keeps,
+            ConsumerTimeoutMs, 0, 0, int.MaxValue,
+            "A consumer's time to settle its oldest job; 0: no limit. If unset, AMQP 0-9-1 has 30 minutes.").Keeps,
         Whole(
             DeduplicationWindowMs, 0, 0, MaxDeduplicationWindowMs,
             "A record is dropped if an earlier one within this time has its message id; 0: never.").Discards,
