@@ -13,12 +13,10 @@ namespace Broker.Amqp;
 /// <summary>Accepts AMQP clients within the connection limits and quotas that they share with Kafka clients.</summary>
 internal sealed class AmqpListener(IClientListener listener, ExtensionHost host)
 {
-    private static readonly TimeSpan PauseAfterFailure = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan ShutdownGrace = TimeSpan.FromSeconds(3);
 
     private readonly ClientResources _clients = host.Clients;
     private readonly ConcurrentDictionary<ConnectionHost, bool> _connections = [];
-    private SettingDefinition? _lastRefusal;
 
     /// <summary>Serves until the token is cancelled. Sends and settlements in flight then get time to finish.</summary>
     public async Task RunAsync(CancellationToken stop)
@@ -26,20 +24,10 @@ internal sealed class AmqpListener(IClientListener listener, ExtensionHost host)
         AmqpServices services = CreateServices();
         Observe(services);
         AmqpLog.Listening(services.Logger, listener.BoundAddress);
-        using (stop.Register(listener.Dispose))
-        {
-            while (await AcceptAsync() is { } transport)
-            {
-                await _clients.ThrottleAsync(AmqpSettings.Listener);
-                TimeSpan? delay = _clients.Dispatcher.ChargeConnection(transport.RemoteAddress);
 
-                // A refusal gets no open frame: on that, Qpid Proton starts again at the first of its addresses.
-                if (delay is not null && !services.IsInMinority() && IsWithinLimits(transport.RemoteAddress))
-                    _ = RunQueueContext.Start(() => ServeAsync(transport, delay.Value, services));
-                else
-                    transport.Dispose();
-            }
-        }
+        // A refusal gets no open frame: on that, Qpid Proton starts again at the first of its addresses.
+        AcceptLoop loop = new(AmqpSettings.Listener, listener, _clients) { IsRefusing = services.IsInMinority };
+        await loop.RunAsync((socket, delay) => RunQueueContext.Start(() => ServeAsync(socket, delay, services)), stop);
 
         ConnectionHost[] open = [.. _connections.Keys];
         Array.ForEach(open, connection => connection.Shutdown());
@@ -92,35 +80,6 @@ internal sealed class AmqpListener(IClientListener listener, ExtensionHost host)
             : "new AMQP connections, links and transactions are refused; close unused ones or add memory");
     }
 
-    private async Task<IClientTransport?> AcceptAsync()
-    {
-        while (true)
-        {
-            try
-            {
-                return await listener.AcceptAsync();
-            }
-            catch (ClientLostException failed)
-            {
-                NetworkLog.AcceptFailed(_clients.Logger, AmqpSettings.Listener, failed.Message);
-                await Task.Delay(PauseAfterFailure, _clients.Time);
-            }
-        }
-    }
-
-    private bool IsWithinLimits(string address)
-    {
-        SettingDefinition? refusal = _clients.Counts.Enter(address, _clients.Limits);
-        if (refusal is not null && refusal != _lastRefusal)
-        {
-            string where = refusal == Settings.Connections ? "in total" : "from that address";
-            NetworkLog.Refused(_clients.Logger, address, _clients.Counts.Total, where, _clients.Counts.NameOf(refusal));
-        }
-
-        _lastRefusal = refusal;
-        return refusal is null;
-    }
-
     private async Task ServeAsync(IClientTransport socket, TimeSpan delay, AmqpServices services)
     {
         using IClientTransport transport =
@@ -137,6 +96,6 @@ internal sealed class AmqpListener(IClientListener listener, ExtensionHost host)
         }
 
         _connections.TryRemove(connection, out _);
-        _clients.Counts.Leave(socket.RemoteAddress);
+        _clients.Counts.Leave(socket.RemoteAddress, AmqpSettings.Listener);
     }
 }

@@ -63,9 +63,6 @@ internal sealed class ClientResources
 
     internal OpenConnections Open { get; }
 
-    /// <summary>Holds up a listener's accept loop while connections arrive too fast.</summary>
-    internal Task ThrottleAsync(string listener) => Task.Delay(Rates.Charge(listener, Limits), Time);
-
     /// <summary>Creates a connection, which the caller runs. A simulator passes its own transport.</summary>
     public ClientConnection Connect(IClientTransport transport, string listener) => new(transport, listener, this);
 }
