@@ -103,9 +103,6 @@ internal sealed class MessageRecord
         _ => value.Bytes.ToArray(),
     };
 
-    private static bool IsTime(string header) =>
-        header is QueueHeaders.DeliverAt or QueueHeaders.Delay or QueueHeaders.TimeToLive or QueueHeaders.ExpiresAt;
-
     /// <summary>Maps the scheduling properties of ActiveMQ and Artemis.</summary>
     private static string? TimeHeaderOf(string property) => property switch
     {
@@ -145,7 +142,7 @@ internal sealed class MessageRecord
             string name = Encoding.UTF8.GetString(key.Content);
             byte[]? text = TextOf(value);
             string? alias = text is null ? null : TimeHeaderOf(name);
-            if ((alias is not null || IsTime(name)) && !IsNumber(text))
+            if ((alias is not null || QueueHeaders.IsSchedule(name)) && !IsNumber(text))
                 throw new AmqpFault(AmqpFault.InvalidField, $"The property {name} must be a number of milliseconds.");
             if (name is "AMQ_SCHEDULED_REPEAT" or "AMQ_SCHEDULED_CRON")
                 RefuseRepetition(value);
@@ -160,9 +157,6 @@ internal sealed class MessageRecord
     private void AddTime(string header, Encoded value)
     {
         if (value.Integer is > 0 and long time)
-        {
-            string text = Math.Min(time, MaxHeaderNumber).ToString(CultureInfo.InvariantCulture);
-            Headers.Add(new(header, Encoding.ASCII.GetBytes(text)));
-        }
+            Headers.Add(QueueHeaders.Number(header, Math.Min(time, MaxHeaderNumber)));
     }
 }

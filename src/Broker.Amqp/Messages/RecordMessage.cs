@@ -120,7 +120,8 @@ internal static class RecordMessage
     private static void Convert(IncomingRecord record, int failures, WireBuffer into)
     {
         var fields = new byte[]?[MessageRecord.PropertyHeaders.Length];
-        BasicProperties? basic = BasicRecord.StoredProperties(record);
+        BasicMessage? routed = BasicRecord.Restore(record);
+        BasicProperties? basic = routed is null ? null : BasicProperties.Parse(routed.Properties);
         byte? priority = basic?.Priority;
         foreach (RecordHeaderView header in record.Headers)
         {
@@ -133,7 +134,7 @@ internal static class RecordMessage
         // A list of the durable flag, and of the priority if there is one.
         ReadOnlySpan<byte> durable = priority is { } level ? [0xc0, 4, 2, 0x41, 0x50, level] : [0xc0, 2, 1, 0x41];
         WriteHeader(new Encoded(durable), new Changes(failures, false, false), into);
-        WriteAnnotations(record, basic is null ? null : BasicRecord.Read(record, ""), into);
+        WriteAnnotations(record, routed, into);
         long created = BasicTypes.MillisecondsOf(basic?.Timestamp) ?? record.Timestamp;
         int list = into.Begin((byte)Section.Properties);
         for (int i = 0; i < fields.Length; i++)

@@ -25,10 +25,12 @@ internal ref struct FieldReader(ReadOnlySpan<byte> bytes)
 
     public ulong UInt64() => BinaryPrimitives.ReadUInt64BigEndian(Take(8));
 
+    public ReadOnlySpan<byte> ShortBytes() => Take(Take(1)[0]);
+
     /// <param name="likely">Returned instead of a new string if it is equal.</param>
     public string ShortString(string likely = "")
     {
-        ReadOnlySpan<byte> text = Take(Take(1)[0]);
+        ReadOnlySpan<byte> text = ShortBytes();
         return Ascii.Equals(text, likely) ? likely
             : Utf8.IsValid(text) ? Encoding.UTF8.GetString(text)
             : throw new ReplyException(ReplyCode.PreconditionFailed, "names and routing keys must be valid UTF-8");

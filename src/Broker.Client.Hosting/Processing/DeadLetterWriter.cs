@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Text;
 using Broker.Client.Producing;
 using Broker.Protocol.Records;
@@ -39,14 +38,14 @@ internal sealed class DeadLetterWriter(
             [
                 .. raw.Headers.Where(header => !DeadLetterOrigin.IsAddedHeader(header.Key)).Select(Unscheduled),
                 Header(QueueHeaders.DeadLetterTopic, raw.Partition.Topic),
-                Header(QueueHeaders.DeadLetterPartition, raw.Partition.Partition),
-                Header(QueueHeaders.DeadLetterOffset, raw.Offset.Value),
-                Header(QueueHeaders.DeadLetterTimestamp, raw.Timestamp.ToUnixTimeMilliseconds()),
+                QueueHeaders.Number(QueueHeaders.DeadLetterPartition, raw.Partition.Partition),
+                QueueHeaders.Number(QueueHeaders.DeadLetterOffset, raw.Offset.Value),
+                QueueHeaders.Number(QueueHeaders.DeadLetterTimestamp, raw.Timestamp.ToUnixTimeMilliseconds()),
                 Header(QueueHeaders.DeadLetterGroup, group),
-                Header(QueueHeaders.DeadLetterDeliveryCount, attempts),
+                QueueHeaders.Number(QueueHeaders.DeadLetterDeliveryCount, attempts),
                 Header(QueueHeaders.DeadLetterReason, isTemporary ? "delivery-limit" : "rejected"),
                 Header(QueueHeaders.DeadLetterError, string.Concat(text.EnumerateRunes().Take(MaxErrorLength))),
-                Header(QueueHeaders.DeadLetterHops, uint.TryParse(earlier, out uint hops) ? hops + 1L : 1),
+                QueueHeaders.Number(QueueHeaders.DeadLetterHops, uint.TryParse(earlier, out uint hops) ? hops + 1L : 1),
             ],
         };
         if (producer is null)
@@ -59,12 +58,9 @@ internal sealed class DeadLetterWriter(
     private static KeyValuePair<string, byte[]?> Header(string name, string value) =>
         new(name, Encoding.UTF8.GetBytes(value));
 
-    private static KeyValuePair<string, byte[]?> Header(string name, long value) =>
-        Header(name, value.ToString(CultureInfo.InvariantCulture));
-
     // The dead-letter topic would refuse a delay beyond its own retention, which would block the partition.
     private static KeyValuePair<string, byte[]?> Unscheduled(KeyValuePair<string, byte[]?> header) =>
-        header.Key is QueueHeaders.DeliverAt or QueueHeaders.Delay or QueueHeaders.ExpiresAt or QueueHeaders.TimeToLive
+        QueueHeaders.IsSchedule(header.Key)
             ? new(QueueHeaders.DeadLetterOriginalPrefix + header.Key, header.Value)
             : header;
 }

@@ -1,3 +1,6 @@
+using System.Globalization;
+using System.Text;
+
 namespace Broker.Protocol.Records;
 
 /// <summary>
@@ -80,4 +83,10 @@ internal static class QueueHeaders
 
     /// <summary>Put before the names of a dead letter's delay and expiry headers, which disables them.</summary>
     public const string DeadLetterOriginalPrefix = DeadLetterPrefix + "original-";
+
+    /// <summary>Whether the header delays a record or makes it expire.</summary>
+    public static bool IsSchedule(string name) => name is DeliverAt or Delay or ExpiresAt or TimeToLive;
+
+    public static KeyValuePair<string, byte[]?> Number(string name, long value) =>
+        new(name, Encoding.ASCII.GetBytes(value.ToString(CultureInfo.InvariantCulture)));
 }

@@ -114,9 +114,9 @@ internal static class SourceFrames
                 fields.UInt16();
                 return reply with { Number = fields.UInt32() };
             case Method.ConnectionClose or Method.ChannelClose:
-                return reply with { Number = fields.UInt16(), Text = Encoding.UTF8.GetString(ShortBytes(ref fields)) };
+                return reply with { Number = fields.UInt16(), Text = Encoding.UTF8.GetString(fields.ShortBytes()) };
             case Method.QueueDeclareOk:
-                ShortBytes(ref fields);
+                fields.ShortBytes();
                 return reply with { Number = fields.UInt32(), Consumers = fields.UInt32() };
             default:
                 return reply;
@@ -127,17 +127,9 @@ internal static class SourceFrames
     {
         FieldReader fields = frame.Fields;
         if (frame.Method == Method.BasicDeliver)
-            ShortBytes(ref fields);
+            fields.ShortBytes();
         (ulong tag, bool isRedelivered) = (fields.UInt64(), fields.Bits()[0]);
-        ImportedMessage head = new(ShortBytes(ref fields), ShortBytes(ref fields), properties, isRedelivered);
+        ImportedMessage head = new([.. fields.ShortBytes()], [.. fields.ShortBytes()], properties, isRedelivered);
         return new(frame.Method) { Message = new(tag, head, properties.Length, body) };
-    }
-
-    private static byte[] ShortBytes(ref FieldReader fields)
-    {
-        int length = fields.Bits().Octet;
-        byte[] bytes = fields.Rest[..length].ToArray();
-        fields = new(fields.Rest[length..]);
-        return bytes;
     }
 }

@@ -74,7 +74,7 @@ internal sealed class DeadLetterBatch(TopicPartition origin, string group, Range
 
     /// <summary>Null for a header of an earlier dead-lettering. Delay and expiry must no longer apply.</summary>
     private static string? CopiedName(string name) =>
-        name is QueueHeaders.DeliverAt or QueueHeaders.Delay or QueueHeaders.ExpiresAt or QueueHeaders.TimeToLive
+        QueueHeaders.IsSchedule(name)
             ? QueueHeaders.DeadLetterOriginalPrefix + name
         : name.StartsWith(QueueHeaders.DeadLetterPrefix, StringComparison.Ordinal)
             && !name.StartsWith(QueueHeaders.DeadLetterOriginalPrefix, StringComparison.Ordinal) ? null

@@ -50,12 +50,6 @@ internal sealed record BasicProperties
         init => Set(BasicField.ContentType, value);
     }
 
-    public string? ContentEncoding
-    {
-        get => TextOf(BasicField.ContentEncoding);
-        init => Set(BasicField.ContentEncoding, value);
-    }
-
     public string? CorrelationId
     {
         get => TextOf(BasicField.CorrelationId);
@@ -80,22 +74,10 @@ internal sealed record BasicProperties
         init => Set(BasicField.MessageId, value);
     }
 
-    public string? Type
-    {
-        get => TextOf(BasicField.Type);
-        init => Set(BasicField.Type, value);
-    }
-
     public string? UserId
     {
         get => TextOf(BasicField.UserId);
         init => Set(BasicField.UserId, value);
-    }
-
-    public string? AppId
-    {
-        get => TextOf(BasicField.AppId);
-        init => Set(BasicField.AppId, value);
     }
 
     public byte? DeliveryMode

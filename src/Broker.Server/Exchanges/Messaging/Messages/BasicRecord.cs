@@ -38,9 +38,6 @@ internal static class BasicRecord
         (BasicField.ContentType, "amqp.content-type"), (BasicField.ContentEncoding, "amqp.content-encoding"),
     ];
 
-    public static bool IsSchedule(string header) =>
-        header is QueueHeaders.DeliverAt or QueueHeaders.Delay or QueueHeaders.TimeToLive or QueueHeaders.ExpiresAt;
-
     /// <param name="properties">Those of the message.</param>
     /// <param name="signer">Signs a message with a user-id, which the caller must have validated.</param>
     /// <exception cref="ReplyException">The expiration is invalid, or a name is too long.</exception>
@@ -86,7 +83,7 @@ internal static class BasicRecord
         void AddNumber(string name, long? number)
         {
             if (number is not null)
-                headers.Add(new(name, Encoding.ASCII.GetBytes(number.Value.ToString(CultureInfo.InvariantCulture))));
+                headers.Add(QueueHeaders.Number(name, number.Value));
         }
     }
 
@@ -118,10 +115,6 @@ internal static class BasicRecord
         BasicProperties properties = Merge(new() { DeliveryMode = 2 }, record, first: 0);
         return new("", queue, (refine?.Invoke(record, properties) ?? properties).ToBytes(), record.Value ?? default);
     }
-
-    /// <summary>Null if another protocol wrote the record. The user-id is not verified.</summary>
-    public static BasicProperties? StoredProperties(IncomingRecord record) =>
-        Restore(record) is { } message ? BasicProperties.Parse(message.Properties) : null;
 
     private static bool IsProperty(string header) => header.StartsWith("amqp.", StringComparison.Ordinal);
 
@@ -159,8 +152,9 @@ internal static class BasicRecord
             SignatureOf(envelope[..^SignatureBytes], record.Value.GetValueOrDefault().Span, key));
     }
 
-    /// <summary>Any Kafka producer can write the envelope, or copy it and add headers of its own.</summary>
-    private static BasicMessage? Restore(IncomingRecord record)
+    /// <summary>Null if another protocol wrote the record. The user-id is not verified.</summary>
+    /// <remarks>Any Kafka producer can write the envelope, or copy it and add headers of its own.</remarks>
+    public static BasicMessage? Restore(IncomingRecord record)
     {
         (int seen, int firstAdded) = (0, 0);
         ReadOnlyMemory<byte> rest = default;
@@ -218,7 +212,8 @@ internal static class BasicRecord
                 properties = properties with { Expiration = number.ToString(CultureInfo.InvariantCulture) };
             else if (name == "amqp.timestamp" && number >= 0)
                 properties = properties with { Timestamp = number };
-            else if (name is not (Envelope or "amqp.sections") && !IsSchedule(name) && added.Count < MaxHeaders)
+            else if (name is not (Envelope or "amqp.sections") && !QueueHeaders.IsSchedule(name)
+                && added.Count < MaxHeaders)
                 added[name] = header.HasValue ? FieldText.Parse(header.Value) : FieldValue.Void;
         }
 

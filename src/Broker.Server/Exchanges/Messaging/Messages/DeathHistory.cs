@@ -115,6 +115,6 @@ internal static class DeathHistory
     private static IEnumerable<FieldTable> DeathsIn(FieldTable headers) =>
         headers[Header].Items.Select(each => each.AsTable ?? default);
 
-    private static bool IsKept(string header) => FieldText.IsName(header) && !BasicRecord.IsSchedule(header)
+    private static bool IsKept(string header) => FieldText.IsName(header) && !QueueHeaders.IsSchedule(header)
         && !header.StartsWith(QueueHeaders.DeadLetterPrefix, StringComparison.Ordinal);
 }

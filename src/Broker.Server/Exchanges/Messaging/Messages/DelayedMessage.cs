@@ -1,5 +1,3 @@
-using System.Globalization;
-using System.Text;
 using Broker.Metadata.Exchanges;
 using Broker.Metadata.Fields;
 using Broker.Protocol.Records;
@@ -25,8 +23,9 @@ internal static class DelayedMessage
     {
         Headers =
         [
-            Number(DelayHeader, delayMs), Number(QueueHeaders.TimeToLive, Math.Min(delayMs, MaxStayMs)),
-            .. isMandatory ? [Number(MandatoryHeader, 1)] : Array.Empty<KeyValuePair<string, byte[]?>>(),
+            QueueHeaders.Number(DelayHeader, delayMs),
+            QueueHeaders.Number(QueueHeaders.TimeToLive, Math.Min(delayMs, MaxStayMs)),
+            .. isMandatory ? new[] { QueueHeaders.Number(MandatoryHeader, 1) } : [],
             .. record.Headers!.Take(1).Where(each => each.Key == QueueHeaders.DeadLetterHops),
             record.Headers![^1],
         ],
@@ -53,7 +52,4 @@ internal static class DelayedMessage
             stored with { Properties = (properties with { Headers = headers }).ToBytes() },
             remainingMs == 0 ? headers : headers.With(DelayQueues.Header, FieldValue.Of(remainingMs)));
     }
-
-    private static KeyValuePair<string, byte[]?> Number(string name, long value) =>
-        new(name, Encoding.ASCII.GetBytes(value.ToString(CultureInfo.InvariantCulture)));
 }

@@ -17,8 +17,7 @@ public sealed class BasicRecordTests
         Priority = 3,
         Expiration = "50",
         Timestamp = 9,
-        Type = "order",
-    }.With(BasicField.CorrelationId, [0xff]);
+    }.With(BasicField.Type, [.. "order"u8]).With(BasicField.CorrelationId, [0xff]);
 
     private static readonly BasicMessage Message = new("x", "k", Properties.ToBytes(), "body"u8.ToArray());
 
