@@ -1,10 +1,10 @@
-using System.Text.RegularExpressions;
+using Broker.Client.Metadata;
 using Broker.Client.Queues;
 
 namespace Broker.Client.Hosting;
 
 /// <summary>How one instance of a topic handler runs. Immutable; validated when the host starts.</summary>
-public sealed partial record HandlerOptions : CommonHandlerOptions
+public sealed record HandlerOptions : CommonHandlerOptions
 {
     /// <summary>
     /// The part of <see cref="CommonHandlerOptions.MaxConcurrency"/> that is kept for partitions without a running
@@ -69,7 +69,7 @@ public sealed partial record HandlerOptions : CommonHandlerOptions
         foreach (string topic in DeadLetterTopic is null or "" ? topics : topics.Append(DeadLetterTopic))
         {
             Require(
-                TopicName().IsMatch(topic),
+                TopicNames.IsValid(topic),
                 $"'{topic}' is not a valid topic name; use 1 to 249 ASCII letters, digits, '.', '_' and '-'");
         }
 
@@ -94,7 +94,4 @@ public sealed partial record HandlerOptions : CommonHandlerOptions
                 throw new ArgumentException($"handler '{group}': {message}");
         }
     }
-
-    [GeneratedRegex(@"^(?!\.\.?\z)[A-Za-z0-9._-]{1,249}\z")]
-    private static partial Regex TopicName();
 }

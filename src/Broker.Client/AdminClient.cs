@@ -59,6 +59,20 @@ internal sealed class AdminClient : IAdminClient
         return result.TopicId;
     }
 
+    /// <summary>Returns false if the topic exists, as when another instance has just created it.</summary>
+    public async Task<bool> TryCreateTopicAsync(string name, TopicSettings settings, CancellationToken token)
+    {
+        try
+        {
+            await CreateTopicAsync(name, settings, token).ConfigureAwait(false);
+            return true;
+        }
+        catch (RequestException e) when (e.Code == ErrorCode.TopicAlreadyExists)
+        {
+            return false;
+        }
+    }
+
     public Task AlterTopicConfigsAsync(
         string name,
         IReadOnlyDictionary<string, string?> configs,

@@ -1,18 +1,11 @@
 using System.Globalization;
 using Broker.Client.Queues;
-using Broker.Protocol;
 
 namespace Broker.Client.Hosting.Declarations;
 
 /// <summary>A topic or queue that an application needs.</summary>
-internal abstract record Declaration(string Name)
+internal abstract record Declaration(string Kind, string Name, int? Partitions, short? Replicas)
 {
-    public abstract string Kind { get; }
-
-    public abstract int? Partitions { get; }
-
-    public abstract short? Replicas { get; }
-
     /// <summary>The declared configs. Those that the topic does not have belong to a queue's group.</summary>
     public abstract IReadOnlyDictionary<string, string?> Configs { get; }
 
@@ -38,38 +31,18 @@ internal abstract record Declaration(string Name)
             : $"\"{text}\"";
 }
 
-internal sealed record TopicDeclaration(string Name, TopicSettings Settings) : Declaration(Name)
+internal sealed record TopicDeclaration(string Name, TopicSettings Settings)
+    : Declaration("topic", Name, Settings.Partitions, Settings.ReplicationFactor)
 {
-    public override string Kind => "topic";
-
-    public override int? Partitions => Settings.Partitions;
-
-    public override short? Replicas => Settings.ReplicationFactor;
-
     public override IReadOnlyDictionary<string, string?> Configs => Settings.Configs;
 
-    public override async Task<bool> CreateAsync(BrokerClient client, CancellationToken token)
-    {
-        try
-        {
-            await client.Admin.CreateTopicAsync(Name, Settings, token).ConfigureAwait(false);
-            return true;
-        }
-        catch (RequestException e) when (e.Code == ErrorCode.TopicAlreadyExists)
-        {
-            return false;
-        }
-    }
+    public override Task<bool> CreateAsync(BrokerClient client, CancellationToken token) =>
+        client.AdminClient.TryCreateTopicAsync(Name, Settings, token);
 }
 
-internal sealed record QueueDeclaration(string Name, QueueSettings Settings) : Declaration(Name)
+internal sealed record QueueDeclaration(string Name, QueueSettings Settings)
+    : Declaration("queue", Name, Settings.Partitions, Settings.ReplicationFactor)
 {
-    public override string Kind => "queue";
-
-    public override int? Partitions => Settings.Partitions;
-
-    public override short? Replicas => Settings.ReplicationFactor;
-
     public override string[] Names => [Name, DeadLetterConfigs.DefaultNameOf(Name)];
 
     public override IReadOnlyDictionary<string, string?> Configs

@@ -107,16 +107,11 @@ internal sealed class DeadLetterTopicSetup(BrokerClient client, HandlerOptions o
         Dictionary<string, string?> configs =
             isKafka ? DeadLetterConfigs.KeepingConfigs() : DeadLetterConfigs.NewConfigs();
         configs["max.message.bytes"] = MaxMessageBytes;
-        try
-        {
-            await client.Admin.CreateTopicAsync(Topic, new() { Partitions = 1, Configs = configs })
-                .ConfigureAwait(false);
+
+        // If another instance has just created it, the next check reads its configs.
+        TopicSettings settings = new() { Partitions = 1, Configs = configs };
+        if (await client.AdminClient.TryCreateTopicAsync(Topic, settings, default).ConfigureAwait(false))
             log.Created($"topic '{Topic}'");
-        }
-        catch (RequestException e) when (e.Code == ErrorCode.TopicAlreadyExists)
-        {
-            // Another instance has just created it. The next check reads its configs.
-        }
     }
 
     /// <summary>Lets the broker count and redrive the dead letters by the group's name.</summary>

@@ -1,6 +1,5 @@
 using Broker.Client.Administration;
 using Broker.Client.Queues;
-using Broker.Protocol;
 using ConfigMap = System.Collections.Generic.Dictionary<string, string?>;
 
 namespace Broker.Client.Kafka;
@@ -35,16 +34,12 @@ internal static class SafeDefaults
     private static async Task EnsureDeadLetterTopicAsync(BrokerClient client, string topic, CancellationToken token)
     {
         ConfigMap configs = DeadLetterConfigs.KeepingConfigs();
-        try
-        {
-            await client.Admin.CreateTopicAsync(topic, new() { Partitions = 1, Configs = configs }, token)
-                .ConfigureAwait(false);
-        }
-        catch (RequestException e) when (e.Code == ErrorCode.TopicAlreadyExists)
-        {
-            // A reader may have auto-created it, with the cluster's retention.
-            if ((await client.Admin.DescribeTopicConfigsAsync(topic, token).ConfigureAwait(false)).Count == 0)
-                await client.Configs.AlterAsync(ConfigResourceType.Topic, topic, configs, token).ConfigureAwait(false);
-        }
+        TopicSettings settings = new() { Partitions = 1, Configs = configs };
+        if (await client.AdminClient.TryCreateTopicAsync(topic, settings, token).ConfigureAwait(false))
+            return;
+
+        // A reader may have auto-created it, with the cluster's retention.
+        if ((await client.Admin.DescribeTopicConfigsAsync(topic, token).ConfigureAwait(false)).Count == 0)
+            await client.Configs.AlterAsync(ConfigResourceType.Topic, topic, configs, token).ConfigureAwait(false);
     }
 }
