@@ -39,6 +39,9 @@ internal sealed class DeclaredQueueKind() : DeclarationKind("declaredQueues", "d
         Policy = ArgumentTable.ToFields(queue[Policy]),
     };
 
+    public static HashSet<string> QuorumHostsOf(TopologyDefinitions all) =>
+        [.. all.VirtualHosts.Where(at => at.DefaultQueueType == DeclarationRules.Quorum).Select(at => at.Name)];
+
     /// <summary>Keeps the section 'queues' from exporting, changing or pruning the topics of declared queues.</summary>
     public static async Task<IEnumerable<Resource>> ExcludeTopicsAsync(
         ClusterState cluster, IEnumerable<Resource> queues)
@@ -59,8 +62,7 @@ internal sealed class DeclaredQueueKind() : DeclarationKind("declaredQueues", "d
     public override async Task<IEnumerable<Resource>> ReadAsync(ClusterState cluster)
     {
         TopologyDefinitions all = await cluster.TopologyAsync();
-        HashSet<string> quorumHosts =
-            [.. all.VirtualHosts.Where(at => at.DefaultQueueType == DeclarationRules.Quorum).Select(at => at.Name)];
+        HashSet<string> quorumHosts = QuorumHostsOf(all);
         return all.Queues.Where(each => each.DelayedExchange is null)
             .Select(each => NameClassicType(Describe(each), isNeeded: quorumHosts.Contains(each.VirtualHost)));
     }

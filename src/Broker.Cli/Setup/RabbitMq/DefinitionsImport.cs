@@ -121,17 +121,18 @@ internal sealed class DefinitionsImport(SetupFile file, Problems problems)
             return;
         }
 
-        ImportTarget target = await ImportTarget.ReadAsync(cluster);
         Dictionary<string, QueueDefinition> imported = (
             from queue in topology.Queues
             where queue.Policy?.Keys.Any(key => key != DeclaredQueueKind.TypeArgument) == true
             select (Id: Identify(queue.VirtualHost, queue.Name), queue))
             .Where(each => file.Declared(ResourceKinds.DeclaredQueues).ContainsKey(each.Id)).ToDictionary();
-        _target = target with
+        _target = new()
         {
+            QuorumHosts = DeclaredQueueKind.QuorumHostsOf(topology),
+            HasFixedTypes = !await cluster.AllowsAsync(AclOperation.Alter),
             Imported = imported,
             CopiesPolicies = !await MayChangePoliciesAsync(cluster),
-            NativeQueues = hasPermissions ? await NativeQueues.ReadAsync(cluster) : new(),
+            NativeQueues = hasPermissions ? FindNativeQueues(topology, await cluster.TopicsAsync()) : null,
             Acls = hasPermissions ? await ListAclsAsync(cluster) : [],
         };
         file.Sections.Clear();
@@ -157,6 +158,16 @@ internal sealed class DefinitionsImport(SetupFile file, Problems problems)
             // The comparison reports it.
             return [];
         }
+    }
+
+    private ILookup<string, string> FindNativeQueues(TopologyDefinitions all, Dictionary<string, TopicState> topics)
+    {
+        HashSet<string?> taken = [.. all.Queues.Select(each => each.Topic)];
+        return file.Declared(ResourceKinds.DeclaredQueues).Values
+            .ExceptBy(all.Queues.Select(each => Identify(each.VirtualHost, each.Name)), each => each.Name)
+            .Where(each => ResourceKinds.DeclaredQueues.ScopeName(each) is { } topic && !taken.Contains(topic)
+                && topics.GetValueOrDefault(topic) is { Configs.IsQueue: true })
+            .ToLookup(HostOf, each => each[Name]!);
     }
 
     /// <summary>A user without that permission still gets the values in the file's queues.</summary>

@@ -1,4 +1,3 @@
-using Broker.Metadata.Exchanges;
 using Broker.Model.Acls;
 using Broker.Protocol.Admin.Exchanges;
 
@@ -8,10 +7,10 @@ namespace Broker.Cli.Setup.RabbitMq;
 internal sealed record ImportTarget
 {
     /// <summary>The virtual hosts whose default queue type is quorum.</summary>
-    public HashSet<string> QuorumHosts { get; private init; } = [];
+    public HashSet<string> QuorumHosts { get; init; } = [];
 
     /// <summary>Whether the user may not change default queue types.</summary>
-    public bool HasFixedTypes { get; private init; }
+    public bool HasFixedTypes { get; init; }
 
     /// <summary>Whether the user may not create policies, so that their values are copied into the queues.</summary>
     public bool CopiesPolicies { get; init; }
@@ -19,19 +18,9 @@ internal sealed record ImportTarget
     /// <summary>The file's queues that exist with copied values, by identity.</summary>
     public Dictionary<string, QueueDefinition> Imported { get; init; } = [];
 
-    public NativeQueues NativeQueues { get; init; } = new();
+    /// <summary>By virtual host, the file's queues that another protocol has created. Read for permissions.</summary>
+    public ILookup<string, string>? NativeQueues { get; init; }
 
     /// <summary>Empty unless the file has permissions.</summary>
     public IReadOnlyList<AclBinding> Acls { get; init; } = [];
-
-    public static async Task<ImportTarget> ReadAsync(ClusterState cluster)
-    {
-        TopologyDefinitions all = await cluster.TopologyAsync();
-        return new()
-        {
-            QuorumHosts =
-                [.. all.VirtualHosts.Where(at => at.DefaultQueueType == DeclarationRules.Quorum).Select(at => at.Name)],
-            HasFixedTypes = !await cluster.AllowsAsync(AclOperation.Alter),
-        };
-    }
 }

@@ -37,7 +37,6 @@ internal sealed class PermissionImport(
 
     private readonly Dictionary<(ResourceKind, string, string), (List<NamePattern>, List<string>)> _resolved = [];
     private readonly Dictionary<(ResourceKind, string), string[]> _sorted = [];
-    private readonly Dictionary<string, string[]> _nativeQueues = [];
 
     public List<Resource> Translate(Definition entry)
     {
@@ -60,7 +59,9 @@ internal sealed class PermissionImport(
             var queues = Resolve(ResourceKinds.DeclaredQueues, host, expression, matches, []);
             foreach (NamePattern name in queues.Names)
                 Grant(isQueue: true, name);
-            foreach (string name in NativeQueuesOf(host).Where(matches))
+
+            // Only ACLs on its topic cover a native queue.
+            foreach (string name in target.NativeQueues?[host].Where(matches) ?? [])
                 GrantTopic(new(TopologyNames.PrefixOf(host) + name, IsPrefix: false));
             gaps.AddRange(exchanges.Gaps.Union(queues.Gaps).Select(gap => (key, gap)));
 
@@ -112,12 +113,6 @@ internal sealed class PermissionImport(
             $"the ACLs of {principal} on the prefix '{prefix}' also cover Kafka topics, and vhosts with longer names; "
                 + "if an earlier import created them, remove them with `broker acl remove`");
     }
-
-    /// <summary>The file's queues that another protocol has created. Only ACLs on their topics cover them.</summary>
-    private string[] NativeQueuesOf(string host) => _nativeQueues.TryGetValue(host, out string[]? known)
-        ? known
-        : _nativeQueues[host] =
-            [.. _names[(ResourceKinds.DeclaredQueues, host)].Where(name => target.NativeQueues.Contains(host, name))];
 
     /// <summary>The exchanges on which the user is limited to some routing keys, which no ACL can express.</summary>
     private string[] Restricted(string user, string host, string key)
