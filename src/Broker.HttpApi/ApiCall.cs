@@ -128,7 +128,7 @@ internal sealed class ApiCall
             return;
         throw error.Code == ErrorCode.ThrottlingQuotaExceeded ? ProblemException.Overloaded(error.Message)
             : error.Code == ErrorCode.BrokerNotAvailable && !Node.IsReady ? ApiPipeline.NotReady()
-            : KafkaErrors.Of(error.Code, error.Message);
+            : KafkaErrors.Of(error);
     }
 
     internal ICallerSession OpenSession(TimeSpan timeout) =>
@@ -187,7 +187,7 @@ internal sealed class ApiCall
         await CatchUpAsync();
         return Services.Cluster.Image.FindTopic(name)
             ?? throw (Services.Cluster.IsInMinority
-                ? KafkaErrors.Of(RouteError.CutOff.Code, RouteError.CutOff.Message)
+                ? KafkaErrors.Of(RouteError.CutOff)
                 : KafkaErrors.Of(ErrorCode.UnknownTopicOrPartition, $"Topic '{name}' does not exist."));
     }
 
@@ -200,7 +200,7 @@ internal sealed class ApiCall
     internal Task<NoContent> ChangeAsync(Func<CallContext, Task> service) => ChangeAsync(RunAsync(service));
 
     /// <summary>For a service that returns its error.</summary>
-    internal Task<NoContent> ChangeAsync(Func<CallContext, Task<(ErrorCode Code, string? Message)>> service) =>
+    internal Task<NoContent> ChangeAsync(Func<CallContext, Task<ChangeResult>> service) =>
         ChangeAsync(async caller => AdminException.ThrowIfFailed(await service(caller)));
 
     internal async Task<NoContent> ChangeAsync(Task metadataChange)

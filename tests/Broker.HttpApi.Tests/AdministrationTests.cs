@@ -143,6 +143,16 @@ public sealed class AdministrationTests(ApiCluster cluster)
     }
 
     [Fact]
+    public async Task A_refusal_of_the_metadata_leader_keeps_its_reason()
+    {
+        await Api.CreateAsync("unmoved");
+
+        JsonNode problem = (await Api.SendAsync("PUT reassignments/unmoved/0", "{'replicas':[9]}")).Problem(400, "9");
+
+        Assert.Equal("INVALID_REPLICA_ASSIGNMENT", (string?)problem["reason"]);
+    }
+
+    [Fact]
     public async Task A_partition_is_reassigned_and_stays_readable()
     {
         await Api.CreateAsync("moved");

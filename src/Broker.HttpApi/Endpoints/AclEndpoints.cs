@@ -69,7 +69,7 @@ internal static class AclEndpoints
             }
 
             foreach (var (acl, result) in acls.Zip(await call.Services.AclService.CreateAsync(caller, acls)))
-                AdminException.ThrowIfFailed($"Cannot create ACL '{acl}'", result.Code, result.Message);
+                AdminException.ThrowIfFailed($"Cannot create ACL '{acl}'", result);
         });
         await ProtectionEndpoints.WarnAsync(
             call, acls.Select(acl => new ProposedChange(ProposedChange.Create, ProposedChange.AclEntry, "", Acl: acl)));

@@ -1,5 +1,6 @@
 using Broker.Model;
 using Broker.Protocol;
+using Broker.Server.Services;
 
 namespace Broker.HttpApi.Errors;
 
@@ -13,14 +14,14 @@ internal static class KafkaErrors
 
     public const string ForceRemedy = "To do it anyway, set force=true.";
 
-    public static ProblemException Of(
-        ErrorCode code, string? detail, ErrorCause? cause = null, IReadOnlyList<ItemResult>? results = null)
+    /// <param name="detail">Null keeps the error's text.</param>
+    public static ProblemException Of(ChangeResult error, string? detail = null, ItemResult[]? results = null)
     {
-        (int status, string? ofCode) = Classify(code);
-        string remedy = cause is { NeedsForce: true } ? ForceRemedy : ofCode ?? InvalidRemedy;
-        return new ProblemException(status, ErrorText.NameOf(code), detail ?? ErrorText.MessageFor(code), remedy)
+        (int status, string? ofCode) = Classify(error.Code);
+        string remedy = error.Cause is { NeedsForce: true } ? ForceRemedy : ofCode ?? InvalidRemedy;
+        return new ProblemException(status, ErrorText.NameOf(error.Code), detail ?? error.Text, remedy)
         {
-            Cause = cause ?? (ofCode is null ? new(RefusalReason.InvalidRequest) : null),
+            Cause = error.Cause ?? (ofCode is null ? new(RefusalReason.InvalidRequest) : null),
             Results = results,
         };
     }

@@ -37,7 +37,7 @@ internal sealed record Problem(string Title, int Status, string Code, string Det
             Subject = known.Cause?.Subject,
             Results = known.Results,
         },
-        AdminException failed => From(KafkaErrors.Of(failed.Code, failed.Message, failed.Cause)),
+        AdminException failed => From(KafkaErrors.Of(failed.Result)),
         SchemaRequestException registry => From(RegistryAccess.ProblemOf(registry)),
         BadHttpRequestException bad => Of(bad.StatusCode, "INVALID_REQUEST", bad.Message, KafkaErrors.InvalidRemedy),
         _ => CallerClient.ProblemOf(failure) is { } known ? From(known) : null,

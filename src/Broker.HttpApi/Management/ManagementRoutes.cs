@@ -54,7 +54,7 @@ internal static class ManagementRoutes
         }
         catch (ReplyException refusal)
         {
-            throw KafkaErrors.Of(refusal.KafkaCode, refusal.Message);
+            throw KafkaErrors.Of(refusal.Result);
         }
         catch (AdminException refusal) when (refusal.Reply == ReplyCode.AccessRefused)
         {

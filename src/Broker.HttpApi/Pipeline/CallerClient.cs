@@ -48,7 +48,7 @@ internal sealed class CallerClient : IAsyncDisposable
     /// <summary>Null unless the failure is one that the SDK reports.</summary>
     public static ProblemException? ProblemOf(Exception failure) => failure switch
     {
-        RequestException refused => KafkaErrors.Of(refused.Code, refused.Summary, refused.Cause),
+        RequestException refused => KafkaErrors.Of(new(refused.Code, refused.Summary) { Cause = refused.Cause }),
         Broker.Client.UnreachableException => KafkaErrors.Of(ErrorCode.BrokerNotAvailable, failure.Message),
         _ => null,
     };

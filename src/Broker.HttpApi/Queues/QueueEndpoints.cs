@@ -132,7 +132,7 @@ internal static class QueueEndpoints
         }
         catch (AdminException e) when (e.Code == ErrorCode.NonEmptyGroup)
         {
-            throw KafkaErrors.Of(e.Code, DetailOf(e));
+            throw KafkaErrors.Of(e.Result, DetailOf(e));
         }
 
         string DetailOf(AdminException refusal) => $"Queue '{group}' was not deleted: {refusal.Message}";
@@ -179,11 +179,11 @@ internal static class QueueEndpoints
         catch (AdminException e) when (step is not null)
         {
             throw KafkaErrors.Of(
-                e.Code, $"The redrive stopped after {CountText.Of(step.Redriven, "record")}: {e.Message}");
+                e.Result, $"The redrive stopped after {CountText.Of(step.Redriven, "record")}: {e.Message}");
         }
         catch (AdminException e) when (e.Code == ErrorCode.InvalidConfig)
         {
-            throw KafkaErrors.Of(e.Code, $"Group '{group}' cannot be redriven: {e.Message}");
+            throw KafkaErrors.Of(e.Result, $"Group '{group}' cannot be redriven: {e.Message}");
         }
     }
 

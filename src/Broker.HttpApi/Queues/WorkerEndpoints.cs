@@ -88,7 +88,7 @@ internal static class WorkerEndpoints
             await call.MeterAsync(() => Worker(call, group).SettleAsync(receipts, (Settlement)outcome));
         int first = Array.FindIndex(errors, error => error is not null);
         return first < 0 ? TypedResults.NoContent() : throw KafkaErrors.Of(
-            errors[first]!.Code, $"receipts[{first}]: {errors[first]!.Message}", errors[first]!.Cause,
+            errors[first], $"receipts[{first}]: {errors[first]!.Message}",
             [.. receipts.Zip(errors, (receipt, error) => ItemResult.Of(receipt.Partition, receipt.Offset, error))]);
     }
 

@@ -107,7 +107,7 @@ internal static class ProduceEndpoint
 
     private static ProblemException Failure(int first, RouteError cause, ItemResult[] results)
     {
-        ProblemException problem = KafkaErrors.Of(cause.Code, cause.Message);
+        ProblemException problem = KafkaErrors.Of(cause);
         if (cause.Code == ErrorCode.PolicyViolation)
             problem = new ProblemException(429, problem.Code, problem.Message, "Retry later, or raise the limit.");
         int written = results.Count(result => result.Status == ItemResult.Succeeded);

@@ -2,7 +2,6 @@ using Broker.Metadata;
 using Broker.Model;
 using Broker.Model.Acls;
 using Broker.Model.Balancing;
-using Broker.Protocol;
 using Broker.Protocol.Admin.Draining;
 using Broker.Server.Configuration.Live;
 using Broker.Server.Controller;
@@ -25,28 +24,28 @@ internal sealed class BrokerDrains(
     {
         // The same permissions as for setting the mark and requesting each reassignment.
         Require(call, AclOperation.AlterConfigs);
-        if (DrainMoves.AreNeeded(await CatchUpAsync(call), request.Broker))
+        if (DrainMoves.AreNeeded(await cluster.CatchUpAsync(call), request.Broker))
             Require(call, AclOperation.Alter);
 
-        var (fault, refusal) = await controller.StartDrainAsync(request.Broker, call.Timeout, AuditLog.Uncancelled);
+        ChangeResult result = await controller.StartDrainAsync(request.Broker, call.Timeout, AuditLog.Uncancelled);
 
         // The leader's refusal may name any topic.
-        if (refusal?.Reason == RefusalReason.NoRoom && !cluster.Image.Topics.Keys.All(topic => CanSee(call, topic)))
+        if (result.Cause?.Reason == RefusalReason.NoRoom && !cluster.Image.Topics.Keys.All(name => CanSee(call, name)))
         {
             string? cause = Explain(call, (await PlanAsync(call, cluster.Image, request.Broker)).NoDestination);
-            refusal = new(RefusalReason.NoRoom, cause ?? "No other broker can take its replicas: start one first.");
+            result = result with { Message = cause ?? "No other broker can take its replicas: start one first." };
         }
 
-        Finish(call, DrainOperations.Start.Name, request.Broker, RefusalCode.Of(fault, refusal));
+        Finish(call, DrainOperations.Start.Name, request.Broker, result);
         return new DrainResponse(IsDraining: true);
     }
 
     public async Task<DrainResponse> CancelAsync(CallContext call, DrainRequest request)
     {
         Require(call, AclOperation.AlterConfigs);
-        var (fault, refusal) = await controller.AlterBrokerConfigsAsync(
+        ChangeResult result = await controller.AlterBrokerConfigsAsync(
             new(request.Broker, ReplacesAll: false, [], IsDraining: false), false, call.Timeout, AuditLog.Uncancelled);
-        Finish(call, DrainOperations.Cancel.Name, request.Broker, RefusalCode.Of(fault, refusal));
+        Finish(call, DrainOperations.Cancel.Name, request.Broker, result);
         return new DrainResponse(IsDraining: false);
     }
 
@@ -54,7 +53,7 @@ internal sealed class BrokerDrains(
     public async Task<DrainStatus> DescribeAsync(CallContext call, DrainRequest request)
     {
         Require(call, AclOperation.Describe);
-        (BrokerId broker, ClusterImage image) = (request.Broker, await CatchUpAsync(call));
+        (BrokerId broker, ClusterImage image) = (request.Broker, await cluster.CatchUpAsync(call));
         DrainMoves moves = await PlanAsync(call, image, broker);
         PlannedMove[] all = [.. moves.Ready, .. moves.Waiting];
         DrainMove[] visible = [.. all.Where(move => CanSee(call, move.Partition.Topic))
@@ -69,13 +68,6 @@ internal sealed class BrokerDrains(
             all.Length - visible.Length,
             Explain(call, moves.NoDestination),
             Explain(call, moves.NoMajority));
-    }
-
-    private async Task<ClusterImage> CatchUpAsync(CallContext call)
-    {
-        if (!await cluster.BarrierAsync(call.Timeout, call.Cancellation))
-            AdminException.ThrowIfFailed(RefusalCode.Of(ControllerFault.NoController, null));
-        return cluster.Image;
     }
 
     // A broker that misses one survey still counts as a destination, because an obstacle ends the client's wait.
@@ -96,7 +88,7 @@ internal sealed class BrokerDrains(
     private void Require(CallContext call, AclOperation operation) =>
         AdminException.ThrowIfFailed(authorizer.Denial(call, operation, Resource.Cluster));
 
-    private void Finish(CallContext call, string action, BrokerId broker, (ErrorCode Code, string? Message) result)
+    private void Finish(CallContext call, string action, BrokerId broker, ChangeResult result)
     {
         audit.Changed(call, action, Resource.Cluster, result.Code, $"broker={broker}");
         AdminException.ThrowIfFailed(result);

@@ -26,7 +26,7 @@ internal sealed class CopyAdmin(
 
     public async Task<CopyList> ListAsync(CallContext call, ListCopiesRequest request)
     {
-        ClusterImage image = await CatchUpAsync(call);
+        ClusterImage image = await cluster.CatchUpAsync(call);
         return new(
         [
             .. from each in image.TopicCopies
@@ -59,7 +59,7 @@ internal sealed class CopyAdmin(
                 : authorizer.DenialOfCopy(call, each.Topic));
         }
 
-        ClusterImage image = await CatchUpAsync(call);
+        ClusterImage image = await cluster.CatchUpAsync(call);
         Dictionary<string, string> refusals = [];
         List<Change> changes = [];
         foreach (CopyState wanted in request.Copies)
@@ -119,13 +119,6 @@ internal sealed class CopyAdmin(
             _ => null,
         };
 
-    private async Task<ClusterImage> CatchUpAsync(CallContext call)
-    {
-        if (!await cluster.BarrierAsync(call.Timeout, call.Cancellation))
-            AdminException.ThrowIfFailed(RefusalCode.Of(ControllerFault.NoController, null));
-        return cluster.Image;
-    }
-
     /// <summary>Finds the new copies whose topics have ever had a record, and adds their refusals.</summary>
     private async Task<List<Change>> FindUsedAsync(
         CallContext call, List<Change> changes, Dictionary<string, string> refusals)
@@ -167,14 +160,13 @@ internal sealed class CopyAdmin(
     {
         if (changes is [])
             return;
-        (ControllerFault fault, Refusal? refusal) =
+        ChangeResult result =
             await controller.ChangeAsync([.. changes.Select(each => each.Step)], call.Timeout, AuditLog.Uncancelled);
-        (ErrorCode code, string? message) = RefusalCode.Of(fault, refusal);
         foreach (Change each in changes)
-            audit.Changed(call, "ChangeTopicCopy", Resource.Topic(each.Topic.Name), code, $"action={action}");
+            audit.Changed(call, "ChangeTopicCopy", Resource.Topic(each.Topic.Name), result.Code, $"action={action}");
 
         // The only refusal is a concurrent change, after which the same request may succeed.
-        AdminException.ThrowIfFailed(refusal is null ? code : ErrorCode.ConcurrentTransactions, message);
+        AdminException.ThrowIfFailed(result.Cause is null ? result : (ErrorCode.ConcurrentTransactions, result.Text));
     }
 
     private sealed record Change(TopicImage Topic, ChangeTopicCopy Step);

@@ -28,10 +28,8 @@ internal sealed class DependencyAdmin(IClusterView cluster, ShareSubscriptions s
         AdminException.ThrowIfFailed(authorizer.Denial(call, AclOperation.Describe, Resource.Cluster));
         if (request.Principal?.Split(':', 2) is not (null or ["User", not ""]))
             throw new AdminException(ErrorCode.InvalidRequest, "The principal must have the form User:NAME.");
-        if (!await cluster.BarrierAsync(call.Timeout, call.Cancellation))
-            AdminException.ThrowIfFailed(RefusalCode.Of(ControllerFault.NoController, null));
 
-        ClusterImage image = cluster.Image;
+        ClusterImage image = await cluster.CatchUpAsync(call);
         var letters = new DeadLetterDependencies(call, image, authorizer);
         IEnumerable<string> groups = letters.Groups().Where(
             group => request.Principal is null || request.Principal == $"{DeadLetterOwner.Of(group, image).Principal}");

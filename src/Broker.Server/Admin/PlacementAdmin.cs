@@ -62,6 +62,6 @@ internal sealed class PlacementAdmin(ReassignmentService reassignments, Balancer
             call with { Timeout = TopicAdmin.Timeout }, targets, allowFactorChange: true);
         AdminException.ThrowIfFailed(error);
         foreach ((ReassignmentWish target, ChangeResult result) in targets.Zip(results))
-            AdminException.ThrowIfFailed($"{target.Topic}-{target.Partition}", result.Code, result.Message);
+            AdminException.ThrowIfFailed($"{target.Topic}-{target.Partition}", result);
     }
 }

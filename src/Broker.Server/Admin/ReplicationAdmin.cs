@@ -39,7 +39,7 @@ internal sealed class ReplicationAdmin(
         if (!validateOnly)
         {
             if (refusal is not null)
-                throw AdminException.Of(refusal);
+                throw new AdminException(refusal);
             await StartAsync(call, targets is [] ? Confirmation(image, topic, factor) : targets);
             audit.Changed(call, ReplicationOperations.Set.Name, $"{Resource.Topic(name)}", $"factor={factor}");
         }
@@ -117,16 +117,14 @@ internal sealed class ReplicationAdmin(
         var (error, results) = await reassignments.AlterAsync(call, targets, allowFactorChange: true);
         AdminException.ThrowIfFailed(error);
         foreach (ChangeResult result in results)
-            AdminException.ThrowIfFailed(result.Code, result.Message);
+            AdminException.ThrowIfFailed(result);
     }
 
     private async Task<TopicImage> AuthorizeAsync(CallContext call, string topic, AclOperation onCluster)
     {
         AdminException.ThrowIfFailed(authorizer.Denial(call, onCluster, Resource.Cluster));
         AdminException.ThrowIfFailed(authorizer.Denial(call, AclOperation.Describe, Resource.Topic(topic)));
-        if (!await cluster.BarrierAsync(call.Timeout, call.Cancellation))
-            AdminException.ThrowIfFailed(RefusalCode.Of(ControllerFault.NoController, null));
-        return Find(cluster.Image, topic);
+        return Find(await cluster.CatchUpAsync(call), topic);
     }
 
     private async Task<IReadOnlyDictionary<BrokerId, RoomReport>> SurveyAsync(CallContext call)

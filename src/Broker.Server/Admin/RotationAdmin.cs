@@ -35,16 +35,15 @@ internal sealed class RotationAdmin(
             [.. passwords?.ConfiguredOf(request.User) ?? []]);
         if (!request.ValidateOnly)
             AdminException.ThrowIfFailed(await CommitAsync(call, rotate, request.User));
-        else if (rotate.Plan(cluster.Image).Refusal is { } refusal)
-            AdminException.ThrowIfFailed(RefusalCode.Of(ControllerFault.Refused, refusal));
+        else
+            AdminException.ThrowIfFailed(rotate.Plan(cluster.Image).Refusal);
         return new(request.User, cluster.Image.Access.FormerOf(request.User).OverlapCount);
     }
 
     public async Task<FinishedRotation> FinishAsync(CallContext call, FinishRotationRequest request)
     {
         await RequireUserAsync(call, request.User);
-        (ErrorCode Code, string? Message) result =
-            await CommitAsync(call, new FinishRotation(request.User), request.User);
+        ChangeResult result = await CommitAsync(call, new FinishRotation(request.User), request.User);
         if (result.Code != RefusalCode.Unconfirmed)
             AdminException.ThrowIfFailed(result);
         return new(result.Message);
@@ -53,9 +52,7 @@ internal sealed class RotationAdmin(
     private async Task<ClusterImage> ReadAsync(CallContext call, AclOperation operation)
     {
         AdminException.ThrowIfFailed(authorizer.Denial(call, operation, Resource.Cluster));
-        if (!await cluster.BarrierAsync(call.Timeout, call.Cancellation))
-            AdminException.ThrowIfFailed(RefusalCode.Of(ControllerFault.NoController, null));
-        return cluster.Image;
+        return await cluster.CatchUpAsync(call);
     }
 
     private async Task<ScramCredential[]> RequireUserAsync(CallContext call, string user)
@@ -70,12 +67,9 @@ internal sealed class RotationAdmin(
                 ErrorCode.ResourceNotFound, $"There is no user {AuditLog.Quote(user)}; `broker user list` shows them.");
     }
 
-    private async Task<(ErrorCode Code, string? Message)> CommitAsync(
-        CallContext call, PasswordRequest request, string user)
+    private async Task<ChangeResult> CommitAsync(CallContext call, PasswordRequest request, string user)
     {
-        (ControllerFault fault, Refusal? refusal) =
-            await controller.ChangePasswordsAsync(request, call.Timeout, AuditLog.Uncancelled);
-        (ErrorCode Code, string? Message) result = RefusalCode.Of(fault, refusal);
+        ChangeResult result = await controller.ChangePasswordsAsync(request, call.Timeout, AuditLog.Uncancelled);
         string action = request is RotatePassword ? nameof(RotatePassword) : nameof(FinishRotation);
         audit.ChangedAccess(call, action, Resource.Cluster, result.Code, $"User:{user}");
         return result;

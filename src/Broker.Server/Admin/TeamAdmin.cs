@@ -1,6 +1,5 @@
 using Broker.Metadata;
 using Broker.Model.Acls;
-using Broker.Protocol;
 using Broker.Protocol.Admin.Teams;
 using Broker.Server.Controller;
 using Broker.Server.Controller.Messages;
@@ -41,7 +40,7 @@ internal sealed class TeamAdmin(
             limits.Prefix, limits.MaxPartitions, limits.MaxBytes, limits.MinReplicationFactor, limits.AllowRestore);
 
         if (TeamPlanner.Set(cluster.Image, team).Refusal is { } refusal)
-            throw AdminException.Of(refusal);
+            throw new AdminException(refusal);
         if (!request.ValidateOnly)
         {
             string detail = $"maxPartitions={Text(team.MaxPartitions)} maxBytes={Text(team.MaxBytes)} "
@@ -68,17 +67,14 @@ internal sealed class TeamAdmin(
     private async Task BeginChangeAsync(CallContext call)
     {
         AdminException.ThrowIfFailed(authorizer.Denial(call, AclOperation.Alter, Resource.Cluster));
-        if (!await cluster.BarrierAsync(call.Timeout, call.Cancellation))
-            AdminException.ThrowIfFailed(RefusalCode.Of(ControllerFault.NoController, null));
+        await cluster.CatchUpAsync(call);
     }
 
     private async Task CommitAsync(
         CallContext call, ControllerRequest change, string action, string prefix, string detail)
     {
-        (ControllerFault fault, Refusal? refusal) =
-            await controller.ChangeAsync([change], call.Timeout, AuditLog.Uncancelled);
-        (ErrorCode code, string? message) = RefusalCode.Of(fault, refusal);
-        audit.Changed(call, action, Resource.Topic($"{prefix}*"), code, detail);
-        AdminException.ThrowIfFailed(code, message);
+        ChangeResult result = await controller.ChangeAsync([change], call.Timeout, AuditLog.Uncancelled);
+        audit.Changed(call, action, Resource.Topic($"{prefix}*"), result.Code, detail);
+        AdminException.ThrowIfFailed(result);
     }
 }

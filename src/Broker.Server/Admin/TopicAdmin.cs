@@ -65,7 +65,7 @@ internal sealed class TopicAdmin(
     public async Task DeleteAsync(CallContext call, string topic)
     {
         ChangeResult result = (await topics.DeleteAsync(ToMutate(call), [topic])).Single().Result;
-        AdminException.ThrowIfFailed($"Topic '{topic}'", result.Code, result.Message, result.Cause);
+        AdminException.ThrowIfFailed($"Topic '{topic}'", result);
     }
 
     /// <summary>Deletes records, and returns the number of their offsets.</summary>
@@ -96,8 +96,7 @@ internal sealed class TopicAdmin(
                 && ProtectionGuard.Refuse(cluster.Image, name, Removal.DeleteRecords) is { } refusal
                     ? authorizer.Redact(call, refusal)
                     : null;
-            string failed = $"{done}Purging {name}-{index} failed";
-            AdminException.ThrowIfFailed(failed, error, denial?.Message, denial?.ToCause());
+            AdminException.ThrowIfFailed($"{done}Purging {name}-{index} failed", denial is null ? error : denial);
             deleted += end - start;
         }
 

@@ -60,40 +60,25 @@ internal sealed class ControllerClient(
         ImmutableArray<ReassignmentWish> wishes, TimeSpan timeout, CancellationToken cancellation) => AskAsync(
             new ReassignPartitions(wishes), timeout, [.. wishes.Select(wish => wish.Topic)], cancellation);
 
-    public async Task<(ControllerFault Fault, Refusal? Refusal)> RaiseFeatureLevelAsync(
-        int level, bool validateOnly, TimeSpan timeout, CancellationToken cancellation)
-    {
-        ControllerReply? reply = await AskAsync(new RaiseFeatureLevel(level, validateOnly), timeout, cancellation);
-        return (FaultOf(reply), reply?.Refusal);
-    }
+    public Task<(ControllerFault Fault, Refusal? Refusal)> RaiseFeatureLevelAsync(
+        int level, bool validateOnly, TimeSpan timeout, CancellationToken cancellation) =>
+        DecideAsync(new RaiseFeatureLevel(level, validateOnly), timeout, cancellation);
 
-    public async Task<(ControllerFault Fault, Refusal? Refusal)> AlterBrokerConfigsAsync(
-        BrokerConfigWish wish, bool validateOnly, TimeSpan timeout, CancellationToken cancellation)
-    {
-        ControllerReply? reply = await AskAsync(new AlterBrokerConfigs(wish, validateOnly), timeout, cancellation);
-        return (FaultOf(reply), reply?.Refusal);
-    }
+    public Task<(ControllerFault Fault, Refusal? Refusal)> AlterBrokerConfigsAsync(
+        BrokerConfigWish wish, bool validateOnly, TimeSpan timeout, CancellationToken cancellation) =>
+        DecideAsync(new AlterBrokerConfigs(wish, validateOnly), timeout, cancellation);
 
-    public async Task<(ControllerFault Fault, Refusal? Refusal)> StartDrainAsync(
-        BrokerId broker, TimeSpan timeout, CancellationToken cancellation)
-    {
-        ControllerReply? reply = await AskAsync(new StartDrain(broker), timeout, cancellation);
-        return (FaultOf(reply), reply?.Refusal);
-    }
+    public Task<(ControllerFault Fault, Refusal? Refusal)> StartDrainAsync(
+        BrokerId broker, TimeSpan timeout, CancellationToken cancellation) =>
+        DecideAsync(new StartDrain(broker), timeout, cancellation);
 
-    public async Task<(ControllerFault Fault, Refusal? Refusal)> AlterGroupConfigsAsync(
-        GroupConfigSpec spec, bool validateOnly, TimeSpan timeout, CancellationToken cancellation)
-    {
-        ControllerReply? reply = await AskAsync(new AlterGroupConfigs(spec, validateOnly), timeout, cancellation);
-        return (FaultOf(reply), reply?.Refusal);
-    }
+    public Task<(ControllerFault Fault, Refusal? Refusal)> AlterGroupConfigsAsync(
+        GroupConfigSpec spec, bool validateOnly, TimeSpan timeout, CancellationToken cancellation) =>
+        DecideAsync(new AlterGroupConfigs(spec, validateOnly), timeout, cancellation);
 
-    public async Task<(ControllerFault Fault, Refusal? Refusal)> UnregisterBrokerAsync(
-        BrokerId broker, TimeSpan timeout, CancellationToken cancellation)
-    {
-        ControllerReply? reply = await AskAsync(new UnregisterBroker(broker), timeout, cancellation);
-        return (FaultOf(reply), reply?.Refusal);
-    }
+    public Task<(ControllerFault Fault, Refusal? Refusal)> UnregisterBrokerAsync(
+        BrokerId broker, TimeSpan timeout, CancellationToken cancellation) =>
+        DecideAsync(new UnregisterBroker(broker), timeout, cancellation);
 
     public Task<(ControllerFault Fault, Refusal? Refusal)> AlterAccessAsync(
         AccessChanged change, TimeSpan timeout, CancellationToken cancellation) =>
@@ -136,6 +121,13 @@ internal sealed class ControllerClient(
 
     private static PartitionsWish Whole(PartitionsWish wish) =>
         wish.Assignments.IsDefault ? wish with { Assignments = [] } : wish;
+
+    private async Task<(ControllerFault Fault, Refusal? Refusal)> DecideAsync(
+        ControllerRequest request, TimeSpan timeout, CancellationToken cancellation)
+    {
+        ControllerReply? reply = await AskAsync(request, timeout, cancellation);
+        return (FaultOf(reply), reply?.Refusal);
+    }
 
     /// <summary>A revocation succeeds only once every broker that may serve enforces it.</summary>
     private async Task<(ControllerFault Fault, Refusal? Refusal)> ChangeAccessAsync(

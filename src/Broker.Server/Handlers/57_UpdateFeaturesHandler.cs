@@ -42,12 +42,11 @@ internal sealed class UpdateFeaturesHandler(ClusterService admin)
         return true;
     }
 
-    private Task<(ErrorCode Code, string? Message)> RaiseAsync(
+    private Task<ChangeResult> RaiseAsync(
         UpdateFeaturesRequest.FeatureUpdateKey update, UpdateFeaturesRequest request, in RequestContext context) =>
         admin.RaiseLevelAsync(context.CallWithin(request.TimeoutMs), update.MaxVersionLevel, request.ValidateOnly);
 
-    private static (ErrorCode Code, string? Message)? Objection(
-        UpdateFeaturesRequest.FeatureUpdateKey update, HashSet<string> twice) =>
+    private static ChangeResult? Objection(UpdateFeaturesRequest.FeatureUpdateKey update, HashSet<string> twice) =>
         update.Feature != BrokerFeature.Name
             ? (ErrorCode.InvalidUpdateVersion,
                 $"'{update.Feature}' cannot be updated directly; update {BrokerFeature.Name}, which determines the "

@@ -21,6 +21,21 @@ internal sealed record RouteError(ErrorCode Code, string Message)
     public ErrorCause? Cause { get; init; }
 
     public bool IsLengthLimit => Cause?.Reason == RefusalReason.LengthLimit;
+
+    public static implicit operator ChangeResult(RouteError? error) =>
+        error is null ? default : new(error.Code, error.Message) { Cause = error.Cause };
+
+    /// <summary>Null for a success.</summary>
+    public static RouteError? Of(ChangeResult result, bool wasUncertain = false) => result.Code == ErrorCode.None
+        ? null
+        : new(result.Code, result.Text)
+        {
+            MayHaveSucceeded = wasUncertain || IsUncertain(result.Code),
+            Cause = result.Cause,
+        };
+
+    public static bool IsUncertain(ErrorCode code) => code is ErrorCode.RequestTimedOut or ErrorCode.NetworkException
+        or ErrorCode.NotEnoughReplicasAfterAppend or ErrorCode.UnknownServerError;
 }
 
 /// <summary>A value, or else the error.</summary>
@@ -30,5 +45,5 @@ internal readonly record struct Routed<T>(T? Value, RouteError? Error)
     public static implicit operator Routed<T>(RouteError error) => new(null, error);
 
     /// <summary>For admin operations.</summary>
-    public T OrThrow() => Value ?? throw new AdminException(Error!.Code, Error.Message, Error.Cause);
+    public T OrThrow() => Value ?? throw new AdminException(Error);
 }

@@ -1,4 +1,3 @@
-using Broker.Metadata;
 using Broker.Model;
 using Broker.Protocol;
 using Broker.Server.Exchanges.Services;
@@ -6,33 +5,31 @@ using Broker.Server.Exchanges.Services;
 namespace Broker.Server.Services;
 
 /// <summary>Ends an admin operation with an error for its caller.</summary>
-/// <param name="message">The cause and the remedy. Null uses the code's standard text.</param>
-internal sealed class AdminException(ErrorCode code, string? message, ErrorCause? cause = null)
-    : Exception(message ?? ErrorText.MessageFor(code))
+/// <param name="message">The cause and the remedy. Null keeps the error's text.</param>
+/// <param name="cause">Null keeps the error's cause.</param>
+internal sealed class AdminException(ChangeResult error, string? message = null, ErrorCause? cause = null)
+    : Exception(message ?? error.Text)
 {
-    public ErrorCode Code => code;
+    public ErrorCode Code => error.Code;
 
-    public ErrorCause? Cause => cause;
+    public ErrorCause? Cause => cause ?? error.Cause;
+
+    public ChangeResult Result => new(Code, Message) { Cause = Cause };
 
     /// <summary>The code that an AMQP 0-9-1 client would get, for an operation on exchanges.</summary>
     public ReplyCode? Reply { get; init; }
 
-    public static AdminException Of(Refusal refusal) =>
-        new(RefusalCode.Of(refusal.Reason), refusal.Message, refusal.ToCause());
-
     /// <param name="subject">Precedes the message, for errors whose text does not name the resource.</param>
-    public static void ThrowIfFailed(string subject, ErrorCode code, string? message = null, ErrorCause? cause = null)
+    public static void ThrowIfFailed(string subject, ChangeResult result, string? message = null)
     {
-        if (code != ErrorCode.None)
-            throw new AdminException(code, $"{subject}: {message ?? ErrorText.MessageFor(code)}", cause);
+        if (result.Code != ErrorCode.None)
+            throw new AdminException(result, $"{subject}: {message ?? result.Text}");
     }
 
-    public static void ThrowIfFailed(ErrorCode code, string? message = null) => ThrowIfFailed((code, message));
-
     /// <param name="result">Such as a denial of the authorizer. Null is a success.</param>
-    public static void ThrowIfFailed(ChangeResult? result)
+    public static void ThrowIfFailed(ChangeResult? result, string? message = null)
     {
         if (result is { Code: not ErrorCode.None } error)
-            throw new AdminException(error.Code, error.Message, error.Cause);
+            throw new AdminException(error, message);
     }
 }

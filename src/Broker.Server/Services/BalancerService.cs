@@ -1,7 +1,6 @@
 using Broker.Metadata;
 using Broker.Model;
 using Broker.Model.Acls;
-using Broker.Protocol;
 using Broker.Server.Configuration.Live;
 using Broker.Server.Controller;
 using Broker.Server.Controller.Balancing;
@@ -20,8 +19,7 @@ internal sealed class BalancerService(
     public double DiskThreshold => options.At(cluster.Image).Balancer.Limits.DiskThreshold;
 
     /// <summary>Lists only the moves of topics that the caller may describe.</summary>
-    public async Task<((ErrorCode Code, string? Message) Error, BalancerReport? Report)> DescribeAsync(
-        CallContext call, bool isPreview)
+    public async Task<(ChangeResult Error, BalancerReport? Report)> DescribeAsync(CallContext call, bool isPreview)
     {
         if (authorizer.Denial(call, AclOperation.Describe, Resource.Cluster) is { } denial)
             return (denial, null);
@@ -30,7 +28,7 @@ internal sealed class BalancerService(
         if (route is null || await route.AskAsync(new DescribeBalancer(isPreview), timeout, call.Cancellation)
             is not { Balancer: { } report })
         {
-            return (RefusalCode.Of(ControllerFault.NoController, null), null);
+            return (ChangeResult.NoLeader, null);
         }
 
         MoveReport[] Visible(MoveReport[] moves) => [.. moves.Where(move => authorizer.CanSeeTopic(call, move.Topic))];

@@ -17,7 +17,7 @@ internal sealed class ClusterService(
     /// <summary>Voters can be added and removed only if this is true.</summary>
     public bool HasDynamicVoters => voters is not null;
 
-    public async Task<((ErrorCode Code, string? Message) Error, QuorumDescription? Quorum)> DescribeQuorumAsync(
+    public async Task<(ChangeResult Error, QuorumDescription? Quorum)> DescribeQuorumAsync(
         CallContext call, int partition = 0)
     {
         if (authorizer.Denial(call, AclOperation.Describe, Resource.Cluster) is { } denial)
@@ -30,50 +30,42 @@ internal sealed class ClusterService(
     }
 
     /// <summary>Null if the caller may alter the cluster.</summary>
-    public (ErrorCode Code, string? Message)? AlterDenial(in CallContext call) =>
+    public ChangeResult? AlterDenial(in CallContext call) =>
         authorizer.Denial(call, AclOperation.Alter, Resource.Cluster);
 
-    public Task<(ErrorCode Code, string? Message)> RaiseLevelAsync(CallContext call, int level, bool validateOnly) =>
+    public Task<ChangeResult> RaiseLevelAsync(CallContext call, int level, bool validateOnly) =>
         AlterAsync(call, validateOnly ? null : "UpdateFeatures", $"level={level}", async () =>
-        {
-            (ControllerFault fault, Refusal? refusal) =
-                await controller.RaiseFeatureLevelAsync(level, validateOnly, call.Timeout, AuditLog.Uncancelled);
-            return RefusalCode.Of(fault, refusal);
-        });
+            await controller.RaiseFeatureLevelAsync(level, validateOnly, call.Timeout, AuditLog.Uncancelled));
 
-    public Task<(ErrorCode Code, string? Message)> UnregisterAsync(CallContext call, BrokerId broker) =>
+    public Task<ChangeResult> UnregisterAsync(CallContext call, BrokerId broker) =>
         AlterAsync(call, "UnregisterBroker", $"broker={broker}", async () =>
         {
             if (!await cluster.BarrierAsync(call.Timeout, call.Cancellation))
-                return RefusalCode.Of(ControllerFault.NoController, null);
+                return ChangeResult.NoLeader;
             if (voters?.Voters.Contains(broker) == true)
             {
                 return (ErrorCode.InvalidRequest,
                     $"Broker {broker} is a metadata voter. Remove it with 'broker cluster voters' first.");
             }
 
-            (ControllerFault fault, Refusal? refusal) =
-                await controller.UnregisterBrokerAsync(broker, call.Timeout, AuditLog.Uncancelled);
-            return RefusalCode.Of(fault, refusal);
+            return await controller.UnregisterBrokerAsync(broker, call.Timeout, AuditLog.Uncancelled);
         });
 
-    public Task<(ErrorCode Code, string? Message)> AddVoterAsync(
-        CallContext call, string? clusterId, BrokerId broker, Guid directory) =>
+    public Task<ChangeResult> AddVoterAsync(CallContext call, string? clusterId, BrokerId broker, Guid directory) =>
         AlterAsync(call, "AddVoter", $"broker={broker}", async () =>
             VoterFault.Of(cluster.Image, clusterId, broker, directory)
             ?? VoterFault.Of(await voters!.AddAsync(broker, call.Timeout, AuditLog.Uncancelled)));
 
-    public Task<(ErrorCode Code, string? Message)> RemoveVoterAsync(
-        CallContext call, string? clusterId, BrokerId broker, Guid directory) =>
+    public Task<ChangeResult> RemoveVoterAsync(CallContext call, string? clusterId, BrokerId broker, Guid directory) =>
         AlterAsync(call, "RemoveVoter", $"broker={broker}", async () =>
             VoterFault.Of(cluster.Image, clusterId, broker, directory)
             ?? VoterFault.Of(await voters!.RemoveAsync(broker, call.Timeout, AuditLog.Uncancelled)));
 
     /// <param name="action">The name in the audit log; null for a dry run.</param>
-    private async Task<(ErrorCode Code, string? Message)> AlterAsync(
-        CallContext call, string? action, string detail, Func<Task<(ErrorCode, string?)>> change)
+    private async Task<ChangeResult> AlterAsync(
+        CallContext call, string? action, string detail, Func<Task<ChangeResult>> change)
     {
-        (ErrorCode Code, string? Message) result = AlterDenial(call) ?? await change();
+        ChangeResult result = AlterDenial(call) ?? await change();
         if (action is not null)
             audit.Changed(call, action, Resource.Cluster, result.Code, detail);
         return result;

@@ -11,13 +11,13 @@ internal sealed class ReassignmentService(
     IClusterView cluster, IController controller, Authorizer authorizer, AuditLog audit)
 {
     /// <returns>An error of the whole call, or one result per target once the targets are committed.</returns>
-    public async Task<((ErrorCode Code, string? Message) Error, ChangeResult[] Results)> AlterAsync(
+    public async Task<(ChangeResult Error, ChangeResult[] Results)> AlterAsync(
         CallContext call, IReadOnlyList<ReassignmentWish> targets, bool allowFactorChange)
     {
         if (authorizer.Denial(call, AclOperation.Alter, Resource.Cluster) is { } denial)
             return (denial, []);
         if (!allowFactorChange && !await cluster.BarrierAsync(call.Timeout, call.Cancellation))
-            return (RefusalCode.Of(ControllerFault.NoController, null), []);
+            return (ChangeResult.NoLeader, []);
 
         HashSet<(string, int)> twice = DuplicateNames.In(targets.Select(each => (each.Topic, each.Partition)));
         ChangeResult[] results = await ChangeResult.OfBatchAsync(
@@ -32,7 +32,7 @@ internal sealed class ReassignmentService(
 
         return (default, results);
 
-        (ErrorCode, string?)? Validate(ReassignmentWish target)
+        ChangeResult? Validate(ReassignmentWish target)
         {
             if (twice.Contains((target.Topic, target.Partition)))
                 return (ErrorCode.InvalidRequest, $"{target.Topic}/{target.Partition} is named twice in the request.");
@@ -47,13 +47,13 @@ internal sealed class ReassignmentService(
 
     /// <summary>The visible partitions that are being reassigned. Linearizable.</summary>
     /// <param name="wanted">Null for all.</param>
-    public async Task<((ErrorCode Code, string? Message) Error, List<(TopicImage, int[])> Moving)> ListAsync(
+    public async Task<(ChangeResult Error, List<(TopicImage, int[])> Moving)> ListAsync(
         CallContext call, IEnumerable<(string Topic, IEnumerable<int> Partitions)>? wanted)
     {
         if (authorizer.Denial(call, AclOperation.Describe, Resource.Cluster) is { } denial)
             return (denial, []);
         if (!await cluster.BarrierAsync(call.Timeout, call.Cancellation))
-            return (RefusalCode.Of(ControllerFault.NoController, null), []);
+            return (ChangeResult.NoLeader, []);
 
         ClusterImage image = cluster.Image;
         List<(TopicImage, int[])> moving = [];

@@ -1,11 +1,9 @@
-using Broker.Metadata;
 using Broker.Model;
 using Broker.Protocol;
-using Broker.Server.Controller;
 
 namespace Broker.Server.Services;
 
-/// <summary>Maps the controller's results to Kafka error codes and messages.</summary>
+/// <summary>Maps the controller's refusals to Kafka error codes.</summary>
 internal static class RefusalCode
 {
     public const string CutOff = "This broker cannot reach the majority of the cluster or of its metadata voters. "
@@ -13,17 +11,6 @@ internal static class RefusalCode
 
     /// <summary>The result of a revocation that is committed, and that some broker may not enforce.</summary>
     public const ErrorCode Unconfirmed = ErrorCode.BrokerNotAvailable;
-
-    public static (ErrorCode Code, string? Message) Of(ControllerFault fault, Refusal? refusal) => fault switch
-    {
-        ControllerFault.None => (ErrorCode.None, null),
-        ControllerFault.Refused => (Of(refusal!.Reason), refusal.Message),
-        ControllerFault.Unconfirmed => (Unconfirmed, refusal!.Message),
-        ControllerFault.TimedOut => (
-            ErrorCode.RequestTimedOut,
-            "The change is committed, but did not take effect on all brokers before the timeout."),
-        _ => (ErrorCode.RequestTimedOut, "The metadata quorum has no reachable leader."),
-    };
 
     public static ErrorCode Of(RefusalReason reason) => reason switch
     {

@@ -63,7 +63,7 @@ internal sealed class TopicService(
         foreach (ChangeResult result in await CreateAsync(call, topics, validateOnly: true))
         {
             if (result.IsAtTeamLimit)
-                throw new AdminException(result.Code, result.Message, result.Cause);
+                throw new AdminException(result);
         }
     }
 

@@ -17,10 +17,7 @@ internal sealed class ConfirmationCheck(IClusterView cluster, ImageLease lease)
 
     public async Task<UnconfirmedBrokers> RunAsync(CallContext call, HealthRequest request)
     {
-        if (!await cluster.BarrierAsync(BarrierTimeout, call.Cancellation))
-            AdminException.ThrowIfFailed(RefusalCode.Of(ControllerFault.NoController, null));
-        ClusterImage image = cluster.Image;
-
+        ClusterImage image = await cluster.CatchUpAsync(call with { Timeout = BarrierTimeout });
         BrokerId[] brokers =
             Array.FindAll(await lease.AwaitPeersAsync(image.Index, call.Cancellation), image.Brokers.ContainsKey);
         return new(brokers, brokers is [] ? null : Describe(brokers));

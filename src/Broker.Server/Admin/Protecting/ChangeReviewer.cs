@@ -34,10 +34,8 @@ internal sealed class ChangeReviewer(
         ProposalAccess access = new(call, authorizer);
         foreach (ProposedChange change in changes)
             access.Require(change ?? throw Invalid("A change is null."));
-        if (!await cluster.BarrierAsync(call.Timeout, call.Cancellation))
-            AdminException.ThrowIfFailed(RefusalCode.Of(ControllerFault.NoController, null));
 
-        ClusterImage image = cluster.Image;
+        ClusterImage image = await cluster.CatchUpAsync(call);
 
         // The change itself needs Write on a dead-letter topic, so it will be refused.
         changes = [.. changes.Select(each =>

@@ -48,15 +48,14 @@ internal sealed class ProtectionAdmin(
         bool isAdministrator = authorizer.Allows(call, AclOperation.Alter, Resource.Cluster);
         if (!isAdministrator)
             AdminException.ThrowIfFailed(authorizer.Denial(call, AclOperation.Alter, Resource.Topic(name)));
-        if (!await cluster.BarrierAsync(call.Timeout, call.Cancellation))
-            AdminException.ThrowIfFailed(RefusalCode.Of(ControllerFault.NoController, null));
+        await cluster.CatchUpAsync(call);
         if (!isAdministrator && isPrefix && !OwnsAll(call, name))
             AdminException.ThrowIfFailed(authorizer.Denial(call, AclOperation.Alter, Resource.Cluster));
 
         (ClusterImage image, ProtectionChanged protection) = (cluster.Image, new(name, isPrefix));
         Plan plan = ProtectedNames.Change(image, protection with { IsProtected = isProtected });
         if (plan.Refusal is { } refusal)
-            throw AdminException.Of(refusal);
+            throw new AdminException(refusal);
         ClusterImage alone = image with { Protections = ProtectedNames.None.Apply(protection) };
         bool mayExtend = !isAdministrator && isProtected && plan.Records.Count > 0;
         AdminException.ThrowIfFailed(mayExtend ? DenialOfDeadLetters(call, image, protection) : null);
@@ -105,12 +104,10 @@ internal sealed class ProtectionAdmin(
 
     private async Task CommitAsync(CallContext call, ChangeProtection change)
     {
-        (ControllerFault fault, Refusal? refusal) =
-            await controller.ChangeAsync([change], call.Timeout, AuditLog.Uncancelled);
-        (ErrorCode code, string? message) = RefusalCode.Of(fault, refusal);
+        ChangeResult result = await controller.ChangeAsync([change], call.Timeout, AuditLog.Uncancelled);
         audit.Changed(
             call, change.IsProtected ? "AddProtection" : "RemoveProtection",
-            Resource.Topic(change.IsPrefix ? $"{change.Name}*" : change.Name), code);
-        AdminException.ThrowIfFailed(code, message);
+            Resource.Topic(change.IsPrefix ? $"{change.Name}*" : change.Name), result.Code);
+        AdminException.ThrowIfFailed(result);
     }
 }

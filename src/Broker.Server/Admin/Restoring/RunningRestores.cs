@@ -49,7 +49,7 @@ internal sealed class RunningRestores(
         if (request.Topic is { } name)
         {
             AdminException.ThrowIfFailed(authorizer.Denial(call, AclOperation.Describe, Resource.Topic(name)));
-            await changes.CatchUpAsync(call);
+            await cluster.CatchUpAsync(call);
         }
 
         ClusterImage image = cluster.Image;
@@ -137,7 +137,7 @@ internal sealed class RunningRestores(
                 foreach (var group in await catalog!.OffsetsOfAsync(restore, call.Cancellation))
                 {
                     // Another leader may have ended the restore, and the group moved on.
-                    await changes.CatchUpAsync(call);
+                    await cluster.CatchUpAsync(call);
                     if (cluster.Image.TopicRestores.ContainsKey(topic.Id))
                         await groups.CommitAsync(call, group.Key, topic.Name, group);
                 }

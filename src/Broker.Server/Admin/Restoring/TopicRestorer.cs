@@ -72,7 +72,7 @@ internal sealed class TopicRestorer(
                 "The cluster has no backups: they need remote.storage.url and backup.enable.");
         }
 
-        await changes.CatchUpAsync(call);
+        await cluster.CatchUpAsync(call);
 
         using var expiry = new CancellationTokenSource(call.Timeout, time);
         using var halfway = new CancellationTokenSource(call.Timeout / 2, time);
@@ -252,8 +252,7 @@ internal sealed class TopicRestorer(
         Dictionary<string, string?> configs = ConfigsOf(
             draft, RestoredDeclarations.WithoutPolicies(draft.Point.Image, source).Topics[source.Name], name, request);
         var spec = AsRestored(call, new(name, ids.NewTopicId(), source.Partitions.Count, factor, [], [.. configs]));
-        (ErrorCode code, string? message) = (await topics.CreateAsync(call, [spec], validateOnly: true))[0];
-        AdminException.ThrowIfFailed(code, message);
+        AdminException.ThrowIfFailed((await topics.CreateAsync(call, [spec], validateOnly: true))[0]);
 
         var restore = new TopicRestore(draft.Point.Number, source.Id, request.WithGroups, request.AcceptDataLoss);
         string[] groups = request.WithGroups

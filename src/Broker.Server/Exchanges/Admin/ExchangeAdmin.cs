@@ -57,7 +57,7 @@ internal sealed class ExchangeAdmin(
         }
         catch (ReplyException refusal)
         {
-            throw new AdminException(refusal.KafkaCode, refusal.Message, refusal.Cause) { Reply = refusal.Code };
+            throw new AdminException(refusal.Result) { Reply = refusal.Code };
         }
         catch (FormatException arguments)
         {

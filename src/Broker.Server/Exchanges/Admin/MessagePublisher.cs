@@ -120,7 +120,7 @@ internal sealed class MessagePublisher(
         RouteError cause = channel.LastRefusal!;
         string result = cause.MayHaveSucceeded ? "did not confirm" : "refused";
         throw new AdminException(
-            cause.Code, $"A destination {result} the message, and any others may have stored it. {cause.Message}");
+            cause, $"A destination {result} the message, and any others may have stored it. {cause.Message}");
 
         async Task PublishOnChannelAsync()
         {

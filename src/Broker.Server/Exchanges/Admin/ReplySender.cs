@@ -43,7 +43,7 @@ internal sealed class ReplySender(Router router, TopologyService topology, Queue
         OutgoingRecord record = new(null, reply.Payload) { Headers = headers };
         RouteError? error = (await session.ProduceAsync(target, [record]))[0].Error;
         if (error is not null && !queues.IsGone(target, error))
-            throw new AdminException(error.Code, error.Message);
+            throw new AdminException(error);
 
         long bytes = (reply.Payload?.Length ?? 0) + headers.Sum(each => each.Value!.Length);
         session.Charge(ClientQuota.ProducerByteRate, bytes);
@@ -74,6 +74,6 @@ internal sealed class ReplySender(Router router, TopologyService topology, Queue
         (Destination? found, RouteError? error) = await session.ResolveAsync(name, AclOperation.Write);
         return error is null or { Code: ErrorCode.UnknownTopicOrPartition }
             ? found
-            : throw new AdminException(error.Code, error.Message);
+            : throw new AdminException(error);
     }
 }

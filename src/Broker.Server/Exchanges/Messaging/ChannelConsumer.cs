@@ -364,6 +364,6 @@ internal sealed class ChannelConsumer(
     {
         SoleConsumers.Refused => new(ReplyCode.AccessRefused, $"{queue} in exclusive use"),
         ErrorCode.UnknownTopicOrPartition => connection.NotFound(queue.Name),
-        _ => ReplyException.Of(error.Code, $"cannot consume from {queue}: {error.Message}"),
+        _ => ReplyException.Of(error, $"cannot consume from {queue}: {error.Message}"),
     };
 }

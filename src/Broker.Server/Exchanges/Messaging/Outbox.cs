@@ -149,7 +149,7 @@ internal sealed class Outbox(ChannelPublisher owner, MessageConnection connectio
             return true;
         (message.IsRefused, owner.LastRefusal) = (true, error);
         if (error.Code == ErrorCode.MessageTooLarge || !(isExpected || isConfirmed))
-            owner.Fail(ReplyException.Of(error.Code, $"cannot write to '{target.Name}': {error.Message}"), target.Name);
+            owner.Fail(ReplyException.Of(error, $"cannot write to '{target.Name}': {error.Message}"), target.Name);
         return false;
     }
 

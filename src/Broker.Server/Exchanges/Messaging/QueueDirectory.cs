@@ -100,7 +100,7 @@ internal sealed class QueueDirectory(
         }
         catch (AdminException failure)
         {
-            throw ReplyException.Of(failure.Code, failure.Message, failure.Cause);
+            throw ReplyException.Of(failure.Result);
         }
     }
 

@@ -43,12 +43,15 @@ internal sealed class ReplyException(ReplyCode code, string text) : Exception(te
 
     public ErrorCause? Cause { get; private init; }
 
-    public static ReplyException Of(ErrorCode error, string? message, ErrorCause? cause = null) =>
-        new(CodeOf(error), message ?? ErrorText.MessageFor(error)) { KafkaCode = error, Cause = cause };
+    public ChangeResult Result => new(KafkaCode, Message) { Cause = Cause };
 
-    public static ReplyException Of(Refusal refusal) => Of(
-        refusal.Reason == RefusalReason.StaleBroker ? ErrorCode.RequestTimedOut : RefusalCode.Of(refusal.Reason),
-        refusal.Message, refusal.ToCause());
+    /// <summary>Keeps the error's text and cause, unless others are given.</summary>
+    public static ReplyException Of(ChangeResult error, string? message = null, ErrorCause? cause = null) =>
+        new(CodeOf(error.Code), message ?? error.Text) { KafkaCode = error.Code, Cause = cause ?? error.Cause };
+
+    public static ReplyException Of(Refusal refusal) => Of(refusal.Reason == RefusalReason.StaleBroker
+        ? (ChangeResult)refusal with { Code = ErrorCode.RequestTimedOut }
+        : (ChangeResult)refusal);
 
     /// <param name="problem">The text of a PRECONDITION_FAILED, or null.</param>
     public static void ThrowIfInvalid(string? problem)

@@ -133,7 +133,7 @@ internal sealed class TopologyAccess(Authorizer authorizer)
     public void Require(in CallContext call, AclOperation operation, Resource resource)
     {
         if (authorizer.Denial(call, operation, resource) is { } denial)
-            throw ReplyException.Of(denial.Code, denial.Message);
+            throw ReplyException.Of(denial);
     }
 
     /// <summary>A binding was authorized when it was made, but the default exchange reaches any queue.</summary>

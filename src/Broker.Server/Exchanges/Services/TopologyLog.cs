@@ -98,11 +98,11 @@ internal sealed class TopologyLog(
         {
             (ControllerFault fault, Refusal? refusal) =
                 await controller.ChangeAsync([ChangeTopology.Of(record)], call.Timeout, AuditLog.Uncancelled);
-            (ErrorCode code, string? message) = RefusalCode.Of(fault, refusal);
+            ChangeResult result = (fault, refusal);
             (string action, Resource resource, string detail) = Describe(record);
-            audit.Changed(call, action, resource, code, detail);
-            if (code != ErrorCode.None)
-                throw refusal is null ? ReplyException.Of(code, message) : Refuse(call, refusal);
+            audit.Changed(call, action, resource, result.Code, detail);
+            if (result.Code != ErrorCode.None)
+                throw refusal is null ? ReplyException.Of(result) : Refuse(call, refusal);
         }
 
         await PublishAsync(call, record);
@@ -113,9 +113,8 @@ internal sealed class TopologyLog(
     /// <param name="changes">Policies and removals of policies, which are committed together.</param>
     public async Task ChangePoliciesAsync(CallContext call, TopologyRecord[] changes)
     {
-        (ControllerFault fault, Refusal? refusal) =
+        ChangeResult result =
             await controller.ChangeAsync([ChangePolicies.Of(changes)], call.Timeout, AuditLog.Uncancelled);
-        var result = ChangeResult.Of(fault, refusal);
         foreach ((string action, Resource resource, string detail) in changes.Select(Describe))
             audit.Changed(call, action, resource, result.Code, detail);
         AdminException.ThrowIfFailed(result.For(call, authorizer));

@@ -65,7 +65,7 @@ internal sealed class DeletionCheck(
 
         (string[] topics, bool hasMembers, RouteError? error) = await subscriptions.DescribeAsync(call, queue.Name);
         if (error is { Code: not ErrorCode.GroupIdNotFound })
-            throw new AdminException(error.Code, error.Message);
+            throw new AdminException(error);
         await ScanAsync(call, letters, deletion);
         if (!force)
             await RequireEmptyAsync(call, queue, letters, topics.Except([queue.Name]));

@@ -51,7 +51,7 @@ internal sealed class JobPurger(
         PartitionId[] partitions = [.. found.SelectMany(QueueContents.IdsOf)];
         ShareStateResult[] results = await states.PurgeAsync(call, group, partitions, request.Before, RegisterAsync);
         if (Array.Find(results, each => each.Refusal is not null) is { Refusal: { } refusal })
-            throw AdminException.Of(refusal);
+            throw new AdminException(refusal);
         long purged = results.Sum(each => each.Purged);
         int failed = Array.FindIndex(results, each => each.Error != ErrorCode.None);
         if (purged == 0 && found is [var watched] && watched.Name == group

@@ -53,13 +53,6 @@ internal sealed class QueueChanges(
             ofGroup.TryAdd(ShareConfigTable.MaxRecordLocks, ShareConfigTable.LocksByMemory);
     }
 
-    /// <summary>Waits until this broker's image has every change that was committed before the call.</summary>
-    public async Task CatchUpAsync(CallContext call)
-    {
-        if (!await cluster.BarrierAsync(call.Timeout, call.Cancellation))
-            AdminException.ThrowIfFailed(RefusalCode.Of(ControllerFault.NoController, null));
-    }
-
     /// <summary>
     /// Makes sure that this broker's image has every completed deletion, if a metadata leader can be reached. It calls
     /// no other broker while the <see cref="ImageLease"/> holds, and never fails.
@@ -86,12 +79,10 @@ internal sealed class QueueChanges(
             return;
 
         ClusterImage before = cluster.Image;
-        (ControllerFault fault, Refusal? refusal) =
-            await controller.ChangeAsync([.. steps], call.Timeout, AuditLog.Uncancelled);
-        ChangeResult result = ChangeResult.Of(fault, refusal).For(call, authorizer);
+        ChangeResult result = await controller.ChangeAsync([.. steps], call.Timeout, AuditLog.Uncancelled);
         foreach ((string action, Resource resource, string detail) in steps.SelectMany(Describe))
             audit.Changed(call, action, resource, result.Code, detail);
-        AdminException.ThrowIfFailed(result);
+        AdminException.ThrowIfFailed(result.For(call, authorizer));
 
         IEnumerable<(string, Resource, string)> Describe(ControllerRequest step) => step switch
         {

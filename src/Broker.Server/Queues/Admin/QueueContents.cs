@@ -87,7 +87,7 @@ internal sealed class QueueContents(ShareStates states, GroupRequests groups, IR
         Destination.Of(new RouteTarget(topic, null, IsByName: false));
 
     public static IReadOnlyList<IncomingRecord> RecordsOf(FetchResult page) =>
-        page.Error is { } error ? throw new AdminException(error.Code, error.Message) : page.Records;
+        page.Error is { } error ? throw new AdminException(error) : page.Records;
 
     /// <summary>
     /// For a queue named NAME.dlq, which has no <see cref="Letters"/>: the state of the group with the topic's name, if

@@ -127,7 +127,7 @@ internal sealed class QueueCreator(
 
         await changes.AwaitDeletionAsync(call, name);
         await ValidateAsync(call, spec);
-        await changes.CatchUpAsync(call);
+        await cluster.CatchUpAsync(call);
         Validate(call, ConfigResource.Group, name, ofGroup);
         ClusterImage image = cluster.Image;
         TopicImage? topic = image.FindTopic(name);
@@ -215,7 +215,7 @@ internal sealed class QueueCreator(
 
         // Workers call this at every start. If nothing is missing, they need no metadata quorum and no other ACL.
         if (MissingDefaults(group).Count > 0)
-            await changes.CatchUpAsync(call);
+            await cluster.CatchUpAsync(call);
 
         // Only a missing dead-letter topic loses jobs, so only that refuses a worker that may not change configs.
         if (MissingDefaults(group) is { Count: > 0 } missing && (missing.ContainsKey(DeadLetterConfig)
@@ -271,9 +271,9 @@ internal sealed class QueueCreator(
     /// <summary>Throws unless the caller could create the topic, or it exists.</summary>
     private async Task ValidateAsync(CallContext call, TopicWish topic)
     {
-        (ErrorCode code, string? message) = (await topics.CreateAsync(call, [topic], validateOnly: true))[0];
-        if (code != ErrorCode.TopicAlreadyExists)
-            AdminException.ThrowIfFailed(code, message);
+        ChangeResult result = (await topics.CreateAsync(call, [topic], validateOnly: true))[0];
+        if (result.Code != ErrorCode.TopicAlreadyExists)
+            AdminException.ThrowIfFailed(result);
     }
 
     /// <summary>Throws unless the caller could set the configs.</summary>

@@ -40,7 +40,7 @@ internal sealed class QueueDeleter(
     {
         string name = request.Name;
         AdminException.ThrowIfFailed(authorizer.Denial(call, AclOperation.Delete, Resource.Group(name)));
-        await changes.CatchUpAsync(call);
+        await cluster.CatchUpAsync(call);
         if (cluster.Image.FindQueue(name) is not { } queue)
         {
             return request.KeepsDeadLetters
@@ -74,7 +74,7 @@ internal sealed class QueueDeleter(
 
         // Once it has begun, the controller cannot distinguish this deletion from an expiry.
         if (!isExpiry && await protection.CheckDeletionAsync(call, "DeleteQueue", queue.Topic!) is { } refusal)
-            throw AdminException.Of(refusal);
+            throw new AdminException(refusal);
 
         // Checked before the fences too, so that a refused deletion does not pause a busy queue's producers.
         call = call with { IsAuthorized = true, Cancellation = AuditLog.Uncancelled };
@@ -110,7 +110,7 @@ internal sealed class QueueDeleter(
         static void Check(RouteError? error)
         {
             if (error is { Code: not (ErrorCode.GroupIdNotFound or ErrorCode.NonEmptyGroup) })
-                throw new AdminException(error.Code, error.Message);
+                throw new AdminException(error);
         }
     }
 

@@ -77,7 +77,7 @@ internal sealed class RedriveBatch(
         {
             ProduceResult[] results = await produce(copies.Key, [.. copies.Select(copy => copy.Record)]);
             if (Array.Find(results, each => each.Error is not null) is { Error: { } error } failed)
-                throw new AdminException(error.Code, $"{copies.Key.Name}-{failed.Partition}: {error.Message}");
+                throw new AdminException(error, $"{copies.Key.Name}-{failed.Partition}: {error.Message}");
         }
     }
 

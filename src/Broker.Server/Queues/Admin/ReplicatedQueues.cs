@@ -43,7 +43,7 @@ internal sealed class ReplicatedQueues(
         }
         catch (AdminException failure)
         {
-            throw ReplyException.Of(failure.Code, $"cannot declare {queue}: {failure.Message}", failure.Cause);
+            throw ReplyException.Of(failure.Result, $"cannot declare {queue}: {failure.Message}");
         }
 
         ReplyException.ThrowIfInvalid($"all topic names for {queue} are taken; choose another name");
@@ -62,7 +62,7 @@ internal sealed class ReplicatedQueues(
             string text = failure.Cause?.Reason == RefusalReason.NotEmpty ? $"{queue} not empty"
                 : failure.Code == ErrorCode.NonEmptyGroup ? $"{queue} in use: {failure.Message}"
                 : $"cannot delete {queue}: {failure.Message}";
-            throw ReplyException.Of(failure.Code, text, failure.Cause);
+            throw ReplyException.Of(failure.Result, text);
         }
         catch (AdminException)
         {
@@ -90,7 +90,7 @@ internal sealed class ReplicatedQueues(
         catch (AdminException failure)
         {
             if (log.Image.FindQueue(queue.Id) is { Rules.ExpiresMs: null })
-                throw ReplyException.Of(failure.Code, failure.Message);
+                throw ReplyException.Of(failure.Result);
         }
 
         async Task RequireUnusedAsync()
@@ -129,15 +129,14 @@ internal sealed class ReplicatedQueues(
         try
         {
             // Validated first, so that a refusal leaves no share group behind.
-            (ErrorCode code, string? message) = (await topics.CreateAsync(authorized, [spec], validateOnly: true))[0];
-            AdminException.ThrowIfFailed(code, message);
+            AdminException.ThrowIfFailed((await topics.CreateAsync(authorized, [spec], validateOnly: true))[0]);
             if (validateOnly)
                 return true;
 
             await deleter.FinishAsync(call, name);
             (string[] read, _, RouteError? error) = await subscriptions.DescribeAsync(authorized, name);
             if (error is { Code: not ErrorCode.GroupIdNotFound })
-                throw new AdminException(error.Code, error.Message);
+                throw new AdminException(error);
             if (Array.Exists(read, other => other != name && image.FindTopic(other) is not null))
                 return false;
 

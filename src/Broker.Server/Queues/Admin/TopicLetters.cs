@@ -162,7 +162,7 @@ internal sealed class TopicLetters(
         RouteError? error = await transaction.EndAsync(commit: true);
         ErrorCode code = error is { MayHaveSucceeded: true } ? ErrorCode.RequestTimedOut : error?.Code ?? default;
         audit.Changed(call, "Redrive", Resource.Group(step.Group), code, $"records={batch.Count}");
-        AdminException.ThrowIfFailed(code, error?.Message);
+        AdminException.ThrowIfFailed((ChangeResult)error with { Code = code });
 
         // The last range repeats the marks that earlier steps have missed, also those of older versions.
         LetterRange[] passed = [.. batch.Ranges(), new(copiedFrom, cursor.Positions[partition])];

@@ -39,7 +39,7 @@ internal sealed class ImplicitQueues(
         {
             // Another client may have created it meanwhile.
             return cluster.Image.FindTopic(name) is null
-                ? new(failure.Code, $"Queue '{name}' cannot be created: {failure.Message}")
+                ? new(failure.Code, $"Queue '{name}' cannot be created: {failure.Message}") { Cause = failure.Cause }
                 : null;
         }
     }
@@ -49,12 +49,12 @@ internal sealed class ImplicitQueues(
     {
         var configs = QueueConfigs.DeadLetterDefaults.OrderBy(each => each.Key, StringComparer.Ordinal)
             .ToDictionary(each => each.Key, string? (each) => each.Value);
-        (ErrorCode code, string? message) = (await topics.CreateAsync(
+        ChangeResult result = (await topics.CreateAsync(
             CallContext.OfBroker(cluster.Self, CancellationToken.None),
             [new TopicWish(name, default, 1, -1, [], [.. configs]) { Purpose = TopicPurpose.PendingDeadLetters }],
             validateOnly: false))[0];
         return cluster.Image.FindTopic(name) is null
-            ? $"Dead-letter topic '{name}' cannot be created. {message ?? ErrorText.MessageFor(code)}"
+            ? $"Dead-letter topic '{name}' cannot be created. {result.Text}"
             : null;
     }
 }

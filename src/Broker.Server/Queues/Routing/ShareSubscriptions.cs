@@ -112,8 +112,7 @@ internal sealed partial class ShareSubscriptions(
         if (changes.Count == 0)
             return null;
         ConfigResource change = new(ConfigResource.Group, group, ReplacesAll: false, [.. changes]);
-        (ErrorCode code, string? message) = (await configs.AlterAsync(caller, [change], validateOnly: false))[0];
-        return new PartResult(-1, code, message).Failure;
+        return RouteError.Of((await configs.AlterAsync(caller, [change], validateOnly: false))[0]);
     }
 
     [LoggerMessage(LogLevel.Warning, "Discarded the backlog of subscription '{Group}', because its filter changed")]

@@ -6,7 +6,6 @@ using Broker.Protocol;
 using Broker.Protocol.Admin;
 using Broker.Server.Controller;
 using Broker.Server.Routing;
-using Broker.Server.Routing.Calls;
 using Broker.Server.Security;
 using Broker.Server.Services;
 
@@ -78,15 +77,14 @@ internal sealed class TemporaryQueues(IClusterView cluster, AdminService admin, 
         }
         catch (AdminException failure)
         {
-            return new PartResult(-1, failure.Code, failure.Message).Failure;
+            return RouteError.Of(failure.Result);
         }
     }
 
     private async Task<RouteError?> CreateTopicAsync(CallContext caller, string name)
     {
         var spec = new TopicWish(name, TopicId.Empty, 1, -1, [], TopicRetention);
-        ChangeResult created = (await topics.CreateAsync(caller, [spec], validateOnly: false))[0];
-        return new PartResult(-1, created.Code, created.Message).Failure;
+        return RouteError.Of((await topics.CreateAsync(caller, [spec], validateOnly: false))[0]);
     }
 
     private bool IsOrphan(TopicImage topic)

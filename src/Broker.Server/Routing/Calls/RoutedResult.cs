@@ -34,8 +34,7 @@ internal record PartResult(int Index, ErrorCode Error, string? Message = null)
     /// <summary>Whether an earlier attempt of the call had an unknown outcome.</summary>
     public bool WasUncertain { get; init; }
 
-    public bool IsUncertain => WasUncertain || Error is ErrorCode.RequestTimedOut or ErrorCode.NetworkException
-        or ErrorCode.NotEnoughReplicasAfterAppend or ErrorCode.UnknownServerError;
+    public bool IsUncertain => WasUncertain || RouteError.IsUncertain(Error);
 
     /// <summary>A leader that does not know a topic or partition has older metadata than the calling broker.</summary>
     public bool IsRetriable => Error is ErrorCode.LeaderNotAvailable or ErrorCode.NotLeaderOrFollower
@@ -45,7 +44,5 @@ internal record PartResult(int Index, ErrorCode Error, string? Message = null)
         or ErrorCode.CoordinatorNotAvailable or ErrorCode.CoordinatorLoadInProgress
         or ErrorCode.ConcurrentTransactions;
 
-    public RouteError? Failure => Error == ErrorCode.None
-        ? null
-        : new(Error, Message ?? ErrorText.MessageFor(Error)) { MayHaveSucceeded = IsUncertain, Cause = Cause };
+    public RouteError? Failure => RouteError.Of(new(Error, Message) { Cause = Cause }, WasUncertain);
 }

@@ -101,7 +101,7 @@ internal sealed class CallerTransaction : ICallerTransaction, IProducerSource
 
         RouteError? error = await _ids.EndAsync(_access.Authorized, _lease, commit && _failure is null);
         return commit && _failure is { } cause
-            ? new(cause.Code, $"The transaction was aborted: {cause.Message}")
+            ? new(cause.Code, $"The transaction was aborted: {cause.Message}") { Cause = cause.Cause }
             : error;
     }
 

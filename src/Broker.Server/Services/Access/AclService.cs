@@ -16,14 +16,14 @@ internal sealed class AclService(IClusterView cluster, IController controller, A
         MatchAsync(call, AclOperation.Describe, filters);
 
     /// <summary>Returns one result per ACL, in order. Creating an ACL that exists succeeds.</summary>
-    public async Task<(ErrorCode Code, string? Message)[]> CreateAsync(CallContext call, IReadOnlyList<AclBinding> acls)
+    public async Task<ChangeResult[]> CreateAsync(CallContext call, IReadOnlyList<AclBinding> acls)
     {
         if (Rejection(call, AclOperation.Alter) is { } rejection)
             return [.. acls.Select(_ => rejection)];
 
         string?[] problems = [.. acls.Select(AclRules.Check)];
         IEnumerable<AclBinding> valid = acls.Where((_, i) => problems[i] is null).OrderBy(IsAllow);
-        (ErrorCode, string?) result = await CommitAsync(call, "CreateAcl", valid, chunk => new([.. chunk], [], []));
+        ChangeResult result = await CommitAsync(call, "CreateAcl", valid, chunk => new([.. chunk], [], []));
         return [.. problems.Select(problem => problem is null ? result : (ErrorCode.InvalidRequest, problem))];
     }
 
@@ -32,8 +32,7 @@ internal sealed class AclService(IClusterView cluster, IController controller, A
     {
         AclMatches[] matches = await MatchAsync(call, AclOperation.Alter, filters);
         IEnumerable<AclBinding> found = matches.SelectMany(match => match.Acls).OrderByDescending(IsAllow);
-        (ErrorCode Code, string? Message) result =
-            await CommitAsync(call, "DeleteAcl", found, chunk => new([], [.. chunk], []));
+        ChangeResult result = await CommitAsync(call, "DeleteAcl", found, chunk => new([], [.. chunk], []));
         return result.Code == ErrorCode.None
             ? matches
             : [.. matches.Select(match => match.Acls.Count == 0 ? match : new AclMatches(result, []))];
@@ -43,7 +42,7 @@ internal sealed class AclService(IClusterView cluster, IController controller, A
     private static bool IsAllow(AclBinding acl) => acl.Permission == AclPermission.Allow;
 
     // MirrorMaker skips its ACL sync on SECURITY_DISABLED.
-    private (ErrorCode Code, string? Message)? Rejection(in CallContext call, AclOperation operation) =>
+    private ChangeResult? Rejection(in CallContext call, AclOperation operation) =>
         authorizer.IsEnabled
             ? authorizer.Denial(call, operation, Resource.Cluster)
             : (ErrorCode.SecurityDisabled,
@@ -52,9 +51,9 @@ internal sealed class AclService(IClusterView cluster, IController controller, A
     private async Task<AclMatches[]> MatchAsync(
         CallContext call, AclOperation operation, IReadOnlyList<AclFilter> filters)
     {
-        (ErrorCode, string?)? error = Rejection(call, operation);
+        ChangeResult? error = Rejection(call, operation);
         if (error is null && !await cluster.BarrierAsync(call.Timeout, call.Cancellation))
-            error = RefusalCode.Of(ControllerFault.NoController, null);
+            error = ChangeResult.NoLeader;
         if (error is not null)
             return [.. filters.Select(_ => new AclMatches(error.Value, []))];
 
@@ -74,20 +73,18 @@ internal sealed class AclService(IClusterView cluster, IController controller, A
     }
 
     /// <summary>Stops at the first failure. Earlier chunks stay committed, and repeating them is harmless.</summary>
-    private async Task<(ErrorCode Code, string? Message)> CommitAsync(
+    private async Task<ChangeResult> CommitAsync(
         CallContext call, string action, IEnumerable<AclBinding> acls, Func<AclBinding[], AccessChanged> change)
     {
-        (ErrorCode Code, string? Message) outcome = default;
+        ChangeResult outcome = default;
         foreach (AclBinding[] chunk in acls.Distinct().Chunk(MaxPerRecord))
         {
-            (ControllerFault fault, Refusal? refusal) =
-                await controller.AlterAccessAsync(change(chunk), call.Timeout, AuditLog.Uncancelled);
-            (ErrorCode Code, string? Message) result = RefusalCode.Of(fault, refusal);
+            ChangeResult result = await controller.AlterAccessAsync(change(chunk), call.Timeout, AuditLog.Uncancelled);
             foreach (AclBinding acl in chunk)
                 audit.ChangedAccess(call, action, new(acl.ResourceType, acl.ResourceName), result.Code, $"{acl}");
-            if (fault == ControllerFault.Unconfirmed)
+            if (result.Code == RefusalCode.Unconfirmed)
                 outcome = result;
-            else if (fault != ControllerFault.None)
+            else if (result.Code != ErrorCode.None)
                 return result;
         }
 
@@ -95,4 +92,4 @@ internal sealed class AclService(IClusterView cluster, IController controller, A
     }
 }
 
-internal sealed record AclMatches((ErrorCode Code, string? Message) Error, IReadOnlyList<AclBinding> Acls);
+internal sealed record AclMatches(ChangeResult Error, IReadOnlyList<AclBinding> Acls);

@@ -22,19 +22,18 @@ internal sealed class QuotaService(IClusterView cluster, IController controller,
     ];
 
     /// <summary>Linearizable.</summary>
-    public async Task<((ErrorCode Code, string? Message) Error, IEnumerable<ClientQuota> Quotas)> ListAsync(
-        CallContext call)
+    public async Task<(ChangeResult Error, IEnumerable<ClientQuota> Quotas)> ListAsync(CallContext call)
     {
         if (authorizer.Denial(call, AclOperation.DescribeConfigs, Resource.Cluster) is { } denial)
             return (denial, []);
         if (!await cluster.BarrierAsync(call.Timeout, call.Cancellation))
-            return (RefusalCode.Of(ControllerFault.NoController, null), []);
+            return (ChangeResult.NoLeader, []);
 
         return (default, cluster.Image.Access.Quotas);
     }
 
     /// <param name="changes">A null value removes the quota.</param>
-    public async Task<(ErrorCode Code, string? Message)> AlterAsync(
+    public async Task<ChangeResult> AlterAsync(
         CallContext call, QuotaEntity entity, IReadOnlyList<(string Key, double? Value)> changes, bool validateOnly)
     {
         if (authorizer.Denial(call, AclOperation.AlterConfigs, Resource.Cluster) is { } denial)
@@ -44,15 +43,9 @@ internal sealed class QuotaService(IClusterView cluster, IController controller,
 
         var change = new AccessChanged([], [], [.. changes.Select(c => new ClientQuota(entity, c.Key, c.Value ?? 0))]);
         if (validateOnly)
-        {
-            return AccessRules.Change(cluster.Image, change).Refusal is { } reason
-                ? RefusalCode.Of(ControllerFault.Refused, reason)
-                : default;
-        }
+            return AccessRules.Change(cluster.Image, change).Refusal;
 
-        (ControllerFault fault, Refusal? refusal) =
-            await controller.AlterAccessAsync(change, call.Timeout, AuditLog.Uncancelled);
-        (ErrorCode Code, string? Message) result = RefusalCode.Of(fault, refusal);
+        ChangeResult result = await controller.AlterAccessAsync(change, call.Timeout, AuditLog.Uncancelled);
         foreach ((string key, double? value) in changes)
         {
             string limit = value?.ToString(CultureInfo.InvariantCulture) ?? "none";

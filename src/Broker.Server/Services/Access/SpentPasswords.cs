@@ -18,8 +18,7 @@ internal sealed class SpentPasswords(IClusterView cluster, IController controlle
     public bool HasWork => passwords?.ConfiguredUsers.Any() == true;
 
     /// <summary>Succeeds at once if the user has no configured password that could still work.</summary>
-    public async Task<(ErrorCode Code, string? Message)> RecordAsync(
-        string user, TimeSpan timeout, CancellationToken cancellation)
+    public async Task<ChangeResult> RecordAsync(string user, TimeSpan timeout, CancellationToken cancellation)
     {
         if (passwords?.FindUnspent(user) is not { } configured)
             return default;
@@ -31,9 +30,7 @@ internal sealed class SpentPasswords(IClusterView cluster, IController controlle
                 + tooOld.Message);
         }
 
-        (ControllerFault fault, Refusal? refusal) =
-            await controller.ChangePasswordsAsync(new SpendPassword(configured), timeout, cancellation);
-        return RefusalCode.Of(fault, refusal);
+        return await controller.ChangePasswordsAsync(new SpendPassword(configured), timeout, cancellation);
     }
 
     public async Task RunAsync(MetadataWatch watch, CancellationToken stop)

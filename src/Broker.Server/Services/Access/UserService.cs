@@ -18,26 +18,26 @@ internal sealed class UserService(
     private const int MaxLength = 255;
 
     /// <summary>Linearizable. Returns no keys.</summary>
-    public async Task<((ErrorCode Code, string? Message) Error, ILookup<string, (int Mechanism, int Iterations)>?)>
+    public async Task<(ChangeResult Error, ILookup<string, (int Mechanism, int Iterations)>?)>
         ListAsync(CallContext call)
     {
         if (authorizer.Denial(call, AclOperation.Describe, Resource.Cluster) is { } denial)
             return (denial, null);
         if (!await cluster.BarrierAsync(call.Timeout, call.Cancellation))
-            return (RefusalCode.Of(ControllerFault.NoController, null), null);
+            return (ChangeResult.NoLeader, null);
 
         return (default, cluster.Image.Access.Credentials.ToLookup(c => c.User, c => (c.Mechanism, c.Iterations)));
     }
 
     /// <summary>Applies the changes of one user, all or none.</summary>
-    public async Task<(ErrorCode Code, string? Message)> AlterAsync(CallContext call, CredentialSpec[] specs)
+    public async Task<ChangeResult> AlterAsync(CallContext call, CredentialSpec[] specs)
     {
         if (authorizer.Denial(call, AclOperation.Alter, Resource.Cluster) is { } denial)
             return denial;
         if (specs.DistinctBy(spec => spec.Mechanism).Count() < specs.Length)
             return (ErrorCode.DuplicateResource, "A request can change a credential only once.");
         if (!await cluster.BarrierAsync(call.Timeout, call.Cancellation))
-            return RefusalCode.Of(ControllerFault.NoController, null);
+            return ChangeResult.NoLeader;
         if (specs.Select(Validate).FirstOrDefault(error => error is not null) is { } invalid)
             return invalid;
 
@@ -51,9 +51,7 @@ internal sealed class UserService(
         }
 
         var change = new AccessChanged([], [], [], new([.. specs.Select(ToCredential)]));
-        (ControllerFault fault, Refusal? refusal) =
-            await controller.AlterAccessAsync(change, call.Timeout, AuditLog.Uncancelled);
-        (ErrorCode Code, string? Message) result = RefusalCode.Of(fault, refusal);
+        ChangeResult result = await controller.AlterAccessAsync(change, call.Timeout, AuditLog.Uncancelled);
         foreach (CredentialSpec spec in specs)
         {
             string action = spec.SaltedPassword is null ? "DeleteCredential" : "SetCredential";
@@ -65,8 +63,7 @@ internal sealed class UserService(
     }
 
     /// <summary>Creates or replaces the user's credentials for all mechanisms.</summary>
-    public async Task<(ErrorCode Code, string? Message)> SetPasswordAsync(
-        CallContext call, string user, string password)
+    public async Task<ChangeResult> SetPasswordAsync(CallContext call, string user, string password)
     {
         const int Iterations = ScramMechanism.MinIterations;
         IEnumerable<CredentialSpec> specs =
@@ -80,7 +77,7 @@ internal sealed class UserService(
     }
 
     /// <summary>Deletes all credentials of the user.</summary>
-    public async Task<(ErrorCode Code, string? Message)> DeleteAsync(CallContext call, string user)
+    public async Task<ChangeResult> DeleteAsync(CallContext call, string user)
     {
         var (error, stored) = await ListAsync(call);
         if (stored is null)
@@ -95,7 +92,7 @@ internal sealed class UserService(
         ? Passwords.Derive(spec.User, ScramMechanism.Find(spec.Mechanism)!, spec.Iterations, spec.Salt, salted)
         : ScramCredential.Absent(spec.User, spec.Mechanism);
 
-    private (ErrorCode, string?)? Validate(CredentialSpec spec)
+    private ChangeResult? Validate(CredentialSpec spec)
     {
         const ErrorCode Unacceptable = ErrorCode.UnacceptableCredential;
         if (spec.User.Length is 0 or > MaxLength || spec.User.Any(char.IsControl))

@@ -26,8 +26,6 @@ internal sealed class ConfigAlteration(
     // These requests have no timeout field.
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(10);
 
-    private static readonly ChangeResult NoLeader = ChangeResult.Of(ControllerFault.NoController, null);
-
     public OrderGuard? Order { private get; init; }
 
     /// <returns>One result per resource, in order.</returns>
@@ -60,7 +58,7 @@ internal sealed class ConfigAlteration(
             else if (resource.Type == ConfigResource.BrokerLogger)
                 answers[i] = loggers.Alter(resource, validateOnly || defersLevels);
             else if (resource.Type == ConfigResource.Group)
-                answers[i] = isCurrent ? await AlterGroupAsync(call, resource, validateOnly, cancellation) : NoLeader;
+                answers[i] = await AlterGroupAsync(call, resource, isCurrent, validateOnly, cancellation);
             else if (CheckTopic(call, resource) is { } queue)
                 answers[i] = queue;
             else if (Order is not null && await Order.CheckAsync(resource) is { } unfinished)
@@ -77,7 +75,7 @@ internal sealed class ConfigAlteration(
             ImmutableArray<TopicAnswer> granted = await controller.AlterTopicConfigsAsync(
                 wishes.ToImmutable(), validateOnly, Limit, cancellation);
             for (int i = 0; i < granted.Length; i++)
-                answers[asked[i]] = ChangeResult.Of(granted[i].Fault, granted[i].Refusal);
+                answers[asked[i]] = ChangeResult.Of(granted[i]);
         }
 
         for (int i = 0; i < answers.Length && !validateOnly; i++)
@@ -118,7 +116,7 @@ internal sealed class ConfigAlteration(
             plan = TopicConfigPlanner.Change(image, spec, options.At(image).TopicDefaultsFor([]));
         }
 
-        return plan.Refusal is null ? null : ChangeResult.Of(ControllerFault.Refused, plan.Refusal);
+        return plan.Refusal is null ? default(ChangeResult?) : plan.Refusal;
     }
 
     // Values are left out, so that a secret can never reach the log.
@@ -164,7 +162,7 @@ internal sealed class ConfigAlteration(
         {
             answer = isCurrent
                 ? (ErrorCode.UnknownTopicOrPartition, $"Topic '{resource.Name}' does not exist.")
-                : NoLeader;
+                : ChangeResult.NoLeader;
             return null;
         }
 
@@ -185,15 +183,16 @@ internal sealed class ConfigAlteration(
         GroupConfigEntries.Defaults(options.StaticAt(image), image));
 
     private async Task<ChangeResult> AlterGroupAsync(
-        CallContext call, ConfigResource resource, bool validateOnly, CancellationToken cancellation)
+        CallContext call, ConfigResource resource, bool isCurrent, bool validateOnly, CancellationToken cancellation)
     {
+        if (!isCurrent)
+            return ChangeResult.NoLeader;
         ClusterImage image = cluster.Image;
         if (CheckGroup(call, resource, image) is { } invalid)
             return invalid;
 
-        (ControllerFault fault, Refusal? refusal) = await controller.AlterGroupConfigsAsync(
+        return await controller.AlterGroupConfigsAsync(
             SpecOf(call, resource, image), validateOnly, Limit, cancellation);
-        return ChangeResult.Of(fault, refusal);
     }
 
     private async Task<ChangeResult> AlterBrokerAsync(
@@ -204,18 +203,17 @@ internal sealed class ConfigAlteration(
         if (objection is not null)
             return (ErrorCode.InvalidRequest, objection);
         if (!isCurrent)
-            return NoLeader;
+            return ChangeResult.NoLeader;
 
-        (ControllerFault fault, Refusal? refusal) = await controller.AlterBrokerConfigsAsync(
-            wish, validateOnly, Limit, cancellation);
+        ChangeResult result = await controller.AlterBrokerConfigsAsync(wish, validateOnly, Limit, cancellation);
 
         // A successful response has no field that Kafka's tools would print.
-        foreach (ConfigChange change in fault == ControllerFault.None && !validateOnly ? wish.Changes : [])
+        foreach (ConfigChange change in result.Code == ErrorCode.None && !validateOnly ? wish.Changes : [])
         {
             if (change.Operation == ConfigOperation.Set && !DynamicSettings.Find(change.Name)!.HasEffect)
                 ConfigLog.HasNoEffect(logger, change.Name);
         }
 
-        return ChangeResult.Of(fault, refusal);
+        return result;
     }
 }

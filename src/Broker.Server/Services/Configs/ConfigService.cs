@@ -35,7 +35,7 @@ internal sealed class ConfigService(
             Resource resource = ConfigResource.ProtectedBy(query.ResourceType, query.ResourceName);
             (ErrorCode error, string? message) = authorizer.Denial(call, AclOperation.DescribeConfigs, resource)
                 ?? (IsOfImage(query) && !isCurrent
-                    ? RefusalCode.Of(ControllerFault.NoController, null)
+                    ? ChangeResult.NoLeader
                     : Check(query, image));
             IEnumerable<ConfigEntry> entries = error == ErrorCode.None ? EntriesOf(query, image, describer) : [];
             if (query.ConfigurationKeys is { Count: > 0 } keys)

@@ -3,6 +3,7 @@ using Broker.Model.Acls;
 using Broker.Model.Quotas;
 using Broker.Protocol;
 using Broker.Server.Security;
+using Broker.Server.Services;
 using Broker.Server.Services.Access;
 using Broker.Server.Tests.Handlers;
 using Xunit;
@@ -49,7 +50,7 @@ public sealed class AclServiceTests : IDisposable
             member with { Permission = AclPermission.Deny }, member with { Principal = "Role:other" },
         ];
 
-        (ErrorCode Code, string? Message)[] results = await Acls.CreateAsync(Admin, [valid, .. invalid]);
+        ChangeResult[] results = await Acls.CreateAsync(Admin, [valid, .. invalid]);
 
         Assert.Equal([ErrorCode.None, .. invalid.Select(_ => ErrorCode.InvalidRequest)], results.Select(r => r.Code));
         Assert.Equal(valid, Assert.Single(_bench.Cluster.Image.Access.Acls));
