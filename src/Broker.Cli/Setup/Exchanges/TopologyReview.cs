@@ -1,8 +1,8 @@
 using Broker.Client;
 using Broker.Metadata;
-using Broker.Metadata.Exchanges;
 using Broker.Protocol;
 using Broker.Protocol.Admin.Protecting;
+using Broker.Server.Admin.Protecting;
 using static Broker.Cli.Setup.Exchanges.DeclarationKind;
 using static Broker.Protocol.Admin.Protecting.ProposedChange;
 
@@ -68,7 +68,8 @@ internal static class TopologyReview
             {
                 Host = HostOf(it),
             },
-            _ => new(Create, DeclaredQueue, "") { QueueDefinition = DeclaredQueueKind.DefinitionOf(it) },
+            (_, false) => new(Create, DeclaredQueue, "") { QueueDefinition = DeclaredQueueKind.DefinitionOf(it) },
+            (_, true) => new(Delete, DeclaredQueue, it[DeclarationKind.Name]!) { Host = HostOf(it) },
         };
     }
 
@@ -79,39 +80,19 @@ internal static class TopologyReview
         ChangeDraft listed =
             new(ClusterImage.Empty.Apply([new ClusterCreated(new(Guid.NewGuid()), FeatureLevel.Newest)], 1));
         foreach (ResourceKind kind in Kinds)
-            Make(listed, [.. (await kind.ReadAsync(plan.Cluster)).Select(each => new Change(kind, null, each))]);
+            Make(listed, (await kind.ReadAsync(plan.Cluster)).Select(each => new Change(kind, null, each)));
 
         ChangeDraft draft = new(listed.Image);
         IEnumerable<Change> pruned = plan.ChangesOf(ResourceKinds.DeclaredQueues).Where(each => each.Wanted is null);
-        Dictionary<Change, MetadataRecord[]> records = new(
-            changes.Concat(pruned).GroupBy(each => (each.Kind, Deletes: each is { Wanted: null, Kind: not PolicyKind }))
-                .OrderBy(each => each.Key.Deletes)
-                .ThenBy(each => Array.IndexOf(Kinds, each.Key.Kind) * (each.Key.Deletes ? -1 : 1))
-                .SelectMany(same => same.Zip(Make(draft, [.. same]), KeyValuePair.Create)));
+        MetadataRecord[][] records = Make(draft, changes.Concat(pruned));
         MetadataReview review = draft.Review(ReviewContext.BuiltIn);
-        Cascade cascade = draft.CascadeOf(records.Values.SelectMany(each => each));
-        return from change in changes
-               let lines = Loss.Summarize(review.LossesOf(records[change]), _ => true)
-                   .Concat(cascade.Describe(records[change], _ => true))
-               select (change, new ChangeReview([.. lines.Select(each => new DiscardedData(each))], []));
-    }
+        Cascade cascade = draft.CascadeOf(records.SelectMany(each => each));
+        return from each in changes.Zip(records, (change, made) => (change, made))
+               let lines = Loss.Summarize(review.LossesOf(each.made), _ => true)
+                   .Concat(cascade.Describe(each.made, _ => true))
+               select (each.change, new ChangeReview([.. lines.Select(line => new DiscardedData(line))], []));
 
-    /// <param name="changes">Of one kind.</param>
-    private static MetadataRecord[][] Make(ChangeDraft draft, Change[] changes)
-    {
-        if (changes is not [{ Kind: PolicyKind }, ..])
-            return Array.ConvertAll(changes, at => at.Wanted is null ? draft.Delete(Of(at)) : draft.Declare(Of(at)));
-        Array.ForEach(changes, change => draft.ProvideHost(HostOf(change.Subject)));
-        TopologyRecord[] policies =
-            [.. changes.Select(at => at.Wanted is null ? new DeclarationRemoved(Of(at)) : Of(at))];
-        return draft.ChangePolicies(policies, out _) ?? Array.ConvertAll(changes, MetadataRecord[] (_) => []);
-
-        static TopologyRecord Of(Change change) => change.Kind switch
-        {
-            ExchangeKind => ExchangeKind.DeclarationOf(change.Subject),
-            ExchangeBindingKind => ExchangeBindingKind.DeclarationOf(change.Subject),
-            PolicyKind => PolicyKind.DeclarationOf(change.Subject),
-            _ => DeclaredQueueKind.DeclarationOf(change.Subject),
-        };
+        static MetadataRecord[][] Make(ChangeDraft draft, IEnumerable<Change> changes) =>
+            ProposedRecords.Apply(draft, [.. changes.Select(Propose)], owner: "", out _);
     }
 }

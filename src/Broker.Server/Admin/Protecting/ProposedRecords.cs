@@ -26,11 +26,11 @@ internal static class ProposedRecords
                 { Action: Create, Kind: Exchange, ExchangeDefinition: { } it } => new ExchangeDeclaration(
                     it.VirtualHost, it.Name, it.Type, it.Durable, it.AutoDelete, it.Internal,
                     FieldJson.ToTable(it.Arguments)),
-                { Action: Create, Kind: DeclaredQueue, QueueDefinition: { } it } =>
-                    new QueueDeclaration(it.VirtualHost, it.Name, Arguments: FieldJson.ToTable(it.Arguments))
-                    {
-                        Policy = FieldJson.ToTable(it.Policy),
-                    },
+                { Action: Create, Kind: DeclaredQueue, QueueDefinition: { } it } => new QueueDeclaration(
+                    it.VirtualHost, it.Name, it.Durable, it.AutoDelete, FieldJson.ToTable(it.Arguments))
+                {
+                    Policy = FieldJson.ToTable(it.Policy),
+                },
                 { Action: Create, Kind: Policy or OperatorPolicy, PolicyDefinition: { } it } => new PolicyDeclaration(
                     it.VirtualHost, it.Name, it.IsOperator || change.Kind == OperatorPolicy, it.Pattern, it.ApplyTo,
                     it.Priority, FieldJson.ToTable(it.Definition)),

@@ -304,6 +304,33 @@ public sealed class ProtectionAdminTests
     }
 
     [Fact]
+    public async Task A_dry_run_does_not_take_a_new_auto_delete_queue_for_a_route_of_protected_delayed_messages()
+    {
+        await using TestCluster cluster = await BudgetCluster.StartAsync(1);
+        await using BrokerClient client = await cluster.ConnectAsync(Token);
+        Dictionary<string, JsonElement> fanout = new() { ["x-delayed-type"] = JsonElement.Parse("\"fanout\"") };
+        await client.Exchanges.DeclareAsync(new("later", "x-delayed-message", Arguments: fanout), token: Token);
+        await client.Exchanges.DeclareQueueAsync(new("mail"), token: Token);
+        await client.Exchanges.BindAsync(new("later", "mail"), token: Token);
+        await client.Protections.AddAsync(new("later"), token: Token);
+
+        var reviews = await client.Protections.ReviewAsync(
+            [
+                new("create", "declared-queue", "") { QueueDefinition = new("brief", AutoDelete: true) },
+                new("create", "binding", "") { BindingDefinition = new("later", "brief") },
+                new("delete", "binding", "") { BindingDefinition = new("later", "mail") },
+            ],
+            Token);
+        await client.Exchanges.DeclareQueueAsync(new("brief", AutoDelete: true), token: Token);
+        await client.Exchanges.BindAsync(new("later", "brief"), token: Token);
+        var refusal = await Assert.ThrowsAnyAsync<RequestException>(
+            () => client.Exchanges.UnbindAsync(new("later", "mail"), token: Token));
+
+        Assert.Contains("must keep their route to 'mail'", reviews[2].Refusal);
+        Assert.Contains(reviews[2].Refusal!, refusal.Message);
+    }
+
+    [Fact]
     public async Task A_dry_run_lists_the_bindings_and_exchanges_that_go_with_a_deletion()
     {
         await using TestCluster cluster = await BudgetCluster.StartAsync(1);
