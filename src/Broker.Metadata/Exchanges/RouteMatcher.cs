@@ -42,12 +42,8 @@ internal sealed class RouteMatcher
 
     /// <summary>Also routes by the <c>CC</c> and <c>BCC</c> headers. A missing exchange has no targets.</summary>
     public RouteTarget[] Match(
-        ClusterImage image, string host, string exchange, string routingKey, FieldTable headers) =>
-        Match(image, host, exchange, routingKey, headers, properties: null);
-
-    internal RouteTarget[] Match(
         ClusterImage image, string host, string exchange, string routingKey, FieldTable headers,
-        IRoutedProperties? properties)
+        IRoutedProperties? properties = null)
     {
         LacksDelayQueue = null;
         _keys.Add(routingKey);
@@ -162,7 +158,12 @@ internal sealed class RouteMatcher
 
     private void Add(ClusterImage image, TopicId id, bool isByName)
     {
-        if (_found.Add(id))
-            _targets.Add(image.TargetOf(id, isByName));
+        if (!_found.Add(id))
+            return;
+
+        // Only its exchange writes to the queue of a delayed exchange, so its name selects nothing.
+        RouteTarget target = image.TargetOf(id, isByName);
+        if (target is not { IsByName: true, Queue.Kind.RoutesWhenDue: true })
+            _targets.Add(target);
     }
 }

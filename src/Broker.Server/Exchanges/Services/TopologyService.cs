@@ -52,8 +52,7 @@ internal sealed class TopologyService(
         QueueDeclaration declared = queue.Declaration!;
         (string host, string exchange) = (declared.VirtualHost, queue.DeadLetterExchange!);
         RouteMatcher matcher = new();
-        RouteTarget[] targets = TopologySession.WithoutNamedDelayQueues(
-            matcher.Match(log.Routes, host, exchange, routingKey, headers, properties));
+        RouteTarget[] targets = matcher.Match(log.Routes, host, exchange, routingKey, headers, properties);
         TopologySession.RequireDelayQueue(matcher);
 
         // A queue from before logins were required keeps the destination that its arguments name.

@@ -49,10 +49,6 @@ internal sealed class TopologySession(
         }
     }
 
-    /// <summary>Only its exchange writes to the queue of a delayed exchange, so its name selects nothing.</summary>
-    public static RouteTarget[] WithoutNamedDelayQueues(RouteTarget[] targets) =>
-        Array.Exists(targets, NamesDelays) ? Array.FindAll(targets, static each => !NamesDelays(each)) : targets;
-
     /// <summary>Needs no permission, because the cluster has only one key, which no client can read.</summary>
     public Task ProvideMessageKeyAsync() =>
         log.ChangeAsync(caller, new MessageKeyCreated(Convert.ToHexString(PeerKeys.NewNonce(32))));
@@ -73,7 +69,7 @@ internal sealed class TopologySession(
         RouteTarget[] targets;
         lock (_gate)
         {
-            targets = WithoutNamedDelayQueues(_matcher.Match(image, host, exchange, routingKey, headers, properties));
+            targets = _matcher.Match(image, host, exchange, routingKey, headers, properties);
             RequireDelayQueue(_matcher);
         }
 
@@ -205,9 +201,6 @@ internal sealed class TopologySession(
     /// <summary>RabbitMQ drops line breaks from names.</summary>
     private static string Strip(string name) =>
         name.Replace("\n", "", StringComparison.Ordinal).Replace("\r", "", StringComparison.Ordinal);
-
-    private static bool NamesDelays(RouteTarget target) =>
-        target is { IsByName: true, Queue: { } queue } && queue.Kind.RoutesWhenDue;
 
     private static ReplyException Refused(string text) => new(ReplyCode.AccessRefused, text);
 
