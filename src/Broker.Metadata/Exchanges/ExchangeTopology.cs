@@ -97,6 +97,10 @@ internal sealed record ExchangeTopology
 
     public ExchangeImage? FindExchange(string host, string name) => ExchangesByName.GetValueOrDefault((host, name));
 
+    /// <summary>The virtual host with the longest prefix of this name. That of the default one is empty.</summary>
+    public string HostOf(string topic) =>
+        Hosts.Where(each => topic.StartsWith(each.Value, StringComparison.Ordinal)).MaxBy(at => at.Value.Length).Key;
+
     /// <summary>Null for a native queue, and for any other topic.</summary>
     public QueueDeclaration? FindDeclared(TopicId id) => QueuesById.GetValueOrDefault(id);
 

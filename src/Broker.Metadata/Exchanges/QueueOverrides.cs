@@ -47,7 +47,7 @@ internal sealed record QueueOverrides(
 
         // A broker of 1.4.0 forwards 'reject' as a deletion.
         bool rejects = image.Level < FeatureLevel.OverflowResets;
-        if (resets && (rejects ? "reject" : queue.ImpliedConfigs.GetValueOrDefault(Overflow)) is { } overflow)
+        if (resets && (rejects ? "reject" : declared.ImpliedConfigs.GetValueOrDefault(Overflow)) is { } overflow)
             records.Add(new TopicConfigsChanged(queue.Id, queue.Topic!.Configs.Add(Overflow, overflow)));
 
         ImmutableArray<string> before = declared.Overrides?.Configs ?? [];
@@ -61,6 +61,6 @@ internal sealed record QueueOverrides(
 
         bool Overrides(string key) => resets && key == Overflow ? rejects
             : ValueOf(next, key) is not null || ValueOf(image, key) is not { } old
-                || (!before.Contains(key) && queue.ImpliedConfigs.GetValueOrDefault(key) == old);
+                || (!before.Contains(key) && declared.ImpliedConfigs.GetValueOrDefault(key) == old);
     }
 }

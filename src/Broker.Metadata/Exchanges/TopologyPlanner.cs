@@ -106,10 +106,10 @@ internal static class TopologyPlanner
         };
     }
 
-    private static Refusal? RequireHost(ClusterImage image, string host) =>
+    internal static Refusal? RequireHost(ClusterImage image, string host) =>
         image.Topology.Hosts.ContainsKey(host) ? null : Missing($"vhost '{host}'");
 
     private static Refusal Missing(string subject) => new(RefusalReason.UnknownTopic, $"no {subject}");
 
-    private static Refusal? Invalid(string? text) => text is null ? null : new(RefusalReason.InvalidRequest, text);
+    internal static Refusal? Invalid(string? text) => text is null ? null : new(RefusalReason.InvalidRequest, text);
 }

@@ -110,7 +110,7 @@ internal sealed class ChangeDraft(ClusterImage origin)
         }
 
         queue = queue with { Id = CreateTopic(name, isQueue: true), Topic = name };
-        var configs = Image.QueueOf(queue).ImpliedConfigs.ToDictionary(each => each.Key, string? (each) => each.Value);
+        var configs = queue.ImpliedConfigs.ToDictionary(each => each.Key, string? (each) => each.Value);
         configs[ShareConfigTable.DeadLetterTopic] = "";
         return [.. Configure(name, configs), .. Change(queue)];
     }

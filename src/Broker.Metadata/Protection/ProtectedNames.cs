@@ -53,7 +53,7 @@ internal sealed record ProtectedNames(ImmutableSortedSet<string> Names, Immutabl
     {
         if (image.Protections.IsEmpty || IsExempt(image, topic))
             return [];
-        IEnumerable<string> senders = image.Totals.GroupsByDeadLetterTopic.GetValueOrDefault(topic) ?? [];
+        IEnumerable<string> senders = DeadLetterReferences.GroupsNaming(image, topic);
         return CoveringName(image, topic)
             .Union(image.FindQueue(topic) is { Kind.RoutesWhenDue: true } delays && !IsRestoring(image, topic)
                 ? DelayProtection.Covering(image, delays)

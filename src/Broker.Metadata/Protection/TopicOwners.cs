@@ -50,8 +50,7 @@ internal static class TopicOwners
                     ? name.StartsWith(named.Name, StringComparison.Ordinal)
                     : name == named.Name),
             var host when host.StartsWith(AclBinding.VirtualHostPrefix, StringComparison.Ordinal) =>
-                image.Topology.Hosts.Where(each => topic.StartsWith(each.Value, StringComparison.Ordinal))
-                    .MaxBy(each => each.Value.Length).Key == host[AclBinding.VirtualHostPrefix.Length..],
+                image.Topology.HostOf(topic) == host[AclBinding.VirtualHostPrefix.Length..],
             var prefix when acl.PatternType == AclPatternType.Prefixed =>
                 topic.StartsWith(prefix, StringComparison.Ordinal),
             var literal => literal == topic || literal == AclBinding.Wildcard,

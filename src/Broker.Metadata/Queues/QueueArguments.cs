@@ -68,21 +68,17 @@ internal readonly record struct QueueArguments(FieldTable Table, FieldTable Poli
     }
 
     /// <summary>The arguments that have a config, whether they are given or not.</summary>
-    internal (string Argument, string Config, string Value)[] AllConfigs()
-    {
-        (string Argument, string Config, string Value)[] all =
-        [
-            ("x-message-ttl", ShareConfigTable.RecordTtlMs, Text(MessageTtlMs)),
-            ("x-expires", QueueConfigs.UnusedExpiryMs, Text(Math.Max(MinExpiresMs, ExpiresMs ?? 0))),
-            ("x-max-length", QueueConfigs.MaxBacklogRecords, Text(MaxLength)),
-            ("x-max-length", QueueConfigs.Overflow, DropsHead ? QueueConfigs.DropOldest : "reject"),
-            ("x-max-priority", ShareConfigTable.PriorityEnable, Text(MaxPriority > 0)),
-            ("x-single-active-consumer", ShareConfigTable.SingleActiveConsumer, Text(HasSingleActiveConsumer)),
-            ("x-consumer-timeout", ShareConfigTable.ConsumerTimeoutMs, Text(ConsumerTimeoutMs, int.MaxValue)),
-            (DeduplicationWindow, ShareConfigTable.DeduplicationWindowMs, Text(DeduplicationWindowMs)),
-        ];
-        return all;
-    }
+    internal (string Argument, string Config, string Value)[] AllConfigs() =>
+    [
+        ("x-message-ttl", ShareConfigTable.RecordTtlMs, Text(MessageTtlMs)),
+        ("x-expires", QueueConfigs.UnusedExpiryMs, Text(Math.Max(MinExpiresMs, ExpiresMs ?? 0))),
+        ("x-max-length", QueueConfigs.MaxBacklogRecords, Text(MaxLength)),
+        ("x-max-length", QueueConfigs.Overflow, DropsHead ? QueueConfigs.DropOldest : "reject"),
+        ("x-max-priority", ShareConfigTable.PriorityEnable, Text(MaxPriority > 0)),
+        ("x-single-active-consumer", ShareConfigTable.SingleActiveConsumer, Text(HasSingleActiveConsumer)),
+        ("x-consumer-timeout", ShareConfigTable.ConsumerTimeoutMs, Text(ConsumerTimeoutMs, int.MaxValue)),
+        (DeduplicationWindow, ShareConfigTable.DeduplicationWindowMs, Text(DeduplicationWindowMs)),
+    ];
 
     /// <summary>The policy whose value applies; null if the declaration's does.</summary>
     internal PolicyDeclaration? PolicyOf(string name) =>

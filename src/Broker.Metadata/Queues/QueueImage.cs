@@ -133,10 +133,8 @@ internal sealed class QueueImage
         : new(Kind);
 
     /// <summary>That of its <see cref="Rules"/>, for the path of every write, which cannot resolve them all.</summary>
-    public ShareOrdering Ordering => Kind.IsInMemory ? default : RuleResolver.OrderingOf(_image.ConfigsOfGroup(Name));
-
-    /// <summary>The values that its arguments and policies give its configs, unless those are overridden.</summary>
-    public IReadOnlyDictionary<string, string> ImpliedConfigs => Resolver.Implied;
+    public ShareOrdering Ordering => Kind.IsInMemory ? default
+        : RuleResolver.OrderingOf(_image.ConfigsOfGroup(Name).GetValueOrDefault(ShareConfigTable.Ordering));
 
     private RuleResolver Resolver => field ??= new(_image, this);
 

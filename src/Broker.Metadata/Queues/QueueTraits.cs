@@ -94,6 +94,10 @@ internal static class QueueTraits
         /// <summary>The rules that its arguments and policies give, before any config overrides them.</summary>
         public QueueRules DeclaredRules => new RuleResolver(queue).Resolve();
 
+        /// <summary>The values that its arguments and policies give its configs, unless those are overridden.</summary>
+        public Dictionary<string, string> ImpliedConfigs =>
+            queue.Settings.ToConfigs().ToDictionary(each => each.Config, each => each.Value);
+
         /// <summary>The policy that has set its dead-letter exchange; null if none has.</summary>
         public PolicyDeclaration? DeadLetterPolicy => queue.Settings.PolicyOf(RuleResolver.Exchange);
 

@@ -59,8 +59,7 @@ internal sealed class RuleResolver
 
     private QueueArguments Arguments => _declared?.Settings ?? default;
 
-    public Dictionary<string, string> Implied =>
-        field ??= Arguments.ToConfigs().ToDictionary(each => each.Config, each => each.Value);
+    private Dictionary<string, string>? Implied => field ??= _declared?.ImpliedConfigs;
 
     /// <summary>The configured or default dead-letter topic, which need not exist. Empty for none.</summary>
     /// <remarks>A delayed exchange's queue has none, because its dead letters are the messages that are due.</remarks>
@@ -78,8 +77,8 @@ internal sealed class RuleResolver
     public static bool Deduplicates(ClusterImage image, string group) =>
         image.ConfigsOfGroup(group).GetValueOrDefault(DeduplicationWindowMs, "0") != "0";
 
-    public static ShareOrdering OrderingOf(IReadOnlyDictionary<string, string> groupConfigs) =>
-        OrderingOf(groupConfigs.GetValueOrDefault(Ordering));
+    public static ShareOrdering OrderingOf(string? text) =>
+        Enum.TryParse(text, true, out ShareOrdering order) ? order : default;
 
     /// <summary>The rules with the built-in defaults, for a caller that reads none that a broker can set.</summary>
     public QueueRules Resolve() => Resolve(RuleDefaults.BuiltIn.Share, []);
@@ -160,9 +159,6 @@ internal sealed class RuleResolver
             ? RuleSource.Of(exchange.Applied!.SourceOf(ExchangeDeclaration.AlternateArgument)!)
             : new(RuleSourceKind.Argument);
 
-    private static ShareOrdering OrderingOf(string? text) =>
-        Enum.TryParse(text, true, out ShareOrdering order) ? order : default;
-
     private static string? ConfigOf(string rule) => rule switch
     {
         Ttl => RecordTtlMs,
@@ -203,7 +199,7 @@ internal sealed class RuleResolver
         AutoDeletes = queue.IsAutoDelete,
     };
 
-    private string? ImpliedValueOf(string config) => _declared is null ? null : Implied.GetValueOrDefault(config);
+    private string? ImpliedValueOf(string config) => Implied?.GetValueOrDefault(config);
 
     private bool IsFixed(string config) => _kind.RoutesWhenDue && DelayQueues.IsFixed(config);
 

@@ -60,10 +60,8 @@ internal static class PolicyPlanner
             : [];
 
     private static Refusal? Validate(ClusterImage image, PolicyDeclaration policy) =>
-        !image.Topology.Hosts.ContainsKey(policy.VirtualHost)
-            ? new(RefusalReason.UnknownTopic, $"no vhost '{policy.VirtualHost}'")
-        : PolicyRules.Check(policy) is { } problem ? new(RefusalReason.InvalidRequest, $"{policy}: {problem}")
-        : null;
+        TopologyPlanner.RequireHost(image, policy.VirtualHost)
+        ?? (PolicyRules.Check(policy) is { } problem ? TopologyPlanner.Invalid($"{policy}: {problem}") : null);
 
     private static bool HasTooManyAutomata(ExchangeTopology topology, string host) => topology.PoliciesOf(host)
         .SelectMany(each => PolicyPattern.AutomataOf(each.Pattern)).Distinct().Count() > PolicyPattern.MaxCompiled;
@@ -99,7 +97,7 @@ internal static class PolicyPlanner
         }
 
         (ConfigMap ofTopic, ConfigMap ofGroup) = (topic.Configs, image.ConfigsOfGroup(topic.Name));
-        (Dictionary<string, string> old, Dictionary<string, string> next) = (ConfigsOf(before), ConfigsOf(after));
+        var (old, next) = (before.ImpliedConfigs, after.ImpliedConfigs);
         foreach (string key in old.Keys.Union(next.Keys).Except(before.Overrides?.Configs ?? []))
         {
             // A config that has another value than the queue's settings imply was set for this queue, and stays.
@@ -113,7 +111,4 @@ internal static class PolicyPlanner
         if (!ofGroup.SequenceEqual(image.ConfigsOfGroup(topic.Name)))
             yield return new GroupConfigsChanged(topic.Name, ofGroup);
     }
-
-    private static Dictionary<string, string> ConfigsOf(QueueDeclaration queue) =>
-        queue.Settings.ToConfigs().ToDictionary(each => each.Config, each => each.Value);
 }

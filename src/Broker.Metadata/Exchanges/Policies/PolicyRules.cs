@@ -17,8 +17,6 @@ internal static class PolicyRules
         [All, "queues", "classic_queues", "quorum_queues", "streams", Exchanges];
 
     private const string Exchanges = "exchanges";
-    private const string Classic = "classic";
-    private const string Quorum = "quorum";
     private const string Stream = "stream";
 
     /// <summary>Each key, the only queue type that has it, and whether an operator policy may have it.</summary>

@@ -51,8 +51,8 @@ internal sealed class ChangeReviewer(
             ProposedRecords.Apply(draft, changes, DeadLetterOwner.Encode(call), out Refusal? invalidPolicies);
         foreach ((int index, ProposedChange change) in changes.Index())
         {
-            if (DeletionOf(change) is { } deletion && deletions.LettersOf(call, image, deletion) is { } letters)
-                records[index] = [.. records[index], .. draft.DeleteTopic(letters)];
+            if (DeletionOf(change) is { } own && deletions.ScanOf(call, image, own) is { ReasonToKeep: null } letters)
+                records[index] = [.. records[index], .. draft.DeleteTopic(letters.Topic.Name)];
         }
 
         MetadataReview review = draft.Review(context);
@@ -129,7 +129,7 @@ internal sealed class ChangeReviewer(
             { Action: Delete, Kind: Topic or Queue } => change,
             { Action: Delete, Kind: DeclaredQueue, Host: var host }
                 when image.FindQueue(host ?? TopologyNames.DefaultHost, change.Name) is { } queue =>
-                queue.Kind.IsInMemory ? change with { Name = TransientIds.Of(queue.Id) }
+                queue.Kind.IsInMemory ? change with { Name = queue.ExactId }
                 : authorizer.CanSeeTopic(call, queue.Name) ? change with { Kind = Queue, Name = queue.Name }
                 : null,
             _ => null,

@@ -61,11 +61,8 @@ internal sealed class DeletionReviewer(
         }
     }
 
-    /// <summary>The dead-letter topic that a deletion takes with it, or null. That of a topic leaves it.</summary>
-    public string? LettersOf(CallContext call, ClusterImage image, ProposedChange change) =>
-        ScanOf(call, image, change) is { ReasonToKeep: null } letters ? letters.Topic.Name : null;
-
-    private DeadLetterScan? ScanOf(CallContext call, ClusterImage image, ProposedChange change) =>
+    /// <summary>Of the dead-letter topic that a deletion may take with it. A topic's deletion leaves it.</summary>
+    public DeadLetterScan? ScanOf(CallContext call, ClusterImage image, ProposedChange change) =>
         change.Kind == ProposedChange.Queue && image.FindQueue(change.Name) is { } queue
             ? check.BeginScan(call, queue, force: false)
             : null;

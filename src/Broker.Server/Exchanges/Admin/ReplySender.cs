@@ -54,11 +54,7 @@ internal sealed class ReplySender(Router router, TopologyService topology, Queue
     private string HostOf(string topic)
     {
         ClusterImage image = router.Leaders.Cluster.Image;
-        return image.FindQueue(topic)?.Declaration is { } declared
-            ? declared.VirtualHost
-            : image.Topology.Hosts.Where(host => topic.StartsWith(host.Value, StringComparison.Ordinal))
-                .OrderByDescending(host => host.Value.Length).Select(host => host.Key)
-                .FirstOrDefault(TopologyNames.DefaultHost);
+        return image.FindQueue(topic)?.Declaration?.VirtualHost ?? image.Topology.HostOf(topic);
     }
 
     private async Task<Destination?> FindQueueAsync(CallContext call, string host, string name)

@@ -167,7 +167,7 @@ internal sealed class ReplicatedQueues(
         // A quorum queue has priorities without an argument.
         if (queue.Rules.IsQuorum)
             group[ShareConfigTable.PriorityEnable] = "true";
-        foreach ((string config, string value) in queue.ImpliedConfigs)
+        foreach ((string config, string value) in queue.Declaration!.ImpliedConfigs)
             (GroupConfigTable.Find(config) is null ? topic : group)[config] = value;
         return (topic, group);
     }
