@@ -10,7 +10,10 @@ internal static class PeerWaits
     {
         // A request that finds its change already made may be the retry of one that changed rules.
         if (decision.Records is not [_, ..] records)
-            return decision.Reply.Topics.Any(each => each.Refusal is not null) ? PeerWait.None : PeerWait.Leases;
+        {
+            bool isRefused = decision.Reply.Topics is [_, ..] topics && topics.All(each => each.Refusal is not null);
+            return isRefused ? PeerWait.None : PeerWait.Leases;
+        }
 
         HashSet<string> created = [.. records.OfType<TopicCreated>().Select(each => each.Name)];
         HashSet<string?> deleted = [.. records.OfType<TopicDeleted>().Select(at => image.FindTopic(at.Topic)?.Name)];

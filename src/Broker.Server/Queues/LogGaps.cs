@@ -20,11 +20,14 @@ internal sealed class LogGaps
     /// <summary>A longer backlog is not read, because that would push everything else out of the page cache.</summary>
     private const long MaxBacklogBytes = 1L << 30;
 
-    /// <summary>Enough for 16 million offsets. Beyond that it starts over, and reads what counts need again.</summary>
+    /// <summary>Enough for 16 million offsets. Later ones stay unread until it has forgotten earlier ones.</summary>
     private const int MaxEntries = 1 << 16;
 
+    /// <summary>So many entries stay even if no group needs them, because a count of dead letters may.</summary>
+    private const int KeptEntries = 1 << 10;
+
     private readonly ShareReplica _replica;
-    private readonly Turns _indexing;
+    private readonly QueueResources _resources;
     private readonly Turns _turns = new(1);
     private readonly Lock _gate = new();
     private readonly OffsetSet _markers = new();
@@ -33,13 +36,13 @@ internal sealed class LogGaps
 
     // The transactions that were aborted below this offset have been added to _unread.
     private Offset _abortsEnd;
+    private long _markersEnd;
 
     /// <param name="unknownEnd">It will be told of all markers from this offset on.</param>
-    /// <param name="indexing">Limits the reads of all partitions.</param>
-    public LogGaps(ShareReplica replica, long unknownEnd, Turns indexing)
+    public LogGaps(ShareReplica replica, long unknownEnd, QueueResources resources)
     {
-        (_replica, _indexing, _abortsEnd) = (replica, indexing, replica.Partition.HighWatermark);
-        _unread.Add(0, unknownEnd);
+        (_replica, _resources, _abortsEnd) = (replica, resources, replica.Partition.HighWatermark);
+        _unread.Add(0, _markersEnd = unknownEnd);
     }
 
     /// <summary>Whether it has never had a gap. Takes no lock, because a length limit reads it for each job.</summary>
@@ -49,9 +52,21 @@ internal sealed class LogGaps
     {
         lock (_gate)
         {
-            if (_markersAndAborted.Entries > MaxEntries)
-                Forget(offset);
-            Add(offset, offset + 1, isAborted: false);
+            if (_markersAndAborted.Entries < MaxEntries)
+                Add(offset, offset + 1, isAborted: false);
+            else
+                _unread.Add(Math.Min(_markersEnd, offset), offset + 1);
+            _markersEnd = offset + 1;
+        }
+    }
+
+    /// <summary>Frees the gaps that every group has passed, unless they are few.</summary>
+    public void Trim(long passed)
+    {
+        lock (_gate)
+        {
+            if (_markersAndAborted.Entries > KeptEntries)
+                Forget(passed);
         }
     }
 
@@ -82,8 +97,14 @@ internal sealed class LogGaps
         }
     }
 
-    /// <summary>Finds the gaps from an offset to the high watermark, except in remote storage.</summary>
-    public async Task FindAsync(long from)
+    /// <summary>
+    /// Finds the gaps from an offset to the high watermark, except in remote storage. A long search continues after
+    /// this returns, and counts are upper bounds until it ends.
+    /// </summary>
+    public Task FindAsync(long from) =>
+        ReadAllAsync(from).WithinAsync(BacklogCounter.MaxWait, _resources.Deadlines.Time, CancellationToken.None);
+
+    private async Task ReadAllAsync(long from)
     {
         await _turns.EnterAsync(CancellationToken.None);
         try
@@ -104,8 +125,12 @@ internal sealed class LogGaps
         OffsetRun<bool> unread;
         lock (_gate)
         {
-            if (partition.Transactions.Aborted(Offset.Max(_abortsEnd, start), end) is not { } aborted)
+            if (_markersAndAborted.Entries >= MaxEntries
+                || partition.Transactions.Aborted(Offset.Max(_abortsEnd, start), end) is not { } aborted)
+            {
                 return null;
+            }
+
             foreach (AbortedTransaction each in aborted)
                 _unread.Add(each.First.Value, each.Last.Value);
             _abortsEnd = end;
@@ -119,7 +144,7 @@ internal sealed class LogGaps
     /// <returns>The offset after the read; null if it failed.</returns>
     private async Task<long?> ReadAsync(long first)
     {
-        await _indexing.EnterAsync(CancellationToken.None);
+        await _resources.Indexing.EnterAsync(CancellationToken.None);
         try
         {
             await Task.Yield();
@@ -151,7 +176,7 @@ internal sealed class LogGaps
         }
         finally
         {
-            _indexing.Leave();
+            _resources.Indexing.Leave();
         }
     }
 

@@ -83,6 +83,7 @@ internal sealed class QueueCleaner(
                 rules.Report(DiscardReason.Finished, done.Deleted, rules.Explain(QueueConfigs.IsQueue), done.LogStart);
             }
 
+            replica.Gaps.Trim(replica.Led().Min(share => share.Start) ?? 0);
             foreach (SharePartition share in replica.Led())
             {
                 share.Maintain();

@@ -66,7 +66,7 @@ internal sealed class ShareReplica(Partition partition, string topic, QueueResou
         get
         {
             lock (_gate)
-                return _gaps ??= new(this, _markersEnd, resources.Indexing);
+                return _gaps ??= new(this, _markersEnd, resources);
         }
     }
 

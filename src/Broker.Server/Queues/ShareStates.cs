@@ -255,14 +255,14 @@ internal sealed class ShareStates(
                     : NotLeader;
             case CountRecords((long first, long end)) when replica.IsLeading:
                 LogGaps gaps = replica.Gaps;
-                await gaps.FindAsync(first).WithinAsync(BacklogCounter.MaxWait, time, CancellationToken.None);
+                await gaps.FindAsync(first);
                 return new(ErrorCode.None, Backlog: end - first - gaps.CountIn(first, end, readCommitted: true));
             case Letters({ Action: LetterAction.Lease or LetterAction.SharedLease or LetterAction.Release } lease):
                 return replica.IsLeading
                     ? new(ErrorCode.None) { Letters = _leases.Serve(step.Partition, lease) }
                     : NotLeader;
             case Letters(LetterRequest request):
-                return await LetterService.ServeAsync(replica, request, time) is { } report
+                return await LetterService.ServeAsync(replica, request) is { } report
                     ? new(ErrorCode.None) { Letters = report }
                     : NotLeader;
 

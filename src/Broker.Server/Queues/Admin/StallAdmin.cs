@@ -25,7 +25,7 @@ internal sealed class StallAdmin(
         if (request.HeldMs < 1000)
             throw new AdminException(ErrorCode.InvalidRequest, "The time held must be at least one second.");
 
-        var query = new StallQuery(queue.ExactId, request.HeldMs, Releases: true);
+        var query = new StallQuery(queue.Name, request.HeldMs, Releases: true, queue.ExactId);
         var calls = cluster.Image.Brokers.Keys.Where(id => id == cluster.Self || cluster.IsAlive(id))
             .Select(id => (id, consumers.QueryStallsAsync(id, query))).ToArray();
         ReleaseJobsResponse total = new(0, 0);

@@ -9,7 +9,7 @@ namespace Broker.Server.Queues.DeadLetters;
 internal static class LetterService
 {
     /// <summary>Null if this broker is not the leader, or its metadata is older than the caller's.</summary>
-    public static async Task<LetterReport?> ServeAsync(ShareReplica replica, LetterRequest request, TimeProvider time)
+    public static async Task<LetterReport?> ServeAsync(ShareReplica replica, LetterRequest request)
     {
         bool changes = request.Action is not (LetterAction.Count or LetterAction.List);
         if (replica.Find(replica.Topic, create: changes, out SharePartition? share) == ErrorCode.NotLeaderOrFollower)
@@ -23,7 +23,7 @@ internal static class LetterService
         ];
         LogGaps? gaps = request.Action == LetterAction.Count ? replica.Gaps : null;
         if (gaps is not null && ranges is [var first, ..])
-            await gaps.FindAsync(first.First).WithinAsync(BacklogCounter.MaxWait, time, CancellationToken.None);
+            await gaps.FindAsync(first.First);
         var report = new LetterReport(ranges.Sum(range => RecordsIn(range.First, range.End, gaps)), []);
 
         // A full budget refuses the state, and must not prevent a redrive.

@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using Broker.Server.Health;
 using Broker.Server.Queues.Services;
 using Broker.Server.Security;
@@ -6,7 +7,10 @@ namespace Broker.Server.Queues.Messaging;
 
 /// <param name="Group">Null for all groups.</param>
 /// <param name="Releases">Also evicts the consumers that match.</param>
-internal sealed record StallQuery(string? Group, long HeldMs, bool Releases);
+/// <param name="ExactId">Tells the queues of that name apart. Null from 1.4.0, which means all of them.</param>
+internal sealed record StallQuery(
+    string? Group, long HeldMs, bool Releases,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? ExactId = null);
 
 /// <param name="Longest">Some of the consumers, the longest stall first.</param>
 internal sealed record StallReport(int Consumers, long Jobs, StalledConsumer[] Longest);
@@ -96,7 +100,7 @@ internal sealed class StalledConsumers(
     {
         List<StalledConsumer> found =
         [
-            .. from partition in renewals?.Find(query.Group, query.HeldMs, query.Releases) ?? []
+            .. from partition in renewals?.Find(query.ExactId ?? query.Group, query.HeldMs, query.Releases) ?? []
                group partition by (partition.Group, partition.Member) into member
                let any = member.First()
                select new StalledConsumer(
@@ -107,8 +111,12 @@ internal sealed class StalledConsumers(
             foreach (Stall stall in _stalls)
             {
                 long heldMs = (long)time.GetElapsedTime(stall.Since).TotalMilliseconds;
-                if (stall.IsReleased || heldMs < query.HeldMs || (query.Group ?? stall.ExactId) != stall.ExactId)
+                if (stall.IsReleased || heldMs < query.HeldMs || (query.Group ?? stall.Group) != stall.Group
+                    || (query.ExactId ?? stall.ExactId) != stall.ExactId)
+                {
                     continue;
+                }
+
                 stall.IsReleased = query.Releases;
                 found.Add(new(stall.Group, stall.ClientId, stall.Host, stall.Jobs, heldMs));
             }
