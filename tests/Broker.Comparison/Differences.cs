@@ -325,9 +325,10 @@ internal static class Differences
             new Pair("ShareAcknowledge.*<not held>", "Partitions=", "InvalidRecordState|InvalidRequest")),
         new(
             "DescribeShareGroupOffsets",
-            "The start offset and the lag are current, also before the first acknowledgement. A partition without "
-            + "records has no start offset, and a lag of 0. Tagged fields add the in-flight and delayed records, the "
-            + "oldest age and pending dead letters.",
+            "The start offset and the lag are current, also before the first acknowledgement. The lag leaves out "
+            + "transaction markers, and under `read_committed` aborted records. A partition without records has no "
+            + "start offset, and a lag of 0. Tagged fields add the in-flight, delayed and finished records, the oldest "
+            + "age and pending dead letters.",
             "They come from the partition's leader.",
             new Pair("DescribeShareGroupOffsets", "StartOffset=-1", NoError),
             new Mask("DescribeShareGroupOffsets", @"StartOffset=-?\d+")),

@@ -25,7 +25,7 @@ internal sealed class MessageText(string prefix)
         "MaxWaitMs",
 
         // This broker's own tagged fields.
-        "InFlight", "Delayed", "OldestAgeMs", "OrderedPartitions", "OrderedKeys", "Problem",
+        "InFlight", "Delayed", "OldestAgeMs", "Finished", "OrderedPartitions", "OrderedKeys", "Problem",
     ];
 
     /// <summary>The fields that a client reads beside an error code.</summary>
