@@ -116,7 +116,8 @@ public sealed class ActivityTests(ApiCluster cluster)
         await Api.OkAsync(Redrive, "{'partition':0,'offset':0,'dryRun':true}");
         await Api.OkAsync(Redrive, "{'partition':0,'offset':1,'onlyIfWaiting':true}");
         Assert.Equal(1, (int)(await Api.OkAsync(Redrive, "{'partition':0,'offset':1}"))["skipped"]!);
-        (await Api.SendAsync(Redrive, "{'partition':0,'offset':1,'onlyIfWaiting':false}")).Problem(400, "only waiting");
+        const string Again = "{'partition':0,'offset':1,'onlyIfWaiting':false,'dryRun':true}";
+        Assert.Equal(1, (int)(await Api.OkAsync(Redrive, Again))["redriven"]!);
 
         JsonNode copy = Assert.Single((await Api.OkAsync("GET topics/single/records?from=2"))["records"]!.AsArray())!;
         Assert.Equal(("k", null), ((string?)copy["key"], (string?)copy["value"]));

@@ -146,12 +146,6 @@ internal static class QueueEndpoints
         if (string.IsNullOrWhiteSpace(group))
             throw Inputs.Invalid("a queue", group, "a name that is not blank");
         RedriveRequest request = await JsonBody.ReadAsync(call, ApiJson.Default.RedriveRequest);
-        if (!request.OnlyIfWaiting)
-        {
-            throw ProblemException.Invalid(
-                "A redrive copies only waiting dead letters.", $"To repeat others, reset the group '{group}.redrive'.");
-        }
-
         RedriveResponse result = await (request is { Partition: null, Offset: null }
             ? RedriveAllAsync(call, group, request)
             : RedriveOneAsync(call, group, request));
@@ -197,7 +191,8 @@ internal static class QueueEndpoints
         {
             return await call.RunAsync(
                 QueueOperations.RedriveRecord,
-                new(group, partition, offset, request.DeadLetterTopic, request.TargetTopic, request.DryRun));
+                new(group, partition, offset, request.DeadLetterTopic, request.TargetTopic, request.DryRun,
+                    Repeats: !request.OnlyIfWaiting));
         }
         catch (AdminException e) when (e.Code == ErrorCode.InvalidConfig)
         {
@@ -217,7 +212,7 @@ internal sealed record RedriveRequest(
     long? Limit = null, string? TargetTopic = null, bool DryRun = false, string? DeadLetterTopic = null,
     [property: Description("With offset: redrives only this record of the dead-letter topic.")] int? Partition = null,
     long? Offset = null,
-    [property: Description("Must be true: a redrive always skips finished dead letters.")] bool OnlyIfWaiting = true);
+    [property: Description("With offset: false also copies a finished dead letter.")] bool OnlyIfWaiting = true);
 
 internal sealed record RedriveResult(string DeadLetterTopic, long Redriven, long Skipped, bool IsComplete);
 

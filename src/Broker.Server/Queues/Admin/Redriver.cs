@@ -45,7 +45,7 @@ internal sealed class Redriver(
             : topics.MoveAsync(step, (TopicCursor)cursor, request.MaxRecords));
     }
 
-    /// <summary>Redrives one dead letter of a topic, unless it was redriven or handled.</summary>
+    /// <summary>Redrives one dead letter of a topic, by default only if it is waiting.</summary>
     public async Task<RedriveResponse> CopyAsync(CallContext call, RedriveRecordRequest request)
     {
         using ICallerSession session = router.Open(call);
@@ -56,7 +56,7 @@ internal sealed class Redriver(
                 ErrorCode.ThrottlingQuotaExceeded, $"{call.Principal} exceeded a byte-rate quota.");
         }
 
-        int copied = await InTurnAsync(call, () => topics.CopyAsync(step, request.Partition, request.Offset)) ? 1 : 0;
+        int copied = await InTurnAsync(call, () => topics.CopyAsync(step, request)) ? 1 : 0;
         return new(step.Source.Name, copied, Skipped: 1 - copied, IsComplete: true);
     }
 

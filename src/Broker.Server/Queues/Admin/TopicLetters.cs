@@ -58,8 +58,9 @@ internal sealed class TopicLetters(
     }
 
     /// <summary>Copies one dead letter. False if it is not waiting.</summary>
-    public async Task<bool> CopyAsync(RedriveStep step, int partition, long offset)
+    public async Task<bool> CopyAsync(RedriveStep step, RedriveRecordRequest request)
     {
+        (int partition, long offset) = (request.Partition, request.Offset);
         (CallContext call, Destination source) = (step.Call, step.Source);
         if ((uint)partition >= source.Partitions)
             throw new AdminException(ErrorCode.UnknownTopicOrPartition, $"{source.Name}-{partition} does not exist.");
@@ -78,7 +79,7 @@ internal sealed class TopicLetters(
             $"The record in {position} is not a dead letter of '{step.Group}', or it has only its origin. "
             + "Check its broker-dlq-group and broker-dlq-omitted headers."));
         await using RedriveLease lease = new(contents.Letters, call, source, partition, ids.NewGuid());
-        if (!await LeaseIfWaitingAsync(step, lease, partition, offset))
+        if (!request.Repeats && !await LeaseIfWaitingAsync(step, lease, partition, offset))
             return false;
         await batch.RequireFitAsync(capacity);
         if (step.IsDryRun)

@@ -49,10 +49,12 @@ const redriveOne = (route, deadLetterTopic, { partition, offset }) => openForm({
         !deadLetterTopic.endsWith(".dlq")
             && h("p.warn", {}, "The dead letter is not marked: redriving all dead letters can copy it again."),
         input("Target topic", "topic", { placeholder: "The original topic" }),
+        h("label.check", {}, h("input", { type: "checkbox", name: "again" }), "Copy it even if it is finished"),
     ],
     action: "Redrive",
-    submit: async ({ topic }) => {
-        const request = { deadLetterTopic, partition, offset, targetTopic: topic.trim() || undefined };
+    submit: async ({ topic, again }) => {
+        const targetTopic = topic.trim() || undefined;
+        const request = { deadLetterTopic, partition, offset, targetTopic, onlyIfWaiting: !again };
         const { redriven } = await send("POST", `${route}/redrive`, request);
         toast(redriven ? "1 record redriven" : "Not copied: it was already redriven or handled");
     },
