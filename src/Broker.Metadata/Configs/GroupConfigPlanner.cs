@@ -18,6 +18,14 @@ internal static class GroupConfigPlanner
                 return Refusal.OfConfig(change.Name, error);
         }
 
+        // A missing config has always meant NAME.dlq, which such a queue does not have.
+        const string Letters = ShareConfigTable.DeadLetterTopic;
+        if (before.ContainsKey(Letters) && !configs.ContainsKey(Letters)
+            && image.GroupOf(spec.Group).OmitsDeadLetterTopic)
+        {
+            configs = configs.Add(Letters, "");
+        }
+
         if (DelayQueues.RefuseConfigs(image, spec.Group, before, configs) is { } refusal)
             return refusal;
 

@@ -56,7 +56,8 @@ internal sealed class QueueImage
     /// <summary>The broker that has a queue in its memory; otherwise null.</summary>
     public BrokerId? Owner => Kind.IsInMemory ? Declaration!.Owner : null;
 
-    public QueueState State => Topic is not null && Deletion?.Topic == Id ? QueueState.Deleting : PriorState;
+    public QueueState State =>
+        Deletion is { } deletion && _image.FindTopic(deletion.Topic) is not null ? QueueState.Deleting : PriorState;
 
     /// <summary>Its state without a deletion in progress, to which it returns if that is refused.</summary>
     public QueueState PriorState => Topic is not { Id: var id } ? QueueState.Live
@@ -115,12 +116,22 @@ internal sealed class QueueImage
     /// <summary>A protection leaves a queue's expiry in force. Any other deletion of that queue never begins.</summary>
     public bool IsExpiring => State.IsDeleting && Resolver.ExpiresMs is not null;
 
+    /// <summary>Whether it is created without a dead-letter topic, so that a reset of that config means none.</summary>
+    public bool OmitsDeadLetterTopic => Kind switch
+    {
+        QueueKind.Temporary => true,
+        QueueKind.Declared or QueueKind.Delay => DeadLetterExchange is not null,
+        QueueKind.Native or QueueKind.Transient or QueueKind.DirectReply or QueueKind.DeadLetters
+            or QueueKind.Subscription or QueueKind.ShareGroup => false,
+    };
+
     /// <summary>The group configs whose defaults differ for its kind.</summary>
     public ImmutableDictionary<string, string> ConfigDefaults => Kind switch
     {
-        QueueKind.Native or QueueKind.Declared or QueueKind.Delay =>
-            DefaultsWith(DeadLetterExchange is null ? Name + QueueConfigs.DeadLetterSuffix : ""),
-        QueueKind.Temporary => DefaultsWith(deadLetterTopic: ""),
+        QueueKind.Native or QueueKind.Declared or QueueKind.Temporary or QueueKind.Delay =>
+            QueueConfigs.SafeGroupDefaults
+                .Add(ShareConfigTable.IsolationLevel, "read_committed")
+                .Add(ShareConfigTable.DeadLetterTopic, Name + QueueConfigs.DeadLetterSuffix),
         QueueKind.DeadLetters => QueueConfigs.SafeGroupDefaults.Add(ShareConfigTable.IsolationLevel, "read_committed"),
         QueueKind.Subscription => SubscriptionConfigs.Defaults(Name),
         QueueKind.Transient or QueueKind.DirectReply or QueueKind.ShareGroup =>
@@ -154,8 +165,4 @@ internal sealed class QueueImage
 
     /// <param name="rule">A constant of <see cref="RuleResolver"/>.</param>
     public RuleSource SourceOf(string rule) => Resolver.SourceOf(rule);
-
-    private static ImmutableDictionary<string, string> DefaultsWith(string deadLetterTopic) =>
-        QueueConfigs.SafeGroupDefaults.Add(ShareConfigTable.IsolationLevel, "read_committed")
-            .Add(ShareConfigTable.DeadLetterTopic, deadLetterTopic);
 }

@@ -61,11 +61,26 @@ public sealed class QueueImageTests
         TopicId id = Image.Topics["native"].Id;
         ClusterImage deleting = Image.Then(new QueueDeletionChanged("native", new(id, new(1), default)));
         ClusterImage replaced = Create(deleting.Then(new TopicDeleted(id)), "native", isQueue: true);
+        ClusterImage converted = deleting.Then(new TopicConfigsChanged(id, Image.Topics["native"].Configs.Clear()));
 
         Assert.Equal(QueueState.Live, Image.FindQueue(id)!.State);
         Assert.Equal(QueueState.Deleting, deleting.FindQueue(id)!.State);
+        Assert.Equal(QueueState.Deleting, converted.GroupOf("native").State);
         Assert.Equal(QueueState.Live, replaced.FindQueue("native")!.State);
         Assert.Equal(id, Assert.Single(replaced.DeletingQueues).Deletion!.Topic);
+    }
+
+    [Fact]
+    public void A_reset_returns_to_the_dead_letter_exchange_but_a_config_that_an_old_release_deleted_does_not()
+    {
+        const string Letters = ShareConfigTable.DeadLetterTopic;
+        ClusterImage image = new ReviewBench("queue q 'x-dead-letter-exchange':'x'").Image;
+        ClusterImage set = image.Then(new GroupConfigsChanged("q", image.ConfigsOfGroup("q").SetItem(Letters, "t")));
+        ClusterImage old = image.Then(new GroupConfigsChanged("q", image.ConfigsOfGroup("q").Remove(Letters)));
+        ReviewBench reset = new("") { Image = set };
+
+        Assert.True(reset.Run($"unset q {Letters}").RulesOf("q").UsesDeadLetterExchange);
+        Assert.Equal("q.dlq", old.GroupOf("q").DeadLetterTopic);
     }
 
     [Theory]

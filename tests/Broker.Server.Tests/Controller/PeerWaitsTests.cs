@@ -43,6 +43,18 @@ public sealed class PeerWaitsTests
     }
 
     [Fact]
+    public void A_repeated_request_waits_unless_all_its_topics_are_refused()
+    {
+        TopicAnswer done = new(default, null, "old", Old.Topic, 1, 1);
+        TopicAnswer refused = done with { Refusal = new(RefusalReason.InvalidConfig, "no") };
+
+        Assert.Equal((PeerWait.Leases, PeerWait.None), (WaitFor(done, refused), WaitFor(refused)));
+
+        static PeerWait WaitFor(params TopicAnswer[] topics) =>
+            PeerWaits.After(Image, new([], new(ControllerStatus.Done) { Topics = [.. topics] }));
+    }
+
+    [Fact]
     public void The_response_of_an_old_metadata_leader_gets_the_longest_wait() => Assert.Equal(
         PeerWait.Leases,
         JsonSerializer.Deserialize("""{"Status":0,"Index":7}""", ControllerJson.Default.ControllerReply)!.Wait);

@@ -20,7 +20,7 @@ public sealed class QueueUpkeepTests
             .Find(new PartitionId(world.Queue.Id, 0))!.Find("jobs", create: false, out SharePartition? share);
         object target = isIndexer ? share!.Indexer : share!.Reader;
         FieldInfo field = target.GetType()
-            .GetField(isIndexer ? "_turns" : "_markers", BindingFlags.Instance | BindingFlags.NonPublic)!;
+            .GetField(isIndexer ? "_turns" : "_oldest", BindingFlags.Instance | BindingFlags.NonPublic)!;
         object? intact = field.GetValue(target);
 
         field.SetValue(target, null);
