@@ -18,14 +18,7 @@ internal static class GroupConfigPlanner
                 return Refusal.OfConfig(change.Name, error);
         }
 
-        // A missing config has always meant NAME.dlq, which such a queue does not have.
-        const string Letters = ShareConfigTable.DeadLetterTopic;
-        if (before.ContainsKey(Letters) && !configs.ContainsKey(Letters)
-            && image.GroupOf(spec.Group).OmitsDeadLetterTopic)
-        {
-            configs = configs.Add(Letters, "");
-        }
-
+        configs = WithResetDeadLetters(image, spec.Group, configs);
         if (DelayQueues.RefuseConfigs(image, spec.Group, before, configs) is { } refusal)
             return refusal;
 
@@ -46,6 +39,15 @@ internal static class GroupConfigPlanner
             configs.GetValueOrDefault(name) ?? spec.Defaults.GetValueOrDefault(name)
                 ?? GroupConfigTable.Find(name)!.Default,
             CultureInfo.InvariantCulture);
+    }
+
+    /// <summary>A missing config has always meant <c>NAME.dlq</c>, so a queue without that topic stores none.</summary>
+    public static ImmutableSortedDictionary<string, string> WithResetDeadLetters(
+        ClusterImage image, string group, ImmutableSortedDictionary<string, string> configs)
+    {
+        const string Key = ShareConfigTable.DeadLetterTopic;
+        bool isReset = image.ConfigsOfGroup(group).ContainsKey(Key) && !configs.ContainsKey(Key);
+        return isReset && image.GroupOf(group).OmitsDeadLetterTopic ? configs.Add(Key, "") : configs;
     }
 
     private static string? Apply(ConfigChange change, ref ImmutableSortedDictionary<string, string> configs)

@@ -28,8 +28,9 @@ internal sealed class ChangeDraft(ClusterImage origin)
     public MetadataRecord[] Configure(string name, IReadOnlyDictionary<string, string?> changes)
     {
         var isOfTopic = changes.ToLookup(each => TopicConfigTable.Find(each.Key) is not null);
+        var group = Set(Image.ConfigsOfGroup(name), isOfTopic[false]);
         List<MetadataRecord> records =
-            [new GroupConfigsChanged(name, Set(Image.ConfigsOfGroup(name), isOfTopic[false]))];
+            [new GroupConfigsChanged(name, GroupConfigPlanner.WithResetDeadLetters(Image, name, group))];
         if (Image.FindTopic(name) is { } topic)
             records.Add(new TopicConfigsChanged(topic.Id, Set(topic.Configs, isOfTopic[true])));
         IEnumerable<ConfigChange> named = changes.Keys.Select(key => new ConfigChange(key, ConfigOperation.Set, null));
