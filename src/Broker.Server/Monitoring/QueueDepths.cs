@@ -102,7 +102,8 @@ internal sealed partial class QueueDepths(
                 continue;
             long? age = part.FindsOldest ? state.OldestAgeMs : null;
             depths[index] = QueueDepth.Of(state.Backlog, state.InFlight, state.Delayed, state.PendingDeadLetters, age)
-                with { Consumers = share.Consumers.Count() };
+                with
+            { Consumers = share.Consumers.Count() };
         }
 
         return depths;
