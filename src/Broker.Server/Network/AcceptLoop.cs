@@ -22,7 +22,7 @@ internal sealed class AcceptLoop(string name, IClientListener listener, ClientRe
         using CancellationTokenRegistration closing = token.Register(listener.Dispose);
         while (await AcceptAsync() is { } transport)
         {
-            await Task.Delay(resources.Rates.Charge(name, resources.Limits), resources.Time);
+            await Task.Delay(resources.Rates.Charge(name, resources.Limits), resources.Time, CancellationToken.None);
             TimeSpan? delay = resources.Dispatcher.ChargeConnection(transport.RemoteAddress);
             if (delay is not null && !IsRefusing() && IsWithinLimits(transport.RemoteAddress))
                 _ = serve(transport, delay.Value);

@@ -60,13 +60,17 @@ internal sealed class LogGaps
         }
     }
 
-    /// <summary>Frees the gaps that every group has passed, unless they are few.</summary>
-    public void Trim(long passed)
+    /// <summary>
+    /// Frees the gaps that every group has passed, unless they are few. At the limit, a lagging group loses its gaps
+    /// too, so that the counts of the others stay exact.
+    /// </summary>
+    /// <param name="starts">Of the groups; at least one.</param>
+    public void Trim(long[] starts)
     {
         lock (_gate)
         {
             if (_markersAndAborted.Entries > KeptEntries)
-                Forget(passed);
+                Forget(_markersAndAborted.Entries < MaxEntries ? starts.Min() : starts.Max());
         }
     }
 

@@ -83,7 +83,7 @@ internal sealed class QueueCleaner(
                 rules.Report(DiscardReason.Finished, done.Deleted, rules.Explain(QueueConfigs.IsQueue), done.LogStart);
             }
 
-            replica.Gaps.Trim(replica.Led().Min(share => share.Start) ?? 0);
+            replica.Gaps.Trim([.. replica.Led().Select(share => share.Start).OfType<long>().DefaultIfEmpty()]);
             foreach (SharePartition share in replica.Led())
             {
                 share.Maintain();

@@ -140,6 +140,18 @@ internal sealed class ClusterRestore
         await restore.RestoreDirectoryAsync(target, _ => { }, cancellation);
     }
 
+    /// <exception cref="BackupException">The restore would be refused.</exception>
+    public void Validate()
+    {
+        if (Objection is not null && !_request.Force)
+            throw new BackupException(Objection);
+        RequireConsistency();
+        if (Plan.DroppedSetting is { } dropped && !_request.AcceptsLoss)
+            throw new BackupException($"Cannot restore: {dropped}. To restore anyway, add --accept-data-loss.");
+        RequireSameRules();
+        CheckSpace();
+    }
+
     /// <param name="report">Called often, one call at a time, on any thread.</param>
     /// <param name="waiting">Gets the time that is left until the <see cref="Owner"/> counts as lost.</param>
     public async Task RunAsync(
@@ -147,13 +159,7 @@ internal sealed class ClusterRestore
     {
         while (!IsComplete)
         {
-            if (Objection is not null && !_request.Force)
-                throw new BackupException(Objection);
-            RequireConsistency();
-            if (Plan.DroppedSetting is { } dropped && !_request.AcceptsLoss)
-                throw new BackupException($"Cannot restore: {dropped}. To restore anyway, add --accept-data-loss.");
-            RequireSameRules();
-            CheckSpace();
+            Validate();
             if (await MayTakeOverAsync(waiting, cancellation)
                 && (!IsNew || await _restores.TryCreateAsync(Plan.Record, cancellation)))
             {

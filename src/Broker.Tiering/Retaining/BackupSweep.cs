@@ -4,8 +4,8 @@ using Broker.Tiering.Objects;
 namespace Broker.Tiering.Retaining;
 
 // A point refers only to objects of its predecessor and to objects with its own number. So the points that need an
-// object are consecutive, and it is garbage unless the first retained point from its number on refers to it. The
-// listing is in that order, so one point and one page are in memory at a time, besides the latest point.
+// object are consecutive, and it is garbage unless the first retained point from its number on refers to it. Each
+// page is in that order, so one point and one page are in memory at a time, besides the latest point.
 
 /// <summary>Deletes old backup points, and the objects that no retained point needs.</summary>
 internal static class BackupSweep

@@ -22,7 +22,7 @@ internal sealed class GarbageCollector(IObjectStore store, ManifestPages pages)
 
     /// <summary>
     /// Finds what a committed manifest proves to be garbage, however old that manifest is. Memory does not grow with
-    /// the partition, since the listing and the manifest are both in offset order.
+    /// the partition, since each page of the listing is checked by itself.
     /// </summary>
     /// <param name="due">Earlier findings whose grace period is over. Only these are deleted.</param>
     /// <returns>How many objects were listed, and the garbage that remains, if any.</returns>

@@ -84,6 +84,8 @@ internal sealed class RestoreCommand : BucketCommand
             bucket.Options, bucket.Environment, store, bucket.Archive.Store, request, token);
         if (!bucket.IsJson)
             PrintPlan(restore, self, store.Url);
+        if (parsed.IsDryRun() && !restore.IsComplete)
+            restore.Validate();
         if (parsed.IsConfirmed(_yes))
         {
             try

@@ -20,7 +20,9 @@ internal sealed class StallAdmin(
         Resource group = Resource.Group(queue.Name);
         if (queue.Kind.IsInMemory)
             names.RequireRead(call, queue);
-        else
+
+        // Until the cluster is finalized, a broker of 1.4.0 may release everything that has this name.
+        if (!queue.Kind.IsInMemory || cluster.Image.Level <= FeatureLevel.Floor)
             AdminException.ThrowIfFailed(authorizer.Denial(call, AclOperation.Read, group));
         if (request.HeldMs < 1000)
             throw new AdminException(ErrorCode.InvalidRequest, "The time held must be at least one second.");
