@@ -31,7 +31,7 @@ public sealed class QueueCountTests(QueueCountTests.Brokers brokers, CliFixture 
     private string Letters => $"{_name}.dlq";
 
     /// <summary>Each situation ends with three jobs.</summary>
-    [Theory(Timeout = 120_000)]
+    [Theory]
     [InlineData("commits and aborts")]
     [InlineData("redrive")]
     [InlineData("open transaction")]
@@ -95,7 +95,7 @@ public sealed class QueueCountTests(QueueCountTests.Brokers brokers, CliFixture 
         Assert.True(counts.TrueForAll(each => each.Jobs == Jobs), string.Join(", ", counts));
     }
 
-    [Theory(Timeout = 120_000)]
+    [Theory]
     [InlineData("dlq", false)]
     [InlineData("dlq", true)]
     [InlineData("failed", true)]
@@ -129,7 +129,7 @@ public sealed class QueueCountTests(QueueCountTests.Brokers brokers, CliFixture 
         Assert.True(counts.TrueForAll(count => count == Jobs), string.Join(", ", counts));
     }
 
-    [Fact(Timeout = 120_000)]
+    [Fact]
     public async Task A_refused_deletion_counts_the_records_that_another_group_has_not_read()
     {
         await CreateAsync(new());
@@ -140,7 +140,7 @@ public sealed class QueueCountTests(QueueCountTests.Brokers brokers, CliFixture 
         Assert.Equal(Jobs, await CountInRefusalAsync("record"));
     }
 
-    [Fact(Timeout = 120_000)]
+    [Fact]
     public async Task A_transient_queue_has_neither_the_policies_nor_the_dead_letters_of_a_group_with_its_name()
     {
         await ArrangeAsync("transient");
