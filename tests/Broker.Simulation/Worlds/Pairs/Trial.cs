@@ -65,7 +65,8 @@ internal sealed class Trial(Subject queue, PairCalls calls, Subjects subjects)
                 ? result
                 : throw new ViolationException("WrongReview", $"the change was made, but its dry run said: {refusal}");
         }
-        catch (RefusalException failure) when (failure.Code is ErrorCode.PolicyViolation && refusal is null)
+        catch (RefusalException failure)
+            when (failure.Code is ErrorCode.PolicyViolation or ErrorCode.NonEmptyGroup && refusal is null)
         {
             throw new ViolationException("WrongReview", $"the dry run passed, but the change got {failure.Message}");
         }

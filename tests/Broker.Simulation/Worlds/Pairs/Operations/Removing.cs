@@ -1,3 +1,4 @@
+using Broker.Chaos.Harness.Operators.Rules;
 using Broker.Metadata;
 using Broker.Protocol.Admin;
 using Broker.Protocol.Admin.Exchanges;
@@ -31,9 +32,13 @@ internal static class Removing
             () => trial.Calls.OnChannelAsync(queue.Host, channel => channel.PurgeAsync(queue.Name))));
     }
 
-    /// <summary>A trim deletes only finished jobs, which the audit checks.</summary>
-    public static async Task<bool> TrimAsync(Trial trial) =>
-        (await trial.Calls.RunAsync(QueueOperations.Trim, new(trial.Queue.Id))).Deleted >= 0;
+    /// <summary>A trim deletes the finished jobs. The audit checks that the others stay.</summary>
+    public static async Task<bool> TrimAsync(Trial trial)
+    {
+        await FinishOneAsync(trial);
+        await trial.Calls.RunAsync(QueueOperations.Trim, new(trial.Queue.Id));
+        return await RequireStartAtLogStartAsync(trial, "finished jobs remain in the log");
+    }
 
     public static async Task<bool> DeleteRecordsAsync(Trial trial)
     {
@@ -102,7 +107,7 @@ internal static class Removing
         DeleteQueueResponse deleted = await trial.ChangeAsync(
             trial.Proposal(ProposedChange.Delete) with { ChecksContents = !force },
             () => trial.Calls.RunAsync(QueueOperations.Delete, new(trial.Queue.Id, force)));
-        return deleted.WasQueue ? Deleted(trial, force) : StateDeleted(trial);
+        return deleted.WasQueue ? Deleted(trial, force) : await StateDeletedAsync(trial);
     };
 
     /// <summary>Deletes a queue by its name in a virtual host.</summary>
@@ -173,15 +178,43 @@ internal static class Removing
 
     private static async Task<bool> DeleteStateAsync(Trial trial, Func<Task> delete)
     {
+        await FinishOneAsync(trial);
         await delete();
-        return StateDeleted(trial);
+        return await StateDeletedAsync(trial);
+    }
+
+    /// <summary>Moves a live group's start offset past the log start, if a share consumer can read it.</summary>
+    private static async Task FinishOneAsync(Trial trial)
+    {
+        if (trial.Queue.Column.State is QueueState.Live)
+            await TryAsync(() => Messaging.Fetch(Settling.Ack)(trial));
+    }
+
+    /// <summary>Checks a live group. One without state has no start offset, which passes too.</summary>
+    private static async Task<bool> RequireStartAtLogStartAsync(Trial trial, string otherwise)
+    {
+        (string group, string topic, long start) = (trial.Queue.Id, trial.Queue.Topic, -1);
+        if (trial.Queue.Column.State is not QueueState.Live || trial.Calls.Image.FindTopic(topic) is null)
+            return true;
+        DescribeShareGroupOffsetsRequest describe = new() { Groups = { new() { GroupId = group, Topics = [] } } };
+        describe.Groups[0].Topics!.Add(new() { TopicName = topic, Partitions = { 0 } });
+        await trial.Calls.ToCoordinatorAsync(group, describe, 1, response =>
+            start = response.Groups[0].Topics is [{ Partitions: [var own] }] ? own.StartOffset : -1);
+        if (start <= 0)
+            return true;
+
+        ListOffsetsRequest list = new();
+        list.Topics.Add(new() { Name = topic, Partitions = { new() { Timestamp = -2 } } });
+        ListOffsetsResponse earliest = await trial.Calls.ToLeaderAsync(
+            topic, list, 2, each => PairCalls.Check(each.Topics[0].Partitions[0].ErrorCode));
+        return Require(start <= earliest.Topics[0].Partitions[0].Offset, otherwise);
     }
 
     /// <summary>A group that reads its namesake starts again, so finished jobs may return. Others end.</summary>
-    private static bool StateDeleted(Trial trial)
+    private static Task<bool> StateDeletedAsync(Trial trial)
     {
         Subject queue = trial.Queue;
         (queue.IsSpent, queue.MayRepeat, queue.IsDeleted) = (true, true, !queue.Column.Kind.ReadsNamesake);
-        return true;
+        return RequireStartAtLogStartAsync(trial, "the group has kept its start offset");
     }
 }
