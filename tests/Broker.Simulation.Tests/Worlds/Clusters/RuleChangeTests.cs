@@ -129,7 +129,7 @@ public sealed class RuleChangeTests
                 ConfigResource resource = new(type, name, false, [new(key, ConfigOperation.Set, $"{_value++}")]);
                 ConfigAlteration configs = World.World.Seat(_entry).Node!.Services!.ConfigAlteration;
                 var results = World.Run(_entry, () => configs.AlterAsync(RoutedWorld.Caller, [resource], validateOnly));
-                Assert.Equal(new(ErrorCode.None, null), results[0]);
+                Assert.Equal((ErrorCode.None, null), (results[0].Code, results[0].Message));
             }
         }
 

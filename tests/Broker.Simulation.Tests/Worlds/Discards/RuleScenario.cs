@@ -211,7 +211,7 @@ internal sealed class RuleScenario : IDisposable
             type, type == ConfigResource.Broker ? "" : Name, false, [new(key, ConfigOperation.Set, value)]);
         var results =
             Routed.Run(broker, () => ServicesOf(broker).ConfigAlteration.AlterAsync(Caller, [resource], false));
-        Assert.Equal(new(ErrorCode.None, null), results[0]);
+        Assert.Equal((ErrorCode.None, null), (results[0].Code, results[0].Message));
     }
 
     private Destination Create(string name, int[] replicas, string[] configs)
