@@ -9,7 +9,7 @@ using Broker.Storage;
 namespace Broker.Server.Queues;
 
 /// <summary>
-/// The offsets of a partition that have no record to deliver, for one term of its leader. It is told of each new
+/// The offsets of a partition that have no record to deliver, for one term of its leader. The replica reports each new
 /// marker, so it reads only the older part of the log and aborted transactions, and each of them once. An offset that
 /// it has not read counts as a record. Thread-safe.
 /// </summary>
@@ -38,7 +38,7 @@ internal sealed class LogGaps
     private Offset _abortsEnd;
     private long _markersEnd;
 
-    /// <param name="unknownEnd">It will be told of all markers from this offset on.</param>
+    /// <param name="unknownEnd">The replica will report all markers from this offset on.</param>
     public LogGaps(ShareReplica replica, long unknownEnd, QueueResources resources)
     {
         (_replica, _resources, _abortsEnd) = (replica, resources, replica.Partition.HighWatermark);
