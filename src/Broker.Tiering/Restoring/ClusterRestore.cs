@@ -30,6 +30,9 @@ internal sealed record RestoreRequest
 
     /// <summary>Downloads all tiered objects to find the corrupt ones, however long that takes.</summary>
     public bool VerifiesTiered { get; init; }
+
+    /// <summary>A claim that the caller has already watched for <see cref="OwnerWatch.Silence"/>.</summary>
+    public StoreClaim? LostOwner { get; init; }
 }
 
 internal readonly record struct RestoreProgress(int Replicas, int TotalReplicas, long Bytes, long TotalBytes);
@@ -243,11 +246,10 @@ internal sealed class ClusterRestore
     private async Task<bool> MayTakeOverAsync(Action<TimeSpan>? waiting, CancellationToken cancellation)
     {
         // The --force that a late broker shares with the others must not replace the cluster that they run.
-        if (Owner is not { } owner || (_request.Force && !_isLate))
+        if (Owner is not { } owner || (_request.Force && !_isLate) || owner == _request.LostOwner)
             return true;
 
-        OwnerState state = await OwnerWatch.WatchAsync(
-            _store, owner, _environment.Time, _environment.Random, waiting, cancellation);
+        OwnerState state = await OwnerWatch.WatchAsync(_store, owner, _environment.Time, waiting, cancellation);
         return state == OwnerState.Running ? throw Running(owner) : state == OwnerState.Lost;
     }
 

@@ -12,7 +12,7 @@ internal enum OwnerState
     Replaced,
 }
 
-/// <summary>Finds out whether the owner of a prefix still runs. Does not use this host's time of day.</summary>
+/// <summary>Finds out whether the owner of a prefix still runs. It uses only this host's monotonic clock.</summary>
 internal static class OwnerWatch
 {
     /// <summary>A running cluster renews its claim at least twice in this time.</summary>
@@ -20,24 +20,21 @@ internal static class OwnerWatch
 
     private static readonly TimeSpan Poll = TimeSpan.FromSeconds(2);
 
-    /// <summary>Waits until the owner writes a claim or a point, or its claim is <see cref="Silence"/> old.</summary>
+    /// <summary>Waits until the owner writes a claim or a point, for at most <see cref="Silence"/>.</summary>
     /// <param name="waiting">Gets the time that is left, before each pause.</param>
     public static async Task<OwnerState> WatchAsync(
         IObjectStore store,
         StoreClaim owner,
         TimeProvider time,
-        Random random,
         Action<TimeSpan>? waiting,
         CancellationToken cancellation)
     {
         var archive = new BackupArchive(store);
         long point = await archive.LatestNumberAsync(cancellation);
-        TimeSpan age = await StoreClock.NowAsync(store, random, cancellation) - owner.Renewed;
-        TimeSpan wait = age > TimeSpan.Zero ? Silence - age : Silence;
         long begun = time.GetTimestamp();
         while (true)
         {
-            TimeSpan left = wait - time.GetElapsedTime(begun);
+            TimeSpan left = Silence - time.GetElapsedTime(begun);
             bool hasWritten = await archive.LatestNumberAsync(cancellation) > point;
             StoreClaim? claim = await StoreOwnership.ReadAfterLossAsync(store, owner.Generation, cancellation);
             if (claim is null || claim.Cluster != owner.Cluster)

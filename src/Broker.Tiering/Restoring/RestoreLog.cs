@@ -15,6 +15,12 @@ internal sealed class RestoreLog(IObjectStore store)
     private const string RecordName = "/record";
     private const string TransferredName = "/transferred";
 
+    /// <summary>
+    /// A running owner may renew its claim between a restore's plan and its transfer. More renewals than these show
+    /// that the restore was interrupted.
+    /// </summary>
+    private const int MaxRenewals = 3;
+
     public async Task<RestoreRecord?> LatestAsync(CancellationToken cancellation) =>
         await ListAsync(cancellation) is [.., var key] ? await ReadAsync(key, cancellation) : null;
 
@@ -54,14 +60,8 @@ internal sealed class RestoreLog(IObjectStore store)
         StoreClaim? claim = await StoreOwnership.ReadAfterLossAsync(store, record.FormerClaim, cancellation);
         if (claim is null || claim.Cluster == record.Cluster)
             return false;
-        if (wasTransferred)
-            return true;
-        if (claim.Generation <= record.FormerClaim)
-            return false;
 
-        // The transfer follows the record at once, unless the command was interrupted. Both times are the store's.
-        ObjectInfo created = (await store.HeadAsync(FolderOf(record) + RecordName, cancellation)).OrThrow();
-        return claim.Renewed - created.Modified > StoreOwnership.RenewInterval;
+        return wasTransferred || claim.Generation > record.FormerClaim + MaxRenewals;
     }
 
     /// <summary>Returns the record of the first broker that called this.</summary>

@@ -54,7 +54,7 @@ internal sealed partial class ActiveSite
     {
         (_calls, _certificateDefects) = (new(host, follower), certificateDefects);
         (_host, _follower, _log, _ownership, _backups) = (host, follower, log, ownership, backups);
-        (_reports, _own) = (new(log.Store), HostReport.Of(host.Context.Options, HostRole.Leader));
+        (_reports, _own) = (new(log.Store, host.Time), HostReport.Of(host.Context.Options, HostRole.Leader));
         (_random, _logger) = (new(host.Context.Random.Next()), host.Context.Loggers.CreateLogger("Broker.Site"));
     }
 
@@ -118,9 +118,10 @@ internal sealed partial class ActiveSite
         Profile = HostProfile.Of(_host.Options) with { CertificateDefects = [.. _certificateDefects().Distinct()] },
     };
 
-    // The store's own clock dates the reports. Writing the leader's again would exceed Google's rate for one name.
-    private async Task<StandbySite[]> ReadStandbysAsync(CancellationToken stop) => StandbySite.Among(
-        await _reports.ReadByClockAsync(() => StoreClock.NowAsync(_log.Store, _random, stop), stop), _own.Site);
+    private bool IsStandbyHost(string site, bool isLeader) => site != _own.Site && !isLeader;
+
+    private async Task<StandbySite[]> ReadStandbysAsync(CancellationToken stop) =>
+        StandbySite.Among(await _reports.WatchAsync(IsStandbyHost, stop), _own.Site);
 
     private async Task ReportAsync(CancellationToken stop)
     {
@@ -132,12 +133,19 @@ internal sealed partial class ActiveSite
                     continue;
                 HostReport report = Describe();
                 await _reports.WriteAsync(report, stop);
-                if (surveyedAt is { } at && _host.Time.GetElapsedTime(at) < SurveyInterval && _standbyProblem is null)
+
+                // In a switch, recent reads spare the closed site the wait for the next reports.
+                if (surveyedAt is { } at && _host.Time.GetElapsedTime(at) < SurveyInterval && _standbyProblem is null
+                    && !_follower.Record.IsSwitching)
+                {
                     continue;
-                surveyedAt = _host.Time.GetTimestamp();
+                }
+
+                List<HostReport> hosts = await _reports.ReadAsync(IsStandbyHost, stop);
+                surveyedAt = hosts.All(each => each.HasChanged || !each.IsCurrent) ? _host.Time.GetTimestamp() : null;
                 string?[] problems =
                 [
-                    .. from site in StandbySite.Among(await _reports.ReadAllAsync(null, stop), _own.Site)
+                    .. from site in StandbySite.Among(hosts, _own.Site)
                        let review = new SiteReview(site, _host.Watch.Image, report)
                        select review.SwitchProblem ?? review.Shortfalls.FirstOrDefault(),
                 ];
@@ -191,6 +199,11 @@ internal sealed partial class ActiveSite
                 ? CancelAsync(record, "an earlier release began it; repeat it", stop)
                 : CompleteAsync(record, timeout, stop));
         }
+        else if (record?.Phase == SitePhase.Requested && !(_follower.MaxRecordAge < RequestLifetime))
+        {
+            SiteRecord missed = record.Next(SitePhase.Active, Now, "the site has read the request late; repeat it");
+            await AppendAsync(missed with { Target = record.Target }, stop);
+        }
         else if (record?.Phase == SitePhase.Requested)
         {
             _error = null;
@@ -206,8 +219,9 @@ internal sealed partial class ActiveSite
             && (record?.Phase, record?.Site, record?.Lease, record?.Cluster)
                 != (SitePhase.Active, _own.Site, lease, image.ClusterId))
         {
-            if (record is not null && record.Site != _own.Site && (await _reports.ReadAllAsync(null, stop))
-                .Exists(each => each is { IsCurrent: true, Role: not HostRole.Leader } && each.Site == _own.Site))
+            if (record is not null && record.Site != _own.Site
+                && (await _reports.WatchAsync((site, isLeader) => site == _own.Site && !isLeader, stop))
+                    .Exists(each => each.IsCurrent))
             {
                 throw new BackupException($"site.name '{_own.Site}' belongs to a standby site; use '{record.Site}'.");
             }
@@ -222,8 +236,6 @@ internal sealed partial class ActiveSite
     /// <summary>What can be known to fail must not interrupt the clients.</summary>
     private async Task<string?> FindObjectionAsync(SiteRecord request, CancellationToken stop)
     {
-        if (Now - request.Time > RequestLifetime)
-            return $"the request is from {request.Time:u}; repeat it, and check the clock of its host";
         StandbySite[] sites = await ReadStandbysAsync(stop);
         if (Array.Find(sites, each => each.Name == request.Target) is not { } target)
             return StandbySite.NotFound(request.Target, sites);
@@ -248,7 +260,7 @@ internal sealed partial class ActiveSite
         await RequireAllAsync(closing, stop);
         await RequireAllAsync(closing, stop);
         BackupPoint point = await TryWritePointAsync(timeout, stop) ?? throw new BackupException(PointProblem());
-        StandbySite[] sites = StandbySite.Among(await _reports.ReadAllAsync(null, stop), _own.Site);
+        StandbySite[] sites = await ReadStandbysAsync(stop);
         StandbySite target = Array.Find(sites, each => each.Name == closing.Target)
             ?? throw new BackupException(StandbySite.NotFound(closing.Target, sites));
         if ((target.FailoverProblem ?? target.QuorumProblem) is { } problem)

@@ -25,28 +25,31 @@ internal sealed record HostReport(
 {
     public static readonly TimeSpan Interval = TimeSpan.FromSeconds(2);
 
-    /// <summary>A report of this age is from a host that has stopped. A store's times may be in seconds.</summary>
-    public static readonly TimeSpan MaxAge = TimeSpan.FromSeconds(8);
+    /// <summary>A host whose report has not changed for this long counts as stopped.</summary>
+    public static readonly TimeSpan Timeout = 3 * Interval;
 
-    /// <summary>The time of the newest backup point that a standby has, or null. Of a leader: its clock.</summary>
+    /// <summary>The time of a standby's newest backup point, or null. Of a leader: the cluster time.</summary>
     public DateTimeOffset? Staged { get; init; }
 
     /// <summary>Why it could not take over at once; null if it could.</summary>
     public string? Problem { get; init; }
 
-    /// <summary>Set for some problems. It is stored after the profile, where release 1.4.0 stops reading.</summary>
+    /// <summary>Set for some problems. It is stored after the nonce.</summary>
     public RefusalReason? Reason { get => field ?? UntypedErrors.CauseOf(Problem)?.Reason; init; }
 
     /// <summary>Null from a 1.3.0 host, and in place of a report that cannot be read.</summary>
     public HostProfile? Profile { get; init; }
 
-    /// <summary>By the store's clock. Not stored.</summary>
-    public TimeSpan Age { get; init; }
+    /// <summary>Differs in each report. It is stored after the profile, where release 1.4.0 stops reading.</summary>
+    public long? Nonce { get; init; }
 
-    /// <summary>Dated in the future, as after the store's clock was set back. Its age is unknown. Not stored.</summary>
-    public bool IsPostdated { get; init; }
+    /// <summary>For how long the reader has seen no other report of this host. Not stored.</summary>
+    public TimeSpan Silence { get; init; }
 
-    public bool IsCurrent => Age < MaxAge;
+    /// <summary>Whether the reader has seen an earlier report of this host. Not stored.</summary>
+    public bool HasChanged { get; init; }
+
+    public bool IsCurrent => Silence < Timeout;
 
     public static HostReport Of(BrokerOptions options, HostRole role)
     {
@@ -75,6 +78,7 @@ internal sealed record HostReport(
             Staged = reader.ReadTime() is var time && time != DateTimeOffset.UnixEpoch ? time : null,
             Problem = reader.ReadString() is { Length: > 0 } problem ? problem : null,
             Profile = reader.HasMore() ? HostProfile.Read(reader) : null,
+            Nonce = reader.HasMore() ? reader.ReadInt64() : null,
             Reason = reader.HasMore() ? (RefusalReason)reader.ReadInt16() : null,
         };
     }
@@ -91,7 +95,10 @@ internal sealed record HostReport(
         writer.WriteTime(Staged ?? DateTimeOffset.UnixEpoch);
         writer.Write(Problem ?? "");
         Profile?.Write(writer);
-        if (Profile is not null && Reason is { } reason)
+        if (Profile is null || Nonce is not { } nonce)
+            return;
+        writer.Write(nonce);
+        if (Reason is { } reason)
             writer.Write((short)reason);
     });
 }

@@ -60,8 +60,8 @@ internal sealed class Retirement(SiteLog log, HostReports reports, SiteDirectory
     {
         try
         {
-            return (await reports.ReadAllAsync(null, stop))
-                .Exists(each => each is { IsCurrent: true, Reason: RefusalReason.Promoting } && each.Site == site);
+            return (await reports.ReadSiteAsync(site, stop))
+                .Exists(each => each is { IsCurrent: true, Reason: RefusalReason.Promoting });
         }
         catch (StoreException)
         {
@@ -76,7 +76,6 @@ internal sealed class Retirement(SiteLog log, HostReports reports, SiteDirectory
         if (promoting.Takeover!.AcceptsLoss || time.GetElapsedTime(_lookedAt) < HostReport.Interval)
             return;
 
-        // This host reports too, so the newest report is current.
         _lookedAt = time.GetTimestamp();
         if (await IsRestoringAsync(promoting.Site, stop))
             _waiting.Since = time.GetTimestamp();

@@ -33,6 +33,8 @@ internal sealed partial class SiteFollower(
     private volatile bool _hasPolled;
     private volatile Func<SwitchBaseline> _readState = () => SwitchBaseline.AtStart;
     private volatile SwitchBaseline? _baseline;
+    private volatile bool _wasConfirmed;
+    private long? _appendedAfter;
     private bool _hasStarted;
     private long? _closedAt;
     private Task _closure = Task.CompletedTask;
@@ -64,6 +66,16 @@ internal sealed partial class SiteFollower(
         {
             lock (_gate)
                 return _closedAt is { } at ? _time.GetElapsedTime(at) : TimeSpan.Zero;
+        }
+    }
+
+    /// <summary>The <see cref="Record"/> is at most this old; null if it may be from before this run.</summary>
+    public TimeSpan? MaxRecordAge
+    {
+        get
+        {
+            lock (_gate)
+                return _appendedAfter is { } after ? _time.GetElapsedTime(after) : null;
         }
     }
 
@@ -143,6 +155,7 @@ internal sealed partial class SiteFollower(
 
             directory.Save(record);
             (_record, _lineage) = (record, record.Lineage);
+            _appendedAfter = _wasConfirmed ? Volatile.Read(ref _confirmedAt) : null;
             LogRecord(logger, record.Site, record.Phase, record.Note.Length > 0 ? $": {record.Note}" : "");
             _closure = CloseIfDueAsync();
             _polled.Fire();
@@ -262,6 +275,7 @@ internal sealed partial class SiteFollower(
     private void Confirm(long at)
     {
         Volatile.Write(ref _confirmedAt, at);
+        _wasConfirmed = true;
         lock (_gate)
         {
             if (host.Clients.Reason is not null && (_record?.RoleOf(_cluster) ?? SiteRole.Serving) == SiteRole.Serving

@@ -31,6 +31,7 @@ internal sealed class SiteOperations(IObjectStore store, TimeProvider time, Rand
 
     private readonly SiteLog _log = new(store);
     private readonly BackupArchive _archive = new(store);
+    private volatile Watch? _watch;
 
     /// <summary>Gets each record that an operation passes.</summary>
     public Action<SiteRecord>? Progress { get; init; }
@@ -38,17 +39,25 @@ internal sealed class SiteOperations(IObjectStore store, TimeProvider time, Rand
     /// <summary>Gets what an operation waits for, such as the problems of promoted hosts, once each.</summary>
     public Action<string>? Waiting { get; init; }
 
+    /// <summary>Takes as long as <see cref="HostReports"/> needs to find out which hosts run.</summary>
     public async Task<SiteSurvey> SurveyAsync(CancellationToken cancellation)
     {
-        (SiteRecord? latest, bool isExact) = await _log.LatestAfterLossAsync(cancellation);
-        return await SurveyAsync(latest ?? throw NoSites(), cancellation) with { IsExact = isExact };
+        for (SiteSurvey? survey = null; ;)
+        {
+            (SiteRecord? latest, bool isExact) = await _log.LatestAfterLossAsync(cancellation);
+            SiteRecord record = latest ?? throw NoSites();
+            if (survey is not null && (survey.Record.Site, survey.Record.Cluster) == (record.Site, record.Cluster))
+                return survey with { Record = record, IsExact = isExact };
+            survey = await SurveyAsync(record, cancellation);
+        }
     }
 
     private async Task<SiteSurvey> SurveyAsync(SiteRecord record, CancellationToken cancellation)
     {
-        List<HostReport> reports = await ReadReportsAsync(record, cancellation);
+        List<HostReport> reports =
+            await ReportsOf(record).WatchAsync((site, isLeader) => isLeader == (site == record.Site), cancellation);
         return new(
-            record, reports.Find(each => each.Role == HostRole.Leader && each.Site == record.Site),
+            record, reports.Find(each => each.Role == HostRole.Leader),
             StandbySite.Among(reports, record.Site), await _archive.FindDeliveredAsync(cancellation));
     }
 
@@ -233,7 +242,7 @@ internal sealed class SiteOperations(IObjectStore store, TimeProvider time, Rand
         (BackupPoint point, string? problem) = await PlanFailoverAsync(survey, request, cancellation);
         if (problem is not null)
             throw new BackupException($"Cannot fail over to site '{target.Name}': {problem}.");
-        if (!request.Force && survey.IsActiveSiteRunning && await IsReportingAsync(survey.Leader!, cancellation))
+        if (!request.Force && await ReportsOf(current).IsReportingAsync(current.Site, cancellation))
         {
             throw new BackupException(
                 $"Site '{current.Site}' is still running. 'broker site switch' moves without a loss. To fail over "
@@ -281,21 +290,6 @@ internal sealed class SiteOperations(IObjectStore store, TimeProvider time, Rand
         return true;
     }
 
-    /// <summary>Waits until a site that was alive a moment ago writes another report, or has missed two.</summary>
-    private async Task<bool> IsReportingAsync(HostReport last, CancellationToken cancellation)
-    {
-        var reports = new HostReports(store);
-        DateTimeOffset? written = await reports.FindLeaderTimeAsync(last.Site, cancellation);
-        for (long began = time.GetTimestamp(); last.Age + time.GetElapsedTime(began) < 2.5 * HostReport.Interval;)
-        {
-            await Task.Delay(2 * SiteLog.FastPollInterval, time, cancellation);
-            if (await reports.FindLeaderTimeAsync(last.Site, cancellation) != written)
-                return true;
-        }
-
-        return false;
-    }
-
     private async Task<SiteRecord> AwaitAsync(SiteRecord record, string site, CancellationToken cancellation)
     {
         HashSet<string> reported = [];
@@ -317,9 +311,15 @@ internal sealed class SiteOperations(IObjectStore store, TimeProvider time, Rand
                     : $"Another command has made site '{record.Site}' the active one.");
             }
 
+            if (record.Phase == SitePhase.Active)
+            {
+                SiteRecord again = record.Next(SitePhase.Requested, time.GetUtcNow()) with { Target = site };
+                await _log.TryAppendAsync(again, cancellation);
+            }
+
             if (record.Phase == SitePhase.Requested && time.GetElapsedTime(since) > RequestTimeout)
                 await CancelAsync($"site '{record.Site}' has not responded", cancellation);
-            if (record.Phase == SitePhase.Promoting && time.GetElapsedTime(surveyedAt) > HostReport.MaxAge)
+            if (record.Phase == SitePhase.Promoting && time.GetElapsedTime(surveyedAt) > HostReport.Timeout)
             {
                 surveyedAt = time.GetTimestamp();
                 if (record is { CanBeUndone: true, Takeover.AcceptsLoss: false }
@@ -330,9 +330,9 @@ internal sealed class SiteOperations(IObjectStore store, TimeProvider time, Rand
                         + $"missing brokers, run 'broker site failover --to {site} --accept-data-loss'");
                 }
 
-                foreach (HostReport host in await ReadReportsAsync(record, cancellation))
+                foreach (HostReport host in await ReportsOf(record).ReadSiteAsync(site, cancellation))
                 {
-                    if (host is { IsCurrent: true, Problem: not null } && host.Site == site
+                    if (host is { IsCurrent: true, HasChanged: true, Problem: not null }
                         && $"broker {host.Broker}: {host.Problem}" is var line && reported.Add(line))
                     {
                         Waiting?.Invoke(line);
@@ -344,13 +344,17 @@ internal sealed class SiteOperations(IObjectStore store, TimeProvider time, Rand
         }
     }
 
-    private async Task<List<HostReport>> ReadReportsAsync(SiteRecord record, CancellationToken cancellation) =>
-        await new HostReports(store) { Active = record.Site }
-            .ReadByClockAsync(() => StoreClock.NowAsync(store, random, cancellation), cancellation);
+    // A move changes the roles of all hosts, so their earlier reports prove nothing.
+    private HostReports ReportsOf(SiteRecord record) =>
+        _watch is { } known && known.Cluster == record.Cluster
+            ? known.Reports
+            : (_watch = new(record.Cluster, new(store, time))).Reports;
 
     private async Task<SiteRecord> LatestAsync(SiteRecord? known, CancellationToken cancellation) =>
         await _log.LatestAsync(known, cancellation) ?? throw NoSites();
 
     private BackupException NoSites() => new(
         $"{store.Url} has no sites. Check remote.storage.url, and give the running brokers a site.name.");
+
+    private sealed record Watch(ClusterId Cluster, HostReports Reports);
 }

@@ -1,5 +1,7 @@
 using System.Collections.Immutable;
+using Broker.Metadata;
 using Broker.Model;
+using Broker.Server.Configuration;
 using Broker.Tiering.Backups;
 using Broker.Tiering.Restoring;
 
@@ -77,9 +79,10 @@ internal sealed record Takeover(string FromSite, ClusterId FromCluster, bool IsS
 internal sealed record SiteRecord(
     long Number, SitePhase Phase, DateTimeOffset Time, ClusterId Lineage, string Site, ClusterId Cluster)
 {
-    private static readonly TimeSpan MaxReportDelay = TimeSpan.FromMinutes(1);
-
-    /// <summary>The site to switch to; empty outside a switch.</summary>
+    /// <summary>
+    /// The site to switch to. In an <see cref="SitePhase.Active"/> record it is empty, unless the leader has read a
+    /// request late, and a command that is still waiting must repeat it.
+    /// </summary>
     public string Target { get; init; } = "";
 
     /// <summary>While closing: the brokers that must confirm it. They refuse the connections of all others.</summary>
@@ -139,9 +142,10 @@ internal sealed record SiteRecord(
         : Phase == SitePhase.Closing && Vote != ClosingVote.Abandoned ? SiteRole.Closed
         : SiteRole.Serving;
 
-    /// <summary>Why the cluster would not retire, if a point is much newer than its last report.</summary>
-    public string? FindUnreported(DateTimeOffset? point, HostReport? leader) =>
-        point > Time + MaxReportDelay && !(point <= leader?.Staged + MaxReportDelay)
+    /// <summary>Why the cluster would not retire, according to the metadata of the latest point.</summary>
+    public string? FindUnreported(ClusterImage? image) =>
+        image?.ClusterId.Root() == Cluster.Root() && image.StaticSettings.Any(each =>
+            image.IsAlive(each.Key) && each.Value.GetValueOrDefault(SiteSettings.Name.Key) != Site)
             ? $"the active cluster writes backups without {(Site == "" ? "a site.name" : $"site.name '{Site}'")}, and "
                 + "would not retire; set that on all its brokers"
             : null;

@@ -60,6 +60,7 @@ internal sealed record SiteReview(StandbySite Standby, ClusterImage Image, HostR
         : null;
 
     /// <summary>Why a failover would lose more than <c>backup.interval.ms</c> allows; null if it would not.</summary>
+    /// <param name="leader">Of the cluster that wrote the point, so that both have the same cluster time.</param>
     public static string? FindStalePoint(BackupPoint? point, HostReport? leader) => point switch
     {
         null => "there is no backup point",

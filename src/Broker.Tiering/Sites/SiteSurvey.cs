@@ -12,7 +12,12 @@ internal sealed record SiteSurvey(SiteRecord Record, HostReport? Leader, Standby
     public bool IsExact { get; init; } = true;
 
     /// <inheritdoc cref="SiteReview.FindStalePoint"/>
-    public string? StalePoint => SiteReview.FindStalePoint(Point, Leader);
+    public string? StalePoint => Point is null || IsPointOfActiveCluster
+        ? SiteReview.FindStalePoint(Point, Leader)
+        : $"site '{Record.Site}' has not written a backup point yet";
+
+    /// <summary>False after a move, until the new cluster's first point.</summary>
+    public bool IsPointOfActiveCluster => Point?.Cluster.Root() == Record.Cluster.Root();
 
     /// <summary>Whether a standby could take over now, and keep the data, its durability and access rules.</summary>
     public bool IsCovered => Record.Phase == SitePhase.Active && IsActiveSiteRunning && IsExact && StalePoint is null
@@ -21,9 +26,13 @@ internal sealed record SiteSurvey(SiteRecord Record, HostReport? Leader, Standby
     public bool IsActiveSiteRunning => Leader is { IsCurrent: true };
 
     /// <inheritdoc cref="SiteRecord.FindUnreported"/>
-    public string? Unreported => Record.FindUnreported(Point?.Time, Leader);
+    public string? Unreported => Record.FindUnreported(Image);
 
-    private ClusterImage Image => field ??= Point?.DecodeImage() ?? ClusterImage.Empty;
+    public ClusterImage Image => field ??= Point?.DecodeImage() ?? ClusterImage.Empty;
+
+    /// <summary>How far a point's time is before the active site's last report; null if either is unknown.</summary>
+    public TimeSpan? LagOf(DateTimeOffset? point) =>
+        Leader?.Staged - point is not { } lag || !IsPointOfActiveCluster ? null : lag.Ticks < 0 ? TimeSpan.Zero : lag;
 
     public SiteReview Review(StandbySite standby) => new(standby, Image, Leader);
 

@@ -28,8 +28,8 @@ internal sealed class Staging(
     /// <summary>Of the point in progress, at most. Any thread.</summary>
     public long RemainingBytes => Math.Max(0, Volatile.Read(ref _remainingBytes));
 
-    /// <summary>The <see cref="SiteReview.FindUpgradeProblem"/> of the last point.</summary>
-    public string? UpgradeProblem { get; private set; }
+    /// <summary>The metadata of the last point.</summary>
+    public ClusterImage Image { get; private set; } = ClusterImage.Empty;
 
     /// <exception cref="IOException">Some replicas are not staged. After a disk error, dispose this object.</exception>
     public async Task StageAsync(BackupPoint point, CancellationToken cancellation)
@@ -39,7 +39,7 @@ internal sealed class Staging(
             IsPromotion = true,
         }.WithHosts(Hosts().Where(each => host.Brokers.Contains(each.Broker)));
         var plan = new RestorePlan(record, point);
-        UpgradeProblem = SiteReview.FindUpgradeProblem(plan.Original);
+        Image = plan.Original;
         Target.Prepare(plan, stages: true);
         if (point.Cluster != _source)
             _staged.Clear();

@@ -27,7 +27,7 @@ internal sealed partial class Standby(
     private static readonly TimeSpan DrainTime = TimeSpan.FromSeconds(6);
 
     private readonly TimeProvider _time = host.Environment.Time;
-    private readonly HostReports _reports = new(log.Store);
+    private readonly HostReports _reports = new(log.Store, host.Environment.Time);
     private readonly BackupArchive _archive = new(log.Store);
     private readonly HostReport _own = HostReport.Of(options, HostRole.Standby);
     private readonly StandbyChecks _checks = new(options, host.Probe, host.Environment.Time);
@@ -35,6 +35,7 @@ internal sealed partial class Standby(
     private volatile StandbyFeed? _feed;
     private volatile HostProblem? _problem = new("reading the site log");
     private volatile string? _configProblem;
+    private volatile ClockReading? _activeTime;
     private volatile bool _isRetired;
     private volatile bool _isRecordUnreadable;
     private Retirement? _retirement;
@@ -95,8 +96,13 @@ internal sealed partial class Standby(
             "broker.standby.ready", null, "1 if this standby could take over at once.", () => Problem is null ? 1 : 0);
         host.Meter.Gauges(
             "broker.standby.lag", "s", "The age of the newest backup point that this standby has.",
-            () => _feed?.Staged is { } staged ? [host.Meter.Measure(_time.GetUtcNow() - staged)] : []);
+            () => Lag() is { } lag ? [host.Meter.Measure(lag)] : []);
     }
+
+    // A point has the active cluster's time, so this host's time of day says nothing about its age.
+    private TimeSpan? Lag() => _activeTime is { } active && _feed?.Staged is { } staged
+        ? TimeSpan.FromTicks(Math.Max(0, (active.Time - staged + _time.GetElapsedTime(active.ReadAt)).Ticks))
+        : null;
 
     private async Task<bool> TryStepAsync(CancellationToken stop)
     {
@@ -313,7 +319,9 @@ internal sealed partial class Standby(
         try
         {
             HostReport? active = await _reports.FindLeaderAsync(record.Site, either.Token);
-            _configProblem = record.FindUnreported(_feed?.Staged, active) ?? CompareWith(active);
+            if (active?.Staged is { } now && now != _activeTime?.Time)
+                _activeTime = new(now, _time.GetTimestamp());
+            _configProblem = record.FindUnreported(_feed?.Image) ?? CompareWith(active);
         }
         catch (Exception failure) when (
             failure is StoreException or OperationCanceledException && !stop.IsCancellationRequested)
@@ -342,4 +350,7 @@ internal sealed partial class Standby(
 
     [LoggerMessage(4714, LogLevel.Warning, "Joining the running cluster with an empty directory. {Reason}")]
     private static partial void LogJoiningEmpty(ILogger logger, string reason);
+
+    /// <summary>The active cluster's time in a report, and the timestamp at which this host first read it.</summary>
+    private sealed record ClockReading(DateTimeOffset Time, long ReadAt);
 }

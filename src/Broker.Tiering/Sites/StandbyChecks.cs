@@ -59,28 +59,32 @@ internal sealed class StandbyChecks(BrokerOptions options, HostProbe probe, Time
     /// <summary>True if every broker of the site was reached.</summary>
     private async Task<bool> TestAsync(HostReports reports, CancellationToken stop)
     {
+        BrokerId[] brokers = [.. options.MetadataVoters.Select(each => each.Id).Union(options.Site.Brokers)];
         HostReport[] others = [.. (await reports.ReadSiteAsync(options.Site.Name!, stop))
-            .Where(each => each.Role != HostRole.Leader && each.Broker != options.Id && each.Profile is not null)];
+            .Where(each => each.Broker != options.Id && each.Profile is not null)];
+
+        // Every command would wait for the report of a host that was removed.
+        foreach (HostReport removed in others.Where(each => !each.IsCurrent && !brokers.Contains(each.Broker)))
+            await reports.DeleteAsync(removed, stop);
         Task<string?> listeners = probe.TestListenersAsync(stop);
-        (BrokerId Broker, Task<string?> Failure)[] tests =
+        (HostReport Host, Task<string?> Failure)[] tests =
         [
             .. from other in others
                where other.IsCurrent && other.Profile!.PeerAddress.Length > 0
-               select (other.Broker, TestLinkAsync(other, stop)),
+               select (other, TestLinkAsync(other, stop)),
         ];
         List<BrokerId> reached = [];
         string? problem = null;
-        foreach ((BrokerId broker, Task<string?> test) in tests)
+        foreach ((HostReport other, Task<string?> test) in tests)
         {
-            if (await test is { } failure)
-                problem ??= $"it cannot connect to broker {broker}: {failure}";
-            else
-                reached.Add(broker);
+            if (await test is not { } failure)
+                reached.Add(other.Broker);
+            else if (other.HasChanged)
+                problem ??= $"it cannot connect to broker {other.Broker}: {failure}";
         }
 
         _results = new([.. others.Select(each => each.Profile!.Host)], reached, problem, await listeners);
-        return problem is null && options.MetadataVoters.Select(each => each.Id).Union(options.Site.Brokers)
-            .All(broker => broker == options.Id || reached.Contains(broker));
+        return problem is null && brokers.All(broker => broker == options.Id || reached.Contains(broker));
     }
 
     private async Task<string?> TestLinkAsync(HostReport other, CancellationToken stop) =>

@@ -1,4 +1,5 @@
 using System.Runtime.ExceptionServices;
+using Broker.Metadata;
 using Broker.Model;
 using Broker.Replication;
 using Broker.Server;
@@ -41,7 +42,10 @@ internal sealed partial class StandbyFeed(
     public DateTimeOffset? Staged => _progress.Time;
 
     /// <summary>Why the staged point allows a failover, but no switch; null if it allows both.</summary>
-    public string? UpgradeProblem => _progress.UpgradeProblem;
+    public string? UpgradeProblem => Image is { } image ? SiteReview.FindUpgradeProblem(image) : null;
+
+    /// <summary>The metadata of the staged point.</summary>
+    public ClusterImage? Image => _progress.Image;
 
     /// <summary>Why a promotion would have to wait or would fail; null if it would not.</summary>
     public string? Problem => _progress switch
@@ -129,7 +133,7 @@ internal sealed partial class StandbyFeed(
         // The changes during a long download are still missing.
         bool isBehind = _time.GetElapsedTime(began) > MaxStagingTime
             && await _archive.LatestNumberAsync(stop) > point.Number;
-        _progress = new(point.Number, point.Time, isBehind ? began : null, null, staging.UpgradeProblem);
+        _progress = new(point.Number, point.Time, isBehind ? began : null, null, staging.Image);
     }
 
     [LoggerMessage(4715, LogLevel.Warning, "Cannot follow the backup, retrying: {Reason}")]
@@ -138,5 +142,5 @@ internal sealed partial class StandbyFeed(
     /// <param name="Number">Of the staged point; 0 if the next poll must stage the latest again.</param>
     /// <param name="BusySince">The timestamp at which the point in progress began.</param>
     private sealed record Progress(
-        long Number, DateTimeOffset? Time, long? BusySince, string? Error, string? UpgradeProblem);
+        long Number, DateTimeOffset? Time, long? BusySince, string? Error, ClusterImage? Image);
 }

@@ -60,14 +60,14 @@ internal sealed record StandbySite(string Name, IReadOnlyList<HostReport> Hosts)
     public IEnumerable<RestoreHost> Profiles => Hosts.Where(each => Brokers.Contains(each.Broker))
         .Select(each => each.Profile?.Host).OfType<RestoreHost>();
 
-    private HostReport Newest => Hosts.MinBy(each => each.Age)!;
+    private HostReport Newest => Hosts.MinBy(each => each.Silence)!;
 
     /// <summary>All sites except the given one that have reported, by name.</summary>
     public static StandbySite[] Among(IReadOnlyList<HostReport> reports, string? except) =>
     [
         .. from report in reports
            where report.Role != HostRole.Leader && report.Site != except
-           group VoidIfOutdated(report, reports) by report.Site into site
+           group report by report.Site into site
            select new StandbySite(site.Key, [.. site]),
     ];
 
@@ -78,16 +78,6 @@ internal sealed record StandbySite(string Name, IReadOnlyList<HostReport> Hosts)
 
     /// <summary>Why a running host is not ready; null if it is.</summary>
     public string? ProblemOf(HostReport host) => host.Problem ?? FindUntestedLink(host);
-
-    // A running host would have replaced a postdated report.
-    // After quick moves, a report from before the site's promotion is still current, but its host has retired.
-    private static HostReport VoidIfOutdated(HostReport host, IReadOnlyList<HostReport> all) =>
-        host.IsPostdated ? host with { Age = HostReport.MaxAge }
-        : host is { IsCurrent: true, Role: HostRole.Standby }
-        && all.Any(each =>
-            each is { Role: HostRole.Leader, IsPostdated: false } && each.Site == host.Site && each.Age < host.Age)
-            ? host with { Role = HostRole.Retired, Problem = "it has not reported since its site was active" }
-            : host;
 
     private static bool Misses(HostReport from, HostReport to) => from.Broker != to.Broker
         && from.Profile is { PeerAddress.Length: > 0 } tester && to.Profile is { PeerAddress.Length: > 0 }
@@ -103,10 +93,7 @@ internal sealed record StandbySite(string Name, IReadOnlyList<HostReport> Hosts)
     private string? ProblemOf(BrokerId broker) => HostOf(broker) switch
     {
         null => $"broker {broker} of site '{Name}' has never reported; start it",
-        { IsPostdated: true } =>
-            $"broker {broker} of site '{Name}' has not reported since the store's clock was set back; start it",
-        { IsCurrent: false } silent =>
-            $"broker {broker} of site '{Name}' has not reported for {(long)silent.Age.TotalSeconds} s; start it",
+        { IsCurrent: false } => $"broker {broker} of site '{Name}' does not report to the store; start it",
         var host when ProblemOf(host) is { } problem =>
             $"broker {broker} of site '{Name}' is not ready: {problem.TrimEnd('.')}",
         _ => null,

@@ -133,7 +133,7 @@ public sealed class HelmChartTests
             echo hello | kcat -P -F "$3" -b $2 -t kept
             """);
 
-        // Another data.dir stands for new volumes, and the claims are aged to skip the wait for the old cluster.
+        // Another data.dir stands for new volumes. Without claims, the restore does not wait for the old cluster.
         await cluster.ShellAsync("""
             latest() { echo $((10#0$(ls bucket/backup/points | tail -n 1))); }
             wanted=$(($(latest) + 2))
@@ -141,7 +141,7 @@ public sealed class HelmChartTests
             helm get values broker -o json >values.json
             helm uninstall broker
             kubectl delete pods --all --grace-period=1
-            touch -d '1 hour ago' bucket/owner/claims/*
+            rm bucket/owner/claims/*
             helm install broker ./chart -f values.json --set restore.enabled=true,config.data.dir=/var/lib/broker/new
             kubectl rollout status statefulset/broker --timeout 5m
             """);

@@ -204,8 +204,8 @@ public sealed class ClusterRestoreTests
         await ClaimAsync();
         Assert.NotNull((await PlanAsync(2, new())).Objection);
         await AssertRefusedAsync("has begun", () => RunAsync(2, new()));
-        File.SetLastWriteTimeUtc(
-            site.PathOf(Bucket, "backup", "restores", "000001", "record"), latest.Time.UtcDateTime.AddHours(-1));
+        for (int renewal = 0; renewal < 3; renewal++)
+            await ClaimAsync();
         await AssertStartsOverAsync();
 
         // In the second, broker 1 finishes, broker 2 is interrupted and broker 3 has only planned.

@@ -209,8 +209,8 @@ public sealed class IncompleteRestoreTests
         Assert.Contains("belongs to cluster", await WhyNotAsync("old"));
         Assert.Contains("is running", await WhyNotAsync("empty"));
 
-        Task<string?> WhyNotAsync(string name) => RestoreNeed.WhyNotAsync(
-            site.OptionsOf(name, 1, 1, Bucket), site.NewEnvironment(), site.Archive.Store, null, Token);
+        async Task<string?> WhyNotAsync(string name) => (await RestoreNeed.WhyNotAsync(
+            site.OptionsOf(name, 1, 1, Bucket), site.NewEnvironment(), site.Archive.Store, null, Token)).Why;
 
         static void InterruptHalfway(RestoreProgress progress)
         {

@@ -20,14 +20,17 @@ public sealed class TakeoverTests : IDisposable
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
     [Theory]
-    [InlineData(24, false)]
-    [InlineData(24, true)]
-    [InlineData(-24, false)]
-    public async Task A_running_cluster_keeps_its_prefix_whatever_this_hosts_clock_says(int hours, bool writesPoint)
+    [InlineData(24, 0, false)]
+    [InlineData(24, 0, true)]
+    [InlineData(-24, 0, false)]
+    [InlineData(0, 600, false)]
+    public async Task A_running_cluster_keeps_its_prefix_whatever_the_clocks_say(
+        int hours, int claimMinutesAgo, bool writesPoint)
     {
         _site.RestoreTime = new HastyClock(TimeSpan.FromHours(hours));
         await ClaimAsync(Old);
         await WritePointAsync();
+        DateClaim(claimMinutesAgo);
         ClusterRestore restore = await _site.PlanAsync("new", 1, 1, new());
         ((HastyClock)_site.RestoreTime).Pausing = () => writesPoint ? WritePointAsync() : ClaimAsync(Old);
 
@@ -41,16 +44,16 @@ public sealed class TakeoverTests : IDisposable
     [InlineData(24, 0, true)]
     [InlineData(-24, 0, true)]
     [InlineData(0, -600, true)]
-    [InlineData(-24, 4, false)]
-    public async Task A_lost_cluster_is_replaced_without_force(int hours, int claimMinutesAgo, bool waits)
+    [InlineData(-24, 600, true)]
+    [InlineData(0, 0, false)]
+    public async Task A_lost_cluster_is_replaced_after_one_wait(int hours, int claimMinutesAgo, bool waits)
     {
         _site.RestoreTime = new HastyClock(TimeSpan.FromHours(hours));
         await ClaimAsync(Old);
         await WritePointAsync();
-        File.SetLastWriteTimeUtc(
-            _site.PathOf(BackupSite.Bucket, OwnerObjects.KeyOf(1)),
-            TimeProvider.System.GetUtcNow().UtcDateTime.AddMinutes(-claimMinutesAgo));
-        ClusterRestore restore = await _site.PlanAsync("new", 1, 1, new());
+        DateClaim(claimMinutesAgo);
+        StoreClaim? watched = waits ? null : (await StoreOwnership.ReadAsync(_site.Archive.Store, Token)).OrThrow();
+        ClusterRestore restore = await _site.PlanAsync("new", 1, 1, new() { LostOwner = watched });
         List<TimeSpan> left = [];
 
         await restore.RunAsync(_ => { }, left.Add, Token);
@@ -58,7 +61,6 @@ public sealed class TakeoverTests : IDisposable
         Assert.Equal(waits, left.Count > 0);
         Assert.All(left, each => Assert.InRange(each, TimeSpan.Zero, OwnerWatch.Silence));
         Assert.Equal(restore.Plan.Record.Cluster, await OwnerAsync());
-        Assert.Empty((await _site.Archive.Store.ListAllAsync("check/", Token)).OrThrow());
     }
 
     [Fact]
@@ -197,6 +199,9 @@ public sealed class TakeoverTests : IDisposable
     private static Task<BackupException> RefusalAsync(ClusterRestore restore) =>
         Assert.ThrowsAsync<BackupException>(() => restore.RunAsync(_ => { }, null, Token));
 
+    private void DateClaim(int minutesAgo) => File.SetLastWriteTimeUtc(
+        _site.PathOf(BackupSite.Bucket, OwnerObjects.KeyOf(1)), DateTime.UtcNow.AddMinutes(-minutesAgo));
+
     private async Task ClaimAsync(ClusterId cluster) =>
         (await StoreOwnership.TransferAsync(_site.Archive.Store, cluster, Token)).ThrowIfFailed();
 
@@ -209,39 +214,5 @@ public sealed class TakeoverTests : IDisposable
         var partitions = ImmutableSortedDictionary<PartitionId, PartitionBackup>.Empty;
         return _site.Archive.WritePointAsync(
             new(++_points, time, image.ClusterId, ImageCodec.Encode(image), partitions), Token);
-    }
-
-    /// <summary>Has a wrong time of day, and ends each pause as soon as <see cref="Pausing"/> has run.</summary>
-    private sealed class HastyClock(TimeSpan skew) : TimeProvider
-    {
-        private long _ticks;
-
-        public Func<Task> Pausing { get; set; } = () => Task.CompletedTask;
-
-        public override long TimestampFrequency => TimeSpan.TicksPerSecond;
-
-        public override DateTimeOffset GetUtcNow() => base.GetUtcNow() + skew;
-
-        public override long GetTimestamp() => Volatile.Read(ref _ticks);
-
-        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
-        {
-            ITimer timer = base.CreateTimer(callback, state, Timeout.InfiniteTimeSpan, period);
-            _ = FireAsync();
-            return timer;
-
-            async Task FireAsync()
-            {
-                try
-                {
-                    await Pausing();
-                }
-                finally
-                {
-                    Interlocked.Add(ref _ticks, dueTime.Ticks);
-                    timer.Change(TimeSpan.Zero, period);
-                }
-            }
-        }
     }
 }

@@ -264,21 +264,19 @@ public sealed class FailoverTests
             "the standby", survey => survey.Standbys is [{ Hosts: [{ Role: HostRole.Standby, Problem: null }] }]);
     }
 
-    [Theory]
-    [InlineData(600, 598, false)]
-    [InlineData(30, null, false)]
-    [InlineData(600, 100, true)]
-    [InlineData(600, null, true)]
-    public void Points_long_after_the_last_report_come_from_a_cluster_that_would_not_retire(
-        int point, int? report, bool expected)
+    [Fact]
+    public async Task A_cluster_whose_points_show_a_broker_without_the_site_name_would_not_retire()
     {
-        DateTimeOffset start = DateTimeOffset.UnixEpoch;
-        var record = new SiteRecord(1, SitePhase.Active, start, default, "a", default);
-        HostReport? leader = report is { } at
-            ? new("a", new(1), HostRole.Leader, "", [], [], []) { Staged = start.AddSeconds(at) }
-            : null;
+        await using TwoSites sites = await TwoSites.StartAsync(1);
+        await sites.UntilReadyAsync("b");
+        Assert.Null((await sites.Operations.SurveyAsync(Token)).Unreported);
 
-        Assert.Equal(expected, record.FindUnreported(start.AddSeconds(point), leader) is not null);
+        await TwoSites.KillAsync(sites.A);
+        sites.A[0].Options = sites.A[0].Options with { Site = new() };
+        sites.A[0].Start();
+
+        await sites.UntilSurveyAsync("the problem", survey => survey.Unreported is not null
+            && survey.Find("b").Hosts[0].Problem == survey.Unreported);
     }
 
     private static async Task<string> UntilProblemAsync(TwoSites sites, string part)

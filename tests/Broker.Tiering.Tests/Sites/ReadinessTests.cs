@@ -215,21 +215,6 @@ public sealed class ReadinessTests
         Assert.Equal(hosts.Length, placed.DistinctBy(each => each[0]).Count());
     }
 
-    [Theory]
-    [InlineData("b", 1, false)]
-    [InlineData("b", 5, true)]
-    [InlineData("b", 6, true)]
-    [InlineData("a", 1, true)]
-    public void A_standby_report_is_void_once_its_site_has_been_active(string led, int leaderAge, bool isReady)
-    {
-        HostReport standby = Report("b", HostRole.Standby, "") with { Age = TimeSpan.FromSeconds(5) };
-        HostReport leader = Report(led, HostRole.Leader, "") with { Age = TimeSpan.FromSeconds(leaderAge) };
-
-        StandbySite site = Assert.Single(StandbySite.Among([standby, leader], except: "a"));
-
-        Assert.Equal(isReady, site.FailoverProblem is null);
-    }
-
     private static SiteReview Review(string active, string standby, int level) => new(
         new("b", [Report("b", HostRole.Standby, standby)]), ClusterImage.Empty with { Level = level },
         Report("a", HostRole.Leader, active));

@@ -64,31 +64,6 @@ public sealed class SwitchTests
         Assert.Equal("a", (await sites.Operations.SurveyAsync(Token)).Record.Site);
     }
 
-    [Theory]
-    [InlineData(2, 0, false)]
-    [InlineData(30, 0, true)]
-    [InlineData(3600, 0, true)]
-    [InlineData(90, 91, false)]
-    public async Task A_standby_has_stopped_if_its_report_is_in_the_future(int seconds, int delay, bool hasStopped)
-    {
-        await using TwoSites sites = await TwoSites.StartAsync(1);
-        await sites.UntilReadyAsync("b");
-        await TwoSites.KillAsync(sites.B);
-
-        // A report that is written during the survey is newer than the first reading of the clock.
-        DateTime now = DateTime.UtcNow;
-        int readings = 0;
-        File.SetLastWriteTimeUtc(
-            sites.Files.PathOf(BackupSite.Bucket, "sites", "hosts", "b", $"{sites.B[0].Options.Id}"),
-            now.AddSeconds(seconds));
-        List<HostReport> reports = await new HostReports(sites.Files.Archive.Store)
-            .ReadByClockAsync(() => Task.FromResult<DateTimeOffset>(now.AddSeconds(delay * readings++)), Token);
-
-        StandbySite standby = Assert.Single(StandbySite.Among(reports, "a"));
-        Assert.Equal((hasStopped, !hasStopped), (standby.Hosts[0].IsPostdated, standby.Hosts[0].IsCurrent));
-        Assert.Equal(hasStopped, $"{standby.FailoverProblem}".Contains("clock was set back"));
-    }
-
     [Fact]
     public async Task A_switch_keeps_the_records_that_only_the_leader_has_acknowledged()
     {
@@ -128,7 +103,7 @@ public sealed class SwitchTests
         await client.Admin.CreateTopicAsync("orders", new() { Partitions = 1 }, Token);
         await sites.UntilReadyAsync("b");
         await TwoSites.KillAsync(sites.B);
-        var reports = new HostReports(sites.Files.Archive.Store);
+        var reports = new HostReports(sites.Files.Archive.Store, TimeProvider.System);
         HostReport ready = HostReport.Of(sites.B[0].Options, HostRole.Standby) with
         {
             Profile = HostProfile.Of(sites.B[0].Options),
@@ -201,7 +176,7 @@ public sealed class SwitchTests
             return resumed.IsCompleted;
         });
         // A crash before the last point is complete loses the memory of what was acknowledged.
-        Assert.Equal(writer == "b", (await resumed).Takeover!.IsLossless);
+        Assert.Equal(writer == "b" || record == 1, (await resumed).Takeover!.IsLossless);
         await load.ProgressAsync();
         await load.StopAndVerifyAsync();
 

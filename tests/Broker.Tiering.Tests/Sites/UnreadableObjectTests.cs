@@ -64,7 +64,7 @@ public sealed class UnreadableObjectTests
             && File.Exists(sites.Files.PathOf(BackupSite.Bucket, "sites", "log", "000000000002")));
 
         // The readiness probe is anonymous, so only the host's report has the cause.
-        HostReports reports = new(sites.Files.Archive.Store);
+        HostReports reports = new(sites.Files.Archive.Store, TimeProvider.System);
         await sites.UntilAsync("the cause", async () => (await reports.ReadSiteAsync("b", Token))
             .Any(host => host.Problem?.Contains("region is down") == true));
         await sites.Operations.FailOverAsync(new("b", intact.Number, Force: false, AcceptsLoss: false, 0), Token);

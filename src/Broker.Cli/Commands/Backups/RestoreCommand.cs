@@ -57,6 +57,20 @@ internal sealed class RestoreCommand : BucketCommand
         Options.Add(_verifyTiered);
     }
 
+    /// <summary>Prints the progress of an <see cref="OwnerWatch"/>.</summary>
+    public static Action<TimeSpan> WaitPrinter()
+    {
+        TimeSpan printed = TimeSpan.MaxValue;
+        return left =>
+        {
+            if (left + WaitInterval > printed)
+                return;
+            printed = left;
+            Console.Error.WriteLine(
+                $"waiting {Math.Ceiling(left.TotalSeconds)} s to be sure that the old cluster is lost");
+        };
+    }
+
     protected override async Task<int> RunAsync(ParseResult parsed, Bucket bucket, CancellationToken token)
     {
         var request = new RestoreRequest
@@ -69,9 +83,10 @@ internal sealed class RestoreCommand : BucketCommand
         };
         BrokerId self = bucket.Options.Id;
         using IObjectStore store = Open(bucket.Options, null);
-        if (parsed.GetValue(_ifNeeded)
-            && await RestoreNeed.WhyNotAsync(bucket.Options, bucket.Environment, store, WaitPrinter(), token)
-                is { } why)
+        (string? why, StoreClaim? lost) = parsed.GetValue(_ifNeeded)
+            ? await RestoreNeed.WhyNotAsync(bucket.Options, bucket.Environment, store, WaitPrinter(), token)
+            : default;
+        if (why is not null)
         {
             if (bucket.IsJson)
                 Json.Print(new JsonObject { ["broker"] = self.Value, ["skippedBecause"] = why });
@@ -81,7 +96,7 @@ internal sealed class RestoreCommand : BucketCommand
         }
 
         ClusterRestore restore = await ClusterRestore.PlanAsync(
-            bucket.Options, bucket.Environment, store, bucket.Archive.Store, request, token);
+            bucket.Options, bucket.Environment, store, bucket.Archive.Store, request with { LostOwner = lost }, token);
         if (!bucket.IsJson)
             PrintPlan(restore, self, store.Url);
         if (parsed.IsDryRun() && !restore.IsComplete)
@@ -140,19 +155,6 @@ internal sealed class RestoreCommand : BucketCommand
         };
     }
 
-    private static Action<TimeSpan> WaitPrinter()
-    {
-        TimeSpan printed = TimeSpan.MaxValue;
-        return left =>
-        {
-            if (left + WaitInterval > printed)
-                return;
-            printed = left;
-            Console.Error.WriteLine(
-                $"waiting {Math.Ceiling(left.TotalSeconds)} s to be sure that the old cluster is lost");
-        };
-    }
-
     private static void PrintPlan(ClusterRestore restore, BrokerId self, string url)
     {
         RestorePlan plan = restore.Plan;
@@ -185,7 +187,7 @@ internal sealed class RestoreCommand : BucketCommand
         {
             Console.WriteLine(
                 $"  old cluster:       last claimed the store at {Text(owner.Renewed)}; unless forced, the restore "
-                + $"needs {OwnerWatch.Silence.TotalMinutes} minutes of silence after that");
+                + $"watches it for {OwnerWatch.Silence.TotalMinutes} minutes");
         }
 
         Console.WriteLine();

@@ -26,7 +26,7 @@ internal sealed class ClaimRemoteStorageCommand : Command
 
     private readonly Option<bool> _force = new("--force")
     {
-        Description = "Take the prefix even if its owner seems to be running",
+        Description = "Take the prefix at once, even if its owner is running",
     };
 
     public ClaimRemoteStorageCommand()
@@ -48,10 +48,12 @@ internal sealed class ClaimRemoteStorageCommand : Command
         using IObjectStore store = ObjectStores.Open(options, TimeProvider.System, new Random());
         if (!parsed.GetValue(_force) && (await StoreOwnership.ReadAsync(store, stop)).OrThrow() is { } owner
             && !owner.IsTransfer
-            && await StoreClock.NowAsync(store, new Random(), stop) - owner.Renewed < OwnerWatch.Silence)
+            && await OwnerWatch.WatchAsync(store, owner, TimeProvider.System, RestoreCommand.WaitPrinter(), stop)
+                != OwnerState.Lost)
         {
-            throw new IOException($"Cluster {owner.Cluster} renewed its claim to {store.Url} at {owner.Renewed:u}, so "
-                + "it may be running. Stop it and wait three minutes, or pass --force.");
+            throw new IOException(
+                $"Cluster {owner.Cluster}, or a successor, is running and writes to {store.Url}. Stop it and repeat "
+                + "the command, or pass --force.");
         }
 
         if (parsed.GetValue(_origin) is { } url)

@@ -25,8 +25,8 @@ internal sealed class SiteStatusCommand : SiteCommand
         return survey.IsCovered ? 0 : 1;
     }
 
-    private static double? LagOf(DateTimeOffset? staged) =>
-        staged is { } time ? Math.Round(Math.Max(0, (DateTimeOffset.UtcNow - time).TotalSeconds), 1) : null;
+    private static double? LagOf(SiteSurvey survey, DateTimeOffset? staged) =>
+        survey.LagOf(staged) is { } lag ? Math.Round(lag.TotalSeconds, 1) : null;
 
     private static string StateOf(StandbySite site, HostReport host) => !host.IsCurrent ? "down"
         : host.Role == HostRole.Retired ? "retired"
@@ -37,13 +37,14 @@ internal sealed class SiteStatusCommand : SiteCommand
     {
         SiteRecord record = survey.Record;
         string silence = survey.IsActiveSiteRunning || record.Phase == SitePhase.Promoting ? ""
-            : survey.Leader is { } last ? $", but has not reported for {(long)last.Age.TotalSeconds} s"
-            : ", but has not reported yet";
+            : survey.Leader is null ? ", but has not reported yet"
+            : survey.Leader.Staged is { } last ? $", but has not reported since {Text(last)}"
+            : ", but does not report";
         Console.WriteLine(Describe(record) + silence);
         Console.WriteLine($"  cluster:      {record.Cluster}");
         Console.WriteLine($"  lineage:      {record.Lineage}");
         if (survey.Point is { } point)
-            Console.WriteLine($"  backup point: {point.Number}, {LagOf(point.Time)} s old");
+            Console.WriteLine($"  backup point: {point.Number}, taken at {Text(point.Time)}");
         if (record.Note.Length > 0)
             Console.WriteLine($"  last switch:  cancelled at {Text(record.Time)}: {record.Note}");
         if (record.Takeover is { Doubt: [_, ..] doubt } unproven)
@@ -61,8 +62,8 @@ internal sealed class SiteStatusCommand : SiteCommand
             ["STANDBY", "BROKER", "STATE", "LAG", "VERSION"],
             survey.Standbys.SelectMany(site => site.Hosts, string[] (site, host) =>
             [
-                host.Site, $"{host.Broker}", StateOf(site, host), LagOf(host.Staged) is { } lag ? $"{lag} s" : "-",
-                host.Version,
+                host.Site, $"{host.Broker}", StateOf(site, host),
+                LagOf(survey, host.Staged) is { } lag ? $"{lag} s" : "-", host.Version,
             ]));
         foreach (SiteReview review in survey.Standbys.Select(survey.Review))
         {
@@ -104,7 +105,7 @@ internal sealed class SiteStatusCommand : SiteCommand
             {
                 ["broker"] = host.Broker.Value,
                 ["state"] = StateOf(review.Standby, host),
-                ["lagSeconds"] = LagOf(host.Staged),
+                ["lagSeconds"] = LagOf(survey, host.Staged),
                 ["version"] = host.Version,
                 ["problem"] = review.Standby.ProblemOf(host),
                 ["reason"] = host.Reason is { } reason ? ErrorText.NameOf(reason) : null,

@@ -32,11 +32,8 @@ internal abstract class TakeoverCommand : SiteCommand
         timeout.CancelAfter(parsed.GetDuration(_timeout) ?? TimeSpan.FromMinutes(5));
         SiteSurvey survey = await context.Sites.SurveyAsync(token);
         SiteRecord record = survey.Record;
-        if (record.Site == site && survey is { Record.Phase: SitePhase.Active, Leader.IsCurrent: false }
-            && DateTimeOffset.UtcNow - record.Time > HostReport.MaxAge)
-        {
+        if (record.Site == site && survey is { Record.Phase: SitePhase.Active, Leader.IsCurrent: false })
             throw new IOException(survey.DescribeSilence());
-        }
 
         if (record is { CanBeUndone: true } && record.Takeover!.FromSite == site)
         {

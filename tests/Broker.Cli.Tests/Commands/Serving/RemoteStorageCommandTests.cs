@@ -27,14 +27,17 @@ public sealed class RemoteStorageCommandTests(CliFixture cli) : IDisposable
     {
         (ClusterId running, ClusterId next) = (ClusterId.New(new Random(1)), ClusterId.New(new Random(2)));
         Directory.CreateDirectory($"{_folder}/store/owner/claims");
-        await File.WriteAllBytesAsync(
-            $"{_folder}/store/{OwnerObjects.KeyOf(1)}",
-            OwnerObjects.Encode($"{running} 7"),
-            TestContext.Current.CancellationToken);
+        using IObjectStore store = ObjectStores.OpenPlain(new() { Url = $"file://{_folder}/store" });
+        CancellationToken token = TestContext.Current.CancellationToken;
+        await OwnerObjects.CreateAsync(store, 1, running, 7, token);
 
-        CliResult refused = await RunAsync("remote-storage", "claim", $"--cluster={next}");
+        Task<CliResult> claiming = RunAsync("remote-storage", "claim", $"--cluster={next}");
+        for (int generation = 2; !claiming.IsCompleted; await Task.Delay(200, token))
+            await OwnerObjects.CreateAsync(store, generation++, running, 7, token);
+
+        CliResult refused = await claiming;
         Assert.Equal(1, refused.Code);
-        Assert.Contains($"Cluster {running} renewed", refused.Error);
+        Assert.Contains($"Cluster {running}, or a successor, is running", refused.Error);
 
         (await RunAsync("remote-storage", "claim", $"--cluster={next}", "--force")).Success();
         Assert.Contains($"owner: cluster {next}", (await RunAsync("config", "check", "--remote-storage")).Success());
