@@ -81,7 +81,7 @@ internal sealed class SitePair
     }
 
     /// <summary>
-    /// After a switch that was not proved lossless, the old site stays retired until it is rescued and rejoined. What
+    /// After a switch, a host with records that the backup lacks stays retired until it is rescued and rejoined. What
     /// the rescue finds does not go to <see cref="OnLoss"/>, because a switch must keep every acknowledged record.
     /// </summary>
     /// <returns>The number of rescued records; null if the old site has become a standby by itself.</returns>
@@ -91,7 +91,11 @@ internal sealed class SitePair
         bool isRetired = false;
         await WaitForStandbysAsync(
             "ready or retired",
-            hosts => (isRetired = hosts.All(NeedsRescue)) || hosts.All(IsReady),
+            hosts =>
+            {
+                isRetired = hosts.Any(NeedsRescue);
+                return hosts.All(host => NeedsRescue(host) || IsReady(host));
+            },
             CancellationToken.None);
         return isRetired ? (await RescueAndRejoinAsync()).Length : null;
     }
@@ -123,7 +127,7 @@ internal sealed class SitePair
     {
         string output = await RunAsync(Standbys[0], ["rescue", .. Standbys.Select(node => node.Data)]);
         foreach (Node node in Standbys)
-            await RunAsync(node, ["rejoin", "--yes"]);
+            await RunAsync(node, ["rejoin", "--yes", "--accept-data-loss"]);
         return [.. output.Split('\n').Where(line => line.StartsWith('{')).Select(Parse)];
     }
 

@@ -214,8 +214,6 @@ internal sealed class GroupLog(PartitionLog log, IReplicaStateMachine machine, G
         DropReports(from, log.LastIndex);
         // Only uncommitted entries can be truncated, and each of them has a mark with its offset.
         Offset next = _marks.TruncateFrom(from) ?? HighWatermark;
-        if (next < log.NextOffset)
-            context.Metrics.CountTruncation();
         log.TruncateFrom(from, next);
         _hasPending = true;
         Volatile.Write(ref _ownIndex, Math.Min(_ownIndex, from.Value - 1));

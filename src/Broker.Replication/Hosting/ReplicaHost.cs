@@ -154,9 +154,6 @@ internal sealed class ReplicaHost : IPeerObserver, IAsyncDisposable
     /// <summary>The bytes that this host has written to logs, as leader or follower.</summary>
     public long WrittenBytes => _context.Metrics.WrittenBytes;
 
-    /// <summary>How often a log has dropped uncommitted records, which <c>acks=1</c> may have acknowledged.</summary>
-    public long Truncations => _context.Metrics.Truncations;
-
     public Replica? Find(PartitionId id) => Volatile.Read(ref _replicas).GetValueOrDefault(id);
 
     /// <summary>Whether this exception, if one replica threw it, leaves the other replicas safe to continue.</summary>

@@ -13,7 +13,6 @@ internal sealed class ReplicationMetrics : IDisposable
     private long _appendedBytes;
     private long _appended;
     private long _writtenBytes;
-    private long _truncations;
     private long _elected;
     private long _caughtUpBytes;
 
@@ -105,8 +104,6 @@ internal sealed class ReplicationMetrics : IDisposable
 
     public long WrittenBytes => Volatile.Read(ref _writtenBytes);
 
-    public long Truncations => Volatile.Read(ref _truncations);
-
     public ScrubRecord Scrub { get; } = new();
 
     public CompactionRecord Compaction { get; } = new();
@@ -118,8 +115,6 @@ internal sealed class ReplicationMetrics : IDisposable
     }
 
     public void CountWritten(long bytes) => Interlocked.Add(ref _writtenBytes, bytes);
-
-    public void CountTruncation() => Interlocked.Increment(ref _truncations);
 
     public void CountCaughtUp(long bytes) => Interlocked.Add(ref _caughtUpBytes, bytes);
 

@@ -39,6 +39,9 @@ internal sealed class HostedPartitions(
 
     public void ReadRemotelyWith(IRemoteReads reads) => resources.RemoteReads = reads;
 
+    /// <inheritdoc cref="PartitionResources.IsSealed"/>
+    public void Seal() => resources.IsSealed = true;
+
     public void Add(Partition partition)
     {
         _partitions[partition.Id] = partition;

@@ -296,8 +296,8 @@ internal sealed class Partition : IReplicaStateMachine, IPartition
     /// own batches, such as dead letters, must wait: they would take the offsets of restored records.
     /// </summary>
     internal ValueTask<ProduceOutcome> Begin(
-        in ProduceBatch batch, in RecordBatchHeader header, in AppendOptions terms) => IsRestoring
-        ? ValueTask.FromResult(new ProduceOutcome(PartitionFault.NotLeader))
+        in ProduceBatch batch, in RecordBatchHeader header, in AppendOptions terms) =>
+        IsRestoring || _resources.IsSealed ? ValueTask.FromResult(new ProduceOutcome(PartitionFault.NotLeader))
         : RefusingLength >= 0 && RepeatFinder is { Deduplicates: true } ? Repeats.BeginAsync(batch, header, terms)
         : _resources.Proposals.Rent().Begin(this, batch, header, terms);
 

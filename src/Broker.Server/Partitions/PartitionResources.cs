@@ -19,6 +19,16 @@ internal sealed record PartitionResources
     /// <summary>Null without remote storage. Set before the first replica opens.</summary>
     public IRemoteReads? RemoteReads { get; set; }
 
+    /// <summary>
+    /// The site writes its last backup point. Until the broker restarts, the logs accept no record, not even a dead
+    /// letter. Coordinators still write their state and markers, because the point waits for their commits.
+    /// </summary>
+    public bool IsSealed
+    {
+        get => Volatile.Read(ref field);
+        set => Volatile.Write(ref field, value);
+    }
+
     /// <summary>Whether too few of a partition's replicas are reachable to elect a leader.</summary>
     public required Func<PartitionId, bool> HasLostMajority { get; init; }
 

@@ -148,6 +148,19 @@ internal sealed class DataDirectory : IJournalDirectory, IDisposable
         return identity.Cluster;
     }
 
+    /// <summary>The broker that a directory belongs to; none if its identity cannot be read. Takes no lock.</summary>
+    public static BrokerId PeekBroker(IFileSystem files, string root)
+    {
+        try
+        {
+            return DirectoryIdentity.Decode(ReadAll(files, MetaPath(root))).Broker;
+        }
+        catch (Exception unreadable) when (unreadable is FormatException or IOException)
+        {
+            return BrokerId.None;
+        }
+    }
+
     /// <summary>Records the broker's cluster id; durable on return.</summary>
     /// <exception cref="DataDirectoryException">The directory belongs to another cluster.</exception>
     public void JoinCluster(ClusterId cluster)

@@ -11,14 +11,15 @@ using Microsoft.Extensions.Logging;
 
 namespace Broker.Tiering.Sites;
 
-// A switch loses nothing because no client gets a response once its last point is being cut:
+// A switch loses no committed record, because no client gets a response once its last point is being cut:
 //   1. The record Closing names the live brokers. Each stores it, closes its clients, and refuses all other brokers,
 //      which therefore reach no majority of any partition that the point covers.
-//   2. Once all have confirmed that, and then committed their logs, the metadata leader writes a complete backup point.
-//   3. Each votes for the promotion, and states whether the point has all that it acknowledged; see SwitchCalls.
+//   2. Once all have confirmed that, they seal and commit their logs, and the metadata leader writes a complete point.
+//   3. Each votes for the promotion.
 //   4. The leader appends Promoting directly after that Closing. A broker that has voted serves again only after
 //      reading a later record, which has then taken that number.
 //   5. The new site's leader appends Active once its brokers have formed a cluster. Only then do they serve clients.
+//   6. Each old host compares its logs with the point, and erases them only if that has all records; see Retirement.
 // Any metadata leader continues from the newest record, so a crash at any step only repeats steps.
 
 /// <summary>The duties of the active site's metadata leader: it reports, watches the standbys, and switches.</summary>
@@ -68,7 +69,6 @@ internal sealed partial class ActiveSite
     public void Start()
     {
         _follower.Identify(_host.Watch.Image, _host.Mesh);
-        _follower.Observe(() => new(_host.Watch.Image.Brokers, _host.Replicas.Truncations));
         _calls.Serve();
         _host.Health.AddOwn("site_log_unavailable", Severity.Warning, () => _follower.Problem);
         _host.Health.Add(
@@ -172,7 +172,7 @@ internal sealed partial class ActiveSite
                     await CancelAsync(record, "the store was unreachable", stop);
                 else if (record?.Phase == SitePhase.Closing && left < TimeSpan.Zero)
                     await CancelAsync(record, _error ?? "the metadata leader has not completed it in time", stop);
-                else if (Leads && _follower.IsConfirmed)
+                else if (Leads && _follower.IsConfirmed && record is not { IsGivenUp: true })
                     await StepAsync(record, left, stop);
             }
             catch (IOException failure)
@@ -256,9 +256,9 @@ internal sealed partial class ActiveSite
             return;
         }
 
-        // The first call closes the brokers. Only the second can find the final ends of their logs.
+        // An open broker forwards writes to the others, so the logs are sealed only once all have closed.
         await RequireAllAsync(closing, stop);
-        await RequireAllAsync(closing, stop);
+        await RequireAllAsync(closing with { Vote = ClosingVote.Sealed }, stop);
         BackupPoint point = await TryWritePointAsync(timeout, stop) ?? throw new BackupException(PointProblem());
         StandbySite[] sites = await ReadStandbysAsync(stop);
         StandbySite target = Array.Find(sites, each => each.Name == closing.Target)
@@ -268,12 +268,8 @@ internal sealed partial class ActiveSite
 
         // With the point's own time, the restore extends no retention.
         RestoreRecord restore = await _log.PlanPromotionAsync(closing, target, point, point.Time, _random, stop);
-        string doubt = _calls.FindDoubt(await RequireAllAsync(closing with { Vote = ClosingVote.Prepared }, stop));
-        var takeover = new Takeover(closing.Site, closing.Cluster, IsSwitch: doubt.Length == 0, restore)
-        {
-            Doubt = doubt,
-            IsProvisional = true,
-        };
+        await RequireAllAsync(closing with { Vote = ClosingVote.Prepared }, stop);
+        var takeover = new Takeover(closing.Site, closing.Cluster, IsPlanned: true, restore) { IsProvisional = true };
         if (await _log.TryTransferAsync(closing, target.Name, takeover, point, stop) is { } promoting)
             await _follower.ApplyAsync(promoting);
     }
@@ -292,6 +288,7 @@ internal sealed partial class ActiveSite
             return;
         }
 
+        await _log.EnsurePointIsKeptAsync(takeover, stop);
         SiteRecord active = promoting.Next(SitePhase.Active, Now) with { Lease = _host.Context.Options.Site.Lease };
         if (await _log.TryAppendAsync(active, stop))
             await _calls.SendAsync(active, LiveBrokers, stop);
@@ -318,12 +315,10 @@ internal sealed partial class ActiveSite
     private string PointProblem() =>
         $"no complete backup point could be written. {_backups.Failure ?? "The upload is slow."}".TrimEnd(' ', '.');
 
-    private async Task<SortedDictionary<BrokerId, SwitchResponse>> RequireAllAsync(
-        SiteRecord closing, CancellationToken stop)
+    private async Task RequireAllAsync(SiteRecord closing, CancellationToken stop)
     {
-        SortedDictionary<BrokerId, SwitchResponse> responses =
-            await _calls.SendAsync(closing, closing.Participants, stop);
-        return FindUnconfirmed(responses) is { } problem ? throw new BackupException(problem) : responses;
+        if (FindUnconfirmed(await _calls.SendAsync(closing, closing.Participants, stop)) is { } problem)
+            throw new BackupException(problem);
     }
 
     private static string? FindUnconfirmed(SortedDictionary<BrokerId, SwitchResponse> responses) => responses

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Broker.Metadata;
 using Broker.Model;
 using Broker.Protocol.Records;
@@ -12,7 +13,7 @@ using Broker.Tiering.Stores;
 namespace Broker.Tiering.Sites;
 
 /// <summary>
-/// Finds the records that a failover has lost, in the data directories of the retired site: those after the restored
+/// Finds the records that a move has lost, in the data directories of the retired site: those after the restored
 /// point, those of transactions that were open in it and committed later, and those that only a former leader has. It
 /// changes nothing.
 /// </summary>
@@ -20,22 +21,22 @@ internal sealed class LostRecords
 {
     private readonly IFileSystem _files;
     private readonly ClusterImage _image;
-    private readonly BackupPoint? _point;
+    private readonly BackupPoint _point;
     private readonly ILookup<PartitionId, ReplicaDirectory> _replicas;
     private readonly List<string> _warnings = [];
 
-    private LostRecords(IFileSystem files, IReadOnlyList<string> roots, ClusterImage image, BackupPoint? point)
+    /// <summary>For each log that may be the most recent of its partition, how much of it the point has.</summary>
+    private readonly Dictionary<string, Offset> _backedUp = [];
+
+    private LostRecords(IFileSystem files, IReadOnlyList<string> roots, ClusterImage image, BackupPoint point)
     {
         (_files, _image, _point) = (files, image, point);
         _replicas = roots.SelectMany(root => ReplicaDirectory.Find(files, root))
             .Where(each => each.Id is not null).ToLookup(each => each.Id!.Value);
     }
 
-    /// <summary>The time of the restored point; null after a switch that provably lost nothing.</summary>
-    public DateTimeOffset? Since => _point?.Time;
-
-    /// <summary>Why a switch could not prove that it kept every <c>acks=1</c> record; otherwise null.</summary>
-    public string? Doubt { get; private init; }
+    /// <summary>The time of the restored point.</summary>
+    public DateTimeOffset Since => _point.Time;
 
     /// <summary>Why the result may be incomplete. Reading adds to it.</summary>
     public IReadOnlyList<string> Warnings => _warnings;
@@ -43,11 +44,18 @@ internal sealed class LostRecords
     /// <summary>Whether the directories hold a majority of the replicas of each partition read so far.</summary>
     public bool HasMajorities { get; private set; } = true;
 
+    /// <summary>The brokers whose directories were not given, but which have found all their records.</summary>
+    private HashSet<BrokerId> Complete { get; init; } = [];
+
     /// <exception cref="IOException">The directories are not those of one retired cluster.</exception>
     public static async Task<LostRecords> OpenAsync(
         IFileSystem files, IObjectStore store, IReadOnlyList<string> roots, CancellationToken cancellation)
     {
         roots = [.. roots.Select(root => Path.TrimEndingDirectorySeparator(Path.GetFullPath(root))).Distinct()];
+
+        // After a switch, the hosts whose records are all in the backup become standbys by themselves.
+        if (roots.Where(root => !SiteDirectory.IsErased(files, root)).ToArray() is [_, ..] kept)
+            roots = kept;
         var copies = roots.Select(root => new ImageCopyFile(files, root).Read()
             ?? throw new BackupException(files.DirectoryExists(root)
                 ? $"{root} is not the data directory of a retired broker."
@@ -62,11 +70,22 @@ internal sealed class LostRecords
             ?? throw new BackupException(
                 $"{roots[0]} belongs to cluster {newest.ClusterId}, which has not retired according to {store.Url}. "
                 + "Name the data directories of the site that was lost.");
-        BackupPoint? point = end.IsLossless ? null : await log.ReadPointAsync(end, cancellation);
+        BackupPoint point = await log.ReadPointAsync(end, cancellation);
+        Comparison[] compared =
+            end.IsPlanned ? await new Comparisons(store).ReadAsync(newest.ClusterId, cancellation) : [];
         LostRecords lost = new(files, roots, newest, point)
         {
-            Doubt = end is { AcceptsLoss: false, Doubt: [_, ..] doubt } ? doubt : null,
+            Complete = [.. compared.Where(each => each.HasFoundAll).Select(each => each.Broker)
+                .Except(roots.Select(root => DataDirectory.PeekBroker(files, root)))],
         };
+        var archive = new BackupArchive(store);
+        var prefix = new BackedUpPrefix(files, archive, point, await archive.FindDeliveredAsync(cancellation));
+        foreach (ReplicaDirectory replica in lost._replicas.SelectMany(all =>
+            all.GroupBy(lost.LastTermOf).MaxBy(each => each.Key)!))
+        {
+            lost._backedUp[replica.Path] = await prefix.FindEndAsync(replica, cancellation);
+        }
+
         if (copies.Any(copy => copy.Header.MinIndex > newest.Index))
         {
             lost._warnings.Add($"{ImageCopyFile.Name} is incomplete, so the newest topics and partitions may be "
@@ -93,9 +112,6 @@ internal sealed class LostRecords
                 : throw new BackupException($"The retired cluster has no topic '{only}'.");
         }
 
-        if (_point is null)
-            yield break;
-
         Dictionary<ProducerId, TransactionState> committing = FindCommitting();
         foreach ((TopicImage topic, PartitionId id) in ConsistentCut.PartitionsOf(_image))
         {
@@ -106,14 +122,12 @@ internal sealed class LostRecords
             Offset end = restored?.EndOffset ?? Offset.Zero;
             if (FindLongest(topic, id, end) is not { } replica)
                 continue;
-            if (restored is not null && _point.Cluster != _image.ClusterId)
+            end = Offset.Min(end, FindFirstMissing(replica) ?? end);
+            if (restored is not null && _point.Cluster != _image.ClusterId && topic.Settings.Deletes
+                && FindStartAfter(replica, restored.LastTerm) is { Value: > 0 } first)
             {
-                end = Offset.Min(end, FindFirstAfter(replica, restored.LastTerm) ?? end);
-                if (topic.Settings.Deletes && FindStartAfter(replica, restored.LastTerm) is { Value: > 0 } first)
-                {
-                    _warnings.Add($"{name}: the restored point may have replaced records before offset {first}. They "
-                        + "have expired, or are only in tiered storage");
-                }
+                _warnings.Add($"{name}: the restored point may have replaced records before offset {first}. They have "
+                    + "expired, or are only in tiered storage");
             }
 
             // A transaction's records may begin anywhere before the end, and so may the last marker of its producer.
@@ -144,7 +158,8 @@ internal sealed class LostRecords
     /// <summary>The most recent log, which has every committed entry if it is one of a majority.</summary>
     private ReplicaDirectory? FindLongest(TopicImage topic, PartitionId id, Offset from)
     {
-        if (2 * _replicas[id].Count() <= topic.Partitions[id.Index].Replicas.Length)
+        ImmutableArray<BrokerId> brokers = topic.Partitions[id.Index].Replicas;
+        if (2 * (_replicas[id].Count() + brokers.Count(Complete.Contains)) <= brokers.Length)
             HasMajorities = false;
         var best = _replicas[id].Select(Survey).OrderBy(each => (each.Term, each.Last, each.Problem is null))
             .LastOrDefault();
@@ -222,9 +237,11 @@ internal sealed class LostRecords
         return null;
     }
 
-    /// <summary>The point of an earlier cluster may hold other records at the offsets of later terms.</summary>
-    private Offset? FindFirstAfter(ReplicaDirectory replica, Term term) => BatchesOf(replica, Offset.Zero)
-        .Where(entry => entry.Term > term).Select(entry => (Offset?)entry.Offset).FirstOrDefault();
+    /// <summary>The point may hold other records at the offsets of a former leader, or of a later cluster.</summary>
+    private Offset? FindFirstMissing(ReplicaDirectory replica) => _backedUp.TryGetValue(replica.Path, out Offset end)
+        ? BatchesOf(replica, end).Where(entry => entry.NextOffset > end).Select(entry => (Offset?)entry.Offset)
+            .FirstOrDefault()
+        : null;
 
     /// <summary>The log's first offset, if entries of a later term have been deleted from its start.</summary>
     private Offset? FindStartAfter(ReplicaDirectory replica, Term term)

@@ -1,20 +1,24 @@
 using Broker.Model;
+using Broker.Storage;
 using Broker.Tiering.Backups;
 using Broker.Tiering.Stores;
 
 namespace Broker.Tiering.Sites;
 
 /// <summary>
-/// Decides what becomes of a retired data directory: it serves again if its switch is undone, is erased once nothing in
-/// it can be needed, and is otherwise kept for a rescue. One call at a time.
+/// Decides what becomes of a retired data directory: it serves again if its switch is undone, is erased after a switch if
+/// the backup has all its records, and is otherwise kept for a rescue. One call at a time.
 /// </summary>
 internal sealed class Retirement(SiteLog log, HostReports reports, SiteDirectory directory, TimeProvider time)
 {
     /// <summary>A new site that has not formed its cluster in this time, and restores nothing, never will.</summary>
     public static readonly TimeSpan PromotionTimeout = TimeSpan.FromMinutes(2);
 
+    private static readonly TimeSpan PresenceInterval = TimeSpan.FromSeconds(30);
+
     private ClusterId? _cluster;
-    private (long Number, bool IsLossless, bool HasServed)? _known;
+    private (long Number, Comparison? Found, bool IsPlanned)? _known;
+    private (string Problem, long At)? _missing;
     private (ClusterId Successor, long Since) _waiting;
     private long _lookedAt = time.GetTimestamp();
 
@@ -28,32 +32,69 @@ internal sealed class Retirement(SiteLog log, HostReports reports, SiteDirectory
             return new($"it serves again if the switch to site '{record.Site}' is undone");
         }
 
-        if (record is not null && _known?.Number != record.Number)
-        {
-            bool hasServed = !cluster.IsEmpty && !await log.HasNeverServedAsync(cluster, stop);
-            _known = (
-                record.Number, !hasServed || await log.FindEndAsync(cluster, stop) is { IsLossless: true }, hasServed);
-        }
+        if (record is null)
+            return new($"it has retired, but {log.Store.Url} has no site log. Check remote.storage.url and any mount");
 
-        if (_known is not { IsLossless: true } known)
+        // The move has ended, so the host can no longer be resumed.
+        if (directory.StoppedBy is { } stopped && record.Number > stopped.Number)
+            directory.Retire(record);
+        if (_known?.Number != record.Number)
+            _known = await CompareAsync(record, cluster, stop);
+        if (_known is { Found: { } found } known)
         {
-            return new(
-                "it has retired, and may have records that the active site lacks. Export them with 'broker site "
-                + "rescue', and then run 'broker site rejoin'",
-                RefusalReason.NeedsRescue);
-        }
-
-        // Until then, the old logs are the only second copy.
-        var archive = new BackupArchive(log.Store);
-        if (known.HasServed && (await archive.FindReadableAsync(stop) is not { IsComplete: true } latest
-            || latest.Cluster.Root() != record!.Cluster.Root()))
-        {
-            return new($"it has retired, and becomes a standby after the first backup point of site '{record!.Site}'. "
-                + "If that site is lost, run 'broker site rejoin'");
+            if (!found.HasFoundAll || !known.IsPlanned)
+                return new($"it has retired, and {found.Summary}. {found.Remedy}", RefusalReason.NeedsRescue);
+            if (await FindObjectionAsync(record, cluster, stop) is { } objection)
+                return new(objection);
         }
 
         directory.Erase();
         return null;
+    }
+
+    /// <summary>The comparison is null if the directory has no records of its own.</summary>
+    private async Task<(long Number, Comparison? Found, bool IsPlanned)> CompareAsync(
+        SiteRecord record, ClusterId cluster, CancellationToken stop)
+    {
+        if (cluster.IsEmpty || directory.IsErasing || await log.HasNeverServedAsync(cluster, stop))
+            return (record.Number, null, false);
+
+        Takeover? end = await log.FindEndAsync(cluster, stop);
+        Comparison found;
+        try
+        {
+            found = await new RetiredLogs(log, directory, cluster).CompareAsync(end, stop);
+        }
+        catch (StorageException failure)
+        {
+            found = new(cluster, directory.Broker) { Doubt = failure.Message.TrimEnd('.') };
+        }
+
+        // A concurrent 'broker site rejoin' leaves no result to publish.
+        if (!directory.IsErasing && directory.IsRetired)
+            await new Comparisons(log.Store).WriteAsync(directory.SiteName, found, stop);
+        return (record.Number, found, end is { IsPlanned: true });
+    }
+
+    /// <summary>The old logs stay until the new site has a backup of its own, with all its objects.</summary>
+    private async Task<string?> FindObjectionAsync(SiteRecord record, ClusterId cluster, CancellationToken stop)
+    {
+        if (_missing is { } missing && time.GetElapsedTime(missing.At) < PresenceInterval)
+            return missing.Problem;
+        if (await new BackupArchive(log.Store).FindReadableAsync(stop) is not { IsComplete: true } latest
+            || latest.Cluster.Root() != record.Cluster.Root())
+        {
+            return $"it has retired, and becomes a standby after the first backup point of site '{record.Site}'. If "
+                + "that site is lost, run 'broker site rejoin'";
+        }
+
+        if (await new RetiredLogs(log, directory, cluster).FindMissingObjectAsync(latest, stop) is not { } lack)
+            return null;
+        _missing = (
+            $"it has retired, and keeps its logs, because {lack}. Run 'broker backup verify'. To give those records "
+                + "up, run 'broker site rejoin --yes --accept-data-loss'",
+            time.GetTimestamp());
+        return _missing.Value.Problem;
     }
 
     private async Task<bool> IsRestoringAsync(string site, CancellationToken stop)

@@ -31,8 +31,6 @@ internal sealed partial class SiteFollower(
     private volatile SiteRecord? _record = directory.Record;
     private volatile string? _error;
     private volatile bool _hasPolled;
-    private volatile Func<SwitchBaseline> _readState = () => SwitchBaseline.AtStart;
-    private volatile SwitchBaseline? _baseline;
     private volatile bool _wasConfirmed;
     private long? _appendedAfter;
     private bool _hasStarted;
@@ -49,14 +47,9 @@ internal sealed partial class SiteFollower(
     /// <summary>Whether the last poll has read the store, which has no record or the broker's own.</summary>
     public bool IsConfirmed => _hasPolled && _error is null;
 
-    /// <summary>
-    /// The state from before the last poll that found no switch; null if there was none. A later state would not do,
-    /// because the broker reads a request only some time after it was written.
-    /// </summary>
-    public SwitchBaseline? Baseline => _baseline;
-
     public string? Problem => Silence > WarningDelay
         ? $"this broker would not learn of a failover: {_error ?? "the store does not respond"}"
+            + (_record?.Vote == ClosingVote.Prepared ? $". {SiteDirectory.ResumeAdvice}" : "")
         : null;
 
     /// <summary>How long this broker has refused clients for a switch; zero if it does not.</summary>
@@ -103,9 +96,6 @@ internal sealed partial class SiteFollower(
             (_closure, _hasStarted) = (CloseIfDueAsync(), true);
     }
 
-    /// <summary>Sets the source of <see cref="Baseline"/>.</summary>
-    public void Observe(Func<SwitchBaseline> readState) => _readState = readState;
-
     /// <summary>Call it once the broker has joined its cluster, before it opens a replica.</summary>
     /// <exception cref="RefusedByClusterException">It has formed another cluster than the site's.</exception>
     public void Identify(ClusterImage image, PeerMesh mesh)
@@ -135,8 +125,12 @@ internal sealed partial class SiteFollower(
     {
         lock (_gate)
         {
-            if (_stop.IsCancellationRequested || record.Number <= _record?.Number || !Concerns(record))
+            if (_stop.IsCancellationRequested || record.Number <= _record?.Number || !Concerns(record)
+                || MustCancel(record))
+            {
                 return _closure;
+            }
+
             if (record.RoleOf(_cluster) == SiteRole.Retired)
             {
                 _ = host.Clients.CloseAsync("the site has retired");
@@ -179,9 +173,24 @@ internal sealed partial class SiteFollower(
         : _cluster.IsEmpty ? record.Site == options.Name
         : record.RoleOf(_cluster) != SiteRole.Retired || record.Replaces(_cluster) || record.Lineage == _cluster.Root();
 
+    // A resumed broker has accepted records since the switch's point, so it takes no further part in that switch.
+    private bool MustCancel(SiteRecord record) => _record?.Vote == ClosingVote.Resumed && (record.CanBeUndone
+        ? record.Replaces(_cluster)
+        : record.Phase == SitePhase.Closing && record.RoleOf(_cluster) != SiteRole.Retired);
+
+    /// <summary>Null if another record has come first.</summary>
+    private async Task<SiteRecord?> TryCancelAsync(SiteRecord record, CancellationToken stop)
+    {
+        string reason = $"an operator resumed site '{options.Name}' while the store was unreachable";
+        if (record.CanBeUndone)
+            return await log.TryUndoAsync(record, reason, _time.GetUtcNow(), stop);
+        SiteRecord active = record.Next(SitePhase.Active, _time.GetUtcNow(), reason);
+        return await log.TryAppendAsync(active, stop) ? active : null;
+    }
+
     private async Task CloseIfDueAsync()
     {
-        if (_record is not { Phase: SitePhase.Closing, Vote: not ClosingVote.Abandoned } closing)
+        if (_record is not { Phase: SitePhase.Closing, IsGivenUp: false } closing)
         {
             _closedAt = null;
             return;
@@ -226,7 +235,7 @@ internal sealed partial class SiteFollower(
         await Task.Delay(ClosingTimeout + SiteLog.PollInterval, _time, stop);
         for (; ClosedFor > ClosingTimeout; await Task.Delay(SiteLog.PollInterval, _time, stop))
         {
-            if (TryVote(_record!.Number, ClosingVote.Abandoned))
+            if (TryVote(_record!.Number, ClosingVote.Abandoned) || directory.IsResumeRequested(_record))
             {
                 host.Fail(SiteChangedException.Refusal(
                     $"Site '{options.Name}' has given up its switch without the store, and restarts."));
@@ -240,10 +249,11 @@ internal sealed partial class SiteFollower(
         while (true)
         {
             (long began, SiteRecord? known, string? logged) = (_time.GetTimestamp(), _record, _error);
-            SwitchBaseline before = _readState();
             try
             {
                 SiteRecord? latest = await log.LatestAsync(known, stop);
+                while (latest is not null && MustCancel(latest))
+                    latest = await TryCancelAsync(latest, stop) ?? await log.LatestAsync(null, stop);
                 if (latest is not null)
                     _ = ApplyAsync(latest);
                 _error = (latest is null ? known is null : Concerns(latest) && latest.Number >= (known?.Number ?? 0))
@@ -251,8 +261,6 @@ internal sealed partial class SiteFollower(
                     : $"{log.Store.Url} lacks this cluster's site log. Check remote.storage.url and any mount, and "
                         + "that only one site has created a cluster. If the store was replaced, stop all brokers, and "
                         + "delete site/record in their data directories";
-                if (_error is null && latest is not { IsSwitching: true })
-                    _baseline = before;
             }
             catch (IOException failure)
             {

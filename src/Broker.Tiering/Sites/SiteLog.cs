@@ -69,23 +69,28 @@ internal sealed class SiteLog(IObjectStore store)
 
     /// <summary>
     /// The takeover that replaced a cluster; null if there is none, or it is no longer kept. If a later takeover went
-    /// back to an older point, the result has that point, because the cluster's disks then hold lost records.
+    /// back to an older point, the result has that point, because the cluster's disks then hold lost records. It
+    /// accepts a loss if any later takeover did.
     /// </summary>
     /// <param name="skipsUnreadable">For an operator's command, which must work while a lost region is down.</param>
     public async Task<Takeover?> FindEndAsync(
         ClusterId cluster, CancellationToken cancellation, bool skipsUnreadable = false)
     {
-        Takeover? oldest = null;
+        (Takeover? oldest, bool acceptsLoss) = (null, false);
         await foreach (SiteRecord record in ReadBackwardsAsync(skipsUnreadable ? MaxUnreadable : 0, cancellation))
         {
             if (record.Replaces(cluster))
-                return oldest?.Restore.Point < record.Takeover!.Restore.Point ? oldest : record.Takeover;
+            {
+                Takeover end = oldest?.Restore.Point < record.Takeover!.Restore.Point ? oldest : record.Takeover;
+                return end with { AcceptsLoss = acceptsLoss || record.Takeover.AcceptsLoss };
+            }
+
             if (record.RoleOf(cluster) != SiteRole.Retired)
                 break;
-            if (record.Takeover is { IsLossless: false } later && record.Phase == SitePhase.Promoting
-                && !(oldest?.Restore.Point < later.Restore.Point))
+            if (record is { Phase: SitePhase.Promoting, Takeover: { } later })
             {
-                oldest = later;
+                oldest = oldest?.Restore.Point < later.Restore.Point ? oldest : later;
+                acceptsLoss |= later.AcceptsLoss;
             }
         }
 
@@ -152,8 +157,7 @@ internal sealed class SiteLog(IObjectStore store)
     public async Task<SiteRecord?> TryTransferAsync(
         SiteRecord current, string site, Takeover takeover, BackupPoint point, CancellationToken cancellation)
     {
-        if (!takeover.IsLossless)
-            await KeepPointAsync(takeover, point, cancellation);
+        await KeepPointAsync(takeover, point, cancellation);
         SiteRecord next = current.Next(SitePhase.Promoting, takeover.Restore.Time) with
         {
             Lineage = point.DecodeImage().Lineage,
@@ -170,26 +174,43 @@ internal sealed class SiteLog(IObjectStore store)
         while ((await LatestAfterLossAsync(cancellation)).Record is { } current
             && plan.Record.Generation > (current.Takeover?.Restore.Generation ?? 0))
         {
-            var takeover = new Takeover(current.Site, current.Cluster, IsSwitch: false, plan.Record);
+            var takeover = new Takeover(current.Site, current.Cluster, IsPlanned: false, plan.Record);
             await TryTransferAsync(current, site, takeover, plan.Point, cancellation);
         }
     }
 
-    /// <summary>A rescue needs the ends of the partitions, long after the point has expired.</summary>
-    public async Task KeepPointAsync(Takeover takeover, BackupPoint point, CancellationToken cancellation) =>
-        (await store.PutAsync(KeyOf(takeover), PointCodec.Encode(point), cancellation)).ThrowIfFailed();
-
-    /// <summary>The point that a failover restored. Its objects may be gone.</summary>
-    public async Task<BackupPoint> ReadPointAsync(Takeover failover, CancellationToken cancellation)
+    /// <summary>Release 1.4.0 keeps no point for most switches. Call it while that has not expired.</summary>
+    public async Task EnsurePointIsKeptAsync(Takeover takeover, CancellationToken cancellation)
     {
-        string name = _archive.NameOf(KeyOf(failover));
-        return PointCodec.Decode((await store.GetAsync(KeyOf(failover), cancellation)).OrThrow(), name)
-            ?? throw new BackupException($"{name} is corrupt.");
+        if ((await store.HeadAsync(KeyOf(takeover), cancellation)).Status == StoreStatus.NotFound
+            && await FindPointAsync(takeover, cancellation) is { } point)
+        {
+            await KeepPointAsync(takeover, point, cancellation);
+        }
     }
+
+    /// <summary>The point that a takeover restored, or null if it is lost. Its objects may be gone.</summary>
+    public async Task<BackupPoint?> FindPointAsync(Takeover takeover, CancellationToken cancellation)
+    {
+        StoreResult<byte[]> read = await store.GetAsync(KeyOf(takeover), cancellation);
+        return read.Status == StoreStatus.NotFound
+            ? await _archive.FindPointAsync(takeover.Restore.Point!.Value, cancellation)
+            : PointCodec.Decode(read.OrThrow(), _archive.NameOf(KeyOf(takeover)));
+    }
+
+    /// <inheritdoc cref="FindPointAsync"/>
+    /// <exception cref="BackupException">It is lost.</exception>
+    public async Task<BackupPoint> ReadPointAsync(Takeover takeover, CancellationToken cancellation) =>
+        await FindPointAsync(takeover, cancellation)
+        ?? throw new BackupException($"{_archive.NameOf(KeyOf(takeover))} is missing or corrupt.");
 
     private static string KeyOf(long number) => string.Create(CultureInfo.InvariantCulture, $"{Records}{number:D12}");
 
-    private static string KeyOf(Takeover failover) => $"sites/points/{failover.Restore.Cluster.Value:N}";
+    private static string KeyOf(Takeover takeover) => $"sites/points/{takeover.Restore.Cluster.Value:N}";
+
+    /// <summary>A retired host and a rescue need the ends of the partitions, long after the point expires.</summary>
+    private async Task KeepPointAsync(Takeover takeover, BackupPoint point, CancellationToken cancellation) =>
+        (await store.PutAsync(KeyOf(takeover), PointCodec.Encode(point), cancellation)).ThrowIfFailed();
 
     private async Task<SiteRecord?> FindLastOfAsync(ClusterId cluster, CancellationToken cancellation)
     {

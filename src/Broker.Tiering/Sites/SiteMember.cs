@@ -10,7 +10,7 @@ using Microsoft.Extensions.Logging;
 namespace Broker.Tiering.Sites;
 
 /// <summary>The parts of a broker with a <c>site.name</c>, for one run. It owns the store.</summary>
-internal sealed class SiteMember(BrokerOptions options, IObjectStore store) : IDisposable
+internal sealed partial class SiteMember(BrokerOptions options, IObjectStore store) : IDisposable
 {
     private readonly SiteLog _log = new(store);
     private SiteFollower? _follower;
@@ -21,11 +21,13 @@ internal sealed class SiteMember(BrokerOptions options, IObjectStore store) : ID
     {
         ILogger logger = host.Environment.Loggers.CreateLogger("Broker.Site");
         var directory = new SiteDirectory(options, host.Environment);
+        if (directory.TryResume())
+            LogResumed(logger, options.Site.Name);
         if (Standby.IsNeeded(directory))
         {
             // A standby that could not listen must fail now, and not when it is needed.
             await CheckPeerAddressAsync(host.Environment.PeerNetwork);
-            await new Standby(options, host, _log, directory, logger).RunAsync(stop);
+            await StandByAsync(host, directory, logger, stop);
         }
 
         _probe = host.Probe;
@@ -47,6 +49,30 @@ internal sealed class SiteMember(BrokerOptions options, IObjectStore store) : ID
         store.Dispose();
     }
 
+    // The standby's own loop may be waiting for the store when an operator resumes the host.
+    private async Task StandByAsync(SiteHost host, SiteDirectory directory, ILogger logger, CancellationToken stop)
+    {
+        SiteRecord? own = directory.StoppedBy is null ? null : directory.Record;
+        using var ending = CancellationTokenSource.CreateLinkedTokenSource(stop);
+        Task standby = new Standby(options, host, _log, directory, logger).RunAsync(ending.Token);
+        try
+        {
+            while (own is not null && directory.IsRetired
+                && !await standby.WithinAsync(SiteLog.PollInterval, host.Environment.Time, stop))
+            {
+                if (directory.IsResumeRequested(own))
+                    throw SiteChangedException.Refusal($"Site '{options.Site.Name}' is resumed, and restarts.");
+            }
+
+            await standby;
+        }
+        finally
+        {
+            ending.Cancel();
+            await Waiting.FirstAsync(standby);
+        }
+    }
+
     private async Task CheckPeerAddressAsync(IPeerNetwork network)
     {
         try
@@ -58,4 +84,7 @@ internal sealed class SiteMember(BrokerOptions options, IObjectStore store) : ID
             throw new ListenerException(refused.Message, refused);
         }
     }
+
+    [LoggerMessage(4704, LogLevel.Warning, "An operator has resumed site '{Site}' without the store")]
+    private static partial void LogResumed(ILogger logger, string? site);
 }

@@ -1,8 +1,5 @@
 using Broker.Metadata;
 using Broker.Model;
-using Broker.Server;
-using Broker.Server.Configuration;
-using Broker.Storage;
 using Broker.Tiering.Backups;
 using Broker.Tiering.Restoring;
 using Broker.Tiering.Stores;
@@ -148,9 +145,8 @@ internal sealed class SiteOperations(IObjectStore store, TimeProvider time, Rand
     }
 
     /// <summary>The point that a site was, or is being, promoted from.</summary>
-    public Task<BackupPoint> ReadPointAsync(Takeover takeover, CancellationToken cancellation) => takeover.IsLossless
-        ? _archive.ReadPointAsync(takeover.Restore.Point, cancellation)
-        : _log.ReadPointAsync(takeover, cancellation);
+    public Task<BackupPoint> ReadPointAsync(Takeover takeover, CancellationToken cancellation) =>
+        _log.ReadPointAsync(takeover, cancellation);
 
     /// <summary>Null if the point needs no consent.</summary>
     private static string? FindPointProblem(BackupPoint point) => point.IsComplete ? null
@@ -179,58 +175,12 @@ internal sealed class SiteOperations(IObjectStore store, TimeProvider time, Rand
             else if (request.AcceptsLoss && record is { Phase: SitePhase.Promoting, Takeover.AcceptsLoss: false })
             {
                 Takeover accepting = record.Takeover with { AcceptsLoss = true };
-                await _log.KeepPointAsync(accepting, await ReadPointAsync(record.Takeover, cancellation), cancellation);
                 record = record with { Number = record.Number + 1, Takeover = accepting };
                 record = await _log.TryAppendAsync(record, cancellation) ? record : null;
             }
 
             if (record is not null)
                 return await AwaitAsync(record, request.Site, cancellation);
-        }
-    }
-
-    /// <summary>Makes a retired data directory a standby's, and so deletes the records that a failover lost.</summary>
-    /// <param name="erases">False only checks that it is retired.</param>
-    /// <returns>False if it belongs to no cluster, or to one whose switch can still be undone.</returns>
-    public async Task<bool> RejoinAsync(
-        BrokerOptions options, BrokerEnvironment environment, bool erases, CancellationToken cancellation)
-    {
-        var directory = new SiteDirectory(options, environment);
-        (long began, bool isReported) = (time.GetTimestamp(), false);
-        while (true)
-        {
-            var state = directory.PeekState();
-            (bool isRetired, _, ClusterId cluster) = state;
-            (SiteRecord? latest, bool isExact) = await _log.LatestAfterLossAsync(cancellation);
-            if (latest is not null && isExact && directory.IsNeededBy(latest))
-                return false;
-            if (!isRetired && cluster.IsEmpty)
-                return false;
-            if (!isRetired && await _log.FindEndAsync(cluster, cancellation, skipsUnreadable: true) is null)
-                throw new BackupException($"{directory.Root} belongs to cluster {cluster}, which has not retired.");
-            if (!erases)
-                return true;
-
-            // During a slow store request, a running broker may have given the directory to another cluster.
-            if (directory.PeekState() != state)
-                continue;
-            if (!isRetired)
-                directory.Retire(latest!);
-            if (directory.TryEraseRetired())
-                return true;
-
-            // A running broker holds the lock while it closes its logs, or erases them itself.
-            if (time.GetElapsedTime(began) > RequestTimeout)
-            {
-                throw new DataDirectoryException(
-                    $"Data directory {directory.Root} is still in use by its broker. Stop that broker, and repeat "
-                    + "this command.");
-            }
-
-            if (!isReported)
-                Waiting?.Invoke($"the broker to release {directory.Root}");
-            isReported = true;
-            await Task.Delay(SiteLog.FastPollInterval, time, cancellation);
         }
     }
 
@@ -252,7 +202,7 @@ internal sealed class SiteOperations(IObjectStore store, TimeProvider time, Rand
         RestoreRecord restore =
             await _log.PlanPromotionAsync(current, target, point, time.GetUtcNow(), random, cancellation);
         var takeover = new Takeover(
-            current.Site, current.Cluster, IsSwitch: false, restore with { OffsetGap = request.OffsetGap })
+            current.Site, current.Cluster, IsPlanned: false, restore with { OffsetGap = request.OffsetGap })
         {
             AcceptsLoss = request.AcceptsLoss,
         };

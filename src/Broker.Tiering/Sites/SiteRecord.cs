@@ -33,7 +33,7 @@ internal enum ClosingVote : byte
     /// <summary>In the other phases, and in a switch that an earlier release began, which is cancelled.</summary>
     None = 0,
 
-    /// <summary>The value in the store. The next two are in a broker's own copy, and are final.</summary>
+    /// <summary>The value in the store. The next three are in a broker's own copy.</summary>
     Undecided = 1,
 
     /// <summary>The promotion may have been recorded.</summary>
@@ -41,6 +41,12 @@ internal enum ClosingVote : byte
 
     /// <summary>The promotion cannot be recorded, so the broker serves again without reading the store.</summary>
     Abandoned = 3,
+
+    /// <summary>An operator has made the broker serve without the store, whatever that has recorded.</summary>
+    Resumed = 4,
+
+    /// <summary>Only in the leader's call once all brokers have closed: the logs accept no more records.</summary>
+    Sealed = 5,
 }
 
 /// <summary>What a broker may do under a <see cref="SiteRecord"/>.</summary>
@@ -52,25 +58,17 @@ internal enum SiteRole
 }
 
 /// <summary>How the cluster of a <see cref="SiteRecord"/> replaces its predecessor.</summary>
-/// <param name="IsSwitch">The point is proven to have everything that the predecessor acknowledged.</param>
-internal sealed record Takeover(string FromSite, ClusterId FromCluster, bool IsSwitch, RestoreRecord Restore)
+/// <param name="IsPlanned">The predecessor had closed its clients before it wrote the point.</param>
+internal sealed record Takeover(string FromSite, ClusterId FromCluster, bool IsPlanned, RestoreRecord Restore)
 {
     /// <summary>The point may be unproven, or have lost objects.</summary>
     public bool AcceptsLoss { get; init; }
-
-    /// <summary>Why a switch may have lost <c>acks=1</c> records; otherwise empty.</summary>
-    public string Doubt { get; init; } = "";
 
     /// <summary>
     /// Until its <see cref="SitePhase.Active"/> record, the new cluster serves no client and does not own the prefix.
     /// The predecessor can therefore continue instead.
     /// </summary>
     public bool IsProvisional { get; init; }
-
-    public bool IsLossless => IsSwitch && !AcceptsLoss;
-
-    /// <summary>The predecessor had closed its clients before it wrote the point.</summary>
-    public bool IsPlanned => IsSwitch || Doubt.Length > 0;
 }
 
 /// <summary>One entry of the <see cref="SiteLog"/>. The newest one decides which cluster may serve clients.</summary>
@@ -79,6 +77,12 @@ internal sealed record Takeover(string FromSite, ClusterId FromCluster, bool IsS
 internal sealed record SiteRecord(
     long Number, SitePhase Phase, DateTimeOffset Time, ClusterId Lineage, string Site, ClusterId Cluster)
 {
+    /// <summary>
+    /// Marks a switch. Release 1.4.0 prints this text and keeps its disks. It also has a flag for a switch, on which it
+    /// erases them unchecked, and which is therefore read but never set.
+    /// </summary>
+    private const string PlannedMark = "this release does not compare its disks with the backup (upgrade the hosts)";
+
     /// <summary>
     /// The site to switch to. In an <see cref="SitePhase.Active"/> record it is empty, unless the leader has read a
     /// request late, and a command that is still waiting must repeat it.
@@ -101,6 +105,9 @@ internal sealed record SiteRecord(
 
     public bool IsSwitching => Phase is SitePhase.Requested or SitePhase.Closing;
 
+    /// <summary>The broker serves although the store may still say <see cref="SitePhase.Closing"/>.</summary>
+    public bool IsGivenUp => Vote is ClosingVote.Abandoned or ClosingVote.Resumed;
+
     /// <summary>The new site of a switch has not shown yet that it can serve.</summary>
     public bool CanBeUndone => Phase == SitePhase.Promoting && Takeover is { IsProvisional: true };
 
@@ -121,12 +128,14 @@ internal sealed record SiteRecord(
         };
         if (!reader.HasMore())
             return record;
-        (var vote, bool isProvisional, string doubt) =
-            ((ClosingVote)reader.ReadByte(), reader.ReadBoolean(), reader.ReadString());
+        (var vote, bool isProvisional, bool isPlanned) =
+            ((ClosingVote)reader.ReadByte(), reader.ReadBoolean(), reader.ReadString().Length > 0);
         return record with
         {
             Vote = vote,
-            Takeover = record.Takeover is { } read ? read with { IsProvisional = isProvisional, Doubt = doubt } : null,
+            Takeover = record.Takeover is { } read
+                ? read with { IsProvisional = isProvisional, IsPlanned = read.IsPlanned || isPlanned }
+                : null,
         };
 
         Takeover ReadTakeover() => new(
@@ -139,7 +148,7 @@ internal sealed record SiteRecord(
 
     /// <param name="cluster">The broker's. Empty until it has joined one, and changed by a recovery.</param>
     public SiteRole RoleOf(ClusterId cluster) => !cluster.IsEmpty && cluster.Root() != Cluster.Root() ? SiteRole.Retired
-        : Phase == SitePhase.Closing && Vote != ClosingVote.Abandoned ? SiteRole.Closed
+        : Phase == SitePhase.Closing && !IsGivenUp ? SiteRole.Closed
         : SiteRole.Serving;
 
     /// <summary>Why the cluster would not retire, according to the metadata of the latest point.</summary>
@@ -181,15 +190,15 @@ internal sealed record SiteRecord(
         {
             writer.Write(takeover.FromSite);
             writer.WriteGuid(takeover.FromCluster.Value);
-            writer.Write(takeover.IsSwitch);
+            writer.Write(false);
             writer.WriteBlob(takeover.Restore.Encode());
             writer.Write(takeover.AcceptsLoss);
         }
 
-        if (Vote == ClosingVote.None && Takeover is null or { IsProvisional: false, Doubt: "" })
+        if (Vote == ClosingVote.None && Takeover is null or { IsProvisional: false, IsPlanned: false })
             return;
         writer.Write((byte)Vote);
         writer.Write(Takeover?.IsProvisional ?? false);
-        writer.Write(Takeover?.Doubt ?? "");
+        writer.Write(Takeover is { IsPlanned: true } ? PlannedMark : "");
     });
 }

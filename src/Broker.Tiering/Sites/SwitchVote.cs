@@ -14,11 +14,11 @@ internal enum SwitchResponse
 
     Done,
 
-    /// <summary>It has voted for the promotion, but may have acknowledged records that are not committed.</summary>
-    Unproven,
+    /// <summary>It has voted for the promotion. With Done, a leader of release 1.4.0 would erase the disks.</summary>
+    Prepared,
 }
 
-/// <param name="Number">The broker's newest record, which a response of Done or Unproven is about.</param>
+/// <param name="Number">The broker's newest record, which a response of Done or Prepared is about.</param>
 internal sealed record SwitchVote(SwitchResponse Response, long? Number = null)
 {
     public static PeerCodec<SwitchVote> Codec { get; } =
@@ -29,14 +29,14 @@ internal sealed record SwitchVote(SwitchResponse Response, long? Number = null)
         [""] => new(SwitchResponse.Absent),
         ["lagging"] => new(SwitchResponse.Lagging),
         [var number] => new(SwitchResponse.Done, long.Parse(number, CultureInfo.InvariantCulture)),
-        [var number, "unproven"] => new(SwitchResponse.Unproven, long.Parse(number, CultureInfo.InvariantCulture)),
+        [var number, "unproven"] => new(SwitchResponse.Prepared, long.Parse(number, CultureInfo.InvariantCulture)),
         _ => throw new FormatException("It is not a vote."),
     };
 
     private string Format() => Response switch
     {
         SwitchResponse.Lagging => "lagging",
-        SwitchResponse.Unproven => $"{Number} unproven",
+        SwitchResponse.Prepared => $"{Number} unproven",
         _ => $"{Number}",
     };
 }

@@ -16,34 +16,33 @@ public sealed class SiteWorldTests
     public void A_host_whose_promotion_cannot_read_an_object_joins_the_running_cluster() =>
         Searches.RunWorlds<SiteWorld>(SiteWorld.Name, [100162274], static _ => { });
 
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public void A_switch_is_not_called_lossless_if_a_running_leader_has_lost_its_records(bool closesLate)
+    [Fact]
+    public void A_former_leader_that_misses_a_switch_keeps_the_records_that_only_it_has()
     {
-        // Whether the followers elect a leader before the brokers fence the old one depends on the seed.
+        // Whether the leader gets a record while it is isolated depends on the seed.
         Assert.Contains(Enumerable.Range(1, 30), seed =>
         {
-            var world = new SiteWorld(seed, null) { OnlyMove = at => at.SwitchWhileALeaderIsReplaced(closesLate) };
+            var world = new SiteWorld(seed, null) { OnlyMove = at => at.SwitchWithoutAFormerLeader() };
             if (world.East.Ids.Length == 1)
                 return false;
             Assert.Null(world.Run());
-            return world.History.Records.Exists(each => $"{each.Record.Takeover?.Doubt}".Contains("not replicated"));
+            return world.Ledger.Rescued.Count > 0;
         });
     }
 
     [Theory]
-    [InlineData(false, "not replicated")]
-    [InlineData(true, "stopped or restarted")]
-    public void A_switch_is_not_called_lossless_if_the_loss_came_before_its_request_was_read(bool crashes, string doubt)
+    [InlineData(SiteCase.UndoneSwitch)]
+    [InlineData(SiteCase.RescuedRecords)]
+    internal void A_site_that_is_resumed_without_the_store_undoes_the_switch_or_keeps_its_records(SiteCase outcome)
     {
+        // Which site's record comes first depends on the seed.
         Assert.Contains(Enumerable.Range(1, 30), seed =>
         {
-            var world = new SiteWorld(seed, null) { OnlyMove = at => at.SwitchWhoseRequestIsReadLate(crashes) };
-            if (world.East.Ids.Length == 1 || world.Lease > TimeSpan.Zero)
+            var world = new SiteWorld(seed, null) { OnlyMove = at => at.SwitchAndResume() };
+            if (world.Lease > TimeSpan.Zero)
                 return false;
             Assert.Null(world.Run());
-            return world.History.Records.Exists(each => $"{each.Record.Takeover?.Doubt}".Contains(doubt));
+            return world.Ledger.Resumed.Count > 0 && world.Covered.Contains(outcome);
         });
     }
 

@@ -46,7 +46,7 @@ public sealed class FailoverTests
         Assert.NotEmpty(plain);
         Assert.NotEmpty(ledger);
         foreach (SiteBroker host in sites.A)
-            Assert.True(await sites.Operations.RejoinAsync(host.Options, SiteBroker.NewEnvironment(), true, Token));
+            Assert.True(await sites.RejoinAsync(host, acceptsLoss: true));
         await sites.SwitchAsync("a");
         await load.ProgressAsync();
         await load.StopAndVerifyAsync(plain, ledger);
@@ -89,7 +89,7 @@ public sealed class FailoverTests
         BrokerEnvironment environment = SiteBroker.NewEnvironment();
         var directory = new SiteDirectory(sites.A[0].Options, environment);
         using IDisposable held = environment.Files.TryLock(Path.Combine(directory.Root, "lock"))!;
-        var operations = new SiteOperations(sites.Files.Archive.Store, TimeProvider.System, new Random())
+        var rejoin = new SiteRejoin(sites.Files.Archive.Store, directory, TimeProvider.System)
         {
             Waiting = _ =>
             {
@@ -99,7 +99,7 @@ public sealed class FailoverTests
             },
         };
 
-        bool erased = await operations.RejoinAsync(sites.A[0].Options, environment, erases: true, Token);
+        bool erased = await rejoin.EraseAsync(acceptsLoss: false, Token);
 
         Assert.Equal(!isErasedMeanwhile, erased);
         Assert.False(directory.IsRetired);
@@ -118,26 +118,22 @@ public sealed class FailoverTests
         BrokerEnvironment environment = SiteBroker.NewEnvironment();
         var directory = new SiteDirectory(sites.A[0].Options, environment);
         int reads = 0;
-        Assert.True(await RejoinAsync(erases: false, _ => reads++));
-
-        bool erased = await RejoinAsync(erases: true, _ =>
+        var store = new WatchedStore(sites.Files.Archive.Store)
         {
-            if (--reads != 0)
-                return;
-            directory.Erase();
-            directory.ReadCluster();
-        });
+            OnRead = _ =>
+            {
+                if (++reads != 1)
+                    return;
+                directory.Erase();
+                directory.ReadCluster();
+            },
+        };
+
+        bool erased = await new SiteRejoin(store, directory, TimeProvider.System).EraseAsync(acceptsLoss: true, Token);
 
         Assert.False(erased);
         Assert.False(directory.IsRetired);
         Assert.True(File.Exists(Path.Combine(directory.Root, "meta.json")));
-
-        Task<bool> RejoinAsync(bool erases, Action<int> onRead)
-        {
-            var store = new WatchedStore(sites.Files.Archive.Store) { OnRead = onRead };
-            return new SiteOperations(store, TimeProvider.System, new Random())
-                .RejoinAsync(sites.A[0].Options, environment, erases, Token);
-        }
     }
 
     [Fact]
@@ -296,7 +292,7 @@ public sealed class FailoverTests
         long early = await WriteAsync(sites, sites.A, "a"), late = await WriteAsync(sites, sites.A, "b", laterRecords);
         await FailOverAsync(sites.A, "b", early);
         await writeInB();
-        Assert.True(await sites.Operations.RejoinAsync(sites.A[0].Options, SiteBroker.NewEnvironment(), true, Token));
+        Assert.True(await sites.RejoinAsync(sites.A[0], acceptsLoss: true));
         sites.A[0].Start();
         await FailOverAsync(sites.B, "a", late);
 

@@ -25,7 +25,7 @@ public sealed class SwitchTests
         foreach ((string name, SiteBroker[] old) in new[] { ("b", sites.A), ("a", sites.B) })
         {
             await sites.SwitchAsync(name);
-            Assert.True((await sites.Operations.SurveyAsync(Token)).Record.Takeover!.IsLossless);
+            await sites.UntilAsync("the comparisons", async () => await sites.FindLossAsync() is null);
             Assert.DoesNotContain(old, host => host.IsServing);
             await load.ProgressAsync();
         }
@@ -175,8 +175,8 @@ public sealed class SwitchTests
             Assert.False(sites.B[0].IsServing && sites.A[0].IsServing);
             return resumed.IsCompleted;
         });
-        // A crash before the last point is complete loses the memory of what was acknowledged.
-        Assert.Equal(writer == "b" || record == 1, (await resumed).Takeover!.IsLossless);
+        await resumed;
+        await sites.UntilReadyAsync("a");
         await load.ProgressAsync();
         await load.StopAndVerifyAsync();
 

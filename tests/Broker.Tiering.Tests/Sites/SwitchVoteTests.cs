@@ -9,7 +9,7 @@ public sealed class SwitchVoteTests
     [InlineData("", "Absent", null)]
     [InlineData("lagging", "Lagging", null)]
     [InlineData("12", "Done", 12L)]
-    [InlineData("12 unproven", "Unproven", 12L)]
+    [InlineData("12 unproven", "Prepared", 12L)]
     public void A_vote_has_the_bytes_of_release_1_4_0(string text, string response, long? number)
     {
         SwitchVote vote = new(Enum.Parse<SwitchResponse>(response), number);

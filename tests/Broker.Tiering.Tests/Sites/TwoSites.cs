@@ -88,6 +88,19 @@ internal sealed class TwoSites : IAsyncDisposable
     public Task<SiteRecord> FailOverAsync(string site, int gap = 0) =>
         Operations.FailOverAsync(new(site, null, Force: true, AcceptsLoss: false, gap), Token);
 
+    public static SiteDirectory DirectoryOf(SiteBroker host) => new(host.Options, SiteBroker.NewEnvironment());
+
+    public Task<bool> RejoinAsync(SiteBroker host, bool acceptsLoss = false) =>
+        new SiteRejoin(Files.Archive.Store, DirectoryOf(host), TimeProvider.System).EraseAsync(acceptsLoss, Token);
+
+    /// <summary>Why the last switch is not lossless; null if it is.</summary>
+    public async Task<string?> FindLossAsync()
+    {
+        Takeover takeover = (await Operations.SurveyAsync(Token)).Record.Takeover!;
+        return await new Comparisons(Files.Archive.Store)
+            .FindLossAsync(await Operations.ReadPointAsync(takeover, Token), TimeProvider.System, Token);
+    }
+
     /// <summary>The keys of the lost records of a topic.</summary>
     public async Task<List<string>> RescueAsync(SiteBroker[] site, string topic)
     {

@@ -29,7 +29,7 @@ public sealed class UndoTests
         await formed.Task.WaitAsync(Token);
         await sites.UntilAsync("the retirement", () => sites.A[0].Node!.IsStandby);
         Assert.False(sites.B[0].IsServing);
-        Assert.False(await sites.Operations.RejoinAsync(sites.A[0].Options, SiteBroker.NewEnvironment(), true, Token));
+        Assert.False(await sites.RejoinAsync(sites.A[0], acceptsLoss: true));
         await (command == "cancel" ? sites.Operations.CancelAsync("a test", Token) : sites.FailOverAsync("a"));
         undone.SetResult();
 
@@ -104,11 +104,11 @@ public sealed class UndoTests
         await TwoSites.KillAsync(sites.All);
 
         SiteRecord switched = await TransferAsync(survey.Record, last, isSwitch: true);
-        Assert.True((await log.FindEndAsync(survey.Record.Cluster, Token))!.IsLossless);
+        Assert.True((await log.FindEndAsync(survey.Record.Cluster, Token))!.IsPlanned);
         await TransferAsync(switched, early, isSwitch: false);
 
         Takeover end = (await log.FindEndAsync(survey.Record.Cluster, Token))!;
-        Assert.Equal((false, early.Number), (end.IsLossless, (await log.ReadPointAsync(end, Token)).Number));
+        Assert.Equal((false, early.Number), (end.IsPlanned, (await log.ReadPointAsync(end, Token)).Number));
 
         async Task<SiteRecord> TransferAsync(SiteRecord from, BackupPoint point, bool isSwitch)
         {

@@ -14,7 +14,7 @@ internal sealed class SiteSwitch : SiteFault
     public override string Description => "a planned switch to a standby site, which must lose nothing";
 
     public override string Outcome => _rescued is { } count
-        ? $"the switch was not proved lossless, and {CountText.Of(count, "record was", "records were")} rescued"
+        ? $"the old site kept its disks, and {CountText.Of(count, "record was", "records were")} rescued"
         : "";
 
     protected override Task MoveAsync(SitePair sites, IReadOnlyList<Node> active) => sites.SwitchAsync();

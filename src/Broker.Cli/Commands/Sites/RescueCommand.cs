@@ -10,7 +10,7 @@ using Broker.Tiering.Sites;
 namespace Broker.Cli.Commands.Sites;
 
 /// <summary>
-/// <c>broker site rescue [DIR...]</c>: prints the records that a failover lost, as <c>consume --format json</c> does.
+/// <c>broker site rescue [DIR...]</c>: prints the records that a move lost, as <c>consume --format json</c> does.
 /// Exits with 1 if some may be missing.
 /// </summary>
 internal sealed class RescueCommand : SiteCommand
@@ -32,7 +32,7 @@ internal sealed class RescueCommand : SiteCommand
     };
 
     public RescueCommand()
-        : base("rescue", "Print the records that a failover lost, from the retired site's disks, as JSON lines")
+        : base("rescue", "Print the records that only the retired site's disks have, as JSON lines")
     {
         Arguments.Add(_directories);
         Options.AddAll(_topic, _format);
@@ -57,15 +57,7 @@ internal sealed class RescueCommand : SiteCommand
         }
 
         List<string> lines = [.. counts.Select(each => $"{each.Key}: {each.Value} record(s)")];
-        lines.Add(lost.Since is { } since
-            ? $"{counts.Values.Sum()} record(s) are not in the backup point of {Text(since)}."
-            : "The site has retired in a switch, which lost nothing.");
-        if (lost.Doubt is { } doubt)
-        {
-            lines.Add($"The switch may have lost acks=1 records, because {doubt}. If that broker has rejoined its "
-                + "site since, it has truncated them as after any change of leader, and no disk has them.");
-        }
-
+        lines.Add($"{counts.Values.Sum()} record(s) are not in the backup point of {Text(lost.Since)}.");
         lines.AddRange(lost.Warnings.Select(warning => $"broker: {warning}"));
         if (!lost.HasMajorities)
         {

@@ -2,9 +2,11 @@ using System.CommandLine;
 using System.Globalization;
 using Broker.Cli.Commands.Backups;
 using Broker.Cli.Commands.Serving;
+using Broker.Server;
 using Broker.Server.Configuration;
 using Broker.Tiering.Sites;
 using Broker.Tiering.Stores;
+using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Broker.Cli.Commands.Sites;
 
@@ -56,5 +58,10 @@ internal abstract class SiteCommand : Command
 
     protected abstract Task<int> RunAsync(ParseResult parsed, Context context, CancellationToken token);
 
-    protected sealed record Context(BrokerOptions Options, IObjectStore Store, SiteOperations Sites);
+    protected sealed record Context(BrokerOptions Options, IObjectStore Store, SiteOperations Sites)
+    {
+        /// <summary>This host's.</summary>
+        public SiteDirectory Directory =>
+            new(Options, BrokerEnvironment.Real(TimeProvider.System, new Random(), NullLoggerFactory.Instance));
+    }
 }

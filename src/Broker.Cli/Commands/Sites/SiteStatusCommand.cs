@@ -47,9 +47,7 @@ internal sealed class SiteStatusCommand : SiteCommand
             Console.WriteLine($"  backup point: {point.Number}, taken at {Text(point.Time)}");
         if (record.Note.Length > 0)
             Console.WriteLine($"  last switch:  cancelled at {Text(record.Time)}: {record.Note}");
-        if (record.Takeover is { Doubt: [_, ..] doubt } unproven)
-            Console.WriteLine($"  switched:     from '{unproven.FromSite}', maybe losing acks=1 records: {doubt}");
-        else if (record.Takeover is { IsLossless: false } failover)
+        if (record.Takeover is { } failover and ({ IsPlanned: false } or { AcceptsLoss: true }))
             Console.WriteLine($"  failed over:  from '{failover.FromSite}', whose disks 'broker site rescue' can read");
         Console.WriteLine();
         if (survey.Standbys.Length == 0)

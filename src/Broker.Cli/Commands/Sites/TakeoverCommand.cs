@@ -52,8 +52,12 @@ internal abstract class TakeoverCommand : SiteCommand
             record = (survey = await context.Sites.SurveyAsync(token)).Record;
         }
 
-        if (record.Site == site && record.Phase == SitePhase.Active && record.Takeover is null or { IsLossless: true })
+        if (record.Site == site && record.Phase == SitePhase.Active
+            && record.Takeover is null or { IsPlanned: true, AcceptsLoss: false })
+        {
             return Print(new(record.Site, site, null, IsDone: true), isJson);
+        }
+
         if (!parsed.IsConfirmed(_yes) && record.Site != site)
             return Print(await PlanAsync(parsed, context, survey, site, token), isJson);
 
@@ -75,11 +79,15 @@ internal abstract class TakeoverCommand : SiteCommand
         if (record.Number != survey.Record.Number)
             await OfflineAudit.RecordAsync(new(context.Store), AuditAction, $"to={site}", token);
         BackupPoint? point = takeover is null ? null : await context.Sites.ReadPointAsync(takeover, token);
+        bool isSwitch = takeover is null or { IsPlanned: true, AcceptsLoss: false };
+        string? doubt = isSwitch && point is not null && record.Phase != SitePhase.Promoting
+            ? await new Comparisons(context.Store).FindLossAsync(point, TimeProvider.System, token)
+            : null;
         Outcome done = new(takeover?.FromSite ?? site, site, point, IsDone: record.Phase != SitePhase.Promoting)
         {
-            IsLossless = takeover?.IsLossless != false,
+            IsLossless = isSwitch && doubt is null,
             HasLease = survey.Record.Lease > TimeSpan.Zero || takeover is { IsPlanned: true },
-            Doubt = takeover is { AcceptsLoss: false, Doubt: [_, ..] doubt } ? doubt : null,
+            Doubt = doubt,
             Review = survey.Standbys.Where(each => each.Name == site).Select(survey.Review).FirstOrDefault(),
         };
         return Print(done, isJson);
@@ -137,11 +145,11 @@ internal abstract class TakeoverCommand : SiteCommand
     private static void PrintLosses(Outcome outcome, BackupPoint point, int aborted, string[] transient)
     {
         Console.WriteLine(
-            outcome.IsLossless && outcome.IsDone ? "  lost records:      none that were acknowledged"
-            : outcome.IsLossless ? "  lost records:      none, unless a broker fails while it has acks=1 records"
+            outcome.IsLossless && outcome.IsDone ? "  lost records:      none; the old brokers have checked their logs"
+            : outcome.IsLossless ? "  lost records:      none with acks=all; the old brokers keep any others"
             : outcome.Doubt is { } doubt
-                ? $"  lost records:      possibly some with acks=1, because {doubt}. Run 'broker site rescue' on the "
-                    + "old disks, and then 'broker site rejoin'"
+                ? $"  lost records:      possibly some with acks=1, because {doubt}. Those disks are kept; "
+                    + "'broker site status' shows the next step"
             : $"  lost records:      those after {Text(point.Time)}; 'broker site rescue' exports them from the disks");
         if (!outcome.IsLossless && !point.Carried.IsEmpty)
         {
@@ -177,7 +185,7 @@ internal abstract class TakeoverCommand : SiteCommand
 
         public bool HasLease { get; init; }
 
-        /// <inheritdoc cref="Takeover.Doubt"/>
+        /// <summary>Why the comparisons of the old hosts do not show that a switch was lossless.</summary>
         public string? Doubt { get; init; }
 
         /// <summary>Null if the new site was not a standby when the command began.</summary>

@@ -1,5 +1,7 @@
 using System.Text.Json.Nodes;
 using Broker.Client;
+using Broker.Server.Recovery;
+using Broker.Storage;
 using Broker.Tiering.Sites;
 using Broker.Tiering.Stores;
 using Xunit;
@@ -30,7 +32,9 @@ public sealed class SiteCommandTests(CliFixture cli)
         CliResult unknown = await east.RunAsync("site", "switch", "--to=north", "--yes");
         Assert.Equal(1, unknown.Code);
         Assert.Contains("the standby sites are: west", unknown.Error);
-        Assert.Contains("has taken over", (await east.RunAsync("site", "switch", "--to=west", "--yes")).Success());
+        string switched = (await east.RunAsync("site", "switch", "--to=west", "--yes")).Success();
+        Assert.Contains("has taken over", switched);
+        Assert.Contains("none; the old brokers have checked their logs", switched);
         Assert.Contains("already", (await east.RunAsync("site", "switch", "--to=west", "--yes")).Success());
         await west.LoggedAsync("action=\"SwitchSite\"");
 
@@ -49,12 +53,18 @@ public sealed class SiteCommandTests(CliFixture cli)
         Assert.Equal("lost", $"{(await west.RunAsync("site", "rescue", "--format=json")).Json()["value"]}");
         Assert.Equal("key\tlost\n", (await west.RunAsync("site", "rescue", "--format=keyvalue")).Success());
         Assert.Equal(1, (await east.RunAsync("site", "rejoin", "--yes")).Code);
+        JsonNode check = (await west.RunAsync("site", "rejoin", "--format=json")).Json();
         Assert.Equal(
-            $$"""{"dataDirectory":"{{west.DataDirectory}}","retired":true,"deleted":false}""",
-            (await west.RunAsync("site", "rejoin", "--format=json")).Json().ToJsonString());
+            (west.DataDirectory, true, false, 1),
+            ((string)check["dataDirectory"]!, (bool)check["retired"]!, (bool)check["deleted"]!,
+                (int)check["recordsNotInBackup"]!));
+        CliResult refused = await west.RunAsync("site", "rejoin", "--yes");
+        Assert.Equal(1, refused.Code);
+        Assert.Contains("has 1 record in 1 partition that it has not found in the backup", refused.Error);
         dryRun = await west.RunAsync("site", "rejoin", "--yes", "--dry-run", "--format=json");
         Assert.False((bool)dryRun.Json()["deleted"]!);
-        Assert.True((bool)(await west.RunAsync("site", "rejoin", "--yes", "--format=json")).Json()["deleted"]!);
+        CliResult rejoined = await west.RunAsync("site", "rejoin", "--yes", "--accept-data-loss", "--format=json");
+        Assert.True((bool)rejoined.Json()["deleted"]!);
         await east.LoggedAsync("action=\"RejoinSite\"");
     }
 
@@ -84,6 +94,30 @@ public sealed class SiteCommandTests(CliFixture cli)
 
         await east.StartAsync();
         await east.LoggedAsync("action=\"CancelSiteSwitch\"");
+    }
+
+    [Fact]
+    public async Task A_host_that_a_switch_has_stopped_resumes_without_the_store_only_by_force()
+    {
+        await using var east = new ServedBroker(cli) { With = ["site.name=east"] };
+        await east.StartAsync();
+        await UntilAsync(async () => (await east.RunAsync("site", "status")).Error.Length == 0);
+        await east.KillAsync();
+        using IObjectStore store = ObjectStores.OpenPlain(new() { Url = $"file://{east.Store}" });
+        SiteRecord closing = (await new SiteLog(store).LatestAsync(null, Token))!
+            .Next(SitePhase.Closing, DateTimeOffset.UtcNow) with { Target = "west", Vote = ClosingVote.Prepared };
+        using var files = new PosixFileSystem();
+        new RecoveryFiles(files, east.DataDirectory, RecoveryFiles.SiteFolder).Write("record", closing.Encode());
+        Directory.Delete(Path.Combine(east.Store, "sites"), recursive: true);
+
+        CliResult offered = await east.RunAsync("site", "cancel");
+        Assert.Equal(1, offered.Code);
+        Assert.Contains("'broker site cancel --force' on each host", offered.Error);
+        Assert.Contains("Keep site 'west' stopped", (await east.RunAsync("site", "cancel", "--force")).Success());
+
+        await east.StartAsync();
+        await using BrokerClient client = BrokerClient.Create(ClientOptions.For(east.Address));
+        await client.Admin.CreateTopicAsync("orders", new() { Partitions = 1 }, Token);
     }
 
     private static Task UntilReadyAsync(ServedBroker host) =>

@@ -12,6 +12,7 @@ internal enum SiteCase
     StandbyWithoutLinks,
     PromotionWithoutLinks,
     OutageWhileClosing,
+    OutageWhilePromoting,
     FailoverFromRunningSite,
     FailoverFromSiteWithoutStore,
     FailoverFromLostSite,
@@ -19,7 +20,6 @@ internal enum SiteCase
     NewSiteLostInFailover,
     TwoWritableWithoutLease,
     RescuedRecords,
-    LosslessSwitch,
-    LossySwitch,
+    ErasedAfterComparison,
     UndoneSwitch,
 }

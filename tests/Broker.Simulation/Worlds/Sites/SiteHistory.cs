@@ -46,10 +46,6 @@ internal sealed class SiteHistory(EventQueue queue)
         where cluster.First().Number > number && last.Takeover is not null && !IsUndone(last)
         select last;
 
-    /// <summary>When the switch was requested that has led to this record's cluster.</summary>
-    public long RequestTimeOf(SiteRecord promoted) => Records
-        .FindLast(each => each.Record.Phase == SitePhase.Requested && each.Record.Number < promoted.Number).At;
-
     public BackupPoint PointOf(Takeover takeover) =>
         Points.FindLast(each => each.Point.Number == takeover.Restore.Point).Point;
 

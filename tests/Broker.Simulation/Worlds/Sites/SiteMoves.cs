@@ -1,3 +1,4 @@
+using Broker.Model;
 using Broker.Simulation.Time;
 using Broker.Tiering.Sites;
 
@@ -32,39 +33,55 @@ internal sealed class SiteMoves(SiteWorld world)
             () => (world.Lease == TimeSpan.Zero ? SwitchInOutage : (Action<Site>)Switch)(to),
             () => FailOver(from, to),
             () => FailOver(from, to),
+            () => (world.Lease == TimeSpan.Zero ? SwitchAndResume : (Action)(() => Switch(to)))(),
             () => FailOverAndLoseNewSite(from, to))();
     }
 
-    /// <summary>A switch in which no broker stops, but a leader is replaced while it has acks=1 records.</summary>
-    /// <param name="closesLate">The leader also accepts records after the other brokers have closed.</param>
-    public void SwitchWhileALeaderIsReplaced(bool closesLate)
+    /// <summary>A switch without a former leader, which is down and alone has some acks=1 records.</summary>
+    public void SwitchWithoutAFormerLeader()
     {
-        _faults.At(SitePhase.Closing, 0, _ => _faults.ReplaceLeader(closesLate));
-        _operator.Finish(_operator.Switch(world.Other(world.Active)));
-        AwaitEnd();
+        Site to = world.Other(world.Active);
+        _faults.LoseLeaderUntilHealed();
+        world.Repeat("a switch", () => _operator.Finish(_operator.Switch(to)));
     }
 
-    /// <summary>A switch in which a leader loses its acks=1 records before any broker has read the request.</summary>
-    /// <param name="crashes">False if the leader is only replaced.</param>
-    public void SwitchWhoseRequestIsReadLate(bool crashes)
+    /// <summary>The store fails during the promotion, and the operator resumes the old site without it.</summary>
+    public void SwitchAndResume()
     {
-        _faults.At(SitePhase.Requested, 0, _ =>
+        world.Cover(SiteCase.OutageWhilePromoting);
+        (Site from, Site to, bool isCut) = (world.Active, world.Other(world.Active), false);
+        ClusterId cluster = Record.Cluster;
+        _faults.AtAnyStep([SitePhase.Promoting, SitePhase.Promoting, SitePhase.Active], _ =>
         {
-            _faults.StoreOutage(world.Active.Hosts.Select(host => host.Store), 10 * TimeSpan.TicksPerSecond);
-            if (crashes)
-                _faults.LoseLeader(crashChance: 1);
-            else
-                _faults.ReplaceLeader(cutsStore: false);
+            _faults.CutFromStore(from);
+            _faults.CutFromStore(to);
+            isCut = true;
         });
-        _operator.Finish(_operator.Switch(world.Other(world.Active)));
-        AwaitEnd();
+        Life command = _operator.Switch(to);
+        bool hasOutage = world.RunUntil(world.Options.Recovery, () => isCut);
+        command.End();
+        world.RunFor(TimeSpan.FromSeconds(_queue.Draw(2, 40)));
+        long since = _queue.Now;
+        if (!hasOutage || to.Hosts.Any(host => host.Node is { IsReady: true }))
+            return;
+
+        _faults.Lose(to);
+        if (from.Hosts.Count(_operator.Resume) < from.Hosts.Length)
+            return;
+        if (_queue.Chance(0.5))
+            world.Await("the resumed site", () => from.IsServing);
+        if (_queue.Chance(0.5))
+            from.Faults.CrashAll();
+        world.Await("writes without the store", () => world.Ledger.IsWritableSince(since, cluster));
     }
 
     public void ReturnWithoutFaults()
     {
         world.Cover(SiteCase.SwitchWithoutFaults);
-        if (!_operator.Finish(_operator.Switch(world.East)) || Record.Takeover is not { IsLossless: true })
-            world.Findings.Add($"Refused: a switch without faults ends with: {_operator.Error ?? "a loss"}");
+        if (!_operator.Finish(_operator.Switch(world.East)))
+            world.Findings.Add($"Refused: a switch without faults ends with: {_operator.Error}");
+        world.Await("the old site to be a standby", () => world.West.Hosts.All(host => host.Node is
+            { IsStandby: true, IsCaughtUp: true }));
         Settle();
     }
 

@@ -27,6 +27,7 @@ internal sealed class SiteNemesis
         {
             host.Pace.Changes = path =>
             {
+                world.Ledger.Erasures.BeforeChange(host, path);
                 if (host.Node is { IsReady: false } || path.Contains("/site", StringComparison.Ordinal))
                     Step(host, isDisk: true);
             };
@@ -63,7 +64,7 @@ internal sealed class SiteNemesis
     }
 
     /// <summary>Isolates a partition's leader, which then alone has its acks=1 records. It may also crash.</summary>
-    public void LoseLeader(double crashChance = 0.6)
+    public void LoseLeader()
     {
         Site site = _world.Active;
         if (AnyLeader() is not { } id)
@@ -71,28 +72,24 @@ internal sealed class SiteNemesis
 
         Lasts(MachineFaultTime);
         site.Faults.Isolate(site.Host(id));
-        if (_queue.Chance(crashChance))
+        if (_queue.Chance(0.6))
             Later(site.Faults.Some(600), () => Crash(site.Host(id)));
     }
 
-    /// <summary>Isolates a partition's leader for about as long as its followers need to elect another one.</summary>
-    /// <param name="cutsStore">The leader does not read the site log meanwhile.</param>
-    public void ReplaceLeader(bool cutsStore)
+    /// <summary>Isolates a partition's leader, and stops it while it alone has some acks=1 records.</summary>
+    public void LoseLeaderUntilHealed()
     {
-        (Site site, long ticks) = (_world.Active, _queue.Draw(Second, 3 * Second));
-        if (AnyLeader() is not { } leader)
-            return;
-
-        Lasts(ticks);
-        foreach (BrokerId other in site.Ids.Where(other => other != leader))
+        Site site = _world.Active;
+        SiteMachine leader = site.Host(AnyLeader()!.Value);
+        foreach (BrokerId other in site.Ids.Where(other => other != leader.Id))
         {
-            site.Network.Block(leader, other, rejects: false);
-            site.Network.Block(other, leader, rejects: false);
+            site.Network.Block(leader.Id, other, rejects: false);
+            site.Network.Block(other, leader.Id, rejects: false);
         }
 
-        if (cutsStore)
-            ImpairStore([site.Host(leader).Store], ticks, kind: 0);
-        Later(ticks, site.Faults.Heal);
+        _world.RunFor(TimeSpan.FromSeconds(3));
+        leader.PowerOff();
+        leader.IsLost = true;
     }
 
     /// <summary>All requests fail, or all hang.</summary>

@@ -1,4 +1,5 @@
 using Broker.Model;
+using Broker.Server;
 using Broker.Server.Controller.Copies;
 using Broker.Simulation.Disks;
 using Broker.Simulation.Time;
@@ -62,10 +63,40 @@ internal sealed class SiteOperator(SiteWorld world)
 
         foreach (SiteMachine host in retired)
         {
-            Finish(Start($"rejoin on {host.Name}", command =>
-                command.Sites.RejoinAsync(host.Options, host.EnvironmentOf(command.Life), erases: true, Never)));
+            if (Rejoin(host, acceptsLoss: false))
+                continue;
+            world.Ledger.Erasures.Consented = host;
+            Rejoin(host, acceptsLoss: true);
+            world.Ledger.Erasures.Consented = null;
         }
     }
+
+    /// <summary><c>broker site cancel --force</c> without the store. False if no move has stopped the host.</summary>
+    public bool Resume(SiteMachine host)
+    {
+        bool isStopped = false;
+        Finish(Start($"cancel --force on {host.Name}", command =>
+        {
+            var directory = new SiteDirectory(host.Options, host.EnvironmentOf(command.Life));
+            isStopped = directory.StoppedBy is not null;
+            if (isStopped)
+            {
+                world.Ledger.Resumed.Add(directory.Record!.Cluster);
+                directory.RequestResume();
+            }
+
+            return Task.CompletedTask;
+        }));
+        return isStopped;
+    }
+
+    private bool Rejoin(SiteMachine host, bool acceptsLoss) =>
+        Finish(Start($"rejoin on {host.Name}{(acceptsLoss ? " --accept-data-loss" : "")}", command =>
+        {
+            BrokerEnvironment environment = host.EnvironmentOf(command.Life);
+            return new SiteRejoin(command.Store, new(host.Options, environment), environment.Time)
+                .EraseAsync(acceptsLoss, Never);
+        }));
 
     private bool Rescue(Site site)
     {

@@ -25,9 +25,17 @@ internal sealed class WriteLedger(SiteWorld world)
     /// <summary>The keys that <c>broker site rescue</c> has returned.</summary>
     public HashSet<string> Rescued { get; } = [];
 
+    public Erasures Erasures { get; } = new(world);
+
+    /// <summary>The clusters that the operator has resumed without the store, whatever that has recorded.</summary>
+    public HashSet<ClusterId> Resumed { get; } = [];
+
     /// <summary>Whether the active cluster has accepted later acks=all writes in all partitions.</summary>
-    public bool IsWritableSince(long time) => world.History.Latest is { } record && Array.TrueForAll(
-        SiteClients.Partitions, partition => _lastSentAt.GetValueOrDefault((record.Cluster, partition)) > time);
+    public bool IsWritableSince(long time) =>
+        world.History.Latest is { } record && IsWritableSince(time, record.Cluster);
+
+    public bool IsWritableSince(long time, ClusterId cluster) => Array.TrueForAll(
+        SiteClients.Partitions, partition => _lastSentAt.GetValueOrDefault((cluster, partition)) > time);
 
     public void Acknowledged(Write write, SiteMachine host)
     {
@@ -39,7 +47,8 @@ internal sealed class WriteLedger(SiteWorld world)
             _lastSentAt[(cluster, write.Partition)] = write.SentAt;
         foreach ((ClusterId other, long at) in _firstAcknowledgedAt)
         {
-            if (other == cluster || write.SentAt < at || world.History.FirstOf(other) is not { } successor
+            if (other == cluster || write.SentAt < at || Resumed.Contains(cluster)
+                || world.History.FirstOf(other) is not { } successor
                 || successor.Number < world.History.FirstOf(cluster)?.Number)
             {
                 continue;
@@ -66,8 +75,7 @@ internal sealed class WriteLedger(SiteWorld world)
             return;
 
         SiteRecord[] takeovers = [.. world.History.TakeoversAfter(_checkedRecord)];
-        foreach (SiteRecord switched in takeovers.Where(each => each.Takeover!.IsPlanned))
-            world.Cover(switched.Takeover!.IsLossless ? SiteCase.LosslessSwitch : SiteCase.LossySwitch);
+        Erasures.Check(readable);
         if (world.History.Records.Exists(each => each.Record.CanBeUndone && world.History.IsUndone(each.Record)))
             world.Covered.Add(SiteCase.UndoneSwitch);
         _checkedRecord = world.History.Latest!.Number;
@@ -91,14 +99,16 @@ internal sealed class WriteLedger(SiteWorld world)
         Write write = missing.Write;
         if (write.Partition.Topic == SiteClients.ProtectedTopic)
             return "LostProtected";
-        if (!missing.IsDurable && !takeovers.Any(each => each.Takeover!.IsLossless && each.Replaces(missing.Cluster)
-            && write.SentAt > world.History.RequestTimeOf(each)))
-        {
+
+        // Any change of leader may drop an acks=1 record. Erasures checks those that a retired disk has.
+        if (!missing.IsDurable)
             return null;
+        if (!takeovers.Any(each => missing.Since >= CutOf(each.Takeover!, write)
+            && (each.Takeover is not { IsPlanned: true, AcceptsLoss: false } || Resumed.Contains(missing.Cluster))))
+        {
+            return "Lost";
         }
 
-        if (!takeovers.Any(each => !each.Takeover!.IsLossless && missing.Since >= CutOf(each.Takeover, write)))
-            return missing.IsDurable ? "Lost" : "FalselyLossless";
         world.Covered.Add(SiteCase.RescuedRecords);
         return Rescued.Contains(write.Key) ? null : "NotRescued";
     }
