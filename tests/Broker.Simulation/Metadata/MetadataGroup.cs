@@ -18,7 +18,7 @@ internal sealed class MetadataGroup
     private static readonly TimeSpan Resignation = TimeSpan.FromSeconds(8);
 
     private readonly EventQueue _queue;
-    private readonly IReadOnlyList<BrokerId> _voters;
+    private readonly List<BrokerId> _voters;
     private readonly SortedDictionary<BrokerId, MetadataMember> _members = [];
     private readonly SortedSet<BrokerId> _cutOff = [];
     private readonly SortedSet<BrokerId> _slow = [];
@@ -33,7 +33,7 @@ internal sealed class MetadataGroup
         EventQueue queue, IReadOnlyList<BrokerId> voters, Func<BrokerId, BrokerId, bool> reaches)
     {
         _queue = queue;
-        _voters = voters;
+        _voters = [.. voters];
         _reaches = reaches;
     }
 
@@ -54,6 +54,8 @@ internal sealed class MetadataGroup
 
     /// <summary>The index of the last committed entry.</summary>
     public long Last => Origin.Index + _log.Count;
+
+    public IReadOnlyList<BrokerId> Voters => _voters;
 
     public ClusterImage Image => ImageAt(Last);
 
@@ -94,6 +96,12 @@ internal sealed class MetadataGroup
     }
 
     public void Join(MetadataMember member) => _members[member.Broker] = member;
+
+    public void AddVoter(BrokerId broker)
+    {
+        if (!_voters.Contains(broker))
+            _voters.Add(broker);
+    }
 
     public bool Reaches(BrokerId from, BrokerId to) =>
         from == to || (!_cutOff.Contains(from) && !_cutOff.Contains(to) && _reaches(from, to));

@@ -11,10 +11,13 @@ using Broker.Tiering.Sites;
 namespace Broker.Simulation.Worlds.Sites;
 
 /// <summary>A host of a site. Like <c>broker serve</c>, it starts a new broker whenever its role changes.</summary>
-internal sealed class SiteMachine(SiteWorld world, Site site, BrokerOptions options)
+internal sealed class SiteMachine(BucketWorld world, Site site, BrokerOptions options)
     : Machine(world, options.Id, NewDisk(world.Queue), site.Network, $"{site.Name}-{options.Id}")
 {
     public const string Root = "/data";
+
+    private HostMetadata _metadata = new(site, options.Id);
+    private Func<BrokerEnvironment, Task>? _command;
 
     public Site Site => site;
 
@@ -26,7 +29,7 @@ internal sealed class SiteMachine(SiteWorld world, Site site, BrokerOptions opti
     public BrokerNode? Node { get; private set; }
 
     /// <summary>That of the cluster which it has joined last.</summary>
-    public MetadataGroup? Group { get; private set; }
+    public MetadataGroup? Group => _metadata.Group;
 
     public bool IsThere => IsUp && Life.PausedUntil <= Queue.Now;
 
@@ -45,7 +48,7 @@ internal sealed class SiteMachine(SiteWorld world, Site site, BrokerOptions opti
             BootId = BootId,
             PeerNetwork = site.Network.For(Id, life),
             Listen = _ => site.ClientNetwork.Listen(Id, life),
-            MetadataStore = site,
+            MetadataStore = _metadata,
             Random = new Random(Queue.Random.Next()),
             Loggers = new TraceLoggers(Queue, Name),
             Limits = new(long.MaxValue, int.MaxValue),
@@ -53,8 +56,25 @@ internal sealed class SiteMachine(SiteWorld world, Site site, BrokerOptions opti
         }.WithTiering(_ => world.Bucket.Open(Store, time));
     }
 
+    /// <summary>Runs a command in place of the broker, which must be down. The host is up until it ends.</summary>
+    public void Run(Func<BrokerEnvironment, Task> command)
+    {
+        _command = command;
+        Start();
+    }
+
+    /// <summary>Gives a lost host an empty disk.</summary>
+    public void Replace() => (Disk, _metadata, IsLost) = (NewDisk(Queue), new(site, Id), false);
+
     protected override async Task LiveAsync(Life life)
     {
+        if (_command is { } command)
+        {
+            await command(EnvironmentOf(life));
+            Queue.After(1, life, "exits", Kill);
+            return;
+        }
+
         try
         {
             await (Node = new BrokerNode(options, EnvironmentOf(life))).RunAsync(CancellationToken.None);
@@ -73,7 +93,7 @@ internal sealed class SiteMachine(SiteWorld world, Site site, BrokerOptions opti
 
     protected override void Starting() => site.ClientNetwork.PowerOn(Id);
 
-    protected override void Ended() => Node = null;
+    protected override void Ended() => (Node, _command) = (null, null);
 
     protected override void ProcessGone() => site.ClientNetwork.ProcessGone(Id);
 
@@ -81,9 +101,9 @@ internal sealed class SiteMachine(SiteWorld world, Site site, BrokerOptions opti
 
     private async ValueTask<IMetadataLog> OpenMetadataAsync(QuorumOptions quorum, Life life, CancellationToken stop)
     {
-        // An empty directory joins the cluster of its site record.
+        // An empty directory joins the cluster of its site record, or else the one that runs.
         ClusterId cluster = quorum.Cluster.IsEmpty
-            ? new SiteDirectory(options, EnvironmentOf(life)).Record?.Cluster ?? default
+            ? new SiteDirectory(options, EnvironmentOf(life)).Record?.Cluster ?? site.Recovered
             : quorum.Cluster;
         MetadataGroup? group;
         do
@@ -92,9 +112,8 @@ internal sealed class SiteMachine(SiteWorld world, Site site, BrokerOptions opti
         }
         while ((group = site.GroupOf(cluster)) is null);
 
-        Group = group;
         var member = new MetadataMember(Queue, group, life, Id, quorum.Cluster.IsEmpty ? 0 : group.Origin.Index);
-        group.Join(member);
+        _metadata.Join(group, member);
         return member;
     }
 }
