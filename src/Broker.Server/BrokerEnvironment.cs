@@ -87,6 +87,9 @@ public sealed partial record BrokerEnvironment
     /// </summary>
     internal bool AwaitsExistingCluster { get; init; }
 
+    /// <summary>The file outside the data directory in which the broker records its cluster; null for none.</summary>
+    internal string? ClusterFile { get; init; }
+
     /// <summary>Null applies <see cref="SkippedTime"/> to all timed locks.</summary>
     internal SkippedLockTime? SkippedLockTime { get; init; }
 

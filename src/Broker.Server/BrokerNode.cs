@@ -67,6 +67,7 @@ public sealed class BrokerNode
     private volatile MeshMetadataChannel? _metadataChannel;
     private volatile NodeReplicas? _replicas;
     private volatile RollbackGuard? _rollbacks;
+    private volatile RememberedCluster? _remembered;
     private volatile FeatureFloor? _floor;
     private volatile bool _isReady;
     private volatile bool _hasBeenReady;
@@ -174,7 +175,7 @@ public sealed class BrokerNode
         : MetadataLeader == BrokerId.None || _floor?.Obstacle is not null ? MetadataObstacle
         : Readiness?.Obstacle ?? _control?.Lifecycle.Refusal ?? "registering with the cluster and recovering logs";
 
-    private string MetadataObstacle => _floor?.Obstacle ?? _rollbacks?.Obstacle
+    private string MetadataObstacle => _floor?.Obstacle ?? _rollbacks?.Obstacle ?? _remembered?.Obstacle
         ?? _metadataChannel?.Obstacle ?? "starting, or waiting for a majority of the metadata voters";
 
     /// <summary>Set before the broker serves clients.</summary>
@@ -355,10 +356,13 @@ public sealed class BrokerNode
         await rollbacks.MeetPeersAsync(() => peers.HasMetadataLeaderAsync(stop), stop);
         _metadataChannel = peers.Channel;
         NodeLog.JoiningMetadata(_logger, _options.Id);
-        BrokerId[] voters = await QuorumSetup.FindVotersAsync(_options, directory, peers, _environment, stop);
+        ClusterId awaited = (_remembered = new RememberedCluster(directory, _environment, _logger)).Awaited;
+        BrokerId[] voters = await UnlessFailedAsync(
+            token => QuorumSetup.FindVotersAsync(_options, directory, awaited, peers, _environment, token), stop);
         QuorumOptions quorum =
             QuorumSetup.For(_options, voters, directory, storage.RootReserve) with
             {
+                Cluster = awaited.IsEmpty ? directory.Cluster : awaited,
                 DiskActivity = Disk.Activity,
                 Ticks = _clock.Ticks,
             };
@@ -481,6 +485,7 @@ public sealed class BrokerNode
         await StepAsync(control.Watch.UntilAsync(image => !image.ClusterId.IsEmpty, Timeout.InfiniteTimeSpan, stop));
         ClusterId cluster = control.Watch.Image.ClusterId;
         parts.Directory.JoinCluster(cluster);
+        _remembered!.Record(cluster);
         parts.Peers.Mesh.SetClusterId(cluster);
         NodeLog.Joined(_logger, _options.Id, cluster);
         await StepAsync(admission.WaitForFloorAsync(() => MetadataObstacle, stop));

@@ -16,6 +16,9 @@ internal static class Bundle
     public const string AuthorityKey = "ca.key";
     public const string Password = "admin.password";
 
+    /// <summary>The directory beside the installed files that the broker may write. No bundle has it.</summary>
+    public const string State = "state";
+
     /// <summary>The checks of <c>broker deploy install</c> depend on these values.</summary>
     private static readonly Dictionary<string, string> FixedSettings = new()
     {
@@ -30,6 +33,12 @@ internal static class Bundle
         Directory.GetFiles(directory).Where(path => !Path.GetFileName(path).StartsWith('.'))
             .ToDictionary(path => Path.GetFileName(path), Path.GetFullPath),
         StringComparer.Ordinal);
+
+    /// <summary>Where a broker with its configuration in this directory records its cluster, or null.</summary>
+    public static string? ClusterFileIn(string? directory) =>
+        directory is not null && Directory.Exists(Path.Combine(directory, State))
+            ? Path.Combine(directory, State, "cluster.id")
+            : null;
 
     /// <summary>Validates a configuration whose files are not installed yet.</summary>
     /// <param name="files">The paths to read in place of those in <see cref="Target"/>, by name.</param>

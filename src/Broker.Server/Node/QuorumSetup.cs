@@ -16,8 +16,8 @@ internal static class QuorumSetup
     /// of its disk, that broker must find the brokers that were added, or it would bootstrap a second cluster.
     /// </summary>
     public static async Task<BrokerId[]> FindVotersAsync(
-        BrokerOptions options, DataDirectory directory, NodePeers peers, BrokerEnvironment environment,
-        CancellationToken stop)
+        BrokerOptions options, DataDirectory directory, ClusterId awaited, NodePeers peers,
+        BrokerEnvironment environment, CancellationToken stop)
     {
         BrokerId[] voters = [.. options.MetadataVoters.Select(voter => voter.Id)];
         if (!environment.AwaitsExistingCluster || !voters.SequenceEqual([options.Id])
@@ -27,7 +27,8 @@ internal static class QuorumSetup
         }
 
         // Running brokers redial at least once in this time, if this host refused their last attempt.
-        return [.. voters.Union(await peers.FindClusterMembersAsync(1.5 * environment.Mesh.LongestRetry, stop))];
+        TimeSpan timeout = awaited.IsEmpty ? 1.5 * environment.Mesh.LongestRetry : TimeSpan.MaxValue;
+        return [.. voters.Union(await peers.FindClusterMembersAsync(timeout, stop))];
     }
 
     public static QuorumOptions For(
@@ -37,7 +38,6 @@ internal static class QuorumSetup
             ShortestElectionTimeout = options.Raft.MetadataElectionMin,
             LongestElectionTimeout = options.Raft.MetadataElectionMax,
             Reserve = reserve,
-            Cluster = directory.Cluster,
             Registered = directory.Incarnation,
             FoundingLevel = options.FoundingLevel,
         };

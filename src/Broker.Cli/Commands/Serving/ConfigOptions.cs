@@ -18,6 +18,15 @@ internal sealed class ConfigOptions
         Description = "KEY=VALUE that overrides the file and the environment; may be repeated",
     };
 
+    /// <summary>Whether environment variables configure a broker.</summary>
+    public static bool IsInEnvironment => BrokerOptionsLoader.HasSettings(Variables());
+
+    /// <summary>Whether the command line names a file or a setting.</summary>
+    public bool IsGiven(ParseResult parsed) => parsed.GetValue(_config) is not null || parsed.GetValue(_set) is [_, ..];
+
+    /// <summary>Null without <c>--config</c>.</summary>
+    public string? DirectoryOf(ParseResult parsed) => parsed.GetValue(_config)?.DirectoryName;
+
     public void AddTo(Command command)
     {
         command.Options.Add(_config);
@@ -28,8 +37,7 @@ internal sealed class ConfigOptions
     {
         FileInfo? file = parsed.GetValue(_config);
         string[] overrides = parsed.GetValue(_set) ?? [];
-        Dictionary<string, string> environment = Variables();
-        if (file is null && overrides.Length == 0 && !BrokerOptionsLoader.HasSettings(environment))
+        if (!IsGiven(parsed) && !IsInEnvironment)
         {
             throw new UsageException("No configuration. Pass --config FILE or set BROKER__KEY environment variables "
                 + "(see docs/operate/configuration.md). For a local cluster, run 'broker dev'.");
@@ -38,7 +46,7 @@ internal sealed class ConfigOptions
         BrokerOptions options = BrokerOptionsLoader.Load(
             file?.Name ?? "",
             file is null ? "{}" : SmallFile.ReadText(file.FullName),
-            environment,
+            Variables(),
             [.. overrides.Select(setting => "--" + setting)],
             SmallFile.ReadBytes,
             out warnings);
@@ -51,7 +59,7 @@ internal sealed class ConfigOptions
     {
         FileInfo? file = parsed.GetValue(_config);
         string[] overrides = [.. (parsed.GetValue(_set) ?? []).Select(setting => "--" + setting)];
-        return file is null && overrides.Length == 0 && !BrokerOptionsLoader.HasSettings(Variables())
+        return !IsGiven(parsed) && !IsInEnvironment
             ? null
             : BrokerOptionsLoader.Summarize(
                 file?.Name ?? "", file is null ? "{}" : SmallFile.ReadText(file.FullName), Variables(), overrides,

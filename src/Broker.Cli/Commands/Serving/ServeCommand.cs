@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Runtime.ExceptionServices;
 using Broker.Amqp;
+using Broker.Cli.Deployment;
 using Broker.Cli.Output;
 using Broker.SchemaRegistry;
 using Broker.Server;
@@ -29,7 +30,8 @@ internal sealed partial class ServeCommand : Command
 
     private async Task RunAsync(ParseResult parsed, CancellationToken stop)
     {
-        using IHost host = Build(_config.Load(parsed, out IReadOnlyList<string> warnings));
+        BrokerOptions options = _config.Load(parsed, out IReadOnlyList<string> warnings);
+        using IHost host = Build(options, Bundle.ClusterFileIn(_config.DirectoryOf(parsed)));
         ILogger logger = host.Services.GetRequiredService<ILogger<BrokerOptions>>();
         foreach (string warning in warnings.Concat(GcVariables.Warnings()))
             LogConfigWarning(logger, warning);
@@ -46,20 +48,21 @@ internal sealed partial class ServeCommand : Command
             ExceptionDispatchInfo.Throw(failure);
     }
 
-    private static IHost Build(BrokerOptions options)
+    private static IHost Build(BrokerOptions options, string? clusterFile)
     {
         HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(null);
         ConsoleLogs.Add(builder.Logging, LogLevel.Trace, options.LogFormat); // LoggerLevels filters at run time.
         builder.Services.Configure<HostOptions>(host => host.ShutdownTimeout = Invocation.StopLimit);
         builder.Services.AddSingleton(options);
-        builder.Services.AddSingleton(services => NewEnvironment(services.GetRequiredService<ILoggerFactory>()));
+        builder.Services.AddSingleton(
+            services => NewEnvironment(services.GetRequiredService<ILoggerFactory>(), clusterFile));
         builder.Services.AddSingleton<BrokerService>();
         builder.Services.AddHostedService(services => services.GetRequiredService<BrokerService>());
         builder.Services.AddHostedService<SystemdNotifier>();
         return builder.Build();
     }
 
-    private static BrokerEnvironment NewEnvironment(ILoggerFactory loggers)
+    private static BrokerEnvironment NewEnvironment(ILoggerFactory loggers, string? clusterFile)
     {
         BrokerEnvironment environment = BrokerEnvironment
             .Real(TimeProvider.System, new Random(), new LoggerLevels(loggers, LogLevel.Information))
@@ -70,6 +73,7 @@ internal sealed partial class ServeCommand : Command
         {
             KeepsCrashReports = true,
             AwaitsExistingCluster = true,
+            ClusterFile = clusterFile,
             QuarantinesFailedReplicas = Environment.GetEnvironmentVariable("BROKER_EXIT_ON_REPLICA_FAILURE") != "1",
         };
     }

@@ -30,6 +30,7 @@ internal sealed class Installer(InstallPlan plan, bool isDryRun, TextWriter prog
 
         await CreateUserAsync();
         await CreateDirectoryAsync(Bundle.Target, "root", "750");
+        await CreateDirectoryAsync($"{Bundle.Target}/{Bundle.State}", User, "700");
         await CreateDirectoryAsync(InstallPlan.DefaultData, User, "700");
         foreach (string directory in plan.Directories)
             await CreateDirectoryAsync(directory, User, "700");
