@@ -37,12 +37,13 @@ internal static class CommandTree
         DeployCommand.Group(),
         new RecoverCommand(),
         new RestoreCommand(),
-        new Command("backup", "List, verify, pin and delete the backup points in a bucket")
+        new Command("backup", "Create, list, verify, pin and delete backup points")
         {
+            new CreateBackupCommand(),
             new ListBackupsCommand(),
             new VerifyBackupCommand(),
-            new PinBackupCommand(),
-            new UnpinBackupCommand(),
+            new PinBackupCommand(pins: true),
+            new PinBackupCommand(pins: false),
             new PruneBackupsCommand(),
         },
         SiteCommand.Group(),

@@ -24,6 +24,8 @@ internal sealed class TieringExtension(ExtensionContext context, Func<string, IO
 
     public IBackupCatalog? Catalog { get; private set; }
 
+    public IBackupPoints? Points { get; private set; }
+
     public Task WaitUntilActiveAsync(SiteHost host, CancellationToken stop)
     {
         RemoteStorageOptions options = context.Options.RemoteStorage;
@@ -74,7 +76,9 @@ internal sealed class TieringExtension(ExtensionContext context, Func<string, IO
         {
             var catalog = new BackupCatalog(host, new BackupArchive(store));
             host.Run(catalog.Refills.RunAsync);
-            Catalog = catalog;
+            var points = new OnDemandPoints(host, new BackupArchive(store), _backups);
+            points.Serve();
+            (Catalog, Points) = (catalog, points);
         }
     }
 

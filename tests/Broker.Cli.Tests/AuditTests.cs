@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
 using Broker.Cli.Commands;
+using Broker.Cli.Commands.Backups;
 using Broker.Cli.Tests.Contracts;
 using Broker.Client;
 using Broker.Model;
@@ -17,7 +18,7 @@ public sealed class AuditTests(CliFixture cli)
 {
     /// <summary>These read, start their own brokers, or write files that belong to no cluster.</summary>
     private const string ChangeNoCluster =
-        "^(serve|dev|chaos .*|config check|backup (list|verify)|log (dump|verify)|tls create|schema .*"
+        "^(serve|dev|chaos .*|config check|backup verify|log (dump|verify)|tls create|schema .*"
         + "|deploy (prepare|install)|runbook)$";
 
     /// <summary><see cref="Commands.Sites.SiteCommandTests"/> checks the audit of these.</summary>
@@ -63,7 +64,8 @@ public sealed class AuditTests(CliFixture cli)
 
         Assert.Equal(
             ran.Order(),
-            CommandList.All().Where(each => each.Command is not ClientCommand and { Subcommands.Count: 0 })
+            CommandList.All().Where(each => each.Command is PinBackupCommand
+                    or (not ClientCommand and { Subcommands.Count: 0 }))
                 .Select(each => each.Name).Where(name => !Regex.IsMatch(name, $"{ChangeNoCluster}|{OfSites}"))
                 .Order());
 

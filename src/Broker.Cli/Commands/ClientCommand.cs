@@ -120,7 +120,11 @@ internal abstract class ClientCommand : Command
     protected RegistryConnection RegistryOf(BrokerClient client, string? urls) =>
         new(urls, _openProfile, _connection!, client);
 
-    private async Task<int> ConnectAndRunAsync(ParseResult parsed, CancellationToken token)
+    /// <summary>Whether the command line itself has bootstrap servers or a profile.</summary>
+    protected bool NamesCluster(ParseResult parsed) =>
+        parsed.GetResult(_bootstrap) is { Implicit: false } || parsed.GetValue(_profile) is not null;
+
+    protected virtual async Task<int> ConnectAndRunAsync(ParseResult parsed, CancellationToken token)
     {
         ClientOptions options = _connection =
             Adjust(ConnectionOf(parsed)) with { WaitThroughOutage = _watching?.FailsFast(parsed) != true };

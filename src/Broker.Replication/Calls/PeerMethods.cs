@@ -59,6 +59,7 @@ internal static class PeerMethods
     // 190 and 193 are retired. Release 1.4.0 still sends 193.
     public static readonly PeerMethod FormerLeader = new(195);
     public static readonly PeerMethod Backup = new(196);
+    public static readonly PeerMethod WriteBackupPoint = new(198);
     public static readonly PeerMethod RepairBackup = new(175);
     public static readonly PeerMethod RestoreProgress = new(176);
     public static readonly PeerMethod UnreportedLeader = new(197);

@@ -47,6 +47,7 @@ internal static class AdminTable
         AddRestores(services, control, router, parts.Extensions, changes, deleter, reports, work);
         StallAdmin stalls = new(services.Cluster, names, consumers, services.Authorizer, services.Audit);
         services.Admin.Add(QueueOperations.Release, stalls.ReleaseAsync);
+        AddBackups(services, parts.Extensions);
         AddChecks(services, control, router);
         AddCopies(services, control, router);
         AddDrains(services, control);
@@ -242,6 +243,15 @@ internal static class AdminTable
             await deleter.FinishAsync(call, name);
             await new ShareGroupRequests(router.Requests).CreateAsync(call, name);
         }
+    }
+
+    private static void AddBackups(NodeServices services, NodeExtensions extensions)
+    {
+        BackupAdmin backups =
+            new(extensions.Find<IBackups>()?.Points, services.Authorizer, services.Audit, services.Time);
+        services.Admin.Add(BackupOperations.List, backups.ListAsync);
+        services.Admin.Add(BackupOperations.Create, backups.CreateAsync);
+        services.Admin.Add(BackupOperations.Pin, backups.PinAsync);
     }
 
     private static void AddCopies(NodeServices services, NodeControl control, Router router)

@@ -82,11 +82,11 @@ internal sealed class BackupService : IBackupCluster
         _scrub.Start();
     }
 
-    /// <summary>Makes one attempt at a point that is cut after this call. Null if it fails. One at a time.</summary>
+    /// <summary>Makes one attempt at a point that is cut after this call. Null if it fails. Thread-safe.</summary>
     public Task<BackupPoint?> WritePointAsync()
     {
         var request = new TaskCompletionSource<BackupPoint?>(TaskCreationOptions.RunContinuationsAsynchronously);
-        Volatile.Write(ref _requested, request);
+        request = Interlocked.CompareExchange(ref _requested, request, null) ?? request;
         _requests.Fire();
         return request.Task;
     }

@@ -43,9 +43,12 @@ internal static class CarriedCuts
     public static TopicPartition NameOf(ClusterImage image, PartitionId id) =>
         new(image.FindTopic(id.Topic)!.Name, id.Index);
 
-    public static string Describe(ClusterImage image, IEnumerable<PartitionId> partitions)
+    public static string Describe(ClusterImage image, IEnumerable<PartitionId> partitions) =>
+        Describe(partitions.Select(id => $"{NameOf(image, id)}"));
+
+    public static string Describe(IEnumerable<string> partitions)
     {
-        string[] names = [.. partitions.Select(id => $"{NameOf(image, id)}").Order(StringComparer.Ordinal)];
+        string[] names = [.. partitions.Order(StringComparer.Ordinal)];
         return string.Join(", ", names.Take(MostNames))
             + (names.Length > MostNames ? $" and {names.Length - MostNames} more" : "");
     }

@@ -27,14 +27,14 @@ internal sealed class PointPins(BackupArchive archive)
     /// <exception cref="BackupException">The point is gone, or the cluster would ignore the pin.</exception>
     public async Task PinAsync(BackupPoint point, CancellationToken cancellation)
     {
-        await ValidateAsync(point, cancellation);
+        await RequireSpaceAsync(point.Number, cancellation);
         await CopyAsync(point, KeyOf(point.Number), cancellation);
     }
 
     /// <summary>Throws if the point cannot be pinned.</summary>
-    public async Task ValidateAsync(BackupPoint point, CancellationToken cancellation)
+    public async Task RequireSpaceAsync(long point, CancellationToken cancellation)
     {
-        if (await ListAsync(cancellation) is { Count: >= MaxPins } pinned && !pinned.Contains(point.Number))
+        if (await ListAsync(cancellation) is { Count: >= MaxPins } pinned && !pinned.Contains(point))
             throw new BackupException($"{MaxPins} points are pinned already. Unpin one with 'broker backup unpin'.");
     }
 

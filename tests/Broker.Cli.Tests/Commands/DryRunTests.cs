@@ -112,6 +112,7 @@ public sealed class DryRunTests(CliFixture cli) : IDisposable
         ("migrate copy --from SOURCE --prefix moved", null, null),
         ("migrate offsets --from SOURCE --prefix moved", null, null),
         ("migrate cancel --yes", null, null),
+        ("backup create", null, null),
         ("backup pin STORE", "pin", "pin --point 999"),
         ("backup unpin STORE --point 1", "--point 1", "--point 999"),
         ("backup prune STORE --yes", "prune", "prune --point 999"),

@@ -3,7 +3,7 @@ using Broker.Protocol.Admin.Restoring;
 
 namespace Broker.Chaos.Harness.Operators.Operations;
 
-/// <summary>Waits for a backup point of a topic, and notes what that point must contain.</summary>
+/// <summary>Creates a backup point, and notes what it must contain of a topic.</summary>
 internal sealed class BackUp() : OperatorAction("backup", weight: 1)
 {
     public override bool IsAudited => true;
@@ -18,22 +18,27 @@ internal sealed class BackUp() : OperatorAction("backup", weight: 1)
             return null;
 
         TimeProvider time = context.Transport.Time;
-        DateTimeOffset start = time.GetUtcNow();
-        TopicRestorePlan? plan = null;
-        while (!(plan?.Time > start) || plan.Notes.Any(note => note.Contains("no leader", StringComparison.Ordinal)))
+        long start = time.GetTimestamp();
+        BackupProgress progress = await context.Calls.RunAsync(BackupOperations.Create, new());
+        while ((progress = await context.Calls.RunAsync(BackupOperations.Create, new(progress.First))).Point is null)
         {
-            if (time.GetUtcNow() - start > TimeSpan.FromSeconds(20))
-                throw new RetryException($"there is no complete backup point after {start:u}");
+            if (time.GetElapsedTime(start) > TimeSpan.FromSeconds(20))
+                throw new RetryException($"there is no complete backup point: {progress.Problem}");
             await Task.Delay(TimeSpan.FromMilliseconds(500), time);
-            try
-            {
-                plan = await context.Calls.RunAsync(
-                    RestoreOperations.Plan, new(step.Name) { NewName = step.Prefix + "planned" });
-            }
-            catch (RefusalException refusal) when (refusal.Code == ErrorCode.ResourceNotFound)
-            {
-                // The topic is newer than the last point.
-            }
+        }
+
+        long point = progress.Point.Number;
+        await context.Calls.RunAsync(BackupOperations.Pin, new(point, IsPinned: false));
+        TopicRestorePlan plan;
+        try
+        {
+            plan = await context.Calls.RunAsync(
+                RestoreOperations.Plan, new(step.Name) { NewName = step.Prefix + "planned", Point = point });
+        }
+        catch (RefusalException refusal) when (refusal.Code == ErrorCode.ResourceNotFound)
+        {
+            // The point has expired, or a late request has deleted the topic.
+            throw new RetryException(refusal.Message);
         }
 
         return new("a plan for the same topic", after =>

@@ -25,7 +25,7 @@ public sealed class AdminOperationTests(ITestOutputHelper output)
         ExchangeScenarios.RabbitClientsAsync, PolicyScenarios.PoliciesAsync, PolicyScenarios.ManagementApiAsync,
         SetupScenarios.MigrationAsync, ProtectionScenarios.ProtectionsAsync, ReplyScenarios.RepliesAsync,
         TraceScenarios.TracesAsync, ConnectionScenarios.ConnectionsAsync, SetupScenarios.OffsetCopyAsync,
-        AccessScenarios.AppsAsync,
+        AccessScenarios.AppsAsync, TopicScenarios.BackupPointsAsync,
     ];
 
     private static readonly Func<AdminScenario, Task>[] Sequential =

@@ -1,3 +1,4 @@
+using System.Text.Json.Nodes;
 using Broker.Chaos.Harness.Production;
 using Broker.Client;
 using Broker.Client.Administration;
@@ -109,6 +110,37 @@ internal static class TopicScenarios
 
         Grant[] GrantsFor(string copy) =>
             [Cluster(Alter), Topic(name, Read), Topic(copy, Create), Group($"{name}.*", Read)];
+    }
+
+    public static async Task BackupPointsAsync(AdminScenario run)
+    {
+        await run.CreateFilledTopicAsync();
+        long point = await NumberOfAsync("backup create");
+        await run.Root.Restores.PlanAsync(new(run.Name) { NewName = $"{run.Name}.copy", Point = point }, Token);
+        Assert.Contains($"point {point} of", await run.CliAsync($"backup list --point {point}", Cluster(Describe)));
+        Assert.True(await IsPinnedAsync(point));
+
+        await run.CliAsync($"backup unpin --point {point}", Cluster(Alter));
+        Assert.False(await IsPinnedAsync(point));
+        point = await NumberOfAsync("backup pin");
+        Assert.True(await IsPinnedAsync(point));
+        await run.RunAsync(BackupOperations.Pin, new(point, IsPinned: false), Cluster(Alter));
+        Assert.False(await IsPinnedAsync(point));
+
+        BackupProgress progress = await run.RunAsync(BackupOperations.Create, new(), Cluster(Alter));
+        await ExpectAsync(true, async () =>
+        {
+            progress = await run.RunAsync(BackupOperations.Create, new(progress.First), Cluster(Alter));
+            return progress.Point is not null;
+        });
+        Assert.True(await IsPinnedAsync(progress.Point!.Number));
+
+        async Task<long> NumberOfAsync(string line) =>
+            (long)JsonNode.Parse(await run.CliAsync($"{line} --format json", Cluster(Alter)))!["number"]!;
+
+        async Task<bool> IsPinnedAsync(long number) =>
+            (await run.RunAsync(BackupOperations.List, new(), Cluster(Describe))).Points
+                .Any(each => each.Number == number && each.IsPinned);
     }
 
     /// <summary>Waits for a point that was begun after the call, and therefore has a new topic.</summary>

@@ -1,48 +1,51 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
 using Broker.Cli.Output;
+using Broker.Client;
+using Broker.Protocol.Admin.Restoring;
 using Broker.Tiering.Backups;
-using Broker.Tiering.Retaining;
 
 namespace Broker.Cli.Commands.Backups;
 
 /// <summary><c>broker backup list</c>.</summary>
-internal sealed class ListBackupsCommand() : BucketCommand("list", "List the backup points, and describe the latest")
+internal sealed class ListBackupsCommand() : PointsCommand("list", "List the backup points, and describe the latest")
 {
-    protected override async Task<int> RunAsync(ParseResult parsed, Bucket bucket, CancellationToken token)
-    {
-        List<(long Number, DateTimeOffset Written)> points = await bucket.Archive.ListPointsAsync(token);
-        HashSet<long> pins = await new PointPins(bucket.Archive).ListAsync(token);
+    protected override async Task RunAsync(BackupArchive archive, ParseResult parsed, CancellationToken token) =>
+        Print(await new BackupPoints(archive).ListAsync(new(Bucket.PointOf(parsed)), token), parsed);
 
+    protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token) => Print(
+        await client.AdminClient.Operations.RunAsync(
+            BackupOperations.List, new(Bucket.PointOf(parsed)), "cannot list the backup points", token),
+        parsed);
+
+    private void Print(BackupListing listing, ParseResult parsed)
+    {
         // The list comes first, because it is needed most when the latest point is corrupt.
-        if (!bucket.IsJson && points.Count > 0)
+        if (!Bucket.IsJson(parsed) && listing.Points.Count > 0)
         {
             TextTable.Print(
                 ["POINT", "WRITTEN", "PINNED"],
-                points.Select(string[] (each) =>
-                    [$"{each.Number}", Text(each.Written), pins.Contains(each.Number) ? "yes" : ""]));
+                listing.Points.Select(string[] (each) =>
+                    [$"{each.Number}", PointText.Of(each.Written), each.IsPinned ? "yes" : ""]));
             Console.WriteLine();
         }
 
-        BackupPoint point = await bucket.Archive.ReadPointAsync(bucket.Point, token);
-        if (bucket.IsJson)
+        BackupSummary point = listing.Point ?? throw new BackupException(listing.Problem!);
+        if (!Bucket.IsJson(parsed))
         {
-            Json.Print(new JsonObject
-            {
-                ["point"] = ToJson(point, point.DecodeImage()),
-                ["points"] = points.Select(each => new JsonObject
-                {
-                    ["number"] = each.Number,
-                    ["written"] = each.Written,
-                    ["isPinned"] = pins.Contains(each.Number),
-                }).ToJson(),
-            });
-        }
-        else
-        {
-            Print(point, point.DecodeImage());
+            PointText.Print(point);
+            return;
         }
 
-        return 0;
+        Json.Print(new JsonObject
+        {
+            ["point"] = PointText.ToJson(point),
+            ["points"] = listing.Points.Select(each => new JsonObject
+            {
+                ["number"] = each.Number,
+                ["written"] = each.Written,
+                ["isPinned"] = each.IsPinned,
+            }).ToJson(),
+        });
     }
 }

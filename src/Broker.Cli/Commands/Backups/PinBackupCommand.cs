@@ -1,33 +1,55 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
 using Broker.Cli.Output;
+using Broker.Client;
+using Broker.Protocol.Admin.Restoring;
 using Broker.Tiering.Backups;
-using Broker.Tiering.Retaining;
 
 namespace Broker.Cli.Commands.Backups;
 
-/// <summary><c>broker backup pin</c>.</summary>
-internal sealed class PinBackupCommand : BucketCommand
+/// <summary><c>broker backup pin</c> and <c>broker backup unpin</c>.</summary>
+internal sealed class PinBackupCommand : PointsCommand
 {
-    public PinBackupCommand()
-        : base("pin", "Keep a backup point until it is unpinned") => Options.Add(DryRun.Option());
+    private readonly bool _pins;
 
-    protected override async Task<int> RunAsync(ParseResult parsed, Bucket bucket, CancellationToken token)
+    public PinBackupCommand(bool pins)
+        : base(
+            pins ? "pin" : "unpin",
+            pins ? "Keep a backup point until it is unpinned" : "Let the pinned point that --point names expire")
     {
-        BackupPoint point = await bucket.Archive.ReadPointAsync(bucket.Point, token);
-        PointPins pins = new(bucket.Archive);
-        if (parsed.IsDryRun())
-        {
-            await pins.ValidateAsync(point, token);
-            return DryRun.Print(parsed, $"pin backup point {point.Number}, taken at {Text(point.Time)}");
-        }
+        _pins = pins;
+        Options.Add(DryRun.Option());
+    }
 
-        await pins.PinAsync(point, token);
-        await OfflineAudit.RecordAsync(bucket.Archive, "PinBackup", $"point={point.Number}", token);
-        if (bucket.IsJson)
-            Json.Print(new JsonObject { ["number"] = point.Number, ["time"] = point.Time });
+    protected override async Task RunAsync(BackupArchive archive, ParseResult parsed, CancellationToken token)
+    {
+        BackupPin pin = await new BackupPoints(archive).PinAsync(RequestOf(parsed), token);
+        if (!parsed.IsDryRun())
+            await OfflineAudit.RecordAsync(archive, _pins ? "PinBackup" : "UnpinBackup", $"point={pin.Number}", token);
+        Print(pin, parsed);
+    }
+
+    protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token) => Print(
+        await client.AdminClient.Operations.RunAsync(
+            BackupOperations.Pin, RequestOf(parsed), $"cannot {Name} the backup point", token),
+        parsed);
+
+    private PinBackupRequest RequestOf(ParseResult parsed) => _pins || Bucket.PointOf(parsed) is not null
+        ? new(Bucket.PointOf(parsed), _pins, parsed.IsDryRun())
+        : throw new UsageException("unpin needs --point; see 'broker backup list'");
+
+    private void Print(BackupPin pin, ParseResult parsed)
+    {
+        string point = $"backup point {pin.Number}{(pin.Time is { } taken ? $", taken at {PointText.Of(taken)}" : "")}";
+        var result = new JsonObject { ["number"] = pin.Number };
+        if (pin.Time is { } time)
+            result["time"] = time;
+
+        if (parsed.IsDryRun())
+            ExitCode = DryRun.Print(parsed, $"{Name} {point}");
+        else if (Bucket.IsJson(parsed))
+            Json.Print(result);
         else
-            Console.WriteLine($"Pinned backup point {point.Number}, taken at {Text(point.Time)}.");
-        return 0;
+            Console.WriteLine($"{(_pins ? "Pinned" : "Unpinned")} {point}.");
     }
 }

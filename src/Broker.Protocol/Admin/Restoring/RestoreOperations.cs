@@ -32,4 +32,10 @@ internal static class RestoreOperations
 [JsonSerializable(typeof(TopicRestorePlan))]
 [JsonSerializable(typeof(ListRestoresRequest))]
 [JsonSerializable(typeof(ListRestoresResponse))]
+[JsonSerializable(typeof(ListBackupsRequest))]
+[JsonSerializable(typeof(BackupListing))]
+[JsonSerializable(typeof(CreateBackupRequest))]
+[JsonSerializable(typeof(BackupProgress))]
+[JsonSerializable(typeof(PinBackupRequest))]
+[JsonSerializable(typeof(BackupPin))]
 internal sealed partial class RestoreJson : JsonSerializerContext;

@@ -40,6 +40,9 @@ internal interface IBackups
 {
     /// <summary>Null if backups are off.</summary>
     IBackupCatalog? Catalog { get; }
+
+    /// <inheritdoc cref="Catalog"/>
+    IBackupPoints? Points { get; }
 }
 
 /// <param name="Carried">The partitions whose backup is older than the point, each with its time.</param>

@@ -66,11 +66,7 @@ internal sealed class TopicRestorer(
         if (InternalTopics.IsInternal(request.Topic))
             throw new AdminException(ErrorCode.InvalidTopicException, "Internal topics need 'broker restore'.");
         if (catalog is null)
-        {
-            throw new AdminException(
-                ErrorCode.ResourceNotFound,
-                "The cluster has no backups: they need remote.storage.url and backup.enable.");
-        }
+            throw new AdminException(ErrorCode.ResourceNotFound, BackupAdmin.NoBackups);
 
         await cluster.CatchUpAsync(call);
 

@@ -202,6 +202,8 @@ internal sealed class SimulatedBucket
     {
         public IBackupCatalog? Catalog => ((IBackups)inner).Catalog;
 
+        public IBackupPoints? Points => ((IBackups)inner).Points;
+
         public void Attach(StorageHost host)
         {
             attached(host);
