@@ -38,6 +38,7 @@ namespace Broker.Server;
 //   wait for the site          with site.name, the host is a standby until its site is the active one
 //   open the data directory    lock it, and check that it belongs to this broker
 //   start the peer mesh        other brokers can connect; no vote is granted yet
+//   recover                    only after 'broker recover', which can also end any later step with a restart
 //   meet the peers             they may have seen a later state of this data directory
 //   open the metadata log      bootstrap or join the quorum, and learn the cluster id
 //   reach the floor            the metadata leader raises the feature level of an old release's data
@@ -69,6 +70,7 @@ public sealed class BrokerNode
     private volatile RollbackGuard? _rollbacks;
     private volatile RememberedCluster? _remembered;
     private volatile FeatureFloor? _floor;
+    private volatile StartupRecovery? _recovery;
     private volatile bool _isReady;
     private volatile bool _hasBeenReady;
     private volatile StrongBox<string?>? _standbyProblem;
@@ -172,11 +174,19 @@ public sealed class BrokerNode
         : Clients.Reason is { } closed ? closed
         : _isReady ? Readiness!.Obstacle
         : _hasBeenReady ? "shutting down"
+        : _recovery?.Obstacle is { } recovering ? recovering
         : MetadataLeader == BrokerId.None || _floor?.Obstacle is not null ? MetadataObstacle
         : Readiness?.Obstacle ?? _control?.Lifecycle.Refusal ?? "registering with the cluster and recovering logs";
 
     private string MetadataObstacle => _floor?.Obstacle ?? _rollbacks?.Obstacle ?? _remembered?.Obstacle
         ?? _metadataChannel?.Obstacle ?? "starting, or waiting for a majority of the metadata voters";
+
+    /// <inheritdoc cref="SurvivorReport.Obstacle"/>
+    private string? ClusterObstacle => !IsReady || Cluster is not { } view ? NotReadyReason ?? "starting"
+        : MetadataLeader == BrokerId.None ? "it knows no metadata leader"
+        : view.Image.Topics.Values.Sum(topic => Enumerable.Range(0, topic.Partitions.Count)
+            .Count(index => view.IsOffline(topic, index))) is > 0 and var count ? $"offline partitions: {count}"
+        : null;
 
     /// <summary>Set before the broker serves clients.</summary>
     internal NodeReadiness? Readiness { get; private set; }
@@ -230,7 +240,8 @@ public sealed class BrokerNode
         }
         catch (RefusedByClusterException refused)
             when (refused.InnerException
-                is ClusterFence.RestartRequired or RollbackGuard.Detected or NodeAdmission.MetadataExpired)
+                is ClusterFence.RestartRequired or RollbackGuard.Detected or NodeAdmission.MetadataExpired
+                or SurvivorService.Ordered)
         {
             // HTTP requests that are still in flight use the cluster view of a run that has served.
             (_control, _replicas, Readiness) = (Ready.IsCompleted ? _control : null, null, null);
@@ -287,6 +298,11 @@ public sealed class BrokerNode
             RollbackGuard.Reset(directory, _options.Id, detected, _environment);
             throw;
         }
+        catch (RefusedByClusterException refused) when (refused.InnerException is SurvivorService.Ordered ordered)
+        {
+            new SurvivorFiles(_environment.Files, directory, _options.Id).Execute(ordered.Order);
+            throw;
+        }
         catch (Exception failure) when (failure is not OperationCanceledException || !stop.IsCancellationRequested)
         {
             Fail(failure);
@@ -331,11 +347,21 @@ public sealed class BrokerNode
             Rack = _options.Rack,
             Listeners = listeners.Advertised,
         };
-        var recovery = new StartupRecovery(_options, directory, storage.Resources, _environment);
+        StartupRecovery recovery = _recovery = new(_options, directory, storage, _environment);
+        await using var survivor = new SurvivorService(_options, directory, storage.Resources, _environment)
+        {
+            FindLog = id => _replicas?.FindLog(id),
+            Obstacle = () => ClusterObstacle,
+        };
         await using var peers = new NodePeers(identity, recovery.Cluster, _options, _environment, Security.PeerKeys);
         var clock = new ClockSync(_clock, peers.Mesh, _options, metrics.ObserveClock(health, _logger));
         metrics.ObservePeerPort(peers, health, _logger);
-        peers.Mesh.ObserveClusters(fence.Observe);
+        survivor.Serve(peers, recovery, Fail);
+        peers.Mesh.ObserveClusters((own, peer) =>
+        {
+            if (!recovery.IsFrozenFor(peer))
+                fence.Observe(own, peer);
+        });
         health.AddOwn("duplicate_broker", Severity.Warning, () => peers.Mesh.Duplicates);
         using var stateFiles = new DiskReads(_environment.Scheduler, 1, "history");
         RollbackGuard rollbacks = _rollbacks = new(directory.Root, peers.Mesh, stateFiles, health, _environment, Fail)
@@ -348,9 +374,13 @@ public sealed class BrokerNode
         HostAndPort bound = peers.Start(_options.PeerBind);
         identity = identity with { Peer = NodeListeners.WithPort(_options.PeerAdvertised, bound) };
 
-        await recovery.RunAsync(peers, stop);
-        if (directory.Cluster != cluster)
-            copy = ReadCopy();
+        copy = await UnlessFailedAsync(
+            async token =>
+            {
+                await recovery.RunAsync(peers, survivor, extensions.Find<IRecoveryDownloads>(), token);
+                return directory.Cluster == cluster ? copy : ReadCopy();
+            },
+            stop);
         if (copy.Stored is { } stored)
             peers.Follow(stored);
         await rollbacks.MeetPeersAsync(() => peers.HasMetadataLeaderAsync(stop), stop);
@@ -378,6 +408,7 @@ public sealed class BrokerNode
                     Extensions = extensions,
                     Failures = _failures,
                     Rollbacks = rollbacks,
+                    Survivor = survivor,
                     Copy = copy,
                     Floor = floor,
                     StateFiles = stateFiles,
@@ -518,6 +549,7 @@ public sealed class BrokerNode
         work.Add(control.ReservedIds.RunAsync);
         await parts.Clock.StartAsync(parts.Log, isCurrent ? null : parts.Copy.StoredAt, work, stop);
         Task rejoined = QuorumMembership.RestoreAsync(parts.Log, control.Lifecycle.Registered, work, _environment.Time);
+        await parts.Survivor.ReserveLogsAsync(stop);
         parts.Extensions.Attach(new NodeHosts(parts, control, replicas, work).ForStorage());
         work.Add(control.Announcer.RunAsync);
         work.Add(replicas.Discards.RunAsync);

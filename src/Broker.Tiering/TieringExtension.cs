@@ -2,8 +2,10 @@ using Broker.Server.Admin.Restoring;
 using Broker.Server.Configuration;
 using Broker.Server.Extensions;
 using Broker.Server.Node;
+using Broker.Server.Recovery;
 using Broker.Tiering.Backups;
 using Broker.Tiering.Reads;
+using Broker.Tiering.Restoring;
 using Broker.Tiering.Sites;
 using Broker.Tiering.Stores;
 using Broker.Tiering.TopicRestores;
@@ -16,7 +18,7 @@ namespace Broker.Tiering;
 /// <summary>Builds and starts everything that uses remote storage, for one run of a broker.</summary>
 /// <param name="open">Opens the store at a URL.</param>
 internal sealed class TieringExtension(ExtensionContext context, Func<string, IObjectStore> open)
-    : IBrokerExtension, IBackups, ISiteMember
+    : IBrokerExtension, IBackups, ISiteMember, IRecoveryDownloads
 {
     private BackupService? _backups;
     private SiteMember? _site;
@@ -35,6 +37,17 @@ internal sealed class TieringExtension(ExtensionContext context, Func<string, IO
     }
 
     public Task WaitUntilConfirmedAsync(CancellationToken stop) => _active!.WaitUntilConfirmedAsync(stop);
+
+    public async Task DownloadAsync(RecoveryDownload? download, DownloadHost host, CancellationToken stop)
+    {
+        RemoteStorageOptions options = context.Options.RemoteStorage;
+        int seed = context.Random.Next();
+        IObjectStore Open(string url) => new ResilientStore(open(url), options, context.Time, new Random(seed));
+
+        using var store = new OriginStore(Open(options.Url!), Open);
+        await new LostPartitions(new BackupArchive(store), host, context.Options.DiskReserveBytes)
+            .DownloadAsync(download, stop);
+    }
 
     public void Attach(StorageHost host)
     {

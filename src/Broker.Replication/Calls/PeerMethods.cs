@@ -27,6 +27,7 @@ internal static class PeerMethods
     public static readonly PeerMethod MetadataImage = new(112);
     public static readonly PeerMethod GetInventory = new(120);
     public static readonly PeerMethod DirectoryHistories = new(121);
+    public static readonly PeerMethod Recovery = new(122);
     public static readonly PeerMethod OffsetRanges = new(130);
     public static readonly PeerMethod Usage = new(150);
     public static readonly PeerMethod MetadataElections = new(151);

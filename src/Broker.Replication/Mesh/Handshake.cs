@@ -129,7 +129,7 @@ internal static class Handshake
             ? null
             : $"broker {self.Broker} belongs to cluster {self.Cluster}, "
                 + $"broker {other.Broker} to cluster {other.Cluster}: one of them has the wrong metadata.voters, or "
-                + "needs another data.dir, or was not given the same 'broker recover' command";
+                + "needs another data.dir, or is not part of the other's recovery";
 
     private delegate T Reading<T>(MessagePackReader reader);
 

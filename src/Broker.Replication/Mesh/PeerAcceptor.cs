@@ -226,7 +226,12 @@ internal sealed class PeerAcceptor(PeerMeshContext context, PeerDirectory direct
             byte[]? history = null;
             RefusalReason? reason = null;
             string? refusal = context.Authenticator?.Admit(context.Self, hello.From, proof);
-            if (refusal is null)
+            if (refusal is not null)
+            {
+                shown = IdentityForRejected(hello.From);
+                await Task.Delay(RejectionDelay, context.Time, expiry.Token);
+            }
+            else if (hello.Lane != PeerLane.Command)
             {
                 context.ClusterObserver?.Invoke(context.Self.Cluster, hello.From.Cluster);
                 ObserveProcess(hello.From, connection.Remote);
@@ -237,11 +242,6 @@ internal sealed class PeerAcceptor(PeerMeshContext context, PeerDirectory direct
                     refusal = context.History?.Import(hello.From.Broker, hello.History);
                     history = context.History?.Export(hello.From.Broker);
                 }
-            }
-            else
-            {
-                shown = IdentityForRejected(hello.From);
-                await Task.Delay(RejectionDelay, context.Time, expiry.Token);
             }
 
             byte[] welcome = Handshake.WriteWelcome(
@@ -258,7 +258,8 @@ internal sealed class PeerAcceptor(PeerMeshContext context, PeerDirectory direct
             if (refusal is not null)
                 return null;
 
-            directory.HeardOf(hello.From.Broker);
+            if (hello.Lane != PeerLane.Command)
+                directory.HeardOf(hello.From.Broker);
             return hello;
         }
         catch (OperationCanceledException)

@@ -23,4 +23,7 @@ internal enum PeerLane
 
     /// <summary>A tunnel or routing lane to a third broker. Opened only to a broker that offers a route.</summary>
     Relay = 5,
+
+    /// <summary>The calls of an operator's command, which authenticates as a broker but is no peer.</summary>
+    Command = 6,
 }

@@ -25,6 +25,8 @@ internal sealed record NodeParts(
 
     public required RollbackGuard Rollbacks { get; init; }
 
+    public required SurvivorService Survivor { get; init; }
+
     public required ImageCopy Copy { get; init; }
 
     public required FeatureFloor Floor { get; init; }

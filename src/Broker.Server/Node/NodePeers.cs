@@ -60,6 +60,9 @@ internal sealed class NodePeers : IAsyncDisposable
 
     public MeshMetadataChannel Channel { get; }
 
+    /// <inheritdoc cref="PeerRoutes.Peers"/>
+    public IReadOnlyList<PeerAddress> Addresses => _book.Peers;
+
     /// <summary>Starts listening, and returns the bound address with its actual port.</summary>
     /// <exception cref="ListenerException">The address is in use or not local.</exception>
     public HostAndPort Start(HostAndPort bind)

@@ -19,6 +19,7 @@ using Broker.Server.Timing;
 using Broker.Server.Transactions;
 using Broker.Server.Transactions.Ending;
 using Broker.Server.Transactions.Verifying;
+using Broker.Storage;
 using Microsoft.Extensions.Logging;
 
 namespace Broker.Server.Node;
@@ -156,6 +157,8 @@ internal sealed class NodeReplicas : IAsyncDisposable
     public void AbandonStalledReads() => _diskReads.AbandonStalled();
 
     public bool Counts(PartitionId id) => _host.Find(id) is { Status: { Abstains: false, MustReopen: false } };
+
+    public PartitionLog? FindLog(PartitionId id) => _host.Find(id)?.Log;
 
     public bool IsLevel(PartitionId id) =>
         _host.Find(id) is { } replica && replica.CommitIndex == replica.Log.LastIndex;

@@ -62,7 +62,7 @@ internal sealed class ClusterFence(IFileSystem fileSystem, DataDirectory directo
     public RefusedByClusterException Refusal(ClusterId successor, Exception? cause = null) => new(
         $"Data directory {directory.Root} is fenced: cluster {directory.Cluster} was recovered without it and is now "
         + $"cluster {successor}. Move the directory away and start this broker with an empty data.dir. If this broker "
-        + "was named in --survivors, run the same 'broker recover' command on it instead.",
+        + "is a survivor that the recovery waits for, repeat 'broker recover' on this host instead.",
         cause);
 
     /// <summary>Marks a refusal that the next start resolves by joining the recovered cluster.</summary>

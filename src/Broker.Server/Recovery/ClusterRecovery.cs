@@ -1,179 +1,336 @@
-using System.Collections.Immutable;
 using Broker.Metadata;
 using Broker.Model;
 using Broker.Server.Configuration;
-using Broker.Server.Configuration.Live;
 using Broker.Storage;
 
 namespace Broker.Server.Recovery;
 
-/// <summary>
-/// Plans and requests the recovery from the permanent loss of a majority, on one stopped survivor. The survivors carry
-/// it out together when they start. Holds the data directory's lock until it is disposed. Not thread-safe.
-/// </summary>
-internal sealed class ClusterRecovery : IDisposable
+// The steps of 'broker recover' (decision 0027). The survivors store all state, so a repeated command continues.
+//   plan      read every broker's inventory, account for the others, and compute the plan; nothing changes
+//   freeze    each survivor stops serving; if the frozen inventories give another plan, all resume
+//   confirm   each survivor carries out the recovery together with the others
+//   wait      until the recovered cluster serves
+
+/// <summary>Recovers from the permanent loss of a majority, from one survivor's host. Not thread-safe.</summary>
+/// <param name="options">That survivor's configuration.</param>
+internal sealed class ClusterRecovery(BrokerOptions options, BrokerEnvironment environment) : IDisposable
 {
     internal const string NoMetadata =
-        "No survivor has a readable metadata log or metadata.copy. Name every broker that still has its data in "
-        + "--survivors, and run the same release on all. Otherwise restore a backup with 'broker restore'.";
+        "No survivor has a readable metadata log or metadata.copy. Start every broker that still has its data, or "
+        + "restore a backup with 'broker restore'.";
 
-    private readonly BrokerOptions _options;
-    private readonly BrokerEnvironment _environment;
-    private readonly DataDirectory _directory;
-    private readonly RecoveryFiles _files;
-    private readonly ClusterImage _image;
-    private readonly string? _copyProblem;
-    private readonly RecoveryRequest? _pending;
-    private readonly RecoveryRequest _request;
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(250);
 
-    private ClusterRecovery(
-        BrokerOptions options, BrokerEnvironment environment, DataDirectory directory, ImmutableArray<BrokerId> named)
+    /// <summary>How long elections may take, and connections to lost hosts may last.</summary>
+    private static readonly TimeSpan SettleTimeout = TimeSpan.FromSeconds(30);
+
+    /// <summary>How long a survivor may be silent while it restarts.</summary>
+    private static readonly TimeSpan RestartTimeout = TimeSpan.FromMinutes(2);
+
+    private static readonly TimeSpan OptionalBackupTimeout = TimeSpan.FromSeconds(20);
+
+    private readonly TimeProvider _time = environment.Time;
+    private readonly List<string> _notes = [];
+    private SurvivorClient? _client;
+    private BrokerRoll _roll = new();
+    private string? _reported;
+
+    /// <summary>Null recovers without the backup.</summary>
+    public IRecoveryBackup? Backup { get; init; }
+
+    /// <summary>Gets what the recovery waits for, whenever that changes.</summary>
+    public Action<string> Progress { get; init; } = _ => { };
+
+    /// <summary>Whether this configuration's broker is stopped, so that the recovery waits for its start.</summary>
+    public bool IsStopped => _client?.Stopped is not null;
+
+    /// <summary>Whether the confirmation has pinned the plan's backup point.</summary>
+    public bool HasPinned { get; private set; }
+
+    /// <summary>What has happened since the plan, such as what the downloads from the backup lack.</summary>
+    public IReadOnlyList<string> Notes => _notes;
+
+    /// <summary>Changes nothing.</summary>
+    /// <exception cref="ArgumentException">The roll names this broker as lost, or an unknown one.</exception>
+    /// <exception cref="IOException">There is no data to recover from, or the backup is needed and fails.</exception>
+    /// <exception cref="RefusedByClusterException">A broker is unaccounted for, or no recovery is needed.</exception>
+    public async Task<RecoveryProposal> PlanAsync(BrokerRoll roll, CancellationToken cancellation)
     {
-        (_options, _environment, _directory) = (options, environment, directory);
-        _files = new RecoveryFiles(environment.Files, directory.Root);
-        (SurvivorInventory own, _copyProblem) = SurvivingMetadata.Read(options, directory, environment);
-        _image = MetadataChoice.Of([own]).Metadata.Image;
-        _pending = _files.TryRead(RecoveryFiles.Pending) is { } bytes ? RecoveryCodec.DecodeRequest(bytes) : null;
-        _request = _pending?.Cluster == directory.Cluster
-            ? _pending
-            : new RecoveryRequest(ClusterLineage.Successor(directory.Cluster, named), named);
-        Validate(named);
-    }
-
-    /// <summary>This survivor's metadata.</summary>
-    internal ClusterImage Image => _image;
-
-    internal DataDirectory Directory => _directory;
-
-    /// <summary>The broker has started with this request, so its replicas must not change any more.</summary>
-    internal bool HasBegun =>
-        _pending?.Cluster == _request.Cluster && _files.Exists(RecoveryFiles.InventoryOf(_options.Id));
-
-    private IEnumerable<BrokerId> KnownBrokers =>
-        _image.Brokers.Keys.Union(_options.MetadataVoters.Select(voter => voter.Id)).Union([_options.Id]).Order();
-
-    /// <summary>Reads the data directory and changes nothing.</summary>
-    /// <exception cref="ArgumentException">The survivors lack this broker or include an unknown one.</exception>
-    /// <exception cref="DataDirectoryException">The broker is running, or has nothing to recover from.</exception>
-    /// <exception cref="RefusedByClusterException">An earlier recovery fenced this data directory.</exception>
-    public static ClusterRecovery Open(
-        BrokerOptions options, BrokerEnvironment environment, IEnumerable<BrokerId> survivors)
-    {
-        ImmutableArray<BrokerId> named = [.. survivors.Distinct().Order()];
-        if (!named.Contains(options.Id))
+        if (roll.IsLost(options.Id))
         {
             throw new ArgumentException(
-                $"This is the configuration of broker {options.Id}, which is not among the survivors. Run the command "
-                + "on each survivor with its own configuration.");
+                $"This is the configuration of broker {options.Id}, which is named as lost. Run the command on a "
+                + "survivor's host, with that survivor's configuration.");
         }
 
-        string root = Path.GetFullPath(options.DataDirectory);
-        if (!environment.Files.FileExists(Path.Combine(root, "meta.json")))
-            throw NeverJoined(root);
+        _roll = roll;
+        (BrokerSurvey survey, RecoveryRequest? applied) = await FindNeedAsync(cancellation);
+        if (applied is not null)
+            return new RecoveryProposal(applied);
 
-        (environment.Files.TryLock(Path.Combine(root, "lock")) ?? throw new DataDirectoryException(
-            $"Data directory {root} is in use: broker {options.Id} is running. Stop every survivor first.")).Dispose();
-        var directory = DataDirectory.Open(environment.Files, root, options.Id, environment.Random);
+        if (_client!.Stopped is { } directory && new ClusterFence(environment.Files, directory, _ => { }) is var fence
+            && fence.FencedBy is { } successor && successor != survey.Request.Cluster)
+        {
+            throw fence.Refusal(successor);
+        }
+
+        RecoveryProposal plan = RecoveryProposal.Make(survey, null, options);
+
+        // The logs are read after the point, which would otherwise seem newer than a log that is still written.
+        return await FindPointAsync(plan, cancellation) is { } point ? await ReplanAsync(point, cancellation) : plan;
+    }
+
+    /// <summary>Returns once the recovered cluster serves or, if <see cref="IsStopped"/>, awaits that start.</summary>
+    /// <exception cref="RefusedByClusterException">The plan has changed, or a survivor has stopped.</exception>
+    public async Task ConfirmAsync(RecoveryProposal plan, CancellationToken cancellation)
+    {
+        RecoveryRequest request = plan.Request;
+        if (plan.Metadata is not null)
+        {
+            await PinAsync(plan, cancellation);
+            plan = await FreezeAsync(plan, cancellation);
+            await SendToAllAsync(request, broker => ConfirmationFor(broker, plan), IsConfirmed, cancellation);
+        }
+
+        if (!IsStopped)
+            await SendToAllAsync(request, _ => new(RecoveryStep.ReadState), IsServing, cancellation);
+
+        bool IsConfirmed(SurvivorReport report) => report.State.HasReached(RecoveryStage.Confirmed, request);
+
+        bool IsServing(SurvivorReport report)
+        {
+            if (!IsConfirmed(report))
+                throw Superseded(report.Broker);
+            _notes.AddRange(report.Notes.Except(_notes).ToArray());
+            return report is { State.Stage: RecoveryStage.Completed, Obstacle: null };
+        }
+    }
+
+    /// <summary>Makes the frozen survivors serve their old cluster again, and returns them.</summary>
+    /// <exception cref="RefusedByClusterException">A survivor has been confirmed.</exception>
+    public async Task<BrokerId[]> CancelAsync(CancellationToken cancellation)
+    {
+        BrokerSurvey survey = await SurveyAsync(_ => null, cancellation);
+        if (survey.AnyIs(RecoveryStage.Confirmed) || survey.AnyIs(RecoveryStage.Applying))
+        {
+            throw new RefusedByClusterException(
+                "The recovery cannot be cancelled, because it has been confirmed. Repeat the command that began it.");
+        }
+
+        BrokerId[] frozen =
+            [.. survey.Reports.Where(each => each.State.Stage == RecoveryStage.Frozen).Select(each => each.Broker)];
+        await SendToAllAsync(
+            survey.Request with { Survivors = [.. frozen] }, _ => new(RecoveryStep.Resume), _ => true, cancellation);
+        return frozen;
+    }
+
+    public void Dispose() => _client?.Dispose();
+
+    private static RefusedByClusterException Superseded(BrokerId broker) => new(
+        $"Another command has changed the recovery of broker {broker}. Repeat this one when that has ended.");
+
+    /// <summary>Returns a valid survey of a cluster that needs a recovery, or the recovery that it has had.</summary>
+    private async Task<(BrokerSurvey Survey, RecoveryRequest? Applied)> FindNeedAsync(CancellationToken cancellation)
+    {
+        long start = _time.GetTimestamp();
+        while (true)
+        {
+            BrokerSurvey survey = await SurveyAsync(each => each.UnsettledFor(_roll), cancellation);
+            if (survey.Finishing is { } finishing)
+                return (survey, finishing);
+
+            // Even with all majorities, replicas may abstain for good, as after their disks were replaced or restored.
+            bool mayElect = survey.HasMajorities && !survey.AnyIs(RecoveryStage.Confirmed);
+            if (mayElect && survey is { Serves: true, Completed: { } completed })
+                return (survey, completed);
+
+            bool waits = mayElect && !IsStopped && !survey.AnyIs(RecoveryStage.Frozen)
+                && _time.GetElapsedTime(start) < SettleTimeout;
+            if (!waits || survey.Completed is null)
+                survey.Validate(_roll);
+            if (mayElect && survey.Serves)
+            {
+                throw survey.Refusal("nothing needs one: the metadata and all partitions have leaders. Start a lost "
+                    + "broker with an empty data directory, and it gets its replicas back.");
+            }
+
+            if (mayElect && IsStopped && _roll.Survivors is null && !survey.AnyIs(RecoveryStage.Frozen))
+            {
+                throw survey.Refusal($"no majority is lost, and broker {options.Id} is stopped. Start it. If it cannot "
+                    + $"start, pass --survivors {string.Join(',', survey.Survivors)}.");
+            }
+
+            if (!waits)
+                return (survey, null);
+            await PauseAsync(
+                $"waiting up to {SettleTimeout.TotalSeconds} s to see whether the cluster elects leaders by itself",
+                cancellation);
+        }
+    }
+
+    /// <param name="unsettled">Returns why the survey should be repeated, or null.</param>
+    private async Task<BrokerSurvey> SurveyAsync(Func<BrokerSurvey, string?> unsettled, CancellationToken cancellation)
+    {
+        long start = _time.GetTimestamp();
+        while (true)
+        {
+            BrokerSurvey? survey;
+            string? obstacle;
+            try
+            {
+                _client ??= await SurvivorClient.OpenAsync(options, environment, cancellation);
+                (survey, obstacle) = await _client.SurveyAsync(cancellation);
+            }
+            catch (NewerVersionException newer)
+            {
+                throw new RefusedByClusterException(newer.Message, newer);
+            }
+
+            if ((obstacle ??= unsettled(survey!)) is null)
+                return survey!;
+            if (_time.GetElapsedTime(start) >= (survey is null ? RestartTimeout : SettleTimeout))
+                throw survey?.Refusal($"{obstacle}.") ?? new($"The recovery was refused, because {obstacle}.");
+            await PauseAsync($"waiting, because {obstacle}", cancellation);
+        }
+    }
+
+    private async Task<RecoveryProposal> ReplanAsync(RecoveryPoint? point, CancellationToken cancellation)
+    {
+        BrokerSurvey survey = await SurveyAsync(each => each.UnsettledFor(_roll), cancellation);
+        if (survey.Finishing is { } finishing)
+            return new RecoveryProposal(finishing);
+        survey.Validate(_roll);
+        return RecoveryProposal.Make(survey, point, options);
+    }
+
+    private async Task<RecoveryPoint?> FindPointAsync(RecoveryProposal plan, CancellationToken cancellation)
+    {
+        RecoveryPoint? point = null;
+        await UseBackupAsync(
+            plan.NeedsBackup,
+            async (backup, token) => point = await backup.FindLatestAsync(plan.Metadata!.Metadata.Image, token),
+            "read",
+            cancellation);
+        return point;
+    }
+
+    private async Task PinAsync(RecoveryProposal plan, CancellationToken cancellation)
+    {
+        if (plan.Point is { Number: var number })
+        {
+            HasPinned = await UseBackupAsync(
+                plan.NeedsBackup, (backup, token) => backup.PinAsync(number, token), "pinned", cancellation);
+        }
+    }
+
+    // With a replica of every partition, the recovery must not depend on the store.
+    private async Task<bool> UseBackupAsync(
+        bool isNeeded, Func<IRecoveryBackup, CancellationToken, Task> use, string verb, CancellationToken cancellation)
+    {
+        if (Backup is null)
+            return false;
+
+        TimeSpan timeout = isNeeded ? Timeout.InfiniteTimeSpan : OptionalBackupTimeout;
+        using var expiry = new CancellationTokenSource(timeout, _time);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(expiry.Token, cancellation);
         try
         {
-            return new ClusterRecovery(options, environment, directory, named);
+            await use(Backup, either.Token);
+            return true;
         }
-        catch (Exception failure)
+        catch (Exception failure) when (failure is IOException or OperationCanceledException
+            && !isNeeded && !cancellation.IsCancellationRequested)
         {
-            directory.Dispose();
-            if (failure is NewerVersionException)
-                throw new RefusedByClusterException(failure.Message, failure);
-            throw;
+            _notes.Add($"The backup cannot be {verb} ({(failure is IOException ? failure.Message : "timed out")}). It "
+                + "may be newer than the surviving logs, and expires unless you run 'broker backup pin'.");
+            return false;
+        }
+        catch (IOException failure)
+        {
+            throw new IOException(
+                $"The recovery needs the backup, which cannot be {verb}: {failure.Message}. Fix the store, or add "
+                + "--without-backup to restart the partitions without a surviving replica empty.",
+                failure);
         }
     }
 
-    /// <summary>Describes the recovery as far as this survivor can predict it.</summary>
-    public RecoveryPreview Preview()
+    /// <summary>Returns the plan of the frozen inventories.</summary>
+    private async Task<RecoveryProposal> FreezeAsync(RecoveryProposal plan, CancellationToken cancellation)
     {
-        HashSet<PartitionId> local = [.. _directory.Partitions()];
-        TopicConfigDefaults defaults = new LiveOptions(_options).At(_image).Topics.Configs;
-        return new RecoveryPreview(
-            _request.Cluster,
-            _image.Index,
-            [.. KnownBrokers.Except(_request.Survivors)],
-            [.. _image.Topics.Values.SelectMany(topic => topic.Partitions.Select((partition, i) => new PartitionPreview(
-                topic.Name,
-                i,
-                partition.Replicas,
-                [.. _request.Survivors.Where(survivor => survivor == _options.Id
-                    ? local.Contains(new PartitionId(topic.Id, i))
-                    : partition.Replicas.Contains(survivor))],
-                InternalTopics.IsInternal(topic.Name) ? 1 : defaults.SettingsOf(topic).MinInSyncReplicas)))],
-            [.. local.Where(id => _image.FindPartition(id) is null).Order()])
+        RecoveryOrder freeze = new(RecoveryStep.Freeze, plan.Request, plan.Hash);
+        try
         {
-            CopyProblem = _copyProblem,
-        };
-    }
+            await SendToAllAsync(
+                plan.Request, _ => freeze, each => each.State.HasReached(RecoveryStage.Frozen, plan.Request),
+                cancellation);
+            if (plan.IsConfirmed)
+                return plan;
 
-    /// <summary>Accepts the data loss: the broker recovers at its next start. Repeating it changes nothing.</summary>
-    /// <exception cref="RefusedByClusterException">Other brokers still run with their data.</exception>
-    public Task AcceptAsync(CancellationToken cancellation) => AcceptAsync(() => Task.CompletedTask, cancellation);
-
-    /// <param name="prepare">May add replicas, unless the recovery <see cref="HasBegun"/>.</param>
-    internal async Task AcceptAsync(Func<Task> prepare, CancellationToken cancellation)
-    {
-        // The survivors of this same recovery may already be waiting for this one.
-        var others = (await RunningBrokers.FindAsync(_image, _options, _environment, cancellation))
-            .Where(peer => peer.Cluster != _request.Cluster)
-            .ToLookup(peer => peer.Cluster.Supersedes(_image.ClusterId), peer => peer.Broker);
-        if (others[true].ToArray() is [_, ..] recovered)
+            RecoveryProposal frozen = await ReplanAsync(plan.Point, cancellation);
+            return frozen.Hash == freeze.Hash ? frozen : throw new RefusedByClusterException(
+                "The plan changed before the survivors had stopped serving. Repeat the command to read the new plan.");
+        }
+        catch (RefusedByClusterException refused) when (!plan.IsConfirmed)
         {
+            string resumed = string.Join(", ", await CancelAsync(cancellation));
             throw new RefusedByClusterException(
-                "Nothing was changed, because these brokers belong to another recovery of this cluster: "
-                + $"{string.Join(", ", recovered)}. If they wait for this broker, use their --survivors list. "
-                + "Otherwise keep this data directory, which may have records that they lack, and see "
-                + "`broker runbook recoveries-differ`.");
+                $"{refused.Message} No data was given up, and these brokers have resumed: {resumed}.");
         }
-
-        bool isRepeated = _pending?.Cluster == _request.Cluster;
-        if (others[false].Except(isRepeated ? _request.Survivors : []).ToArray() is [_, ..] running)
-        {
-            throw new RefusedByClusterException(
-                "Nothing was changed, because these brokers are still running with their data: "
-                + $"{string.Join(", ", running)}. If a majority is really lost, stop them and name them in "
-                + "--survivors. Otherwise start this broker again.");
-        }
-
-        await prepare();
-        if (isRepeated)
-            return;
-        _files.DeleteAll();
-        _files.Write(RecoveryFiles.Pending, RecoveryCodec.Encode(_request));
     }
 
-    public void Dispose() => _directory.Dispose();
-
-    private void Validate(ImmutableArray<BrokerId> named)
+    private RecoveryOrder ConfirmationFor(BrokerId broker, RecoveryProposal plan)
     {
-        if (_directory.Cluster.IsEmpty)
-            throw NeverJoined(_directory.Root);
-        if (_image.ClusterId.IsEmpty && named.Length == 1)
-            throw new DataDirectoryException(_copyProblem is null ? NoMetadata : $"{_copyProblem}. {NoMetadata}");
+        RecoveryOrder order = new(RecoveryStep.Confirm, plan.Request, plan.Hash);
+        if (plan.Downloads![broker].ToArray() is [_, ..] partitions)
+            return order with { Download = new(plan.Point!.Number, plan.Metadata!.Metadata.Image, partitions) };
 
-        var fence = new ClusterFence(_environment.Files, _directory, _ => { });
-        if (fence.FencedBy is { } successor && successor != _request.Cluster)
-            throw fence.Refusal(successor);
+        // Only the operator gives up a download that an earlier command has ordered.
+        return Backup is not null && plan.Confirmed.Contains(broker) ? new(RecoveryStep.ReadState) : order;
+    }
 
-        if (!named.SequenceEqual(_request.Survivors))
+    /// <summary>Repeats an order to each survivor until it has taken effect there.</summary>
+    /// <param name="isDone">Checks a survivor on which the order has no further effect.</param>
+    private async Task SendToAllAsync(
+        RecoveryRequest request, Func<BrokerId, RecoveryOrder> orderFor, Func<SurvivorReport, bool> isDone,
+        CancellationToken cancellation)
+    {
+        var heardAt = new SortedDictionary<BrokerId, long>(
+            request.Survivors.ToDictionary(broker => broker, _ => _time.GetTimestamp()));
+        while (true)
         {
-            throw new DataDirectoryException(
-                $"A recovery with the survivors {string.Join(',', _request.Survivors)} is partly applied. Start this "
-                + "broker to complete it, then stop it and run this command again.");
-        }
+            List<string> awaited = [];
+            foreach (BrokerId broker in heardAt.Keys.ToArray())
+            {
+                RecoveryOrder order = orderFor(broker);
+                (SurvivorReport? report, string failure, _) = await _client!.SendAsync(broker, order, cancellation);
+                if (report is null && _time.GetElapsedTime(heardAt[broker]) >= RestartTimeout)
+                {
+                    throw new RefusedByClusterException(
+                        $"Broker {broker} does not respond ({failure}). Start it, and repeat the command.");
+                }
 
-        if (!_image.ClusterId.IsEmpty && named.Except(KnownBrokers).ToArray() is [var unknown, ..])
-        {
-            throw new ArgumentException(
-                $"Broker {unknown} is unknown here; the known brokers are {string.Join(", ", KnownBrokers)}. If it "
-                + "joined while this broker was down, add it to metadata.voters for the recovery.");
+                if (report is not null)
+                    heardAt[broker] = _time.GetTimestamp();
+                if (report?.State.IsChangedBy(order) != false)
+                    awaited.Add($"broker {broker} to restart");
+                else if (isDone(report))
+                    heardAt.Remove(broker);
+                else if (order.Step == RecoveryStep.ReadState)
+                    awaited.Add($"broker {broker} ({report.Obstacle})");
+                else
+                    throw Superseded(broker);
+            }
+
+            if (awaited.Count == 0)
+                return;
+            await PauseAsync($"waiting for {string.Join(" and ", awaited)}", cancellation);
         }
     }
 
-    private static DataDirectoryException NeverJoined(string root) => new(
-        $"Data directory {root} holds no cluster data. Check data.dir; a broker with a new disk is not a survivor.");
+    private Task PauseAsync(string reason, CancellationToken cancellation)
+    {
+        if (reason != _reported)
+            Progress(_reported = reason);
+        return Task.Delay(PollInterval, _time, cancellation);
+    }
 }

@@ -2,11 +2,12 @@ using System.Buffers;
 using System.Collections.Immutable;
 using Broker.Metadata;
 using Broker.Model;
+using Broker.Replication;
 using Broker.Storage;
 
 namespace Broker.Server.Recovery;
 
-/// <summary>The little-endian encoding of the recovery files. Inventories are sent to peers in the same form.</summary>
+/// <summary>The little-endian encoding of the recovery files, and of the peer calls of a recovery.</summary>
 internal static class RecoveryCodec
 {
     private const int GuidSize = 16;
@@ -21,6 +22,74 @@ internal static class RecoveryCodec
     public static RecoveryRequest DecodeRequest(byte[] bytes) =>
         new(new ClusterId(new Guid(bytes.AsSpan(0, GuidSize))), DecodeBrokers(bytes[GuidSize..]));
 
+    public static byte[] Encode(RecoveryOrder order) => Write(writer =>
+    {
+        writer.Write((byte)order.Step);
+        WriteBlock(writer, order.Request is null ? [] : Encode(order.Request));
+        writer.Write(order.Hash);
+        writer.Write(order.Download is not null);
+        if (order.Download is not { } download)
+            return;
+
+        writer.Write(download.Point);
+        WriteBlock(writer, ImageCodec.Encode(download.Image));
+        writer.Write(download.Partitions.Count);
+        foreach (PartitionId id in download.Partitions)
+            WritePartition(writer, id);
+    });
+
+    public static RecoveryOrder DecodeOrder(byte[] bytes) => Read(bytes, reader =>
+        new RecoveryOrder((RecoveryStep)reader.ReadByte(), ReadRequest(reader), reader.ReadString())
+        {
+            Download = reader.ReadBoolean()
+                ? new(reader.ReadInt64(), ImageCodec.Decode(new(ReadBlock(reader))), ReadList(reader, ReadPartition))
+                : null,
+        });
+
+    public static byte[] Encode(SurvivorReport report) => Write(writer =>
+    {
+        writer.Write(report.Broker.Value);
+        writer.Write(report.State.Cluster.Value.ToByteArray());
+        writer.Write((byte)report.State.Stage);
+        WriteBlock(writer, report.State.Request is null ? [] : Encode(report.State.Request));
+        writer.Write(report.State.Hash);
+        writer.Write(report.State.HasDownload);
+        writer.Write(report.State.HasInventory);
+        writer.Write(report.Obstacle ?? "");
+        WriteBlock(writer, report.Inventory is null ? [] : Encode(report.Inventory));
+        WriteBrokers(writer, report.Configured);
+        WriteBrokers(writer, report.Connected);
+        writer.Write(report.Addresses.Length);
+        foreach ((BrokerId broker, HostAndPort address) in report.Addresses)
+        {
+            writer.Write(broker.Value);
+            writer.Write(address.Host);
+            writer.Write(address.Port);
+        }
+
+        writer.Write(report.Notes.Length);
+        foreach (string note in report.Notes)
+            writer.Write(note);
+    });
+
+    public static SurvivorReport DecodeReport(byte[] bytes) => Read(bytes, reader => new SurvivorReport(
+        new BrokerId(reader.ReadInt32()),
+        new(new(new Guid(reader.ReadBytes(GuidSize))), (RecoveryStage)reader.ReadByte(), ReadRequest(reader))
+        {
+            Hash = reader.ReadString(),
+            HasDownload = reader.ReadBoolean(),
+            HasInventory = reader.ReadBoolean(),
+        },
+        reader.ReadString() is [_, ..] obstacle ? obstacle : null)
+    {
+        Inventory = ReadBlock(reader) is [_, ..] inventory ? DecodeInventory(inventory) : null,
+        Configured = ReadBrokers(reader),
+        Connected = ReadBrokers(reader),
+        Addresses = ReadList(
+            reader, each => new PeerAddress(new(each.ReadInt32()), new(each.ReadString(), each.ReadInt32()))),
+        Notes = ReadList(reader, each => each.ReadString()),
+    });
+
     public static byte[] Encode(SurvivorInventory inventory) => Write(writer =>
     {
         writer.Write(inventory.Broker.Value);
@@ -28,8 +97,7 @@ internal static class RecoveryCodec
         writer.Write(inventory.Replicas.Count);
         foreach ((PartitionId id, ReplicaPosition position) in inventory.Replicas)
         {
-            writer.Write(id.Topic.Value.ToByteArray());
-            writer.Write(id.Index);
+            WritePartition(writer, id);
             writer.Write(position.LastTerm.Value);
             writer.Write(position.LastIndex.Value);
             writer.Write(position.CurrentTerm.Value);
@@ -53,7 +121,7 @@ internal static class RecoveryCodec
         Dictionary<PartitionId, ReplicaPosition> replicas = [];
         for (int left = reader.ReadInt32(); left > 0; left--)
         {
-            var id = new PartitionId(new TopicId(new Guid(reader.ReadBytes(GuidSize))), reader.ReadInt32());
+            PartitionId id = ReadPartition(reader);
             replicas[id] = new ReplicaPosition(
                 new Term(reader.ReadInt32()), new LogIndex(reader.ReadInt64()), new Term(reader.ReadInt32()));
         }
@@ -78,15 +146,13 @@ internal static class RecoveryCodec
 
     private static void WriteMetadata(BinaryWriter writer, StoredMetadata metadata)
     {
-        byte[] image = ImageCodec.Encode(metadata.Image);
-        writer.Write(image.Length);
-        writer.Write(image);
+        WriteBlock(writer, ImageCodec.Encode(metadata.Image));
         writer.Write(metadata.LastTerm);
         WriteBrokers(writer, metadata.Voters);
     }
 
     private static StoredMetadata ReadMetadata(BinaryReader reader) => new(
-        ImageCodec.Decode(new ReadOnlySequence<byte>(reader.ReadBytes(reader.ReadInt32()))),
+        ImageCodec.Decode(new ReadOnlySequence<byte>(ReadBlock(reader))),
         reader.ReadInt64(),
         ReadBrokers(reader));
 
@@ -98,7 +164,39 @@ internal static class RecoveryCodec
     }
 
     private static ImmutableArray<BrokerId> ReadBrokers(BinaryReader reader) =>
-        [.. Enumerable.Range(0, reader.ReadInt32()).Select(_ => new BrokerId(reader.ReadInt32()))];
+        ReadList(reader, each => new BrokerId(each.ReadInt32()));
+
+    private static ImmutableArray<T> ReadList<T>(BinaryReader reader, Func<BinaryReader, T> read)
+    {
+        // The list grows with its items, so that a wrong count allocates nothing.
+        List<T> items = [];
+        for (int left = reader.ReadInt32(); left > 0; left--)
+            items.Add(read(reader));
+        return [.. items];
+    }
+
+    private static void WritePartition(BinaryWriter writer, PartitionId id)
+    {
+        writer.Write(id.Topic.Value.ToByteArray());
+        writer.Write(id.Index);
+    }
+
+    private static PartitionId ReadPartition(BinaryReader reader) =>
+        new(new TopicId(new Guid(reader.ReadBytes(GuidSize))), reader.ReadInt32());
+
+    private static RecoveryRequest? ReadRequest(BinaryReader reader) =>
+        ReadBlock(reader) is [_, ..] request ? DecodeRequest(request) : null;
+
+    private static void WriteBlock(BinaryWriter writer, byte[] bytes)
+    {
+        writer.Write(bytes.Length);
+        writer.Write(bytes);
+    }
+
+    private static byte[] ReadBlock(BinaryReader reader) =>
+        reader.ReadInt32() is var length && length <= reader.BaseStream.Length
+            ? reader.ReadBytes(length)
+            : throw new EndOfStreamException();
 
     private static byte[] Write(Action<BinaryWriter> write)
     {

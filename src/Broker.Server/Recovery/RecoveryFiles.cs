@@ -16,8 +16,17 @@ internal sealed class RecoveryFiles(IFileSystem files, string root, string folde
     /// <summary>The site record by which another cluster has replaced this directory's.</summary>
     public const string Retired = "retired";
 
-    /// <summary>The <see cref="RecoveryRequest"/>, until the recovery is complete.</summary>
+    /// <summary>The <see cref="RecoveryOrder"/> that froze the broker. <see cref="Pending"/> overrides it.</summary>
+    public const string Frozen = "frozen";
+
+    /// <summary>The confirmed <see cref="RecoveryRequest"/>, until the recovery is complete.</summary>
     public const string Pending = "pending";
+
+    /// <summary>The confirming <see cref="RecoveryOrder"/>, until its download from the backup is complete.</summary>
+    public const string Download = "download";
+
+    /// <summary>The <see cref="RecoveryRequest"/> of the last complete recovery.</summary>
+    public const string Completed = "completed";
 
     /// <summary>The lost metadata voters that have not been added again.</summary>
     public const string LostVoters = "lost-voters";

@@ -1,14 +1,32 @@
 using Broker.Metadata;
 using Broker.Model;
+using Broker.Replication;
 using Broker.Server.Configuration;
 using Broker.Server.Controller.Copies;
 using Broker.Storage;
 
 namespace Broker.Server.Recovery;
 
-/// <summary>Reads both stores of a stopped survivor's metadata: a voter's log, and every broker's copy.</summary>
+/// <summary>Reads both stores of a survivor's metadata: a voter's log, and every broker's copy.</summary>
 internal static class SurvivingMetadata
 {
+    /// <summary>Adds what a broker holds and has configured to its report.</summary>
+    public static SurvivorReport AddInventory(
+        SurvivorReport report, IReadOnlyDictionary<PartitionId, ReplicaPosition> replicas, BrokerOptions options,
+        DataDirectory directory, BrokerEnvironment environment)
+    {
+        (SurvivorInventory inventory, string? problem) = Read(options, directory, environment);
+        return report with
+        {
+            Inventory = inventory with { Replicas = replicas },
+            Configured = [.. options.MetadataVoters.Select(voter => voter.Id)],
+            Addresses = [.. options.MetadataVoters.Select(voter => new PeerAddress(voter.Id, voter.Address))],
+            Notes = problem is null
+                ? []
+                : [$"On broker {options.Id}, {problem}. Metadata changes that no other log or copy has will be lost."],
+        };
+    }
+
     /// <summary>Returns an inventory without replicas, and why the copy is not used in full, if that is so.</summary>
     public static (SurvivorInventory Inventory, string? Problem) Read(
         BrokerOptions options, DataDirectory directory, BrokerEnvironment environment)

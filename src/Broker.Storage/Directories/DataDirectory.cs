@@ -161,6 +161,15 @@ internal sealed class DataDirectory : IJournalDirectory, IDisposable
         }
     }
 
+    /// <summary>Reads an existing meta.json without locking the directory.</summary>
+    /// <exception cref="DataDirectoryException">It is unreadable, or is not this broker's.</exception>
+    public static (ClusterId Cluster, Incarnation Incarnation) PeekIdentity(
+        IFileSystem files, string root, BrokerId broker)
+    {
+        DirectoryIdentity identity = Read(files, MetaPath(root), broker);
+        return (identity.Cluster, identity.Incarnation);
+    }
+
     /// <summary>Records the broker's cluster id; durable on return.</summary>
     /// <exception cref="DataDirectoryException">The directory belongs to another cluster.</exception>
     public void JoinCluster(ClusterId cluster)

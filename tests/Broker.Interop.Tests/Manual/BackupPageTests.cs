@@ -71,14 +71,14 @@ public sealed class BackupPageTests : Procedure
         string records = await SeedAsync("orders");
         await RunAsync("""
             await '[ "$(json "[.replicas[].logEnd]" cluster raft orders-0)" = "[4,4,4]" ]'
-            stop broker-2 KILL; stop broker-3 KILL; stop broker-1; rm -r broker-2 broker-3
+            stop broker-2 KILL; stop broker-3 KILL; rm -r broker-2 broker-3
             """);
 
-        Expect(await ExampleAsync("Recover from the loss of a majority"), "local metadata", "orders");
+        Expect(await ExampleAsync("Recover from the loss of a majority"), "--plan-hash", "orders");
         await RunAsync("test ! -e broker-1/recovery");
         await ExampleAsync("Recover from the loss of a majority#2");
 
-        await ExpectAsync("serve broker-1; ready broker-1; BROKER_BOOTSTRAP=broker-1:9092 dump orders", records);
+        await ExpectAsync("BROKER_BOOTSTRAP=broker-1:9092 dump orders", records);
         await RunAsync("""
             serve broker-2 broker-3
             await '[ "$(json ".partitions[0].inSync | length" topic describe orders)" = 3 ]'

@@ -1,7 +1,9 @@
+using System.Net.Sockets;
 using System.Security.Cryptography;
 using Broker.Metadata;
 using Broker.Model;
 using Broker.Replication;
+using Broker.Server.Configuration;
 using Broker.Server.Controller.Copies;
 using Broker.Server.Recovery;
 using Broker.Server.Tests.Node;
@@ -15,6 +17,9 @@ namespace Broker.Server.Tests.Recovery;
 public sealed class ClusterRecoveryTests
 {
     private const string Topic = "orders";
+    private const int IsFrozen = 2710;
+
+    private static CancellationToken Token => TestContext.Current.CancellationToken;
 
     [Fact]
     public async Task One_survivor_serves_its_data_fences_old_disks_and_grows_back()
@@ -35,7 +40,7 @@ public sealed class ClusterRecoveryTests
         await AssertFencedAsync(lost);
         await survivor.KillAsync();
         await AssertFencedAsync(lost);
-        Assert.Throws<RefusedByClusterException>(() => Open(lost[0], 2));
+        await Assert.ThrowsAsync<RefusedByClusterException>(() => AcceptAsync(lost[0], 2));
 
         Wipe(lost);
         await RunAsync([survivor, .. lost]);
@@ -89,11 +94,7 @@ public sealed class ClusterRecoveryTests
         }
 
         if (count > 1)
-        {
-            await KillAsync(all);
-            foreach (NodeUnderTest node in all)
-                await AcceptAsync(node, 1, 2, 3);
-        }
+            await RecoverAsync(all[0]);
 
         await RunAsync(all);
         await NodeCluster.UntilAsync(() => all.All(node => node.Current!.IsCaughtUp), "all brokers vote again");
@@ -113,84 +114,200 @@ public sealed class ClusterRecoveryTests
         await ProduceAsync(cluster, "b");
         await KillAsync(cluster.Nodes);
 
-        await AcceptAsync(lagging, 2, 3);
-        await AcceptAsync(lagging, 2, 1);
-        await StartUntilWaitingAsync(cluster, lagging);
-        await AcceptAsync(recent, 1, 2);
-        await RunAsync(recent, lagging);
+        await ListenAsync(recent, lagging);
 
+        var refused = await Assert.ThrowsAsync<RefusedByClusterException>(() => RecoverAsync(lagging, 3));
+        Assert.Matches(@"cannot account for broker 4 \(.*--lost 3,4", refused.Message);
+        RecoveryProposal plan = await RecoverAsync(lagging, 3, 4);
+
+        Assert.Equal(recent.Id, plan.Metadata!.Broker);
+        Assert.Equal(Ids(1, 2), plan.Partitions.Single(each => each.Topic == Topic).Surviving);
+        Assert.Contains(plan.Partitions, each => each.Topic == "later");
+        Assert.All([recent, lagging], node => Assert.True(node.Current!.IsReady));
         await ProduceAsync(cluster, "c");
         await AssertRecordsAsync(cluster, "abc");
         await cluster.UntilInSyncAsync(Topic, 2);
         Assert.NotNull(lagging.Current!.Cluster!.Image.FindTopic("later"));
+
+        // A repeated command recovers nothing again.
+        Assert.Null((await RecoverAsync(recent, 3, 4)).Metadata);
+        Assert.Equal(plan.Request.Cluster, recent.Current!.Cluster!.Image.ClusterId);
     }
 
     [Theory]
     [InlineData("--peer.secret=right-0123456789abcdef")]
     [InlineData("--peer.secret=right-0123456789abcdef", "--peer.secret.migration=true")]
-    public async Task A_secured_survivor_that_already_waits_does_not_block_the_next(params string[] settings)
+    public async Task Secured_survivors_that_serve_are_recovered_twice(params string[] settings)
     {
-        await using NodeCluster cluster = await NodeCluster.StartAsync(3, settings);
-        await KillAsync(cluster.Nodes);
-        await AcceptAsync(cluster.Nodes[0], 1, 2);
-        await StartUntilWaitingAsync(cluster, cluster.Nodes[0]);
+        await using NodeCluster cluster = await NodeCluster.StartAsync(4, settings);
+        await cluster.CreateTopicAsync(Topic, partitions: 1, replicas: 4, minInSync: 1);
+        await ProduceAsync(cluster, "a");
 
-        await AcceptAsync(cluster.Nodes[1], 1, 2);
-        await AcceptAsync(cluster.Nodes[1], 1, 2);
+        await KillAsync(cluster.Nodes.Skip(2));
+        await RecoverAsync(cluster.Nodes[1], 3, 4);
+        await ProduceAsync(cluster, "b");
+        await cluster.Nodes[1].KillAsync();
+        await RecoverAsync(cluster.Nodes[0], 2, 3, 4);
 
-        await RunAsync(cluster.Nodes[0], cluster.Nodes[1]);
+        await AssertRecordsAsync(cluster, "ab");
+    }
+
+    [Fact]
+    public async Task Survivors_resume_if_the_plan_has_changed_since_it_was_read()
+    {
+        await using NodeCluster cluster = await StartAsync(3);
+        NodeUnderTest[] survivors = [.. cluster.Nodes.Take(2)];
+        await cluster.CreateTopicAsync("single", partitions: 3, replicas: 1, minInSync: 1);
+        await ProduceAsync(cluster, "a");
+        await cluster.Nodes[2].KillAsync();
+        ClusterId before = survivors[0].Current!.Cluster!.Image.ClusterId;
+        using ClusterRecovery recovery = Open(survivors[0]);
+        RecoveryProposal plan = await recovery.PlanAsync(new() { Lost = Ids(3) }, Token);
+        Assert.Single(plan.Partitions, each => each.Source == PartitionSource.None);
+
+        await cluster.CreateTopicAsync("later", partitions: 1, replicas: 2, minInSync: 1);
+        var refused = await Assert.ThrowsAsync<RefusedByClusterException>(() => recovery.ConfirmAsync(plan, Token));
+
+        Assert.Contains("have resumed: 1, 2", refused.Message);
+        await RunAsync(survivors);
+        await ProduceAsync(cluster, "b");
+        await AssertRecordsAsync(cluster, "ab");
+        Assert.All(survivors, node => Assert.Equal(before, node.Current!.Cluster!.Image.ClusterId));
     }
 
     [Theory]
-    [InlineData(new[] { 1, 2 }, new[] { 2 })]
-    [InlineData(new[] { 1, 2, 3 }, new[] { 1, 2 })]
-    [InlineData(new[] { 1 }, new[] { 2 })]
-    [InlineData(new[] { 1 }, new[] { 1, 2 })]
-    public async Task A_running_survivor_blocks_a_recovery_with_another_list(int[] first, int[] second)
+    [InlineData(false, false)]
+    [InlineData(true, false)]
+    [InlineData(true, true)]
+    public async Task A_repeated_command_finishes_an_interrupted_one(bool isFirstConfirmed, bool isSecondStopped)
+    {
+        await using NodeCluster cluster = await StartAsync(4);
+        (NodeUnderTest first, NodeUnderTest second) = (cluster.Nodes[0], cluster.Nodes[1]);
+        await ProduceAsync(cluster, "a");
+        await KillAsync(cluster.Nodes.Skip(2));
+        RecoveryProposal plan = await FreezeAsync(first, 3, 4);
+        if (isFirstConfirmed)
+            await SendAsync(first, new(RecoveryStep.Confirm, plan.Request, plan.Hash));
+        await KillAsync([first, second]);
+        await ListenAsync(isSecondStopped ? [first] : [first, second]);
+
+        Assert.Equal(plan.Hash, (await RecoverAsync(second, 3, 4)).Hash);
+
+        await RunAsync(first, second);
+        Assert.Equal(plan.Request.Cluster, second.Current!.Cluster!.Image.ClusterId);
+        await AssertRecordsAsync(cluster, "a");
+    }
+
+    [Fact]
+    public async Task A_confirmed_survivor_recovers_alone_if_the_other_is_lost_too()
+    {
+        await using NodeCluster cluster = await StartAsync(4);
+        NodeUnderTest first = cluster.Nodes[0];
+        await ProduceAsync(cluster, "a");
+        await KillAsync(cluster.Nodes.Skip(2));
+        RecoveryProposal plan = await FreezeAsync(first, 3, 4);
+        await cluster.Nodes[1].KillAsync();
+        await SendAsync(first, new(RecoveryStep.Confirm, plan.Request, plan.Hash));
+        using (ClusterRecovery recovery = Open(first))
+            await Assert.ThrowsAsync<RefusedByClusterException>(() => recovery.CancelAsync(Token));
+
+        await RecoverAsync(first, 2, 3, 4);
+
+        await AssertRecordsAsync(cluster, "a");
+    }
+
+    [Fact]
+    public async Task A_frozen_survivor_says_so_until_the_recovery_is_cancelled()
+    {
+        await using NodeCluster cluster = await StartAsync(3);
+        NodeUnderTest node = cluster.Nodes[0];
+        await ProduceAsync(cluster, "a");
+        await KillAsync(cluster.Nodes.Skip(1));
+        await FreezeAsync(node, 2, 3);
+        await NodeCluster.UntilAsync(() => cluster.Log.Count(IsFrozen) > 0, "it logs that it is frozen");
+        Assert.Contains("--cancel", node.Current!.NotReadyReason);
+        await RunAsync(cluster.Nodes[1], cluster.Nodes[2]);
+        var refused = await Assert.ThrowsAsync<RefusedByClusterException>(() => RecoverAsync(node, 2, 3));
+        Assert.Matches("still running with their data: 2, 3.*--cancel", refused.Message);
+
+        using (ClusterRecovery recovery = Open(node))
+            Assert.Equal(Ids(1), await recovery.CancelAsync(Token));
+
+        await RunAsync([.. cluster.Nodes]);
+        await AssertRecordsAsync(cluster, "a");
+    }
+
+    [Fact]
+    public async Task A_cluster_that_serves_is_not_recovered()
+    {
+        await using NodeCluster cluster = await StartAsync(3);
+        await cluster.Nodes[2].KillAsync();
+
+        var refused = await Assert.ThrowsAsync<RefusedByClusterException>(() => RecoverAsync(cluster.Nodes[0], 3));
+
+        Assert.Contains("nothing needs one", refused.Message);
+        Assert.Equal(0, cluster.Log.Count(IsFrozen));
+    }
+
+    [Fact]
+    public async Task A_recovered_broker_blocks_another_recovery_of_its_old_cluster()
     {
         await using NodeCluster cluster = await StartAsync(3);
         (NodeUnderTest running, NodeUnderTest next) = (cluster.Nodes[0], cluster.Nodes[1]);
         await ProduceAsync(cluster, "a");
         await next.StopAsync();
         await KillAsync(cluster.Nodes);
-        await AcceptAsync(running, first);
-        await (first.Length > 1 ? StartUntilWaitingAsync(cluster, running) : RunAsync(running));
+        await AcceptAsync(running, 1);
+        await RunAsync(running);
         string[] before = Fingerprint(next);
 
-        var refused = await Assert.ThrowsAsync<RefusedByClusterException>(() => AcceptAsync(next, second));
+        var alone = await Assert.ThrowsAsync<RefusedByClusterException>(() => AcceptAsync(next, 2));
+        var both = await Assert.ThrowsAsync<RefusedByClusterException>(() => AcceptAsync(next, 1, 2));
 
-        Assert.Contains("belong to another recovery of this cluster: 1.", refused.Message);
+        Assert.All([alone, both], each => Assert.Contains("another recovery of this cluster: 1.", each.Message));
         Assert.Equal(before, Fingerprint(next));
     }
 
-    [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public async Task A_broker_that_is_still_starting_blocks_a_recovery_only_if_it_has_its_data(bool hasData)
+    [Fact]
+    public async Task A_recovery_that_an_older_release_has_accepted_on_one_of_two_survivors_is_finished()
     {
         await using NodeCluster cluster = await StartAsync(3);
-        (NodeUnderTest survivor, NodeUnderTest other) = (cluster.Nodes[0], cluster.Nodes[1]);
-        ClusterImage image = other.Current!.Cluster!.Image;
-        await NodeCluster.UntilAsync(
-            () => survivor.Current!.Cluster!.Image.Index >= image.Index, "the survivor knows the other broker");
-        await survivor.StopAsync();
+        (NodeUnderTest first, NodeUnderTest second) = (cluster.Nodes[0], cluster.Nodes[1]);
+        await ProduceAsync(cluster, "a");
+        ClusterId old = first.Current!.Cluster!.Image.ClusterId;
         await KillAsync(cluster.Nodes);
+        RecoveryRequest request = new(ClusterLineage.Successor(old, Ids(1, 2)), [.. Ids(1, 2)]);
+        using var files = new PosixFileSystem();
+        new RecoveryFiles(files, first.Options.DataDirectory)
+            .Write(RecoveryFiles.Pending, RecoveryCodec.Encode(request));
+        await ListenAsync(first);
+        await AssertFencedAsync([second]);
 
-        // The peer port of a broker that has not opened its metadata log yet.
-        var random = new Random(1);
-        Incarnation disk = hasData ? image.Brokers[other.Id].Incarnation : Incarnation.New(random);
-        await using var starting = new PeerMesh(
-            new(image.ClusterId, other.Id, disk, ProcessIncarnation.New(random)),
-            PeerMeshOptions.Default,
-            new(new TcpPeerNetwork(), TimeProvider.System, random, NullLoggerFactory.Instance));
-        starting.Start(other.Options.PeerBind);
+        await RecoverAsync(second, 3);
 
-        Exception? refusal = await Record.ExceptionAsync(() => AcceptAsync(survivor, 1));
+        await RunAsync(first, second);
+        await AssertRecordsAsync(cluster, "a");
+    }
 
-        if (hasData)
-            Assert.Contains("still running with their data: 2.", refusal?.Message);
-        else
-            Assert.Null(refusal);
+    [Fact]
+    public async Task A_broker_of_an_older_release_blocks_a_recovery()
+    {
+        await using NodeCluster cluster = await StartAsync(3);
+        NodeUnderTest old = cluster.Nodes[1];
+        PeerIdentity identity = new(
+            old.Current!.Cluster!.Image.ClusterId, old.Id, Incarnation.New(new(1)), ProcessIncarnation.New(new(1)));
+        await KillAsync(cluster.Nodes);
+        await using IPeerListener listener = new TcpPeerNetwork().Listen(old.Options.PeerBind);
+
+        Task accepting = AcceptAsync(cluster.Nodes[0], 1);
+        await using IPeerConnection connection = (await listener.AcceptAsync(Token))!;
+        var frames = new HandshakeFrames(connection, new PeerFramePool(), Token);
+        await frames.ReceiveAsync();
+        byte[] welcome = Handshake.WriteWelcome(new(identity, PeerVersions.First, "unknown peer lane 6"));
+        await frames.SendAsync(PeerFrameKind.Welcome, welcome, []);
+
+        var refused = await Assert.ThrowsAsync<RefusedByClusterException>(() => accepting);
+        Assert.Matches("broker 2 at .* runs release 1.4.0", refused.Message);
     }
 
     [Fact]
@@ -205,9 +322,8 @@ public sealed class ClusterRecoveryTests
         await observer.StopAsync();
         await KillAsync(cluster.Nodes);
 
-        await AcceptAsync(observer, 1, 2);
-        await AcceptAsync(lagging, 1, 2);
-        await RunAsync(observer, lagging);
+        await ListenAsync(observer, lagging);
+        await RecoverAsync(lagging, 3, 4);
 
         Assert.NotNull(lagging.Current!.Cluster!.Image.FindTopic("later"));
         await AssertRecordsAsync(cluster, "a");
@@ -232,7 +348,6 @@ public sealed class ClusterRecoveryTests
     }
 
     [Fact]
-    [Trait("Tier", "Full")]
     public async Task Replacements_that_were_started_before_the_recovery_join_the_recovered_cluster()
     {
         await using NodeCluster cluster = await StartAsync(3);
@@ -243,11 +358,10 @@ public sealed class ClusterRecoveryTests
             node.Start();
         await NodeCluster.UntilAsync(
             () => cluster.Nodes.All(node => node.Current!.Cluster?.Image.FindTopic(Topic) is not null), "all follow");
-        await cluster.Nodes[0].KillAsync();
 
-        await AcceptAsync(cluster.Nodes[0], 1);
-        await RunAsync([.. cluster.Nodes]);
+        RecoveryProposal plan = await RecoverAsync(cluster.Nodes[0]);
 
+        Assert.Equal(Ids(2, 3), plan.Empty);
         await UntilRestoredAsync(cluster);
         await AssertRecordsAsync(cluster, "a");
     }
@@ -258,38 +372,41 @@ public sealed class ClusterRecoveryTests
         await using NodeCluster cluster = await StartAsync(3);
         NodeUnderTest node = cluster.Nodes[0];
         await ProduceAsync(cluster, "a");
-        Assert.Contains("is running", Assert.Throws<DataDirectoryException>(() => Open(node, 1)).Message);
-        await node.KillAsync();
+        await KillAsync(cluster.Nodes);
         string[] before = Fingerprint(node);
 
-        using (ClusterRecovery recovery = Open(node, 1))
+        using (ClusterRecovery recovery = Open(node))
         {
-            Assert.Equal([new BrokerId(2), new BrokerId(3)], recovery.Preview().Lost);
-            Assert.Equal([node.Id], Assert.Single(recovery.Preview().Partitions).Surviving);
+            RecoveryProposal plan = await recovery.PlanAsync(new() { Survivors = Ids(1) }, Token);
+            Assert.Equal(Ids(2, 3), plan.Lost);
+            Assert.Equal([node.Id], Assert.Single(plan.Partitions).Surviving);
         }
 
-        Assert.Throws<ArgumentException>(() => Open(node, 2));
-        Assert.Throws<ArgumentException>(() => Open(node, 1, 9));
+        await Assert.ThrowsAsync<ArgumentException>(() => AcceptAsync(node, 2));
+        await Assert.ThrowsAsync<ArgumentException>(() => AcceptAsync(node, 1, 9));
+        var stopped = await Assert.ThrowsAsync<RefusedByClusterException>(() => AcceptAsync(node, 1, 2));
+        Assert.Contains("Start every broker that still has its data", stopped.Message);
+        await RunAsync(cluster.Nodes[1], cluster.Nodes[2]);
         var refused = await Assert.ThrowsAsync<RefusedByClusterException>(() => AcceptAsync(node, 1));
         Assert.Contains("still running with their data: 2, 3", refused.Message);
         Assert.Equal(before, Fingerprint(node));
     }
 
     [Theory]
-    [InlineData("wrong-0123456789abcdef")]
-    [InlineData(null)]
-    public async Task A_wrong_peer_secret_does_not_make_running_brokers_seem_lost(string? secret)
+    [InlineData("wrong-0123456789abcdef", true)]
+    [InlineData(null, true)]
+    [InlineData(null, false)]
+    public async Task A_wrong_peer_secret_does_not_make_running_brokers_seem_lost(string? secret, bool isStopped)
     {
         await using NodeCluster cluster = await NodeCluster.StartAsync(3, "--peer.secret=right-0123456789abcdef");
         NodeUnderTest node = cluster.Nodes[0];
-        await node.KillAsync();
-        using var recovery = ClusterRecovery.Open(
-            node.Options with { Security = new() { PeerSecrets = secret is null ? [] : [secret] } },
-            BrokerEnvironment.Real(TimeProvider.System, new Random(1), NullLoggerFactory.Instance),
-            [node.Id]);
+        if (isStopped)
+            await node.KillAsync();
+        using ClusterRecovery recovery =
+            Open(node.Options with { Security = new() { PeerSecrets = secret is null ? [] : [secret] } });
 
         var refused = await Assert.ThrowsAsync<RefusedByClusterException>(
-            () => recovery.AcceptAsync(TestContext.Current.CancellationToken));
+            () => recovery.PlanAsync(new() { Survivors = [node.Id] }, Token));
 
         Assert.Contains("peer secret", refused.Message);
     }
@@ -373,15 +490,66 @@ public sealed class ClusterRecoveryTests
             "the metadata log is deleted");
     }
 
-    private static ClusterRecovery Open(NodeUnderTest node, params int[] survivors) => ClusterRecovery.Open(
-        node.Options,
-        BrokerEnvironment.Real(TimeProvider.System, new Random(1), NullLoggerFactory.Instance),
-        survivors.Select(id => new BrokerId(id)));
+    private static BrokerId[] Ids(params int[] ids) => [.. ids.Select(id => new BrokerId(id))];
 
-    private static async Task AcceptAsync(NodeUnderTest node, params int[] survivors)
+    private static BrokerEnvironment NewEnvironment() =>
+        BrokerEnvironment.Real(TimeProvider.System, new Random(1), NullLoggerFactory.Instance);
+
+    private static ClusterRecovery Open(NodeUnderTest node) => Open(node.Options);
+
+    private static ClusterRecovery Open(BrokerOptions options) => new(options, NewEnvironment());
+
+    private static Task<RecoveryProposal> AcceptAsync(NodeUnderTest node, params int[] survivors) =>
+        RecoverAsync(node, new BrokerRoll { Survivors = Ids(survivors) });
+
+    private static Task<RecoveryProposal> RecoverAsync(NodeUnderTest node, params int[] lost) =>
+        RecoverAsync(node, new BrokerRoll { Lost = Ids(lost) });
+
+    private static async Task<RecoveryProposal> RecoverAsync(NodeUnderTest node, BrokerRoll roll)
     {
-        using ClusterRecovery recovery = Open(node, survivors);
-        await recovery.AcceptAsync(TestContext.Current.CancellationToken);
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(Token);
+        limit.CancelAfter(TimeSpan.FromMinutes(2));
+        using var recovery = new ClusterRecovery(node.Options, NewEnvironment())
+        {
+            Progress = text => TestContext.Current.TestOutputHelper?.WriteLine(text),
+        };
+        RecoveryProposal plan = await recovery.PlanAsync(roll, limit.Token);
+        await recovery.ConfirmAsync(plan, limit.Token);
+        return plan;
+    }
+
+    /// <summary>Does what a command has done that is killed before it confirms.</summary>
+    private static async Task<RecoveryProposal> FreezeAsync(NodeUnderTest node, params int[] lost)
+    {
+        using ClusterRecovery recovery = Open(node);
+        RecoveryProposal plan = await recovery.PlanAsync(new() { Lost = Ids(lost) }, Token);
+        foreach (BrokerId survivor in plan.Request.Survivors)
+            await SendAsync(node, new(RecoveryStep.Freeze, plan.Request, plan.Hash), survivor);
+        return plan;
+    }
+
+    private static async Task SendAsync(NodeUnderTest node, RecoveryOrder order, BrokerId? to = null)
+    {
+        using SurvivorClient client = await SurvivorClient.OpenAsync(node.Options, NewEnvironment(), Token);
+        await client.SurveyAsync(Token);
+        while ((await client.SendAsync(to ?? node.Id, order, Token)).Report?.State.IsChangedBy(order) != false)
+            await Task.Delay(20, Token);
+    }
+
+    /// <summary>Starts brokers that cannot become ready, and waits for their peer ports.</summary>
+    private static async Task ListenAsync(params NodeUnderTest[] nodes)
+    {
+        foreach (NodeUnderTest node in nodes)
+        {
+            node.Start();
+            await NodeCluster.UntilAsync(() => Listens(node.Options.PeerBind), "the peer port is open");
+        }
+
+        static bool Listens(HostAndPort address)
+        {
+            using var client = new TcpClient();
+            return Record.Exception(() => client.Connect(address.Host, address.Port)) is null;
+        }
     }
 
     private static async Task RunAsync(params NodeUnderTest[] nodes)
@@ -390,13 +558,6 @@ public sealed class ClusterRecoveryTests
             node.Start();
         await NodeCluster.UntilAsync(() => nodes.All(node => node.Current!.IsReady || !node.IsUp), "brokers are ready");
         Assert.All(nodes, node => Assert.Null(node.Failure));
-    }
-
-    private static Task StartUntilWaitingAsync(NodeCluster cluster, NodeUnderTest survivor)
-    {
-        const int RecoveryIsWaiting = 2700;
-        survivor.Start();
-        return NodeCluster.UntilAsync(() => cluster.Log.Count(RecoveryIsWaiting) > 0, "it waits for the others");
     }
 
     private static Task KillAsync(IEnumerable<NodeUnderTest> nodes) =>

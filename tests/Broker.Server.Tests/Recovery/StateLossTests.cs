@@ -42,8 +42,8 @@ public sealed class StateLossTests
         await using TestCluster cluster = await TestCluster.StartAsync(1, Token);
         await LoseCheckpointAsync(cluster);
         var environment = BrokerEnvironment.Real(TimeProvider.System, new Random(1), NullLoggerFactory.Instance);
-        using (ClusterRecovery recovery = ClusterRecovery.Open(cluster[1].Options, environment, [new BrokerId(1)]))
-            await recovery.AcceptAsync(Token);
+        using (var recovery = new ClusterRecovery(cluster[1].Options, environment))
+            await recovery.ConfirmAsync(await recovery.PlanAsync(new() { Survivors = [new(1)] }, Token), Token);
 
         cluster[1].Start();
         await NodeCluster.UntilAsync(() => cluster[1].Node is { IsReady: true }, "the broker restarts");

@@ -1,11 +1,15 @@
 using Broker.Client;
 using Broker.Model;
 using Broker.Protocol.Admin.Restoring;
+using Broker.Server;
+using Broker.Server.Configuration;
+using Broker.Server.Node;
 using Broker.Server.Recovery;
 using Broker.Storage;
 using Broker.Testing;
 using Broker.Tiering.Backups;
 using Broker.Tiering.Restoring;
+using Broker.Tiering.Retaining;
 using Broker.Tiering.Tests.Backups;
 using Broker.Tiering.TopicRestores;
 using Broker.Tiering.Verifying;
@@ -250,20 +254,28 @@ public sealed class IncompleteRestoreTests
         await site.NextPointAsync(carried: 1);
         await Task.WhenAll(cluster.Brokers.Select(broker => broker.KillAsync()));
         BackupObject chunk = BackupOf(await site.Archive.ReadPointAsync(null, Token), "corrupt").Chunks[0].Object;
-        await InterruptAsync("orders");
+        using (ClusterRecovery recovery = RecoveryOf(site, cluster[1]))
+        {
+            RecoveryProposal plan = await recovery.PlanAsync(new() { Survivors = [new(1)] }, Token);
+            Assert.Equal(2, plan.Partitions.Count(each => each is { Topic: "orders", Source: PartitionSource.Backup }));
+            await recovery.ConfirmAsync(plan, Token);
+            Assert.Equal([plan.Point!.Number], await new PointPins(site.Archive).ListAsync(Token));
+        }
 
-        // An interrupted replacement leaves the surviving log to a recovery without the backup.
+        // An interrupted replacement leaves the surviving log to a recovery that reads no backup.
+        await InterruptAsync("orders");
         await InterruptAsync("corrupt");
-        Assert.Equal(["corrupt-0 got its surviving log back"], await RecoverAsync(usesBackup: false));
+        Assert.Contains("is back", Assert.Single(await DownloadAsync(_ => null)));
         site.Corrupt(chunk.Key, chunk.Position);
-        Assert.Contains(await RecoverAsync(), note => note.Contains("corrupt-0 keeps its surviving log"));
+        Assert.Contains(await DownloadAsync(each => each), note => note.Contains("corrupt-0 keeps its"));
 
         // Its votes are gone, so the recovery cannot be cancelled.
         Directory.Delete(Path.Combine(cluster[1].Options.DataDirectory, "recovery"), recursive: true);
         cluster[1].Start();
         await UntilAsync("the refusal", () => Task.FromResult(!cluster[1].IsRunning));
         Assert.Contains("cannot rejoin", (await cluster[1].Exited)?.Message);
-        await RecoverAsync();
+        using (ClusterRecovery recovery = RecoveryOf(site, cluster[1]))
+            await recovery.ConfirmAsync(await recovery.PlanAsync(new() { Survivors = [new(1)] }, Token), Token);
 
         cluster[1].Start();
         await UntilAsync("the recovery", () => Task.FromResult(cluster[1].Node.IsReady || !cluster[1].IsRunning));
@@ -275,34 +287,37 @@ public sealed class IncompleteRestoreTests
         Assert.Equal(["replicated", "missed"], (await ReadAsync(reader, "lagging")).Select(each => each.Value));
         Assert.Equal(["replicated"], (await ReadAsync(reader, "corrupt")).Select(each => each.Value));
 
-        Task InterruptAsync(string topic) =>
-            Assert.ThrowsAnyAsync<OperationCanceledException>(() => RecoverAsync(stopsAt: topic));
+        Task InterruptAsync(string topic) => Assert.ThrowsAnyAsync<OperationCanceledException>(() => DownloadAsync(
+            all => all with { Partitions = [.. all.Partitions.Where(id => id.Topic == all.Image.Topics[topic].Id)] },
+            isInterrupted: true));
 
-        async Task<IReadOnlyList<string>> RecoverAsync(string? stopsAt = null, bool usesBackup = true)
+        // The step of the broker's start that reads the backup.
+        async Task<List<string>> DownloadAsync(
+            Func<RecoveryDownload, RecoveryDownload?> choose, bool isInterrupted = false)
         {
             using var cancel = CancellationTokenSource.CreateLinkedTokenSource(Token);
-            using var recovery = ClusterRecovery.Open(cluster[1].Options, site.NewEnvironment(), [new BrokerId(1)]);
-            var lost = new LostPartitions(recovery, cluster[1].Options, site.NewEnvironment());
-            if (usesBackup)
-                await lost.PlanAsync(site.Archive, Token);
-            if (stopsAt is not null)
-                Assert.Equal(2, recovery.Preview().Partitions.Count(lost.IsInBackup));
-            await lost.AcceptAsync(CancelAt, cancel.Token);
-            return lost.Notes;
+            (BrokerOptions options, BrokerEnvironment host) = (cluster[1].Node.Options, site.NewEnvironment());
+            using var directory = DataDirectory.Open(host.Files, options.DataDirectory, options.Id, host.Random);
+            using var storage = new NodeStorage(directory, host, options);
+            byte[] order = new RecoveryFiles(host.Files, directory.Root).Read(RecoveryFiles.Download);
+            List<string> notes = [];
+            await new LostPartitions(site.Archive, new(directory, storage, Starting, notes.Add), 0)
+                .DownloadAsync(choose(RecoveryCodec.DecodeOrder(order).Download!), cancel.Token);
+            return notes;
 
-            void CancelAt(TopicPartition partition, long _)
+            void Starting(long _)
             {
-                if (partition.Topic == stopsAt)
+                if (isInterrupted)
                     cancel.Cancel();
             }
         }
     }
 
     [Fact]
-    public async Task Survivors_that_lack_different_objects_continue_from_an_intact_download_or_from_one_with_gaps()
+    public async Task Running_survivors_download_each_lost_partition_once_and_report_its_gaps()
     {
         using var site = new BackupSite();
-        string[] topics = ["lost-for-1", "lost-for-2", "lost-for-1-2"];
+        string[] topics = ["intact", "with-gaps"];
         await using TestCluster cluster = await site.StartAsync("old", 3);
         await using (BrokerClient client = await cluster.ConnectAsync(Token))
         await using (var producer = client.CreateProducer<string, string>())
@@ -317,29 +332,22 @@ public sealed class IncompleteRestoreTests
         }
 
         await site.NextPointAsync();
-        await Task.WhenAll(cluster.Brokers.Select(broker => broker.KillAsync()));
-        BackupPoint point = await site.Archive.ReadPointAsync(null, Token);
-        foreach (int id in (int[])[1, 2])
-        {
-            LogChunk[] chunks =
-                [.. topics.Where(topic => topic.Contains($"-{id}")).SelectMany(topic => BackupOf(point, topic).Chunks)];
-            Array.ForEach(chunks, chunk => site.Corrupt(chunk.Object.Key, chunk.Object.Position));
-            using var recovery = ClusterRecovery.Open(cluster[id].Options, site.NewEnvironment(), [new(1), new(2)]);
-            var lost = new LostPartitions(recovery, cluster[id].Options, site.NewEnvironment());
-            await lost.PlanAsync(site.Archive, Token);
-            await lost.AcceptAsync((_, _) => { }, Token);
-            Assert.Equal(2, lost.Notes.Count(note => note.Contains("lacks offsets 0 to 0")));
-            Array.ForEach(chunks, chunk => site.Corrupt(chunk.Object.Key, chunk.Object.Position));
-        }
+        await cluster[3].KillAsync();
+        BackupObject chunk = BackupOf(await site.Archive.ReadPointAsync(null, Token), topics[^1]).Chunks[0].Object;
+        site.Corrupt(chunk.Key, chunk.Position);
 
-        cluster[1].Start();
-        cluster[2].Start();
-        await UntilAsync("the recovery", () => Task.FromResult(cluster[1].Node.IsReady && cluster[2].Node.IsReady));
+        using ClusterRecovery recovery = RecoveryOf(site, cluster[2]);
+        RecoveryProposal plan = await recovery.PlanAsync(new() { Lost = [new(3)] }, Token);
+        await recovery.ConfirmAsync(plan, Token);
+
+        Assert.All(topics, topic => Assert.Contains(
+            plan.Partitions, each => each.Topic == topic && each.Source == PartitionSource.Backup));
+        Assert.Single(recovery.Notes, note => note.Contains("lacks offsets 0 to 0"));
         await using BrokerClient reader = await cluster.ConnectAsync(Token);
         await using var writer = reader.CreateProducer<string, string>();
         foreach (string topic in topics)
         {
-            Assert.Equal(new Offset(1), (await writer.SendAsync(topic, "k", "new", Token)).Offset);
+            await writer.SendAsync(topic, "k", "new", Token);
             Assert.Equal(topic == topics[^1] ? 1 : 2, (await ReadAsync(reader, topic)).Count);
         }
     }
@@ -435,6 +443,9 @@ public sealed class IncompleteRestoreTests
         Assert.Equal(written, await ReadAsync(reader, "compacted"));
         site.Corrupt(parts[0].Key, parts[0].Position);
     }
+
+    private static ClusterRecovery RecoveryOf(BackupSite site, TestBroker survivor) =>
+        new(survivor.Options, site.NewEnvironment()) { Backup = new RecoveryBackup(site.Archive) };
 
     /// <summary>
     /// Writes the same as the latest point, with five entries to a chunk and each snapshot in an object.

@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Text.Json.Nodes;
 using Broker.Cli.Commands.Backups;
 using Broker.Cli.Output;
+using Broker.Metadata;
 using Broker.Model;
 using Broker.Server;
 using Broker.Server.Configuration;
@@ -16,14 +17,16 @@ namespace Broker.Cli.Commands.Serving;
 /// <summary><c>broker recover</c>: continues a cluster that has permanently lost a majority of its disks.</summary>
 internal sealed class RecoverCommand : Command
 {
-    private static readonly TimeSpan OptionalBackupTimeout = TimeSpan.FromSeconds(20);
-
     private readonly ConfigOptions _config = new();
+
+    private readonly Option<string> _lost = new("--lost")
+    {
+        Description = "The ids of the brokers that do not respond, and whose data is given up, such as 2,3",
+    };
 
     private readonly Option<string> _survivors = new("--survivors")
     {
-        Description = "The ids of all brokers that still have their data, such as 1 or 1,2; the same on each",
-        Required = true,
+        Description = "The ids of all brokers that still have their data, such as 1 or 1,4; all others are lost",
     };
 
     private readonly Option<bool> _accept = new("--accept-data-loss")
@@ -31,190 +34,183 @@ internal sealed class RecoverCommand : Command
         Description = "Give up what only the lost brokers held. Without it, print the plan and change nothing",
     };
 
+    private readonly Option<string> _hash = new("--plan-hash")
+    {
+        Description = "Refuse unless the plan still has this hash",
+    };
+
     private readonly Option<bool> _withoutBackup = new("--without-backup")
     {
         Description = "Restart the partitions without a surviving replica empty, and do not read the backup",
     };
 
+    private readonly Option<bool> _cancel = new("--cancel")
+    {
+        Description = "Make the survivors that an interrupted command has frozen serve their old cluster again",
+    };
+
     private readonly Option<OutputFormat> _format = CommonOptions.Format();
 
     public RecoverCommand()
-        : base("recover", "Recover from the permanent loss of a majority; run it on each stopped survivor")
+        : base("recover", "Recover from the permanent loss of a majority; start the survivors, and run it on one")
     {
         _config.AddTo(this);
-        Options.Add(_survivors);
-        Options.AddAll(_accept, DryRun.Option());
-        Options.AddAll(_withoutBackup, _format);
+        Options.AddAll(_lost, _survivors);
+        Options.AddAll(_accept, _hash);
+        Options.AddAll(DryRun.Option(), _withoutBackup);
+        Options.AddAll(_cancel, _format);
         SetAction(RunAsync);
     }
 
     private async Task RunAsync(ParseResult parsed, CancellationToken token)
     {
-        BrokerId[] survivors = CommonOptions.BrokerIds(parsed.GetRequiredValue(_survivors), _survivors.Name);
+        var roll = new BrokerRoll { Lost = IdsOf(_lost) ?? [], Survivors = IdsOf(_survivors) };
+        if (parsed.GetValue(_cancel) && (parsed.GetValue(_accept) || parsed.IsDryRun()))
+            throw new UsageException("--cancel cannot be combined with --accept-data-loss or --dry-run");
+
         BrokerOptions options = _config.Load(parsed, out _);
-        var environment = BrokerEnvironment.Real(TimeProvider.System, new Random(), NullLoggerFactory.Instance);
-        using var recovery = ClusterRecovery.Open(options, environment, survivors);
-        RecoveryPreview plan = recovery.Preview();
-        var lost = new LostPartitions(recovery, options, environment);
+        OutputFormat format = parsed.GetValue(_format);
+        bool hasBackup = options is { RemoteStorage.IsEnabled: true, Backup.IsEnabled: true };
         using IObjectStore? store =
-            lost.CanUseBackup && !parsed.GetValue(_withoutBackup) ? BucketCommand.Open(options, null) : null;
-        if (store is not null)
-            await ReadBackupAsync(lost, store, token);
+            hasBackup && !parsed.GetValue(_withoutBackup) ? BucketCommand.Open(options, null) : null;
+        using var recovery = new ClusterRecovery(
+            options, BrokerEnvironment.Real(TimeProvider.System, new Random(), NullLoggerFactory.Instance))
+        {
+            Backup = store is null ? null : new RecoveryBackup(new BackupArchive(store)),
+            Progress = Console.Error.WriteLine,
+        };
+        if (parsed.GetValue(_cancel))
+        {
+            PrintResumed(await recovery.CancelAsync(token), format);
+            return;
+        }
+
+        RecoveryProposal plan = await recovery.PlanAsync(roll, token);
+        List<string> warnings = [.. plan.Warnings, .. recovery.Notes];
+        if (plan.NeedsBackup && hasBackup && store is null)
+            warnings.Add("The backup of the lost partitions expires with its points, unless you pin one.");
+        if (format != OutputFormat.Json && plan.Metadata is not null)
+            PrintPlan(plan, plan.Metadata, warnings);
+        if (parsed.GetValue(_hash) is { } hash && hash != plan.Hash && !plan.IsConfirmed)
+        {
+            throw new RefusedByClusterException(
+                $"Nothing was changed, because the plan now has the hash {plan.Hash}, not {hash}. Read it again.");
+        }
 
         bool accepted = parsed.IsConfirmed(_accept);
         if (accepted)
-            await lost.AcceptAsync(PrintDownload, token);
+            await recovery.ConfirmAsync(plan, token);
+        if (recovery.HasPinned)
+            await OfflineAudit.RecordAsync(new(store!), "PinBackup", $"point={plan.Point!.Number}", token);
 
-        List<string> warnings = [.. WarningsOf(plan)];
-        if (survivors.Length > 1)
-            warnings.Add("This plan is from the local metadata. The recovery uses the newest of any survivor.");
-        if (!accepted && lost.MayReplaceLogs)
-            warnings.Add("The backup replaces surviving logs that are older, unless you add --without-backup.");
-        if (lost.MayBeInBackup && store is null)
-            warnings.Add("The backup of the lost partitions expires with its points, unless you pin one.");
-        warnings.AddRange(lost.Notes.Select(note => $"{note}."));
-
-        OutputFormat format = parsed.GetValue(_format);
+        string[] notes = [.. recovery.Notes.Except(warnings)];
         if (format == OutputFormat.Json)
-        {
-            Json.Print(new JsonObject
-            {
-                ["broker"] = options.Id.Value,
-                ["accepted"] = accepted,
-                ["survivors"] = ToJson(survivors),
-                ["lost"] = ToJson(plan.Lost),
-                ["newCluster"] = plan.NewCluster.ToString(),
-                ["metadataIndex"] = plan.MetadataIndex,
-                ["point"] = lost.Point?.Number,
-                ["pointTime"] = lost.Point?.Time,
-                ["partitions"] = plan.Partitions.Select(each => ToJson(each, lost)).ToJson(),
-                ["warnings"] = warnings.ToJson(),
-            });
-        }
+            Json.Print(ToJson(plan, options.Id, accepted, [.. warnings, .. notes]));
         else
+            Array.ForEach(notes, Console.WriteLine);
+        foreach (string step in NextSteps(plan, recovery, options.Id, accepted))
+            format.ProgressWriter().WriteLine(step);
+
+        BrokerId[]? IdsOf(Option<string> option) =>
+            parsed.GetValue(option) is { } text ? CommonOptions.BrokerIds(text, option.Name) : null;
+    }
+
+    private static IEnumerable<string> NextSteps(
+        RecoveryProposal plan, ClusterRecovery recovery, BrokerId self, bool accepted)
+    {
+        string recovered = $"cluster {plan.Request.Cluster}, from brokers {Join(plan.Request.Survivors)}";
+        yield return
+            accepted && recovery.IsStopped ? $"Accepted. Start broker {self} to complete the recovery."
+            : accepted ? $"Recovered as {recovered}. It serves clients."
+            : plan.Metadata is null ? $"The recovery as {recovered}, has been applied. Nothing needs another."
+            : plan.IsConfirmed ? "This recovery has begun. To finish it, repeat the command with --accept-data-loss."
+            : $"Nothing was changed. To recover, repeat the command with --accept-data-loss --plan-hash {plan.Hash}";
+        if (accepted && plan.Lost.Except(plan.Empty).ToArray() is [_, ..] stopped)
+            yield return $"Then start the lost brokers ({Join(stopped)}) with empty data directories.";
+        if (recovery.HasPinned)
         {
-            PrintPlan(plan, options.Id, survivors, lost);
-            warnings.ForEach(Console.WriteLine);
+            yield return $"Backup point {plan.Point!.Number} is pinned. When you no longer need it, run 'broker backup "
+                + $"unpin --point {plan.Point.Number}'.";
+        }
+    }
+
+    private static void PrintResumed(BrokerId[] resumed, OutputFormat format)
+    {
+        if (format == OutputFormat.Json)
+            Json.Print(new JsonObject { ["resumed"] = ToJson(resumed) });
+        else
+            Console.WriteLine(resumed is [] ? "No broker is frozen." : $"Brokers {Join(resumed)} have resumed.");
+    }
+
+    private static void PrintPlan(RecoveryProposal plan, MetadataChoice metadata, List<string> warnings)
+    {
+        long index = metadata.Metadata.Image.Index;
+        Console.WriteLine($"Recovery plan {plan.Hash}");
+        Console.WriteLine($"  survivors:       {Join(plan.Request.Survivors)}");
+        Console.WriteLine($"  lost and fenced: {Join(plan.Lost)}");
+        if (plan.Empty.Count > 0)
+            Console.WriteLine($"  running empty:   {Join(plan.Empty)}");
+        Console.WriteLine($"  new cluster id:  {plan.Request.Cluster}");
+        Console.WriteLine($"  metadata:        of broker {metadata.Broker}, up to entry {index}");
+        if (plan.Point is { } point)
+            Console.WriteLine($"  backup:          point {point.Number}, taken at {point.Time:u}");
+        Console.WriteLine();
+        if (plan.Partitions.Count > 0)
+        {
+            TextTable.Print(
+                ["TOPIC", "REPLICAS", "SURVIVING", "ACTION", "PARTITIONS"],
+                plan.Partitions
+                    .GroupBy(each => (each.Topic, Join(each.Replicas), Join(each.Surviving), ActionFor(each)))
+                    .Select(string[] (group) =>
+                    {
+                        (string topic, string replicas, string surviving, string action) = group.Key;
+                        return [topic, replicas, surviving, action, Ranges(group.Select(each => each.Id.Index))];
+                    }));
             Console.WriteLine();
         }
 
-        PrintNextSteps(format.ProgressWriter(), plan, options, survivors, accepted);
-    }
-
-    private static void PrintNextSteps(
-        TextWriter output, RecoveryPreview plan, BrokerOptions options, BrokerId[] survivors, bool accepted)
-    {
-        output.WriteLine(
-            !accepted ? "Nothing was changed. To recover, repeat the command with --accept-data-loss."
-            : survivors.Length == 1 ? $"Accepted. Start broker {options.Id} to complete the recovery."
-            : "Accepted. Run the same command on every other survivor, then start them all to complete the recovery.");
-        if (accepted && plan.Lost.Count > 0)
-            output.WriteLine($"Then start the lost brokers ({Join(plan.Lost)}) with empty data directories.");
-        if (!options.MetadataVoters.Any(voter => survivors.Contains(voter.Id)))
-        {
-            output.WriteLine(
-                "No broker in metadata.voters survives. Before you start the lost brokers, add a survivor to their "
-                + $"metadata.voters, such as {options.Id}@{options.PeerAdvertised}, or they bootstrap a new cluster.");
-        }
-    }
-
-    private static async Task ReadBackupAsync(LostPartitions lost, IObjectStore store, CancellationToken token)
-    {
-        // With a replica of every partition, the recovery must not depend on the store.
-        using var expiry = CancellationTokenSource.CreateLinkedTokenSource(token);
-        if (!lost.MayBeInBackup)
-            expiry.CancelAfter(OptionalBackupTimeout);
-        try
-        {
-            await lost.PlanAsync(new BackupArchive(store), expiry.Token);
-        }
-        catch (Exception failure) when (failure is IOException or OperationCanceledException
-            && !lost.MayBeInBackup && !token.IsCancellationRequested)
-        {
-            Console.Error.WriteLine(
-                $"warning: the backup cannot be read ({(failure is IOException ? failure.Message : "timed out")}). It "
-                + "may be newer than the surviving logs; to use it, fix the store and repeat the command.");
-        }
-        catch (IOException failure)
-        {
-            throw new IOException(
-                $"Partitions have no surviving replica, and their backup cannot be read: {failure.Message}. Fix the "
-                + "store, or add --without-backup to restart them empty.",
-                failure);
-        }
-    }
-
-    private static void PrintDownload(TopicPartition partition, long bytes) =>
-        Console.Error.WriteLine($"downloading {partition} from the backup: {ByteText.Of(bytes)}");
-
-    private static void PrintPlan(RecoveryPreview plan, BrokerId self, BrokerId[] survivors, LostPartitions lost)
-    {
-        string metadata = plan.MetadataIndex > 0 ? $"up to entry {plan.MetadataIndex}" : "none";
-        Console.WriteLine($"Recovery plan of broker {self}");
-        Console.WriteLine($"  survivors:       {Join(survivors)}");
-        Console.WriteLine($"  lost and fenced: {Join(plan.Lost)}");
-        Console.WriteLine($"  new cluster id:  {plan.NewCluster}");
-        Console.WriteLine($"  local metadata:  {metadata}");
-        if (lost.Point is { } point)
-            Console.WriteLine($"  backup:          point {point.Number}, taken at {point.Time:u}");
-        Console.WriteLine();
-        if (plan.Partitions.Count == 0)
-            return;
-
-        TextTable.Print(
-            ["TOPIC", "REPLICAS", "SURVIVING", "ACTION", "PARTITIONS"],
-            plan.Partitions
-                .GroupBy(each => (each.Topic, Join(each.Replicas), Join(each.Surviving), ActionFor(each, lost)))
-                .Select(string[] (group) =>
-                {
-                    (string topic, string replicas, string surviving, string action) = group.Key;
-                    return [topic, replicas, surviving, action, Ranges(group.Select(each => each.Partition))];
-                }));
+        warnings.ForEach(Console.WriteLine);
         Console.WriteLine();
     }
 
-    private static IEnumerable<string> WarningsOf(RecoveryPreview plan)
+    private static JsonObject ToJson(RecoveryProposal plan, BrokerId self, bool accepted, string[] warnings) => new()
     {
-        yield return "Records, committed offsets and metadata changes that reached no survivor will be lost.";
-        if (plan.CopyProblem is { } problem)
-            yield return $"{problem}. Metadata changes that no other log or copy has will be lost.";
-        foreach (PartitionPreview blocked in plan.Partitions
-            .Where(each => Math.Max(1, each.Surviving.Count) < each.MinInSyncReplicas).DistinctBy(each => each.Topic))
-        {
-            yield return
-                $"Topic {blocked.Topic} has min.insync.replicas={blocked.MinInSyncReplicas}: it refuses acks=all until "
-                + "the lost brokers are replaced or you lower the setting with 'broker topic alter'.";
-        }
+        ["broker"] = self.Value,
+        ["accepted"] = accepted,
+        ["planHash"] = plan.Metadata is null ? null : plan.Hash,
+        ["survivors"] = ToJson(plan.Request.Survivors),
+        ["lost"] = ToJson(plan.Lost),
+        ["newCluster"] = plan.Request.Cluster.ToString(),
+        ["metadataIndex"] = plan.Metadata?.Metadata.Image.Index,
+        ["point"] = plan.Point?.Number,
+        ["pointTime"] = plan.Point?.Time,
+        ["partitions"] = plan.Partitions.Select(ToJson).ToJson(),
+        ["warnings"] = warnings.ToJson(),
+    };
 
-        if (plan is { MetadataIndex: > 0, Unlisted.Count: > 0 })
-        {
-            yield return
-                "The local metadata does not list these replicas. Unless another survivor's does, they move to stray/: "
-                + string.Join(", ", plan.Unlisted);
-        }
-    }
-
-    private static JsonObject ToJson(PartitionPreview partition, LostPartitions lost) => new()
+    private static JsonObject ToJson(ProposedPartition partition) => new()
     {
         ["topic"] = partition.Topic,
-        ["partition"] = partition.Partition,
+        ["partition"] = partition.Id.Index,
         ["replicas"] = ToJson(partition.Replicas),
         ["surviving"] = ToJson(partition.Surviving),
-        ["source"] = lost.IsInBackup(partition) || lost.IsReplaced(partition) ? "backup"
-            : partition.Surviving.Count > 0 ? "survivor"
-            : "none",
+        ["source"] = partition.Source switch
+        {
+            PartitionSource.Survivor => "survivor",
+            PartitionSource.None => "none",
+            _ => "backup",
+        },
     };
 
     private static JsonArray ToJson(IEnumerable<BrokerId> brokers) =>
         brokers.Order().Select(broker => broker.Value).ToJson();
 
-    private static string ActionFor(PartitionPreview partition, LostPartitions lost) => partition.Surviving.Count switch
+    private static string ActionFor(ProposedPartition partition) => partition.Source switch
     {
-        _ when lost.IsInBackup(partition) => "LOST: take it from the backup",
-        _ when lost.IsReplaced(partition) => "take the newer backup",
-        0 => "LOST: restart empty",
-        1 => "keep the surviving log",
-        _ => "keep the most recent log",
+        PartitionSource.Backup => "LOST: take it from the backup",
+        PartitionSource.NewerBackup => "take the newer backup",
+        PartitionSource.None => "LOST: restart empty",
+        _ => partition.Surviving.Count == 1 ? "keep the surviving log" : "keep the most recent log",
     };
 
     private static string Join(IReadOnlyList<BrokerId> brokers) =>

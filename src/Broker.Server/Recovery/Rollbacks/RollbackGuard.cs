@@ -23,7 +23,7 @@ internal sealed partial class RollbackGuard
 
     private const string NoQuorum = "this broker's data directory is an older copy, so it has no vote until a majority "
         + "of the metadata voters readmits it. Start the other brokers. If half or more of the voters were restored, "
-        + "stop all brokers and run 'broker recover' on each, with all of them in --survivors";
+        + "start all brokers and run 'broker recover' on one of them";
 
     private const string Notice = "This broker started on an older copy of its data directory, and copies what it "
         + "lacks from the other replicas. Partitions without another replica have lost their newer records.";

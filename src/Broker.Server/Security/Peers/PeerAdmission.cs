@@ -75,8 +75,9 @@ internal sealed class PeerAdmission(BrokerOptions options, PeerKeys keys, Func<B
 
     private bool IsKnown(PeerIdentity self, PeerIdentity peer, PeerProof proof)
     {
+        // A command on this broker's host has read the incarnation from the data directory.
         if (peer.Broker == self.Broker)
-            return peer.Process == self.Process;
+            return peer.Incarnation == self.Incarnation;
 
         BrokerRegistration? registered = _image.Brokers.GetValueOrDefault(peer.Broker);
         if (registered?.Incarnation == peer.Incarnation)

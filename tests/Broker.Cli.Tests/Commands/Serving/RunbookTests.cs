@@ -41,9 +41,14 @@ public sealed class RunbookTests(CliFixture cli)
         Assert.Contains($"up to entry {json["metadataIndex"]}\n", plan);
         Assert.Contains($"\n{json["warnings"]![0]}\n", plan);
         (await cli.RunAsync([.. command, "1", "--accept-data-loss", "--dry-run"])).Success();
+        CliResult changed = await cli.RunAsync([.. command, "1", "--accept-data-loss", "--plan-hash=0"]);
+        Assert.Equal(1, changed.Code);
+        Assert.Contains($"now has the hash {json["planHash"]}", changed.Error);
+        Assert.Contains("No broker is frozen", (await cli.RunAsync([.. command[..^1], "--cancel"])).Success());
         Assert.False(Directory.Exists(Path.Combine(root, "recovery")));
 
-        CliResult accepted = await cli.RunAsync([.. command, "1", "--accept-data-loss", "--format=json"]);
+        CliResult accepted = await cli.RunAsync(
+            [.. command, "1", "--accept-data-loss", $"--plan-hash={json["planHash"]}", "--format=json"]);
         Assert.True((bool)accepted.Json()["accepted"]!);
         Assert.Contains("Start broker 1", accepted.Error);
         await cluster[1].RestartAsync(Token);
