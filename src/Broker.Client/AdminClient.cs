@@ -145,6 +145,22 @@ internal sealed class AdminClient : IAdminClient
         return Describe(topic);
     }
 
+    /// <summary>The partitions of these topics in which a recovery, restore or failover has skipped offsets.</summary>
+    internal async Task<Dictionary<TopicPartition, OffsetGaps>> FindGapsAsync(
+        IEnumerable<string> topics, CancellationToken token)
+    {
+        MetadataRequest request = new() { AllowAutoTopicCreation = false, IncludeLineage = true };
+        foreach (string name in topics.Distinct())
+            request.Topics!.Add().Name = name;
+        if (request.Topics!.Count == 0)
+            return [];
+
+        MetadataResponse response = await AskAnyAsync(request, token).ConfigureAwait(false);
+        return response.Topics.SelectMany(
+            TopicSnapshot.GapsIn, (topic, each) => (new TopicPartition(topic.Name!, each.Key), each.Value))
+            .ToDictionary();
+    }
+
     public IAsyncEnumerable<TracePage> TraceAsync(TraceRequest request, CancellationToken token = default)
     {
         ArgumentNullException.ThrowIfNull(request);

@@ -205,7 +205,8 @@ internal abstract class ConsumerControl : IConsumerControl, IWorker
     public async Task<long> LagAsync(TopicPartition partition, CancellationToken token = default)
     {
         Offset end = await ResolveAsync(partition, StartPosition.Latest, token).ConfigureAwait(false);
-        return Math.Max(0, end - await PositionAsync(partition, token).ConfigureAwait(false));
+        Offset position = await PositionAsync(partition, token).ConfigureAwait(false);
+        return _metadata.Current.GapsOf(partition).Distance(position.Value, end.Value);
     }
 
     public Task<Offset> ResolveAsync(

@@ -107,6 +107,7 @@ internal sealed class FetchResults(
         bool committedOnly = settings.Isolation == Isolation.ReadCommitted;
         (cursor.Backoff, cursor.Failures) = (null, null);
         cursor.LogEnd = new Offset(committedOnly ? data.LastStableOffset : data.HighWatermark);
+        cursor.Gaps = metadata.Current.GapsOf(cursor.Partition);
         FetchedBatches fetched =
             new(cursor.FetchOffset, data.Records.Memory, committedOnly ? data.AbortedTransactions : null);
         if (fetched.NextOffset > cursor.FetchOffset)

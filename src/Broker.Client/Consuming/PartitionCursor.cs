@@ -77,6 +77,9 @@ internal sealed class PartitionCursor(TopicPartition partition, CursorChanges? c
     /// <summary>The end of the readable log at the last fetch.</summary>
     public Offset LogEnd { get; set; } = Unknown;
 
+    /// <summary>As of the last fetch response.</summary>
+    public OffsetGaps Gaps { get; set; } = OffsetGaps.None;
+
     public Offset FetchOffset { get; private set; }
     public int FetchEpoch { get; private set; } = NoEpoch;
     public Queue<FetchedBatches> Buffered { get; } = [];

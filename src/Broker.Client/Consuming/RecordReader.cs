@@ -332,7 +332,11 @@ internal sealed class RecordReader<TKey, TValue>(
         }
 
         if (cursor.Position != before)
-            ClientMetrics.Consumed(cursor.Partition, settings.GroupId, count, cursor.LogEnd - cursor.Position);
+        {
+            long lag = cursor.Gaps.Distance(cursor.Position.Value, cursor.LogEnd.Value);
+            ClientMetrics.Consumed(cursor.Partition, settings.GroupId, count, lag);
+        }
+
         return count;
     }
 

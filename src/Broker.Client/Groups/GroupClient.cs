@@ -81,6 +81,8 @@ internal sealed class GroupClient : IGroupClient
         TopicPartition[] lagging = [.. progress.Where(one => one.Lag > 0).Select(one => one.Partition)];
         progress = Progress.WithExpired(
             progress, await _bounds.FindAsync(lagging, StartPosition.Earliest, token).ConfigureAwait(false));
+        var gaps = await _admin.FindGapsAsync(lagging.Select(one => one.Topic), token).ConfigureAwait(false);
+        progress = [.. progress.Select(one => one with { Gaps = gaps.GetValueOrDefault(one.Partition, one.Gaps) })];
         return new(group, state, type, protocol, answer.Coordinator, members, progress) { Streams = streams };
     }
 

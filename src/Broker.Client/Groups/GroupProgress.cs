@@ -13,11 +13,13 @@ public sealed record GroupProgress(TopicPartition Partition, Offset? Committed, 
     /// <summary>The log start offset, if records that the group had not consumed were deleted; else null.</summary>
     public Offset? ExpiredUpTo { get; init; }
 
+    internal OffsetGaps Gaps { get; init; } = OffsetGaps.None;
+
     /// <summary>
-    /// How many offsets are left to consume, not counting deleted records. Never negative; null if the committed offset
-    /// or the log end is not known.
+    /// How many offsets are left to consume, not counting deleted records or the offsets that a recovery has skipped.
+    /// Never negative; null if the committed offset or the log end is not known.
     /// </summary>
     public long? Lag => Committed is { } committed && LogEnd is { } end
-        ? Math.Max(0, end - (ExpiredUpTo ?? committed))
+        ? Gaps.Distance((ExpiredUpTo ?? committed).Value, end.Value)
         : null;
 }

@@ -32,6 +32,12 @@ internal sealed class ClusterSnapshot(
             ? topic.Leaders[partition.Partition]
             : null;
 
+    public OffsetGaps GapsOf(TopicPartition partition) =>
+        topics.TryGetValue(partition.Topic, out TopicSnapshot? topic)
+        && topic.Gaps.TryGetValue(partition.Partition, out OffsetGaps? gaps)
+            ? gaps
+            : OffsetGaps.None;
+
     /// <summary>Null where the topic is not known.</summary>
     public TopicId? IdOf(string topic) => topics.TryGetValue(topic, out TopicSnapshot? known) ? known.Id : null;
 

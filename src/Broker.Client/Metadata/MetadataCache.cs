@@ -355,6 +355,7 @@ internal sealed class MetadataCache
         {
             OrderedPartitions = topic.OrderedPartitions,
             OrderedKeys = topic.OrderedKeys,
+            Gaps = TopicSnapshot.GapsIn(topic),
         };
     }
 }

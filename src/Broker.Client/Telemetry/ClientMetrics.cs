@@ -45,7 +45,7 @@ internal static class ClientMetrics
             return;
         TagList tags = Tags("poll", partition, group, null);
         ConsumedRecords.Add(count, tags);
-        Lag.Record(Math.Max(0, lag), tags);
+        Lag.Record(lag, tags);
     }
 
     public static void Delivered(TopicPartition partition, string group)

@@ -1,6 +1,7 @@
 using System.Globalization;
 using Broker.HttpApi.Errors;
 using Broker.HttpApi.Pipeline;
+using Broker.Model;
 using Broker.Server.Routing;
 
 namespace Broker.HttpApi.Records;
@@ -48,9 +49,12 @@ internal sealed record ReadStart(int? Partition, string? From, string? Time, str
             throw Inputs.Invalid("from", from, "earliest, latest, an offset, or -N for the last N");
         if (offset >= 0 && (Partition is not null || topic.Partitions == 1))
             return [offset];
-        return (await AtAsync(ReadPosition.Earliest)).Zip(
-            await AtAsync(ReadPosition.Latest),
-            (start, end) => Math.Max(start, Math.Min(offset < 0 ? end + offset : offset, end)));
+        long[] starts = await AtAsync(ReadPosition.Earliest);
+        return (await AtAsync(ReadPosition.Latest)).Select((end, i) =>
+        {
+            OffsetGaps gaps = call.Services.Cluster.Image.GapsOf(new PartitionId(topic.Id, Partition ?? i));
+            return Math.Max(starts[i], offset < 0 ? gaps.Before(end, -Math.Max(offset, -end)) : Math.Min(offset, end));
+        });
     }
 }
 

@@ -121,6 +121,10 @@ internal sealed record ClusterImage
     /// </summary>
     internal byte[]? FormerLayout { get; init; }
 
+    /// <summary>Only a recovery or restore adds to them, so those of a running partition never change.</summary>
+    internal ImmutableDictionary<PartitionId, OffsetGaps> OffsetGaps { get; init; } =
+        ImmutableDictionary<PartitionId, OffsetGaps>.Empty;
+
     /// <summary>By name, in ordinal order.</summary>
     public ImmutableSortedDictionary<string, TopicImage> Topics { get; init; } =
         ImmutableSortedDictionary.Create<string, TopicImage>(StringComparer.Ordinal);
@@ -262,6 +266,13 @@ internal sealed record ClusterImage
     public bool IsPredecessors(PartitionImage partition, BrokerId broker) =>
         Brokers.TryGetValue(broker, out BrokerRegistration? found)
         && found.IncarnationSince > partition.PlacedAt(broker);
+
+    public OffsetGaps GapsOf(PartitionId id) => OffsetGaps.GetValueOrDefault(id, Model.OffsetGaps.None);
+
+    public OffsetGaps GapsOf(TopicPartition partition) =>
+        !OffsetGaps.IsEmpty && FindTopic(partition.Topic) is { } topic
+            ? GapsOf(new PartitionId(topic.Id, partition.Partition))
+            : Model.OffsetGaps.None;
 
     /// <summary>The image after one entry of the log; all of its records or, if one contradicts, none.</summary>
     /// <exception cref="MetadataRecordException">A record contradicts the image.</exception>
@@ -467,6 +478,8 @@ internal sealed record ClusterImage
             SingleReplicaByDefault = SingleReplicaByDefault.Remove(record.Topic),
             TopicRestores = TopicRestores.Remove(record.Topic),
             TopicCopies = TopicCopies.Remove(record.Topic),
+            OffsetGaps = OffsetGaps.IsEmpty ? OffsetGaps : OffsetGaps.RemoveRange(
+                Enumerable.Range(0, topic.Partitions.Count).Select(each => new PartitionId(record.Topic, each))),
             ChargedPrincipals = ChargedPrincipals.Remove(record.Topic),
             Topology = Topology.RemoveTarget(record.Topic),
             DeletedTopics = RecentlyDeleted().Add(record.Topic, index),

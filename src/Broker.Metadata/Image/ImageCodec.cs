@@ -38,6 +38,8 @@ internal static class ImageCodec
             CreatedAtLevel = image.CreatedAtLevel,
             StaticSettings = image.StaticSettings,
             FormerLayout = image.FormerLayout,
+            OffsetGaps = [.. image.OffsetGaps.OrderBy(pair => pair.Key).SelectMany(pair => pair.Value.All.Select(
+                gap => new OffsetGapSnapshot(pair.Key.Topic, pair.Key.Index, gap.First, gap.End)))],
             TopicRestores = [.. image.TopicRestores.OrderBy(pair => pair.Key.Value)
                 .Select(pair => new TopicRestoreChanged(pair.Key, pair.Value))],
             TopicCopies = [.. image.TopicCopies.OrderBy(pair => pair.Key.Value)
@@ -101,6 +103,9 @@ internal static class ImageCodec
             CreatedAtLevel = snapshot.CreatedAtLevel,
             StaticSettings = snapshot.StaticSettings ?? ClusterImage.Empty.StaticSettings,
             FormerLayout = snapshot.FormerLayout,
+            OffsetGaps = snapshot.OffsetGaps
+                .GroupBy(gap => new PartitionId(gap.Topic, gap.Partition), gap => new OffsetGap(gap.First, gap.End))
+                .ToImmutableDictionary(gaps => gaps.Key, gaps => new OffsetGaps([.. gaps])),
             TopicRestores = snapshot.TopicRestores.ToImmutableDictionary(each => each.Topic, each => each.Restore!),
             TopicCopies = snapshot.TopicCopies.Cast<TopicCopyChanged>()
                 .ToImmutableDictionary(each => each.Topic, each => each.Copy!),

@@ -37,7 +37,8 @@ internal static class ImageHash
 
     public static ulong Of(ClusterImage image)
     {
-        var reader = new MessagePackReader(ImageCodec.Encode(image));
+        // A broker that ran release 1.4.0 after a recovery has dropped the gaps, and is not corrupt for that.
+        var reader = new MessagePackReader(ImageCodec.Encode(image with { OffsetGaps = image.OffsetGaps.Clear() }));
         int fields = reader.ReadArrayHeader();
         int hashed = image.Level switch
         {

@@ -87,4 +87,7 @@ internal sealed record ImageSnapshot(
 
     [Key(30)]
     public ImmutableArray<MetadataRecord> Passwords { get; init => field = value.IsDefault ? [] : value; } = [];
+
+    [Key(31)]
+    public ImmutableArray<OffsetGapSnapshot> OffsetGaps { get; init => field = value.IsDefault ? [] : value; } = [];
 }

@@ -9,4 +9,8 @@ namespace Broker.Metadata;
 /// <param name="Term">The term of the configuration entry.</param>
 /// <param name="IsLost">No survivor has a replica, so the partition restarts empty.</param>
 internal sealed record RecoveredPartition(
-    ImmutableArray<BrokerId> Sources, ImmutableArray<BrokerId> Voters, Term Term, bool IsLost);
+    ImmutableArray<BrokerId> Sources, ImmutableArray<BrokerId> Voters, Term Term, bool IsLost)
+{
+    /// <summary>The offsets that the sources skip after the configuration. Null if no record can be lost.</summary>
+    public OffsetGap? Gap { get; init; }
+}

@@ -48,7 +48,7 @@ internal sealed record RecoveryPlan(
             topics[topic.Name] = topic.With(PartitionTable.Of(shrunk));
         }
 
-        ClusterImage image = old with
+        ClusterImage image = SkipLostOffsets(old, partitions, survivors) with
         {
             Index = index,
             ClusterId = cluster,
@@ -91,6 +91,43 @@ internal sealed record RecoveryPlan(
             [.. replicas.Take(voters).Select(replica => replica.Broker)],
             new Term(Math.Max(seen, partition.Term.Value) + TermGap),
             IsLost: replicas[0].Log.LastIndex == LogIndex.Zero);
+    }
+
+    /// <summary>Adds a gap to each partition that may have lost records, and returns the image with all gaps.</summary>
+    private static ClusterImage SkipLostOffsets(
+        ClusterImage old, Dictionary<PartitionId, RecoveredPartition> partitions, SurvivorInventory[] survivors)
+    {
+        // A survivor that began this recovery with release 1.4.0 may have applied that release's plan already.
+        ReplicaPosition[] all = [.. survivors.SelectMany(survivor => survivor.Replicas.Values)];
+        if (all.Any(log => log.NextOffset is null))
+            return OffsetFloor.Record(old, []);
+
+        long floor = OffsetFloor.OfRecovery(old, all.Select(log => log.NextOffset!.Value.Value));
+        Dictionary<BrokerId, SurvivorInventory> byId = survivors.ToDictionary(survivor => survivor.Broker);
+
+        // If no broker is lost, the survivors may be copies or snapshots, which later writes have not reached.
+        bool mayBeCopies = old.Brokers.Keys.All(byId.ContainsKey);
+        List<(PartitionId, long, long)> logs = [];
+        foreach ((PartitionId id, RecoveredPartition plan) in partitions.ToArray())
+        {
+            ReplicaPosition best = byId[plan.Sources[0]].Replicas.GetValueOrDefault(id);
+            long end = best.NextOffset?.Value ?? 0;
+            if (OffsetFloor.AppliesTo(old, old.FindTopic(id.Topic)!) && (mayBeCopies || !HasMajority(id, best)))
+                partitions[id] = plan with { Gap = new OffsetGap(end, floor) };
+            logs.Add((id, end, partitions[id].Gap?.End ?? end));
+        }
+
+        return OffsetFloor.Record(old, logs);
+
+        // A majority has every committed entry. The log names the voters, because the image may be older.
+        bool HasMajority(PartitionId id, ReplicaPosition best)
+        {
+            PartitionImage partition = old.FindPartition(id)!;
+            ImmutableArray<BrokerId> voters = best.Voters.IsDefault ? partition.Original : best.Voters;
+            return best.IsIntact && voters.Length < 2 * voters.Count(voter =>
+                byId.GetValueOrDefault(voter)?.Replicas.GetValueOrDefault(id) is { IsIntact: true } log
+                && (log.IsTakenIn || !old.IsPredecessors(partition, voter)));
+        }
     }
 
     private static PartitionImage Shrink(PartitionImage partition, RecoveredPartition recovered, long index)

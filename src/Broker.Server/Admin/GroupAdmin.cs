@@ -86,7 +86,10 @@ internal sealed class GroupAdmin(
         var starts = await logs.FindOffsetsAsync(
             call, partitions.Where(each => Find(ends, each) > Find(committed, each)), ReadPosition.Earliest);
         return (found, Array.ConvertAll(partitions, each => new ConsumedPartition(
-            each, Find(committed, each), Find(starts, each), Find(ends, each), owners.GetValueOrDefault(each))));
+            each, Find(committed, each), Find(starts, each), Find(ends, each), owners.GetValueOrDefault(each))
+        {
+            Gaps = cluster.Image.GapsOf(each),
+        }));
 
         static long? Find(Dictionary<TopicPartition, long> offsets, TopicPartition partition) =>
             offsets.TryGetValue(partition, out long offset) ? offset : null;
@@ -190,9 +193,11 @@ internal sealed class GroupAdmin(
 internal sealed record ConsumedPartition(
     TopicPartition Partition, long? Committed, long? Start, long? End, string? Member)
 {
-    /// <summary>Deleted records do not count.</summary>
+    public OffsetGaps Gaps { get; init; } = OffsetGaps.None;
+
+    /// <summary>Deleted records and skipped offsets do not count.</summary>
     public long? Lag =>
-        (Committed, End) is ({ } committed, { } end) ? Math.Max(0, end - Math.Max(committed, Start ?? 0)) : null;
+        (Committed, End) is ({ } committed, { } end) ? Gaps.Distance(Math.Max(committed, Start ?? 0), end) : null;
 }
 
 /// <param name="Partitions">Null for all.</param>

@@ -97,7 +97,7 @@ internal sealed class TopicAdmin(
                     ? authorizer.Redact(call, refusal)
                     : null;
             AdminException.ThrowIfFailed($"{done}Purging {name}-{index} failed", denial is null ? error : denial);
-            deleted += end - start;
+            deleted += cluster.Image.GapsOf(new PartitionId(topic.Id, index)).Distance(start, end);
         }
 
         return deleted;

@@ -39,8 +39,12 @@ internal sealed class PartitionRules(DiscardRules broker, TopicImage topic, int 
         : $"{config}={TopicConfigTable.Find(config)!.Default} (default)"));
 
     /// <inheritdoc cref="DiscardLog.Add"/>
-    public void Report(DiscardReason reason, long count, string rule, Offset? before = null) =>
+    public void Report(DiscardReason reason, long count, string rule, Offset? before = null)
+    {
+        if (before is { Value: var end })
+            count = broker.Image.GapsOf(new PartitionId(topic.Id, index)).Distance(end - count, end);
         broker.Log.Add($"{topic.Name}-{index}", reason, count, rule, before);
+    }
 
     /// <summary>Reports that retention has moved the log start.</summary>
     /// <param name="expiredBelow">The records below it were too old. The size limit deleted the others.</param>

@@ -80,6 +80,8 @@ internal sealed class MetadataHandler(
                 continue;
 
             FillTopic(entry, topic, request.ElectedLeadersOnly, search, context.Session.Misrouted, named);
+            if (request.IncludeLineage)
+                FillGaps(entry, topic);
             if (request.IncludeTopicAuthorizedOperations)
                 entry.TopicAuthorizedOperations = authorizer.OperationsOn(call, Resource.Topic(topic.Name));
         }
@@ -154,6 +156,19 @@ internal sealed class MetadataHandler(
             entry.Host = address.Host;
             entry.Port = address.Port;
             entry.Rack = broker.Rack;
+        }
+    }
+
+    private void FillGaps(MetadataResponse.MetadataResponseTopic entry, TopicImage topic)
+    {
+        ClusterImage image = cluster.Image;
+        for (int i = 0; i < topic.Partitions.Count && !image.OffsetGaps.IsEmpty; i++)
+        {
+            foreach (OffsetGap gap in image.GapsOf(new PartitionId(topic.Id, i)).All)
+            {
+                MetadataResponse.SkippedOffsets skipped = entry.OffsetGaps.Add();
+                (skipped.PartitionIndex, skipped.FirstOffset, skipped.EndOffset) = (i, gap.First, gap.End);
+            }
         }
     }
 

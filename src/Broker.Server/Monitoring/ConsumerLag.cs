@@ -50,7 +50,7 @@ internal sealed class ConsumerLag(IClusterView cluster, GroupCoordinators groups
         void Add(Commit commit, OffsetRanges.Bounds? bounds)
         {
             (string, string) key = (commit.Group, commit.Topic.Name);
-            lags[key] = lags.GetValueOrDefault(key, 0) + bounds?.LagOf(commit.Offset);
+            lags[key] = lags.GetValueOrDefault(key, 0) + (bounds is null ? null : LagOf(commit, bounds));
         }
     }
 
@@ -62,7 +62,7 @@ internal sealed class ConsumerLag(IClusterView cluster, GroupCoordinators groups
         {
             if (LocalBounds(commit) is { } bounds)
             {
-                Add(commit, bounds.LagOf(commit.Offset));
+                Add(commit, LagOf(commit, bounds));
                 continue;
             }
 
@@ -95,6 +95,9 @@ internal sealed class ConsumerLag(IClusterView cluster, GroupCoordinators groups
             ? ranges.Local(commit.Id)
             : null;
 
+    private long LagOf(Commit commit, OffsetRanges.Bounds bounds) =>
+        bounds.LagOf(commit.Offset, cluster.Image.GapsOf(commit.Id));
+
     private BrokerId LeaderOf(Commit commit) => cluster.LeaderOf(commit.Topic, commit.Index).Leader;
 
     private async Task RefreshAsync(List<Commit> commits)
@@ -107,7 +110,7 @@ internal sealed class ConsumerLag(IClusterView cluster, GroupCoordinators groups
             {
                 // An unreachable leader must not look like a group that has caught up.
                 if (found.TryGetValue(commit.Id, out OffsetRanges.Bounds? bounds))
-                    lags[(commit.Group, commit.Id)] = bounds.LagOf(commit.Offset);
+                    lags[(commit.Group, commit.Id)] = LagOf(commit, bounds);
                 else if (_remote.TryGetValue((commit.Group, commit.Id), out long last))
                     lags[(commit.Group, commit.Id)] = last;
             }

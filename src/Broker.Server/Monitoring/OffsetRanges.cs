@@ -54,7 +54,7 @@ internal sealed partial class OffsetRanges(PeerMesh mesh, HostedPartitions parti
     internal sealed record Bounds(long Start, long End)
     {
         /// <summary>Records that retention has deleted are not lag.</summary>
-        public long LagOf(long committed) => Math.Max(0, End - Math.Max(Start, committed));
+        public long LagOf(long committed, OffsetGaps gaps) => gaps.Distance(Math.Max(Start, committed), End);
     }
 
     internal sealed record Key(Guid Topic, int Index);

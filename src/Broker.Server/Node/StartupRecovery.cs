@@ -266,7 +266,7 @@ internal sealed partial class StartupRecovery
         "{Topic}-{Partition}: recovered from this replica. Records from offset {End} on, if there were any, are lost")]
     private static partial void LogPartitionRecovered(ILogger log, string topic, int partition, Offset end);
 
-    [LoggerMessage(2702, LogLevel.Error, "{Topic}-{Partition}: no replica survived. It restarts empty at offset 0")]
+    [LoggerMessage(2702, LogLevel.Error, "{Topic}-{Partition}: no replica survived. It restarts empty")]
     private static partial void LogPartitionLost(ILogger log, string topic, int partition);
 
     [LoggerMessage(2703, LogLevel.Warning, "Recovered as cluster {Cluster} from brokers {Brokers}: {Count} partitions")]

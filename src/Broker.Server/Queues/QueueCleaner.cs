@@ -58,7 +58,7 @@ internal sealed class QueueCleaner(
     }
 
     /// <summary>Also notes the reader that keeps the most finished jobs.</summary>
-    private static long FindDeletable(ShareReplica replica, TopicReaders readers, long finished)
+    private long FindDeletable(ShareReplica replica, TopicReaders readers, long finished)
     {
         int index = replica.Partition.Id.Index;
         finished = Math.Min(finished, replica.StartOf(replica.Topic));
@@ -66,7 +66,8 @@ internal sealed class QueueCleaner(
             .Select((string? Group, long Offset) (each) => (each, replica.StartOf(each)))
             .Append((readers.SlowestIn(index), readers.Committed[index]))
             .MinBy(each => each.Item2);
-        long kept = finished - Math.Max(offset, replica.Partition.Replica.LogStart.Value);
+        long kept = resources.Cluster.Image.GapsOf(replica.Id)
+            .Distance(Math.Max(offset, replica.Partition.Replica.LogStart.Value), finished);
         replica.SlowestReader = group is not null && kept > 0 ? new(group, kept) : null;
         return Math.Min(offset, finished);
     }

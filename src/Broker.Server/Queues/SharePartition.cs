@@ -27,6 +27,7 @@ internal sealed class SharePartition : Deadline
     private readonly Lock _gate = new();
     private readonly QueueResources _resources;
     private readonly ShareBudget _budget;
+    private readonly OffsetGaps _offsetGaps;
     private readonly long _createdAt;
     private readonly List<PartitionWaiter> _waiters = [];
 
@@ -60,6 +61,7 @@ internal sealed class SharePartition : Deadline
     {
         (Store, Group, Term, Counts, _resources) = (store, group, term, counts, resources);
         (Gaps, _budget, _createdAt, _skipped) = (store.Gaps, store.Budget, resources.Deadlines.Now, resources.Skipped);
+        _offsetGaps = store.Partition is null ? OffsetGaps.None : resources.Cluster.Image.GapsOf(store.Id);
         _machine = ledger is null ? null : new DeliveryMachine(ledger, Counts, resources.MaxEntries);
         _machine?.Succession.TakeOver(inheritedEnd);
         Consumers = new PartitionConsumers(this, ledger?.SoleConsumer, resources.Cluster);
@@ -707,6 +709,12 @@ internal sealed class SharePartition : Deadline
         }
 
         machine.Advance(_resources.Now, Uptime);
+        foreach (OffsetGap gap in _offsetGaps.All)
+        {
+            if (gap.End > machine.Ledger.Start)
+                machine.Skip(gap.First, gap.End);
+        }
+
         if (machine.MoveLogStart(Store.LogStart) is > 0 and long removed)
             QueueLog.RecordsRemoved(_resources.Logger, Store.Id, removed, Group);
         Charge();

@@ -111,6 +111,15 @@ internal static class RecoveryCodec
             writer.Write(index);
             writer.Write(hash);
         }
+
+        // Release 1.4.0 stops reading here.
+        foreach (ReplicaPosition position in inventory.Replicas.Select(each => each.Value))
+        {
+            writer.Write(position.NextOffset?.Value ?? -1);
+            writer.Write(position.IsIntact);
+            writer.Write(position.IsTakenIn);
+            WriteBrokers(writer, position.Voters.IsDefault ? [] : position.Voters);
+        }
     });
 
     /// <exception cref="DataDirectoryException">A release before 1.4.0 wrote it.</exception>
@@ -141,6 +150,17 @@ internal static class RecoveryCodec
             CommitIndex = reader.ReadInt64(),
             Tail = [.. Enumerable.Range(0, reader.ReadInt32()).Select(_ => (reader.ReadInt64(), reader.ReadUInt64()))],
         };
+        foreach (PartitionId id in reader.BaseStream.Position < bytes.Length ? replicas.Keys.ToArray() : [])
+        {
+            replicas[id] = replicas[id] with
+            {
+                NextOffset = reader.ReadInt64() is >= 0 and long next ? new Offset(next) : null,
+                IsIntact = reader.ReadBoolean(),
+                IsTakenIn = reader.ReadBoolean(),
+                Voters = ReadBrokers(reader) is { IsEmpty: false } voters ? voters : default,
+            };
+        }
+
         return new SurvivorInventory(broker, metadata, replicas) { Copy = copy };
     });
 

@@ -1,4 +1,4 @@
-using System.Runtime.ExceptionServices;
+using System.Collections.Immutable;
 using Broker.Metadata;
 using Broker.Model;
 using Broker.Raft;
@@ -19,15 +19,22 @@ internal sealed class SurvivingReplicas(DataDirectory directory, LogResources re
         directory.Partitions().ToDictionary(id => id, id =>
         {
             using PartitionLog log = Open(id);
-            Term current = resources.Journal.Get(id).Term;
-            return resources.FileSystem.FileExists(GapMark.PathOf(directory, log))
-                ? new ReplicaPosition(Term.Zero, new LogIndex(self.Value + 1L), current)
-                : new ReplicaPosition(log.LastTerm, log.LastIndex, current);
+            GroupState known = resources.Journal.Get(id);
+            var position = new ReplicaPosition(log.LastTerm, log.LastIndex, known.Term) { NextOffset = log.NextOffset };
+            if (resources.FileSystem.FileExists(GapMark.PathOf(directory, log)))
+                return position with { LastTerm = Term.Zero, LastIndex = new LogIndex(self.Value + 1L) };
+
+            // A log that was downloaded from the backup has neither a vote nor a commit index.
+            return (known.VotedFor != BrokerId.None || known.Commit > LogIndex.Zero)
+                && known is { LostPower: false, HasUncertainTail: false }
+                && log is { Damage: null, Recovery.HasUncertainTail: false } && TryFindVoters(log, out var voters)
+                    ? position with { IsIntact = true, IsTakenIn = known.IsTakenIn, Voters = voters }
+                    : position;
         });
 
     /// <summary>
-    /// Applies the plan to one replica, and returns its end offset if it is a source. Repeatable after a crash. The
-    /// caller flushes the vote journal.
+    /// Applies the plan to one replica, and returns the end of its records if it is a source. Repeatable after a crash.
+    /// The caller flushes the vote journal.
     /// </summary>
     public Offset? Apply(PartitionId id, RecoveredPartition plan, SurvivorInventory own)
     {
@@ -50,25 +57,43 @@ internal sealed class SurvivingReplicas(DataDirectory directory, LogResources re
 
         using PartitionLog log = Open(id);
         if (log.LastTerm != plan.Term)
-            AppendConfiguration(log, plan);
-        return log.NextOffset;
+            log.AppendVoters(plan.Term, plan.Voters);
+        OffsetGap gap = plan.Gap ?? new(log.NextOffset.Value, log.NextOffset.Value);
+        log.AppendGap(plan.Term, new Offset(gap.End));
+        log.WriteAll();
+        log.Close();
+        return new Offset(gap.First);
     }
 
-    private static void AppendConfiguration(PartitionLog log, RecoveredPartition plan)
+    /// <summary>False if the log cannot be read, or ends during a change of its voters.</summary>
+    /// <param name="voters">Default if the log has no configuration.</param>
+    private static bool TryFindVoters(PartitionLog log, out ImmutableArray<BrokerId> voters)
     {
-        Members members = Members.Of(VoterSet.Of(plan.Voters.AsSpan()));
-        byte[] payload = new byte[ConfigurationCodec.SizeOf(members)];
-        ConfigurationCodec.Encode(members, payload);
-        var point = new AppendPoint(log.LastIndex + 1, plan.Term, log.NextOffset, Mark: default);
-        LogEntry entry = point.Seal(EntryKind.Configuration, payload);
-        log.Append(entry);
-        entry.Buffer.Release();
-        if (log.WritePending() is { Status: not WriteStatus.Ok } failed)
+        (voters, LogIndex from) = (default, log.FirstIndex);
+        Members? last = null;
+        try
         {
-            ExceptionDispatchInfo.Throw(
-                failed.Error ?? new StorageException($"Cannot append to the log of {log.Group}: {failed.Status}"));
+            if (log.ReadCheckpoint() is { } checkpoint)
+            {
+                CheckpointHead.Split(checkpoint.State.Span, out _, out ConfigurationEntry? committed);
+                (last, from) = (committed?.Configuration, checkpoint.Index + 1);
+            }
+
+            foreach (LogEntry entry in log.Replay(from))
+            {
+                if (entry.Kind != EntryKind.Configuration)
+                    continue;
+                if (!ConfigurationCodec.TryDecode(entry.Payload.Span, out last))
+                    return false;
+            }
         }
-        log.Close();
+        catch (StorageException)
+        {
+            return false;
+        }
+
+        voters = last?.AllVoters ?? default;
+        return last is not { IsJoint: true };
     }
 
     private PartitionLog Open(PartitionId id) =>

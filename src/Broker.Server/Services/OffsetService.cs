@@ -96,9 +96,13 @@ internal sealed class OffsetService(
             if (fetched.IsPending && requireStable)
                 return new(fetched.Partition, ErrorCode.UnstableOffsetCommit);
 
-            return fetched.Offset is { } offset && !IsOfDeletedTopic(fetched)
-                ? new(fetched.Partition, ErrorCode.None, offset.Offset, offset.LeaderEpoch, offset.Metadata)
-                : new(fetched.Partition, ErrorCode.None);
+            if (fetched.Offset is not { } offset || IsOfDeletedTopic(fetched))
+                return new(fetched.Partition, ErrorCode.None);
+
+            // Every tool would count the rest of a gap as lag. The committed epoch ended before the gap.
+            long next = finder.Image.GapsOf(fetched.Partition).Skip(offset.Offset);
+            int epoch = next == offset.Offset ? offset.LeaderEpoch : -1;
+            return new(fetched.Partition, ErrorCode.None, next, epoch, offset.Metadata);
         }
     }
 

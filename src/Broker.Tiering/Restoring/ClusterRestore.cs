@@ -234,7 +234,8 @@ internal sealed class ClusterRestore
         int generation = 1 + Math.Max(last?.Generation ?? 0, origin?.Generation ?? 0);
         var cluster = ClusterId.New(_environment.Random);
         var record = new RestoreRecord(generation, cluster, now, Source, _request.Point, brokers, voters)
-            .WithHosts([RestoreHost.Of(_options)]);
+            .WithHosts([RestoreHost.Of(_options)])
+            .WithFloorAbove(point, Math.Max(last?.Floor ?? 0, origin?.Floor ?? 0));
         Plan = new RestorePlan(record with { FormerClaim = claim?.Generation ?? 0 }, point);
         if (open is not null)
             Objection = $"{Describe(open)} To abandon it, add --force.";

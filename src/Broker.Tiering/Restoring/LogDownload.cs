@@ -1,4 +1,5 @@
 using Broker.Model;
+using Broker.Server.Recovery;
 using Broker.Storage;
 using Broker.Tiering.Backups;
 

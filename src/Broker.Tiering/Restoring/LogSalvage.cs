@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Broker.Model;
 using Broker.Server.Partitions.Transactions;
+using Broker.Server.Recovery;
 using Broker.Storage;
 using Broker.Tiering.Backups;
 

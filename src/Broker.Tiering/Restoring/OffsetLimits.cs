@@ -8,8 +8,8 @@ using Broker.Tiering.Backups;
 namespace Broker.Tiering.Restoring;
 
 /// <summary>
-/// Decides where a restored partition ends, and moves the group offsets that must follow that end. Pure, because the
-/// replicas of the offsets topic must get identical entries.
+/// The entries of release 1.4.0's restore, whose hosts may write other replicas of the same logs: the stored
+/// <see cref="RestoreRecord.OffsetGap"/>, and the group offsets that follow a partition's end. Pure.
 /// </summary>
 internal static class OffsetLimits
 {
@@ -40,7 +40,7 @@ internal static class OffsetLimits
         return GroupBatch.Split(moved, plan.Record.Time.ToUnixTimeMilliseconds(), BatchBytes);
     }
 
-    // The log end is the only progress of a topic restore or a copy. For an older point, the failover refuses the gap.
+    // The log end is the only progress of a topic restore or a copy. An older point with one gets no gap.
     private static bool IsBeingFilled(RestorePlan plan, TopicImage topic) =>
         plan.Original.Level >= FeatureLevel.OffsetsPastGaps
         && (plan.Original.TopicRestores.ContainsKey(topic.Id) || plan.Original.RunningCopyOf(topic.Id) is not null);

@@ -1,11 +1,9 @@
 using System.Collections.Immutable;
 using Broker.Metadata;
 using Broker.Model;
-using Broker.Raft;
-using Broker.Replication;
+using Broker.Server.Recovery;
 using Broker.Storage;
 using Broker.Tiering.Backups;
-using Members = Broker.Raft.Configuration;
 
 namespace Broker.Tiering.Restoring;
 
@@ -67,12 +65,13 @@ internal sealed class ReplicaRestore(
         }
 
         long now = plan.Record.Time.ToUnixTimeMilliseconds();
-        AppendMembers(target.Log, placed);
+        target.Log.AppendVoters(placed.Term, placed.Replicas);
         foreach (ProducerId producer in backup?.OpenProducers ?? [])
             target.Log.AppendAbort(placed.Term, producer, now);
         foreach (byte[] batch in checkpoint is { } state ? OffsetLimits.BatchesFor(plan, topic, state) : [])
             target.Log.AppendBatch(placed.Term, batch);
         target.Log.AppendGap(placed.Term, target.Log.NextOffset + OffsetLimits.GapOf(plan, topic), now);
+        target.Log.AppendGap(placed.Term, new Offset(plan.Image.GapsOf(id).End));
 
         target.Finish();
         return [];
@@ -83,12 +82,4 @@ internal sealed class ReplicaRestore(
         + "differ. Put the object back and repeat the command. To keep those records without it, see 'An incomplete "
         + "backup' in docs/operate/backup.md. To give them up, empty the data directories of all new brokers, and "
         + $"restore with --force --accept-data-loss, on broker {holder} first.");
-
-    private static void AppendMembers(PartitionLog log, PartitionImage placed)
-    {
-        Members members = Members.Of(VoterSet.Of(placed.Replicas.AsSpan()));
-        byte[] payload = new byte[ConfigurationCodec.SizeOf(members)];
-        ConfigurationCodec.Encode(members, payload);
-        log.AppendControl(placed.Term, EntryKind.Configuration, payload);
-    }
 }

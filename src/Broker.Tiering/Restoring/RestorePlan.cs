@@ -43,7 +43,7 @@ internal sealed class RestorePlan
             brokerConfigs.GetValueOrDefault(BrokerId.None) ?? ClusterImage.Empty.ConfigsOf(BrokerId.None);
         if ((RetentionExtension = ExtensionFor(configs)) is { } extension)
             configs = configs.SetItem(BackupSettings.RetentionExtension.Key, $"{(long)extension.TotalMilliseconds}");
-        Image = Original with
+        Image = SkipLostOffsets() with
         {
             Index = _index,
             ClusterId = record.Cluster,
@@ -89,6 +89,18 @@ internal sealed class RestorePlan
 
     /// <summary>What a replica downloads.</summary>
     public long BytesOf(PartitionId id) => Point.Partitions.GetValueOrDefault(id)?.Bytes ?? 0;
+
+    private ClusterImage SkipLostOffsets()
+    {
+        // The record may have been planned from an earlier point.
+        IEnumerable<long> ends = Point.Partitions.Values.Select(each => each.EndOffset.Value);
+        long floor = Record.SkipsOffsets ? Math.Max(Record.Floor, OffsetFloor.OfRecovery(Original, ends)) : 0;
+        return OffsetFloor.Record(
+            Original,
+            from each in ConsistentCut.PartitionsOf(Original)
+            let end = Point.Partitions.GetValueOrDefault(each.Id)?.EndOffset.Value ?? 0
+            select (each.Id, end, OffsetFloor.AppliesTo(Original, each.Topic) ? floor : end));
+    }
 
     private TimeSpan? ExtensionFor(ImmutableSortedDictionary<string, string> configs)
     {

@@ -26,8 +26,14 @@ internal sealed record RestoreRecord(
     /// <summary>It promotes a standby site, whose replicas must not move when topics are added.</summary>
     public bool IsPromotion { get; init; }
 
-    /// <summary>The offsets that each partition of an ordinary topic skips. Only in a promotion.</summary>
+    /// <summary>The offsets that ordinary partitions skip in a failover that involves release 1.4.0.</summary>
     public int OffsetGap { get; init; }
+
+    /// <summary>Partitions continue at the <see cref="Floor"/>. A switch loses nothing, and skips no offsets.</summary>
+    public bool SkipsOffsets { get; init; }
+
+    /// <summary>The highest <see cref="OffsetFloor"/> of this and all earlier restores; 0 if none had one.</summary>
+    public long Floor { get; init; }
 
     /// <summary>
     /// The new brokers whose configuration was known when the restore was planned. Empty if an earlier release
@@ -59,13 +65,27 @@ internal sealed record RestoreRecord(
         {
             FormerClaim = reader.ReadInt64(),
         };
-        return !reader.HasMore() ? record : record with
+        record = !reader.HasMore() ? record : record with
         {
             IsPromotion = reader.ReadBoolean(),
             OffsetGap = reader.ReadInt32(),
             Hosts = reader.HasMore() ? reader.ReadList(() => RestoreHost.Read(reader)) : [],
         };
+        return !reader.HasMore() ? record : record with
+        {
+            SkipsOffsets = reader.ReadBoolean(),
+            Floor = reader.ReadInt64(),
+            Hosts = record.Hosts.AddRange(reader.ReadList(() => RestoreHost.Read(reader))),
+        };
     }
+
+    /// <summary>Skips the offsets that the point's cluster, or one that was restored earlier, may have used.</summary>
+    public RestoreRecord WithFloorAbove(BackupPoint point, long earlierFloor) => this with
+    {
+        SkipsOffsets = true,
+        Floor = OffsetFloor.OfRestore(
+            point.DecodeImage(), point.Partitions.Values.Select(each => each.EndOffset.Value).Append(earlierFloor)),
+    };
 
     public RestoreRecord WithHosts(IEnumerable<RestoreHost> hosts) =>
         this with { Hosts = [.. hosts.OrderBy(each => each.Broker)] };
@@ -84,7 +104,14 @@ internal sealed record RestoreRecord(
             return;
         writer.Write(IsPromotion);
         writer.Write(OffsetGap);
-        if (!Hosts.IsEmpty)
-            writer.WriteList(Hosts, host => host.Write(writer));
+        if (Hosts.IsEmpty)
+            return;
+
+        // Release 1.4.0 reads only the first list. It would skip no offsets, and joins no restore without hosts.
+        bool hidesHosts = SkipsOffsets && !IsPromotion;
+        writer.WriteList(hidesHosts ? Hosts.Clear() : Hosts, host => host.Write(writer));
+        writer.Write(SkipsOffsets);
+        writer.Write(Floor);
+        writer.WriteList(hidesHosts ? Hosts : Hosts.Clear(), host => host.Write(writer));
     });
 }

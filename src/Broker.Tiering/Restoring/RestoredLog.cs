@@ -1,6 +1,7 @@
 using Broker.Metadata;
 using Broker.Model;
 using Broker.Server.Reconciliation;
+using Broker.Server.Recovery;
 using Broker.Storage;
 
 namespace Broker.Tiering.Restoring;

@@ -150,6 +150,7 @@ internal sealed class SiteLog(IObjectStore store)
         {
             FormerClaim = claim?.Generation ?? 0,
             IsPromotion = true,
+            Floor = current.Takeover?.Restore.Floor ?? 0,
         }.WithHosts(target.Profiles);
     }
 

@@ -9,7 +9,7 @@ namespace Broker.Tiering.Sites;
 /// <param name="Point">Null for the latest.</param>
 /// <param name="Force">Fails over although the active site is running.</param>
 /// <param name="AcceptsLoss">Allows a point that is partial or unproven, or has lost objects or settings.</param>
-internal sealed record FailoverRequest(string Site, long? Point, bool Force, bool AcceptsLoss, int OffsetGap);
+internal sealed record FailoverRequest(string Site, long? Point, bool Force, bool AcceptsLoss, int OffsetGap = 0);
 
 /// <summary>
 /// What an operator does with the sites. It needs only the store, where it records decisions that the hosts carry out.
@@ -131,11 +131,6 @@ internal sealed class SiteOperations(IObjectStore store, TimeProvider time, Rand
         ClusterImage image = point.DecodeImage();
         string? loss = RestoredRules.FindDropped(image) ?? survey.Review(target).Loss;
         string? unaccepted = FindPointProblem(point)
-            ?? (request.OffsetGap > 0
-                && image is { Level: < FeatureLevel.OffsetsPastGaps, TopicRestores.IsEmpty: false }
-                ? "--offset-gap would skip records of a topic that is being restored. Omit it, or add "
-                    + "--accept-data-loss and restore that topic again"
-                : null)
             ?? (loss is null ? null : $"{loss}. To fail over anyway, add --accept-data-loss");
         return (
             point,
@@ -202,12 +197,20 @@ internal sealed class SiteOperations(IObjectStore store, TimeProvider time, Rand
         RestoreRecord restore =
             await _log.PlanPromotionAsync(current, target, point, time.GetUtcNow(), random, cancellation);
         var takeover = new Takeover(
-            current.Site, current.Cluster, IsPlanned: false, restore with { OffsetGap = request.OffsetGap })
+            current.Site, current.Cluster, IsPlanned: false, SkipOffsets(restore, target, point))
         {
             AcceptsLoss = request.AcceptsLoss,
         };
         return await _log.TryTransferAsync(current, target.Name, takeover, point, cancellation);
     }
+
+    // A host of release 1.4.0 knows no floor, and all hosts must write the same logs. Its own gap would skip records of
+    // a topic that was being restored at an older feature level.
+    private static RestoreRecord SkipOffsets(RestoreRecord restore, StandbySite target, BackupPoint point) =>
+        !target.Hosts.Any(host => target.Brokers.Contains(host.Broker) && host.Version is ['1', '.', ..])
+            ? restore.WithFloorAbove(point, restore.Floor)
+        : point.DecodeImage() is { Level: < FeatureLevel.OffsetsPastGaps, TopicRestores.IsEmpty: false } ? restore
+        : restore with { OffsetGap = int.MaxValue };
 
     /// <summary>Replaces a promotion that no host could finish by one from another point.</summary>
     private async Task<SiteRecord?> TryRestartAsync(

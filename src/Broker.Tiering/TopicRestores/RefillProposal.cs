@@ -2,8 +2,8 @@ using Broker.Model;
 using Broker.Protocol.Records;
 using Broker.Replication;
 using Broker.Server.Partitions;
+using Broker.Server.Recovery;
 using Broker.Storage;
-using Broker.Tiering.Restoring;
 
 namespace Broker.Tiering.TopicRestores;
 
@@ -19,7 +19,7 @@ internal sealed class RefillProposal : Proposal
     // The batch loses its producer, whose sequence numbers in the new topic start over.
     public RefillProposal(ReadOnlySpan<byte> batch, Offset offset, Term term)
     {
-        (_frame, _offset, _term) = (LogEntries.Frame(batch), offset, term);
+        (_frame, _offset, _term) = (OfflineAppends.Frame(batch), offset, term);
         Span<byte> copy = _frame.Span.Slice(EntryFrame.HeaderSize, batch.Length);
         RecordBatchStamp.RemoveProducer(copy);
         _header = RecordBatchHeader.Read(copy);

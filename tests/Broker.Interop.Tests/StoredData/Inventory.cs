@@ -91,7 +91,7 @@ internal sealed class Inventory(StoredCluster cluster)
         foreach (string id in Workload.ConsumerGroups.Keys)
         {
             foreach ((TopicPartition partition, Offset offset) in await Client.Groups.ListOffsetsAsync(id, Token))
-                _lines.Add($"group {id} {partition.Topic}/{partition.Partition} offset={offset.Value}");
+                _lines.Add($"group {id} {await PlaceAsync(partition, "offset", offset)}");
         }
 
         if (!cluster.Has(ShareGroupLevel))
@@ -100,11 +100,19 @@ internal sealed class Inventory(StoredCluster cluster)
         foreach (string id in (await Client.Queues.ListAsync(Token)).Groups.Select(queue => queue.Id))
         {
             await ReadConfigsAsync(ConfigResourceType.Group, "queue", id);
-            _lines.AddRange(
-                from each in await Client.Queues.ListOffsetsAsync(id, Token)
-                let partition = each.Partition
-                select $"queue {id} {partition.Topic}/{partition.Partition} start={each.StartOffset?.Value}");
+            foreach (var each in await Client.Queues.ListOffsetsAsync(id, Token))
+                _lines.Add($"queue {id} {await PlaceAsync(each.Partition, "start", each.StartOffset)}");
         }
+    }
+
+    /// <summary>A position that a restore has moved past its gap is shown as the gap's first offset.</summary>
+    private async Task<string> PlaceAsync(TopicPartition partition, string name, Offset? offset)
+    {
+        var gaps = await Client.AdminClient.FindGapsAsync([partition.Topic], Token);
+        long? shown = gaps.TryGetValue(partition, out OffsetGaps? found) && found.End == offset?.Value
+            ? found.All[^1].First
+            : offset?.Value;
+        return $"{partition.Topic}/{partition.Partition} {name}={shown}";
     }
 
     private async Task ReadAccessAsync() => _lines.AddRange(

@@ -46,18 +46,18 @@ internal sealed class TopicClient(NodeCluster cluster, string topic) : IDisposab
         }
     }
 
-    /// <summary>All values from the beginning to the high watermark, by offset.</summary>
-    public async Task<IReadOnlyList<string>> ReadAllAsync()
+    /// <summary>All values from an offset to the high watermark, by offset.</summary>
+    public async Task<IReadOnlyList<string>> ReadAllAsync(long next = 0)
     {
         List<string> values = [];
         while (true)
         {
-            FetchRequest request = FetchFrom(values.Count);
+            FetchRequest request = FetchFrom(next);
             FetchResponse response = await RetryAsync(
                 client => client.AskAsync(request, 11), answer => PartIn(answer).ErrorCode);
             FetchResponse.PartitionData part = PartIn(response);
-            Add(part.Records.Memory, values);
-            if (values.Count >= part.HighWatermark)
+            next = Add(part.Records.Memory, next, values);
+            if (next >= part.HighWatermark)
                 return values;
         }
     }
@@ -94,17 +94,21 @@ internal sealed class TopicClient(NodeCluster cluster, string topic) : IDisposab
         return request;
     }
 
-    private static void Add(ReadOnlyMemory<byte> records, List<string> values)
+    private long Add(ReadOnlyMemory<byte> records, long next, List<string> values)
     {
+        OffsetGaps gaps = _node?.Current?.Cluster?.Image.GapsOf(new TopicPartition(topic, 0)) ?? OffsetGaps.None;
         using var reader = new RecordBatchReader();
         while (records.Length > 0)
         {
             reader.Open(records);
-            Assert.Equal(new Offset(values.Count), reader.Header.BaseOffset);
+            Assert.Equal(gaps.Skip(next), gaps.Skip(reader.Header.BaseOffset.Value));
+            next = reader.Header.NextOffset.Value;
             while (reader.TryRead(out RecordView record))
                 values.Add(Encoding.UTF8.GetString(record.Value));
             records = records[(int)reader.Header.SizeInBytes..];
         }
+
+        return next;
     }
 
     // Whoever leads is asked, again and again: what a stock client does, without its pauses growing.

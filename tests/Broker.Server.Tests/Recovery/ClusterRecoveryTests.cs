@@ -51,6 +51,45 @@ public sealed class ClusterRecoveryTests
     }
 
     [Fact]
+    public async Task Each_recovery_skips_offsets_in_the_partitions_that_may_have_lost_records()
+    {
+        await using NodeCluster cluster = await StartAsync(3);
+        NodeUnderTest survivor = cluster.Nodes[0];
+        await cluster.CreateTopicAsync("single", partitions: 3, replicas: 1, minInSync: 1);
+        await ProduceAsync(cluster, "a");
+        await NodeCluster.UntilAsync(
+            () => cluster.Topic("single")!.Partitions.All(each => each.Leader != BrokerId.None), "all have leaders");
+        TopicImage single = cluster.Topic("single")!;
+        await survivor.StopAsync();
+        await KillAsync(cluster.Nodes);
+
+        await AcceptAsync(survivor, 1);
+        await RunAsync(survivor);
+        await AssertNextOffsetAsync("b", OffsetFloor.Step);
+        ClusterImage image = survivor.Current!.Cluster!.Image;
+        Assert.Equal(
+            single.Partitions.Select(each => each.Replicas[0] == survivor.Id ? 0 : OffsetFloor.Step),
+            single.Partitions.Select((_, i) => image.GapsOf(new PartitionId(single.Id, i)).End));
+
+        Wipe(cluster.Nodes.Skip(1));
+        await RunAsync([.. cluster.Nodes]);
+        await UntilRestoredAsync(cluster);
+        await KillAsync(cluster.Nodes);
+        await AcceptAsync(survivor, 1);
+        await RunAsync(survivor);
+        await AssertNextOffsetAsync("c", 2 * OffsetFloor.Step);
+        await AssertRecordsAsync(cluster, "abc");
+
+        async Task AssertNextOffsetAsync(string name, long floor)
+        {
+            await ProduceAsync(cluster, name);
+            using var client = new TopicClient(cluster, Topic);
+            Assert.Equal($"{name} 0", (await client.ReadAllAsync(floor))[0]);
+            Assert.Equal($"{name} 0", (await client.ReadAllAsync(floor - OffsetFloor.Step + 500))[0]);
+        }
+    }
+
+    [Fact]
     public Task A_restored_voter_rejoins_by_itself() =>
         Restored_voters_abstain_and_a_majority_of_them_needs_a_recovery(brokers: 3, count: 1);
 

@@ -3,6 +3,7 @@ using Broker.Client;
 using Broker.Metadata;
 using Broker.Model;
 using Broker.Protocol.Records;
+using Broker.Server.Recovery;
 using Broker.Storage;
 using Broker.Tiering.Backups;
 using Broker.Tiering.Restoring;
@@ -125,7 +126,7 @@ public sealed class ComparisonTests
         await sites.UntilReadyAsync("b");
         TopicImage topic = sites.A[0].Node!.Cluster!.Image.Topics["t"];
         await TwoSites.KillAsync(sites.A);
-        await sites.Operations.FailOverAsync(new("b", point, Force: true, AcceptsLoss: false, 0), Token);
+        await sites.Operations.FailOverAsync(new("b", point, Force: true, AcceptsLoss: false), Token);
         await TwoSites.KillAsync(sites.B);
         string stray = Path.Combine(Directory.CreateDirectory(Path.Combine(root, "stray", "1")).FullName, "0.log");
         await File.WriteAllTextAsync(stray, "", Token);

@@ -60,7 +60,7 @@ public sealed class EarlierReleaseTests
         await WriteAsync(sites);
         await sites.UntilReadyAsync("b");
         await TwoSites.KillAsync([.. sites.A, sites.B[2]]);
-        await sites.Operations.FailOverAsync(new("b", null, Force: true, AcceptsLoss: true, 0), Token);
+        await sites.Operations.FailOverAsync(new("b", null, Force: true, AcceptsLoss: true), Token);
         var log = new SiteLog(sites.Files.Archive.Store);
         SiteRecord active = (await log.LatestAsync(null, Token))!;
         Takeover old = active.Takeover! with { Restore = active.Takeover.Restore with { Hosts = [] } };
@@ -138,7 +138,7 @@ public sealed class EarlierReleaseTests
         Assert.Contains("--accept-data-loss", refused.Message);
         Assert.Contains($"{Backlog}=true", standby.Hosts[0].Problem);
 
-        await sites.Operations.FailOverAsync(new("b", null, Force: true, AcceptsLoss: true, 0), Token);
+        await sites.Operations.FailOverAsync(new("b", null, Force: true, AcceptsLoss: true), Token);
         await AssertAllRecordsAsync(sites);
     }
 

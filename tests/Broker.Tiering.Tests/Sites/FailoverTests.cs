@@ -15,9 +15,9 @@ public sealed class FailoverTests
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
     [Theory]
-    [InlineData(3, 0)]
-    [InlineData(1, 100_000)]
-    public async Task Rescue_returns_what_a_failover_lost_and_the_old_site_stays_retired(int brokers, int gap)
+    [InlineData(3)]
+    [InlineData(1)]
+    public async Task Rescue_returns_what_a_failover_lost_and_the_old_site_stays_retired(int brokers)
     {
         await using TwoSites sites = await TwoSites.StartAsync(brokers);
         await using BrokerClient client = sites.Connect();
@@ -28,7 +28,7 @@ public sealed class FailoverTests
         await load.ProgressAsync();
         await TwoSites.KillAsync(sites.A);
 
-        await sites.FailOverAsync("b", gap);
+        await sites.FailOverAsync("b");
         await load.ProgressAsync();
         Array.ForEach(sites.A, host => host.Start());
         await sites.UntilSurveyAsync("the retirement", survey =>
@@ -50,7 +50,7 @@ public sealed class FailoverTests
         await sites.SwitchAsync("a");
         await load.ProgressAsync();
         await load.StopAndVerifyAsync(plain, ledger);
-        Assert.Equal(gap > 0, (await ReadAsync(client, "plain"))[^1].Offset > 100_000);
+        Assert.Equal(3, (await ReadAsync(client, "plain"))[^1].Offset / Metadata.OffsetFloor.Step);
     }
 
     [Fact]
@@ -60,7 +60,7 @@ public sealed class FailoverTests
         await WriteAsync(sites, sites.A, "a");
         await sites.UntilReadyAsync("b");
         await TwoSites.KillAsync(sites.A);
-        await sites.FailOverAsync("b", 0);
+        await sites.FailOverAsync("b");
         sites.A[0].Start();
         await UntilProblemAsync(sites, "it has retired");
         await TwoSites.KillAsync(sites.A);
@@ -82,7 +82,7 @@ public sealed class FailoverTests
         await WriteAsync(sites, sites.A, "a");
         await sites.UntilReadyAsync("b");
         await TwoSites.KillAsync(sites.A);
-        await sites.FailOverAsync("b", 0);
+        await sites.FailOverAsync("b");
         sites.A[0].Start();
         await UntilProblemAsync(sites, "it has retired");
         await TwoSites.KillAsync(sites.A);
@@ -113,7 +113,7 @@ public sealed class FailoverTests
         await WriteAsync(sites, sites.A, "a");
         await sites.UntilReadyAsync("b");
         await TwoSites.KillAsync(sites.A);
-        await sites.FailOverAsync("b", 0);
+        await sites.FailOverAsync("b");
         await TwoSites.KillAsync(sites.B);
         BrokerEnvironment environment = SiteBroker.NewEnvironment();
         var directory = new SiteDirectory(sites.A[0].Options, environment);
@@ -190,7 +190,7 @@ public sealed class FailoverTests
 
         await sites.UntilReadyAsync("b");
         await TwoSites.KillAsync(sites.A);
-        await sites.Operations.FailOverAsync(new("b", point, Force: true, AcceptsLoss: false, 0), Token);
+        await sites.Operations.FailOverAsync(new("b", point, Force: true, AcceptsLoss: false), Token);
 
         using var files = new PosixFileSystem();
         LostRecords lost = await LostRecords.OpenAsync(files, sites.Files.Archive.Store, [directory], Token);
@@ -205,7 +205,7 @@ public sealed class FailoverTests
         await sites.UntilReadyAsync("b");
 
         var refused = await Assert.ThrowsAsync<BackupException>(
-            () => sites.Operations.FailOverAsync(new("b", null, Force: false, AcceptsLoss: false, 0), Token));
+            () => sites.Operations.FailOverAsync(new("b", null, Force: false, AcceptsLoss: false), Token));
         Assert.Contains("still running", refused.Message);
         await Assert.ThrowsAsync<BackupException>(() => sites.RescueAsync(sites.A, "plain"));
 
@@ -300,7 +300,7 @@ public sealed class FailoverTests
         {
             await sites.UntilReadyAsync(to);
             await TwoSites.KillAsync(from);
-            await sites.Operations.FailOverAsync(new(to, point, Force: true, AcceptsLoss: false, 0), Token);
+            await sites.Operations.FailOverAsync(new(to, point, Force: true, AcceptsLoss: false), Token);
         }
     }
 

@@ -3,15 +3,19 @@ using Broker.Client.Groups;
 using Broker.Model;
 using Broker.Server.Controller;
 using Broker.Server.Controller.Messages;
+using Broker.Tiering.Backups;
+using Broker.Tiering.Restoring;
+using Broker.Tiering.Sites;
 using static Broker.Tiering.Tests.Backups.BackupSite;
 
 namespace Broker.Tiering.Tests.Sites;
 
-/// <summary>The committed offsets after a failover that skips offsets.</summary>
+/// <summary>The offsets that a failover skips.</summary>
 [Trait("Tier", "Default")]
 public sealed class OffsetGapTests
 {
-    private const int Gap = 1_000_000;
+    private const long Floor = 3 * Metadata.OffsetFloor.Step;
+    private const int StoredGap = 1_000_000;
 
     private static readonly TopicPartition Orders = new("orders", 0), Empty = new("orders", 1);
     private static readonly TopicPartition Ledger = new("ledger", 0), Letters = new("orders.dlq", 0);
@@ -32,17 +36,57 @@ public sealed class OffsetGapTests
         await sites.UntilReadyAsync("b");
 
         await TwoSites.KillAsync(sites.A);
-        await sites.FailOverAsync("b", Gap);
+        await sites.FailOverAsync("b");
         await sites.UntilServingAsync(sites.B);
 
         var ends = await client.Partitions.ListOffsetsAsync([Orders, Ledger], StartPosition.Latest, token: Token);
-        Assert.Equal((Gap, 0), (ends[Orders].Value, ends[Ledger].Value));
+        Assert.Equal((Floor, 0), (ends[Orders].Value, ends[Ledger].Value));
     }
 
+    [Fact]
+    public async Task A_consumer_that_has_read_lost_records_continues_with_the_new_ones_and_a_switch_skips_nothing()
+    {
+        await using TwoSites sites = await TwoSites.StartAsync(1);
+        await using BrokerClient client = sites.Connect();
+        await client.Admin.CreateTopicAsync(Orders.Topic, new() { Partitions = 1 }, Token);
+        await using var consumer = client.CreateConsumer<string, string>(
+            new() { OffsetReset = OffsetResetPolicy.Error });
+        await consumer.AssignAsync(
+            new Dictionary<TopicPartition, StartPosition> { [Orders] = StartPosition.Earliest }, Token);
+        await using var records = consumer.ReadAsync(Token).GetAsyncEnumerator(Token);
+        Assert.Equal(0, await PassAsync("kept"));
+        long point = (await sites.Files.NextPointAsync()).Number;
+        await sites.UntilReadyAsync("b");
+        Array.ForEach(sites.A, host => host.Faults.IsDown = true);
+        Assert.Equal(1, await PassAsync("lost"));
+
+        await TwoSites.KillAsync(sites.A);
+        await sites.Operations.FailOverAsync(new("b", point, Force: true, AcceptsLoss: false), Token);
+        Assert.Equal(Floor, await PassAsync("new"));
+
+        Directory.Delete(sites.A[0].Options.DataDirectory, recursive: true);
+        sites.A[0].Faults.IsDown = false;
+        sites.A[0].Start();
+        await sites.SwitchAsync("a");
+        Assert.Equal(Floor + 1, await PassAsync("switched"));
+        SiteRecord? active = await new SiteLog(sites.Files.Archive.Store).LatestAsync(null, Token);
+        Assert.Equal(Floor, active!.Takeover!.Restore.Floor);
+
+        async Task<long> PassAsync(string value)
+        {
+            await using var producer = client.CreateProducer<string, string>();
+            await producer.SendAsync(Orders.Topic, "key", value, Token);
+            Assert.True(await records.MoveNextAsync());
+            Assert.Equal(value, records.Current.Value);
+            return records.Current.Offset.Value;
+        }
+    }
+
+    /// <param name="gap">In a promotion that release 1.4.0 planned; null for one of this release.</param>
     [Theory]
-    [InlineData(Gap)]
-    [InlineData(0)]
-    public async Task A_group_that_had_caught_up_has_no_lag_and_no_group_skips_a_record(int gap)
+    [InlineData(null)]
+    [InlineData(StoredGap)]
+    public async Task A_group_that_had_caught_up_has_no_lag_and_no_group_skips_a_record(int? gap)
     {
         await using TwoSites sites = await TwoSites.StartAsync(1);
         await using BrokerClient client = sites.Connect();
@@ -59,12 +103,12 @@ public sealed class OffsetGapTests
         await writer.SendAsync(new(Ledger.Topic, "key", "aborted"), Token);
         await CommitAsync("current", (Orders, 2), (Empty, 0), (Ledger, 1), (Letters, 1));
         await CommitAsync("lagging", (Orders, 1));
-        await CommitAsync("ahead", (Orders, 50), (Empty, 2 * Gap));
+        await CommitAsync("ahead", (Orders, 50), (Empty, 2 * Floor));
         await sites.Files.NextPointAsync();
         await sites.UntilReadyAsync("b");
 
         await TwoSites.KillAsync(sites.A);
-        await sites.FailOverAsync("b", gap);
+        await (gap is { } stored ? PromoteAsEarlierReleaseAsync(sites, stored) : sites.FailOverAsync("b"));
         await sites.UntilServingAsync(sites.B);
 
         IReadOnlyList<GroupProgress> current = (await client.Groups.DescribeAsync("current", Token)).Progress;
@@ -73,14 +117,14 @@ public sealed class OffsetGapTests
             {
                 [Orders] = 0,
                 [Empty] = 0,
-                [Ledger] = gap > 0 ? 0 : 1,
+                [Ledger] = 0,
                 [Letters] = 0,
             },
             current.ToDictionary(each => each.Partition, each => each.Lag));
-        Assert.Equal(1, await CommittedAsync("current", Letters));
+        Assert.Equal(gap is null ? Floor : 1, await CommittedAsync("current", Letters));
         Assert.Equal(1, await CommittedAsync("lagging", Orders));
-        Assert.Equal(gap > 0 ? 2 + gap : 50, await CommittedAsync("ahead", Orders));
-        Assert.Equal(2 * Gap, await CommittedAsync("ahead", Empty));
+        Assert.Equal(2 + gap ?? Floor, await CommittedAsync("ahead", Orders));
+        Assert.Equal(2 * Floor, await CommittedAsync("ahead", Empty));
 
         await producer.SendAsync(new(Orders.Topic, "key", "new") { Partition = 0 }, Token);
         long committed = await CommittedAsync("current", Orders);
@@ -94,5 +138,15 @@ public sealed class OffsetGapTests
 
         async Task<long> CommittedAsync(string group, TopicPartition partition) =>
             (await client.Groups.ListOffsetsAsync(group, Token))[partition].Value;
+    }
+
+    private static async Task PromoteAsEarlierReleaseAsync(TwoSites sites, int gap)
+    {
+        var log = new SiteLog(sites.Files.Archive.Store);
+        SiteSurvey survey = await sites.Operations.SurveyAsync(Token);
+        (SiteRecord active, BackupPoint point) = (survey.Record, await sites.Files.Archive.ReadPointAsync(null, Token));
+        RestoreRecord restore = await log.PlanPromotionAsync(active, survey.Find("b"), point, point.Time, new(), Token);
+        await log.TryTransferAsync(
+            active, "b", new(active.Site, active.Cluster, false, restore with { OffsetGap = gap }), point, Token);
     }
 }

@@ -37,7 +37,7 @@ public sealed class ReadinessTests
         Assert.Contains("cannot connect to broker 2", refused.Message);
         await TwoSites.KillAsync(sites.A);
         refused = await Assert.ThrowsAsync<BackupException>(
-            () => sites.Operations.FailOverAsync(new("b", null, Force: false, AcceptsLoss: true, 0), Token));
+            () => sites.Operations.FailOverAsync(new("b", null, Force: false, AcceptsLoss: true), Token));
         Assert.Contains("To fail over anyway, add --force", refused.Message);
         Assert.All(sites.B, host => Assert.True(host.Node!.IsStandby));
     }

@@ -53,7 +53,7 @@ public sealed class SwitchTests
         if (isFailover)
         {
             await TwoSites.KillAsync(sites.B);
-            await sites.Operations.FailOverAsync(new("a", null, Force: false, AcceptsLoss: false, 0), Token);
+            await sites.Operations.FailOverAsync(new("a", null, Force: false, AcceptsLoss: false), Token);
         }
         else
         {
@@ -121,7 +121,7 @@ public sealed class SwitchTests
             return (await sites.Operations.SurveyAsync(Token)).Record.Phase == SitePhase.Promoting;
         });
         sites.B[0].Start();
-        await sites.Operations.FailOverAsync(new("b", null, Force: false, AcceptsLoss: true, 0), Token);
+        await sites.Operations.FailOverAsync(new("b", null, Force: false, AcceptsLoss: true), Token);
         await switching;
         await sites.Files.NextPointAsync();
 

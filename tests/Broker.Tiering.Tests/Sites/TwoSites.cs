@@ -85,8 +85,8 @@ internal sealed class TwoSites : IAsyncDisposable
         await UntilServingAsync(site == "a" ? A : B);
     }
 
-    public Task<SiteRecord> FailOverAsync(string site, int gap = 0) =>
-        Operations.FailOverAsync(new(site, null, Force: true, AcceptsLoss: false, gap), Token);
+    public Task<SiteRecord> FailOverAsync(string site) =>
+        Operations.FailOverAsync(new(site, null, Force: true, AcceptsLoss: false), Token);
 
     public static SiteDirectory DirectoryOf(SiteBroker host) => new(host.Options, SiteBroker.NewEnvironment());
 

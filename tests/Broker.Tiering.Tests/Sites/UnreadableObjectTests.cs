@@ -32,11 +32,11 @@ public sealed class UnreadableObjectTests
             new LaggingRegionStore(sites.Files.Archive.Store, lost.Contains), TimeProvider.System, new Random());
 
         var refused = await Assert.ThrowsAsync<BackupException>(
-            () => operations.FailOverAsync(new("b", null, Force: true, AcceptsLoss: false, 0), Token));
+            () => operations.FailOverAsync(new("b", null, Force: true, AcceptsLoss: false), Token));
         (BackupPoint accepted, string? problem) = await operations.PlanFailoverAsync(
-            await operations.SurveyAsync(Token), new("b", null, Force: true, AcceptsLoss: true, 0), Token);
+            await operations.SurveyAsync(Token), new("b", null, Force: true, AcceptsLoss: true), Token);
         SiteRecord done =
-            await operations.FailOverAsync(new("b", accepted.Number, Force: true, AcceptsLoss: false, 0), Token);
+            await operations.FailOverAsync(new("b", accepted.Number, Force: true, AcceptsLoss: false), Token);
 
         Assert.Null(problem);
         Assert.Contains($"add --point {accepted.Number}, which loses", refused.Message);
@@ -67,7 +67,7 @@ public sealed class UnreadableObjectTests
         HostReports reports = new(sites.Files.Archive.Store, TimeProvider.System);
         await sites.UntilAsync("the cause", async () => (await reports.ReadSiteAsync("b", Token))
             .Any(host => host.Problem?.Contains("region is down") == true));
-        await sites.Operations.FailOverAsync(new("b", intact.Number, Force: false, AcceptsLoss: false, 0), Token);
+        await sites.Operations.FailOverAsync(new("b", intact.Number, Force: false, AcceptsLoss: false), Token);
         await stuck;
 
         Assert.Equal(["kept"], (await BackupSite.ReadAsync(client, "orders")).Select(each => each.Key));

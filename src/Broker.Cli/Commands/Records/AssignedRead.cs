@@ -10,6 +10,9 @@ internal sealed class AssignedRead(
     private const long MinWindow = 64;
     private const long MaxWindow = 1 << 20;
 
+    /// <summary>Needed only for the last records of a partition.</summary>
+    public Dictionary<TopicPartition, OffsetGaps> Gaps { get; init; } = [];
+
     public async Task PrintAsync(TopicPartition[] partitions, RecordPrinter printer, CancellationToken token)
     {
         Dictionary<TopicPartition, StartPosition> starts = [];
@@ -37,9 +40,10 @@ internal sealed class AssignedRead(
         Offset logStart = await consumer.ResolveAsync(partition, StartPosition.Earliest, token);
         Offset end = ends[partition];
         long window = Math.Clamp(count, MinWindow, MaxWindow);
-        while (count > 0 && end - logStart > count)
+        OffsetGaps gaps = Gaps.GetValueOrDefault(partition, OffsetGaps.None);
+        while (count > 0 && gaps.Distance(logStart.Value, end.Value) > count)
         {
-            Offset start = new(Math.Max(logStart.Value, end.Value - window));
+            Offset start = new(Math.Max(logStart.Value, gaps.Before(end.Value, window)));
             await consumer.AssignAsync(Only(StartPosition.At(start)), token);
             List<Offset> found =
                 await consumer.ReadUntilAsync(Only(end), token).Select(record => record.Offset).ToListAsync(token);

@@ -80,9 +80,10 @@ internal sealed class ConsumeCommand : ClientCommand
         Dictionary<TopicPartition, Offset> ends = [];
         foreach (TopicPartition partition in range.StopsAtEnd || range.Last is not null ? partitions : [])
             ends[partition] = await consumer.ResolveAsync(partition, StartPosition.Latest, token);
+        var gaps = await client.AdminClient.FindGapsAsync(range.Last is null ? [] : [range.Topic], token);
         await StandardOutput.WhileOpenAsync(
             open => options.GroupId is null
-                ? new AssignedRead(consumer, range, ends).PrintAsync(partitions, printer, open)
+                ? new AssignedRead(consumer, range, ends) { Gaps = gaps }.PrintAsync(partitions, printer, open)
                 : new GroupRead(consumer, range, ends).PrintAsync(printer, open),
             token);
     }

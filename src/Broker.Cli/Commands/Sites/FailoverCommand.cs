@@ -22,10 +22,8 @@ internal sealed class FailoverCommand : TakeoverCommand
         Description = "Use a point that is partial, may split a transaction or has lost objects; skip unreadable ones",
     };
 
-    private readonly Option<long?> _offsetGap = new("--offset-gap")
-    {
-        Description = "Skip this many offsets in each partition, so that those of lost records are not used again",
-    };
+    // The guide of release 1.4.0 shows it. Every failover skips more offsets than it could ask for.
+    private readonly Option<int?> _offsetGap = new("--offset-gap") { Hidden = true };
 
     public FailoverCommand()
         : base("failover", "Promote a standby after the loss of the active site, and report what may be lost") =>
@@ -56,9 +54,5 @@ internal sealed class FailoverCommand : TakeoverCommand
 
     private FailoverRequest RequestOf(ParseResult parsed, string site) => parsed.GetValue(_point) is < 1 and var point
         ? throw new UsageException($"--point {point}: expected a number from 'broker backup list'")
-        : new(
-            site, parsed.GetValue(_point), parsed.GetValue(_force), parsed.GetValue(_acceptLoss),
-            (parsed.GetValue(_offsetGap) ?? 0) is >= 0 and <= int.MaxValue and var gap
-                ? (int)gap
-                : throw new UsageException($"--offset-gap: expected 0 to {int.MaxValue}"));
+        : new(site, parsed.GetValue(_point), parsed.GetValue(_force), parsed.GetValue(_acceptLoss));
 }

@@ -72,7 +72,9 @@ internal sealed class DeleteRecordsCommand : ClientCommand
         await check.RequireTopicAsync(partition.Topic, AclOperation.Delete, partition.Partition);
         (long start, long end) = (await FindAsync(StartPosition.Earliest), await FindAsync(StartPosition.Latest));
         Preflight.Require(!(before?.Value > end), ErrorCode.OffsetOutOfRange, $"the partition ends at offset {end}");
-        check.Discard($"{CountText.Of(Math.Max(0, (before?.Value ?? end) - start), "record")} from offset {start}");
+        var gaps = await client.AdminClient.FindGapsAsync([partition.Topic], token);
+        long count = gaps.GetValueOrDefault(partition, OffsetGaps.None).Distance(start, before?.Value ?? end);
+        check.Discard($"{CountText.Of(count, "record")} from offset {start}");
 
         async Task<long> FindAsync(StartPosition position) =>
             (await client.Partitions.ListOffsetsAsync([partition], position, token: token))[partition].Value;

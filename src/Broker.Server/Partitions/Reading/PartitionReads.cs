@@ -100,9 +100,10 @@ internal sealed class PartitionReads(Partition partition, PartitionResources res
         // A non-leader may just be lagging. Its high watermark is not the log end, and a consumer must not see that
         // move backwards. The log start is committed, so it holds on every replica.
         Offset end = leads ? replica.NextOffset : highWatermark;
-        if (position.Offset < logStart || position.Offset > end)
+        Offset from = SkipGap(position.Offset, limit);
+        if (from < logStart || from > end)
         {
-            bool isGone = leads || (isNear && position.Offset < logStart);
+            bool isGone = leads || (isNear && from < logStart);
             return ValueTask.FromResult(found with { Fault = isGone ? PartitionFault.OffsetOutOfRange : late });
         }
 
@@ -111,15 +112,21 @@ internal sealed class PartitionReads(Partition partition, PartitionResources res
         if (position.Offset >= limit || maxBytes <= 0)
             return ValueTask.FromResult(found);
 
-        var range = new ReadRange(position.Offset, limit, maxBytes)
+        var range = new ReadRange(from, limit, maxBytes)
         {
             AtLeastOne = atLeastOne,
             ReadCommitted = position.ReadCommitted,
             IsSequential = maxBytes > 1,
-            CompactedBelow = position.ReadCommitted && position.Offset < partition.Transactions.OmittedBelow
+            CompactedBelow = position.ReadCommitted && from < partition.Transactions.OmittedBelow
                 ? replica.CompactedBelow
                 : Offset.Zero,
         };
+        if (from == limit)
+        {
+            CloseTrailingGap(replica, range with { From = position.Offset }, limit, into);
+            return ValueTask.FromResult(found);
+        }
+
         return range.From < replica.LocalStart
             ? ReadRemoteAsync(replica, range, found, into)
             : ReadLocalAsync(replica, range, found, into);
@@ -147,7 +154,7 @@ internal sealed class PartitionReads(Partition partition, PartitionResources res
     {
         PartitionFault fault = Fence(partition.Status, currentEpoch, leaderOnly: true);
         return fault == PartitionFault.None
-            ? new EpochEndOutcome(fault, replica.EndOfEpoch(epoch) ?? NoEpochEnd)
+            ? new EpochEndOutcome(fault, FindEpochEnd(replica, epoch) ?? NoEpochEnd)
             : new EpochEndOutcome(fault, NoEpochEnd);
     }
 
@@ -156,9 +163,22 @@ internal sealed class PartitionReads(Partition partition, PartitionResources res
     Task<bool> IRemoteLog.ConfirmManifestAsync(CancellationToken cancellation) =>
         partition.Replica.ReadBarrierAsync(cancellation);
 
-    private static EpochEnd? Diverges(IPartitionReplica replica, in FetchPosition position)
+    /// <summary>
+    /// A position among the offsets of lost records continues with the first new one, even if retention has deleted
+    /// the gap. A consumer that was told to reset could skip new records.
+    /// </summary>
+    private Offset SkipGap(Offset position, Offset limit) =>
+        new Offset(resources.Image().GapsOf(partition.Id).Skip(position.Value)) is var next && next <= limit
+            ? next
+            : position;
+
+    // The lost cluster went on within the gap, so an epoch before it ends after it, and no position is truncated.
+    private EpochEnd? FindEpochEnd(IPartitionReplica replica, Term epoch) =>
+        replica.EndOfEpoch(epoch) is { } found ? found with { End = SkipGap(found.End, replica.NextOffset) } : null;
+
+    private EpochEnd? Diverges(IPartitionReplica replica, in FetchPosition position)
     {
-        EpochEnd? end = replica.EndOfEpoch(position.LastFetchedEpoch);
+        EpochEnd? end = FindEpochEnd(replica, position.LastFetchedEpoch);
         return end is { } known && (known.Epoch < position.LastFetchedEpoch || known.End < position.Offset)
             ? known
             : null;

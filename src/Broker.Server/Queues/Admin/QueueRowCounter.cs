@@ -151,7 +151,8 @@ internal sealed class QueueRowCounter(
                select ranges.ReadAsync(led.Key, led),
         ];
         await Waiting.AllAsync(reports);
-        return reports.SelectMany(each => each.Result).ToDictionary(each => each.Key, each => each.Value.LagOf(0));
+        return reports.SelectMany(each => each.Result)
+            .ToDictionary(each => each.Key, each => each.Value.LagOf(0, cluster.Image.GapsOf(each.Key)));
     }
 
     /// <summary>A failed or late read leaves its row as it is. Describing the queue shows the cause.</summary>

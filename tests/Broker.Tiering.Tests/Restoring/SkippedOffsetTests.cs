@@ -1,0 +1,131 @@
+using Broker.Client;
+using Broker.Client.Administration;
+using Broker.Metadata;
+using Broker.Model;
+using Broker.Protocol.Messages;
+using Broker.Testing;
+using Broker.Tiering.Tests.Backups;
+using static Broker.Tiering.Tests.Backups.BackupSite;
+
+namespace Broker.Tiering.Tests.Restoring;
+
+/// <summary>What clients see of the offsets that a restore skips.</summary>
+[Trait("Tier", "Default")]
+public sealed class SkippedOffsetTests
+{
+    private const long Floor = 3 * OffsetFloor.Step;
+
+    private static readonly TopicPartition Orders = new("orders", 0);
+
+    private static CancellationToken Token => TestContext.Current.CancellationToken;
+
+    [Fact]
+    public async Task A_position_among_lost_records_leads_to_the_first_new_one_after_each_restore()
+    {
+        using var site = new BackupSite();
+        long point;
+        await using (TestCluster old = await site.StartAsync("old", 1))
+        await using (BrokerClient client = await old.ConnectAsync(Token))
+        {
+            await ClusterRestoreTests.CreateAsync(old, Orders.Topic);
+            await SendAsync(client, Orders.Topic, "a", "b", "c");
+            foreach ((string group, long offset) in ((string, long)[])[("lagging", 1), ("current", 3), ("ahead", 50)])
+                await client.Groups.ResetAsync(group, [new(Orders, null, new Offset(offset))], Token);
+            point = (await site.NextPointAsync()).Number;
+        }
+
+        foreach (long floor in (long[])[Floor, 2 * Floor])
+        {
+            await using TestCluster restored = await site.RestoreAsync($"at-{floor}", 1, point);
+            await using BrokerClient client = await restored.ConnectAsync(Token);
+            await restored.WaitForLeaderAsync(Orders.Topic, 0, Token);
+            Assert.Equal([(1, 2), (floor, 0), (floor, 0)], await ProgressAsync(client));
+            Assert.Empty(await ReadFromAsync(client, 50));
+
+            await SendAsync(client, Orders.Topic, "d", "e");
+            Assert.Equal([(1, 4), (floor, 2), (floor, 2)], await ProgressAsync(client));
+            Assert.Equal(["b", "c", "d", "e"], await ReadFromAsync(client, 1));
+            foreach (long lost in (long[])[3, 50, floor - Floor + 7, floor - 1])
+                Assert.Equal(["d", "e"], await ReadFromAsync(client, lost));
+            Assert.Equal(floor, await EndOfEpochAsync(client, 7));
+
+            // As retention would: only the positions before the gap have lost records.
+            await client.Admin.DeleteRecordsAsync(Orders, new Offset(floor), Token);
+            Assert.Equal(["d", "e"], await ReadFromAsync(client, 50));
+            await Assert.ThrowsAnyAsync<BrokerException>(() => ReadFromAsync(client, 1));
+        }
+    }
+
+    [Fact]
+    public async Task A_queue_counts_and_limits_only_its_jobs()
+    {
+        using var site = new BackupSite();
+        await using (TestCluster old = await site.StartAsync("old", 1))
+        await using (BrokerClient client = await old.ConnectAsync(Token))
+        {
+            await client.Queues.CreateAsync("jobs", new() { Partitions = 1, MaxLength = 4 }, Token);
+            await client.Admin.AlterTopicConfigsAsync(
+                "jobs", new Dictionary<string, string?> { [QueueConfigs.MaxBacklogBytes] = "100000" }, [], Token);
+            await client.Queues.CreateAsync("idle", new() { Partitions = 1 }, Token);
+            await SendAsync(client, "jobs", "a", "b");
+            await site.NextPointAsync();
+        }
+
+        await using TestCluster restored = await site.RestoreAsync("new", 1);
+        await using BrokerClient after = await restored.ConnectAsync(Token);
+        await SendAsync(after, "jobs", "c", "d");
+        await SendAsync(after, "idle", "e");
+
+        Assert.Equal([0, 1, Floor, Floor + 1], (await ReadAsync(after, "jobs")).Select(each => each.Offset));
+        Assert.Equal((4, 1), (await BacklogAsync("jobs"), await BacklogAsync("idle")));
+        Assert.Equal(["a", "b", "c", "d"], await ClusterRestoreTests.ReceiveAsync(after, 4));
+        await UntilAsync("the jobs to finish", async () => await BacklogAsync("jobs") == 0);
+        Assert.Equal(1, await after.Queues.PurgeAsync("idle", token: Token));
+
+        async Task<long> BacklogAsync(string queue) =>
+            (await after.Queues.DescribeAsync(queue, Token)).Partitions.Single().Backlog ?? -1;
+    }
+
+    private static async Task SendAsync(BrokerClient client, string topic, params string[] values)
+    {
+        await using var producer = client.CreateProducer<string, string>();
+        foreach (string value in values)
+            await producer.SendAsync(topic, "key", value, Token);
+    }
+
+    private static async Task<List<(long Committed, long Lag)>> ProgressAsync(BrokerClient client)
+    {
+        List<(long, long)> all = [];
+        foreach (string group in (string[])["lagging", "current", "ahead"])
+        {
+            var progress = (await client.Groups.DescribeAsync(group, Token)).Progress.Single();
+            all.Add((progress.Committed!.Value.Value, progress.Lag!.Value));
+        }
+
+        return all;
+    }
+
+    /// <summary>Fails if the broker makes the consumer reset its position.</summary>
+    private static async Task<List<string>> ReadFromAsync(BrokerClient client, long offset)
+    {
+        var ends = await client.Partitions.ListOffsetsAsync([Orders], StartPosition.Latest, token: Token);
+        await using var consumer = client.CreateConsumer<string, string>(
+            new() { OffsetReset = OffsetResetPolicy.Error });
+        await consumer.AssignAsync(
+            new Dictionary<TopicPartition, StartPosition> { [Orders] = StartPosition.At(new Offset(offset)) }, Token);
+        long lag = await consumer.LagAsync(Orders, Token);
+        List<string> values = [];
+        await foreach (var record in consumer.ReadUntilAsync(ends, Token))
+            values.Add(record.Value!);
+        Assert.Equal(values.Count, lag);
+        return values;
+    }
+
+    private static async Task<long> EndOfEpochAsync(BrokerClient client, int epoch)
+    {
+        OffsetForLeaderEpochRequest request = new();
+        OffsetForLeaderEpochRequest.OffsetForLeaderTopic topic = request.Topics.Add();
+        (topic.Topic, topic.Partitions.Add().LeaderEpoch) = (Orders.Topic, epoch);
+        return (await client.SendToControllerAsync(request, Token)).Topics[0].Partitions[0].EndOffset;
+    }
+}
