@@ -9,6 +9,7 @@ using Broker.Server.Recovery;
 using Broker.Storage;
 using Broker.Tiering.Backups;
 using Broker.Tiering.Objects;
+using Broker.Tiering.Retaining;
 using Broker.Tiering.Sites;
 using Broker.Tiering.Stores;
 
@@ -47,7 +48,7 @@ internal readonly record struct RestoreProgress(int Replicas, int TotalReplicas,
 /// <summary>Plans and runs the restore of one stopped broker. Not thread-safe.</summary>
 internal sealed class ClusterRestore
 {
-    /// <summary>A long history must not delay the start. The restored cluster checks all of it.</summary>
+    /// <summary>Once losses are accepted, a long history need not delay the start. The new cluster checks it.</summary>
     private static readonly TimeSpan TieredCheckTimeout = TimeSpan.FromSeconds(30);
 
     private readonly BrokerOptions _options;
@@ -96,14 +97,19 @@ internal sealed class ClusterRestore
     /// <summary>What the restored cluster lacks, as far as the last run has found.</summary>
     public IReadOnlyList<RestoreLoss> Losses { get; private set; } = [];
 
-    /// <summary><see cref="Losses"/> may omit tiered objects.</summary>
+    /// <summary><see cref="Losses"/> may omit tiered objects. Only if the request accepts losses.</summary>
     public bool IsHistoryUnchecked { get; private set; }
+
+    /// <summary>The <see cref="SupersededPoints"/> that this restore pins, or has pinned.</summary>
+    public long[] Superseded { get; private set; } = [];
 
     /// <summary>What this broker downloads.</summary>
     public long Bytes => Plan.ReplicasOn(_options.Id).Sum(each => Plan.BytesOf(each.Id));
 
     private bool IsStaged =>
         new RecoveryFiles(_environment.Files, _root, RecoveryFiles.SiteFolder).Exists(RecoveryFiles.Standby);
+
+    private SupersededPoints NewerPoints => new(new BackupArchive(_store));
 
     private string Source => _source.Store.Url == _store.Url ? "" : _source.Store.Url;
 
@@ -214,6 +220,9 @@ internal sealed class ClusterRestore
             throw new BackupException($"Cannot restore: {unreadable.Advice}.");
         BackupPoint point = await _source.ReadPointAsync(matches ? open!.Point : _request.Point, cancellation);
         (IsNew, Objection, _isLate) = (!matches, null, false);
+        Superseded = Source.Length > 0 ? []
+            : matches && open!.IsTransferred ? await NewerPoints.ListAsync(point.Number, cancellation)
+            : await NewerPoints.PlanAsync(point.Number, cancellation);
         Owner = IsComplete || (matches && claim?.Cluster == open!.Cluster) ? null : claim;
         if (matches)
         {
@@ -356,27 +365,49 @@ internal sealed class ClusterRestore
             + $"{KeptValues.Format(missing)} in its configuration, or add --accept-data-loss.");
     }
 
-    // They do not stop the restore: the manifest keeps listing such an object, so it can still be put back.
-    private async Task FindTieredLossesAsync(CancellationToken cancellation)
+    // The listing comes first: without the mark, the new cluster has not started, so all points are the old one's.
+    private async Task PinNewerPointsAsync(RestoreRecord record, long restored, CancellationToken cancellation)
     {
-        var losses = new TieredLosses(_source);
+        long[] newer = await NewerPoints.PlanAsync(restored, cancellation);
+        if (newer is [] || await _restores.WasTransferredAsync(record, cancellation))
+            return;
+        await NewerPoints.PinAsync(newer, cancellation);
+        Superseded = newer;
+    }
+
+    // The replicas are the same with or without consent: the manifest keeps listing a lost object, so it can still be
+    // put back. Without consent, the check has no timeout and a failure of the store fails the restore.
+    private async Task CheckTieredAsync(CancellationToken cancellation)
+    {
         var tiered = Plan.Point.Partitions.RemoveRange(
             Plan.Point.Partitions.Keys.Where(id => !Plan.Original.FindTopic(id.Topic)!.Settings.IsTiered));
-        using var expiry = new CancellationTokenSource(TieredCheckTimeout, _environment.Time);
+        if (tiered.IsEmpty)
+            return;
+
+        var losses = new TieredLosses(_source);
+        HashSet<string> suspects = await _restores.ReadTieredAsync(Plan.Record, cancellation);
+        using var expiry = new CancellationTokenSource(
+            _request.AcceptsLoss ? TieredCheckTimeout : Timeout.InfiniteTimeSpan, _environment.Time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(expiry.Token, cancellation);
         try
         {
             await (_request.VerifiesTiered
                 ? losses.DownloadAsync([.. tiered.Values], cancellation)
-                : losses.ListAsync(Plan.Point with { Partitions = tiered }, either.Token));
+                : losses.ListAsync(Plan.Point with { Partitions = tiered }, suspects, either.Token));
         }
-        catch (Exception failure) when (
-            failure is OperationCanceledException or StoreException && !cancellation.IsCancellationRequested)
+        catch (Exception failure) when (failure is OperationCanceledException or StoreException
+            && _request.AcceptsLoss && !cancellation.IsCancellationRequested)
         {
             IsHistoryUnchecked = true;
         }
 
-        Losses = [.. Losses, .. losses.Found];
+        RestoreLoss[] found = [.. losses.Found];
+        Losses = [.. Losses, .. found];
+        if (found is [])
+            return;
+        await _restores.ReportTieredAsync(Plan.Record, _options.Id, found.Select(each => each.Keys[0]), cancellation);
+        if (!_request.AcceptsLoss)
+            throw Incomplete(found.Select(each => each.Describe(Plan.Original)));
     }
 
     private void CheckSpace()
@@ -424,6 +455,8 @@ internal sealed class ClusterRestore
         if (claim?.Cluster != record.Cluster && !_isProvisional)
             (await StoreOwnership.TransferAsync(_store, record.Cluster, cancellation)).ThrowIfFailed();
         long number = record.Point ?? await SelectLatestAsync(cancellation);
+        if (record.Source.Length == 0 && !_isProvisional)
+            await PinNewerPointsAsync(record, number, cancellation);
         record = await _restores.MarkTransferredAsync(record with { Point = number }, cancellation);
         Plan = new RestorePlan(
             record,
@@ -440,7 +473,7 @@ internal sealed class ClusterRestore
         }
         while (!await accepted.TryCommitAsync(cancellation));
         if (!record.IsPromotion)
-            await FindTieredLossesAsync(cancellation);
+            await CheckTieredAsync(cancellation);
         IMetadataStore metadata = _environment.RequireMetadataStore();
         metadata.Replace(directory.MetadataPath, _options.Id, directory.First, Plan.Metadata);
         directory.ReplaceCluster(record.Cluster);
@@ -476,12 +509,7 @@ internal sealed class ClusterRestore
         target.CloseStorage();
         Losses = [.. accepted.All];
         if (!refused.IsEmpty)
-        {
-            throw new BackupException(
-                $"Backup point {Plan.Point.Number} is incomplete:\n  "
-                + $"{string.Join("\n  ", refused.Order(StringComparer.Ordinal))}\nAll other partitions are restored. "
-                + "Put the objects back and repeat the command, or add --accept-data-loss to finish without them.");
-        }
+            throw Incomplete(refused.Order(StringComparer.Ordinal));
 
         void Advance(int finished, long bytes)
         {
@@ -492,6 +520,10 @@ internal sealed class ClusterRestore
             }
         }
     }
+
+    private BackupException Incomplete(IEnumerable<string> losses) => new(
+        $"Backup point {Plan.Point.Number} is incomplete:\n  {string.Join("\n  ", losses)}\nEverything else is "
+        + "restored. Put the objects back and repeat the command, or add --accept-data-loss to finish without them.");
 
     private static string Describe(RestoreRecord record) =>
         $"A restore of {(record.Point is { } point ? $"point {point}" : "the latest point")}"

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Broker.Model;
+using Broker.Tiering.Backups;
 using Broker.Tiering.Stores;
 
 namespace Broker.Tiering.Restoring;
@@ -14,6 +15,7 @@ internal sealed class RestoreLog(IObjectStore store)
     private const string Prefix = "backup/restores/";
     private const string RecordName = "/record";
     private const string TransferredName = "/transferred";
+    private const string TieredFolder = "/tiered/";
 
     /// <summary>
     /// A running owner may renew its claim between a restore's plan and its transfer. More renewals than these show
@@ -56,13 +58,16 @@ internal sealed class RestoreLog(IObjectStore store)
     public async Task<bool> IsAbandonedAsync(RestoreRecord record, CancellationToken cancellation)
     {
         // The mark is read first, so that the claim cannot be from before the transfer.
-        bool wasTransferred = await ExistsAsync(FolderOf(record) + TransferredName, cancellation);
+        bool wasTransferred = await WasTransferredAsync(record, cancellation);
         StoreClaim? claim = await StoreOwnership.ReadAfterLossAsync(store, record.FormerClaim, cancellation);
         if (claim is null || claim.Cluster == record.Cluster)
             return false;
 
         return wasTransferred || claim.Generation > record.FormerClaim + MaxRenewals;
     }
+
+    public Task<bool> WasTransferredAsync(RestoreRecord record, CancellationToken cancellation) =>
+        ExistsAsync(FolderOf(record) + TransferredName, cancellation);
 
     /// <summary>Returns the record of the first broker that called this.</summary>
     public async Task<RestoreRecord> MarkTransferredAsync(RestoreRecord record, CancellationToken cancellation)
@@ -94,6 +99,27 @@ internal sealed class RestoreLog(IObjectStore store)
 
     public async Task FinishAsync(RestoreRecord record, BrokerId broker, CancellationToken cancellation) =>
         (await store.PutAsync(MarkOf(record, broker), record.Encode(), cancellation)).ThrowIfFailed();
+
+    /// <summary>Shares the keys of the tiered objects that a broker has found lost, so that all check them.</summary>
+    public async Task ReportTieredAsync(
+        RestoreRecord record, BrokerId broker, IEnumerable<string> keys, CancellationToken cancellation)
+    {
+        byte[] bytes = BinaryFields.Seal(writer => writer.WriteList(keys, writer.Write));
+        (await store.PutAsync($"{FolderOf(record)}{TieredFolder}{broker}", bytes, cancellation)).ThrowIfFailed();
+    }
+
+    /// <summary>The keys of all calls of <see cref="ReportTieredAsync"/>.</summary>
+    public async Task<HashSet<string>> ReadTieredAsync(RestoreRecord record, CancellationToken cancellation)
+    {
+        HashSet<string> keys = [];
+        foreach (ObjectInfo each in (await store.ListAllAsync(FolderOf(record) + TieredFolder, cancellation)).OrThrow())
+        {
+            using BinaryReader? reader = await new BackupArchive(store).FindSealedAsync(each.Key, cancellation);
+            keys.UnionWith(reader?.ReadList(reader.ReadString) ?? []);
+        }
+
+        return keys;
+    }
 
     public static string FolderOf(RestoreRecord record) =>
         string.Create(CultureInfo.InvariantCulture, $"{Prefix}{record.Generation:D6}");

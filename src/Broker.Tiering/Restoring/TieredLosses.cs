@@ -14,8 +14,10 @@ internal sealed class TieredLosses(BackupArchive archive)
     public IEnumerable<RestoreLoss> Found =>
         _found.DistinctBy(each => each.Keys[0]).OrderBy(each => (each.Partition, each.First));
 
-    /// <summary>Downloads only what the cluster's verification had reported, and what was overwritten since.</summary>
-    public async Task ListAsync(BackupPoint point, CancellationToken cancellation)
+    /// <summary>
+    /// Downloads only the suspects, what the cluster's verification had reported, and what was overwritten since.
+    /// </summary>
+    public async Task ListAsync(BackupPoint point, HashSet<string> suspects, CancellationToken cancellation)
     {
         ScrubState known = await ScrubState.FindAsync(archive, cancellation) ?? new(point.Cluster);
         var overwrites = new OverwriteCheck(archive, await archive.ListPointsAsync(cancellation), known.Listed);
@@ -34,7 +36,7 @@ internal sealed class TieredLosses(BackupArchive archive)
         {
             if (needed.Entry is null)
                 return;
-            if (known.Lost.ContainsKey(needed.Name))
+            if (known.Lost.ContainsKey(needed.Name) || suspects.Contains(needed.Key))
                 reported.Add(needed);
             else
                 overwrites.Add(needed, modified);

@@ -21,8 +21,11 @@ internal sealed class PointPins(BackupArchive archive)
     /// <summary>A restore whose topic has not appeared by then has failed to start.</summary>
     private static readonly TimeSpan StartTimeout = TimeSpan.FromHours(1);
 
+    private readonly SupersededPoints _superseded = new(archive);
+
+    /// <summary>Includes the <see cref="SupersededPoints"/>.</summary>
     public async Task<HashSet<long>> ListAsync(CancellationToken cancellation) =>
-        [.. (await archive.ListNumbersAsync(Prefix, cancellation)).Select(each => each.Number)];
+        [.. await ListOwnAsync(cancellation), .. await _superseded.ListAsync(0, cancellation)];
 
     /// <exception cref="BackupException">The point is gone, or the cluster would ignore the pin.</exception>
     public async Task PinAsync(BackupPoint point, CancellationToken cancellation)
@@ -34,7 +37,7 @@ internal sealed class PointPins(BackupArchive archive)
     /// <summary>Throws if the point cannot be pinned.</summary>
     public async Task RequireSpaceAsync(long point, CancellationToken cancellation)
     {
-        if (await ListAsync(cancellation) is { Count: >= MaxPins } pinned && !pinned.Contains(point))
+        if (await ListOwnAsync(cancellation) is { Length: >= MaxPins } pinned && !pinned.Contains(point))
             throw new BackupException($"{MaxPins} points are pinned already. Unpin one with 'broker backup unpin'.");
     }
 
@@ -61,8 +64,11 @@ internal sealed class PointPins(BackupArchive archive)
         ];
     }
 
-    public async Task UnpinAsync(long number, CancellationToken cancellation) =>
+    public async Task UnpinAsync(long number, CancellationToken cancellation)
+    {
         (await archive.Store.DeleteAsync(KeyOf(number), cancellation)).ThrowIfFailed();
+        await _superseded.UnpinAsync(number, cancellation);
+    }
 
     /// <summary>Deletes points unless they are pinned or held, and returns all that remain, ascending.</summary>
     public async Task<long[]> DeleteUnpinnedAsync(
@@ -71,6 +77,7 @@ internal sealed class PointPins(BackupArchive archive)
         IObjectStore store = archive.Store;
         foreach (var ended in (await ListHoldsAsync(latest, cancellation)).Where(hold => !hold.IsNeeded))
             (await store.DeleteAsync(ended.Key, cancellation)).ThrowIfFailed();
+        points = points.Except(await _superseded.ExpireAsync(latest, cancellation));
         await Concurrently.ForEachAsync(
             [.. points.Except((await ListCopiesAsync(cancellation)).Select(each => each.Point))], Width,
             async number => (await store.DeleteAsync(BackupArchive.KeyOf(number), cancellation)).ThrowIfFailed());
@@ -87,6 +94,9 @@ internal sealed class PointPins(BackupArchive archive)
 
     private static string KeyOf(long number) => string.Create(CultureInfo.InvariantCulture, $"{Prefix}{number:D12}");
 
+    private async Task<long[]> ListOwnAsync(CancellationToken cancellation) =>
+        [.. (await archive.ListNumbersAsync(Prefix, cancellation)).Select(each => each.Number)];
+
     private async Task CopyAsync(BackupPoint point, string key, CancellationToken cancellation)
     {
         (await archive.Store.PutAsync(key, PointCodec.Encode(point), cancellation)).ThrowIfFailed();
@@ -99,7 +109,7 @@ internal sealed class PointPins(BackupArchive archive)
 
     private async Task<(long Point, string Key)[]> ListCopiesAsync(CancellationToken cancellation) =>
     [
-        .. (await ListAsync(cancellation)).Select(number => (number, KeyOf(number))),
+        .. (await ListOwnAsync(cancellation)).Select(number => (number, KeyOf(number))),
         .. (await ListHoldsAsync(cancellation)).Select(hold => (hold.Point, hold.Copy.Key)),
     ];
 

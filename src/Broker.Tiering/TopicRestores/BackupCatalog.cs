@@ -194,6 +194,7 @@ internal sealed class BackupCatalog : IBackupCatalog
         new(point.Number, point.Time, image, point.Carried, point.IsUnproven)
         {
             Rules = RestoredRules.OptionsIn(image),
+            LastComplete = point.LastComplete,
         };
 
     private static PartitionBackup[] PartitionsOf(BackupPoint point, TopicId? topic) =>

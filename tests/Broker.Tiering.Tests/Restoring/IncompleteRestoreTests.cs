@@ -384,7 +384,7 @@ public sealed class IncompleteRestoreTests
         File.SetLastWriteTimeUtc(site.PathOf(Bucket, lost[1].Key), DateTime.UtcNow);
         foreach (int found in (int[])[2, 3])
         {
-            var request = new RestoreRequest { VerifiesTiered = found == 3 };
+            var request = new RestoreRequest { VerifiesTiered = found == 3, AcceptsLoss = true };
             ClusterRestore restore = await site.PlanAsync($"new{found}", 1, 1, request, $"copy{found}");
             await restore.RunAsync(_ => { }, null, Token);
             Assert.Equal(lost[..found].Select(each => each.Key), restore.Losses.Select(each => each.Keys[0]));

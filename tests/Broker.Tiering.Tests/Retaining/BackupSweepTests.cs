@@ -162,6 +162,31 @@ public sealed class BackupSweepTests
     }
 
     [Fact]
+    public async Task Superseded_points_stay_for_a_week_and_do_not_count_against_the_limit_of_pins()
+    {
+        const int Last = PointPins.MaxPins + 2;
+        (_retention, var pins, var superseded) = (new(Last), new PointPins(_archive), new SupersededPoints(_archive));
+        for (int number = 1; number <= Last; number++)
+            await WriteAsync(number, null);
+        await superseded.PinAsync(await superseded.PlanAsync(1, Token), Token);
+        await pins.PinAsync(await _archive.ReadPointAsync(3, Token), Token);
+        await pins.UnpinAsync(4, Token);
+
+        _retention = new(1);
+        _time.Advance(SupersededPoints.Lifetime);
+        await WriteAsync(Last + 1, null);
+        Assert.Equal([2, 3, .. Enumerable.Range(5, Last - 3)], await NumbersAsync());
+
+        _time.Advance(TimeSpan.FromSeconds(1));
+        await WriteAsync(Last + 2, null);
+        Assert.Equal([3, Last + 2], await NumbersAsync());
+        Assert.Equal([3], await pins.ListAsync(Token));
+
+        async Task<IEnumerable<int>> NumbersAsync() =>
+            (await _archive.ListPointsAsync(Token)).Select(each => (int)each.Number);
+    }
+
+    [Fact]
     public async Task A_vanished_point_is_found_until_it_would_have_expired()
     {
         _retention = new(2, Hours: 1);

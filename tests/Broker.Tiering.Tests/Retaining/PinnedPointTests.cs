@@ -25,6 +25,42 @@ public sealed class PinnedPointTests
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
     [Fact]
+    public async Task A_restore_of_an_earlier_point_keeps_the_newer_ones_with_their_tiered_objects()
+    {
+        using var site = new BackupSite();
+        site.Settings["backup.retained.points"] = "16";
+        long early;
+        List<Stored> written;
+        await using (TestCluster old = await site.StartAsync("old", 1))
+        await using (BrokerClient client = await old.ConnectAsync(Token))
+        {
+            await ClusterRestoreTests.CreateAsync(old, "orders", ("remote.storage.enable", "true"));
+            await using var producer = client.CreateProducer<string, string>();
+            await producer.SendAsync("orders", "k", "early", Token);
+            early = (await site.NextTieredPointAsync("orders", 1)).Number;
+            await producer.SendAsync("orders", "k", "late", Token);
+            await site.NextTieredPointAsync("orders", 2);
+            written = await ReadAsync(client, "orders");
+        }
+
+        long last = await site.Archive.LatestNumberAsync(Token);
+        await using (TestCluster restored = await site.RestoreAsync("new", 1, early))
+        await using (BrokerClient client = await restored.ConnectAsync(Token))
+        {
+            await client.Admin.DeleteTopicAsync("orders", Token);
+            await UntilAsync("the new points to expire", async () =>
+                await site.Archive.LatestNumberAsync(Token) > last + 20
+                && await site.Archive.FindPointAsync(last + 5, Token) is null);
+        }
+
+        Assert.Null(await site.Archive.FindPointAsync(early, Token));
+        Assert.Equal(last - early, (await new PointPins(site.Archive).ListAsync(Token)).Count);
+        await using TestCluster again = await site.RestoreAsync("again", 1, last);
+        await using BrokerClient reader = await again.ConnectAsync(Token);
+        Assert.Equal(written, await ReadAsync(reader, "orders"));
+    }
+
+    [Fact]
     public async Task A_pin_keeps_only_its_own_tiered_objects_and_a_copy_outlives_them()
     {
         using var site = new BackupSite();

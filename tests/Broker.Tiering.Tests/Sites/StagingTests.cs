@@ -1,6 +1,7 @@
 using Broker.Client;
 using Broker.Model;
 using Broker.Testing;
+using Broker.Tiering.Retaining;
 using Broker.Tiering.Tests.Backups;
 using static Broker.Tiering.Tests.Backups.BackupSite;
 
@@ -116,6 +117,7 @@ public sealed class StagingTests
 
         Assert.Equal("early", Assert.Single(await ReadAsync(client, "jobs")).Value);
         Assert.Equal(["early"], await TakeAsync(client, 1));
+        Assert.Contains(point + 1, await new PointPins(sites.Files.Archive).ListAsync(Token));
     }
 
     private static Task CreateAsync(BrokerClient client, string topic) =>

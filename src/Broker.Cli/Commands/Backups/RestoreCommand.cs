@@ -6,6 +6,7 @@ using Broker.Metadata;
 using Broker.Model;
 using Broker.Tiering.Backups;
 using Broker.Tiering.Restoring;
+using Broker.Tiering.Retaining;
 using Broker.Tiering.Stores;
 
 namespace Broker.Cli.Commands.Backups;
@@ -43,7 +44,7 @@ internal sealed class RestoreCommand : BucketCommand
 
     private readonly Option<bool> _verifyTiered = new("--verify-tiered")
     {
-        Description = "Also download all tiered objects, and list the corrupt ones; one broker is enough",
+        Description = "Also download all tiered objects to find the corrupt ones; the first broker is enough",
     };
 
     public RestoreCommand()
@@ -126,7 +127,7 @@ internal sealed class RestoreCommand : BucketCommand
             foreach (RestoreLoss loss in restore.Losses)
                 Console.WriteLine($"Warning: {loss.Describe(restore.Plan.Original)}.");
             if (restore.IsHistoryUnchecked)
-                Console.WriteLine("Not all tiered objects were checked. Health will report those that are lost.");
+                Console.WriteLine("Warning: not all tiered objects were checked. Health will report the lost ones.");
             Console.WriteLine(
                 $"Broker {self} is restored from point {restore.Plan.Point.Number} as a part of cluster "
                 + $"{restore.Plan.Record.Cluster}. Start the brokers once all of them are restored.");
@@ -170,6 +171,8 @@ internal sealed class RestoreCommand : BucketCommand
         Console.WriteLine(plan.Record.Source.Length == 0
             ? $"  store:             takes over {url}; the old cluster can no longer write there"
             : $"  store:             writes to {url}; copies tiered history from {plan.Record.Source}");
+        if (restore.Superseded is [_, ..] newer)
+            Console.WriteLine($"  newer points:      {SupersededPoints.Describe(newer)}");
         if (plan.RetentionExtension is { } extension)
         {
             Console.WriteLine(
@@ -228,6 +231,7 @@ internal sealed class RestoreCommand : BucketCommand
         ["needsForce"] = restore.IsComplete ? null : restore.Objection,
         ["retentionExtensionMs"] = (long?)restore.Plan.RetentionExtension?.TotalMilliseconds,
         ["inheritedSettings"] = restore.Plan.Inherited,
+        ["pinnedPoints"] = restore.Superseded.Select(JsonNode (number) => number).ToJson(),
         ["isHistoryUnchecked"] = restore.IsHistoryUnchecked,
         ["losses"] = restore.Losses.Select(loss => new JsonObject
         {

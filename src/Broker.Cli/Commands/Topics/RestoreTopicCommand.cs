@@ -33,7 +33,7 @@ internal sealed class RestoreTopicCommand : ClientCommand
 
     private readonly Option<bool> _acceptLoss = new("--accept-data-loss")
     {
-        Description = "List the missing and corrupt objects, and restore without their records",
+        Description = "Use a partial point; list the missing and corrupt objects, and restore without their records",
     };
 
     private readonly Option<bool> _yes = new("--yes") { Description = "Restore. Without it, print the plan" };

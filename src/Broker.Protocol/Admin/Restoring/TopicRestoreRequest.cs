@@ -18,6 +18,7 @@ public sealed record TopicRestoreRequest(string Topic)
 
     /// <summary>
     /// Leaves out the records of missing and corrupt objects, instead of waiting for them. The plan's notes list them.
+    /// It also allows a point in which a partition of the topic had no leader, or that may split a transaction.
     /// </summary>
     public bool AcceptDataLoss { get; init; }
 

@@ -53,6 +53,9 @@ internal sealed record FoundPoint(
 {
     /// <summary>The options by which the cluster then discarded data; null if it did not record its settings.</summary>
     public BrokerOptions? Rules { get; init; }
+
+    /// <summary>Of a partial point, the last complete one; null if there is none.</summary>
+    public long? LastComplete { get; init; }
 }
 
 /// <param name="IsDone">Everything is committed.</param>

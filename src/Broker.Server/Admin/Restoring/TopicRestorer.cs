@@ -85,7 +85,11 @@ internal sealed class TopicRestorer(
             }
 
             if (draft.Point.IsUnproven)
-                draft.Notes.Add("Partitions had no leader, so this point may hold only a part of a transaction.");
+            {
+                NotePartial(
+                    draft, request, "Partitions had no leader, so this point may hold only a part of a transaction.");
+            }
+
             await AddAsync(call, draft, request, either.Token);
             await CheckTeamsAsync(call, draft, either.Token);
             await CheckSpaceAsync(draft, either.Token);
@@ -107,6 +111,12 @@ internal sealed class TopicRestorer(
             throw new AdminException(ErrorCode.KafkaStorageError, $"The backup cannot be read: {cause}");
         }
     }
+
+    private static void NotePartial(Draft draft, TopicRestoreRequest request, string note) =>
+        draft.Notes.Add(request.AcceptDataLoss ? note : throw new AdminException(
+            ErrorCode.InvalidRequest,
+            $"Backup point {draft.Point.Number} is partial. {note} To restore it, add --accept-data-loss."
+            + (draft.Point.LastComplete is { } last ? $" For the last complete point, use --point {last}." : "")));
 
     private static AdminException NotFound(TopicRestoreRequest request)
     {
@@ -264,7 +274,7 @@ internal sealed class TopicRestorer(
         if (groups.Length > 0)
             draft.Notes.Add($"The restore of {name} ends only while its consumer groups have no members.");
         foreach ((PartitionId id, DateTimeOffset cut) in draft.Point.Carried.Where(each => each.Key.Topic == source.Id))
-            draft.Notes.Add($"{source.Name}-{id.Index} had no leader, and is restored as of {cut:u}.");
+            NotePartial(draft, request, $"{source.Name}-{id.Index} had no leader, and is restored as of {cut:u}.");
 
         draft.Steps.Add(new BeginTopicRestore(spec, restore));
         long[] sizes = await catalog!.BytesOfAsync(restore, token);
