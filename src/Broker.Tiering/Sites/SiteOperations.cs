@@ -9,7 +9,11 @@ namespace Broker.Tiering.Sites;
 /// <param name="Point">Null for the latest.</param>
 /// <param name="Force">Fails over although the active site is running.</param>
 /// <param name="AcceptsLoss">Allows a point that is partial or unproven, or has lost objects or settings.</param>
-internal sealed record FailoverRequest(string Site, long? Point, bool Force, bool AcceptsLoss, int OffsetGap = 0);
+internal sealed record FailoverRequest(string Site, long? Point, bool Force, bool AcceptsLoss, int OffsetGap = 0)
+{
+    /// <summary>The operator has made sure that no client can write to the old site.</summary>
+    public bool IsOldSiteStopped { get; init; }
+}
 
 /// <summary>
 /// What an operator does with the sites. It needs only the store, where it records decisions that the hosts carry out.
@@ -35,6 +39,12 @@ internal sealed class SiteOperations(IObjectStore store, TimeProvider time, Rand
 
     /// <summary>Gets what an operation waits for, such as the problems of promoted hosts, once each.</summary>
     public Action<string>? Waiting { get; init; }
+
+    /// <summary>Tries an address of the site that a failover replaces. By default, none responds.</summary>
+    public AddressProbe Probe { get; init; } = (_, _) => Task.FromResult(AddressState.Unknown);
+
+    /// <summary>Asks the operator a question, and returns true for yes. Null if nobody can be asked.</summary>
+    public Func<string, CancellationToken, Task<bool>>? Confirm { get; init; }
 
     /// <summary>Takes as long as <see cref="HostReports"/> needs to find out which hosts run.</summary>
     public async Task<SiteSurvey> SurveyAsync(CancellationToken cancellation)
@@ -139,6 +149,12 @@ internal sealed class SiteOperations(IObjectStore store, TimeProvider time, Rand
                 ?? (request.AcceptsLoss ? null : unaccepted));
     }
 
+    /// <summary>Whether the site that a failover would replace is stopped.</summary>
+    public async Task<OldSiteCheck> CheckOldSiteAsync(SiteSurvey survey, CancellationToken cancellation) =>
+        await ReportsOf(survey.Record).IsReportingAsync(survey.Record.Site, cancellation)
+            ? new($"site '{survey.Record.Site}' is still running, and 'broker site switch' moves without a loss", null)
+            : await OldSiteCheck.RunAsync(survey, Probe, cancellation);
+
     /// <summary>The point that a site was, or is being, promoted from.</summary>
     public Task<BackupPoint> ReadPointAsync(Takeover takeover, CancellationToken cancellation) =>
         _log.ReadPointAsync(takeover, cancellation);
@@ -187,11 +203,22 @@ internal sealed class SiteOperations(IObjectStore store, TimeProvider time, Rand
         (BackupPoint point, string? problem) = await PlanFailoverAsync(survey, request, cancellation);
         if (problem is not null)
             throw new BackupException($"Cannot fail over to site '{target.Name}': {problem}.");
-        if (!request.Force && await ReportsOf(current).IsReportingAsync(current.Site, cancellation))
+        OldSiteCheck? old = request.Force ? null : await CheckOldSiteAsync(survey, cancellation);
+        if (old?.Refusal is { } refusal)
+            throw new BackupException($"Cannot fail over to site '{target.Name}': {refusal}.");
+        if (old?.Question is { } question && !request.IsOldSiteStopped)
         {
-            throw new BackupException(
-                $"Site '{current.Site}' is still running. 'broker site switch' moves without a loss. To fail over "
-                + "anyway, add --force.");
+            if (Confirm is null || !await Confirm($"{question}. Is site '{current.Site}' stopped?", cancellation))
+            {
+                throw new BackupException(
+                    $"Cannot fail over to site '{target.Name}': {question}. Stop site '{current.Site}', or keep "
+                    + "clients away from it, and then add --old-site-stopped.");
+            }
+
+            // The sites may have changed while the operator was checking.
+            SiteSurvey later = await SurveyAsync(cancellation);
+            return later.Record.Number != current.Number ? null
+                : await TryBeginAsync(later, request with { IsOldSiteStopped = true }, cancellation);
         }
 
         RestoreRecord restore =

@@ -22,7 +22,10 @@ internal sealed class TwoSites : IAsyncDisposable
     /// <summary>In a setting's value, <c>#</c> stands for the broker's id.</summary>
     public TwoSites((int Brokers, string[] Settings) a, (int Brokers, string[] Settings) b)
     {
-        Operations = new(Files.Archive.Store, TimeProvider.System, new Random());
+        Operations = new(Files.Archive.Store, TimeProvider.System, new Random())
+        {
+            Confirm = (_, _) => Task.FromResult(true),
+        };
         (A, B) = (Create("a", a.Brokers, a.Settings), Create("b", b.Brokers, b.Settings));
     }
 

@@ -24,6 +24,36 @@ public sealed class TopicRestoreTests
 {
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_partial_point_needs_consent_if_it_may_lack_records_of_the_topic(bool isUnproven)
+    {
+        using var site = new BackupSite();
+        await using TestCluster cluster = await site.StartAsync("live", 1);
+        await using BrokerClient client = await cluster.ConnectAsync(Token);
+        await ClusterRestoreTests.CreateAsync(cluster, "orders");
+        await ClusterRestoreTests.CreateAsync(cluster, "other");
+        BackupPoint point = await site.NextPointAsync();
+        await site.NextPointAsync();
+        point = point with
+        {
+            Carried = point.Carried.Add(BackupOf(point, isUnproven ? "other" : "orders").Id, point.Time),
+            IsUnproven = isUnproven,
+            LastComplete = 1,
+        };
+        await site.Archive.Store.PutAsync(BackupArchive.KeyOf(point.Number), PointCodec.Encode(point), Token);
+        TopicRestoreRequest request = new("orders") { Point = point.Number, NewName = "copy" };
+
+        var refused = await Assert.ThrowsAnyAsync<BrokerException>(() => client.Restores.StartAsync(request, Token));
+        TopicRestorePlan plan = await client.Restores.PlanAsync(request with { AcceptDataLoss = true }, Token);
+
+        Assert.Contains("add --accept-data-loss. For the last complete point, use --point 1", refused.Message);
+        Assert.Contains(plan.Notes, note => note.Contains("had no leader"));
+        if (!isUnproven)
+            Assert.Single((await client.Restores.PlanAsync(request with { Topic = "other" }, Token)).Topics);
+    }
+
     [Fact]
     public async Task Each_kind_of_topic_returns_with_its_committed_records_configs_and_offsets()
     {

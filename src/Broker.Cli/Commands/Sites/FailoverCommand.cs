@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Broker.Tiering.Backups;
+using Broker.Tiering.Retaining;
 using Broker.Tiering.Sites;
 
 namespace Broker.Cli.Commands.Sites;
@@ -14,7 +15,12 @@ internal sealed class FailoverCommand : TakeoverCommand
 
     private readonly Option<bool> _force = new("--force")
     {
-        Description = "Fail over although the site may be running, or the standby's hosts cannot connect",
+        Description = "Fail over although the site is running, or the standby's hosts cannot connect",
+    };
+
+    private readonly Option<bool> _stopped = new("--old-site-stopped")
+    {
+        Description = "Confirm that the old site is stopped or has no clients, if it cannot be reached; default: ask",
     };
 
     private readonly Option<bool> _acceptLoss = new("--accept-data-loss")
@@ -27,7 +33,7 @@ internal sealed class FailoverCommand : TakeoverCommand
 
     public FailoverCommand()
         : base("failover", "Promote a standby after the loss of the active site, and report what may be lost") =>
-        Options.AddAll(_point, _force, _acceptLoss, _offsetGap);
+        Options.AddAll(_point, _stopped, _force, _acceptLoss, _offsetGap);
 
     protected override string AuditAction => "FailOverSite";
 
@@ -36,15 +42,16 @@ internal sealed class FailoverCommand : TakeoverCommand
     {
         (FailoverRequest request, StandbySite target) = (RequestOf(parsed, site), survey.Find(site));
         (BackupPoint point, string? problem) = await context.Sites.PlanFailoverAsync(survey, request, token);
+        OldSiteCheck? old = request.Force ? null : await context.Sites.CheckOldSiteAsync(survey, token);
         return new(survey.Record.Site, site, point, IsDone: false)
         {
             IsLossless = false,
             HasLease = survey.Record.Lease > TimeSpan.Zero,
             Review = survey.Review(target),
-            Warning = survey.IsActiveSiteRunning && !request.Force
-                ? $"site '{survey.Record.Site}' was running a moment ago. If it still is, the failover is refused"
-                : target.FailoverProblem is null ? target.SwitchProblem : null,
-            Problem = problem,
+            Warning = target.FailoverProblem is null ? target.SwitchProblem : null,
+            Question = request.IsOldSiteStopped ? null : old?.Question,
+            Superseded = await new SupersededPoints(new(context.Store)).PlanAsync(point.Number, token),
+            Problem = problem ?? old?.Refusal,
         };
     }
 
@@ -54,5 +61,8 @@ internal sealed class FailoverCommand : TakeoverCommand
 
     private FailoverRequest RequestOf(ParseResult parsed, string site) => parsed.GetValue(_point) is < 1 and var point
         ? throw new UsageException($"--point {point}: expected a number from 'broker backup list'")
-        : new(site, parsed.GetValue(_point), parsed.GetValue(_force), parsed.GetValue(_acceptLoss));
+        : new(site, parsed.GetValue(_point), parsed.GetValue(_force), parsed.GetValue(_acceptLoss))
+        {
+            IsOldSiteStopped = parsed.GetValue(_stopped),
+        };
 }

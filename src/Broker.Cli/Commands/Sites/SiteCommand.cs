@@ -27,6 +27,8 @@ internal abstract class SiteCommand : Command
             {
                 Progress = record => Console.Error.WriteLine(Describe(record)),
                 Waiting = problem => Console.Error.WriteLine($"waiting for {problem}"),
+                Probe = KafkaProbe.RunAsync,
+                Confirm = Console.IsInputRedirected || Console.IsErrorRedirected ? null : AskAsync,
             };
             return await RunAsync(parsed, new Context(options, store, sites), token);
         });
@@ -57,6 +59,15 @@ internal abstract class SiteCommand : Command
         time.UtcDateTime.ToString("yyyy-MM-dd'T'HH:mm:ss.fff'Z'", CultureInfo.InvariantCulture);
 
     protected abstract Task<int> RunAsync(ParseResult parsed, Context context, CancellationToken token);
+
+    // The command's timeout counts as no, because nothing has begun that could continue.
+    private static async Task<bool> AskAsync(string question, CancellationToken token)
+    {
+        Console.Error.Write($"{char.ToUpperInvariant(question[0])}{question[1..]} [y/N] ");
+        Task<string?> reply = Task.Run(Console.ReadLine, token);
+        await ((Task)reply.WaitAsync(token)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return reply.IsCompletedSuccessfully && (await reply)?.Trim().ToUpperInvariant() is "Y" or "YES";
+    }
 
     protected sealed record Context(BrokerOptions Options, IObjectStore Store, SiteOperations Sites)
     {

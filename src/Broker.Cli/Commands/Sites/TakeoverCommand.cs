@@ -4,6 +4,7 @@ using Broker.Cli.Commands.Backups;
 using Broker.Cli.Output;
 using Broker.Metadata;
 using Broker.Tiering.Backups;
+using Broker.Tiering.Retaining;
 using Broker.Tiering.Sites;
 
 namespace Broker.Cli.Commands.Sites;
@@ -88,6 +89,8 @@ internal abstract class TakeoverCommand : SiteCommand
             IsLossless = isSwitch && doubt is null,
             HasLease = survey.Record.Lease > TimeSpan.Zero || takeover is { IsPlanned: true },
             Doubt = doubt,
+            Superseded = point is null ? []
+                : await new SupersededPoints(new(context.Store)).ListAsync(point.Number, token),
             Review = survey.Standbys.Where(each => each.Name == site).Select(survey.Review).FirstOrDefault(),
         };
         return Print(done, isJson);
@@ -118,6 +121,8 @@ internal abstract class TakeoverCommand : SiteCommand
                 ["abortedTransactions"] = aborted,
                 ["transientQueues"] = transient.ToJson(),
                 ["problem"] = outcome.Problem,
+                ["needsConfirmation"] = outcome.Question,
+                ["pinnedPoints"] = outcome.Superseded.Select(JsonNode (number) => number).ToJson(),
                 ["warnings"] = warnings.ToJson(),
                 ["inheritedSettings"] = inherited,
                 ["unprovenBecause"] = outcome.Doubt,
@@ -133,14 +138,18 @@ internal abstract class TakeoverCommand : SiteCommand
             PrintLosses(outcome, point, aborted, transient);
         if (inherited is not null)
             Console.WriteLine($"  kept settings:     {inherited}; those of site '{outcome.To}' would delete more");
-        foreach (string warning in warnings)
+        foreach (string warning in warnings.Append(outcome.Question).OfType<string>())
             Console.WriteLine($"Warning: {warning}.");
         if (outcome.Problem is { } problem)
             Console.WriteLine($"Cannot continue: {problem}.");
         else if (!outcome.IsDone)
-            Console.WriteLine("Nothing was changed. To continue, repeat the command with --yes.");
+            Console.WriteLine($"Nothing was changed. To continue, {NextStep(outcome)}.");
         return outcome.Problem is null ? 0 : 1;
     }
+
+    private static string NextStep(Outcome outcome) => outcome.Question is null
+        ? "repeat the command with --yes"
+        : $"stop site '{outcome.From}', and repeat the command with --yes --old-site-stopped";
 
     private static void PrintLosses(Outcome outcome, BackupPoint point, int aborted, string[] transient)
     {
@@ -157,10 +166,12 @@ internal abstract class TakeoverCommand : SiteCommand
                 + $"lost after {Text(point.Carried.Values.Min())}");
         }
 
+        if (outcome.Superseded is [_, ..] newer)
+            Console.WriteLine($"  newer points:      {SupersededPoints.Describe(newer)}");
         Console.WriteLine($"  open transactions: {aborted} aborted");
         Console.WriteLine($"  transient queues:  {transient.Length} lost"
             + (transient.Length > 0 ? $": {string.Join(", ", transient.Take(10))}" : ""));
-        if (outcome is { IsLossless: false, HasLease: false })
+        if (outcome is { IsLossless: false, HasLease: false, Question: null })
         {
             Console.WriteLine($"If site '{outcome.From}' runs but cannot reach the store, it still accepts records. "
                 + "Stop it, or keep clients away from it.");
@@ -193,6 +204,12 @@ internal abstract class TakeoverCommand : SiteCommand
 
         /// <summary>What may delay a plan, or make it fail.</summary>
         public string? Warning { get; init; }
+
+        /// <inheritdoc cref="OldSiteCheck.Question"/>
+        public string? Question { get; init; }
+
+        /// <summary>The <see cref="SupersededPoints"/> that the move pins.</summary>
+        public long[] Superseded { get; init; } = [];
 
         /// <summary>What prevents a plan.</summary>
         public string? Problem { get; init; }

@@ -41,12 +41,14 @@ public sealed class SiteCommandTests(CliFixture cli)
         await UntilReadyAsync(east);
         long point = await west.NextPointAsync();
         await producer.SendAsync("orders", "key", "lost", Token);
+        await west.NextPointAsync();
         await west.KillAsync();
         dryRun = await east.RunAsync("site", "failover", "--to=east", $"--point={point}", "--yes", "--dry-run");
         Assert.Contains("Nothing was changed", dryRun.Success());
         JsonNode report = JsonNode.Parse((await east.RunAsync(
             "site", "failover", "--to=east", $"--point={point}", "--yes", "--format=json")).Success())!;
         Assert.Equal("""[{"topic":"orders","partition":0,"endOffset":0}]""", report["partitions"]!.ToJsonString());
+        Assert.Equal(point + 1, (long)report["pinnedPoints"]![0]!);
         await east.LoggedAsync("action=\"FailOverSite\"");
 
         Assert.Equal("lost", $"{JsonNode.Parse((await west.RunAsync("site", "rescue")).Success())!["value"]}");

@@ -22,8 +22,9 @@ internal sealed class SiteOperator(SiteWorld world)
 
     public Life Cancel() => Start("cancel", command => command.Sites.CancelAsync("the operator cancelled it", Never));
 
-    public Life FailOver(FailoverRequest request) =>
-        Start($"{request}", command => command.Sites.FailOverAsync(request, Never));
+    /// <summary>The operator always says that the old site is stopped, even if it is only cut off.</summary>
+    public Life FailOver(FailoverRequest request) => Start(
+        $"{request}", command => command.Sites.FailOverAsync(request with { IsOldSiteStopped = true }, Never));
 
     /// <summary>Waits for a command, and interrupts it after the limit. True if it has succeeded.</summary>
     public bool Finish(Life command, TimeSpan? limit = null)
