@@ -102,7 +102,7 @@ internal sealed class SitePair
 
     private static bool IsReady(JsonElement host) => host.GetProperty("state").ValueEquals("ready");
 
-    // A host is also retired after a lossless switch, but only until the new site's first point.
+    // A host that has found all its records is also retired after a switch, until the new site's first point.
     private static bool NeedsRescue(JsonElement host) => host.GetProperty("state").ValueEquals("retired")
         && host.GetProperty("reason").GetString() == ErrorText.NameOf(RefusalReason.NeedsRescue);
 

@@ -29,7 +29,7 @@ internal sealed class Retirement(SiteLog log, HostReports reports, SiteDirectory
         if (record is { CanBeUndone: true } && record.Replaces(cluster))
         {
             await UndoIfDueAsync(record, stop);
-            return new($"it serves again if the switch to site '{record.Site}' is undone");
+            return new($"it serves again if the switch to site '{record.Site}' is undone; see 'broker site cancel'");
         }
 
         if (record is null)

@@ -113,7 +113,9 @@ internal sealed partial class Standby(
         catch (IOException failure)
             when (failure is not FlushFailedException && (WasRetired || failure is not DataDirectoryException))
         {
-            _problem = new(failure.Message);
+            _problem = new(failure is StoreException && directory is { IsRetired: true, StoppedBy: not null }
+                ? $"{failure.Message.TrimEnd('.')}. {SiteDirectory.ResumeAdvice}"
+                : failure.Message);
             return false;
         }
     }

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
 using Broker.Cli.Output;
+using Broker.Model;
 using Broker.Protocol;
 using Broker.Tiering.Sites;
 
@@ -67,6 +68,10 @@ internal sealed class SiteStatusCommand : SiteCommand
         {
             foreach (string problem in ShortfallsOf(survey, review).Prepend(review.SwitchProblem).OfType<string>())
                 Console.WriteLine($"{problem}.");
+
+            // The site's problem names only one host.
+            foreach (HostReport host in review.Standby.Hosts.Where(each => each.Reason == RefusalReason.NeedsRescue))
+                Console.WriteLine($"  broker {host.Broker} keeps its disks: {host.Problem}.");
             if (review.Inherited is [_, ..] settings)
             {
                 Console.WriteLine(
