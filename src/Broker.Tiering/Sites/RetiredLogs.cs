@@ -117,7 +117,8 @@ internal sealed class RetiredLogs(SiteLog log, SiteDirectory directory, ClusterI
                 }
             }
 
-            return (count + (isPlanned ? 0 : undecided.Values.Sum()), walk.Problems.Any(each => each.IsError), commits);
+            // The flush mark may be stale, so what seems to be a torn tail may hide records too.
+            return (count + (isPlanned ? 0 : undecided.Values.Sum()), walk.Problems.Count > 0, commits);
         }
     }
 }
