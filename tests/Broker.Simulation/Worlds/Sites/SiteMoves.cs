@@ -73,6 +73,12 @@ internal sealed class SiteMoves(SiteWorld world)
         if (_queue.Chance(0.5))
             from.Faults.CrashAll();
         world.Await("writes without the store", () => world.Ledger.IsWritableSince(since, cluster));
+        if (_queue.Chance(0.5))
+        {
+            // Against the manual, the new site starts before the old one has cancelled the switch.
+            _faults.Return(to);
+            world.RunUntil(TimeSpan.FromSeconds(40), () => to.IsServing);
+        }
     }
 
     public void ReturnWithoutFaults()

@@ -138,18 +138,22 @@ internal sealed class SiteNemesis
     {
         Calm();
         _world.Bucket.Release();
-        foreach (SiteMachine host in _world.Hosts)
+        Return(_world.East);
+        Return(_world.West);
+    }
+
+    /// <summary>Starts a site's lost hosts, and gives them their links and the store back.</summary>
+    public void Return(Site site)
+    {
+        foreach (SiteMachine host in site.Hosts)
         {
             if (host.Store.IsCut)
                 host.Store.ImpairedUntil = _queue.Now;
             (host.IsLost, host.Store.IsCut) = (false, false);
         }
 
-        foreach (Site site in (Site[])[_world.East, _world.West])
-        {
-            site.Faults.Heal();
-            site.Faults.IsRunning = true;
-        }
+        site.Faults.Heal();
+        site.Faults.IsRunning = true;
     }
 
     private BrokerId? AnyLeader()
