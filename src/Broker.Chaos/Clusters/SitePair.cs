@@ -66,7 +66,7 @@ internal sealed class SitePair
     {
         // An earlier fault may have left the latest point partial.
         string point = $"{(await StatusAsync()).GetProperty("lastCompletePoint")}";
-        await MoveAsync("failover", "--point", point, "--offset-gap", $"{OffsetGap}");
+        await MoveAsync("failover", "--old-site-stopped", "--point", point, "--offset-gap", $"{OffsetGap}");
     }
 
     /// <summary>Restarts the lost site, which must retire, and makes it a standby.</summary>
