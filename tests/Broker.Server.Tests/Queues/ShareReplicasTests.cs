@@ -23,24 +23,26 @@ public sealed class ShareReplicasTests : IDisposable
     public ShareReplicasTests()
     {
         _deadlines = new(_bench.Time);
-        _replica = _replicas.Add(new(_bench.Partition, "jobs", new QueueResources
-        {
-            Cluster = new FakeCluster(),
-            Options = new(LeaderBench.Options),
-            Discards = OpenGate.Of(LeaderBench.Options, _bench.Time),
-            Limits = ResourceLimits.Unlimited,
-            Deadlines = _deadlines,
-            Decompression = null!,
-            DeadLetters = null!,
-            Traffic = new QueueTraffic(10, "other"),
-            Logger = NullLogger.Instance,
-            Budgets = new(),
-        }));
+        _replica = _replicas.Add(new(_bench.Partition, "jobs", ResourcesOf(_deadlines)));
         _hosted.Configured += _replicas.Review;
         _hosted.Add(_bench.Partition);
         _bench.Group.Serve(_bench.Partition, _replica);
         _bench.Group.Lead(1);
     }
+
+    internal static QueueResources ResourcesOf(Deadlines deadlines) => new()
+    {
+        Cluster = new FakeCluster(),
+        Options = new(LeaderBench.Options),
+        Discards = OpenGate.Of(LeaderBench.Options, deadlines.Time),
+        Limits = ResourceLimits.Unlimited,
+        Deadlines = deadlines,
+        Decompression = null!,
+        DeadLetters = null!,
+        Traffic = new QueueTraffic(10, "other"),
+        Logger = NullLogger.Instance,
+        Budgets = new(),
+    };
 
     [Fact]
     public void Scans_visit_a_partition_from_its_first_share_group_until_its_removal()
