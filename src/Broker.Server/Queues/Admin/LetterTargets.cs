@@ -35,11 +35,14 @@ internal sealed class LetterTargets(IClusterView cluster, QueueNames names, Auth
             return declared.VirtualHost == host ? target : throw Invalid($"'{name}' is in another virtual host");
 
         // Any other topic or queue may have been the group's dead-letter topic before.
-        return rules.DeadLetterExchange is { } exchange
-            && (!target.Kind.OwnsRecords || Routes.TargetsOf(image, host, exchange).Contains(target.Id))
-                ? target
-                : null;
+        return rules.DeadLetterExchange is not null && (!target.Kind.OwnsRecords || IsTarget(queue, target.Id))
+            ? target
+            : null;
     }
+
+    /// <summary>Whether the queue's dead-letter exchange can route to a topic or queue.</summary>
+    public bool IsTarget(QueueImage? queue, TopicId? id) => queue?.Rules.DeadLetterExchange is { } exchange
+        && Routes.TargetsOf(cluster.Image, queue.Address!.VirtualHost, exchange).Any(each => each == id);
 
     public Destination? Find(TopicId id) => cluster.Image.FindTopic(id) is { } topic
         ? Destination.Of(cluster.Image, topic)
@@ -58,12 +61,9 @@ internal sealed class LetterTargets(IClusterView cluster, QueueNames names, Auth
     public void RequireUnambiguous(QueueDeclaration queue, Destination target)
     {
         ClusterImage image = cluster.Image;
-        if (image.Topology.Hosts.Keys.Any(host => host != queue.VirtualHost
-            && image.FindQueue(host, queue.Name)?.Rules.DeadLetterExchange is { } exchange
-            && Routes.TargetsOf(image, host, exchange).Contains(target.Id)))
-        {
+        IEnumerable<string> others = image.Topology.Hosts.Keys.Where(host => host != queue.VirtualHost);
+        if (others.Any(host => IsTarget(image.FindQueue(host, queue.Name), target.Id)))
             throw Invalid($"a queue of the same name in another virtual host also dead-letters to '{target.Name}'");
-        }
     }
 
     private static AdminException Invalid(string message) => new(ErrorCode.InvalidConfig, message);

@@ -104,6 +104,7 @@ internal sealed class QueueNames(IClusterView cluster, ShareSubscriptions groups
     /// <summary>Whether the metadata has another use for a transient queue's name.</summary>
     public bool IsNameTaken(CallContext call, QueueImage transient) =>
         TransientsNamed(call, transient.Name).Skip(1).Any() || cluster.Image.FindTopic(transient.Name) is not null
+        || cluster.Image.GroupOf(transient.Name).WaitingLetters is not null
         || (cluster.Image.FindQueue(TopologyNames.DefaultHost, transient.Name) ?? transient).Id != transient.Id;
 
     public QueueName NameOf(in CallContext call, QueueImage queue, string id) =>

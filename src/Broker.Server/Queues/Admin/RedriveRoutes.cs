@@ -31,7 +31,7 @@ internal sealed class RedriveRoutes(
     public async Task<RedriveStep> FindAsync(
         CallContext call, ICallerSession session, RedriveStepRequest request, RedriveCursor? cursor)
     {
-        QueueImage queue = await FindQueueAsync(call, request.Group);
+        QueueImage queue = await FindQueueAsync(call, request.Group, request.DeadLetterTopic);
         Destination? source = names.Visible(call, queue)?.Declaration is null ? null
             : cursor is QueueCursor at
                 ? targets.FindVisible(call, new(at.Source)) ?? throw Deleted("the queue that has the dead letters")
@@ -69,7 +69,7 @@ internal sealed class RedriveRoutes(
 
     public async Task<RedriveStep> FindAsync(CallContext call, ICallerSession session, RedriveRecordRequest request)
     {
-        QueueImage group = GroupOf(await FindQueueAsync(call, request.Group), request.Group);
+        QueueImage group = GroupOf(await FindQueueAsync(call, request.Group, request.DeadLetterTopic), request.Group);
         Require(call, request.DryRun ? AclOperation.Describe : AclOperation.Read, Resource.Group(group.Name));
         return await ResolveAsync(call, session, group, request.DeadLetterTopic, request.TargetTopic, request.DryRun);
     }
@@ -78,9 +78,16 @@ internal sealed class RedriveRoutes(
 
     private static AdminException Invalid(string message) => new(ErrorCode.InvalidRequest, message);
 
-    private Task<QueueImage> FindQueueAsync(CallContext call, string name) => string.IsNullOrWhiteSpace(name)
-        ? throw new AdminException(ErrorCode.InvalidGroupId, "the group id is blank")
-        : names.FindAsync(call, name);
+    /// <summary>A consumer group that has a dead-letter topic keeps its name, whatever is declared.</summary>
+    private async Task<QueueImage> FindQueueAsync(CallContext call, string name, string? source)
+    {
+        if (string.IsNullOrWhiteSpace(name))
+            throw new AdminException(ErrorCode.InvalidGroupId, "the group id is blank");
+        QueueImage queue = await names.FindAsync(call, name), group = cluster.Image.GroupOf(name);
+        bool isGroup = group.WaitingLetters is { } letters && (source ?? letters) == letters
+            && authorizer.CanSeeTopic(call, letters) && !targets.IsTarget(queue, cluster.Image.FindTopic(letters)?.Id);
+        return isGroup ? group : queue;
+    }
 
     /// <summary>A transient queue has no dead-letter topic, but a consumer group with the same name may.</summary>
     private QueueImage GroupOf(QueueImage queue, string name) => !queue.Kind.IsInMemory ? queue

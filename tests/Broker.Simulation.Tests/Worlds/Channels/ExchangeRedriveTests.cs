@@ -1,8 +1,10 @@
+using System.Text;
 using System.Text.Json.Nodes;
 using Broker.Metadata.Exchanges;
 using Broker.Protocol.Admin;
 using Broker.Server.Exchanges.Messaging;
 using Broker.Server.Routing;
+using Broker.Server.Routing.Requests;
 using Broker.Server.Services;
 using Broker.Simulation.Tests.Worlds.Clusters;
 using Xunit;
@@ -142,6 +144,51 @@ public sealed class ExchangeRedriveTests : IDisposable
         Assert.StartsWith(prefix + "{", cursor);
         JsonObject state = JsonNode.Parse(cursor[prefix.Length..])!.AsObject();
         Assert.Equal(fields, string.Join(' ', state.Select(each => each.Key).Order(StringComparer.Ordinal)));
+    }
+
+    [Theory]
+    [InlineData(true, true)]
+    [InlineData(true, false)]
+    [InlineData(false, true)]
+    public void A_consumer_groups_letters_go_before_those_of_a_queue_with_its_name(bool isDurable, bool hasExchange)
+    {
+        Destination orders = _world.Create("orders", isQueue: false);
+        Destination letters = _world.Create("billing.dlq", isQueue: false);
+        var headers = "group=billing topic=orders partition=0 offset=0 attempts=1".Split(' ')
+            .Select(each => each.Split('='))
+            .Select(pair => KeyValuePair.Create($"dead-letter.{pair[0]}", (byte[]?)Encoding.UTF8.GetBytes(pair[1])));
+        _world.Run(_client.Id, async () =>
+        {
+            Router router = _client.Host.Flow.Router;
+            await new GroupRequests(router.Requests, router.Leaders)
+                .CommitAsync(RoutedWorld.Caller, "billing", "orders", [new(0, 0)]);
+            return await _world.Open(_client.Id).ProduceAsync(
+                letters, [.. RoutedWorld.Records("a", "b").Select(each => each with { Headers = [.. headers] })]);
+        });
+        Park("parked");
+        _client.Declare("billing", isDurable, hasExchange ? DeadLetters : []);
+        Reject("billing", "x");
+
+        _world.Finish(_world.Start(_client.Id, QueueOperations.RedriveRecord, new("billing", 0, 1)));
+        Assert.Equal((1, 0, true), Redrive(new("billing")));
+
+        Assert.Equal(["b", "a"], _world.ReadAll(_client.Id, orders).Select(RoutedWorld.ValueOf));
+        string id = _world.Finish(_world.Start(_client.Id, QueueOperations.DescribeName, new("billing", "/"))).Id;
+        Assert.NotEqual("billing", id);
+        if (hasExchange)
+            Assert.Equal((1, 0, true), Redrive(new("billing", "parked")));
+    }
+
+    [Fact]
+    public void A_topic_that_a_queues_exchange_fills_is_not_taken_for_that_of_a_group()
+    {
+        _world.Create("orders", isQueue: false);
+        _world.Create("billing.dlq", isQueue: false);
+        _client.BindFanout("billing.dlq", BindingKind.Topic);
+        _client.Declare("billing", false, DeadLetters);
+        Reject("billing", "x");
+
+        Assert.Equal((1, 0, true), Redrive(new("billing", TargetTopic: "orders")));
     }
 
     [Fact]
