@@ -36,57 +36,30 @@ internal sealed class ShareStates(
 
     public Task<ShareStateResult[]> DescribeAsync(
         string group, IReadOnlyList<PartitionId> partitions, TimeSpan timeout, CancellationToken cancellation) =>
-        RouteAsync(group, partitions, new Describe(), timeout, cancellation);
+        RouteAsync(group, [.. partitions.Select(id => (id, new Describe()))], timeout, cancellation);
 
-    /// <summary>Sets the backlog to the number of records in a range. A leader of 1.4.0 leaves it at -1.</summary>
-    public Task<ShareStateResult[]> CountRecordsAsync(CallContext call, PartitionId partition, LetterRange range) =>
-        RouteAsync("", [partition], new CountRecords(range), call.Timeout, call.Cancellation);
+    public Task<ShareStateResult[]> RunAsync(
+        CallContext call, string group, IEnumerable<PartitionId> ids, StateOperation operation) =>
+        RunAsync(call, group, [.. ids.Select(id => (id, operation))]);
 
-    /// <summary>Discards the state and starts at the given offsets, which are clamped to the log's range.</summary>
-    public Task<ShareStateResult[]> ResetAsync(
-        CallContext call, string group, IEnumerable<(PartitionId Partition, long StartOffset)> offsets) =>
-        RemoveAsync(call, group, [.. offsets.Select(each => (each.Partition, new Reset(each.StartOffset)))]);
-
-    /// <summary>Starts the group at the first offset wherever it has no state.</summary>
-    public Task<ShareStateResult[]> StartAsync(
-        string group, IReadOnlyList<PartitionId> partitions, TimeSpan timeout, CancellationToken cancellation) =>
-        RouteAsync(group, partitions, new Start(), timeout, cancellation);
-
-    /// <summary>Discards the state, if there is any.</summary>
-    public Task<ShareStateResult[]> DeleteAsync(CallContext call, string group, IEnumerable<PartitionId> ids) =>
-        RemoveAsync(call, group, [.. ids.Select(id => (id, new Delete()))]);
-
-    /// <summary>Commits a write fence for the queue deletion that has this metadata index.</summary>
-    public Task<ShareStateResult[]> FenceAsync(
-        long deletion, IReadOnlyList<PartitionId> partitions, TimeSpan timeout, CancellationToken cancellation) =>
-        RouteAsync("", partitions, new Fence(deletion), timeout, cancellation);
-
-    /// <summary>Sets <see cref="ShareStateResult.Details"/> where there is state.</summary>
-    public Task<ShareStateResult[]> DescribeJobsAsync(
-        string group,
-        IReadOnlyList<(PartitionId Partition, long[] Offsets)> jobs,
-        TimeSpan timeout,
-        CancellationToken cancellation) => RouteAsync(
-            group, [.. jobs.Select(each => (each.Partition, new DescribeJobs(each.Offsets)))], timeout, cancellation);
-
-    /// <summary>Finishes all records that are not locked, held or pending dead letters.</summary>
-    /// <param name="before">Ends at the first record with at least this timestamp.</param>
-    /// <param name="prepare">Runs first, unless a protection refuses the purge.</param>
-    public Task<ShareStateResult[]> PurgeAsync(
-        CallContext call, string group, PartitionId[] ids, long? before, Func<Task>? prepare = null) =>
-        RemoveAsync(call, group, [.. ids.Select(id => (id, new Purge(before)))], prepare);
-
-    /// <summary>Deletes the records of a queue that precede its first unfinished job.</summary>
-    public Task<ShareStateResult[]> TrimAsync(
-        string queue, IReadOnlyList<PartitionId> partitions, TimeSpan timeout, CancellationToken cancellation) =>
-        RouteAsync(queue, partitions, new Trim(), timeout, cancellation);
-
-    /// <summary>Sets <see cref="ShareStateResult.Letters"/> for a topic NAME.dlq.</summary>
-    public Task<ShareStateResult[]> LettersAsync(
-        IReadOnlyList<(PartitionId Partition, LetterRequest Request)> requests,
-        TimeSpan timeout,
-        CancellationToken cancellation) => RouteAsync(
-            "", [.. requests.Select(each => (each.Partition, new Letters(each.Request)))], timeout, cancellation);
+    /// <summary>
+    /// The sender checks protections too, so that a refusal changes no partition. A leader of 1.4.0 never does.
+    /// </summary>
+    /// <param name="steps">Their operations have one type.</param>
+    /// <param name="prepare">Runs first, unless a protection refuses the steps.</param>
+    public async Task<ShareStateResult[]> RunAsync(
+        CallContext call, string group, Step[] steps, Func<Task>? prepare = null)
+    {
+        ShareStateResult[]? results = await RefuseAsync(call, group, steps);
+        if (results is null && prepare is not null)
+            await prepare();
+        CancellationToken cancellation = RemovalOf(steps) is null ? call.Cancellation : AuditLog.Uncancelled;
+        results ??= await RouteAsync(group, steps, call.Timeout, cancellation);
+        if (Array.Find(results, each => each.Refusal is not null)?.Refusal is not { } refusal)
+            return results;
+        refusal = protection.Deny(call, $"{RemovalOf(steps)}", group, refusal);
+        return Array.ConvertAll(results, each => each.Refusal is null ? each : each with { Refusal = refusal });
+    }
 
     /// <summary>
     /// Returns, for each message id, whether a reachable partition has stored it within its window. Those count as
@@ -94,7 +67,7 @@ internal sealed class ShareStates(
     /// </summary>
     public async Task<bool[]> FindIdsAsync(string queue, IReadOnlyList<PartitionId> partitions, UInt128[] ids)
     {
-        ShareStateResult[] results = await RouteAsync(queue, partitions, new FindIds(ids), AttemptTimeout, default);
+        ShareStateResult[] results = await RunAsync(Self, queue, partitions, new FindIds(ids));
         return [.. ids.Select((_, i) => Array.Exists(results, each => each.KnownIds?[i] == true))];
     }
 
@@ -168,20 +141,6 @@ internal sealed class ShareStates(
         _ => null,
     };
 
-    /// <summary>The sender checks too, so that a refusal changes no partition. A leader of 1.4.0 never does.</summary>
-    private async Task<ShareStateResult[]> RemoveAsync(
-        CallContext call, string group, Step[] steps, Func<Task>? prepare = null)
-    {
-        ShareStateResult[]? results = await RefuseAsync(call, group, steps);
-        if (results is null && prepare is not null)
-            await prepare();
-        results ??= await RouteAsync(group, steps, call.Timeout, AuditLog.Uncancelled);
-        if (Array.Find(results, each => each.Refusal is not null)?.Refusal is not { } refusal)
-            return results;
-        refusal = protection.Deny(call, $"{RemovalOf(steps)}", group, refusal);
-        return Array.ConvertAll(results, each => each.Refusal is null ? each : each with { Refusal = refusal });
-    }
-
     /// <summary>Refuses all steps if a protection forbids those in the group's own topic; otherwise null.</summary>
     private async ValueTask<ShareStateResult[]?> RefuseAsync(CallContext call, string group, Step[] steps)
     {
@@ -200,10 +159,6 @@ internal sealed class ShareStates(
         ShareStateResult refused = new(ErrorCode.PolicyViolation) { Refusal = refusal };
         return rewinds ? null : Array.ConvertAll(steps, _ => refused);
     }
-
-    private Task<ShareStateResult[]> RouteAsync(
-        string group, IEnumerable<PartitionId> ids, StateOperation operation, TimeSpan limit, CancellationToken stop) =>
-        RouteAsync(group, [.. ids.Select(id => (id, operation))], limit, stop);
 
     private async Task<ShareStateResult[]> RouteAsync(
         string group, Step[] steps, TimeSpan timeout, CancellationToken cancellation)
@@ -236,10 +191,7 @@ internal sealed class ShareStates(
             return refused;
         Task<ShareStateResult>[] running = [.. steps.Select(step => RunLocallyAsync(group, step))];
         await Waiting.AllAsync(running).WithinAsync(AttemptTimeout, time, CancellationToken.None);
-        var results = new ShareStateResult[running.Length];
-        for (int i = 0; i < results.Length; i++)
-            results[i] = running[i].IsCompleted ? await running[i] : NotLeader;
-        return results;
+        return Array.ConvertAll(running, each => each.IsCompleted ? each.GetAwaiter().GetResult() : NotLeader);
     }
 
     private async Task<ShareStateResult> RunLocallyAsync(string group, Step step)

@@ -10,24 +10,34 @@ internal abstract record StateOperation
 {
     public sealed record Describe : StateOperation;
 
+    /// <summary>Sets <see cref="ShareStateResult.Details"/> where there is state.</summary>
     public sealed record DescribeJobs(long[] Offsets) : StateOperation;
 
+    /// <summary>Sets the backlog to the number of records in a range. A leader of 1.4.0 leaves it at -1.</summary>
     public sealed record CountRecords(LetterRange Range) : StateOperation;
 
+    /// <summary>Starts the group at the first offset wherever it has no state.</summary>
     public sealed record Start : StateOperation;
 
+    /// <summary>Discards the state and starts at the offset, which is clamped to the log's range.</summary>
     public sealed record Reset(long StartOffset) : StateOperation;
 
+    /// <summary>Discards the state, if there is any.</summary>
     public sealed record Delete : StateOperation;
 
+    /// <summary>Finishes all records that are not locked, held or pending dead letters.</summary>
+    /// <param name="Before">Ends at the first record with at least this timestamp.</param>
     public sealed record Purge(long? Before) : StateOperation;
 
+    /// <summary>Deletes the records of a queue that precede its first unfinished job.</summary>
     public sealed record Trim : StateOperation;
 
+    /// <summary>Commits a write fence for the queue deletion that has this metadata index.</summary>
     public sealed record Fence(long Deletion) : StateOperation;
 
     public sealed record FindIds(UInt128[] Ids) : StateOperation;
 
+    /// <summary>Sets <see cref="ShareStateResult.Letters"/> for a topic NAME.dlq.</summary>
     public sealed record Letters(LetterRequest Request) : StateOperation;
 }
 

@@ -139,7 +139,7 @@ internal sealed class RecordFates(
     {
         PartitionId partition = new(found[0].Source.Id, found[0].Record.Partition);
         long[] offsets = Array.ConvertAll(found, each => each.Record.Offset);
-        return (await states.DescribeJobsAsync(group, [(partition, offsets)], call.Timeout, call.Cancellation))[0];
+        return (await states.RunAsync(call, group, [partition], new StateOperation.DescribeJobs(offsets)))[0];
     }
 
     /// <summary>A redrive commits its position in a transaction, whose marker may still be in flight.</summary>

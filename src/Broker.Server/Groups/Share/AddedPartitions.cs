@@ -5,6 +5,7 @@ using Broker.Replication;
 using Broker.Server.Configuration;
 using Broker.Server.Controller;
 using Broker.Server.Queues;
+using Broker.Server.Security;
 
 namespace Broker.Server.Groups.Share;
 
@@ -40,13 +41,14 @@ internal sealed class AddedPartitions(
             }
         }
 
+        CallContext self = CallContext.OfBroker(cluster.Self, stop) with { Timeout = Timeout };
         foreach (var batch in due.Chunk(Concurrency))
             await Waiting.AllAsync(batch.Select(each => each.Coordinator.WhilePresentAsync(each.Group, StartAsync)));
 
         async Task StartAsync(ShareGroup share)
         {
             PartitionId[] missing = [.. AddedTo(share).Except(_started[share.Id])];
-            ShareStateResult[] results = await states.StartAsync(share.Id, missing, Timeout, stop);
+            ShareStateResult[] results = await states.RunAsync(self, share.Id, missing, new StateOperation.Start());
             _started[share.Id].UnionWith(missing.Where((_, index) => results[index].Error == ErrorCode.None));
         }
     }

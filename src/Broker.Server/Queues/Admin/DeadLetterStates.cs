@@ -25,8 +25,8 @@ internal sealed class DeadLetterStates(ShareStates states)
         if (!topic.Kind.HoldsDeadLetters || request.Ranges.All(range => range.First >= range.End))
             return new(request.Ranges.Sum(range => Math.Max(0, range.End - range.First)), []);
 
-        (PartitionId, LetterRequest) step = (new(topic.Id, partition), request);
-        return await states.LettersAsync([step], call.Timeout, call.Cancellation) is [{ Letters: { } report }]
+        StateOperation.Letters operation = new(request);
+        return await states.RunAsync(call, "", [new(topic.Id, partition)], operation) is [{ Letters: { } report }]
             ? report
             : throw new AdminException(
                 ErrorCode.LeaderNotAvailable, $"{topic.Name}-{partition} has no reachable leader");

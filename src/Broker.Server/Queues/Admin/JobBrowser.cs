@@ -147,17 +147,13 @@ internal sealed class JobBrowser(
     private async Task<PeekedJob[]> DescribeAsync(
         CallContext call, string group, TopicImage topic, List<IncomingRecord> records)
     {
-        (PartitionId Partition, long[] Offsets)[] parts =
-        [
-            .. from record in records
-               group record.Offset by record.Partition into part
-               select (new PartitionId(topic.Id, part.Key), part.ToArray()),
-        ];
-        ShareStateResult[] results = await states.DescribeJobsAsync(group, parts, call.Timeout, call.Cancellation);
+        var parts = records.GroupBy(each => new PartitionId(topic.Id, each.Partition), each => each.Offset).ToArray();
+        ShareStateResult[] results = await states.RunAsync(
+            call, group, [.. parts.Select(part => (part.Key, new StateOperation.DescribeJobs([.. part])))]);
         var found = new JobDetail?[records.Count];
-        for (int i = 0, first = 0; i < parts.Length; first += parts[i++].Offsets.Length)
+        for (int i = 0, first = 0; i < parts.Length; first += parts[i++].Count())
         {
-            AdminException.ThrowIfFailed($"{topic.Name}-{parts[i].Partition.Index}", results[i].Error);
+            AdminException.ThrowIfFailed($"{topic.Name}-{parts[i].Key.Index}", results[i].Error);
             results[i].Details?.CopyTo(found, first);
         }
 

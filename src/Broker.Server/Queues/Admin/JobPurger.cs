@@ -49,7 +49,8 @@ internal sealed class JobPurger(
             throw new AdminException(ErrorCode.InvalidRequest, "The time of a purge must not be before 1970.");
 
         PartitionId[] partitions = [.. found.SelectMany(QueueContents.IdsOf)];
-        ShareStateResult[] results = await states.PurgeAsync(call, group, partitions, request.Before, RegisterAsync);
+        ShareStateResult[] results = await states.RunAsync(
+            call, group, [.. partitions.Select(id => (id, new StateOperation.Purge(request.Before)))], RegisterAsync);
         if (Array.Find(results, each => each.Refusal is not null) is { Refusal: { } refusal })
             throw new AdminException(refusal);
         long purged = results.Sum(each => each.Purged);

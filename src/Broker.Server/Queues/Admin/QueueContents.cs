@@ -7,6 +7,7 @@ using Broker.Server.Routing;
 using Broker.Server.Routing.Requests;
 using Broker.Server.Security;
 using Broker.Server.Services;
+using static Broker.Server.Queues.StateOperation;
 
 namespace Broker.Server.Queues.Admin;
 
@@ -17,11 +18,11 @@ internal sealed class QueueContents(ShareStates states, GroupRequests groups, IR
 
     /// <summary>On return, the topic accepts no more records until the deletion has ended.</summary>
     public async Task FenceAsync(CallContext call, TopicImage topic, QueueDeletion deletion) =>
-        Require(topic, await states.FenceAsync(deletion.Index, IdsOf(topic), call.Timeout, call.Cancellation));
+        Require(topic, await states.RunAsync(call, "", IdsOf(topic), new Fence(deletion.Index)));
 
     /// <summary>For a forced deletion, which must also succeed if a partition has no leader.</summary>
-    public Task TryFenceAsync(CallContext call, TopicImage topic, QueueDeletion deletion) =>
-        states.FenceAsync(deletion.Index, IdsOf(topic), AbandonedDeletions.Limit / 5, call.Cancellation);
+    public Task TryFenceAsync(CallContext call, TopicImage topic, QueueDeletion deletion) => states.RunAsync(
+        call with { Timeout = AbandonedDeletions.Limit / 5 }, "", IdsOf(topic), new Fence(deletion.Index));
 
     /// <summary>The waiting ones. An upper bound if the topic has other records too.</summary>
     public async Task<long> CountDeadLettersAsync(CallContext call, string group, TopicImage topic)
@@ -58,7 +59,8 @@ internal sealed class QueueContents(ShareStates states, GroupRequests groups, IR
     /// <summary>Leaves out transaction markers and aborted records, unless the leader runs release 1.4.0.</summary>
     public async Task<long> CountRecordsAsync(CallContext call, TopicImage topic, int partition, LetterRange range) =>
         range.First >= range.End ? 0
-        : await states.CountRecordsAsync(call, new(topic.Id, partition), range) is [{ Error: ErrorCode.None } found]
+        : await states.RunAsync(call, "", [new(topic.Id, partition)], new CountRecords(range))
+            is [{ Error: ErrorCode.None } found]
             ? (found.Backlog < 0 ? range.End - range.First : found.Backlog)
             : throw NoLeader(topic.Name, partition);
 

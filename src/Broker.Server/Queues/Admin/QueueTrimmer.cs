@@ -21,8 +21,9 @@ internal sealed class QueueTrimmer(QueueNames names, ShareStates states, Authori
         if (found is not { Kind.OwnsTopic: true, Topic: { } queue })
             throw new AdminException(ErrorCode.UnknownTopicOrPartition, $"No queue is named '{name}'.");
 
+        call = call with { Cancellation = AuditLog.Uncancelled };
         ShareStateResult[] results =
-            await states.TrimAsync(name, QueueContents.IdsOf(queue), call.Timeout, AuditLog.Uncancelled);
+            await states.RunAsync(call, name, QueueContents.IdsOf(queue), new StateOperation.Trim());
         long deleted = results.Sum(each => each.Purged);
         int failed = Array.FindIndex(results, each => each.Error != ErrorCode.None);
         ErrorCode error = failed < 0 ? ErrorCode.None : results[failed].Error;

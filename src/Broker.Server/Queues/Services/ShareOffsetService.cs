@@ -50,8 +50,8 @@ internal sealed class ShareOffsetService(
             share => share.Using(parts.Where(part => part.IsOk).Select(part => part.Topic)),
             async share =>
             {
-                await RunAsync(
-                    parts, valid => states.ResetAsync(call, group, valid.Select(part => (part.Id, OffsetOf(part)))));
+                await RunAsync(parts, valid => states.RunAsync(
+                    call, group, [.. valid.Select(part => (part.Id, new StateOperation.Reset(OffsetOf(part))))]));
                 if (RefusalIn(parts.Select(part => part.State), share) is { } refusal)
                     return refusal;
                 Audit(call, "AlterShareGroupOffsets", group, parts, part => $"{part.Partition}={OffsetOf(part)}");
@@ -76,7 +76,7 @@ internal sealed class ShareOffsetService(
 
         ShareResult result = await WhileEmptyAsync(group, async share =>
         {
-            await RunAsync(parts, valid => states.DeleteAsync(call, group, IdsOf(valid)));
+            await RunAsync(parts, valid => states.RunAsync(call, group, IdsOf(valid), new StateOperation.Delete()));
             if (RefusalIn(parts.Select(part => part.State), share) is { } refusal)
                 return refusal;
             Audit(call, "DeleteShareGroupOffsets", group, parts, part => $"{part.Partition}");
@@ -100,7 +100,7 @@ internal sealed class ShareOffsetService(
         string[] own = cluster.Image.FindQueue(group)?.Protections.Any() == true ? [group] : [];
         PartitionId[] partitions = [.. share.Topics.Union(own).Select(cluster.Image.FindTopic).OfType<TopicImage>()
             .SelectMany(topic => topic.Partitions.Select((_, index) => new PartitionId(topic.Id, index)))];
-        ShareStateResult[] results = await states.DeleteAsync(call, group, partitions);
+        ShareStateResult[] results = await states.RunAsync(call, group, partitions, new StateOperation.Delete());
 
         // An internal or just deleted topic is reported as unknown. It has no state.
         return results.All(result => result.Error is ErrorCode.None or ErrorCode.UnknownTopicOrPartition)

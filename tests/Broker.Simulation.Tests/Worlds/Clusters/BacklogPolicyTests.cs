@@ -135,7 +135,8 @@ public sealed class BacklogPolicyTests
 
         world.Wait(0.3);
         ShareStateResult purge =
-            Call(world, states => states.PurgeAsync(Caller, "jobs", [new(world.Queue.Id, 0)], before: null));
+            Call(world, states => states.RunAsync(
+                Caller, "jobs", [new(world.Queue.Id, 0)], new StateOperation.Purge(Before: null)));
         Assert.Equal(5, purge.Purged);
         world.Send("next broker-group-id=x");
         world.Wait(3);
@@ -161,8 +162,8 @@ public sealed class BacklogPolicyTests
         Assert.True(world.Warns("dead_letters_blocked"));
 
         Call(world, states => start is { } offset
-            ? states.ResetAsync(Caller, "jobs", [(new(world.Queue.Id, 0), offset)])
-            : states.DeleteAsync(Caller, "jobs", [new(world.Queue.Id, 0)]));
+            ? states.RunAsync(Caller, "jobs", [new(world.Queue.Id, 0)], new StateOperation.Reset(offset))
+            : states.RunAsync(Caller, "jobs", [new(world.Queue.Id, 0)], new StateOperation.Delete()));
         world.EndLeader(isPlanned: true);
         Configure(world, ConfigResource.Topic, "jobs.dlq", QueueConfigs.MaxBacklogBytes, "-1");
         world.Wait(5);

@@ -1,6 +1,7 @@
 using Broker.Model;
 using Broker.Protocol;
 using Broker.Protocol.Admin;
+using Broker.Server.Queues;
 using Broker.Server.Queues.DeadLetters;
 using Broker.Server.Routing;
 using Broker.Server.Routing.Requests;
@@ -188,8 +189,8 @@ public sealed class DeadLetterStateTests : IDisposable
     public void A_lease_that_is_never_released_delays_redrives_only_until_it_expires()
     {
         LetterRequest lease = new(LetterAction.Lease, [new(1, 2)], Guid.AllBitsSet);
-        Brokers.Run(Entry, () => Brokers.World.Seat(Entry).Node!.Services!.ShareStates!.LettersAsync(
-            [(new(_letters.Id, 0), lease)], Caller.Timeout, default));
+        Brokers.Run(Entry, () => Brokers.World.Seat(Entry).Node!.Services!.ShareStates!.RunAsync(
+            Caller, "", [new(_letters.Id, 0)], new StateOperation.Letters(lease)));
 
         RedriveStepRequest step = new("jobs", Cursor: Run(QueueOperations.Redrive, new("jobs")).Cursor);
         Assert.Equal(step.Cursor, Run(QueueOperations.Redrive, step).Cursor);

@@ -33,10 +33,11 @@ public sealed class ProtectedLeaderTests
     public void A_reset_that_passes_jobs_in_one_partition_is_refused_in_all()
     {
         using QueueWorld world = Protected(partitions: 3);
-        (PartitionId, long)[] offsets = [.. Enumerable.Range(0, 3).Select(at => (Partition(at), (long)at))];
+        (PartitionId, StateOperation)[] resets =
+            [.. Enumerable.Range(0, 3).Select(at => (Partition(at), new StateOperation.Reset(at)))];
 
         ShareStateResult[] results = world.Brokers.Run(
-            world.Entry, () => StatesOf(world, world.Entry).ResetAsync(RoutedWorld.Caller, "jobs", offsets));
+            world.Entry, () => StatesOf(world, world.Entry).RunAsync(RoutedWorld.Caller, "jobs", resets));
 
         Assert.All(results, each => Assert.Contains(Remedy, each.Refusal?.Message));
 

@@ -1,6 +1,7 @@
 using Broker.Model;
 using Broker.Protocol;
 using Broker.Protocol.Admin;
+using Broker.Server.Queues;
 using Broker.Server.Routing;
 using Broker.Server.Services;
 using Xunit;
@@ -44,7 +45,7 @@ public sealed class QueueDeletionTests
         long unknown = world.World.Metadata.Last + 1000;
         var states = world.World.Seat(follower).Node!.Services!.ShareStates!;
         var fenced = world.Run(follower, async () =>
-            await states.FenceAsync(unknown, [new(queue.Id, 0)], Caller.Timeout, CancellationToken.None));
+            await states.RunAsync(Caller, "", [new(queue.Id, 0)], new StateOperation.Fence(unknown)));
         Assert.Equal(ErrorCode.None, fenced[0].Error);
 
         world.World.Seat(leader).Kill();

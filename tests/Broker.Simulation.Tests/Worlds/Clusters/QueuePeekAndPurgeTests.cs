@@ -130,7 +130,8 @@ public sealed class QueuePeekAndPurgeTests : IDisposable
         _world.Work(_entry, _queue, Settlement.Reject);
         Destination letters = DeadLetterTopic();
         ShareStates states = _world.World.Seat(_entry).Node!.Services!.ShareStates!;
-        _world.Run(_entry, () => states.ResetAsync(Caller, letters.Name, [(new(letters.Id, 0), 1)]));
+        _world.Run(
+            _entry, () => states.RunAsync(Caller, letters.Name, [new(letters.Id, 0)], new StateOperation.Reset(1)));
         Send(0, "b");
         _world.Work(_entry, _queue, Settlement.Reject);
 
