@@ -145,16 +145,11 @@ internal sealed class RecordFates(
     /// <summary>A redrive commits its position in a transaction, whose marker may still be in flight.</summary>
     private async Task<long?> FindRedriveAsync(CallContext call, string group, TopicImage topic, int partition)
     {
-        try
-        {
-            var positions = await requests.FetchOffsetsAsync(
-                call with { IsAuthorized = true }, Redriver.IdOf(group), stableIn: QueueContents.DestinationOf(topic));
-            return positions.GetValueOrDefault(new(topic.Name, partition)).Offset;
-        }
-        catch (AdminException)
-        {
-            return null;
-        }
+        var positions = requests.FetchOffsetsAsync(
+            call with { IsAuthorized = true }, Redriver.IdOf(group), stableIn: QueueContents.DestinationOf(topic));
+        return await positions.FailureAsync() is null
+            ? (await positions).GetValueOrDefault(new(topic.Name, partition)).Offset
+            : null;
     }
 
     private TracedGroup FateOf(string group, ShareStateResult result, int index, FoundRecord found)

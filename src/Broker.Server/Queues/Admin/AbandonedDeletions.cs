@@ -64,18 +64,11 @@ internal sealed class AbandonedDeletions(
         || image.Brokers.GetValueOrDefault(deletion.Broker)?.Process != deletion.Process
         || time.GetElapsedTime(_seen[deletion.Index]) > Limit;
 
+    /// <summary>After a failure the next round tries again, and health reports a deletion that stays.</summary>
     private async Task EndAsync(CallContext self, string name, QueueDeletion deletion)
     {
-        try
-        {
-            await deleter.RollBackAsync(self, name, deletion);
-            await deleter.FinishAsync(self, name);
-            _lastError = ErrorCode.None;
-        }
-        catch (AdminException failure)
-        {
-            // The next round tries again, and health reports a deletion that stays.
-            _lastError = failure.Code;
-        }
+        AdminException? failure = await deleter.RollBackAsync(self, name, deletion).FailureAsync()
+            ?? await deleter.FinishAsync(self, name).FailureAsync();
+        _lastError = failure?.Code ?? ErrorCode.None;
     }
 }

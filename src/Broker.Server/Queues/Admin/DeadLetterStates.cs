@@ -33,16 +33,7 @@ internal sealed class DeadLetterStates(ShareStates states)
     }
 
     /// <summary>For a change that is needed even if the caller has left. False without a reachable leader.</summary>
-    public async Task<bool> TrySendAsync(CallContext call, Destination topic, int partition, LetterRequest request)
-    {
-        try
-        {
-            await SendAsync(call with { Cancellation = AuditLog.Uncancelled }, topic, partition, request);
-            return true;
-        }
-        catch (AdminException)
-        {
-            return false;
-        }
-    }
+    public async Task<bool> TrySendAsync(CallContext call, Destination topic, int partition, LetterRequest request) =>
+        await SendAsync(call with { Cancellation = AuditLog.Uncancelled }, topic, partition, request)
+            .FailureAsync() is null;
 }

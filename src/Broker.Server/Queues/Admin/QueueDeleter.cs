@@ -88,7 +88,9 @@ internal sealed class QueueDeleter(
         bool discards = kept is not null && force && !cluster.Image.GroupOf(kept).Protections.Any();
         if (discards && !await TryDiscardAsync(call, name, letters!))
             note += $" So that no redrive returns the queue's own dead letters, reset group '{Redriver.IdOf(name)}'.";
-        await LeaveFailureAsync(FinishAsync(call, name));
+
+        // After a failure the deletion's record remains, so AbandonedDeletions repeats the step.
+        await FinishAsync(call, name).FailureAsync();
         return new(WasQueue: true) { KeptTopic = kept, Note = note };
     }
 
@@ -118,18 +120,6 @@ internal sealed class QueueDeleter(
     public Task RollBackAsync(CallContext call, string name, QueueDeletion deletion) =>
         changes.CommitAsync(call, new EndQueueDeletion(name, deletion.Index, IsRollback: true));
 
-    private static async Task LeaveFailureAsync(Task step)
-    {
-        try
-        {
-            await step;
-        }
-        catch (AdminException)
-        {
-            // The deletion's record remains, so AbandonedDeletions repeats the step.
-        }
-    }
-
     /// <summary>
     /// Moves the queue's redrive position past the letters in a kept topic, or a new queue of that name would inherit
     /// them. The offsets are from before the deletion, so they pass no letter of such a queue.
@@ -138,20 +128,9 @@ internal sealed class QueueDeleter(
     {
         if (letters.Ends is not { } ends)
             return false;
-        if (ends.All(end => end == 0))
-            return true;
-
-        try
-        {
-            await groups.CommitAsync(
-                call with { Timeout = call.Timeout / 6 }, Redriver.IdOf(queue), letters.Topic.Name,
-                ends.Select((end, index) => new ReadPosition(index, end)), letters.Topic.Id);
-            return true;
-        }
-        catch (AdminException)
-        {
-            return false;
-        }
+        return ends.All(end => end == 0) || await groups.CommitAsync(
+            call with { Timeout = call.Timeout / 6 }, Redriver.IdOf(queue), letters.Topic.Name,
+            ends.Select((end, index) => new ReadPosition(index, end)), letters.Topic.Id).FailureAsync() is null;
     }
 
     /// <summary>The caller needs no ACL on this group, so it stays if it has state in another topic.</summary>
@@ -209,7 +188,7 @@ internal sealed class QueueDeleter(
             finally
             {
                 if (!IsDeleted())
-                    await LeaveFailureAsync(RollBackAsync(call, queue.Name, deletion));
+                    await RollBackAsync(call, queue.Name, deletion).FailureAsync();
             }
         }
 

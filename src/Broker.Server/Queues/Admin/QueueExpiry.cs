@@ -133,14 +133,8 @@ internal sealed partial class QueueExpiry(
 
     private async Task ExpireAllAsync(CallContext self, ExpiringQueue[] due)
     {
-        try
-        {
-            await CollectAsync(Array.ConvertAll(due, queue => queue.Name), self.Cancellation);
-        }
-        catch (AdminException failure)
-        {
+        if (await CollectAsync([.. due.Select(queue => queue.Name)], self.Cancellation).FailureAsync() is { } failure)
             Array.ForEach(due, queue => Postpone(queue, failure));
-        }
 
         foreach (ExpiringQueue[] unused in due.Where(IsDue).Chunk(MaxDeletions))
             await Waiting.AllAsync(unused.Select(queue => ExpireAsync(self, queue)));

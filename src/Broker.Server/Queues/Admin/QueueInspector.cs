@@ -93,17 +93,12 @@ internal sealed class QueueInspector(
         if (queue.WaitingLetters is not { } name || !authorizer.CanSeeTopic(call, name))
             return null;
 
-        try
-        {
-            call = call with { IsAuthorized = true, Timeout = CountTimeout };
-            return cluster.Image.FindTopic(name) is { } topic
-                ? await contents.CountDeadLettersAsync(call, queue.Name, topic)
-                : 0;
-        }
-        catch (AdminException)
-        {
-            // A queue must stay describable during an outage.
-            return null;
-        }
+        if (cluster.Image.FindTopic(name) is not { } topic)
+            return 0;
+
+        // A queue must stay describable during an outage.
+        call = call with { IsAuthorized = true, Timeout = CountTimeout };
+        Task<long> count = contents.CountDeadLettersAsync(call, queue.Name, topic);
+        return await count.FailureAsync() is null ? await count : null;
     }
 }

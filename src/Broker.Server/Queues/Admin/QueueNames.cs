@@ -89,16 +89,10 @@ internal sealed class QueueNames(IClusterView cluster, ShareSubscriptions groups
     /// <summary>The id under which a transient queue is listed.</summary>
     public async Task<string> IdOfAsync(CallContext call, QueueImage transient)
     {
-        try
-        {
-            return IsNameTaken(call, transient) || await IsShareGroupAsync(call, transient.Name)
-                ? transient.ExactId
-                : transient.Name;
-        }
-        catch (AdminException)
-        {
+        if (IsNameTaken(call, transient))
             return transient.ExactId;
-        }
+        Task<bool> isGroup = IsShareGroupAsync(call, transient.Name);
+        return await isGroup.FailureAsync() is null && !await isGroup ? transient.Name : transient.ExactId;
     }
 
     /// <summary>Whether the metadata has another use for a transient queue's name.</summary>

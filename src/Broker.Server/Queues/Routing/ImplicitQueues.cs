@@ -30,18 +30,12 @@ internal sealed class ImplicitQueues(
         bool isUnused = read is null or [] && cluster.Image.ConfigsOfGroup(name).IsEmpty
             && cluster.Image.FindTopic(QueueConfigs.DeadLetterTopicOf(name)) is null;
         CallContext creator = isUnused ? DeadLetterOwner.AsBroker(access.Caller) : access.Caller;
-        try
-        {
-            await admin.RunAsync(creator, QueueOperations.Create, new(name));
-            return null;
-        }
-        catch (AdminException failure)
-        {
-            // Another client may have created it meanwhile.
-            return cluster.Image.FindTopic(name) is null
-                ? new(failure.Code, $"Queue '{name}' cannot be created: {failure.Message}") { Cause = failure.Cause }
-                : null;
-        }
+        AdminException? failure = await admin.RunAsync(creator, QueueOperations.Create, new(name)).FailureAsync();
+
+        // Another client may have created it meanwhile.
+        return failure is not null && cluster.Image.FindTopic(name) is null
+            ? new(failure.Code, $"Queue '{name}' cannot be created: {failure.Message}") { Cause = failure.Cause }
+            : null;
     }
 
     /// <returns>Null if the topic exists now, or else the reason.</returns>

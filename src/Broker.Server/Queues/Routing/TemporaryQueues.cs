@@ -36,9 +36,10 @@ internal sealed class TemporaryQueues(IClusterView cluster, AdminService admin, 
         lock (_inUse)
             _inUse.Add(name);
         CreateQueueRequest queue = new(name, Partitions: 1, MaxBytes: MaxBytes, IsTemporary: true);
-        RouteError? error = isQueue
-            ? await ErrorOf(admin.RunAsync(access.Authorized, QueueOperations.Create, queue))
-            : await CreateTopicAsync(access.Authorized, name);
+        TopicWish spec = new(name, TopicId.Empty, 1, -1, [], TopicRetention);
+        RouteError? error = RouteError.Of(isQueue
+            ? (await admin.RunAsync(access.Authorized, QueueOperations.Create, queue).FailureAsync())?.Result ?? default
+            : (await topics.CreateAsync(access.Authorized, [spec], validateOnly: false))[0]);
         if (error is null && cluster.Image.FindTopic(name) is { } topic)
             return new(Destination.Of(cluster.Image, topic), null);
 
@@ -51,7 +52,7 @@ internal sealed class TemporaryQueues(IClusterView cluster, AdminService admin, 
     public async Task DeleteAsync(CallContext caller, string name)
     {
         if (cluster.Image.FindQueue(name) is not null)
-            await ErrorOf(admin.RunAsync(caller, QueueOperations.Delete, new(name, Force: true)));
+            await admin.RunAsync(caller, QueueOperations.Delete, new(name, Force: true)).FailureAsync();
         else
             await topics.DeleteAsync(caller, [name]);
         lock (_inUse)
@@ -66,25 +67,6 @@ internal sealed class TemporaryQueues(IClusterView cluster, AdminService admin, 
         var self = CallContext.OfBroker(cluster.Self, stop);
         foreach (string name in _orphans.Where(before.Contains).TakeWhile(_ => !stop.IsCancellationRequested))
             await DeleteAsync(self, name);
-    }
-
-    private static async Task<RouteError?> ErrorOf(Task operation)
-    {
-        try
-        {
-            await operation;
-            return null;
-        }
-        catch (AdminException failure)
-        {
-            return RouteError.Of(failure.Result);
-        }
-    }
-
-    private async Task<RouteError?> CreateTopicAsync(CallContext caller, string name)
-    {
-        var spec = new TopicWish(name, TopicId.Empty, 1, -1, [], TopicRetention);
-        return RouteError.Of((await topics.CreateAsync(caller, [spec], validateOnly: false))[0]);
     }
 
     private bool IsOrphan(TopicImage topic)
