@@ -30,7 +30,7 @@ internal sealed class QueueInspector(
         if ((await names.ResolveAsync(call, new(request.Group))).Kind.IsInMemory)
             return new(await consumers, null);
         QueueImage queue = cluster.Image.GroupOf(request.Group);
-        Task<ActiveConsumer?> active = FindActiveAsync(request.Group);
+        Task<ActiveConsumer?> active = soleConsumers.DescribeAsync(request.Group);
         Task<QueueReader[]> readers = FindReadersAsync(call, queue);
         long? deadLetters = await CountDeadLettersAsync(call, queue);
         return new(await consumers, deadLetters)
@@ -40,11 +40,6 @@ internal sealed class QueueInspector(
             Readers = await readers,
         };
     }
-
-    private async Task<ActiveConsumer?> FindActiveAsync(string queue) =>
-        await soleConsumers.DescribeAsync(queue) is { ClientId: { } client } sole
-            ? new(client, sole.Host ?? "", sole.IsExclusive)
-            : null;
 
     // The owner of a queue must know who reads it, although the group belongs to another team.
     private async Task<QueueReader[]> FindReadersAsync(CallContext call, QueueImage queue)

@@ -6,6 +6,7 @@ using Broker.Replication;
 using Broker.Server.Controller;
 using Broker.Server.Queues.Consumers;
 using Broker.Server.Queues.State;
+using Broker.Server.Timing;
 
 namespace Broker.Server.Queues.Services;
 
@@ -47,24 +48,17 @@ internal sealed partial class ConsumerLeaders(IClusterView cluster, ShareReplica
         return PartitionView.AreComplete(await CallAllAsync(topic, request, index => views[index].Sole));
     }
 
-    private async Task<PartitionView[]> CallAllAsync(TopicImage topic, Request request, Func<int, string?> expected)
+    /// <summary>Makes one attempt, because the fetch that calls it repeats itself.</summary>
+    private Task<PartitionView[]> CallAllAsync(TopicImage topic, Request request, Func<int, string?> expected)
     {
-        var views = new PartitionView[topic.Partitions.Count];
-        (Target[] Targets, Task<PartitionView[]> Result)[] calls =
-        [
-            .. from index in Enumerable.Range(0, views.Length)
-               group new Target(index, expected(index)) by cluster.LeaderOf(topic, index).Leader into led
-               let targets = led.ToArray()
-               select (targets, CallAsync(led.Key, request with { Targets = targets })),
-        ];
-        foreach ((Target[] targets, Task<PartitionView[]> pending) in calls)
-        {
-            PartitionView[] result = await pending;
-            for (int i = 0; i < targets.Length; i++)
-                views[targets[i].Index] = result.Length == targets.Length ? result[i] : PartitionView.Unavailable;
-        }
+        Target[] targets = [.. topic.Partitions.Select((_, index) => new Target(index, expected(index)))];
+        return new Retries(time, TimeSpan.Zero)
+            .RunAsync(targets, each => cluster.LeaderOf(topic, each.Index).Leader, SendAsync, static _ => false);
 
-        return views;
+        async Task<PartitionView[]> SendAsync(BrokerId leader, Target[] led) =>
+            await CallAsync(leader, request with { Targets = led }) is var views && views.Length == led.Length
+                ? views
+                : Array.ConvertAll(led, _ => PartitionView.Unavailable);
     }
 
     private async Task<PartitionView[]> CallAsync(BrokerId leader, Request request) =>
@@ -76,13 +70,9 @@ internal sealed partial class ConsumerLeaders(IClusterView cluster, ShareReplica
     {
         Task<PartitionView?>[] running = Array.ConvertAll(request.Targets, each => RunLocallyAsync(request, each));
         Task all = Waiting.AllAsync(running);
-        if (!all.IsCompleted && !await all.WithinAsync(Timeout, time, CancellationToken.None))
-            return [];
-
-        List<PartitionView> views = [];
-        foreach (Task<PartitionView?> each in running)
-            views.Add(await each ?? PartitionView.Unavailable);
-        return [.. views];
+        return all.IsCompleted || await all.WithinAsync(Timeout, time, CancellationToken.None)
+            ? Array.ConvertAll(running, each => each.GetAwaiter().GetResult() ?? PartitionView.Unavailable)
+            : [];
     }
 
     private async Task<PartitionView?> RunLocallyAsync(Request request, Target target)

@@ -464,7 +464,7 @@ internal sealed class QueueService(
             }
             finally
             {
-                SoleConsumers.EndAcquisition(part);
+                part.Consumers?.EndAcquisition(part.Presence!);
             }
 
             isBusy |= fault == PartitionFault.Busy;

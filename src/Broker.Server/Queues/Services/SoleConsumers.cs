@@ -1,6 +1,7 @@
 using Broker.Metadata;
 using Broker.Model;
 using Broker.Protocol;
+using Broker.Protocol.Admin;
 using Broker.Server.Controller;
 using Broker.Server.Queues.Consumers;
 using Broker.Server.Queues.State;
@@ -24,12 +25,9 @@ internal sealed class SoleConsumers(IClusterView cluster, ConsumerLeaders leader
 
     public ConsumerLeaders Leaders => leaders;
 
-    /// <summary>Whether the member may acquire now. If so, call <see cref="EndAcquisition"/> afterwards.</summary>
+    /// <summary>Whether the member may acquire now. If so, the caller must end the acquisition.</summary>
     public static bool TryBeginAcquisition(SharePart part) =>
         part.IsAdmitted && (part.Presence is null || part.Share!.Consumers.Admits(part.Presence, begins: true));
-
-    public static void EndAcquisition(SharePart part) =>
-        part.Consumers?.EndAcquisition(part.Presence!);
 
     public static void Exit(List<SharePart> parts) =>
         parts.ForEach(static part => part.Consumers?.Exit(part.Presence!));
@@ -69,13 +67,14 @@ internal sealed class SoleConsumers(IClusterView cluster, ConsumerLeaders leader
     }
 
     /// <summary>The queue's exclusive or single active consumer; null if it has none, or that is unknown.</summary>
-    public async Task<PartitionView?> DescribeAsync(string queue)
+    public async Task<ActiveConsumer?> DescribeAsync(string queue)
     {
         if (cluster.Image.FindTopic(queue) is not { } topic)
             return null;
         PartitionView[] views = await leaders.SurveyAsync(queue, topic, "");
         return PartitionView.IncumbentOf(views) is { } active
-            ? Array.Find(views, each => each.Sole == active.Sole && each.ClientId is not null)
+            && Array.Find(views, each => each.Sole == active.Sole && each.ClientId is not null) is { } sole
+            ? new(sole.ClientId!, sole.Host ?? "", sole.IsExclusive)
             : null;
     }
 
