@@ -7,20 +7,14 @@ using Broker.Server.Routing.Requests;
 namespace Broker.Server.Queues.Admin;
 
 /// <summary>A queue or share group in a list. A count is null until it has been read.</summary>
-/// <param name="group">A transient queue stands in as an empty group, whose coordinator is its owner.</param>
-internal sealed class QueueRow(QueueImage queue, QueueName name, CoordinatedGroup group)
+/// <param name="Name">As the caller may see it.</param>
+/// <param name="Group">A transient queue stands in as an empty group, whose coordinator is its owner.</param>
+internal sealed record QueueRow(QueueImage Queue, QueueName Name, CoordinatedGroup Group)
 {
-    public QueueImage Queue => queue;
-
-    /// <summary>As the caller may see it.</summary>
-    public QueueName Name => name;
-
-    public string Id => name.Id;
-
-    public CoordinatedGroup Group => group;
+    public string Id => Name.Id;
 
     /// <summary>The id of its own topic, or of the transient queue. Null for another share group.</summary>
-    public TopicId? Store => queue.Kind.OwnsTopic || queue.Kind.IsInMemory ? queue.Id : null;
+    public TopicId? Store => Queue.Kind.OwnsTopic || Queue.Kind.IsInMemory ? Queue.Id : null;
 
     /// <summary>Whether the caller may see its counts. Describe on the cluster only lists a group.</summary>
     public required bool IsDescribable { get; init; }
@@ -39,7 +33,7 @@ internal sealed class QueueRow(QueueImage queue, QueueName name, CoordinatedGrou
 
     public int? Consumers { get; set; }
 
-    public QueueSummary ToSummary() => new(name, group.State, Topics ?? [])
+    public QueueSummary ToSummary() => new(Name, Group.State, Topics ?? [])
     {
         Members = Members,
         Consumers = Consumers,

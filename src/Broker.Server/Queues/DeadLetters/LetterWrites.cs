@@ -84,16 +84,8 @@ internal sealed class LetterWrites(ILetterRouter router, LetterLanes lanes, Puls
         changed.Fire();
     }
 
-    private sealed class Write(TopicId target, RoutedLetter[] letters, long bytes, long started)
+    private sealed record Write(TopicId Target, RoutedLetter[] Letters, long Bytes, long Started)
     {
-        public TopicId Target => target;
-
-        public RoutedLetter[] Letters => letters;
-
-        public long Bytes => bytes;
-
-        public long Started => started;
-
         public bool HasEnded => Refusals is not null;
 
         public LetterRefusal?[]? Refusals
