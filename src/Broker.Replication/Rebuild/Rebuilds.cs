@@ -77,17 +77,10 @@ internal sealed class Rebuilds
         LogBase? found = null;
         try
         {
-            await _turns.EnterAsync(_ended.Token);
-            try
-            {
-                found = (await _mesh.SendAsync(leader, SnapshotCall, owner.Id, Patience, _ended.Token)).Value;
-                if (found is not null)
-                    _log.BeginsAnew(owner.Id, leader, found.Index, found.Checkpoint.Index);
-            }
-            finally
-            {
-                _turns.Leave();
-            }
+            using var turn = await _turns.EnterAsync(_ended.Token);
+            found = (await _mesh.SendAsync(leader, SnapshotCall, owner.Id, Patience, _ended.Token)).Value;
+            if (found is not null)
+                _log.BeginsAnew(owner.Id, leader, found.Index, found.Checkpoint.Index);
         }
         catch (OperationCanceledException)
         {
@@ -161,15 +154,8 @@ internal sealed class Rebuilds
 
     private async Task<bool> FetchInTurnAsync(GroupOwner owner, BrokerId from, LogBase begin)
     {
-        await _fetches.EnterAsync(_ended.Token);
-        try
-        {
-            return await FetchAllAsync(owner, from, begin);
-        }
-        finally
-        {
-            _fetches.Leave();
-        }
+        using var turn = await _fetches.EnterAsync(_ended.Token);
+        return await FetchAllAsync(owner, from, begin);
     }
 
     private async Task<bool> FetchAllAsync(GroupOwner owner, BrokerId from, LogBase begin)

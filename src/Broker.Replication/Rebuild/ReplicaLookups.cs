@@ -89,15 +89,8 @@ internal sealed class ReplicaLookups
     private async Task<TResponse?> CallAsync<TRequest, TResponse>(
         BrokerId peer, PeerCall<TRequest, TResponse> call, TRequest request)
     {
-        await _turns.EnterAsync(CancellationToken.None);
-        try
-        {
-            return (await _mesh.SendAsync(peer, call, request, CallTimeout, CancellationToken.None)).Value;
-        }
-        finally
-        {
-            _turns.Leave();
-        }
+        using var turn = await _turns.EnterAsync(CancellationToken.None);
+        return (await _mesh.SendAsync(peer, call, request, CallTimeout, CancellationToken.None)).Value;
     }
 
     /// <summary>Requests a state that includes the committed entry with this index and term.</summary>

@@ -23,25 +23,21 @@ internal sealed class Turns(int places)
         }
     }
 
-    /// <exception cref="OperationCanceledException">
-    /// The wait was cancelled; do not call <see cref="Leave"/>.
-    /// </exception>
-    public Task EnterAsync(CancellationToken token) => EnterAsync(rank: 0, token);
+    /// <summary>The turn ends when it is disposed, or with <see cref="Leave"/>; do only one of the two.</summary>
+    /// <exception cref="OperationCanceledException">The wait was cancelled, and no turn was taken.</exception>
+    public Task<Turn> EnterAsync(CancellationToken token) => EnterAsync(rank: 0, token);
 
     /// <summary>Enters ahead of all waiters with a higher rank.</summary>
     /// <inheritdoc cref="EnterAsync(CancellationToken)"/>
-    public async Task EnterAsync(long rank, CancellationToken token)
+    public async Task<Turn> EnterAsync(long rank, CancellationToken token)
     {
         token.ThrowIfCancellationRequested();
-        var turn = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        TaskCompletionSource turn;
         lock (_gate)
         {
-            if (_free > 0)
-            {
-                _free--;
-                return;
-            }
-
+            if (TryEnter())
+                return new(this);
+            turn = new(TaskCreationOptions.RunContinuationsAsynchronously);
             _waiting.Enqueue(turn, (rank, _arrivals++));
         }
 
@@ -49,6 +45,7 @@ internal sealed class Turns(int places)
             static (waiting, over) => ((TaskCompletionSource)waiting!).TrySetCanceled(over), turn))
         {
             await turn.Task;
+            return new(this);
         }
     }
 
@@ -64,5 +61,10 @@ internal sealed class Turns(int places)
 
             _free++;
         }
+    }
+
+    public readonly struct Turn(Turns turns) : IDisposable
+    {
+        public void Dispose() => turns.Leave();
     }
 }

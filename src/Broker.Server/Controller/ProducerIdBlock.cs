@@ -17,27 +17,20 @@ internal sealed class ProducerIdBlock(ControllerRoute route, Func<AllocateProduc
     /// <summary>Returns null if a new block is needed and none is available.</summary>
     public async ValueTask<ProducerId?> NextAsync(CancellationToken cancellation)
     {
-        await _turn.EnterAsync(cancellation);
-        try
+        using var turn = await _turn.EnterAsync(cancellation);
+        if (_block.Count == 0
+            && await route.AskAsync(request(), patience, cancellation) is { Status: ControllerStatus.Done } reply)
         {
-            if (_block.Count == 0
-                && await route.AskAsync(request(), patience, cancellation) is { Status: ControllerStatus.Done } reply)
-            {
-                _block = new(reply.FirstProducerId, reply.ProducerIds);
-            }
-
-            if (_block.Count == 0 && Reserve is not null)
-                _block = await Reserve.TakeBlockAsync(cancellation);
-            if (_block.Count == 0)
-                return null;
-
-            var id = new ProducerId(_block.First);
-            _block = new(_block.First + 1, _block.Count - 1);
-            return id;
+            _block = new(reply.FirstProducerId, reply.ProducerIds);
         }
-        finally
-        {
-            _turn.Leave();
-        }
+
+        if (_block.Count == 0 && Reserve is not null)
+            _block = await Reserve.TakeBlockAsync(cancellation);
+        if (_block.Count == 0)
+            return null;
+
+        var id = new ProducerId(_block.First);
+        _block = new(_block.First + 1, _block.Count - 1);
+        return id;
     }
 }

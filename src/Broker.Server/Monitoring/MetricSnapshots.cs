@@ -27,25 +27,18 @@ internal sealed class MetricSnapshots(Func<string, Meter> newMeter, IScheduler s
     /// <summary>Returns a sorted line for each series whose labels are all visible.</summary>
     public async Task<string> TakeAsync(Func<Tag, bool> isVisible, CancellationToken token)
     {
-        await _turns.EnterAsync(token);
-        try
-        {
-            var snapshot = new Snapshot(isVisible);
-            using var listener = new MeterListener { InstrumentPublished = Subscribe };
-            listener.SetMeasurementEventCallback<int>((source, value, tags, _) => snapshot.Add(source, value, tags));
-            listener.SetMeasurementEventCallback<long>((source, value, tags, _) => snapshot.Add(source, value, tags));
-            listener.SetMeasurementEventCallback<double>((source, value, tags, _) => snapshot.Add(source, value, tags));
-            listener.Start();
-            await Task.Delay(SamplePeriod, time, token);
+        using var turn = await _turns.EnterAsync(token);
+        var snapshot = new Snapshot(isVisible);
+        using var listener = new MeterListener { InstrumentPublished = Subscribe };
+        listener.SetMeasurementEventCallback<int>((source, value, tags, _) => snapshot.Add(source, value, tags));
+        listener.SetMeasurementEventCallback<long>((source, value, tags, _) => snapshot.Add(source, value, tags));
+        listener.SetMeasurementEventCallback<double>((source, value, tags, _) => snapshot.Add(source, value, tags));
+        listener.Start();
+        await Task.Delay(SamplePeriod, time, token);
 
-            // Gauges can be slow, and the shared threads may be waiting for a hung disk.
-            using var thread = new DiskReads(scheduler, 1, "metrics");
-            return await thread.RunAsync(() => snapshot.Complete(listener));
-        }
-        finally
-        {
-            _turns.Leave();
-        }
+        // Gauges can be slow, and the shared threads may be waiting for a hung disk.
+        using var thread = new DiskReads(scheduler, 1, "metrics");
+        return await thread.RunAsync(() => snapshot.Complete(listener));
     }
 
     private void Subscribe(Instrument instrument, MeterListener listener)

@@ -110,16 +110,9 @@ internal sealed class LogGaps
 
     private async Task ReadAllAsync(long from)
     {
-        await _turns.EnterAsync(CancellationToken.None);
-        try
-        {
-            while (FindUnread(from) is { } first)
-                from = await ReadAsync(first) ?? long.MaxValue;
-        }
-        finally
-        {
-            _turns.Leave();
-        }
+        using var turn = await _turns.EnterAsync(CancellationToken.None);
+        while (FindUnread(from) is { } first)
+            from = await ReadAsync(first) ?? long.MaxValue;
     }
 
     private long? FindUnread(long from)
@@ -148,40 +141,33 @@ internal sealed class LogGaps
     /// <returns>The offset after the read; null if it failed.</returns>
     private async Task<long?> ReadAsync(long first)
     {
-        await _resources.Indexing.EnterAsync(CancellationToken.None);
-        try
+        using var turn = await _resources.Indexing.EnterAsync(CancellationToken.None);
+        await Task.Yield();
+        using var read = new LogSlices();
+
+        // Only a read of committed records finds the aborted transactions that the index has omitted.
+        bool isStable = first < _replica.EndOf(readCommitted: true);
+        FetchOutcome outcome = await _replica.ReadAsync(first, ReadBytes, isStable, read);
+        var aborted = isStable
+            ? outcome.Aborted
+            : _replica.Partition.Transactions.Aborted(new(first), read.NextOffset);
+        if (outcome.Fault != PartitionFault.None || read.Bytes == 0 || aborted is null)
+            return null;
+
+        lock (_gate)
         {
-            await Task.Yield();
-            using var read = new LogSlices();
-
-            // Only a read of committed records finds the aborted transactions that the index has omitted.
-            bool isStable = first < _replica.EndOf(readCommitted: true);
-            FetchOutcome outcome = await _replica.ReadAsync(first, ReadBytes, isStable, read);
-            var aborted = isStable
-                ? outcome.Aborted
-                : _replica.Partition.Transactions.Aborted(new(first), read.NextOffset);
-            if (outcome.Fault != PartitionFault.None || read.Bytes == 0 || aborted is null)
-                return null;
-
-            lock (_gate)
+            _unread.Remove(first, read.NextOffset.Value);
+            foreach (ReadOnlyMemory<byte> batch in StoredBatches.In(read))
             {
-                _unread.Remove(first, read.NextOffset.Value);
-                foreach (ReadOnlyMemory<byte> batch in StoredBatches.In(read))
-                {
-                    RecordBatchHeader header = RecordBatchHeader.Read(batch.Span);
-                    Add(first, header.BaseOffset.Value, isAborted: false);
-                    first = header.NextOffset.Value;
-                    if (!StoredBatches.IsDeliverable(header, aborted))
-                        Add(header.BaseOffset.Value, first, isAborted: StoredBatches.IsDeliverable(header, []));
-                }
+                RecordBatchHeader header = RecordBatchHeader.Read(batch.Span);
+                Add(first, header.BaseOffset.Value, isAborted: false);
+                first = header.NextOffset.Value;
+                if (!StoredBatches.IsDeliverable(header, aborted))
+                    Add(header.BaseOffset.Value, first, isAborted: StoredBatches.IsDeliverable(header, []));
             }
+        }
 
-            return read.NextOffset.Value;
-        }
-        finally
-        {
-            _resources.Indexing.Leave();
-        }
+        return read.NextOffset.Value;
     }
 
     private void Add(long first, long end, bool isAborted)

@@ -81,18 +81,11 @@ internal sealed class RetentionKeeper(
 
     private async Task StepAsync(bool isCheck, CancellationToken cancellation)
     {
-        await _steps.EnterAsync(cancellation);
-        try
-        {
-            expiry.Begin(isCheck);
-            List<Replica> due = Look(Interlocked.Exchange(ref _isCheckPostponed, false) || isCheck);
-            expiry.End();
-            await VerifyTimestampsAsync(due, cancellation);
-        }
-        finally
-        {
-            _steps.Leave();
-        }
+        using var turn = await _steps.EnterAsync(cancellation);
+        expiry.Begin(isCheck);
+        List<Replica> due = Look(Interlocked.Exchange(ref _isCheckPostponed, false) || isCheck);
+        expiry.End();
+        await VerifyTimestampsAsync(due, cancellation);
     }
 
     private async Task VerifyTimestampsAsync(List<Replica> leaders, CancellationToken cancellation)

@@ -74,16 +74,9 @@ internal sealed class BackupAgent(
     /// <summary>Call it periodically, and with <paramref name="isStopping"/> after the broker's token fired.</summary>
     public async Task ExpireAsync(bool isStopping)
     {
-        await _turn.EnterAsync(CancellationToken.None);
-        try
-        {
-            if (isStopping || time.GetElapsedTime(_calledAt) > RoundTimeout)
-                await EndAsync();
-        }
-        finally
-        {
-            _turn.Leave();
-        }
+        using var turn = await _turn.EnterAsync(CancellationToken.None);
+        if (isStopping || time.GetElapsedTime(_calledAt) > RoundTimeout)
+            await EndAsync();
     }
 
     private static BackupResponse Report(IEnumerable<ReplicaReport?> reports) =>

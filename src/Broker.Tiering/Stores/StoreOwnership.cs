@@ -155,18 +155,11 @@ internal sealed partial class StoreOwnership(
             if (own.IsOk && !next.IsOk && time.GetElapsedTime(state.Since) < ConfirmationLifetime)
                 return StoreResult.Ok;
 
-            await _refreshing.EnterAsync(cancellation);
-            try
+            using var turn = await _refreshing.EnterAsync(cancellation);
+            if (ReferenceEquals(_state, state)
+                && await RefreshAsync(cancellation) is { IsOk: false, Status: not StoreStatus.NotOwner } failed)
             {
-                if (ReferenceEquals(_state, state)
-                    && await RefreshAsync(cancellation) is { IsOk: false, Status: not StoreStatus.NotOwner } failed)
-                {
-                    return failed.Outcome;
-                }
-            }
-            finally
-            {
-                _refreshing.Leave();
+                return failed.Outcome;
             }
         }
 
@@ -201,15 +194,8 @@ internal sealed partial class StoreOwnership(
     private async Task<bool> StepAsync(CancellationToken stop)
     {
         StoreResult<Survey> refreshed;
-        await _refreshing.EnterAsync(stop);
-        try
-        {
+        using (await _refreshing.EnterAsync(stop))
             refreshed = await RefreshAsync(stop);
-        }
-        finally
-        {
-            _refreshing.Leave();
-        }
 
         // A store that fails from the start may get no other request, and would be missing from the log.
         bool wasFailing = _isFailing;

@@ -12,20 +12,13 @@ internal sealed class PointCache(BackupArchive archive)
 
     public async Task<(BackupPoint Point, ClusterImage Image)> ReadAsync(long number, CancellationToken cancellation)
     {
-        await _turn.EnterAsync(cancellation);
-        try
+        using var turn = await _turn.EnterAsync(cancellation);
+        if (_last?.Point.Number != number)
         {
-            if (_last?.Point.Number != number)
-            {
-                BackupPoint point = await archive.ReadPointAsync(number, cancellation);
-                _last = (point, point.DecodeImage());
-            }
+            BackupPoint point = await archive.ReadPointAsync(number, cancellation);
+            _last = (point, point.DecodeImage());
+        }
 
-            return _last.Value;
-        }
-        finally
-        {
-            _turn.Leave();
-        }
+        return _last.Value;
     }
 }

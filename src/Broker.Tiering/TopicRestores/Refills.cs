@@ -122,20 +122,13 @@ internal sealed class Refills(StorageHost host, BackupArchive archive, PointCach
         if (point.Partitions.TryGetValue(new PartitionId(source.Id, id.Index), out PartitionBackup? backup))
         {
             job.End = backup.EndOffset;
-            await _turns.EnterAsync(cancellation);
-            try
-            {
-                var losses = new LossPolicy(restore.AcceptsLoss, error => UploadLog.LossAccepted(_logger, id, error));
-                var batches = new CommittedBatches(
-                    archive, backup, await losses.ReadAsync(archive.ReadSnapshotAsync(backup, cancellation)), losses);
-                var refill = new PartitionRefill(job.Replica, job.Term, cancellation);
-                await refill.AppendRecordsAsync(batches, backup.EndOffset, point.Time.ToUnixTimeMilliseconds());
-                await refill.AppendShareStateAsync(batches.State, NameOf);
-            }
-            finally
-            {
-                _turns.Leave();
-            }
+            using var turn = await _turns.EnterAsync(cancellation);
+            var losses = new LossPolicy(restore.AcceptsLoss, error => UploadLog.LossAccepted(_logger, id, error));
+            var batches = new CommittedBatches(
+                archive, backup, await losses.ReadAsync(archive.ReadSnapshotAsync(backup, cancellation)), losses);
+            var refill = new PartitionRefill(job.Replica, job.Term, cancellation);
+            await refill.AppendRecordsAsync(batches, backup.EndOffset, point.Time.ToUnixTimeMilliseconds());
+            await refill.AppendShareStateAsync(batches.State, NameOf);
         }
 
         job.IsDone = true;

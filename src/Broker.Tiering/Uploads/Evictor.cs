@@ -153,17 +153,10 @@ internal sealed class Evictor(Replica replica, Partition partition, UploadResour
         Turns turns, RemoteManifest manifest, Offset from, Offset below, Func<Offset, bool> isUseful,
         CancellationToken cancellation)
     {
-        await turns.EnterAsync(cancellation);
-        try
-        {
-            (Offset confirmed, MissingRange? missing) = await shared.Check.RunAsync(
-                replica.Id, manifest, Offset.Max(from, Start), below, isUseful, cancellation);
-            return new Confirmation(manifest, confirmed, missing, shared.Time.GetTimestamp());
-        }
-        finally
-        {
-            turns.Leave();
-        }
+        using var turn = await turns.EnterAsync(cancellation);
+        (Offset confirmed, MissingRange? missing) = await shared.Check.RunAsync(
+            replica.Id, manifest, Offset.Max(from, Start), below, isUseful, cancellation);
+        return new Confirmation(manifest, confirmed, missing, shared.Time.GetTimestamp());
     }
 
     private sealed record Confirmation(RemoteManifest Manifest, Offset Below, MissingRange? Missing, long At)

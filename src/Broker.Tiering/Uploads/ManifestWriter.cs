@@ -195,15 +195,10 @@ internal sealed class ManifestWriter(
     private async Task RepairAsync(RemoteManifest basis, ManifestDraft draft, CancellationToken cancellation)
     {
         List<(RemoteEntry Missing, List<RemoteEntry> Sources)> repairs;
-        await shared.Sweeps.EnterAsync(cancellation);
-        try
+        using (await shared.Sweeps.EnterAsync(cancellation))
         {
             repairs = await ManifestRepair.FindAsync(
                 shared.Store, Id, basis with { Entries = draft.Manifest.Entries }, cancellation);
-        }
-        finally
-        {
-            shared.Sweeps.Leave();
         }
 
         foreach ((RemoteEntry missing, List<RemoteEntry> sources) in repairs)

@@ -76,16 +76,9 @@ internal sealed class ObjectUploader(IObjectStore store, int concurrency, Func<l
     /// <summary>Reads an object or page through the origin, and stores it under the same key.</summary>
     public async Task CopyAsync(PartitionId id, RemoteEntry entry, CancellationToken cancellation)
     {
-        await _turns.EnterAsync(cancellation);
-        try
-        {
-            await _rate.WaitAsync(entry.Length, cancellation);
-            await PutAsync(id, entry, await RemoteObjects.ReadAsync(store, id, entry, cancellation), cancellation);
-        }
-        finally
-        {
-            _turns.Leave();
-        }
+        using var turn = await _turns.EnterAsync(cancellation);
+        await _rate.WaitAsync(entry.Length, cancellation);
+        await PutAsync(id, entry, await RemoteObjects.ReadAsync(store, id, entry, cancellation), cancellation);
     }
 
     /// <summary>Returns whether the store may still read the bytes, for an attempt that it abandoned.</summary>

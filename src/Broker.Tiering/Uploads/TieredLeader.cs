@@ -291,15 +291,8 @@ internal sealed class TieredLeader : IDisposable
 
     private async Task SweepAsync(RemoteManifest manifest, CancellationToken cancellation)
     {
-        await _shared.Sweeps.EnterAsync(cancellation);
-        try
-        {
+        using (await _shared.Sweeps.EnterAsync(cancellation))
             await _cleanup.RunAsync(_shared.Cluster.Image.ClusterId, CollectAsync, cancellation);
-        }
-        finally
-        {
-            _shared.Sweeps.Leave();
-        }
 
         async Task<Garbage?> CollectAsync(Garbage? due)
         {

@@ -53,18 +53,11 @@ internal sealed class Balancer(
         using var timer = new PeriodicTimer(Tick, SharedTick.Of(time));
         while (await timer.WaitForNextTickAsync(cancellation))
         {
-            await _turn.EnterAsync(cancellation);
-            try
-            {
-                if (decisions.Leads)
-                    await TickAsync(Round(), cancellation);
-                else
-                    (_round, _summary) = (null, null);
-            }
-            finally
-            {
-                _turn.Leave();
-            }
+            using var turn = await _turn.EnterAsync(cancellation);
+            if (decisions.Leads)
+                await TickAsync(Round(), cancellation);
+            else
+                (_round, _summary) = (null, null);
         }
     }
 
@@ -72,32 +65,25 @@ internal sealed class Balancer(
     public async Task<BalancerReport> DescribeAsync(bool isPreview, CancellationToken cancellation)
     {
         await Task.Yield();
-        await _turn.EnterAsync(cancellation);
-        try
-        {
-            BalancerRound round = Round();
-            BalancerOptions settings = options(log.Image);
-            await PrepareAsync(round, settings, cancellation);
-            MoveQueue queue = isPreview ? await round.PreviewAsync(log, settings, Now, cancellation) : round.Queue;
-            await round.MeasureAsync(log.Image, settings, Now, cancellation);
-            ClusterImage image = log.Image;
-            round.Moves.Update(image, Now);
-            Summary summary = Summarize(round, settings);
-            return new BalancerReport(
-                summary.State,
-                summary.Message,
-                round.Survey.Brokers(image),
-                [.. round.Moves.Running.Take(MaxListed)],
-                [.. queue.Moves.Take(MaxListed).Select(MoveTracker.ReportOf)],
-                [.. round.Moves.Recent],
-                queue.Count,
-                queue.Bytes,
-                image.Topics.Values.Sum(topic => topic.Partitions.Count(partition => partition.IsPinned)));
-        }
-        finally
-        {
-            _turn.Leave();
-        }
+        using var turn = await _turn.EnterAsync(cancellation);
+        BalancerRound round = Round();
+        BalancerOptions settings = options(log.Image);
+        await PrepareAsync(round, settings, cancellation);
+        MoveQueue queue = isPreview ? await round.PreviewAsync(log, settings, Now, cancellation) : round.Queue;
+        await round.MeasureAsync(log.Image, settings, Now, cancellation);
+        ClusterImage image = log.Image;
+        round.Moves.Update(image, Now);
+        Summary summary = Summarize(round, settings);
+        return new BalancerReport(
+            summary.State,
+            summary.Message,
+            round.Survey.Brokers(image),
+            [.. round.Moves.Running.Take(MaxListed)],
+            [.. queue.Moves.Take(MaxListed).Select(MoveTracker.ReportOf)],
+            [.. round.Moves.Recent],
+            queue.Count,
+            queue.Bytes,
+            image.Topics.Values.Sum(topic => topic.Partitions.Count(partition => partition.IsPinned)));
     }
 
     private BalancerRound Round()

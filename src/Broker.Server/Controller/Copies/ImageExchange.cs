@@ -29,15 +29,8 @@ internal sealed class ImageExchange(
     {
         // The caller is the reader of a peer connection.
         await Task.Yield();
-        await _encoding.EnterAsync(cancellation);
-        try
-        {
-            return ImageCodec.Encode(log.Image);
-        }
-        finally
-        {
-            _encoding.Leave();
-        }
+        using var turn = await _encoding.EnterAsync(cancellation);
+        return ImageCodec.Encode(log.Image);
     }
 
     public async Task RunAsync(CancellationToken cancellation)

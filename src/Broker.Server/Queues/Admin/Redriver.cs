@@ -40,7 +40,10 @@ internal sealed class Redriver(
             return cursor.Continue(step);
         }
 
-        return await PauseAsync(step) ? cursor.Continue(step) : await InTurnAsync(call, () => cursor is QueueCursor at
+        if (await PauseAsync(step))
+            return cursor.Continue(step);
+        using var turn = await _batches.EnterAsync(call.Cancellation);
+        return await (cursor is QueueCursor at
             ? queues.MoveAsync(step, at, request.MaxRecords)
             : topics.MoveAsync(step, (TopicCursor)cursor, request.MaxRecords));
     }
@@ -56,7 +59,8 @@ internal sealed class Redriver(
                 ErrorCode.ThrottlingQuotaExceeded, $"{call.Principal} exceeded a byte-rate quota.");
         }
 
-        int copied = await InTurnAsync(call, () => topics.CopyAsync(step, request)) ? 1 : 0;
+        using var turn = await _batches.EnterAsync(call.Cancellation);
+        int copied = await topics.CopyAsync(step, request) ? 1 : 0;
         return new(step.Source.Name, copied, Skipped: 1 - copied, IsComplete: true);
     }
 
@@ -67,18 +71,5 @@ internal sealed class Redriver(
             .Max(quota => step.Session.Charge(quota, 0));
         await Task.Delay(pause < LongestPause ? pause : LongestPause, time, step.Call.Cancellation);
         return pause > LongestPause;
-    }
-
-    private async Task<T> InTurnAsync<T>(CallContext call, Func<Task<T>> step)
-    {
-        await _batches.EnterAsync(call.Cancellation);
-        try
-        {
-            return await step();
-        }
-        finally
-        {
-            _batches.Leave();
-        }
     }
 }

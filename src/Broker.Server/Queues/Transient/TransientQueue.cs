@@ -69,20 +69,13 @@ internal sealed class TransientQueue : Deadline
     {
         if (Rules.OfRefused == Overflow.DropOldest)
             return Append(batches, default, credit: 0, [], []);
-        await _limitedAppends.EnterAsync(CancellationToken.None);
-        try
-        {
-            // In this order, a concurrent fetch can only make the limit too generous.
-            long credit = Share.Consumers.Credit;
-            UInt128[] ids = Rules.Deduplicates ? MessageIds.In(batches) : [];
-            bool[] found = ids is [] ? [] : await MessageIds.FindAsync(Share, ids);
-            HashSet<UInt128> known = [.. ids.Where((_, i) => found[i])];
-            return Append(batches, await BacklogCounter.CountReadyAsync(Share), credit, ids, known);
-        }
-        finally
-        {
-            _limitedAppends.Leave();
-        }
+        using var turn = await _limitedAppends.EnterAsync(CancellationToken.None);
+        // In this order, a concurrent fetch can only make the limit too generous.
+        long credit = Share.Consumers.Credit;
+        UInt128[] ids = Rules.Deduplicates ? MessageIds.In(batches) : [];
+        bool[] found = ids is [] ? [] : await MessageIds.FindAsync(Share, ids);
+        HashSet<UInt128> known = [.. ids.Where((_, i) => found[i])];
+        return Append(batches, await BacklogCounter.CountReadyAsync(Share), credit, ids, known);
     }
 
     /// <summary>Counts as a use. False if the queue is unused, or this or another consumer is exclusive.</summary>

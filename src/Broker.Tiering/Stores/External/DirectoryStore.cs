@@ -82,17 +82,10 @@ internal sealed class DirectoryStore(StoreLocation location) : ExternalStore(loc
 
     private async Task<T> RunAsync<T>(Func<T> work, CancellationToken cancellation)
     {
-        await _threads.EnterAsync(cancellation);
-        try
-        {
-            const TaskCreationOptions OwnThread =
-                TaskCreationOptions.LongRunning | TaskCreationOptions.RunContinuationsAsynchronously;
-            return await Task.Factory.StartNew(() => Run(work), cancellation, OwnThread, TaskScheduler.Default);
-        }
-        finally
-        {
-            _threads.Leave();
-        }
+        using var turn = await _threads.EnterAsync(cancellation);
+        const TaskCreationOptions OwnThread =
+            TaskCreationOptions.LongRunning | TaskCreationOptions.RunContinuationsAsynchronously;
+        return await Task.Factory.StartNew(() => Run(work), cancellation, OwnThread, TaskScheduler.Default);
     }
 
     private T Run<T>(Func<T> work)
