@@ -1,6 +1,7 @@
 using Broker.Metadata;
 using Broker.Model;
 using Broker.Protocol.Records;
+using Broker.Server.Queues.DeadLetters;
 using Broker.Server.Routing;
 using Broker.Server.Routing.Requests;
 using Broker.Server.Security;
@@ -51,15 +52,15 @@ internal sealed class DeadLetterScan(
         if (Own > 0 || _hasGivenUp)
             return;
 
-        long[] starts = await contents.FindAsync(call, topic, ReadPosition.Earliest);
-        long[] ends = Ends = await contents.FindAsync(call, topic, ReadPosition.Latest);
+        LetterRange[] logs = await contents.FindRangesAsync(call, topic);
+        long[] ends = Ends = [.. logs.Select(log => log.End)];
         if (IsForced && ReasonToKeep is not null)
             return;
 
         long progressed = time.GetTimestamp();
         for (int index = 0; index < _next.Length; index++)
         {
-            _next[index] = Math.Max(_next[index], starts[index]);
+            _next[index] = Math.Max(_next[index], logs[index].First);
             while (await SkipRedrivenAsync(call, index, ends[index]) && Own == 0)
             {
                 if (IsForced && ReasonToKeep is not null)

@@ -11,11 +11,9 @@ using static Broker.Server.Queues.StateOperation;
 
 namespace Broker.Server.Queues.Admin;
 
-/// <summary>Fences a queue and counts what its deletion would discard. The caller authorizes. Thread-safe.</summary>
+/// <summary>Counts, reads and fences a queue's jobs and dead letters. The caller authorizes. Thread-safe.</summary>
 internal sealed class QueueContents(ShareStates states, GroupRequests groups, IRouter router)
 {
-    public DeadLetterStates Letters { get; } = new(states);
-
     /// <summary>On return, the topic accepts no more records until the deletion has ended.</summary>
     public async Task FenceAsync(CallContext call, TopicImage topic, QueueDeletion deletion) =>
         Require(topic, await states.RunAsync(call, "", IdsOf(topic), new Fence(deletion.Index)));
@@ -27,17 +25,16 @@ internal sealed class QueueContents(ShareStates states, GroupRequests groups, IR
     /// <summary>The waiting ones. An upper bound if the topic has other records too.</summary>
     public async Task<long> CountDeadLettersAsync(CallContext call, string group, TopicImage topic)
     {
-        long[] firsts = await FindAsync(call, topic, ReadPosition.Earliest);
-        long[] ends = await FindAsync(call, topic, ReadPosition.Latest);
-        if (firsts.SequenceEqual(ends))
+        LetterRange[] logs = await FindRangesAsync(call, topic);
+        if (logs.All(log => log.Length == 0))
             return 0;
 
         var redriven = await groups.FetchOffsetsAsync(call, Redriver.IdOf(group));
         long waiting = 0;
-        foreach ((int index, long first) in firsts.Index())
+        foreach ((int index, LetterRange log) in logs.Index())
         {
-            long position = Math.Max(first, redriven.GetValueOrDefault(new(topic.Name, index)).Offset);
-            waiting += await CountLettersAsync(call, topic, index, new(position, ends[index]));
+            long position = Math.Max(log.First, redriven.GetValueOrDefault(new(topic.Name, index)).Offset);
+            waiting += await CountLettersAsync(call, topic, index, log with { First = position });
         }
 
         return waiting;
@@ -48,7 +45,7 @@ internal sealed class QueueContents(ShareStates states, GroupRequests groups, IR
     {
         Destination destination = DestinationOf(topic);
         if (destination.Kind.HoldsDeadLetters)
-            return (await Letters.SendAsync(call, destination, partition, LetterAction.Count, range)).Unsettled;
+            return (await SendAsync(call, destination, partition, new(LetterAction.Count, [range]))).Unsettled;
 
         long count = await CountRecordsAsync(call, topic, partition, range);
         return count > 0 && await FindReceiversAsync(call, destination, partition) is { } receivers
@@ -58,10 +55,10 @@ internal sealed class QueueContents(ShareStates states, GroupRequests groups, IR
 
     /// <summary>Leaves out transaction markers and aborted records, unless the leader runs release 1.4.0.</summary>
     public async Task<long> CountRecordsAsync(CallContext call, TopicImage topic, int partition, LetterRange range) =>
-        range.First >= range.End ? 0
+        range.Length == 0 ? 0
         : await states.RunAsync(call, "", [new(topic.Id, partition)], new CountRecords(range))
             is [{ Error: ErrorCode.None } found]
-            ? (found.Backlog < 0 ? range.End - range.First : found.Backlog)
+            ? (found.Backlog < 0 ? range.Length : found.Backlog)
             : throw NoLeader(topic.Name, partition);
 
     /// <summary>A page of dead letters without the settled ones, and the offset after it.</summary>
@@ -81,9 +78,27 @@ internal sealed class QueueContents(ShareStates states, GroupRequests groups, IR
 
         IReadOnlyList<IncomingRecord> records = RecordsOf(page);
         var read = new LetterRange(from.Offset, next[0].Offset);
-        LetterReport report = await Letters.SendAsync(call, topic, from.Partition, LetterAction.List, read);
+        LetterReport report = await SendAsync(call, topic, from.Partition, new(LetterAction.List, [read]));
         return ([.. records.Where(record => !report.IsSettled(record.Offset))], next[0].Offset);
     }
+
+    /// <summary>
+    /// Reads or changes the state of single dead letters. A topic without such state, for which only the position of
+    /// the redrive group counts, has no settled records and ignores changes.
+    /// </summary>
+    /// <exception cref="AdminException">The partition has no reachable leader.</exception>
+    public async Task<LetterReport> SendAsync(CallContext call, Destination topic, int partition, LetterRequest request)
+    {
+        if (!topic.Kind.HoldsDeadLetters || request.Ranges.All(range => range.Length == 0))
+            return new(request.Ranges.Sum(range => range.Length), []);
+        return (await states.RunAsync(call, "", [new(topic.Id, partition)], new Letters(request)))[0].Letters
+            ?? throw NoLeader(topic.Name, partition);
+    }
+
+    /// <summary>For a change that is needed even if the caller has left. False without a reachable leader.</summary>
+    public async Task<bool> TrySendAsync(CallContext call, Destination topic, int partition, LetterRequest request) =>
+        await SendAsync(call with { Cancellation = AuditLog.Uncancelled }, topic, partition, request)
+            .FailureAsync() is null;
 
     public static Destination DestinationOf(TopicImage topic) =>
         Destination.Of(new RouteTarget(topic, null, IsByName: false));
@@ -92,7 +107,7 @@ internal sealed class QueueContents(ShareStates states, GroupRequests groups, IR
         page.Error is { } error ? throw new AdminException(error) : page.Records;
 
     /// <summary>
-    /// For a queue named NAME.dlq, which has no <see cref="Letters"/>: the state of the group with the topic's name, if
+    /// For a queue named NAME.dlq, whose single letters have no state: the state of the group with the topic's name, if
     /// the dead letters that it has finished count as handled.
     /// </summary>
     private async Task<ShareStateResult?> FindReceiversAsync(CallContext call, Destination topic, int partition)
@@ -125,16 +140,17 @@ internal sealed class QueueContents(ShareStates states, GroupRequests groups, IR
             return found.Sum(each => Math.Max(0, each.Backlog));
 
         // A leader with stale metadata reports no backlog for a converted topic. All of its records are jobs.
-        long[] starts = await FindAsync(call, topic, ReadPosition.Earliest);
-        long[] ends = await FindAsync(call, topic, ReadPosition.Latest);
-        return found.Select((each, i) => each.Backlog < 0 ? Math.Max(0, ends[i] - starts[i]) : each.Backlog).Sum();
+        return found.Zip(await FindRangesAsync(call, topic), (at, log) => at.Backlog < 0 ? log.Length : at.Backlog)
+            .Sum();
     }
 
-    public async Task<long[]> FindAsync(CallContext call, TopicImage topic, long timestamp)
+    /// <summary>The log start offset and the high watermark of each partition.</summary>
+    public async Task<LetterRange[]> FindRangesAsync(CallContext call, TopicImage topic)
     {
         using ICallerSession session = router.Open(call);
-        Destination destination = DestinationOf(topic);
-        ReadPosition[] found = (await session.FindOffsetsAsync(destination, timestamp, readCommitted: false)).OrThrow();
-        return [.. found.Select(each => each.Offset)];
+        Destination log = DestinationOf(topic);
+        var starts = (await session.FindOffsetsAsync(log, ReadPosition.Earliest, readCommitted: false)).OrThrow();
+        var ends = (await session.FindOffsetsAsync(log, ReadPosition.Latest, readCommitted: false)).OrThrow();
+        return [.. starts.Zip(ends, (start, end) => new LetterRange(start.Offset, end.Offset))];
     }
 }

@@ -6,7 +6,7 @@ namespace Broker.Server.Queues.Admin;
 
 /// <summary>One redrive's entry in the leader's <see cref="LetterLeases"/>. Not thread-safe.</summary>
 internal sealed class RedriveLease(
-    DeadLetterStates letters, CallContext call, Destination topic, int partition, Guid holder) : IAsyncDisposable
+    QueueContents letters, CallContext call, Destination topic, int partition, Guid holder) : IAsyncDisposable
 {
     /// <summary>Short, because it delays the response, and the lease also expires.</summary>
     private static readonly TimeSpan ReleaseTimeout = TimeSpan.FromSeconds(1);

@@ -78,7 +78,7 @@ internal sealed class TopicLetters(
             ErrorCode.InvalidRequest,
             $"The record in {position} is not a dead letter of '{step.Group}', or it has only its origin. "
             + "Check its broker-dlq-group and broker-dlq-omitted headers."));
-        await using RedriveLease lease = new(contents.Letters, call, source, partition, ids.NewGuid());
+        await using RedriveLease lease = new(contents, call, source, partition, ids.NewGuid());
         if (!request.Repeats && !await LeaseIfWaitingAsync(step, lease, partition, offset))
             return false;
         await batch.RequireFitAsync(capacity);
@@ -135,7 +135,7 @@ internal sealed class TopicLetters(
         if (transaction is null)
             return (cursor, isAtLimit);
 
-        await using RedriveLease lease = new(contents.Letters, call, source, partition, ids.NewGuid());
+        await using RedriveLease lease = new(contents, call, source, partition, ids.NewGuid());
         if (!await lease.TryTakeAsync(LetterAction.SharedLease, batch.Ranges()))
         {
             // A single redrive is copying one of the letters, so the caller repeats this step.
@@ -210,7 +210,7 @@ internal sealed class TopicLetters(
         (CallContext call, Destination source) = (step.Call, step.Source);
         for (long start = time.GetTimestamp(); time.GetElapsedTime(start) < HoldTimeout;)
         {
-            LetterReport claim = await contents.Letters.SendAsync(call, source, partition, LetterAction.Claim, ranges);
+            LetterReport claim = await contents.SendAsync(call, source, partition, new(LetterAction.Claim, ranges));
             if (!claim.IsHeld)
                 return claim;
             await Task.Delay(HoldRetry, time, call.Cancellation);
@@ -222,7 +222,7 @@ internal sealed class TopicLetters(
     }
 
     private Task<bool> TryMarkAsync(RedriveStep step, int partition, LetterAction action, LetterRange[] ranges) =>
-        contents.Letters.TrySendAsync(
+        contents.TrySendAsync(
             step.Call with { Timeout = step.Call.Timeout / 3 }, step.Source, partition, new(action, ranges));
 
     private FetchOptions LimitsOf(int maxRecords) => new(maxRecords, TimeSpan.Zero)

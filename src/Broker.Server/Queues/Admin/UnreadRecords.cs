@@ -1,7 +1,6 @@
 using Broker.Metadata;
 using Broker.Protocol;
 using Broker.Server.Queues.DeadLetters;
-using Broker.Server.Routing;
 using Broker.Server.Security;
 using Broker.Server.Services;
 
@@ -16,9 +15,8 @@ internal sealed class UnreadRecords(ITopicReaders readers, QueueContents content
     /// <summary>The first such group, and the records that it has left; null if there is none.</summary>
     public async Task<(string Group, long Count)?> FindAsync(CallContext call, string queue, TopicImage topic)
     {
-        long[] starts = await contents.FindAsync(call, topic, ReadPosition.Earliest);
-        long[] ends = await contents.FindAsync(call, topic, ReadPosition.Latest);
-        if (starts.SequenceEqual(ends))
+        LetterRange[] logs = await contents.FindRangesAsync(call, topic);
+        if (logs.All(log => log.Length == 0))
             return null;
 
         // The other checks of a deletion cover these groups.
@@ -38,7 +36,7 @@ internal sealed class UnreadRecords(ITopicReaders readers, QueueContents content
             long unread = 0;
             foreach ((int index, long committed) in found.Offsets[group].Index())
             {
-                LetterRange range = new(Math.Max(committed, starts[index]), ends[index]);
+                LetterRange range = new(Math.Max(committed, logs[index].First), logs[index].End);
                 unread += await contents.CountRecordsAsync(call, topic, index, range);
             }
 

@@ -40,6 +40,9 @@ internal enum LetterAction
 /// <param name="End">Exclusive.</param>
 internal readonly record struct LetterRange(long First, long End)
 {
+    /// <summary>Not public, so that it is not sent to other brokers.</summary>
+    internal long Length => Math.Max(0, End - First);
+
     public bool Contains(long offset) => First <= offset && offset < End;
 }
 
