@@ -49,7 +49,8 @@ internal sealed class Acknowledger(LeaderCalls leaders, CallerAccess access, boo
         }
     }
 
-    private static List<Acknowledgement> RangesOf(IEnumerable<Receipt> receipts, Settlement settlement)
+    /// <summary>Joins consecutive offsets. Only the offsets and errors of the receipts count.</summary>
+    public static List<Acknowledgement> RangesOf(IEnumerable<Receipt> receipts, Settlement settlement)
     {
         List<Acknowledgement> ranges = [];
         foreach (Receipt receipt in receipts.OrderBy(static each => each.Offset))

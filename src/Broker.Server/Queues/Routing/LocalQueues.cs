@@ -100,7 +100,7 @@ internal sealed class LocalQueues(
     {
         (ErrorCode refusal, long messages) = await queue.EndAsync(call.IfUnused, call.IfEmpty);
         if (refusal == ErrorCode.None)
-            transient.DeleteIfAbandoned(queue, call.Caller.Timeout);
+            _ = transient.DeleteIfAbandonedAsync(queue, call.Caller.Timeout);
         return new(0, refusal) { Counts = new(messages, 0, 0) };
     }
 

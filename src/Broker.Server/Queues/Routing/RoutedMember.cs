@@ -173,15 +173,8 @@ internal sealed class RoutedMember(Guid id, IHeldRecords? held, LeaderCalls lead
 
     private async Task ClaimAsync(string group, PartitionId at, BrokerId leader)
     {
-        List<Acknowledgement> all = [];
-        foreach (long offset in held!.OffsetsIn(at.Index))
-        {
-            if (all is [.., var last] && last.Last == offset - 1)
-                all[^1] = last with { Last = offset };
-            else
-                all.Add(Acknowledger.Of(offset, offset, Settlement.Renew));
-        }
-
+        List<Acknowledgement> all = Acknowledger.RangesOf(
+            held!.OffsetsIn(at.Index).Select(offset => new Receipt(at.Topic, at.Index, offset, Id)), Settlement.Renew);
         var call = new ClaimLocksCall(access.Authorized, at.Topic, [new(at.Index, 0)], group, Id, all);
         using RoutedResult result = await leaders.CallAsync(leader, call);
         lock (_gate)

@@ -94,13 +94,12 @@ internal sealed class RenewalWatch(ShareReplicas replicas)
     /// <summary>The locks that a member had at one renewal. Later ones wait for the next watch.</summary>
     private sealed class Watch
     {
-        private readonly string _member;
         private readonly Queue<OffsetRun<RecordLock>> _runs = [];
         private long _oldest;
 
         public Watch(string member, string clientId, string host, DeliveryMachine machine, long uptime)
         {
-            (_member, ClientId, Host) = (member, clientId, host);
+            (ClientId, Host) = (clientId, host);
             foreach (OffsetRun<RecordLock> run in machine.Locks.Runs)
             {
                 if (run.Value.Member == member)
@@ -122,35 +121,27 @@ internal sealed class RenewalWatch(ShareReplicas replicas)
         {
             for (; _runs.TryPeek(out OffsetRun<RecordLock> watched); _runs.Dequeue())
             {
-                foreach (OffsetRun<RecordLock> run in locks.Runs.Within(watched.First, watched.End))
-                {
-                    if (!IsSame(run, watched))
-                        continue;
-                    if (run.First != _oldest)
-                        (_oldest, Since) = (run.First, uptime);
-                    return true;
-                }
+                if (StillHeld(locks, watched).FirstOrDefault() is not { Length: > 0 } run)
+                    continue;
+                if (run.First != _oldest)
+                    (_oldest, Since) = (run.First, uptime);
+                return true;
             }
 
             return false;
         }
 
-        public List<Acknowledgement> Releases(LockTable locks)
+        public List<Acknowledgement> Releases(LockTable locks) =>
+            [.. _runs.SelectMany(watched => StillHeld(locks, watched))
+                .Select(run => new Acknowledgement(run.First, run.End - 1, AcknowledgeType.Release))];
+
+        private static IEnumerable<OffsetRun<RecordLock>> StillHeld(LockTable locks, OffsetRun<RecordLock> watched)
         {
-            List<Acknowledgement> releases = [];
-            foreach (OffsetRun<RecordLock> watched in _runs)
+            foreach (OffsetRun<RecordLock> run in locks.Runs.Within(watched.First, watched.End))
             {
-                foreach (OffsetRun<RecordLock> run in locks.Runs.Within(watched.First, watched.End))
-                {
-                    if (IsSame(run, watched))
-                        releases.Add(new(run.First, run.End - 1, AcknowledgeType.Release));
-                }
+                if (run.Value.Member == watched.Value.Member && run.Value.Deliveries == watched.Value.Deliveries)
+                    yield return run;
             }
-
-            return releases;
         }
-
-        private bool IsSame(in OffsetRun<RecordLock> run, in OffsetRun<RecordLock> watched) =>
-            run.Value.Member == _member && run.Value.Deliveries == watched.Value.Deliveries;
     }
 }

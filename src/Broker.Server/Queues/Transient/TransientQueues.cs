@@ -97,15 +97,10 @@ internal sealed class TransientQueues(ProcessIncarnation process, SpillFiles fil
     }
 
     /// <summary>Completes the deletion of a queue that a client has ended, unless its broker does in time.</summary>
-    public void DeleteIfAbandoned(TransientQueue queue, TimeSpan timeout)
+    public async Task DeleteIfAbandonedAsync(TransientQueue queue, TimeSpan timeout)
     {
-        _ = WaitAsync();
-
-        async Task WaitAsync()
-        {
-            if (!await queue.Closed.WithinAsync(timeout, resources.Deadlines.Time, CancellationToken.None))
-                await DeleteAsync(queue);
-        }
+        if (!await queue.Closed.WithinAsync(timeout, resources.Deadlines.Time, CancellationToken.None))
+            await DeleteAsync(queue);
     }
 
     /// <summary>Frees the queues that the metadata no longer has, and applies the policies of the others.</summary>
