@@ -177,41 +177,33 @@ internal sealed class BacklogIndexer(SharePartition share, ShareBudget budget, Q
     /// <summary>Indexes one read. Returns whether the caller should continue.</summary>
     private async ValueTask<bool> ExtendAsync(LogSlices read, long limit, bool isAwaited)
     {
-        await _turns.EnterAsync(CancellationToken.None);
-        try
+        using var turn = await _turns.EnterAsync(CancellationToken.None);
+        if (!await FindWindowAsync())
+            return false;
+        BacklogIndex? index;
+        RecentIds? ids;
+        long from;
+        using (share.Enter(out DeliveryMachine? machine))
         {
-            if (!await FindWindowAsync())
+            (index, ids, from) = (machine?.Index, machine?.Ids, machine?.IndexedEnd ?? limit);
+            if (index is null || from < 0 || from >= limit || !CanGrow(index)
+                || (from < share.Store.LocalStart && from >= index.Demand && !HasPolicy))
+            {
                 return false;
-            BacklogIndex? index;
-            RecentIds? ids;
-            long from;
-            using (share.Enter(out DeliveryMachine? machine))
-            {
-                (index, ids, from) = (machine?.Index, machine?.Ids, machine?.IndexedEnd ?? limit);
-                if (index is null || from < 0 || from >= limit || !CanGrow(index)
-                    || (from < share.Store.LocalStart && from >= index.Demand && !HasPolicy))
-                {
-                    return false;
-                }
             }
+        }
 
-            long reached = await VisitAsync(index, from, read, readsIds: ids is not null, (machine, records, end) =>
-            {
-                if (machine.Ids != ids)
-                    return false;
-                machine.Deduplicate(_scanner.Ids, end);
-                machine.AddToIndex(records, end);
-                return CanGrow(index);
-            });
-            _behindSince = Reaches(limit) ? null : _behindSince ?? (isAwaited ? resources.Deadlines.Now : null);
-            return reached > from
-                && !(isAwaited && _behindSince is { } since && resources.Deadlines.Since(since) >= MaxCatchUp);
-        }
-        finally
+        long reached = await VisitAsync(index, from, read, readsIds: ids is not null, (machine, records, end) =>
         {
-            _scanner.Trim();
-            _turns.Leave();
-        }
+            if (machine.Ids != ids)
+                return false;
+            machine.Deduplicate(_scanner.Ids, end);
+            machine.AddToIndex(records, end);
+            return CanGrow(index);
+        });
+        _behindSince = Reaches(limit) ? null : _behindSince ?? (isAwaited ? resources.Deadlines.Now : null);
+        return reached > from
+            && !(isAwaited && _behindSince is { } since && resources.Deadlines.Since(since) >= MaxCatchUp);
     }
 
     /// <summary>
@@ -318,17 +310,10 @@ internal sealed class BacklogIndexer(SharePartition share, ShareBudget budget, Q
 
         async ValueTask<long> ReadAsync(LogSlices read)
         {
-            await _turns.EnterAsync(CancellationToken.None);
-            try
-            {
-                return await VisitAsync(index, from, read, readsIds: false, Visit);
-            }
-            finally
-            {
-                bytes += read.Bytes;
-                _scanner.Trim();
-                _turns.Leave();
-            }
+            using var turn = await _turns.EnterAsync(CancellationToken.None);
+            long next = await VisitAsync(index, from, read, readsIds: false, Visit);
+            bytes += read.Bytes;
+            return next;
         }
 
         bool Visit(DeliveryMachine machine, ReadOnlySpan<ScheduledRun> records, long reached)
@@ -354,16 +339,23 @@ internal sealed class BacklogIndexer(SharePartition share, ShareBudget budget, Q
         if (outcome is not { Fault: PartitionFault.None, Download: null, Message: null })
             return from;
 
-        foreach (ReadOnlyMemory<byte> batch in StoredBatches.In(read))
+        try
         {
-            RecordBatchHeader header = RecordBatchHeader.Read(batch.Span);
-            while (from < header.NextOffset.Value && StoredBatches.IsDeliverable(header, outcome.Aborted))
+            foreach (ReadOnlyMemory<byte> batch in StoredBatches.In(read))
             {
-                from = await _scanner.ScanAsync(batch, Math.Max(from, header.BaseOffset.Value), classifier)
-                    ?? header.NextOffset.Value;
-                if (!Visit(_scanner.Runs, from))
-                    return from;
+                RecordBatchHeader header = RecordBatchHeader.Read(batch.Span);
+                while (from < header.NextOffset.Value && StoredBatches.IsDeliverable(header, outcome.Aborted))
+                {
+                    from = await _scanner.ScanAsync(batch, Math.Max(from, header.BaseOffset.Value), classifier)
+                        ?? header.NextOffset.Value;
+                    if (!Visit(_scanner.Runs, from))
+                        return from;
+                }
             }
+        }
+        finally
+        {
+            _scanner.Trim();
         }
 
         if (read.NextOffset.Value > from)
