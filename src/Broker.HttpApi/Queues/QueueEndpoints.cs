@@ -94,13 +94,13 @@ internal static class QueueEndpoints
         QueueUsage usage = await call.RunAsync(QueueOperations.DescribeUsage, new(group));
         QueueImage queue = call.Services.Cluster.Image.GroupOf(group);
         string[] operations = call.OperationsOn(Resource.Group(group));
-        return QueueInfo.Of(group, queue, found.State, operations, PartitionBacklog.Sum(partitions), usage) with
+        return QueueInfo.Of(group, queue, found.State, operations, QueuePartition.Sum(partitions), usage) with
         {
             DeadLetterTopic = operations.Contains(nameof(AclOperation.DescribeConfigs))
                 ? queue.Rules.DeadLetterTopic
                 : null,
             Members = [.. found.Members.Select(GroupMemberInfo.Of)],
-            Partitions = [.. partitions.Select(QueuePartition.Of)],
+            Partitions = partitions,
             Protections = queue.Protections.Any() ? CoveringProtection.Of(call, group) : [],
             DeclaredAs = call.Services.Authorizer.CanSeeTopic(call.Context, group) ? DeclaredName.Of(queue) : null,
             ConsumerCount = QueueReceiver.Count(found.Members.Length, usage.Consumers),
@@ -271,20 +271,4 @@ internal sealed record QueueInfo(
             Delayed = depth?.Delayed,
             PendingDeadLetters = depth?.PendingDeadLetters,
         };
-}
-
-internal sealed record QueuePartition(
-    string Topic, int Partition, long? StartOffset, long? Backlog, long? InFlight, long? Delayed, long? OldestAgeMs)
-{
-    public required long PendingDeadLetters { get; init; }
-
-    public required string? Error { get; init; }
-
-    public static QueuePartition Of(PartitionBacklog each) => new(
-        each.Partition.Topic, each.Partition.Partition, each.StartOffset, each.Backlog, each.InFlight,
-        each.Delayed, each.OldestAgeMs)
-    {
-        PendingDeadLetters = each.PendingDeadLetters,
-        Error = each.Error ?? each.DeadLetterError,
-    };
 }

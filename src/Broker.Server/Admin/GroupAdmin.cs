@@ -95,7 +95,7 @@ internal sealed class GroupAdmin(
             offsets.TryGetValue(partition, out long offset) ? offset : null;
     }
 
-    public async Task<(GroupMembership Group, PartitionBacklog[] Partitions)> DescribeShareAsync(
+    public async Task<(GroupMembership Group, QueuePartition[] Partitions)> DescribeShareAsync(
         CallContext call, string group)
     {
         call = ForCoordinator(call, group);
@@ -143,7 +143,8 @@ internal sealed class GroupAdmin(
             GroupRequests.Check(group, ErrorCode.NonEmptyGroup, null);
 
         Dictionary<TopicPartition, long?> current = reset.IsShare
-            ? (await shares.FetchBacklogAsync(call, group)).ToDictionary(p => p.Partition, p => p.StartOffset)
+            ? (await shares.FetchBacklogAsync(call, group))
+                .ToDictionary(p => new TopicPartition(p.Topic, p.Partition), p => p.StartOffset)
             : (await groups.FetchOffsetsAsync(call, group)).ToDictionary(p => p.Key, long? (p) => p.Value.Offset);
         ReadPosition[] targets = await FindTargetsAsync(call with { Timeout = LogRequests.ElectionTimeout }, reset);
         if (!reset.IsDryRun && targets.Length > 0)

@@ -112,7 +112,7 @@ internal sealed class QueueRowCounter(
     private Task DescribeAsync(CallContext call, IEnumerable<QueueRow> rows) => ForEachAsync(
         call, rows, row => shares.FetchBacklogAsync(call, row.Id),
         (row, partitions) => row.Depth =
-            PartitionBacklog.Sum(partitions) is { } sum ? sum with { Consumers = row.Depth?.Consumers ?? 0 } : null);
+            QueuePartition.Sum(partitions) is { } sum ? sum with { Consumers = row.Depth?.Consumers ?? 0 } : null);
 
     private Task ReadTopicsAsync(CallContext call, IEnumerable<QueueRow> rows) => ForEachAsync(
         call, rows.Where(each => each.Topics is null),

@@ -105,7 +105,7 @@ internal sealed class RedriveBatch(
 
     /// <summary>Whether the group has a position in the topic, or a member with one of its partitions.</summary>
     private async Task<bool> GroupReadsAsync(CallContext call, string topic) =>
-        (await shares.FetchBacklogAsync(call, step.Group)).Any(each => each.Partition.Topic == topic)
+        (await shares.FetchBacklogAsync(call, step.Group)).Any(each => each.Topic == topic)
         || (await groups.FetchOffsetsAsync(call, step.Group)).Keys.Any(each => each.Topic == topic)
         || (await groups.FindAsync(call, step.Group))?.Members
             .Any(member => member.Assignment.Any(each => each.Topic == topic)) == true;

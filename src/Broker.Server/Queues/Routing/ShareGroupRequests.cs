@@ -50,7 +50,7 @@ internal sealed class ShareGroupRequests(BrokerRequests requests)
     }
 
     /// <summary>Ordered by topic and partition.</summary>
-    public async Task<PartitionBacklog[]> FetchBacklogAsync(CallContext call, string group)
+    public async Task<QueuePartition[]> FetchBacklogAsync(CallContext call, string group)
     {
         var request = new DescribeShareGroupOffsetsRequest();
         request.Groups.Add(new() { GroupId = group, Topics = null });
@@ -81,17 +81,18 @@ internal sealed class ShareGroupRequests(BrokerRequests requests)
         }
     }
 
-    private static PartitionBacklog BacklogOf(string topic, DescribeShareGroupOffsetsResponse.ResponsePartition found)
+    private static QueuePartition BacklogOf(string topic, DescribeShareGroupOffsetsResponse.ResponsePartition found)
     {
         bool isKnown = found.ErrorCode == ErrorCode.None;
+        string? error = found.ErrorMessage is { Length: > 0 } message ? message
+            : isKnown ? null : ErrorText.MessageFor(found.ErrorCode);
         return new(
-            new(topic, found.PartitionIndex), Known(found is { StartOffset: < 0, Lag: 0 } ? 0 : found.StartOffset),
+            topic, found.PartitionIndex, Known(found is { StartOffset: < 0, Lag: 0 } ? 0 : found.StartOffset),
             Known(found.Lag), Known(found.InFlight), Known(found.Delayed), Known(found.OldestAgeMs))
         {
-            Error = found.ErrorMessage is { Length: > 0 } message ? message
-                : isKnown ? null : ErrorText.MessageFor(found.ErrorCode),
             PendingDeadLetters = found.PendingDeadLetters,
-            DeadLetterError = found.DeadLetterError,
+            Error = error ?? found.DeadLetterError,
+            IsUnavailable = error is not null,
         };
 
         long? Known(long value) => isKnown && value >= 0 ? value : null;
