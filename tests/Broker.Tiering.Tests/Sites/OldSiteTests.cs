@@ -8,7 +8,7 @@ namespace Broker.Tiering.Tests.Sites;
 [Trait("Tier", "Default")]
 public sealed class OldSiteTests
 {
-    private static readonly FailoverRequest Request = new("b", null, Force: false, AcceptsLoss: false, 0);
+    private static readonly FailoverRequest Request = new("b", null, Force: false, AcceptsLoss: false);
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 

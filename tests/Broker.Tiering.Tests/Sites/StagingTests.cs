@@ -113,7 +113,7 @@ public sealed class StagingTests
             "the download", survey => survey.Standbys is [var b] && b.Hosts[0].Staged > written);
 
         await TwoSites.KillAsync(sites.A);
-        await sites.Operations.FailOverAsync(new("b", point, Force: true, AcceptsLoss: false, 0), Token);
+        await sites.Operations.FailOverAsync(new("b", point, Force: true, AcceptsLoss: false), Token);
 
         Assert.Equal("early", Assert.Single(await ReadAsync(client, "jobs")).Value);
         Assert.Equal(["early"], await TakeAsync(client, 1));

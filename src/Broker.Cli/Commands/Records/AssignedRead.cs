@@ -45,11 +45,20 @@ internal sealed class AssignedRead(
         {
             Offset start = new(Math.Max(logStart.Value, gaps.Before(end.Value, window)));
             await consumer.AssignAsync(Only(StartPosition.At(start)), token);
-            List<Offset> found =
-                await consumer.ReadUntilAsync(Only(end), token).Select(record => record.Offset).ToListAsync(token);
+            List<Offset> found = await consumer.ReadUntilAsync(Only(end), token).Select(record => record.Offset)
+                .Take(window > MaxWindow ? 1 : int.MaxValue).ToListAsync(token);
+
+            // A larger window only probes for a record. It crosses the gaps that a copy or topic restore has kept.
+            if (window > MaxWindow && found.Count > 0)
+            {
+                window = Math.Max(window / 4, MaxWindow);
+                continue;
+            }
+
             if (found.Count >= count)
                 return found[^(int)count];
-            (count, end, window) = (count - found.Count, start, Math.Min(window * 4, MaxWindow));
+            window = found.Count > 0 ? Math.Min(window * 4, MaxWindow) : Math.Min(window, start - logStart) * 2;
+            (count, end) = (count - found.Count, start);
         }
 
         return count == 0 ? end : logStart;
