@@ -9,9 +9,6 @@ namespace Broker.Chaos.Clusters;
 /// <summary>The two sites of a run, which it operates with <c>broker site</c>, as an operator would.</summary>
 internal sealed class SitePair
 {
-    /// <summary>More than a run writes to a partition between two backup points.</summary>
-    public const int OffsetGap = 10_000_000;
-
     private static readonly TimeSpan StandbyTimeout = TimeSpan.FromMinutes(3);
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(500);
 
@@ -66,7 +63,7 @@ internal sealed class SitePair
     {
         // An earlier fault may have left the latest point partial.
         string point = $"{(await StatusAsync()).GetProperty("lastCompletePoint")}";
-        await MoveAsync("failover", "--old-site-stopped", "--point", point, "--offset-gap", $"{OffsetGap}");
+        await MoveAsync("failover", "--old-site-stopped", "--point", point);
     }
 
     /// <summary>Restarts the lost site, which must retire, and makes it a standby.</summary>

@@ -38,7 +38,8 @@ internal sealed class PartitionRules(DiscardRules broker, TopicImage topic, int 
         : broker.Options.Topics.Configs.Find(config) is { } setting ? broker.Explain(setting.Key)
         : $"{config}={TopicConfigTable.Find(config)!.Default} (default)"));
 
-    /// <inheritdoc cref="DiscardLog.Add"/>
+    /// <summary>Adds a deletion to the <see cref="DiscardLog"/>.</summary>
+    /// <param name="before">The new log start, if the count is of the offsets below it. Gaps are left out.</param>
     public void Report(DiscardReason reason, long count, string rule, Offset? before = null)
     {
         if (before is { Value: var end })

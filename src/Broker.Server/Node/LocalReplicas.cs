@@ -31,7 +31,8 @@ internal sealed class LocalReplicas(
             IsCoordinator = InternalTopics.IsInternal(assignment.Topic),
             IsRelaxed = assignment.Settings.IsRelaxed,
         };
-        return new ReplicaPort(await host.StartAsync(spec, machines.MachineOf(assignment, partition)), partition);
+        Replica replica = await host.StartAsync(spec, machines.MachineOf(assignment, partition));
+        return new ReplicaPort(replica, partition, assignment.Gaps);
     }
 
     public void CompleteStartup() => host.CompleteStartup();

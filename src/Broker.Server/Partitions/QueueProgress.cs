@@ -13,12 +13,26 @@ internal sealed record QueueProgress(Offset Start, Offset FinishedEnd, long Fini
 
     public static QueueProgress None { get; } = new(Offset.Zero, Offset.Zero, 0);
 
+    /// <summary>The part of <see cref="Finished"/> that is in offset gaps, and so has no size.</summary>
+    private long Skipped { get; init; }
+
+    /// <summary>The offsets from <see cref="Start"/> to <see cref="FinishedEnd"/>, without gaps.</summary>
+    private long Span { get; init; } = FinishedEnd - Start;
+
+    /// <summary>Counts the gaps as finished, which the leader does as soon as the group has state.</summary>
+    public QueueProgress With(OffsetGaps gaps, Offset end) => gaps.End <= Start.Value ? this : this with
+    {
+        Finished = Finished + gaps.CountIn(FinishedEnd.Value, end.Value),
+        Skipped = gaps.CountIn(Start.Value, end.Value),
+        Span = gaps.Distance(Start.Value, FinishedEnd.Value),
+    };
+
     /// <summary>
     /// Estimates the size of the finished jobs from their number. They stay on disk behind an unfinished one, so only a
     /// bounded amount is exempt from the size limit.
     /// </summary>
     /// <param name="bytes">The size of the log from <see cref="Start"/> to <see cref="FinishedEnd"/>.</param>
     public long ExemptBytes(long bytes, long limit) => (long)Math.Min(
-        (double)bytes * Finished / (FinishedEnd.Value - Start.Value),
+        (double)bytes * Math.Max(0, Finished - Skipped) / Math.Max(1, Span),
         Math.Max(MinExemptBytes, MaxExemptLimits * limit));
 }

@@ -58,7 +58,7 @@ internal sealed class QueueCleaner(
     }
 
     /// <summary>Also notes the reader that keeps the most finished jobs.</summary>
-    private long FindDeletable(ShareReplica replica, TopicReaders readers, long finished)
+    private static long FindDeletable(ShareReplica replica, TopicReaders readers, long finished)
     {
         int index = replica.Partition.Id.Index;
         finished = Math.Min(finished, replica.StartOf(replica.Topic));
@@ -66,8 +66,7 @@ internal sealed class QueueCleaner(
             .Select((string? Group, long Offset) (each) => (each, replica.StartOf(each)))
             .Append((readers.SlowestIn(index), readers.Committed[index]))
             .MinBy(each => each.Item2);
-        long kept = resources.Cluster.Image.GapsOf(replica.Id)
-            .Distance(Math.Max(offset, replica.Partition.Replica.LogStart.Value), finished);
+        long kept = replica.OffsetGaps.Distance(Math.Max(offset, replica.LogStart), finished);
         replica.SlowestReader = group is not null && kept > 0 ? new(group, kept) : null;
         return Math.Min(offset, finished);
     }
@@ -81,7 +80,9 @@ internal sealed class QueueCleaner(
                 && resources.Discards.RulesOf(replica.Partition.Id) is { DeletesFinished: true } rules)
             {
                 DeletionAnswer done = await replica.Partition.Replica.DeleteRecordsAsync(new Offset(deletable));
-                rules.Report(DiscardReason.Finished, done.Deleted, rules.Explain(QueueConfigs.IsQueue), done.LogStart);
+                rules.Broker.Log.Add(
+                    $"{replica.Topic}-{replica.Id.Index}", DiscardReason.Finished, done.Deleted,
+                    rules.Explain(QueueConfigs.IsQueue), done.LogStart);
             }
 
             replica.Gaps.Trim([.. replica.Led().Select(share => share.Start).OfType<long>().DefaultIfEmpty()]);

@@ -61,6 +61,8 @@ internal sealed class ShareReplica(Partition partition, string topic, QueueResou
 
     public QueueTerms Terms => partition.Queue;
 
+    public OffsetGaps OffsetGaps { get; } = resources.Cluster.Image.GapsOf(partition.Id);
+
     public LogGaps Gaps
     {
         get
@@ -243,11 +245,12 @@ internal sealed class ShareReplica(Partition partition, string topic, QueueResou
                 Apply(changes[0].Marker);
         }
 
-        if (_committed is not null)
+        if (_committed is not null || Terms.Kind.OwnsTopic)
         {
-            partition.Progress = _committed.GetValueOrDefault(topic) is { } own
+            QueueProgress progress = _committed?.GetValueOrDefault(topic) is { } own
                 ? new QueueProgress(new(own.Start), new(own.FinishedEnd), own.Finished)
                 : QueueProgress.None;
+            partition.Progress = progress.With(OffsetGaps, highWatermark);
         }
 
         Inner.Committed(commit, highWatermark);

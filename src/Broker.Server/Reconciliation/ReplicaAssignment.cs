@@ -27,5 +27,7 @@ internal sealed record ReplicaAssignment(
 
     public bool IsRestoring { get; init; }
 
+    public OffsetGaps Gaps { get; init; } = OffsetGaps.None;
+
     public QueueTerms Queue { get; init; } = QueueTerms.None;
 }

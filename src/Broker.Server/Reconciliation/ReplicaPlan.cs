@@ -53,6 +53,7 @@ internal sealed record ReplicaPlan(
                 {
                     IsOnlyReplica = partition.Replicas.Length == 1,
                     IsRestoring = image.TopicRestores.ContainsKey(topic.Id),
+                    Gaps = image.GapsOf(id),
                     Queue = queue ??= image.GroupOf(topic.Name).Terms,
                 });
             }

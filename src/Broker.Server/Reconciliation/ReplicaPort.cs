@@ -7,7 +7,8 @@ using Broker.Storage;
 namespace Broker.Server.Reconciliation;
 
 /// <summary>A running replica as its partition sees it, with the offsets and epochs of both tiers.</summary>
-internal sealed class ReplicaPort(Replica replica, Partition partition) : IPartitionReplica
+/// <param name="gaps">Sizes and counts leave them out, so that no limit sees them.</param>
+internal sealed class ReplicaPort(Replica replica, Partition partition, OffsetGaps gaps) : IPartitionReplica
 {
     // Only whole segments are evicted, so those of a tiered topic must be small next to its local retention.
     private const long MinTieredSegmentBytes = 16 << 20;
@@ -49,12 +50,25 @@ internal sealed class ReplicaPort(Replica replica, Partition partition) : IParti
         return true;
     }
 
-    public long BytesFrom(Offset offset) =>
-        replica.Log.BytesFrom(offset) + (partition.Remote.Manifest?.BytesBetween(offset, replica.Log.FirstOffset) ?? 0);
+    public long BytesFrom(Offset offset)
+    {
+        long bytes = replica.Log.BytesFrom(offset);
+        foreach ((long first, long end) in gaps.All)
+        {
+            if (offset.Value < end)
+                bytes -= replica.Log.BytesFrom(Offset.Max(offset, new(first))) - replica.Log.BytesFrom(new(end));
+        }
+
+        return bytes + (partition.Remote.Manifest?.BytesBetween(offset, replica.Log.FirstOffset) ?? 0);
+    }
 
     public bool TryPropose(Proposal proposal) => replica.TryPropose(proposal);
 
-    public Task<DeletionAnswer> DeleteRecordsAsync(Offset? before) => replica.DeleteRecordsAsync(before);
+    public async Task<DeletionAnswer> DeleteRecordsAsync(Offset? before)
+    {
+        DeletionAnswer done = await replica.DeleteRecordsAsync(before);
+        return done with { Deleted = gaps.Distance(done.LogStart.Value - done.Deleted, done.LogStart.Value) };
+    }
 
     public void Configure(TopicSettings settings) => replica.Log.Configure(OptionsOf(settings));
 

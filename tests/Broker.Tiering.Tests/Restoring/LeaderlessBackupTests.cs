@@ -46,7 +46,8 @@ public sealed class LeaderlessBackupTests
         Assert.Equal(["before", "after"], (await ReadAsync(reader, "orders")).Select(each => each.Value));
         Assert.Equal(["before"], (await ReadAsync(reader, "lonely")).Select(each => each.Value));
         Assert.Equal(new Offset(1), (await reader.Groups.ListOffsetsAsync("behind", Token))[Lonely]);
-        Assert.Equal(3 * Metadata.OffsetFloor.Step, (await reader.Groups.ListOffsetsAsync("ahead", Token))[Lonely].Value);
+        Assert.Equal(
+            3 * Metadata.OffsetFloor.Step, (await reader.Groups.ListOffsetsAsync("ahead", Token))[Lonely].Value);
         await site.NextPointAsync();
     }
 

@@ -3,6 +3,7 @@ using Broker.Client.Administration;
 using Broker.Metadata;
 using Broker.Model;
 using Broker.Protocol.Messages;
+using Broker.Server.Partitions;
 using Broker.Testing;
 using Broker.Tiering.Tests.Backups;
 using static Broker.Tiering.Tests.Backups.BackupSite;
@@ -75,9 +76,11 @@ public sealed class SkippedOffsetTests
         await using BrokerClient after = await restored.ConnectAsync(Token);
         await SendAsync(after, "jobs", "c", "d");
         await SendAsync(after, "idle", "e");
+        var jobs = new PartitionId(restored[1].Node.Cluster!.Image.Topics["jobs"].Id, 0);
 
         Assert.Equal([0, 1, Floor, Floor + 1], (await ReadAsync(after, "jobs")).Select(each => each.Offset));
         Assert.Equal((4, 1), (await BacklogAsync("jobs"), await BacklogAsync("idle")));
+        Assert.InRange(((Partition)restored[1].Node.Services!.Partitions.Find(jobs)!).BacklogBytes, 400, 10_000);
         Assert.Equal(["a", "b", "c", "d"], await ClusterRestoreTests.ReceiveAsync(after, 4));
         await UntilAsync("the jobs to finish", async () => await BacklogAsync("jobs") == 0);
         Assert.Equal(1, await after.Queues.PurgeAsync("idle", token: Token));

@@ -42,7 +42,7 @@ public sealed class SiteOperationTests
         await sites.StartStandbysAsync(Token);
         await Task.WhenAll(profile.Cluster.Nodes.Select(node => node.KillAsync()));
         await sites.FailOverAsync();
-        await CheckAsync(offset: 2 + SitePair.OffsetGap);
+        await CheckAsync(offset: 3_000_000_000_000);
         Assert.Equal(0, await sites.RescueAsync());
 
         await new MixedLoad(profile).RunAsync(TimeSpan.FromSeconds(10), Token);
