@@ -43,6 +43,8 @@ internal sealed class LogGaps
     {
         (_replica, _resources, _abortsEnd) = (replica, resources, replica.Partition.HighWatermark);
         _unread.Add(0, _markersEnd = unknownEnd);
+        foreach (OffsetGap gap in replica.OffsetGaps.All)
+            Add(gap.First, gap.End, isAborted: false);
     }
 
     /// <summary>Whether it has never had a gap. Takes no lock, because a length limit reads it for each job.</summary>
