@@ -82,7 +82,7 @@ public sealed partial record BrokerEnvironment
     public bool KeepsCrashReports { get; init; }
 
     /// <summary>
-    /// Whether the only configured voter, if it has no metadata log, waits for the brokers of an existing cluster
+    /// Whether a configured voter, if it has no metadata, waits for the brokers of an existing cluster
     /// before it bootstraps a new one. That delays the first start, which a test cluster can skip.
     /// </summary>
     internal bool AwaitsExistingCluster { get; init; }

@@ -125,12 +125,14 @@ internal sealed class NodePeers : IAsyncDisposable
     }
 
     /// <summary>Waits for brokers of an existing cluster to dial this one. Returns none after the timeout.</summary>
-    public async Task<BrokerId[]> FindClusterMembersAsync(TimeSpan timeout, CancellationToken cancellation)
+    public async Task<BrokerId[]> FindClusterMembersAsync(
+        BrokerId[] except, TimeSpan timeout, CancellationToken cancellation)
     {
         long start = _time.GetTimestamp();
         while (true)
         {
-            BrokerId[] members = [.. Mesh.Callers.Where(peer => !peer.Cluster.IsEmpty).Select(peer => peer.Broker)];
+            BrokerId[] members =
+                [.. Mesh.Callers.Where(peer => !peer.Cluster.IsEmpty).Select(peer => peer.Broker).Except(except)];
             if (members.Length > 0 || _time.GetElapsedTime(start) >= timeout)
                 return members;
             await Task.Delay(CallerPoll, _time, cancellation);

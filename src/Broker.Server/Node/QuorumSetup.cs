@@ -1,6 +1,7 @@
 using Broker.MetadataQuorum;
 using Broker.Model;
 using Broker.Server.Configuration;
+using Broker.Server.Controller.Copies;
 using Broker.Storage;
 
 namespace Broker.Server.Node;
@@ -12,23 +13,25 @@ namespace Broker.Server.Node;
 internal static class QuorumSetup
 {
     /// <summary>
-    /// The brokers to ask for the quorum. The file of a cluster's first broker may list no other voter. After the loss
-    /// of its disk, that broker must find the brokers that were added, or it would bootstrap a second cluster.
+    /// The brokers to ask for the quorum. If all configured voters have lost their disks, only other brokers have the
+    /// cluster. A voter without metadata must find those, or it would bootstrap a second cluster.
     /// </summary>
     public static async Task<BrokerId[]> FindVotersAsync(
         BrokerOptions options, DataDirectory directory, ClusterId awaited, NodePeers peers,
         BrokerEnvironment environment, CancellationToken stop)
     {
         BrokerId[] voters = [.. options.MetadataVoters.Select(voter => voter.Id)];
-        if (!environment.AwaitsExistingCluster || !voters.SequenceEqual([options.Id])
-            || !DirectoryContents.IsDeleted(environment.Files, directory.MetadataPath))
+        bool isOnlyVoter = voters.SequenceEqual([options.Id]);
+        if (!environment.AwaitsExistingCluster || !voters.Contains(options.Id)
+            || !DirectoryContents.IsDeleted(environment.Files, directory.MetadataPath)
+            || (!isOnlyVoter && environment.Files.FileExists(Path.Combine(directory.Root, ImageCopyFile.Name))))
         {
             return voters;
         }
 
         // Running brokers redial at least once in this time, if this host refused their last attempt.
-        TimeSpan timeout = awaited.IsEmpty ? 1.5 * environment.Mesh.LongestRetry : TimeSpan.MaxValue;
-        return [.. voters.Union(await peers.FindClusterMembersAsync(timeout, stop))];
+        TimeSpan timeout = isOnlyVoter && !awaited.IsEmpty ? TimeSpan.MaxValue : 1.5 * environment.Mesh.LongestRetry;
+        return [.. voters, .. await peers.FindClusterMembersAsync(except: voters, timeout, stop)];
     }
 
     public static QuorumOptions For(
