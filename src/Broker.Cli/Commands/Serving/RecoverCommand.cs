@@ -121,8 +121,8 @@ internal sealed class RecoverCommand : Command
         string recovered = $"cluster {plan.Request.Cluster}, from brokers {Join(plan.Request.Survivors)}";
         yield return
             accepted && recovery.IsStopped ? $"Accepted. Start broker {self} to complete the recovery."
+            : plan.Metadata is null ? $"An earlier command has recovered {recovered}. Nothing needs another recovery."
             : accepted ? $"Recovered as {recovered}. It serves clients."
-            : plan.Metadata is null ? $"The recovery as {recovered}, has been applied. Nothing needs another."
             : plan.IsConfirmed ? "This recovery has begun. To finish it, repeat the command with --accept-data-loss."
             : $"Nothing was changed. To recover, repeat the command with --accept-data-loss --plan-hash {plan.Hash}";
         if (accepted && plan.Lost.Except(plan.Empty).ToArray() is [_, ..] stopped)
