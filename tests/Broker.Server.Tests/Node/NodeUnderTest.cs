@@ -22,6 +22,8 @@ internal sealed class NodeUnderTest(Func<TestBroker> broker)
     /// <summary>The run of the kernel that it believes to be on; null for the true one.</summary>
     public string? Boot { get; set; }
 
+    public bool AwaitsExistingCluster { get; set; }
+
     public bool IsUp => broker().IsRunning;
 
     /// <summary>The fatal error that ended the broker, if any.</summary>
@@ -32,6 +34,9 @@ internal sealed class NodeUnderTest(Func<TestBroker> broker)
         _inject = inject;
         broker().Start();
     }
+
+    /// <summary>Takes effect at the next start.</summary>
+    public void Set(string key, string value) => broker().Configure(new Dictionary<string, string> { [key] = value });
 
     /// <summary>Completes when it has ended, for whatever reason.</summary>
     public Task EndedAsync() => broker().Exited;
@@ -44,6 +49,10 @@ internal sealed class NodeUnderTest(Func<TestBroker> broker)
     {
         Files = new FaultyFiles(environment.Files);
         _inject?.Invoke(Files);
-        return environment.WithFiles(Files) with { BootId = Boot ?? environment.BootId };
+        return environment.WithFiles(Files) with
+        {
+            BootId = Boot ?? environment.BootId,
+            AwaitsExistingCluster = AwaitsExistingCluster,
+        };
     }
 }

@@ -406,6 +406,25 @@ public sealed class ClusterRecoveryTests
     }
 
     [Fact]
+    public async Task Empty_voters_join_a_survivor_that_their_configuration_lacks()
+    {
+        await using NodeCluster cluster = await StartAsync(3);
+        (NodeUnderTest survivor, NodeUnderTest[] lost) = (cluster.Nodes[0], [.. cluster.Nodes.Skip(1)]);
+        await KillAsync(lost);
+        Wipe(lost);
+        RecoveryProposal plan = await RecoverAsync(survivor, 2, 3);
+
+        foreach (NodeUnderTest node in lost)
+        {
+            node.Set("metadata.voters", string.Join(',', lost.Select(each => $"{each.Id}@{each.Options.PeerBind}")));
+            node.AwaitsExistingCluster = true;
+        }
+
+        await RunAsync(lost);
+        Assert.All(lost, node => Assert.Equal(plan.Request.Cluster, node.Current!.Cluster!.Image.ClusterId));
+    }
+
+    [Fact]
     public async Task A_plan_or_a_refusal_changes_nothing()
     {
         await using NodeCluster cluster = await StartAsync(3);
