@@ -6,8 +6,8 @@ using Broker.Tiering.Stores;
 namespace Broker.Tiering.Sites;
 
 /// <summary>
-/// Decides what becomes of a retired data directory: it serves again if its switch is undone, is erased after a switch if
-/// the backup has all its records, and is otherwise kept for a rescue. One call at a time.
+/// Decides what becomes of a retired data directory: it serves again if its switch is undone, is erased after a
+/// switch if the backup has all its records, and is otherwise kept for a rescue. One call at a time.
 /// </summary>
 internal sealed class Retirement(SiteLog log, HostReports reports, SiteDirectory directory, TimeProvider time)
 {

@@ -20,15 +20,15 @@ public sealed class ComparisonTests
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
     [Theory]
-    [InlineData(false, "delete")]
-    [InlineData(true, "delete")]
-    [InlineData(true, "compact")]
+    [InlineData(false, "cleanup.policy", "delete")]
+    [InlineData(true, "cleanup.policy", "compact")]
+    [InlineData(true, "remote.storage.enable", "true")]
     public async Task A_former_leader_that_misses_a_switch_keeps_its_disks_only_for_its_own_records(
-        bool hasOwnRecord, string policy)
+        bool hasOwnRecord, string config, string value)
     {
         await using TwoSites sites = await TwoSites.StartAsync(3);
         await using BrokerClient client = sites.Connect();
-        Dictionary<string, string?> configs = new() { ["cleanup.policy"] = policy };
+        Dictionary<string, string?> configs = new() { [config] = value };
         await client.Admin.CreateTopicAsync("t", new() { Partitions = 1, Configs = configs }, Token);
         await client.Admin.CreateTopicAsync("deleted", new() { Partitions = 1 }, Token);
         await SendAsync(client, "deleted", "old");
@@ -46,8 +46,10 @@ public sealed class ComparisonTests
         await client.Admin.DeleteTopicAsync("deleted", Token);
         await sites.UntilAsync("the fence", () =>
             sites.A.All(host => host == former || !host.Node!.Cluster!.Image.IsAlive(leader)));
+        if (config == "remote.storage.enable")
+            await sites.Files.NextTieredPointAsync("t", 3);
         await sites.SwitchAsync("b");
-        await sites.UntilAsync("the other hosts", () => sites.A.Count(host => TwoSites.DirectoryOf(host).IsStaged) == 2);
+        await sites.UntilAsync("two standbys", () => sites.A.Count(host => TwoSites.DirectoryOf(host).IsStaged) == 2);
         Assert.Equal($"broker {leader} has not compared its logs with the backup yet", await sites.FindLossAsync());
         former.Start();
 
@@ -57,7 +59,8 @@ public sealed class ComparisonTests
             await sites.UntilSurveyAsync("the report", survey =>
                 survey.Standbys.Any(site => site.Hosts.Any(host => host.Problem?.Contains(Count) == true)));
             Assert.Equal($"broker {leader} {Count}", await sites.FindLossAsync());
-            Assert.Contains(Count, (await Assert.ThrowsAsync<BackupException>(() => sites.RejoinAsync(former))).Message);
+            var refused = await Assert.ThrowsAsync<BackupException>(() => sites.RejoinAsync(former));
+            Assert.Contains(Count, refused.Message);
             Assert.Equal(["only here"], await sites.RescueAsync(sites.A, "t"));
             Assert.True(await sites.RejoinAsync(former, acceptsLoss: true));
         }
