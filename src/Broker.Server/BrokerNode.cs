@@ -557,6 +557,7 @@ public sealed class BrokerNode
         work.Add(replicas.Retention.RunAsync);
         work.Add(replicas.Queues.Cleaner.RunAsync);
         work.Add(replicas.Moves.RunAsync);
+        work.Add(replicas.Resolver.RunAsync);
         work.Add(stopping => replicas.Leaders.RunAsync(() => Disk.Latency, stopping));
         var recoveryFiles = new RecoveryFiles(_environment.Files, parts.Directory.Root);
         work.Add(new VoterRestoration(recoveryFiles, parts.Log, _environment.Time).RunAsync);

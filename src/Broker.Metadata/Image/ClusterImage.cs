@@ -17,7 +17,7 @@ namespace Broker.Metadata;
 //   PartitionsAdded       directly after the last partition
 //   TopicDeleted          of an existing topic; its id stays in DeletedTopics until many others follow
 //   LeadershipReported    a higher term, or the same leader in the same term; other entries are ignored
-//   ProducerIdsAllocated  directly after the last block
+//   ProducerIdsAllocated  directly after the last block, or anywhere in an unused ProducerIdEra
 //   PartitionsReassigned  of existing partitions; see ReplicaMoves
 //   ReassignmentsFinished of the current target; other entries are ignored
 //   PartitionsPinned      of existing partitions
@@ -544,7 +544,7 @@ internal sealed record ClusterImage
 
     private ClusterImage Allocate(ProducerIdsAllocated record)
     {
-        bool next = record.First == NextProducerId && record.Count > 0;
+        bool next = ProducerIdEra.MayStartBlock(this, record.First) && record.Count > 0;
         Require(next, record, $"the next producer id is {NextProducerId}");
         return this with { NextProducerId = checked(record.First + record.Count) };
     }

@@ -15,13 +15,10 @@ internal sealed record RecoveryPlan(
     IReadOnlyDictionary<PartitionId, RecoveredPartition> Partitions,
     ImmutableArray<BrokerId> LostVoters)
 {
-    // The lost majority may have continued without the survivors, and clients remember its epochs and producer ids.
-    private const int TermGap = 10_000;
-    private const long IndexGap = 1_000_000;
-    private const long ProducerIdGap = 1_000_000_000_000;
+    /// <summary>The lost majority may have continued without the survivors, and clients remember its epochs.</summary>
+    public const int TermGap = 10_000;
 
-    /// <summary>How often a cluster was recovered or restored, which shows in its producer ids.</summary>
-    public static int RecoveriesOf(ClusterImage image) => (int)(image.NextProducerId / ProducerIdGap);
+    private const long IndexGap = 1_000_000;
 
     /// <summary>Returns null if no survivor has metadata.</summary>
     public static RecoveryPlan? Make(ClusterId cluster, IEnumerable<SurvivorInventory> inventories)
@@ -57,7 +54,7 @@ internal sealed record RecoveryPlan(
             Level = Math.Max(old.Level, FeatureLevel.Reassignments),
             Topics = topics.ToImmutable(),
             Topology = old.Topology.RemoveTransient(_ => true),
-            NextProducerId = old.NextProducerId + ProducerIdGap,
+            NextProducerId = ProducerIdEra.After(old),
 
             // As after a disk replacement, replicas abstain until their group has taken them in. Otherwise lagging
             // replicas could elect a leader under the old configuration.

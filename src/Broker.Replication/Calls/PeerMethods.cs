@@ -25,6 +25,7 @@ internal static class PeerMethods
     public static readonly PeerMethod Discovery = new(110);
     public static readonly PeerMethod PeerStatus = new(111);
     public static readonly PeerMethod MetadataImage = new(112);
+    public static readonly PeerMethod ResolveTransactions = new(113);
     public static readonly PeerMethod GetInventory = new(120);
     public static readonly PeerMethod DirectoryHistories = new(121);
     public static readonly PeerMethod Recovery = new(122);

@@ -16,4 +16,9 @@ internal static partial class CoordinationLog
     [LoggerMessage(2404, LogLevel.Information,
         "Aborting the transaction of {TransactionalId}: it exceeded its timeout of {TimeoutMs} ms")]
     public static partial void TransactionTimedOut(ILogger logger, string transactionalId, int timeoutMs);
+
+    [LoggerMessage(2406, LogLevel.Warning,
+        "{Topic}-{Partition}: {Outcome} the transaction of producer {Producer}, which was open at the recovery")]
+    public static partial void TransactionResolved(
+        ILogger logger, string topic, int partition, string outcome, ProducerId producer);
 }

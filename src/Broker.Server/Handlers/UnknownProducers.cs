@@ -9,7 +9,7 @@ namespace Broker.Server.Handlers;
 
 /// <summary>
 /// Lets an idempotent producer continue at a nonzero sequence on a partition that has never seen it, as happens when
-/// its topic is deleted and created again.
+/// its topic is deleted and created again, or that has lost its last batches in a recovery or restore.
 /// </summary>
 /// <remarks>
 /// Such a batch may instead have overtaken one that failed during an election, so appending it at once could reorder
@@ -67,7 +67,7 @@ internal sealed class UnknownProducers
 
         return new ProduceOutcome(PartitionFault.NotLeader)
         {
-            Message = "The partition has no state for this producer. Retry from the oldest unacknowledged batch.",
+            Message = "The partition lacks this producer's last batch. Retry from the oldest unacknowledged batch.",
         };
     }
 

@@ -142,7 +142,7 @@ internal static class HandlerTable
         new AddOffsetsToTxnHandler(services.TransactionService),
         new EndTxnHandler(services.TransactionService),
         new WriteTxnMarkersHandler(services.PartitionService),
-        new TxnOffsetCommitHandler(services.OffsetService),
+        new TxnOffsetCommitHandler(services.OffsetService, services.Cluster),
         new DescribeProducersHandler(services.PartitionService),
         new DescribeTransactionsHandler(services.TransactionService),
         new ListTransactionsHandler(services.TransactionService, services.Time),

@@ -95,6 +95,7 @@ internal sealed class NodeQueues
     {
         ShareReplica replica = new(partition, topic, _resources);
         partition.RepeatFinder = replica;
+        partition.HoldingProducers = replica.HoldingProducers;
         return Replicas.Add(replica);
     }
 }

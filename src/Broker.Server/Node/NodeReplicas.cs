@@ -18,6 +18,7 @@ using Broker.Server.Security;
 using Broker.Server.Timing;
 using Broker.Server.Transactions;
 using Broker.Server.Transactions.Ending;
+using Broker.Server.Transactions.Resolving;
 using Broker.Server.Transactions.Verifying;
 using Broker.Storage;
 using Microsoft.Extensions.Logging;
@@ -68,6 +69,9 @@ internal sealed class NodeReplicas : IAsyncDisposable
             Logger = environment.Loggers.CreateLogger("Broker.Groups"),
         });
         Transactions = NewTransactions(parts, control, options, environment);
+        Resolver = new TransactionResolver(
+            control.View, parts.Peers.Mesh, Partitions, Transactions, _diskReads, _time, logger);
+        parts.Peers.Mesh.Serve(TransactionResolver.Call, (_, request, _) => new(Resolver.RespondAsync(request)));
         Queues = new NodeQueues(
             parts, control, Discards.Gate, _host, Partitions, Groups, _diskReads, _decompression, options,
             environment.TypedProperties, environment.Loggers);
@@ -136,6 +140,8 @@ internal sealed class NodeReplicas : IAsyncDisposable
     public GroupCoordinators Groups { get; }
 
     public TransactionCoordinators Transactions { get; }
+
+    public TransactionResolver Resolver { get; }
 
     public NodeQueues Queues { get; }
 
@@ -259,6 +265,7 @@ internal sealed class NodeReplicas : IAsyncDisposable
             IsLastSurvivor = control.View.IsLastSurvivor,
             MayLag = control.View.MayLag,
             Verifier = NewVerifier(parts.Peers.Mesh, control.View),
+            Resolve = (partition, transaction, marker) => Resolver.Add(partition, transaction, marker),
             Time = _time,
         };
 
@@ -294,6 +301,7 @@ internal sealed class NodeReplicas : IAsyncDisposable
             WriteTimeout = options.Offsets.CommitTimeout,
             Deadlines = parts.Listeners.Deadlines,
             NextProducerId = control.Client.NextProducerIdAsync,
+            IsRetired = producer => ProducerIdEra.IsRetired(control.View.Image, producer),
             Markers = new MarkerWriter(control.View, parts.Peers.Mesh, markers.WriteAsync, environment.Time),
             Logger = environment.Loggers.CreateLogger("Broker.Transactions"),
         });

@@ -48,6 +48,7 @@ internal sealed class Partition : IReplicaStateMachine, IPartition
         _reads = new PartitionReads(this, resources);
         _intake = new BatchIntake(this, resources);
         Gate = new TransactionGate(id, end => _ = EndTransactionAsync(end));
+        Retired = new RetiredProducers(this, resources);
         Budget = new PartitionBudget(this, resources);
         Teams = new TeamGate(this, resources);
         Fence = new WriteFence(id.Topic, resources.Image);
@@ -145,6 +146,11 @@ internal sealed class Partition : IReplicaStateMachine, IPartition
     internal TopicCopyState? RunningCopy => _resources.Image().RunningCopyOf(Id.Topic);
 
     internal TransactionGate Gate { get; }
+
+    internal RetiredProducers Retired { get; }
+
+    /// <summary>On the group's loop. The producers whose open transactions hold acknowledgements here.</summary>
+    internal Func<IEnumerable<ProducerId>>? HoldingProducers { get; set; }
 
     internal WriteFence Fence { get; }
 
@@ -529,7 +535,11 @@ internal sealed class Partition : IReplicaStateMachine, IPartition
         _waiters.WakeAll();
     }
 
-    void IReplicaStateMachine.LeaderReady(Term term) => _waiters.WakeAll();
+    void IReplicaStateMachine.LeaderReady(Term term)
+    {
+        Retired.Report(term);
+        _waiters.WakeAll();
+    }
 
     void IReplicaStateMachine.LogStartMoved(Offset logStart)
     {

@@ -41,6 +41,9 @@ internal sealed record PartitionResources
     /// <summary>If null, transactions are not supported.</summary>
     public ITransactionVerifier? Verifier { get; init; }
 
+    /// <summary>Finds the transaction's outcome, and writes the marker with it. Must not block.</summary>
+    public Action<Partition, RetiredTransaction, TransactionEnd>? Resolve { get; init; }
+
     /// <summary>Completes when the broker serves clients: with null if it was composed without the registry.</summary>
     public Task<ISchemaValidator?> Schemas { get; init; } = Task.FromResult<ISchemaValidator?>(null);
 

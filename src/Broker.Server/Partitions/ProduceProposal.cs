@@ -163,7 +163,8 @@ internal sealed class ProduceProposal : Proposal, IValueTaskSource<ProduceOutcom
             {
                 case SequenceVerdict.Duplicate:
                     return Repeat(original);
-                case SequenceVerdict.OutOfOrder when Target.Producers.MayLackSequence(batch):
+                case SequenceVerdict.OutOfOrder
+                    when Target.Producers.MayLackSequence(batch) || FollowsRecovery(batch, point.Term):
                     if (_mayStartSequence)
                         break;
                     _ = RejectGapAsync(isProducerUnknown: true);
@@ -236,6 +237,13 @@ internal sealed class ProduceProposal : Proposal, IValueTaskSource<ProduceOutcom
             throw;
         }
     }
+
+    // The missing batches may have been acknowledged and then lost, if the log was recovered or restored after the
+    // producer's last batch. The terms show that. Only the leader checks sequences, so replicas need not agree on it.
+    private bool FollowsRecovery(in ProducerBatch batch, Term term) =>
+        !batch.IsTransactional && Target.Producers.FindBeforeGap(batch) is { BaseOffset: var last }
+        && term.Value - (last < Target.Replica.LogStart ? 0 : Target.Replica.EpochOf(last).Value)
+            >= RecoveryPlan.TermGap;
 
     private PartitionFault CheckOpen(in ProducerBatch batch, Term term) =>
         Target.Gate.Check(batch.Producer, batch.Epoch, _token, term, Target.Producers);

@@ -97,8 +97,7 @@ internal sealed class TransactionService(
             return ErrorCode.CoordinatorNotAvailable;
 
         var partition = new TopicPartition(topic.Name, KeyPartitions.Of(group, topic.Partitions.Count));
-        return await coordinator.AddAsync(
-            claim.Id, claim.Producer, claim.Epoch, [partition], TransactionCoordinator.ClientAddTimeout);
+        return await coordinator.AddOffsetsAsync(claim.Id, claim.Producer, claim.Epoch, partition);
     }
 
     /// <param name="bumpEpoch">The producer can continue with a new epoch (KIP-890).</param>

@@ -20,7 +20,7 @@ internal sealed partial class TransactionCoordinator
     {
         lock (_gate)
         {
-            ErrorCode error = Check();
+            ErrorCode error = CheckWriter(id, producer, epoch);
             if (error != ErrorCode.None)
                 return VerificationReply.Refuse(error);
 
@@ -40,7 +40,7 @@ internal sealed partial class TransactionCoordinator
     {
         lock (_gate)
         {
-            if (Check() is var error && error != ErrorCode.None)
+            if (CheckWriter(id, producer, epoch) is var error && error != ErrorCode.None)
                 return Task.FromResult(VerificationReply.Refuse(error));
 
             return _budget.AddPartitions(_table.Find(id), IsSingleUse(id), [partition], AskAsync)

@@ -37,7 +37,9 @@ internal sealed partial class TransactionCoordinator
         {
             given = await GiveAsync(
                 id,
-                (state, fresh, now) => TransactionRules.Init(state, id, timeout, expected, fresh, now),
+                (state, fresh, now) => IsRetired(state)
+                    ? RetiredIdRules.Init(state, timeout, expected, fresh, now)
+                    : TransactionRules.Init(state, id, timeout, expected, fresh, now),
                 cancellation,
                 client);
         }
@@ -59,7 +61,7 @@ internal sealed partial class TransactionCoordinator
     {
         lock (_gate)
         {
-            if (Check() is var error && error != ErrorCode.None)
+            if (CheckWriter(id, producer, epoch) is var error && error != ErrorCode.None)
                 return Task.FromResult(error);
             return _budget.AddPartitions(_table.Find(id), IsSingleUse(id), partitions, StartAsync)
                 ?? Task.FromResult(ErrorCode.PolicyViolation);

@@ -64,7 +64,9 @@ internal sealed partial class TransactionCoordinator : ICoordinator<TransactionR
     private long Now => _resources.Time.GetUtcNow().ToUnixTimeMilliseconds();
 
     public Task<ErrorCode> EndAsync(string id, ProducerId producer, short epoch, bool commit) => WhenItMayEndAsync(
-        id, () => DecideAsync(id, (state, now) => TransactionRules.End(state, producer, epoch, commit, now)));
+        id, () => DecideAsync(id, (state, now) => IsRetired(state)
+            ? RetiredIdRules.End(state, producer, epoch, commit, IsSingleUse(id, state))
+            : TransactionRules.End(state, producer, epoch, commit, now)));
 
     /// <summary>Ends a transaction, and returns the producer id and epoch for the next one (KIP-890).</summary>
     public Task<Given> EndAndRenewAsync(
@@ -74,6 +76,9 @@ internal sealed partial class TransactionCoordinator : ICoordinator<TransactionR
 
         TransactionDecision Decide(TransactionState? state, ProducerId? fresh, long now)
         {
+            if (IsRetired(state))
+                return RetiredIdRules.EndAndRenew(state, producer, epoch, commit, fresh, now);
+
             TransactionDecision decision = TransactionRules.EndAndRenew(state, producer, epoch, commit, fresh, now);
             bool reserves = _backToBack.Contains(id) && MayOverlap(id);
             return reserves ? TransactionRules.Reserve(decision, now) : decision;

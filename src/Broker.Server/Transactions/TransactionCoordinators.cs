@@ -49,6 +49,8 @@ internal sealed class TransactionCoordinators(IClusterView cluster, TransactionR
         return coordinator is null ? ErrorCode.NotCoordinator : ErrorCode.None;
     }
 
+    public TransactionCoordinator? Find(PartitionId id) => _coordinators.GetValueOrDefault(id);
+
     /// <summary>Deletes the transactional ids that have been unused for the expiration period.</summary>
     /// <param name="deleted">Called once for each deleted id.</param>
     public void Expire(TimeSpan expiration, Action deleted)

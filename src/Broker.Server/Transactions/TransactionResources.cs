@@ -20,6 +20,9 @@ internal sealed record TransactionResources
     /// <summary>Allocates a producer id that is unique in the cluster; null if that is not possible now.</summary>
     public required Func<CancellationToken, ValueTask<ProducerId?>> NextProducerId { get; init; }
 
+    /// <summary>Whether a producer id is from before the last recovery.</summary>
+    public Func<ProducerId, bool> IsRetired { get; init; } = _ => false;
+
     public required MarkerWriter Markers { get; init; }
 
     /// <summary>Delays EndTxn requests.</summary>

@@ -12,9 +12,8 @@ internal sealed class RestorePlan
 {
     // The lost cluster went on after the point, and clients remember its epochs and producer ids. The floors also
     // separate two restores of the same point.
-    private const int TermGap = 10_000;
+    private const int TermGap = RecoveryPlan.TermGap;
     private const int TermFloor = 1_000_000;
-    private const long ProducerIdGap = 1_000_000_000_000;
     private const long ProducerIdFloor = 10_000_000_000_000;
     private const long IndexGap = 1_000_000;
 
@@ -50,7 +49,7 @@ internal sealed class RestorePlan
             Lineage = record.Source.Length == 0 ? Original.Lineage : record.Cluster.Root(),
             Origin = Original.Origin,
             Generation = record.Generation,
-            NextProducerId = Math.Max(Original.NextProducerId + ProducerIdGap, record.Generation * ProducerIdFloor),
+            NextProducerId = Math.Max(ProducerIdEra.After(Original), record.Generation * ProducerIdFloor),
             RemoteStorageClaim = null,
             Brokers = Original.Brokers.Clear(),
             BrokerConfigs = configs.IsEmpty ? brokerConfigs : brokerConfigs.SetItem(BrokerId.None, configs),

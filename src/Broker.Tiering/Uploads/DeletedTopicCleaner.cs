@@ -37,7 +37,7 @@ internal sealed class DeletedTopicCleaner(UploadResources shared)
         _seen = deleted;
         if (_cleanup.IsDue && shared.MayCollectGarbage)
             _task.Start(CleanAsync, cancellation);
-        else if (!_hasLoggedForgotten && RecoveryPlan.RecoveriesOf(shared.Cluster.Image) > 0)
+        else if (!_hasLoggedForgotten && ProducerIdEra.Of(shared.Cluster.Image) > 0)
             _task.Start(LogForgottenAsync, cancellation);
     }
 

@@ -1,5 +1,7 @@
+using Broker.Metadata;
 using Broker.Protocol;
 using Broker.Protocol.Messages;
+using Broker.Server.Controller;
 using Broker.Server.Groups.Classic;
 using Broker.Server.Handlers.Dispatch;
 using Broker.Server.Partitions.Transactions;
@@ -15,7 +17,7 @@ namespace Broker.Server.Handlers.Transactions;
 /// for records, the transaction coordinator verifies that the transaction is open. From version 5 on, the same step
 /// adds the group's partition to it. Version 6 identifies topics by id (KIP-1319).
 /// </summary>
-internal sealed class TxnOffsetCommitHandler(OffsetService offsets)
+internal sealed class TxnOffsetCommitHandler(OffsetService offsets, IClusterView cluster)
     : MessageHandler<TxnOffsetCommitRequest, TxnOffsetCommitResponse>(ApiKey.TxnOffsetCommit)
 {
     private const short FirstThatWaitsForLoading = 2;
@@ -49,6 +51,10 @@ internal sealed class TxnOffsetCommitHandler(OffsetService offsets)
         var transaction = new TransactionClaim(
             request.TransactionalId, request.ProducerId, request.ProducerEpoch, context.Version >= FirstThatJoins);
         ErrorCode[] errors = await offsets.CommitAsync(context.Call, request.GroupId, member, commits, transaction);
+
+        // This transaction fails at its commit, so its offsets are not needed. An error would be fatal to old clients.
+        if (!transaction.Joins && ProducerIdEra.IsRetired(cluster.Image, transaction.Producer))
+            errors = Array.ConvertAll(errors, error => error == ErrorCode.InvalidTxnState ? ErrorCode.None : error);
         for (int i = 0; i < errors.Length; i++)
             (results[i].PartitionIndex, results[i].ErrorCode) = (commits[i].Index, Known(errors[i], context.Version));
         return true;

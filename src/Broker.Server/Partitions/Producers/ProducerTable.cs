@@ -30,10 +30,20 @@ internal sealed class ProducerTable
 
     internal bool IsInTransaction(ProducerId producer) => _producers.GetValueOrDefault(producer)?.Window.IsOpen == true;
 
+    internal IEnumerable<ProducerId> InTransaction() =>
+        _producers.Where(each => each.Value.Window.IsOpen).Select(each => each.Key);
+
     /// <summary>The producer is unknown, or may have been removed and then added again by a marker.</summary>
     internal bool MayLackSequence(in ProducerBatch batch) =>
         !_producers.TryGetValue(batch.Producer, out Producer? known)
         || (known.Window.Count == 0 && known.Window.Epoch == batch.Epoch);
+
+    /// <summary>The producer's last batch, if sequences are missing between the two; otherwise null.</summary>
+    internal StoredBatch? FindBeforeGap(in ProducerBatch batch) =>
+        _producers.GetValueOrDefault(batch.Producer)?.Window is { Count: > 0 } window
+        && (batch.Epoch > window.Epoch || ProducerSequence.IsBehind(window.LastSequence, batch.FirstSequence))
+            ? window[window.Count - 1]
+            : null;
 
     public SequenceVerdict Check(in ProducerBatch batch, out StoredBatch original)
     {

@@ -57,6 +57,8 @@ internal sealed class MarkerProposal : Proposal
             return Refuse(EndOutcome.Ended);
         if (_partition.Producers.CheckEnd(_end.Producer, _end.Epoch, _end.CoordinatorEpoch) != SequenceVerdict.Accept)
             return Refuse(EndOutcome.Fenced);
+        if (!_end.IsResolved && _partition.Retired.DelaysMarker(_end.Producer, point.Term))
+            return Refuse(EndOutcome.Unknown);
 
         _partition.Gate.End(_end.Producer, _end.Number, point.Term);
 

@@ -11,4 +11,7 @@ internal readonly record struct TransactionEnd(
 {
     /// <summary>The marker stores the number.</summary>
     public bool IsNumbered { get; init; }
+
+    /// <summary>It is the outcome of this partition's <see cref="RetiredTransaction"/>.</summary>
+    public bool IsResolved { get; init; }
 }

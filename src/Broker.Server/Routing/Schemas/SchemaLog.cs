@@ -23,7 +23,7 @@ internal sealed class SchemaLog(Router router, InternalTopic log) : ISchemaLog
 
     public ClusterId Cluster => Image.ClusterId;
 
-    public int Recoveries => RecoveryPlan.RecoveriesOf(Image);
+    public int Recoveries => ProducerIdEra.Of(Image);
 
     private ClusterImage Image => router.Leaders.Cluster.Image;
 

@@ -16,8 +16,8 @@ namespace Broker.Server.Transactions.Rules;
 //   PrepareAbort         → CompleteAbort
 //   Empty, Complete*     → PrepareAbort, next epoch       EndTxn with an epoch bump aborts an empty transaction
 //   Empty, Complete*     → (nothing)                      unused for too long, or evicted
-// There are no others. A prepared outcome is final: neither a request nor a timeout changes it. A transaction with a
-// prior (TransactionState.Prior) cannot end, because its marker could overtake the prior's.
+// There are no others, except in RetiredIdRules. A prepared outcome is final: neither a request nor a timeout changes
+// it. A transaction with a prior (TransactionState.Prior) cannot end, because its marker could overtake the prior's.
 
 /// <summary>
 /// The transaction state machine: pure functions of the current state, the request and the time. Error codes are those
@@ -227,7 +227,7 @@ internal static class TransactionRules
     public static bool IsUnused(TransactionState state, long before) =>
         state.Status != TransactionStatus.Ongoing && !state.IsEnding && state.UpdatedAt < before;
 
-    private static TransactionDecision NeedsProducerId { get; } =
+    public static TransactionDecision NeedsProducerId { get; } =
         new(ErrorCode.CoordinatorNotAvailable, null) { NeedsProducerId = true };
 
     private static TransactionState Begin(string id, ProducerId producer, int timeout, long now) => new(id)
@@ -258,12 +258,12 @@ internal static class TransactionRules
 
     private static long NextNumber(TransactionState state, long now) => Math.Max(now, state.Number + 1);
 
-    // The producer's epoch was bumped, but the producer has not received the new one.
-    private static bool IsBehind(TransactionState state, (ProducerId Producer, short Epoch) had) =>
+    /// <summary>The producer's epoch was bumped, but the producer has not received the new one.</summary>
+    public static bool IsBehind(TransactionState state, (ProducerId Producer, short Epoch) had) =>
         had.Epoch >= 0 && had.Epoch == state.LastEpoch
         && had.Producer == (state.Epoch == 0 ? state.Previous : state.Producer);
 
-    private static bool MissedCommit(TransactionState state, (ProducerId Producer, short Epoch) had) =>
+    public static bool MissedCommit(TransactionState state, (ProducerId Producer, short Epoch) had) =>
         had.Epoch >= 0 && had == (state.Producer, state.PresumedAfter);
 
     private static TransactionDecision Repeat(TransactionState state, bool commit, ProducerId? fresh)

@@ -53,7 +53,7 @@ internal sealed class TransactionVerifier(
     private static PartitionFault FaultOf(ErrorCode error) => error switch
     {
         ErrorCode.None => PartitionFault.None,
-        ErrorCode.InvalidTxnState => PartitionFault.NotOfTransaction,
+        ErrorCode.InvalidTxnState or ErrorCode.UnknownProducerId => PartitionFault.NotOfTransaction,
         ErrorCode.ProducerFenced => PartitionFault.InvalidProducerEpoch,
         ErrorCode.InvalidProducerIdMapping => PartitionFault.UnknownTransaction,
         ErrorCode.PolicyViolation => PartitionFault.OverBudget,
