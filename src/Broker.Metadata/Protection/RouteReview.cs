@@ -119,7 +119,9 @@ internal sealed class RouteReview(ClusterImage before, ClusterImage after, bool 
 
         bool Loses(TopicId? sender) => old?.Rules switch
         {
-            null or { HasDeadLetters: false } => false,
+            // A new queue has no messages yet, so a cycle that the budget leaves open is not reported.
+            null => sender is not null && !NewCycles.Keeps(queue.Id) && !_budget.IsSpent,
+            { HasDeadLetters: false } => false,
             { UsesDeadLetterExchange: false } or { KeepsUnrouted: true } =>
                 !later.IsTotalTo(id => sender is null || (id != sender && NewCycles.Keeps(id))),
             _ => Shrinks(RoutesOf(before, old), later, sender),

@@ -85,7 +85,7 @@ public sealed class DeadLetterTargetTests : IAsyncLifetime
             exchanges: [{name: x, type: {{{type}}}}]
             declaredQueues: [{name: end}, {name: new, arguments: {x-message-ttl: 1000, x-dead-letter-exchange: x}}]
             bindings: [{source: x, queue: {{{bound}}}, routingKey: k}]
-            """);
+            """, Accepting);
 
         SetupPlan plan = await _admin.PlanAsync("queues: [{name: jobs, deadLetterTopic: new}]");
 

@@ -140,6 +140,17 @@ public sealed class MetadataReviewTests
         Assert.Equal("", bench.Run("protect r1").Review("unbind dlx parked").Losses);
     }
 
+    [Theory]
+    [InlineData("'x-message-ttl':5", $"{Some}, or blocked, in a cycle")]
+    [InlineData("'x-max-priority':5", "")]
+    public void A_new_queue_with_a_limit_can_close_a_cycle(string argument, string loss)
+    {
+        const string To = "'x-dead-letter-exchange':'','x-dead-letter-routing-key'";
+        ReviewBench bench = new($"queue r {To}:'q','x-message-ttl':5");
+
+        Assert.Equal(loss, bench.Review($"queue q {To}:'r',{argument}").Losses);
+    }
+
     [Fact]
     public void A_retry_after_a_rejection_is_no_cycle_until_the_queue_gets_a_limit()
     {

@@ -167,8 +167,11 @@ public sealed class DeclarationKindTests
             "users: [{name: shop, passwordEnv: X}]\nacls: [{principal: 'User:a', exchange: '*', operations: Read}]");
 
         await admin.ApplyAsync("topics: [{name: log}]\nbindings: [{source: amq.topic, topic: log}]");
-        string[] accepted = ["rabbitmq/vhosts", "rabbitmq/queues", "rabbitmq/exchanges", "rabbitmq/parameters"];
-        string plan = await admin.ApplyAsync(DefinitionsImportTests.Sample, Pruning with { Consent = new(accepted) });
+        string[] omitted = ["rabbitmq/vhosts", "rabbitmq/queues", "rabbitmq/exchanges", "rabbitmq/parameters"];
+
+        // The expired messages of this queue are routed back to it.
+        LossConsent consent = new([.. omitted, "declaredQueues/prod.orders.new"]);
+        string plan = await admin.ApplyAsync(DefinitionsImportTests.Sample, Pruning with { Consent = consent });
         Assert.Contains("0 to delete", plan);
 
         await using BrokerClient shop = BrokerClient.Create(
