@@ -3,6 +3,7 @@ using Broker.Cli.Setup.Exchanges;
 using Broker.Client;
 using Broker.Metadata.Exchanges;
 using Broker.Protocol.Admin.Exchanges;
+using Broker.Protocol.Admin.Protecting;
 
 namespace Broker.Cli.Commands.Exchanges;
 
@@ -34,12 +35,14 @@ internal sealed class CreateExchangeCommand : ClientCommand
         ExchangeDefinition exchange = new(
             name, parsed.GetRequiredValue(_type), host, parsed.GetValue(_durable), parsed.GetValue(_autoDelete),
             parsed.GetValue(_internal), parsed.GetTable(_arguments));
-        if (await StopsAtAsync(
+        Intent intent = new(
             $"create {TopologyNames.OfExchange(host, name)}, unless it exists",
-            _ => client.Exchanges.DeclareAsync(exchange, validateOnly: true, token)))
+            _ => client.Exchanges.DeclareAsync(exchange, validateOnly: true, token))
         {
+            Change = new(ProposedChange.Create, ProposedChange.Exchange, name) { ExchangeDefinition = exchange },
+        };
+        if (await StopsAtAsync(intent))
             return;
-        }
 
         bool isNew = await client.Exchanges.DeclareAsync(exchange, token: token);
         DeclarationOutput.PrintCreation(parsed, TopologyNames.OfExchange(host, name), isNew);

@@ -15,9 +15,11 @@ internal static class DeclarationOutput
         parsed.PrintResult(new() { ["created"] = isNew }, isNew ? $"created {subject}" : $"{subject} already exists");
 
     /// <summary>Returns the exit code: a typo must not look like a deletion.</summary>
-    public static int PrintDeletion(ParseResult parsed, string subject, bool existed)
+    public static int PrintDeletion(ParseResult parsed, string subject, bool existed, params string[] discards)
     {
-        parsed.PrintResult(new() { ["removed"] = existed }, existed ? $"deleted {subject}" : null);
+        parsed.PrintResult(
+            new() { ["removed"] = existed, ["discards"] = discards.ToJson() },
+            existed ? [$"deleted {subject}", .. discards.Select(loss => $"DISCARDS DATA: {loss}")] : []);
         if (!existed)
             Console.Error.WriteLine($"broker: {subject} does not exist; see 'broker vhost list' and 'describe'");
         return existed ? 0 : 1;

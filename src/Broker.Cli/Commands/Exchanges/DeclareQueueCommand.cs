@@ -3,6 +3,7 @@ using Broker.Cli.Setup.Files;
 using Broker.Client;
 using Broker.Metadata.Exchanges;
 using Broker.Protocol.Admin.Exchanges;
+using Broker.Protocol.Admin.Protecting;
 
 namespace Broker.Cli.Commands.Exchanges;
 
@@ -33,12 +34,14 @@ internal sealed class DeclareQueueCommand : ClientCommand
             parsed.GetTable(_policy));
         if (ArgumentTable.CheckPolicy(queue.Policy!.Keys) is { } mistake)
             throw new UsageException(mistake);
-        if (await StopsAtAsync(
+        Intent intent = new(
             $"create {TopologyNames.OfQueue(host, name)}, unless it exists",
-            _ => client.Exchanges.DeclareQueueAsync(queue, validateOnly: true, token)))
+            _ => client.Exchanges.DeclareQueueAsync(queue, validateOnly: true, token))
         {
+            Change = new(ProposedChange.Create, ProposedChange.DeclaredQueue, name) { QueueDefinition = queue },
+        };
+        if (await StopsAtAsync(intent))
             return;
-        }
 
         bool isNew = await client.Exchanges.DeclareQueueAsync(queue, token: token);
         DeclarationOutput.PrintCreation(parsed, TopologyNames.OfQueue(host, name), isNew);

@@ -32,8 +32,11 @@ internal sealed class DeleteExchangeCommand : ClientCommand
         if (await StopsAtAsync(intent))
             return;
 
+        // Only the review knows the bindings and auto-delete exchanges that go with it.
+        ChangeReview review = await ChangeReviews.ReviewAsync(client, intent.Change, token);
         bool existed = await client.Exchanges.DeleteAsync(name, host, parsed.GetValue(_force), token);
-        ExitCode = DeclarationOutput.PrintDeletion(parsed, TopologyNames.OfExchange(host, name), existed);
+        ExitCode = DeclarationOutput.PrintDeletion(
+            parsed, TopologyNames.OfExchange(host, name), existed, [.. review.Discards.Select(at => at.Description)]);
 
         async Task ValidateAsync(Preflight check)
         {

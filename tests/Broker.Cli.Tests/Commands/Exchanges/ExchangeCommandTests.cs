@@ -101,6 +101,27 @@ public sealed class ExchangeCommandTests(CliFixture cli)
     }
 
     [Fact]
+    public async Task A_deletion_reports_what_went_with_the_exchange()
+    {
+        (await RunAsync("vhost create casc")).Success();
+        (await RunAsync("exchange create up --vhost casc --auto-delete")).Success();
+        (await RunAsync("exchange create down --vhost casc")).Success();
+        (await RunAsync("exchange bind up --vhost casc --exchange down")).Success();
+
+        string output = (await RunAsync("exchange delete down --vhost casc")).Success();
+
+        Assert.StartsWith("deleted exchange 'down'", output);
+        Assert.Contains("it also deletes 1 binding(s): 'up' to exchange 'down'", output);
+        Assert.Contains("it also deletes 1 exchange(s): 'up'", output);
+    }
+
+    [Theory]
+    [InlineData("queue declare lost --arg x-dead-letter-exchange=typo", "the dead letters of queue 'lost'")]
+    [InlineData("exchange create lost --arg alternate-exchange=typo", "the unroutable messages of exchange 'lost'")]
+    public async Task A_dry_run_of_a_declaration_reports_a_missing_exchange(string command, string loss) =>
+        Assert.Contains($"DISCARDS DATA: {loss}", (await RunAsync($"{command} --dry-run")).Success());
+
+    [Fact]
     public async Task A_rule_that_a_config_switches_off_is_explained_in_words()
     {
         (await RunAsync("vhost create off")).Success();
