@@ -37,9 +37,6 @@ internal sealed class SetupPlan
     /// <summary>In the order in which they are applied.</summary>
     public Change[] Changes { get; private set; } = [];
 
-    /// <summary>The broker could not review its exchanges and policies together.</summary>
-    public bool IsTopologyReviewedHere { get; set; }
-
     /// <summary>The names that accept all that it discards or leaves out.</summary>
     public IEnumerable<string> LossNames =>
         Changes.SelectMany(LossesOf).Concat(_omissions.Select(each => each.Loss)).Select(each => each.Name).Distinct();

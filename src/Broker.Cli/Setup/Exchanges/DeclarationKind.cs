@@ -54,7 +54,7 @@ internal abstract class DeclarationKind(string section, string noun) : ResourceK
             if (change.Wanted is null)
             {
                 change.Differences.Clear();
-                await ReviewDeletionAsync(planned, change);
+                ReviewDeletion(planned, change);
             }
             else if (change.Current is not null && HowToChange is not null)
             {
@@ -92,7 +92,9 @@ internal abstract class DeclarationKind(string section, string noun) : ResourceK
     /// <summary>Returns false if a dry run would need something that the plan has yet to create.</summary>
     protected virtual bool ReviewCreation(PlannedTopology planned, Change change) => true;
 
-    protected virtual Task ReviewDeletionAsync(PlannedTopology planned, Change change) => Task.CompletedTask;
+    protected virtual void ReviewDeletion(PlannedTopology planned, Change change)
+    {
+    }
 
     protected abstract Task<bool> CreateAsync(
         IExchangeClient client, Resource resource, bool validateOnly, CancellationToken token);

@@ -97,18 +97,6 @@ internal sealed class ExchangeBindingKind() : DeclarationKind("bindings", "bindi
         return change.Error is null && !hasNewEnd;
     }
 
-    protected override Task ReviewDeletionAsync(PlannedTopology planned, Change change)
-    {
-        (string host, string source) = (HostOf(change.Subject), change.Subject[Source]!);
-        if (planned.FindEnd(host, Exchange, source) is ({ } exchange, null) && exchange[AutoDelete] == "true"
-            && !planned.BindingsFrom(host, source).Any())
-        {
-            change.Warnings.Add($"the auto-delete exchange '{source}' is deleted with its last binding");
-        }
-
-        return Task.CompletedTask;
-    }
-
     protected override Task<bool> CreateAsync(
         IExchangeClient client, Resource resource, bool validateOnly, CancellationToken token) =>
         client.BindAsync(DefinitionOf(resource), validateOnly, token);

@@ -36,12 +36,11 @@ internal sealed class ExchangeKind() : DeclarationKind("exchanges", "exchange")
 
     protected override Resource Normalize(Resource entry) => Describe(DefinitionOf(entry));
 
-    protected override Task ReviewDeletionAsync(PlannedTopology planned, Change change)
+    protected override void ReviewDeletion(PlannedTopology planned, Change change)
     {
         (string host, string name) = (HostOf(change.Subject), change.Subject[Name]!);
         if (planned.BindingsFrom(host, name).FirstOrDefault() is { } binding)
             change.Blocker = $"the {ResourceKinds.Bindings.Label(binding.Name)} uses it; remove that first";
-        return Task.CompletedTask;
     }
 
     protected override Task<bool> CreateAsync(

@@ -1,5 +1,4 @@
 using Broker.Cli.Setup.Files;
-using Broker.Client;
 using Broker.Metadata.Exchanges;
 using Broker.Metadata.Exchanges.Policies;
 using Broker.Protocol.Admin.Exchanges;
@@ -69,20 +68,8 @@ internal sealed class PolicyKind() : ResourceKind("policies", "policy")
         HashSet<string> newHosts =
             [.. plan.ChangesOf(ResourceKinds.Hosts).Where(each => each.Current is null).Select(each => each.Name)];
         Change[] known = InOrder(changes.Where(each => !newHosts.Contains(HostOf(each.Subject))));
-        if (known is [])
-            return;
-        try
-        {
-            IReadOnlyList<PolicyEffect> effects = await SendAsync(plan, known, validateOnly: true);
-
-            // Only the broker knows the queues' configs. It does not know the plan's new exchanges here.
-            foreach ((Change change, PolicyEffect effect) in plan.IsTopologyReviewedHere ? known.Zip(effects) : [])
-                change.Loss ??= effect.Discards.Count == 0 ? null : string.Join("; ", effect.Discards);
-        }
-        catch (RequestException e)
-        {
-            known[0].Error = e.Message;
-        }
+        if (known is [var first, ..])
+            await first.TryAsync(() => SendAsync(plan, known, validateOnly: true));
     }
 
     public override async Task ApplyAsync(SetupPlan plan, Change[] changes)

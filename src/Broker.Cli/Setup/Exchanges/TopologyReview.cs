@@ -1,8 +1,6 @@
 using Broker.Client;
-using Broker.Metadata;
 using Broker.Protocol;
 using Broker.Protocol.Admin.Protecting;
-using Broker.Server.Admin.Protecting;
 using static Broker.Cli.Setup.Exchanges.DeclarationKind;
 using static Broker.Protocol.Admin.Protecting.ProposedChange;
 
@@ -39,10 +37,12 @@ internal static class TopologyReview
         catch (RequestException e) when (e.Code is ErrorCode.InvalidRequest or ErrorCode.MessageTooLarge
             or ErrorCode.ClusterAuthorizationFailed or ErrorCode.TopicAuthorizationFailed)
         {
-            plan.IsTopologyReviewedHere = true;
-            if (e.Code == ErrorCode.MessageTooLarge)
-                plan.Notes.Add("the plan is too large for one dry run, so only the listed routes are reviewed");
-            return await ReviewListedAsync(plan, changes);
+            // Unless the plan is too large, the validation reports the change that the broker has refused.
+            string unknown = $"the broker could not review the plan's routes, so its losses are unknown ({e.Summary})";
+
+            // The validation drops a creation that is not needed, so another change carries this if there is one.
+            Change? lasting = Array.Find(changes, each => each.Wanted is null || each.Kind == ResourceKinds.Policies);
+            return [(lasting ?? changes[0], new([new(unknown)], []))];
         }
     }
 
@@ -68,31 +68,7 @@ internal static class TopologyReview
             {
                 Host = HostOf(it),
             },
-            (_, false) => new(Create, DeclaredQueue, "") { QueueDefinition = DeclaredQueueKind.DefinitionOf(it) },
-            (_, true) => new(Delete, DeclaredQueue, it[DeclarationKind.Name]!) { Host = HostOf(it) },
+            _ => new(Create, DeclaredQueue, "") { QueueDefinition = DeclaredQueueKind.DefinitionOf(it) },
         };
-    }
-
-    /// <summary>If the broker refuses the dry run, the same review runs here on what it lists.</summary>
-    internal static async Task<IEnumerable<(Change Change, ChangeReview Review)>> ReviewListedAsync(
-        SetupPlan plan, Change[] changes)
-    {
-        ChangeDraft listed =
-            new(ClusterImage.Empty.Apply([new ClusterCreated(new(Guid.NewGuid()), FeatureLevel.Newest)], 1));
-        foreach (ResourceKind kind in Kinds)
-            Make(listed, (await kind.ReadAsync(plan.Cluster)).Select(each => new Change(kind, null, each)));
-
-        ChangeDraft draft = new(listed.Image);
-        IEnumerable<Change> pruned = plan.ChangesOf(ResourceKinds.DeclaredQueues).Where(each => each.Wanted is null);
-        MetadataRecord[][] records = Make(draft, changes.Concat(pruned));
-        MetadataReview review = draft.Review(ReviewContext.BuiltIn);
-        Cascade cascade = draft.CascadeOf(records.SelectMany(each => each));
-        return from each in changes.Zip(records, (change, made) => (change, made))
-               let lines = Loss.Summarize(review.LossesOf(each.made), _ => true)
-                   .Concat(cascade.Describe(each.made, _ => true))
-               select (each.change, new ChangeReview([.. lines.Select(line => new DiscardedData(line))], []));
-
-        static MetadataRecord[][] Make(ChangeDraft draft, IEnumerable<Change> changes) =>
-            ProposedRecords.Apply(draft, [.. changes.Select(Propose)], owner: "", out _);
     }
 }

@@ -60,13 +60,10 @@ internal sealed class VirtualHostKind() : DeclarationKind("vhosts", "vhost")
 
     protected override Resource Normalize(Resource entry) => entry;
 
-    protected override Task ReviewDeletionAsync(PlannedTopology planned, Change change)
-    {
+    protected override void ReviewDeletion(PlannedTopology planned, Change change) =>
         change.Error = planned.RemainingIn(change.Name).FirstOrDefault() is { } label
             ? $"it still has {label}; list the vhost, or remove that too"
             : null;
-        return Task.CompletedTask;
-    }
 
     protected override Task<bool> CreateAsync(
         IExchangeClient client, Resource resource, bool validateOnly, CancellationToken token) =>

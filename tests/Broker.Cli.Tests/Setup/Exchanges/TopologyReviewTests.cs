@@ -1,5 +1,3 @@
-using Broker.Cli.Setup;
-using Broker.Cli.Setup.Exchanges;
 using Broker.Client;
 using Broker.Testing;
 using Xunit;
@@ -34,13 +32,20 @@ public sealed class TopologyReviewTests
         string file = Safe.Replace(text, edited);
 
         Assert.Contains(loss, await client.RefusalAsync(file, Defaults with { Prune = true }));
+    }
 
-        // The same review runs here if the broker is too old.
-        SetupPlan plan = await client.PlanAsync(file, Pruning);
-        Assert.Equal(
-            plan.Changes.Select(each => each.Loss ?? ""),
-            (await TopologyReview.ReviewListedAsync(plan, plan.Changes))
-                .Select(each => string.Join("; ", each.Review.Discards.Select(at => at.Description))));
+    [Fact]
+    public async Task A_plan_that_is_too_large_for_the_review_needs_consent()
+    {
+        await using TestCluster cluster = await TestCluster.StartAsync(1, Token);
+        await using BrokerClient client = await cluster.ConnectAsync(Token);
+
+        // JSON escapes this character with six bytes.
+        string note = new('+', 15_000);
+        string file = "exchanges:\n" + string.Concat(
+            Enumerable.Range(0, 200).Select(i => $"  - {{name: x{i}, arguments: {{note: a{note}}}}}\n"));
+
+        Assert.Contains("the broker could not review", await client.RefusalAsync(file, Defaults));
     }
 
     [Fact]
