@@ -113,13 +113,15 @@ public sealed class HiddenNameTests : IAsyncLifetime
             (await Assert.ThrowsAsync<RequestException>(() => sdk.Admin.DeleteTopicAsync("letters", Token))).Message,
         ];
 
-        Assert.All(refusals, text => Assert.Contains("protection remove NAME", text));
+        Assert.All(refusals[..^1], text => Assert.Matches(@"first lift the protection of NAME\.", text));
+        Assert.All(refusals[..^2], text => Assert.Contains("DELETE /api/v1/protections/", text));
+        Assert.Contains("`broker protection remove NAME`", refusals[^1]);
         JsonNode topic = await Alice.OkAsync("GET topics/letters");
         Assert.Single(topic["protections"]!.AsArray());
         Assert.All(
             [.. refusals, $"{topic}", (await Alice.SendAsync("GET protections")).Text],
             text => Assert.DoesNotContain("merger", text));
-        (await _cluster.Admin.SendAsync("DELETE topics/letters")).Problem(400, "protection remove merger");
+        (await _cluster.Admin.SendAsync("DELETE topics/letters")).Problem(400, "lift the protection of merger");
     }
 
     [Fact]

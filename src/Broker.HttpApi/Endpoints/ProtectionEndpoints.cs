@@ -100,7 +100,9 @@ internal static class ProtectionEndpoints
                 PolicyDefinition = each.PolicyDefinition,
                 SkipsUsage = each.SkipsUsage,
             });
-        return await call.RunAsync(ProtectionOperations.Review, new([.. changes]));
+        ReviewChangesResponse found = await call.RunAsync(ProtectionOperations.Review, new([.. changes]));
+        return new([.. found.Reviews.Select(each =>
+            each.Refusal is { } text ? each with { Refusal = ProtectionVisibility.WithoutCommands(text) } : each)]);
     }
 }
 

@@ -1,5 +1,6 @@
 using Broker.Model;
 using Broker.Protocol;
+using Broker.Server.Security;
 using Broker.Server.Services;
 
 namespace Broker.HttpApi.Errors;
@@ -14,12 +15,19 @@ internal static class KafkaErrors
 
     public const string ForceRemedy = "To do it anyway, set force=true.";
 
+    private const string ProtectionRemedy =
+        "DELETE /api/v1/protections/NAME lifts a protection. For a prefix, add ?prefixed=true.";
+
     /// <param name="detail">Null keeps the error's text.</param>
     public static ProblemException Of(ChangeResult error, string? detail = null, ItemResult[]? results = null)
     {
         (int status, string? ofCode) = Classify(error.Code);
-        string remedy = error.Cause is { NeedsForce: true } ? ForceRemedy : ofCode ?? InvalidRemedy;
-        return new ProblemException(status, ErrorText.NameOf(error.Code), detail ?? error.Text, remedy)
+        (string text, string remedy) = (detail ?? error.Text, ofCode ?? InvalidRemedy);
+        if (error.Cause is { Reason: RefusalReason.Protected })
+            (text, remedy) = (ProtectionVisibility.WithoutCommands(text), ProtectionRemedy);
+        else if (error.Cause is { NeedsForce: true })
+            remedy = ForceRemedy;
+        return new ProblemException(status, ErrorText.NameOf(error.Code), text, remedy)
         {
             Cause = error.Cause ?? (ofCode is null ? new(RefusalReason.InvalidRequest) : null),
             Results = results,

@@ -4,6 +4,7 @@ using Broker.Model.Acls;
 using Broker.Protocol.Admin.Exchanges;
 using Broker.Protocol.Admin.Protecting;
 using Broker.Server.Controller;
+using Broker.Server.Security;
 
 namespace Broker.HttpApi.Management;
 
@@ -77,7 +78,7 @@ internal static class HostRoutes
         {
             ProposedChange deletion = new(ProposedChange.Delete, ProposedChange.VirtualHost, host);
             if ((await call.Api.RunAsync(ProtectionOperations.Review, new([deletion]))).Reviews[0].Refusal is { } cause)
-                throw ManagementErrors.Invalid(cause);
+                throw ManagementErrors.Invalid(ProtectionVisibility.WithoutCommands(cause));
 
             // This API's own list omits the queues of delayed exchanges.
             foreach (QueueDefinition queue in (await call.Api.RunAsync(ExchangeOperations.List, new(host))).Queues)

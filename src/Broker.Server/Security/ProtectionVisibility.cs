@@ -17,6 +17,13 @@ internal static partial class ProtectionVisibility
         + @"|(?<=`broker protection remove )(?<protection>[\w.-]+)")]
     private static partial Regex Mention { get; }
 
+    [GeneratedRegex(@"(run )?`broker protection remove (?<name>[\w.-]+)(?<prefixed> --prefixed)?`")]
+    private static partial Regex Command { get; }
+
+    /// <summary>For an interface with its own remedy. Release 1.4.0 needs the commands, so the wire has them.</summary>
+    public static string WithoutCommands(string refusal) => Command.Replace(refusal, command =>
+        $"lift the protection of {(command.Groups["prefixed"].Success ? "prefix " : "")}{command.Groups["name"]}");
+
     /// <summary>The protections that cover a topic whose name the caller knows.</summary>
     public static IEnumerable<ProtectionChanged> ProtectionsOf(
         this Authorizer authorizer, CallContext call, ClusterImage image, string topic) =>
