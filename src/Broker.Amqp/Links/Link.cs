@@ -6,6 +6,7 @@ using Broker.Replication;
 using Broker.Server.Exchanges.Services;
 using Broker.Server.Queues.Messaging;
 using Broker.Server.Routing;
+using Broker.Server.Services;
 using Microsoft.Azure.Amqp.Encoding;
 using Microsoft.Azure.Amqp.Framing;
 
@@ -232,11 +233,11 @@ internal abstract class Link(Session session, Attach request)
         {
             await step();
         }
-        catch (Exception failure) when (failure is AmqpFault or MessagingException or ReplyException)
+        catch (Exception failure) when (failure is AmqpFault or AdminException or ReplyException)
         {
             AmqpFault fault = failure switch
             {
-                MessagingException refusal => AmqpFault.Of(refusal.Error),
+                AdminException refusal => AmqpFault.Of(RouteError.Of(refusal.Result)!),
                 ReplyException refusal => AmqpFault.Of(refusal),
                 _ => (AmqpFault)failure,
             };

@@ -4,7 +4,7 @@ using Broker.Server.Exchanges.Services;
 
 namespace Broker.Server.Services;
 
-/// <summary>Ends an admin operation with an error for its caller.</summary>
+/// <summary>Ends an admin operation or a consumer with an error for its caller.</summary>
 /// <param name="message">The cause and the remedy. Null keeps the error's text.</param>
 /// <param name="cause">Null keeps the error's cause.</param>
 internal sealed class AdminException(ChangeResult error, string? message = null, ErrorCause? cause = null)

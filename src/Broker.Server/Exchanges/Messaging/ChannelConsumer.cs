@@ -8,6 +8,7 @@ using Broker.Server.Exchanges.Services;
 using Broker.Server.Queues.Messaging;
 using Broker.Server.Queues.Services;
 using Broker.Server.Routing;
+using Broker.Server.Services;
 
 namespace Broker.Server.Exchanges.Messaging;
 
@@ -84,12 +85,12 @@ internal sealed class ChannelConsumer(
                 Flow.Transient.AddUndeclared(queue.Id, connection.Topology.Charged);
             _consumer = await _source.OpenAsync(spec, this, _stop.Token);
         }
-        catch (MessagingException failure)
+        catch (AdminException failure)
         {
             _memory.Set(0);
             if (IsForReplies)
                 Flow.Transient.Remove(queue.Id);
-            throw Translate(failure.Error);
+            throw Translate(failure.Result);
         }
 
         deliveries.Consumers.Add(this);
@@ -125,9 +126,9 @@ internal sealed class ChannelConsumer(
 
             return _oversized is null ? _got : throw _oversized;
         }
-        catch (MessagingException failure)
+        catch (AdminException failure)
         {
-            throw Translate(failure.Error);
+            throw Translate(failure.Result);
         }
         finally
         {
@@ -242,13 +243,13 @@ internal sealed class ChannelConsumer(
             await Task.Yield();
             await _consumer.RunAsync();
         }
-        catch (MessagingException failure) when (Flow.Queues.IsGone(_source.Destination, failure.Error))
+        catch (AdminException failure) when (Flow.Queues.IsGone(_source.Destination, failure.Result))
         {
             OnQueueGone();
         }
-        catch (MessagingException failure)
+        catch (AdminException failure)
         {
-            Fail(Translate(failure.Error));
+            Fail(Translate(failure.Result));
         }
     }
 
@@ -360,7 +361,7 @@ internal sealed class ChannelConsumer(
         deliveries.Consumers.Remove(this);
     }
 
-    private ReplyException Translate(RouteError error) => error.Code switch
+    private ReplyException Translate(ChangeResult error) => error.Code switch
     {
         SoleConsumers.Refused => new(ReplyCode.AccessRefused, $"{queue} in exclusive use"),
         ErrorCode.UnknownTopicOrPartition => connection.NotFound(queue.Name),

@@ -34,7 +34,7 @@ internal sealed class QueueDirectory(
         : Image.FindQueue(target.Id) is not null && !LostQueues.Contains(leaders.Cluster, target.Id);
 
     /// <summary>Whether a call has failed because its queue is deleted. Only a topic's leader can lag.</summary>
-    public bool IsGone(Destination target, RouteError error) =>
+    public bool IsGone(Destination target, ChangeResult error) =>
         !Exists(target) || (target.Kind.IsInMemory && error.Code == ErrorCode.UnknownTopicOrPartition);
 
     /// <summary>Whether a queue that is gone has ended without a deletion, which a publisher must expect.</summary>

@@ -2,6 +2,7 @@ using Broker.Metadata;
 using Broker.Server.Groups;
 using Broker.Server.Routing;
 using Broker.Server.Security;
+using Broker.Server.Services;
 
 namespace Broker.Server.Queues.Messaging;
 
@@ -42,7 +43,7 @@ internal sealed class AbandonedSubscriptions(
                     : Task.CompletedTask);
             }
         }
-        catch (MessagingException)
+        catch (AdminException)
         {
             // A broker did not respond, and may have consumers. A later sweep tries again.
         }

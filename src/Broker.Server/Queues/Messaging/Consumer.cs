@@ -8,6 +8,7 @@ using Broker.Server.Queues.Services;
 using Broker.Server.Queues.State;
 using Broker.Server.Routing;
 using Broker.Server.Routing.Operations;
+using Broker.Server.Services;
 
 namespace Broker.Server.Queues.Messaging;
 
@@ -106,7 +107,7 @@ internal sealed class Consumer : IDisposable
     private bool IsStopped => _stop.IsCancellationRequested;
 
     /// <param name="stop">Ends the deliveries. Cancel it during a turn of the serial.</param>
-    /// <exception cref="MessagingException">
+    /// <exception cref="AdminException">
     /// The caller may not use the group, the topic is unavailable, or this or another consumer is exclusive.
     /// </exception>
     public static async Task<Consumer> OpenAsync(
@@ -117,12 +118,12 @@ internal sealed class Consumer : IDisposable
         try
         {
             (Destination topic, string? group) = spec;
-            MessagingException.ThrowIf(group is null ? null : session.AuthorizeGroup(group));
+            AdminException.ThrowIfFailed(group is null ? null : session.AuthorizeGroup(group));
             if (spec.TakesLocks)
             {
                 session.Identify(TraitsOf(spec), priority: spec.Priority);
                 if (!spec.IsPassive)
-                    MessagingException.ThrowIf(await Serial.Outside(() => session.AttachAsync(topic, group!)));
+                    AdminException.ThrowIfFailed(await Serial.Outside(() => session.AttachAsync(topic, group!)));
             }
 
             MessageSource source = group is null ? await TailSource.OpenAsync(session, topic, client.Time)
@@ -150,7 +151,7 @@ internal sealed class Consumer : IDisposable
     }
 
     /// <summary>Delivers until it is stopped.</summary>
-    /// <exception cref="MessagingException">The source has failed for good.</exception>
+    /// <exception cref="AdminException">The source has failed for good.</exception>
     public async Task RunAsync()
     {
         using CancellationTokenRegistration registration = _stop.Register(_changed.Set);
@@ -178,12 +179,12 @@ internal sealed class Consumer : IDisposable
     }
 
     /// <summary>Delivers at most one message, instead of <see cref="RunAsync"/>.</summary>
-    /// <exception cref="MessagingException">The source has failed, or the client holds too many messages.</exception>
+    /// <exception cref="AdminException">The source has failed, or the client holds too many messages.</exception>
     public async Task TakeOneAsync(TimeSpan wait)
     {
         _tableMemory.Set(Delivery.Cost * (long)_outstanding);
         if (_outstanding > 0 && !_tableMemory.TryTake(Delivery.Cost))
-            throw new MessagingException(ErrorCode.PolicyViolation, "The broker's memory is full. Settle messages.");
+            throw new AdminException(ErrorCode.PolicyViolation, "The broker's memory is full. Settle messages.");
         await _client.ThrottleAsync(_session, ClientQuota.ConsumerByteRate, _stop);
         Credit = 1;
         await SendAllAsync((await _source.FetchAsync(new(1, wait) { Memory = _client.Transit }, _stop)).Records);

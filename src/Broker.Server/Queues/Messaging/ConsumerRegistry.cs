@@ -118,7 +118,7 @@ internal sealed class ConsumerRegistry(
     /// Runs a change alone, with the definition of the current consumers or null. A broker announces a change before it
     /// asks the others, so of two concurrent changes at least one sees the other and retries.
     /// </summary>
-    /// <exception cref="MessagingException">The other brokers could not be consulted in time.</exception>
+    /// <exception cref="AdminException">The other brokers could not be consulted in time.</exception>
     public async Task ChangeAsync(string group, Func<long?, Task> change)
     {
         for (long start = time.GetTimestamp(); time.GetElapsedTime(start) < Timeout;)
@@ -131,7 +131,7 @@ internal sealed class ConsumerRegistry(
             await Task.Delay(TimeSpan.FromMilliseconds(random.Next(5, 100)), time);
         }
 
-        throw new MessagingException(
+        throw new AdminException(
             ErrorCode.NonEmptyGroup, $"Could not check the consumers of '{group}' on all brokers. Try again.");
     }
 

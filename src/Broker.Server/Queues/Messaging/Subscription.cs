@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using System.Text;
 using Broker.Protocol;
 using Broker.Server.Routing;
+using Broker.Server.Services;
 
 namespace Broker.Server.Queues.Messaging;
 
@@ -15,11 +16,10 @@ internal sealed class Subscription(ICallerSession caller, ConsumerRegistry consu
 
     public bool IsDurable => isDurable;
 
-    /// <exception cref="MessagingException">The subscription does not exist.</exception>
+    /// <exception cref="AdminException">The subscription does not exist.</exception>
     public async Task<string> FindTopicAsync() => await FindTopicsAsync() is [var topic, ..]
         ? topic
-        : throw new MessagingException(
-            ErrorCode.GroupIdNotFound, $"The durable subscription '{Group}' does not exist.");
+        : throw new AdminException(ErrorCode.GroupIdNotFound, $"The durable subscription '{Group}' does not exist.");
 
     /// <param name="isShared">Other consumers may join, if they have the same topic and filter.</param>
     public Task JoinAsync(Destination topic, SubscriptionFilter filter, bool isShared) =>
@@ -35,8 +35,7 @@ internal sealed class Subscription(ICallerSession caller, ConsumerRegistry consu
 
         await consumers.ChangeAsync(Group, others => others is null ? DeleteAsync()
             : !IsDurable ? Task.CompletedTask
-            : throw new MessagingException(
-                ErrorCode.NonEmptyGroup, $"The subscription '{Group}' still has a consumer."));
+            : throw new AdminException(ErrorCode.NonEmptyGroup, $"The subscription '{Group}' still has a consumer."));
     }
 
     private async Task JoinAsync(Destination topic, SubscriptionFilter filter, bool isShared, long? others)
@@ -46,7 +45,7 @@ internal sealed class Subscription(ICallerSession caller, ConsumerRegistry consu
             : 0;
         if (others is not null && (definition == 0 || definition != others))
         {
-            throw new MessagingException(
+            throw new AdminException(
                 ErrorCode.NonEmptyGroup,
                 $"The subscription '{Group}' has a consumer, which is exclusive or has another topic or selector.");
         }
@@ -55,7 +54,7 @@ internal sealed class Subscription(ICallerSession caller, ConsumerRegistry consu
         if (others is null && await FindTopicsAsync() is [_, ..] topics && !(IsDurable && topics.Contains(topic.Name)))
             await DeleteAsync();
         SubscriptionFilter? stored = IsDurable ? filter : null;
-        MessagingException.ThrowIf(await Serial.Outside(() => caller.SubscribeAsync(topic, Group, stored)));
+        AdminException.ThrowIfFailed(await Serial.Outside(() => caller.SubscribeAsync(topic, Group, stored)));
         consumers.Attach(Group, definition);
         _hasJoined = true;
     }
@@ -63,12 +62,12 @@ internal sealed class Subscription(ICallerSession caller, ConsumerRegistry consu
     private async Task<string[]> FindTopicsAsync()
     {
         (string[]? topics, RouteError? error) = await Serial.Outside(() => caller.FindSubscriptionAsync(Group));
-        return topics ?? (error!.Code == ErrorCode.GroupIdNotFound ? [] : throw new MessagingException(error));
+        return topics ?? (error!.Code == ErrorCode.GroupIdNotFound ? [] : throw new AdminException(error));
     }
 
     private async Task DeleteAsync()
     {
         RouteError? error = await Serial.Outside(() => caller.UnsubscribeAsync(Group));
-        MessagingException.ThrowIf(error?.Code == ErrorCode.GroupIdNotFound ? null : error);
+        AdminException.ThrowIfFailed(error?.Code == ErrorCode.GroupIdNotFound ? null : error);
     }
 }

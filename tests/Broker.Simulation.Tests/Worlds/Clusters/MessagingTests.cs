@@ -4,6 +4,7 @@ using Broker.Protocol.Admin;
 using Broker.Protocol.Admin.Health;
 using Broker.Server.Queues.Messaging;
 using Broker.Server.Routing;
+using Broker.Server.Services;
 using Xunit;
 
 namespace Broker.Simulation.Tests.Worlds.Clusters;
@@ -150,7 +151,7 @@ public sealed class MessagingTests
         Join(first);
         world.Produce(other, topic, "a");
 
-        Assert.Equal(ErrorCode.NonEmptyGroup, Assert.Throws<MessagingException>(() => Join(second)).Error.Code);
+        Assert.Equal(ErrorCode.NonEmptyGroup, Assert.Throws<AdminException>(() => Join(second)).Code);
         world.EndLeader(topic, isPlanned: false);
         Join(second);
 

@@ -5,6 +5,7 @@ using Broker.Protocol.Admin;
 using Broker.Server.Queues.Messaging;
 using Broker.Server.Routing;
 using Broker.Server.Routing.Operations;
+using Broker.Server.Services;
 using Xunit;
 using static Broker.Simulation.Tests.Worlds.Clusters.RoutedWorld;
 
@@ -226,7 +227,7 @@ public sealed class SoleConsumerTests
 
     private static string Refusal(QueueWorld world, bool isExclusive)
     {
-        RouteError error = Assert.Throws<MessagingException>(() => Consume(world, isExclusive: isExclusive)).Error;
+        var error = Assert.Throws<AdminException>(() => Consume(world, isExclusive: isExclusive));
         Assert.Equal(ErrorCode.GroupMaxSizeReached, error.Code);
         return error.Message;
     }

@@ -1,5 +1,6 @@
 using Broker.Protocol;
 using Broker.Server.Routing;
+using Broker.Server.Services;
 
 namespace Broker.Server.Queues.Messaging.Sources;
 
@@ -16,7 +17,7 @@ internal abstract class MessageSource
     public virtual bool RedeliversLocally => false;
 
     /// <param name="stop">Ends the wait; the call then returns normally.</param>
-    /// <exception cref="MessagingException">The destination was deleted, or may no longer be read.</exception>
+    /// <exception cref="AdminException">The destination was deleted, or may no longer be read.</exception>
     public abstract Task<Page> FetchAsync(FetchOptions options, CancellationToken stop);
 
     /// <returns>Per delivery, null or why the settlement did not apply.</returns>
@@ -38,7 +39,7 @@ internal abstract class MessageSource
         return result.Error?.Code is null or ErrorCode.LeaderNotAvailable or ErrorCode.ThrottlingQuotaExceeded
             or ErrorCode.KafkaStorageError
             ? result
-            : throw new MessagingException(result.Error);
+            : throw new AdminException(result.Error);
     }
 
     /// <summary>Lets another partition fill the next page first, and adds new partitions.</summary>

@@ -1,5 +1,6 @@
 using Broker.Protocol;
 using Broker.Server.Routing;
+using Broker.Server.Services;
 
 namespace Broker.Server.Queues.Messaging.Sources;
 
@@ -27,9 +28,8 @@ internal sealed class TailSource(ICallerSession caller, Destination topic, ReadP
 
     public static async Task<MessageSource> OpenAsync(ICallerSession caller, Destination topic, TimeProvider time)
     {
-        (ReadPosition[]? ends, RouteError? error) =
-            await Serial.Outside(() => caller.FindOffsetsAsync(topic, ReadPosition.Latest));
-        return new TailSource(caller, topic, ends ?? throw new MessagingException(error!), time);
+        Routed<ReadPosition[]> ends = await Serial.Outside(() => caller.FindOffsetsAsync(topic, ReadPosition.Latest));
+        return new TailSource(caller, topic, ends.OrThrow(), time);
     }
 
     public override async Task<Page> FetchAsync(FetchOptions options, CancellationToken stop)
@@ -39,7 +39,7 @@ internal sealed class TailSource(ICallerSession caller, Destination topic, ReadP
             return new(await ReadAgainAsync(options, now), false);
         if (_postponed.Count >= MaxPostponed)
         {
-            throw new MessagingException(
+            throw new AdminException(
                 ErrorCode.PolicyViolation,
                 $"A non-durable subscription holds at most {MaxPostponed} delayed messages. Use a durable one.");
         }
