@@ -19,6 +19,8 @@ internal sealed class AdminException(ChangeResult error, string? message = null,
     /// <summary>The code that an AMQP 0-9-1 client would get, for an operation on exchanges.</summary>
     public ReplyCode? Reply { get; init; }
 
+    public static AdminException Invalid(string message) => new(ErrorCode.InvalidRequest, message);
+
     /// <param name="subject">Precedes the message, for errors whose text does not name the resource.</param>
     public static void ThrowIfFailed(string subject, ChangeResult result, string? message = null)
     {

@@ -2,6 +2,7 @@ using System.Text.Json;
 using Broker.Protocol;
 using Broker.Protocol.Admin;
 using Broker.Replication;
+using Broker.Server.Exchanges.Services;
 using Broker.Server.Security;
 
 namespace Broker.Server.Services;
@@ -37,7 +38,7 @@ internal sealed class AdminService
         CallContext call, AdminOperation<TRequest, TResponse> operation, TRequest request)
         where TRequest : class
         where TResponse : class =>
-        await ((Entry<TRequest, TResponse>)await FindAsync(call, operation.Name)).Run(call, request);
+        await ((Entry<TRequest, TResponse>)await FindAsync(call, operation.Name)).RunAsync(call, request);
 
     /// <summary>Runs an operation whose request and response are JSON.</summary>
     /// <param name="payload">For a request that is an <see cref="IAdminPayload"/>.</param>
@@ -67,7 +68,20 @@ internal sealed class AdminService
         {
             TRequest decoded = Decode(request.Span);
             (decoded as IAdminPayload)?.Payload = payload;
-            return JsonSerializer.SerializeToUtf8Bytes(await Run(call, decoded), Operation.Response);
+            return JsonSerializer.SerializeToUtf8Bytes(await RunAsync(call, decoded), Operation.Response);
+        }
+
+        public async Task<TResponse> RunAsync(CallContext call, TRequest request)
+        {
+            try
+            {
+                return await Run(call, request);
+            }
+            catch (ReplyException refusal)
+            {
+                // An operation on a virtual host shares its checks with AMQP 0-9-1.
+                throw new AdminException(refusal.Result) { Reply = refusal.Code };
+            }
         }
 
         private TRequest Decode(ReadOnlySpan<byte> request)

@@ -2,7 +2,6 @@ using Broker.Metadata;
 using Broker.Metadata.Exchanges;
 using Broker.Model;
 using Broker.Model.Acls;
-using Broker.Protocol;
 using Broker.Protocol.Admin.Protecting;
 using Broker.Server.Configuration;
 using Broker.Server.Configuration.Live;
@@ -30,10 +29,10 @@ internal sealed class ChangeReviewer(
     {
         IReadOnlyList<ProposedChange> changes = request.Changes;
         if (changes.Count > MaxChanges)
-            throw Invalid($"A dry run has at most {MaxChanges} changes.");
+            throw AdminException.Invalid($"A dry run has at most {MaxChanges} changes.");
         ProposalAccess access = new(call, authorizer);
         foreach (ProposedChange change in changes)
-            access.Require(change ?? throw Invalid("A change is null."));
+            access.Require(change ?? throw AdminException.Invalid("A change is null."));
 
         ClusterImage image = await cluster.CatchUpAsync(call);
 
@@ -147,8 +146,6 @@ internal sealed class ChangeReviewer(
             Loss.Summarize(losses, access.Sees)
                 .Select(each => new DiscardedData(each) { IsSideEffect = change.Action == Delete });
     }
-
-    private static AdminException Invalid(string message) => new(ErrorCode.InvalidRequest, message);
 
     private static bool ChangesAccess(ProposedChange change) =>
         change is { Action: Create, Kind: VirtualHost or ProposedChange.Team or AclEntry };

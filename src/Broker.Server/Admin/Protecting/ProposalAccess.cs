@@ -2,7 +2,6 @@ using Broker.Metadata;
 using Broker.Metadata.Exchanges;
 using Broker.Metadata.Exchanges.Policies;
 using Broker.Model.Acls;
-using Broker.Protocol;
 using Broker.Protocol.Admin.Protecting;
 using Broker.Server.Exchanges.Admin;
 using Broker.Server.Exchanges.Services;
@@ -26,11 +25,11 @@ internal sealed class ProposalAccess(CallContext call, Authorizer authorizer)
         if (change.Name.Length > MaxNameLength || change.Acl?.ResourceName?.Length > MaxNameLength
             || change.Host?.Length > MaxNameLength)
         {
-            throw Invalid($"A name in a dry run has at most {MaxNameLength} characters.");
+            throw AdminException.Invalid($"A name in a dry run has at most {MaxNameLength} characters.");
         }
 
         if (change is { Name: "", Kind: not (ProposedChange.Broker or AclEntry) } && !HasDefinition(change))
-            throw Invalid($"A change of a {change.Kind} needs its name.");
+            throw AdminException.Invalid($"A change of a {change.Kind} needs its name.");
         (AclOperation operation, IEnumerable<Resource> resources) = change switch
         {
             // Delete on the cluster covers every exchange.
@@ -56,7 +55,7 @@ internal sealed class ProposalAccess(CallContext call, Authorizer authorizer)
                 (AclOperation.Describe, [Resource.Cluster]),
             { Action: Create, Kind: AclEntry, Acl: { Principal: not null, ResourceName: not null, Host: not null } } =>
                 (AclOperation.Describe, [Resource.Cluster]),
-            _ => (AclOperation.Describe, ResourcesOf(ProposedRecords.Of(change) ?? throw Invalid(
+            _ => (AclOperation.Describe, ResourcesOf(ProposedRecords.Of(change) ?? throw AdminException.Invalid(
                 "A dry run can delete or purge a topic or queue, configure those, a group or a broker with the given "
                 + "configs, create a vhost, team or acl, and delete a vhost. It can also delete an exchange, "
                 + "declared-queue, policy or operator-policy, create those with a definition, and create or delete a "
@@ -81,8 +80,6 @@ internal sealed class ProposalAccess(CallContext call, Authorizer authorizer)
         },
         _ => SeesPolicies(((PolicyDeclaration)resource).VirtualHost),
     };
-
-    private static AdminException Invalid(string message) => new(ErrorCode.InvalidRequest, message);
 
     private static bool HasDefinition(ProposedChange change) =>
         (change.ExchangeDefinition ?? change.QueueDefinition ?? change.PolicyDefinition

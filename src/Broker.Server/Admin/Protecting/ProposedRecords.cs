@@ -1,14 +1,13 @@
 using Broker.Metadata;
 using Broker.Metadata.Exchanges;
 using Broker.Metadata.Exchanges.Policies;
-using Broker.Metadata.Fields;
 using Broker.Model;
-using Broker.Protocol;
 using Broker.Protocol.Admin.Protecting;
 using Broker.Server.Exchanges.Admin;
 using Broker.Server.Services;
 using Broker.Server.Services.Configs;
 using static Broker.Protocol.Admin.Protecting.ProposedChange;
+using static Broker.Server.Exchanges.Admin.ExchangeAdmin;
 
 namespace Broker.Server.Admin.Protecting;
 
@@ -19,36 +18,26 @@ internal static class ProposedRecords
     public static TopologyRecord? Of(ProposedChange change)
     {
         (string host, string name) = (change.Host ?? TopologyNames.DefaultHost, change.Name);
-        try
+        return change switch
         {
-            return change switch
-            {
-                { Action: Create, Kind: Exchange, ExchangeDefinition: { } it } => new ExchangeDeclaration(
-                    it.VirtualHost, it.Name, it.Type, it.Durable, it.AutoDelete, it.Internal,
-                    FieldJson.ToTable(it.Arguments)),
-                { Action: Create, Kind: DeclaredQueue, QueueDefinition: { } it } => new QueueDeclaration(
-                    it.VirtualHost, it.Name, it.Durable, it.AutoDelete, FieldJson.ToTable(it.Arguments))
+            { Action: Create, Kind: Exchange, ExchangeDefinition: { } it } => new ExchangeDeclaration(
+                it.VirtualHost, it.Name, it.Type, it.Durable, it.AutoDelete, it.Internal, TableOf(it.Arguments)),
+            { Action: Create, Kind: DeclaredQueue, QueueDefinition: { } it } =>
+                new QueueDeclaration(it.VirtualHost, it.Name, it.Durable, it.AutoDelete, TableOf(it.Arguments))
                 {
-                    Policy = FieldJson.ToTable(it.Policy),
+                    Policy = TableOf(it.Policy),
                 },
-                { Action: Create, Kind: Policy or OperatorPolicy, PolicyDefinition: { } it } => new PolicyDeclaration(
-                    it.VirtualHost, it.Name, it.IsOperator || change.Kind == OperatorPolicy, it.Pattern, it.ApplyTo,
-                    it.Priority, FieldJson.ToTable(it.Definition)),
-                { Action: Create or Delete, Kind: Binding, BindingDefinition: { } it } => new BindingDeclaration(
-                    it.VirtualHost, it.Source, ExchangeAdmin.KindOf(it), it.Destination, it.RoutingKey,
-                    FieldJson.ToTable(it.Arguments)),
-                { Action: Delete, Kind: Exchange } => new ExchangeDeclaration(host, name, ""),
-                { Action: Delete, Kind: DeclaredQueue } => new QueueDeclaration(host, name),
-                { Action: Delete, Kind: Policy or OperatorPolicy } =>
-                    new PolicyDeclaration(host, name, change.Kind == OperatorPolicy),
-                { Action: Delete, Kind: VirtualHost } => new VirtualHostDeclaration(name),
-                _ => null,
-            };
-        }
-        catch (FormatException arguments)
-        {
-            throw new AdminException(ErrorCode.InvalidRequest, arguments.Message);
-        }
+            { Action: Create, Kind: Policy or OperatorPolicy, PolicyDefinition: { } it } =>
+                PolicyAdmin.DeclarationOf(it with { IsOperator = it.IsOperator || change.Kind == OperatorPolicy }),
+            { Action: Create or Delete, Kind: Binding, BindingDefinition: { } it } => new BindingDeclaration(
+                it.VirtualHost, it.Source, KindOf(it), it.Destination, it.RoutingKey, TableOf(it.Arguments)),
+            { Action: Delete, Kind: Exchange } => new ExchangeDeclaration(host, name, ""),
+            { Action: Delete, Kind: DeclaredQueue } => new QueueDeclaration(host, name),
+            { Action: Delete, Kind: Policy or OperatorPolicy } =>
+                new PolicyDeclaration(host, name, change.Kind == OperatorPolicy),
+            { Action: Delete, Kind: VirtualHost } => new VirtualHostDeclaration(name),
+            _ => null,
+        };
     }
 
     /// <summary>Makes the changes in the order of a setup file's plan. Returns the records of each.</summary>
@@ -81,11 +70,6 @@ internal static class ProposedRecords
 
     public static bool IsOfPolicy(ProposedChange change) => change.Kind is Policy or OperatorPolicy;
 
-    public static BrokerId BrokerOf(ProposedChange change) =>
-        BrokerConfigRequest.ReadBroker(change.Name, out BrokerId id) is { } problem
-            ? throw new AdminException(ErrorCode.InvalidRequest, problem)
-            : id;
-
     /// <summary>A value that cannot be read must not look like one that discards nothing.</summary>
     public static string? MistakeOf(KeyValuePair<string, string?> config) => DefinitionOf(config.Key) switch
     {
@@ -94,6 +78,9 @@ internal static class ProposedRecords
             $"'{config.Key}' must be {known.Allowed}, so its value was not reviewed",
         _ => null,
     };
+
+    private static BrokerId BrokerOf(string name) =>
+        BrokerConfigRequest.ReadBroker(name, out BrokerId id) is { } why ? throw AdminException.Invalid(why) : id;
 
     private static TopicConfigDefinition? DefinitionOf(string key) =>
         TopicConfigTable.Find(key) ?? GroupConfigTable.Find(key);
@@ -122,13 +109,13 @@ internal static class ProposedRecords
     private static MetadataRecord[] Apply(ChangeDraft draft, ProposedChange change, string owner) => change switch
     {
         { Action: Configure, Kind: ProposedChange.Broker } => draft.Configure(
-            BrokerOf(change), change.Configs!.Select(each => KeyValuePair.Create(each.Key, each.Value?.Trim()))),
+            BrokerOf(change.Name), change.Configs!.Select(each => KeyValuePair.Create(each.Key, each.Value?.Trim()))),
         { Action: Configure } => draft.Configure(change.Name, ConfigsOf(change, owner)),
         { Action: Delete, Kind: Topic } => draft.DeleteTopic(change.Name),
         { Action: Delete, Kind: Queue } =>
             draft.Image.FindQueue(change.Name) is null ? [] : draft.DeleteTopic(change.Name),
         { Action: Delete, BindingDefinition: { } listed } when Of(change) is BindingDeclaration binding =>
-            draft.Delete(binding with { Arguments = ExchangeAdmin.ArgumentsOf(draft.Image, listed) }),
+            draft.Delete(binding with { Arguments = ArgumentsOf(draft.Image, listed) }),
         _ => Of(change) is not { } record ? [] : change.Action == Create ? draft.Declare(record) : draft.Delete(record),
     };
 

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Text.Json;
 using Broker.Metadata;
 using Broker.Metadata.Exchanges;
 using Broker.Metadata.Exchanges.Policies;
@@ -34,45 +35,36 @@ internal sealed class ExchangeAdmin(
         Add(ExchangeOperations.DeleteQueue, DeleteQueueAsync);
         Declare(ExchangeOperations.Bind, BindAsync);
         Add(ExchangeOperations.Unbind, UnbindAsync);
-        PolicyAdmin policies = new(log, access);
-        admin.Add(ExchangeOperations.ChangePolicies, (call, change) => TranslateAsync(policies.RunAsync(call, change)));
+        admin.Add(ExchangeOperations.ChangePolicies, new PolicyAdmin(log, access).RunAsync);
 
         void Add<T>(AdminOperation<T, DeclarationResponse> operation, Func<CallContext, T, Task<bool>> run)
-            where T : class => admin.Add(operation, (call, request) => RespondAsync(run(call, request)));
+            where T : class => admin.Add(operation, async (call, request) => new(await run(call, request)));
 
         // The serializer does not enforce that a value of a generic type is not null.
         void Declare<T>(
             AdminOperation<DeclareRequest<T>, DeclarationResponse> operation,
             Func<CallContext, T, bool, Task<bool>> run)
-            where T : class => Add(operation, (call, request) => run(
-                call, request.Definition ?? throw Invalid("the definition is null"), request.ValidateOnly));
+            where T : class => Add(operation, (call, it) => run(
+                call, it.Definition ?? throw AdminException.Invalid("the definition is null"), it.ValidateOnly));
     }
 
-    /// <summary>Turns the errors of a <see cref="TopologySession"/> into those of an admin operation.</summary>
-    public static async Task<T> TranslateAsync<T>(Task<T> change)
+    /// <summary>The arguments or headers of a request.</summary>
+    public static FieldTable TableOf(IReadOnlyDictionary<string, JsonElement>? json)
     {
         try
         {
-            return await change;
+            return FieldJson.ToTable(json);
         }
-        catch (ReplyException refusal)
+        catch (FormatException invalid)
         {
-            throw new AdminException(refusal.Result) { Reply = refusal.Code };
-        }
-        catch (FormatException arguments)
-        {
-            throw Invalid(arguments.Message);
+            throw AdminException.Invalid(invalid.Message);
         }
     }
-
-    private static async Task<DeclarationResponse> RespondAsync(Task<bool> change) => new(await TranslateAsync(change));
-
-    private static AdminException Invalid(string message) => new(ErrorCode.InvalidRequest, message);
 
     public static BindingKind KindOf(BindingDefinition binding) =>
         DestinationTypes.IndexOf(binding.DestinationType) is >= 0 and int kind
             ? (BindingKind)kind
-            : throw Invalid("the destination type must be queue, exchange or topic");
+            : throw AdminException.Invalid("the destination type must be queue, exchange or topic");
 
     /// <summary>
     /// A listed queue can be declared again. If policies supply its listed values here too, it gets no copy of them,
@@ -81,10 +73,10 @@ internal sealed class ExchangeAdmin(
     private static FieldTable OwnPolicyOf(QueueDefinition queue, ClusterImage image)
     {
         QueueDeclaration? own = image.FindQueue(queue.VirtualHost, queue.Name)?.Declaration;
-        FieldTable given = FieldJson.ToTable(queue.Policy);
+        FieldTable given = TableOf(queue.Policy);
 
         // Its policies may have changed since it was listed.
-        if (own is not null && queue.DeclaredPolicy is not null && FieldJson.ToTable(queue.DeclaredPolicy) == own.Policy
+        if (own is not null && queue.DeclaredPolicy is not null && TableOf(queue.DeclaredPolicy) == own.Policy
             && own.Policy.Fields.All(each => !given[each.Name].IsMissing))
         {
             return own.Policy;
@@ -92,9 +84,9 @@ internal sealed class ExchangeAdmin(
 
         if (own is null && queue.DeclaredPolicy is not null)
         {
-            own = new(queue.VirtualHost, queue.Name, Arguments: FieldJson.ToTable(queue.Arguments))
+            own = new(queue.VirtualHost, queue.Name, Arguments: TableOf(queue.Arguments))
             {
-                Policy = FieldJson.ToTable(queue.DeclaredPolicy),
+                Policy = TableOf(queue.DeclaredPolicy),
             };
             own = own with { Applied = image.Topology.SelectPolicies(own) };
         }
@@ -124,7 +116,7 @@ internal sealed class ExchangeAdmin(
         TopologySession session = await topology.OpenForAdminAsync(call, exchange.VirtualHost, validateOnly);
         return await session.DeclareExchangeAsync(
             exchange.Name, exchange.Type, exchange.Durable, exchange.AutoDelete, exchange.Internal,
-            FieldJson.ToTable(exchange.Arguments));
+            TableOf(exchange.Arguments));
     }
 
     private async Task<bool> DeleteAsync(CallContext call, RemoveDeclarationRequest request)
@@ -147,9 +139,9 @@ internal sealed class ExchangeAdmin(
     private async Task<bool> DeclareQueueAsync(CallContext call, QueueDefinition queue, bool validateOnly)
     {
         if (queue.Name.AsSpan().Trim("\r\n").IsEmpty || queue.Exclusive)
-            throw Invalid("only a connection can declare an exclusive queue, or one without a name");
+            throw AdminException.Invalid("only a connection can declare an exclusive queue, or one without a name");
         TopologySession session = await topology.OpenForAdminAsync(call, queue.VirtualHost, validateOnly);
-        QueueSpec spec = new(queue.Name, queue.Durable, false, queue.AutoDelete, FieldJson.ToTable(queue.Arguments))
+        QueueSpec spec = new(queue.Name, queue.Durable, false, queue.AutoDelete, TableOf(queue.Arguments))
         {
             Policy = OwnPolicyOf(queue, log.Image),
         };
@@ -192,7 +184,7 @@ internal sealed class ExchangeAdmin(
     /// <summary>JSON has fewer types, so a listed binding stands for the stored one that it came from.</summary>
     public static FieldTable ArgumentsOf(ClusterImage image, BindingDefinition binding)
     {
-        FieldTable given = FieldJson.ToTable(binding.Arguments);
+        FieldTable given = TableOf(binding.Arguments);
         ExchangeImage? source = given.IsEmpty ? null : image.Topology.FindExchange(binding.VirtualHost, binding.Source);
         return source?.BindingsTo(binding.Destination).FirstOrDefault(each =>
             (each.RoutingKey, each.Kind) == (binding.RoutingKey, KindOf(binding))

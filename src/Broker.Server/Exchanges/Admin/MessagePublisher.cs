@@ -29,10 +29,10 @@ internal sealed class MessagePublisher(
     private const byte Persistent = 2;
 
     public Task<MessageRoute> RouteAsync(CallContext call, PublishRequest request) =>
-        ExchangeAdmin.TranslateAsync(RunAsync(call, request, publishes: false));
+        RunAsync(call, request, publishes: false);
 
     public Task<MessageRoute> PublishAsync(CallContext call, PublishRequest request) =>
-        ExchangeAdmin.TranslateAsync(RunAsync(call, request, publishes: true));
+        RunAsync(call, request, publishes: true);
 
     private static BasicMessage MessageOf(PublishRequest request, FieldTable headers)
     {
@@ -63,7 +63,7 @@ internal sealed class MessagePublisher(
 
     private async Task<MessageRoute> RunAsync(CallContext call, PublishRequest request, bool publishes)
     {
-        FieldTable headers = FieldJson.ToTable(request.Headers);
+        FieldTable headers = ExchangeAdmin.TableOf(request.Headers);
         BasicMessage message = MessageOf(request, headers);
 
         // The default exchange has no ACL of its own, so it needs access to the virtual host.

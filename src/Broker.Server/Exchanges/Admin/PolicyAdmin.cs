@@ -1,9 +1,7 @@
 using Broker.Metadata;
 using Broker.Metadata.Exchanges;
 using Broker.Metadata.Exchanges.Policies;
-using Broker.Metadata.Fields;
 using Broker.Model.Acls;
-using Broker.Protocol;
 using Broker.Protocol.Admin.Exchanges;
 using Broker.Server.Exchanges.Services;
 using Broker.Server.Queues.DeadLetters;
@@ -22,7 +20,7 @@ internal sealed class PolicyAdmin(TopologyLog log, TopologyAccess access)
         TopologyRecord[] changes = Decode(call, request);
         PolicyDeclaration[] named = Array.ConvertAll(changes, PolicyPlanner.PolicyOf);
         if (named.GroupBy(each => each.Id).FirstOrDefault(same => same.Skip(1).Any()) is { } repeated)
-            throw Invalid($"{repeated.First()} appears twice");
+            throw AdminException.Invalid($"{repeated.First()} appears twice");
         foreach (PolicyDeclaration policy in named.DistinctBy(each => (each.VirtualHost, each.IsOperator)))
         {
             if (policy.IsOperator || !access.OwnsHost(call, policy.VirtualHost))
@@ -56,7 +54,9 @@ internal sealed class PolicyAdmin(TopologyLog log, TopologyAccess access)
         return new(effects);
     }
 
-    private static AdminException Invalid(string message) => new(ErrorCode.InvalidRequest, message);
+    public static PolicyDeclaration DeclarationOf(PolicyDefinition policy) => new(
+        policy.VirtualHost, policy.Name, policy.IsOperator, policy.Pattern, policy.ApplyTo, policy.Priority,
+        ExchangeAdmin.TableOf(policy.Definition));
 
     private static PolicyEffect EffectOf(
         ClusterImage image, TopologyRecord change, MetadataRecord[] records, MetadataReview review)
@@ -77,20 +77,13 @@ internal sealed class PolicyAdmin(TopologyLog log, TopologyAccess access)
     private TopologyRecord[] Decode(CallContext call, ChangePoliciesRequest request)
     {
         if (request.Set.Count + request.Delete.Count > MaxChanges)
-            throw Invalid($"one request changes at most {MaxChanges} policies");
+            throw AdminException.Invalid($"one request changes at most {MaxChanges} policies");
         if (request.Set.Any(each => each is null) || request.Delete.Any(each => each is null))
-            throw Invalid("a policy is null");
-        (string? charged, string creator) =
-            (TopicService.ChargedPrincipal(call), DeadLetterOwner.Encode(call));
+            throw AdminException.Invalid("a policy is null");
+        (string? charged, string creator) = (TopicService.ChargedPrincipal(call), DeadLetterOwner.Encode(call));
         return
         [
-            .. request.Set.Select(each => new PolicyDeclaration(
-                each.VirtualHost, each.Name, each.IsOperator, each.Pattern, each.ApplyTo, each.Priority,
-                FieldJson.ToTable(each.Definition))
-            {
-                Principal = charged,
-                Creator = creator,
-            }),
+            .. request.Set.Select(each => DeclarationOf(each) with { Principal = charged, Creator = creator }),
             .. request.Delete.Select(each =>
                 new DeclarationRemoved(new PolicyDeclaration(each.VirtualHost, each.Name, each.IsOperator))),
         ];

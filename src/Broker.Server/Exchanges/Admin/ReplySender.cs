@@ -25,7 +25,7 @@ internal sealed class ReplySender(Router router, TopologyService topology, Queue
     public async Task<SendReplyResponse> SendAsync(CallContext call, SendReplyRequest reply)
     {
         Destination? target = reply.RequestTopic is { } topic
-            ? await ExchangeAdmin.TranslateAsync(FindQueueAsync(call, HostOf(topic), reply.ReplyTo))
+            ? await FindQueueAsync(call, HostOf(topic), reply.ReplyTo)
             : await FindTopicAsync(call, DestinationName.Parse(reply.ReplyTo, isQueue: null).Name);
         if (target is null || !queues.Exists(target))
             return new(Delivered: false);
