@@ -83,13 +83,17 @@ internal sealed class ChangeDraft(ClusterImage origin)
     /// <param name="changes">Policies, and removals of policies.</param>
     public MetadataRecord[][]? ChangePolicies(TopologyRecord[] changes, out Refusal? refusal)
     {
-        Plan plan = PolicyPlanner.Change(Image, changes, out PolicyMove[] moves, MayApply);
+        (ExchangeTopology old, Plan plan) = (Image.Topology, PolicyPlanner.Change(Image, changes, MayApply));
         if ((refusal = plan.Refusal) is not null)
             return null;
-        Apply(plan);
-        var moved = (from move in moves from id in move.Policies.Select(at => at.Id).Distinct() select (id, move))
-            .ToLookup(each => each.id, each => each.move.Record);
+        var moved = (
+            from move in Apply(plan).OfType<PoliciesApplied>()
+            from id in IdsOf(old.Find(move)!).Union(IdsOf(Image.Topology.Find(move)!))
+            select (id, move)).ToLookup(each => each.id, each => each.move);
         return Array.ConvertAll(changes, MetadataRecord[] (each) => [.. moved[PolicyPlanner.PolicyOf(each).Id], each]);
+
+        static IEnumerable<(string, string, bool)> IdsOf(TopologyRecord resource) =>
+            PolicyPlanner.AppliedTo(resource)?.All.Select(each => each.Id) ?? [];
     }
 
     public MetadataRecord[] ProvideHost(string host) =>

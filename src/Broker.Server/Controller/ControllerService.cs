@@ -184,7 +184,7 @@ internal sealed class ControllerService
                 _budget.Admit(image, TopologyPlanner.Change(image, change.Decode(), MayApply)),
                 new(ControllerStatus.Done)),
             ChangePolicies change => Decision.Of(
-                _budget.Admit(image, PolicyPlanner.Change(image, change.Decode(), out _, MayApply)),
+                _budget.Admit(image, PolicyPlanner.Change(image, change.Decode(), MayApply)),
                 new(ControllerStatus.Done)),
             SetTeam set => Decision.Of(TeamPlanner.Set(image, set.Team), new(ControllerStatus.Done)),
             RemoveTeam remove => Decision.Of(TeamPlanner.Remove(image, remove.Prefix), new(ControllerStatus.Done)),

@@ -71,7 +71,7 @@ internal sealed partial class PolicyEnforcer(
         : new(Affected.Principal, authorOf(PolicyPlanner.AppliedTo(resource)!.Policy!));
 
     private static TopologyRecord? Find(ClusterImage image, TopologyRecord resource, PolicyFilter filter) =>
-        image.Topology.Find(new PolicyMove(resource, resource).Record) is { } current
+        image.Topology.Find(resource) is { } current
         && PolicyPlanner.AppliedTo(current)?.Policy is { } policy && !filter(policy, current)
             ? current
             : null;

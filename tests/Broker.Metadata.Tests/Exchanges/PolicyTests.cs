@@ -78,7 +78,7 @@ public sealed class PolicyTests
         Set(Policy("p", "'dead-letter-exchange':'x'"));
         _bench.Image = _bench.Image.Then(ProtectedNames.Change(_bench.Image, new("q", false, true)));
 
-        Plan plan = PolicyPlanner.Change(_bench.Image, [Policy("p", definition)], out _);
+        Plan plan = PolicyPlanner.Change(_bench.Image, [Policy("p", definition)]);
 
         Refusal? refusal = MetadataReview.Refuse(_bench.Image, plan.Records, ReviewContext.BuiltIn);
         Assert.Equal(isRefused, refusal?.Reason == RefusalReason.Protected);
@@ -179,7 +179,7 @@ public sealed class PolicyTests
     {
         TopologyRecord[] policy = [Policy("p", "'expires':5") with { Pattern = pattern }];
 
-        Assert.Null(PolicyPlanner.Change(_bench.Image, policy, out _).Refusal);
+        Assert.Null(PolicyPlanner.Change(_bench.Image, policy).Refusal);
         Assert.Equal(matches, PolicyPattern.Matches(pattern, name));
     }
 
@@ -235,7 +235,7 @@ public sealed class PolicyTests
         new("/", name, IsOperator: false, Definition: Table(definition));
 
     private void Set(params TopologyRecord[] changes) =>
-        _bench.Image = _bench.Image.Then(PolicyPlanner.Change(_bench.Image, changes, out _));
+        _bench.Image = _bench.Image.Then(PolicyPlanner.Change(_bench.Image, changes));
 
     private QueueDeclaration Declare(string name, string arguments)
     {

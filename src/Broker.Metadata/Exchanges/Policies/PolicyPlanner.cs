@@ -3,16 +3,6 @@ using ConfigMap = System.Collections.Immutable.ImmutableSortedDictionary<string,
 
 namespace Broker.Metadata.Exchanges.Policies;
 
-/// <summary>A queue or exchange before and after its policies change.</summary>
-internal sealed record PolicyMove(TopologyRecord Before, TopologyRecord After)
-{
-    public IEnumerable<PolicyDeclaration> Policies =>
-        new[] { Before, After }.SelectMany(each => PolicyPlanner.AppliedTo(each)?.All ?? []);
-
-    public PoliciesApplied Record =>
-        After is QueueDeclaration queue ? PoliciesApplied.To(queue) : PoliciesApplied.To((ExchangeDeclaration)After);
-}
-
 /// <summary>Decides changes of policies, and what they change in queues and exchanges (decision 0126). Pure.</summary>
 internal static class PolicyPlanner
 {
@@ -21,10 +11,8 @@ internal static class PolicyPlanner
 
     /// <summary>The changes apply together, so no queue has a policy that only a part of them would give it.</summary>
     /// <param name="changes">Policies, and removals of policies.</param>
-    public static Plan Change(
-        ClusterImage image, IReadOnlyList<TopologyRecord> changes, out PolicyMove[] moves, PolicyFilter? filter = null)
+    public static Plan Change(ClusterImage image, IReadOnlyList<TopologyRecord> changes, PolicyFilter? filter = null)
     {
-        moves = [];
         (ExchangeTopology next, List<TopologyRecord> needed) = (image.Topology, []);
         foreach (TopologyRecord change in changes)
         {
@@ -46,8 +34,7 @@ internal static class PolicyPlanner
                 + "names or prefixes; merge or simplify some");
         }
 
-        moves = [.. changed.SelectMany(host => FindMoves(next, host.Key, [.. host], filter))];
-        return Plan.Of([.. needed, .. moves.SelectMany(move => RecordsOf(image, move))]);
+        return Plan.Of([.. needed, .. changed.SelectMany(host => Reselect(image, next, host, filter))]);
     }
 
     public static PolicyDeclaration PolicyOf(TopologyRecord change) =>
@@ -55,9 +42,7 @@ internal static class PolicyPlanner
 
     /// <summary>The records that give a new queue or exchange its policies.</summary>
     public static IEnumerable<MetadataRecord> Adopt(ClusterImage image, TopologyRecord created, PolicyFilter? filter) =>
-        image.Topology.SelectPolicies(created, filter) is { } applied
-            ? RecordsOf(image, new(created, With(created, applied)))
-            : [];
+        image.Topology.SelectPolicies(created, filter) is { } applied ? RecordsOf(image, created, applied) : [];
 
     private static Refusal? Validate(ClusterImage image, PolicyDeclaration policy) =>
         TopologyPlanner.RequireHost(image, policy.VirtualHost)
@@ -67,37 +52,34 @@ internal static class PolicyPlanner
         .SelectMany(each => PolicyPattern.AutomataOf(each.Pattern)).Distinct().Count() > PolicyPattern.MaxCompiled;
 
     /// <summary>Only what has a changed policy, or matches one, needs another selection.</summary>
-    private static IEnumerable<PolicyMove> FindMoves(
-        ExchangeTopology next, string host, PolicyDeclaration[] changed, PolicyFilter? filter)
+    private static IEnumerable<MetadataRecord> Reselect(
+        ClusterImage image, ExchangeTopology next, IGrouping<string, PolicyDeclaration> changed, PolicyFilter? filter)
     {
         var ids = changed.Select(each => each.Id).ToHashSet();
         PolicySet set = changed.Select(next.FindPolicy).OfType<PolicyDeclaration>()
             .Aggregate(PolicySet.Empty, (all, policy) => all.With(policy));
-        return from resource in next.ResourcesOf(host, IsConcerned)
+        return from resource in next.ResourcesOf(changed.Key, IsConcerned)
                let applied = next.SelectPolicies(resource, filter)
                where applied != AppliedTo(resource)
-               select new PolicyMove(resource, With(resource, applied));
+               from record in RecordsOf(image, resource, applied)
+               select record;
 
         bool IsConcerned(TopologyRecord resource) => AppliedTo(resource)?.All.Any(each => ids.Contains(each.Id)) == true
             || set.Select(resource, filter) is not null;
     }
 
-    internal static TopologyRecord With(TopologyRecord resource, AppliedPolicies? applied) =>
-        resource is QueueDeclaration queue
-            ? queue with { Applied = applied }
-            : (ExchangeDeclaration)resource with { Applied = applied };
-
-    internal static IEnumerable<MetadataRecord> RecordsOf(ClusterImage image, PolicyMove move)
+    /// <summary>The records that give a queue or exchange these policies in place of its own.</summary>
+    internal static IEnumerable<MetadataRecord> RecordsOf(
+        ClusterImage image, TopologyRecord resource, AppliedPolicies? applied)
     {
-        yield return move.Record;
-        if (move is not { Before: QueueDeclaration before, After: QueueDeclaration after }
-            || image.FindTopic(before.Id) is not { } topic)
-        {
+        yield return resource is QueueDeclaration queue
+            ? PoliciesApplied.To(queue with { Applied = applied })
+            : PoliciesApplied.To((ExchangeDeclaration)resource with { Applied = applied });
+        if (resource is not QueueDeclaration before || image.FindTopic(before.Id) is not { } topic)
             yield break;
-        }
 
         (ConfigMap ofTopic, ConfigMap ofGroup) = (topic.Configs, image.ConfigsOfGroup(topic.Name));
-        var (old, next) = (before.ImpliedConfigs, after.ImpliedConfigs);
+        var (old, next) = (before.ImpliedConfigs, (before with { Applied = applied }).ImpliedConfigs);
         foreach (string key in old.Keys.Union(next.Keys).Except(before.Overrides?.Configs ?? []))
         {
             // A config that has another value than the queue's settings imply was set for this queue, and stays.

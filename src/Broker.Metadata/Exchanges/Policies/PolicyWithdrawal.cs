@@ -38,8 +38,7 @@ internal static class PolicyWithdrawal
         ];
         return Array.Find(candidates, KeepsData) ?? [];
 
-        IEnumerable<MetadataRecord> RecordsOf(AppliedPolicies? next) =>
-            PolicyPlanner.RecordsOf(image, new(resource, PolicyPlanner.With(resource, next)));
+        IEnumerable<MetadataRecord> RecordsOf(AppliedPolicies? next) => PolicyPlanner.RecordsOf(image, resource, next);
 
         bool KeepsData(MetadataRecord[] records) => records is [_, ..]
             && new MetadataReview(image, image.Apply(records, image.Index + 1), context) is var review

@@ -39,8 +39,7 @@ internal static class RestoredDeclarations
     /// <summary>The backup's image without the effects of policies, since a queue gets the current ones.</summary>
     public static ClusterImage WithoutPolicies(ClusterImage saved, TopicImage source) =>
         saved.FindQueue(source)?.Declaration is { Applied: not null } queue
-            ? saved.Apply(
-                [.. PolicyPlanner.RecordsOf(saved, new(queue, queue with { Applied = null }))], saved.Index + 1)
+            ? saved.Apply([.. PolicyPlanner.RecordsOf(saved, queue, applied: null)], saved.Index + 1)
             : saved;
 
     /// <summary>Null if the source was not a declared queue.</summary>
