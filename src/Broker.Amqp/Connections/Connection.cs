@@ -115,7 +115,7 @@ internal sealed class Connection(ConnectionHost host) : IProtocolConnection
 
     public void SendHeartbeat() => Stream.Write(0, null);
 
-    public async Task StopAsync(LinkEnd end)
+    public async Task StopAsync(ConsumerEnd end)
     {
         await Link.StopAllAsync([.. Links], end);
         _byChannel.Values.ToList().ForEach(Forget);
@@ -160,7 +160,7 @@ internal sealed class Connection(ConnectionHost host) : IProtocolConnection
             case var other when frame.IsSasl:
                 throw Unexpected(other);
             case Close close:
-                host.BeginClose(close.Error is null ? LinkEnd.SessionEnded : LinkEnd.Lost);
+                host.BeginClose(close.Error is null ? ConsumerEnd.Cancelled : ConsumerEnd.Lost);
                 break;
             case Begin begin:
                 BeginSession(frame.Channel, begin);

@@ -1,5 +1,4 @@
 using System.Security.Cryptography.X509Certificates;
-using Broker.Amqp.Links;
 using Broker.Amqp.Rabbit;
 using Broker.Replication;
 using Broker.Server.Configuration;
@@ -155,11 +154,11 @@ internal sealed class ConnectionHost
         }
         catch (ClientLostException)
         {
-            BeginClose(LinkEnd.Lost);
+            BeginClose(ConsumerEnd.Lost);
         }
         catch (Exception failure)
         {
-            BeginClose(LinkEnd.Lost, new AmqpFault(AmqpFault.InternalError, "The broker failed; see its log."));
+            BeginClose(ConsumerEnd.Lost, new AmqpFault(AmqpFault.InternalError, "The broker failed; see its log."));
             AmqpLog.Failed(Services.Logger, Address, failure);
         }
     }
@@ -169,7 +168,7 @@ internal sealed class ConnectionHost
         if (IsClosing)
             return;
         Services.Security!.Audit.Disconnected(Principal, Address, reason);
-        BeginClose(LinkEnd.Interrupted, new AmqpFault(AmqpFault.UnauthorizedAccess, $"Connect again: {reason}."));
+        BeginClose(ConsumerEnd.Interrupted, new AmqpFault(AmqpFault.UnauthorizedAccess, $"Connect again: {reason}."));
     }
 
     public void Fail(AmqpFault fault)
@@ -178,15 +177,15 @@ internal sealed class ConnectionHost
             return;
         Interlocked.Increment(ref Services.Counts.Faults);
         AmqpLog.Closed(Services.Logger, Address, AmqpFault.Printable(fault.Message));
-        BeginClose(LinkEnd.Lost, fault);
+        BeginClose(ConsumerEnd.Lost, fault);
     }
 
-    public void BeginClose(LinkEnd end, AmqpFault? fault = null)
+    public void BeginClose(ConsumerEnd end, AmqpFault? fault = null)
     {
         if (IsClosing)
             return;
         IsClosing = true;
-        _closing = CloseAsync(IsDraining ? LinkEnd.Interrupted : end, fault);
+        _closing = CloseAsync(IsDraining ? ConsumerEnd.Interrupted : end, fault);
     }
 
     /// <summary>Any thread. An exception closes this connection, where it would otherwise end the process.</summary>
@@ -210,7 +209,7 @@ internal sealed class ConnectionHost
         using (_timer = Services.Time.CreateTimer(_ => Post(Watch), null, Tick, Tick))
         {
             await GuardAsync(ServeAsync());
-            BeginClose(LinkEnd.Lost);
+            BeginClose(ConsumerEnd.Lost);
             if (_protocol is RabbitConnection rabbit)
                 await GuardAsync(rabbit.SkipFramesAsync());
             if (_isReadable)
@@ -265,7 +264,7 @@ internal sealed class ConnectionHost
             await Task.Delay(Linger, Services.Time);
         }
 
-        BeginClose(LinkEnd.Interrupted, fault);
+        BeginClose(ConsumerEnd.Interrupted, fault);
     }
 
     private void Watch()
@@ -292,7 +291,7 @@ internal sealed class ConnectionHost
         }
         else if (Services.IsInMinority())
         {
-            BeginClose(LinkEnd.Interrupted, new AmqpFault(AmqpFault.ConnectionForced, RouteError.CutOff.Message));
+            BeginClose(ConsumerEnd.Interrupted, new AmqpFault(AmqpFault.ConnectionForced, RouteError.CutOff.Message));
         }
 
         // A blocked publisher is not read, so only a failing send shows that it has left.
@@ -302,7 +301,7 @@ internal sealed class ConnectionHost
     }
 
     // The close frame follows the outcome of every send and settlement, so a client that waits for it can exit.
-    private async Task CloseAsync(LinkEnd end, AmqpFault? fault)
+    private async Task CloseAsync(ConsumerEnd end, AmqpFault? fault)
     {
         await Task.Yield();
         Stream.Progress.Set();

@@ -1,4 +1,4 @@
-using Broker.Amqp.Links;
+using Broker.Server.Queues.Messaging;
 
 namespace Broker.Amqp.Connections;
 
@@ -26,7 +26,7 @@ internal interface IProtocolConnection
     void SendHeartbeat();
 
     /// <summary>Completes once every write and settlement has its outcome.</summary>
-    Task StopAsync(LinkEnd end);
+    Task StopAsync(ConsumerEnd end);
 
     /// <summary>Writes the connection's last frame.</summary>
     void WriteClose(AmqpFault? fault);

@@ -81,8 +81,7 @@ internal sealed class Session
                 AttachLink(attach);
                 break;
             case Detach detach:
-                LinkEnd end = detach.Closed == true ? LinkEnd.Closed : LinkEnd.Detached;
-                Find(detach.Handle)?.Stop(end);
+                Find(detach.Handle)?.Stop(ConsumerEnd.Cancelled, closes: detach.Closed == true);
                 _links.Remove(detach.Handle!.Value);
                 break;
             default:
@@ -92,7 +91,7 @@ internal sealed class Session
 
     public async Task EndAsync()
     {
-        await Link.StopAllAsync(Connection.Links.FindAll(link => link.Session == this), LinkEnd.SessionEnded);
+        await Link.StopAllAsync(Connection.Links.FindAll(link => link.Session == this), ConsumerEnd.Cancelled);
         Send(new End());
         Connection.Forget(this);
     }

@@ -93,7 +93,7 @@ internal sealed class CoordinatorLink(Session session, Attach request)
 
             // Clients take a rejected commit for a rollback, so an unknown outcome ends the link instead.
             if (fault.Condition == AmqpFault.InternalError)
-                Stop(LinkEnd.Failed, fault);
+                Fail(fault);
             else
                 Reject(arrival, fault);
         }

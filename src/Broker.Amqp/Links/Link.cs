@@ -12,28 +12,6 @@ using Microsoft.Azure.Amqp.Framing;
 
 namespace Broker.Amqp.Links;
 
-/// <summary>Why a link ends.</summary>
-internal enum LinkEnd
-{
-    /// <summary>The client detached it, which keeps a durable subscription.</summary>
-    Detached,
-
-    /// <summary>The client closed it, which deletes a durable subscription.</summary>
-    Closed,
-
-    /// <summary>The broker detaches it with an error.</summary>
-    Failed,
-
-    /// <summary>Its session or connection was closed without an error.</summary>
-    SessionEnded,
-
-    /// <summary>The broker closes its connection, to shut down or to end a login.</summary>
-    Interrupted,
-
-    /// <summary>Its connection broke, so the client may have crashed on a message.</summary>
-    Lost,
-}
-
 /// <summary>The life of a link: open, attach, serve, finish the work in flight, detach.</summary>
 internal abstract class Link(Session session, Attach request)
 {
@@ -52,7 +30,7 @@ internal abstract class Link(Session session, Attach request)
     public uint RemoteHandle => request.Handle!.Value;
 
     /// <summary>Null while the link is in use.</summary>
-    public LinkEnd? End { get; private set; }
+    public ConsumerEnd? End { get; private set; }
 
     /// <summary>Owns the temporary queue that the link created.</summary>
     public ICallerSession Caller { get; } = session.Connection.Services.Router.Open(session.Connection.Client.Caller);
@@ -66,13 +44,19 @@ internal abstract class Link(Session session, Attach request)
     /// <summary>Set when <see cref="End"/> or a subclass's state changes.</summary>
     protected Signal Changed { get; } = new();
 
+    /// <summary>
+    /// Whether its detach frame closes it, which from the client deletes a durable subscription. Null while it is in
+    /// use, and if it ends with its session or connection.
+    /// </summary>
+    protected bool? Closes { get; private set; }
+
     protected bool IsAttached { get; private set; }
 
     protected bool IsDetached { get; private set; }
 
     private Lease Memory { get; } = session.Connection.State.NewPart();
 
-    public static Task StopAllAsync(List<Link> links, LinkEnd end)
+    public static Task StopAllAsync(List<Link> links, ConsumerEnd end)
     {
         links.ForEach(link => link.Stop(end));
         return Waiting.AllAsync(links.Select(link => link._completion));
@@ -85,11 +69,14 @@ internal abstract class Link(Session session, Attach request)
         _completion = Connection.GuardAsync(RunAsync(4096 + (16L * bytes)));
     }
 
-    public void Stop(LinkEnd end, AmqpFault? fault = null)
+    /// <summary>Detaches it with an error, unless it has ended.</summary>
+    public void Fail(AmqpFault fault) => Stop(ConsumerEnd.Interrupted, closes: true, fault);
+
+    public void Stop(ConsumerEnd end, bool? closes = null, AmqpFault? fault = null)
     {
         if (End is not null)
             return;
-        (End, _fault) = (end, fault);
+        (End, Closes, _fault) = (end, closes, fault);
         Serial.Outside(_stopping.Cancel);
         Changed.Set();
         Connection.Stream.Progress.Set();
@@ -200,7 +187,7 @@ internal abstract class Link(Session session, Attach request)
         }
         finally
         {
-            Stop(LinkEnd.Lost);
+            Stop(ConsumerEnd.Lost);
             await Connection.GuardAsync(TryAsync(FinishAsync));
             Detach();
         }
@@ -241,7 +228,7 @@ internal abstract class Link(Session session, Attach request)
                 ReplyException refusal => AmqpFault.Of(refusal),
                 _ => (AmqpFault)failure,
             };
-            Stop(LinkEnd.Failed, fault);
+            Fail(fault);
             _fault ??= fault;
         }
     }
@@ -255,8 +242,8 @@ internal abstract class Link(Session session, Attach request)
             AmqpLog.Detached(Services.Logger, Connection.Address, error.Description);
         }
 
-        if (End is LinkEnd.Detached or LinkEnd.Closed or LinkEnd.Failed)
-            session.Send(new Detach { Handle = Handle, Closed = End != LinkEnd.Detached, Error = error });
+        if (Closes is not null)
+            session.Send(new Detach { Handle = Handle, Closed = Closes, Error = error });
         IsDetached = true;
         session.Forget(this);
         Connection.Links.Remove(this);

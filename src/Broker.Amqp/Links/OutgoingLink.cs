@@ -41,7 +41,7 @@ internal sealed class OutgoingLink(Session session, Attach request) : Link(sessi
     public override void OnFlow(Flow flow)
     {
         if (flow.Properties?["txn-id"] is not null)
-            Stop(LinkEnd.Failed, new(AmqpFault.NotImplemented, "Transactional acquisition is not supported."));
+            Fail(new(AmqpFault.NotImplemented, "Transactional acquisition is not supported."));
         _granted = flow.LinkCredit is { } credit
             ? Session.Remaining(credit, _deliveryCount, flow.DeliveryCount ?? 0)
             : Credit;
@@ -78,7 +78,7 @@ internal sealed class OutgoingLink(Session session, Attach request) : Link(sessi
         }
         catch (AmqpFault fault)
         {
-            Stop(LinkEnd.Failed, fault);
+            Fail(fault);
         }
     }
 
@@ -94,8 +94,7 @@ internal sealed class OutgoingLink(Session session, Attach request) : Link(sessi
     {
         if (Request.MaxMessageSize is > 0 and var limit && (ulong)_message.Length > limit)
         {
-            Stop(LinkEnd.Failed, new(
-                AmqpFault.MessageSizeExceeded, $"A message has {_message.Length} bytes; the link takes {limit}."));
+            Fail(new(AmqpFault.MessageSizeExceeded, $"A message has {_message.Length} bytes; the link takes {limit}."));
             return SendResult.Refused;
         }
 
@@ -105,7 +104,7 @@ internal sealed class OutgoingLink(Session session, Attach request) : Link(sessi
         {
             if (!IsWritable && !await _consumer!.WaitUntilWritableAsync(Services.StallTimeout))
             {
-                Stop(LinkEnd.Failed, new(AmqpFault.ResourceLimitExceeded, "The client stalled within a message."));
+                Fail(new(AmqpFault.ResourceLimitExceeded, "The client stalled within a message."));
                 return SendResult.Incomplete;
             }
 
@@ -141,7 +140,7 @@ internal sealed class OutgoingLink(Session session, Attach request) : Link(sessi
         });
     }
 
-    public void OnEvicted(RouteError reason) => Stop(LinkEnd.Failed, AmqpFault.Of(reason));
+    public void OnEvicted(RouteError reason) => Fail(AmqpFault.Of(reason));
 
     public void OnClosed() => Release();
 
@@ -174,7 +173,7 @@ internal sealed class OutgoingLink(Session session, Attach request) : Link(sessi
             ?? Consumer.OpenAsync(Connection.Client, spec, this, Stopping));
         Hold();
         _declared = spec.TakesLocks ? declared : null;
-        await (_declared?.JoinAsync(_consumer, end => Stop(LinkEnd.Failed, AmqpFault.Of(end))) ?? Task.CompletedTask);
+        await (_declared?.JoinAsync(_consumer, end => Fail(AmqpFault.Of(end))) ?? Task.CompletedTask);
         _declared?.Recheck();
         _consumer.SetCredit(_granted, _isDraining);
         _hasDeadLetters = _subscription?.IsDurable ?? (spec.TakesLocks && GivesUpOnFailures(destination.Kind));
@@ -203,19 +202,13 @@ internal sealed class OutgoingLink(Session session, Attach request) : Link(sessi
     protected override async Task FinishAsync()
     {
         using Consumer? consumer = _consumer;
-        ConsumerEnd end = End switch
-        {
-            LinkEnd.Lost => ConsumerEnd.Lost,
-            LinkEnd.Failed or LinkEnd.Interrupted => ConsumerEnd.Interrupted,
-            _ => ConsumerEnd.Cancelled,
-        };
         if (consumer is not null)
-            await consumer.FinishAsync(end);
+            await consumer.FinishAsync(End!.Value);
         _declared?.Close();
         if (_declared is not null)
-            await _declared.LeaveAsync(consumer!, mayDelete: End != LinkEnd.Interrupted);
+            await _declared.LeaveAsync(consumer!, mayDelete: End != ConsumerEnd.Interrupted || Closes is not null);
         if (_subscription is not null)
-            await _subscription.LeaveAsync(deletes: End == LinkEnd.Closed && IsAttached);
+            await _subscription.LeaveAsync(deletes: End == ConsumerEnd.Cancelled && Closes == true && IsAttached);
     }
 
     private static string? ErrorOf(Outcome? outcome) => outcome is Rejected { Error: { } error }

@@ -43,7 +43,7 @@ internal abstract class ReceivingLink(Session session, Attach request, int windo
         catch (AmqpFault fault)
         {
             Connection.Transactions.Fail(transfer.State ?? PartialState, fault);
-            Stop(LinkEnd.Failed, fault);
+            Fail(fault);
         }
     }
 
@@ -86,7 +86,7 @@ internal abstract class ReceivingLink(Session session, Attach request, int windo
         }
         else if (arrival.IsSettled)
         {
-            Stop(LinkEnd.Failed, fault);
+            Fail(fault);
         }
         else
         {

@@ -1,5 +1,4 @@
 using Broker.Amqp.Connections;
-using Broker.Amqp.Links;
 using Broker.Server.Exchanges.Messaging;
 using Broker.Server.Exchanges.Services;
 using Broker.Server.Queues.Messaging;
@@ -98,16 +97,11 @@ internal sealed class RabbitChannel(RabbitConnection connection, ushort number)
     }
 
     /// <summary>Finishes the frames that have arrived: a client need not wait for its last messages.</summary>
-    public async Task StopAsync(LinkEnd end)
+    public async Task StopAsync(ConsumerEnd end)
     {
         while (_isBusy)
             await _host.Stream.Progress.WaitAsync();
-        await CloseAsync(end switch
-        {
-            LinkEnd.Lost => ConsumerEnd.Lost,
-            LinkEnd.Interrupted => ConsumerEnd.Interrupted,
-            _ => ConsumerEnd.Cancelled,
-        });
+        await CloseAsync(end);
     }
 
     private void WriteCancel(string consumerTag) => Write(Method.BasicCancel).ShortString(consumerTag).Bit(true).Send();

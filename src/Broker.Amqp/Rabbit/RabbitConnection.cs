@@ -1,6 +1,5 @@
 using System.Text;
 using Broker.Amqp.Connections;
-using Broker.Amqp.Links;
 using Broker.Amqp.Messages;
 using Broker.Replication;
 using Broker.Server.Exchanges.Messaging;
@@ -63,7 +62,7 @@ internal sealed class RabbitConnection(ConnectionHost host) : IProtocolConnectio
         catch (ReplyException) when (Terms.Step == Method.ConnectionClose)
         {
             _isClosedByClient = true;
-            host.BeginClose(LinkEnd.SessionEnded);
+            host.BeginClose(ConsumerEnd.Cancelled);
         }
         catch (ReplyException error)
         {
@@ -111,7 +110,7 @@ internal sealed class RabbitConnection(ConnectionHost host) : IProtocolConnectio
 
     public void SendHeartbeat() => new FrameWriter(host.Stream, 0, FrameKind.Heartbeat).Send();
 
-    public async Task StopAsync(LinkEnd end)
+    public async Task StopAsync(ConsumerEnd end)
     {
         if (!IsOpen)
             return;
@@ -182,10 +181,10 @@ internal sealed class RabbitConnection(ConnectionHost host) : IProtocolConnectio
                 throw new ReplyException(ReplyCode.UnexpectedFrame, "content on channel 0");
             case Method.ConnectionClose:
                 _isClosedByClient = true;
-                host.BeginClose(LinkEnd.SessionEnded);
+                host.BeginClose(ConsumerEnd.Cancelled);
                 break;
             case Method.ConnectionCloseOk when host.IsDraining:
-                host.BeginClose(LinkEnd.Interrupted);
+                host.BeginClose(ConsumerEnd.Interrupted);
                 break;
             case Method.ConnectionUpdateSecret when _renewal.IsCompleted:
                 _renewal = host.GuardAsync(RenewAsync(Encoding.UTF8.GetString(frame.Fields.LongString())));
