@@ -26,15 +26,7 @@ internal sealed class Connection(ConnectionHost host) : IProtocolConnection
     private TimeSpan _heartbeat;
     private bool _hasHeader;
 
-    public AmqpServices Services => host.Services;
-
-    public FrameStream Stream => host.Stream;
-
-    public Lease State => host.State;
-
-    public Lease Inbound => host.Inbound;
-
-    public string Address => host.Address;
+    public ConnectionHost Host => host;
 
     public bool IsOpen { get; private set; }
 
@@ -68,12 +60,10 @@ internal sealed class Connection(ConnectionHost host) : IProtocolConnection
     public void Send(ushort channel, Performative command)
     {
         if (Frames.HeaderBytes + command.EncodeSize <= MaxFrameBytes)
-            Stream.Write(channel, command);
+            host.Stream.Write(channel, command);
         else
             host.Fail(new AmqpFault(AmqpFault.FrameSizeTooSmall, "A response exceeds the client's max-frame-size."));
     }
-
-    public Task GuardAsync(Task work) => host.GuardAsync(work);
 
     public void Forget(Session session)
     {
@@ -86,7 +76,7 @@ internal sealed class Connection(ConnectionHost host) : IProtocolConnection
 
     public async Task HandshakeAsync(byte[] header)
     {
-        await new Handshake(host, Stream, Services.Security).RunAsync(header);
+        await new Handshake(host).RunAsync(header);
         _hasHeader = true;
         Accept(await ReadOpenAsync());
         try
@@ -109,11 +99,11 @@ internal sealed class Connection(ConnectionHost host) : IProtocolConnection
             SendOpen(isRefused: false);
         }
 
-        while (!host.IsClosing && Stream.TryRead(out InboundFrame frame))
+        while (!host.IsClosing && host.Stream.TryRead(out InboundFrame frame))
             Dispatch(frame);
     }
 
-    public void SendHeartbeat() => Stream.Write(0, null);
+    public void SendHeartbeat() => host.Stream.Write(0, null);
 
     public async Task StopAsync(ConsumerEnd end)
     {
@@ -137,10 +127,10 @@ internal sealed class Connection(ConnectionHost host) : IProtocolConnection
     {
         while (!host.IsClosing)
         {
-            if (!Stream.TryRead(out InboundFrame frame))
+            if (!host.Stream.TryRead(out InboundFrame frame))
             {
                 await Task.Yield();
-                await Stream.ReceiveAsync();
+                await host.Stream.ReceiveAsync();
             }
             else if (frame.Command is { } command)
             {
@@ -166,7 +156,7 @@ internal sealed class Connection(ConnectionHost host) : IProtocolConnection
                 BeginSession(frame.Channel, begin);
                 break;
             case End when _byRemoteChannel.Remove(frame.Channel, out Session? ended):
-                _ = GuardAsync(ended.EndAsync());
+                _ = host.GuardAsync(ended.EndAsync());
                 break;
             default:
                 Session session = _byRemoteChannel.GetValueOrDefault(frame.Channel)
@@ -205,7 +195,7 @@ internal sealed class Connection(ConnectionHost host) : IProtocolConnection
             ChannelMax = MaxSessions - 1,
 
             // The specification advises announcing half of the real timeout.
-            IdleTimeOut = (uint)(Services.IdleTimeout.TotalMilliseconds / 2),
+            IdleTimeOut = (uint)(host.Services.IdleTimeout.TotalMilliseconds / 2),
             OfferedCapabilities = new(["ANONYMOUS-RELAY", "DELAYED_DELIVERY", "SHARED-SUBS"]),
             Properties = new() { { "product", "Broker" }, { "version", ProductVersion.Number } },
         };

@@ -11,23 +11,24 @@ using Microsoft.Azure.Amqp.Sasl;
 namespace Broker.Amqp.Connections;
 
 /// <summary>Takes an AMQP 1.0 connection through SASL and the protocol headers.</summary>
-internal sealed class Handshake(ConnectionHost host, FrameStream stream, ListenerSecurity? security)
+internal sealed class Handshake(ConnectionHost host)
 {
+    private readonly ListenerSecurity? _security = host.Services.Security;
     private Login? _login;
 
     /// <exception cref="AmqpFault">The client broke the protocol or did not authenticate.</exception>
     /// <exception cref="ClientLostException">The connection has ended.</exception>
     public async Task RunAsync(byte[] header)
     {
-        bool needsLogin = security?.Protocol.Mechanisms.Count > 0;
+        bool needsLogin = _security?.Protocol.Mechanisms.Count > 0;
         bool usesSasl = Frames.SaslHeader.SequenceEqual(header);
         if (usesSasl || needsLogin)
         {
             Reply(Frames.SaslHeader);
             if (!usesSasl)
                 throw Refuse("", "the client did not use SASL");
-            await (needsLogin ? LogInAsync(security!) : SkipLoginAsync());
-            header = await stream.ReadProtocolHeaderAsync();
+            await (needsLogin ? LogInAsync(_security!) : SkipLoginAsync());
+            header = await host.Stream.ReadProtocolHeaderAsync();
         }
 
         Reply(Frames.AmqpHeader);
@@ -85,24 +86,24 @@ internal sealed class Handshake(ConnectionHost host, FrameStream stream, Listene
     private async Task<T> ReadAsync<T>()
     {
         InboundFrame frame;
-        while (!stream.TryRead(out frame))
-            await stream.ReceiveAsync();
-        if (stream.FrameBytes > security?.Protocol.MaxHandshakeBytes)
+        while (!host.Stream.TryRead(out frame))
+            await host.Stream.ReceiveAsync();
+        if (host.Stream.FrameBytes > _security?.Protocol.MaxHandshakeBytes)
             throw Refuse("", "a SASL frame exceeds sasl.server.max.receive.size");
         return frame is { IsSasl: true, Command: T expected } ? expected : throw Refuse("", "unexpected SASL frame");
     }
 
     private AmqpFault Refuse(string mechanism, string reason)
     {
-        security?.Audit.AuthenticationFailed(null, host.Address, security.Name, mechanism, reason);
+        _security?.Audit.AuthenticationFailed(null, host.Address, _security.Name, mechanism, reason);
         return new AmqpFault(AmqpFault.UnauthorizedAccess, $"Authentication failed: {reason}.");
     }
 
-    private void Send(Performative command) => stream.Write(0, command, isSasl: true);
+    private void Send(Performative command) => host.Stream.Write(0, command, isSasl: true);
 
     private void Reply(ReadOnlySpan<byte> header)
     {
-        stream.Output.Raw(header);
-        stream.Flush();
+        host.Stream.Output.Raw(header);
+        host.Stream.Flush();
     }
 }

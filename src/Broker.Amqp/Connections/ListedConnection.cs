@@ -23,7 +23,7 @@ internal sealed class ListedConnection(ConnectionHost host) : IOpenConnection
             Credential = host.Login?.Credential,
             VirtualHost = open is Connection { VirtualHost: { IsDefault: false } selected }
                 ? selected.Name
-                : (open as RabbitConnection)?.Topology.VirtualHost,
+                : (open as RabbitConnection)?.Messages.Topology.VirtualHost,
         };
     }
 

@@ -71,7 +71,7 @@ internal sealed class Session
                 break;
             case Flow flow:
                 _remoteWindow = Remaining(flow.IncomingWindow ?? 0, _nextOutgoing, flow.NextIncomingId ?? 0);
-                Connection.Stream.Progress.Set();
+                Connection.Host.Stream.Progress.Set();
                 if (flow.Handle is not null)
                     Find(flow.Handle)?.OnFlow(flow);
                 else if (flow.Echo == true)
@@ -129,8 +129,8 @@ internal sealed class Session
     {
         int length = Math.Min(rest.Length, Connection.MaxFrameBytes - Frames.TransferOverhead);
         Frames.WriteTransfer(
-            Connection.Stream.Output, Channel, handle, id, isSettled, length < rest.Length, rest[..length]);
-        Connection.Stream.Flush();
+            Connection.Host.Stream.Output, Channel, handle, id, isSettled, length < rest.Length, rest[..length]);
+        Connection.Host.Stream.Flush();
         (_nextOutgoing, _remoteWindow) = (_nextOutgoing + 1, _remoteWindow - 1);
         return length;
     }
@@ -150,7 +150,7 @@ internal sealed class Session
     private void AttachLink(Attach attach)
     {
         uint remoteHandle = attach.Handle!.Value, handle = 0;
-        int bytes = Connection.Stream.FrameBytes;
+        int bytes = Connection.Host.Stream.FrameBytes;
         if (remoteHandle >= Connection.MaxLinks || _links.ContainsKey(remoteHandle))
             throw new AmqpFault("amqp:session:handle-in-use", $"Handle {remoteHandle} is in use or above handle-max.");
         if (bytes > MaxAttachBytes)

@@ -27,10 +27,10 @@ internal sealed class VirtualHost(Connection connection, string? hostname)
 
     public bool IsDefault => Name == TopologyNames.DefaultHost;
 
-    /// <summary>Set when <see cref="MessageConnection.IsFull"/> may have changed.</summary>
+    /// <summary>Set when <see cref="PublishWindow.IsFull"/> may have changed.</summary>
     public Signal WindowChanged { get; } = new();
 
-    private AmqpServices Services => connection.Services;
+    private AmqpServices Services => connection.Host.Services;
 
     /// <summary>Returns once the image may be used for routing.</summary>
     /// <exception cref="ReplyException">The virtual host is missing or denied, or the broker is cut off.</exception>
@@ -40,11 +40,11 @@ internal sealed class VirtualHost(Connection connection, string? hostname)
         {
             ClientContext client = connection.Client;
             TopologySession session = await Serial.Outside(() => Services.Topology.OpenAsync(client.Caller, Name));
-            _messages ??= Services.Flow.Connect(client, session, WindowChanged.Set);
+            _messages ??= new(Services.Flow, client, session, WindowChanged.Set);
         }
         else if (!_messages.Topology.IsCurrent)
         {
-            await Serial.Outside(async () => await _messages.Topology.RefreshAsync());
+            await _messages.RefreshAsync();
         }
 
         return _messages;

@@ -41,7 +41,7 @@ internal sealed class CoordinatorLink(Session session, Attach request)
     }
 
     protected override void OnMessage(Arrival arrival, byte[] message) =>
-        _previous = Connection.GuardAsync(ExecuteAsync(arrival, message, _previous));
+        _previous = Connection.Host.GuardAsync(ExecuteAsync(arrival, message, _previous));
 
     private static AmqpDescribed? CommandOf(byte[] message)
     {

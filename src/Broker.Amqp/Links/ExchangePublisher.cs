@@ -111,7 +111,7 @@ internal sealed class ExchangePublisher(Connection connection) : IConfirmSink
             MessageConnection messages;
             try
             {
-                while ((messages = await connection.VirtualHost.OpenAsync()).IsFull)
+                while ((messages = await connection.VirtualHost.OpenAsync()).Window.IsFull)
                     await connection.VirtualHost.WindowChanged.WaitAsync();
             }
             catch (ReplyException failure)

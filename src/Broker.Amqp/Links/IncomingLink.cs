@@ -15,7 +15,7 @@ namespace Broker.Amqp.Links;
 
 /// <summary>Passes a client's messages to the session's publisher, and accepts each once it is committed.</summary>
 internal sealed class IncomingLink(Session session, Attach request)
-    : ReceivingLink(session, request, Window, session.Connection.Services.MaxMessageBytes), IPublishSink
+    : ReceivingLink(session, request, Window, session.Connection.Host.Services.MaxMessageBytes), IPublishSink
 {
     public const int Window = 2000;
 
@@ -108,7 +108,7 @@ internal sealed class IncomingLink(Session session, Attach request)
             Caller.Charge(ClientQuota.ProducerByteRate, message.Length);
             if (transaction is null)
             {
-                Connection.Inbound.Add(record.Size);
+                Connection.Host.Inbound.Add(record.Size);
                 if (route is null)
                     Session.Publisher.Publish(publication);
                 else
@@ -171,8 +171,8 @@ internal sealed class IncomingLink(Session session, Attach request)
 
     private void Finish(int count, long bytes)
     {
-        Connection.Inbound.Add(-bytes);
-        Connection.Stream.Progress.Set();
+        Connection.Host.Inbound.Add(-bytes);
+        Connection.Host.Stream.Progress.Set();
         Complete(count);
     }
 

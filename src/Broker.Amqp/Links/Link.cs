@@ -33,13 +33,13 @@ internal abstract class Link(Session session, Attach request)
     public ConsumerEnd? End { get; private set; }
 
     /// <summary>Owns the temporary queue that the link created.</summary>
-    public ICallerSession Caller { get; } = session.Connection.Services.Router.Open(session.Connection.Client.Caller);
+    public ICallerSession Caller { get; } = session.Connection.Client.Router.Open(session.Connection.Client.Caller);
 
     public CancellationToken Stopping => _stopping.Token;
 
     protected Attach Request => request;
 
-    protected AmqpServices Services => Connection.Services;
+    protected AmqpServices Services => Connection.Host.Services;
 
     /// <summary>Set when <see cref="End"/> or a subclass's state changes.</summary>
     protected Signal Changed { get; } = new();
@@ -54,7 +54,7 @@ internal abstract class Link(Session session, Attach request)
 
     protected bool IsDetached { get; private set; }
 
-    private Lease Memory { get; } = session.Connection.State.NewPart();
+    private Lease Memory { get; } = session.Connection.Host.State.NewPart();
 
     public static Task StopAllAsync(List<Link> links, ConsumerEnd end)
     {
@@ -66,7 +66,7 @@ internal abstract class Link(Session session, Attach request)
     public void Start(uint handle, int bytes)
     {
         Handle = handle;
-        _completion = Connection.GuardAsync(RunAsync(4096 + (16L * bytes)));
+        _completion = Connection.Host.GuardAsync(RunAsync(4096 + (16L * bytes)));
     }
 
     /// <summary>Detaches it with an error, unless it has ended.</summary>
@@ -79,7 +79,7 @@ internal abstract class Link(Session session, Attach request)
         (End, Closes, _fault) = (end, closes, fault);
         Serial.Outside(_stopping.Cancel);
         Changed.Set();
-        Connection.Stream.Progress.Set();
+        Connection.Host.Stream.Progress.Set();
     }
 
     public abstract void OnFlow(Flow flow);
@@ -188,7 +188,7 @@ internal abstract class Link(Session session, Attach request)
         finally
         {
             Stop(ConsumerEnd.Lost);
-            await Connection.GuardAsync(TryAsync(FinishAsync));
+            await Connection.Host.GuardAsync(TryAsync(FinishAsync));
             Detach();
         }
     }
@@ -239,7 +239,7 @@ internal abstract class Link(Session session, Attach request)
         if (error is not null)
         {
             Interlocked.Increment(ref Services.Counts.Faults);
-            AmqpLog.Detached(Services.Logger, Connection.Address, error.Description);
+            AmqpLog.Detached(Services.Logger, Connection.Host.Address, error.Description);
         }
 
         if (Closes is not null)

@@ -34,7 +34,7 @@ internal sealed class OutgoingLink(Session session, Attach request) : Link(sessi
     private bool _wasDrained;
     private bool _hasDeadLetters;
 
-    public bool IsWritable => Session.HasWindow && Connection.Stream.Backlog < MaxOutputBytes;
+    public bool IsWritable => Session.HasWindow && Connection.Host.Stream.Backlog < MaxOutputBytes;
 
     private long Credit => _consumer?.Credit ?? _granted;
 
@@ -82,7 +82,7 @@ internal sealed class OutgoingLink(Session session, Attach request) : Link(sessi
         }
     }
 
-    public Task WhenProgress() => Connection.Stream.Progress.WaitAsync();
+    public Task WhenProgress() => Connection.Host.Stream.Progress.WaitAsync();
 
     public int? Encode(IncomingRecord record, int failures)
     {

@@ -16,7 +16,7 @@ internal abstract class ReceivingLink(Session session, Attach request, int windo
     : Link(session, request)
 {
     private readonly WireBuffer _partial = new();
-    private readonly Lease _partialMemory = session.Connection.State.NewPart();
+    private readonly Lease _partialMemory = session.Connection.Host.State.NewPart();
     private Arrival? _current;
 
     /// <summary>Why the current delivery will be rejected. Its remaining frames are discarded.</summary>

@@ -132,7 +132,7 @@ internal sealed class BasicMethods
 
     private async Task WaitForWritesAsync()
     {
-        while (_channel.Connection.Messages.IsFull && !_host.IsClosing && !_channel.HasFailed)
+        while (_channel.Connection.Messages.Window.IsFull && !_host.IsClosing && !_channel.HasFailed)
         {
             Task progress = _sink.WhenProgress();
             await SettleIfBlockedAsync();
@@ -143,7 +143,7 @@ internal sealed class BasicMethods
     // The client's own acknowledgements may be all that can drain the queue that blocks it.
     private async Task SettleIfBlockedAsync()
     {
-        if (_channel.Connection.Messages.BlockedReason is null || _isTransactional)
+        if (_channel.Connection.Messages.Window.BlockedReason is null || _isTransactional)
             return;
         foreach (RabbitFrame settlement in _channel.Waiting.TakeSettlements())
             await HandleAsync(settlement.Method, settlement.Fields);

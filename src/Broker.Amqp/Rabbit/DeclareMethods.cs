@@ -9,7 +9,7 @@ namespace Broker.Amqp.Rabbit;
 /// <summary>Translates the classes exchange and queue of an open channel.</summary>
 internal sealed class DeclareMethods(RabbitChannel channel)
 {
-    private readonly TopologySession _topology = channel.Connection.Topology;
+    private readonly TopologySession _topology = channel.Connection.Messages.Topology;
     private readonly MessageConnection _queues = channel.Connection.Messages;
     private string? _lastQueue;
 

@@ -30,13 +30,10 @@ internal sealed class RabbitConnection(ConnectionHost host) : IProtocolConnectio
 
     public string? Software => Terms.Software;
 
-    public int OwnedQueues => Topology.CountExclusiveQueues();
+    public int OwnedQueues => Messages.Topology.CountExclusiveQueues();
 
     /// <summary>Whether the client has published without confirms or a transaction.</summary>
     public bool PublishesUnconfirmed { get; set; }
-
-    /// <summary>Available once the connection is open.</summary>
-    public TopologySession Topology { get; private set; } = null!;
 
     /// <summary>Available once the connection is open.</summary>
     public MessageConnection Messages { get; private set; } = null!;
@@ -47,10 +44,10 @@ internal sealed class RabbitConnection(ConnectionHost host) : IProtocolConnectio
         {
             string virtualHost = await Terms.RunAsync();
             ClientContext client = host.CreateClient(Terms.ClientName, "amqp-0-9-1");
-            Topology = await Serial.Outside(() => host.Services.Topology.OpenAsync(client.Caller, virtualHost));
+            var topology = await Serial.Outside(() => host.Services.Topology.OpenAsync(client.Caller, virtualHost));
             if (host.IsClosing)
                 return;
-            Messages = host.Services.Flow.Connect(client, Topology, OnFlowChanged);
+            Messages = new(host.Services.Flow, client, topology, OnFlowChanged);
             (Messages.UserName, Messages.Refine) = (Terms.Login.UserName, BasicTypes.Refine);
             Messages.MaxPropertyBytes = Terms.MaxFrameBytes - RabbitFrames.Overhead - IncomingContent.PropertiesAt;
 
@@ -117,9 +114,9 @@ internal sealed class RabbitConnection(ConnectionHost host) : IProtocolConnectio
         _isStopped = false;
         await Waiting.AllAsync(_channels.Values.ToList().ConvertAll(each => host.GuardAsync(each.StopAsync(end))));
         _isStopped = true;
-        if (_isClosedByClient && Messages.HasUnwritten)
+        if (_isClosedByClient && !Messages.Window.IsEmpty)
             ReportUnstored();
-        await Serial.Outside(Topology.CloseAsync);
+        await Serial.Outside(Messages.Topology.CloseAsync);
     }
 
     public void WriteClose(AmqpFault? fault)
@@ -211,7 +208,7 @@ internal sealed class RabbitConnection(ConnectionHost host) : IProtocolConnectio
     private void OnFlowChanged()
     {
         host.Stream.Progress.Set();
-        string? reason = Messages.BlockedReason;
+        string? reason = Messages.Window.BlockedReason;
         if (!Terms.NotifiesBlocked || host.IsClosing || _isBlocked == (reason is not null))
             return;
         _isBlocked = !_isBlocked;

@@ -11,8 +11,8 @@ namespace Broker.Server.Node;
 internal static class NodeFlow
 {
     /// <summary>
-    /// Registers the metrics and the watch of transient queues, and builds nothing else until it is used. A broker
-    /// without an AMQP listener needs only the dead-letter exchanges, and only if it leads a queue that has one.
+    /// Registers the metrics, the dead-letter exchanges and the watch of transient queues, which a broker without an
+    /// AMQP listener needs too. It builds nothing else until it is used.
     /// </summary>
     public static Lazy<MessageFlow> Prepare(
         NodeServices services, NodeParts parts, NodeQueues shares, Router router, ConsumerRegistry consumers,
@@ -22,14 +22,13 @@ internal static class NodeFlow
             new(services.ExchangeTraffic, shares.Discards.Log, services.Loggers.CreateLogger("Broker.Groups"));
         MemoryBudget unwritten = HeapShare.AmqpUnwritten.NewBudget(services.Options.Resources);
         monitor.Register(parts.Health, parts.Metrics.Meter, shares.Transient, unwritten);
-        Lazy<DeadLetterRouter> deadLetters = new(() =>
-            new(router, topology, NewDirectory(), monitor, shares.Discards, environment.Refine));
-        shares.DeadLetters.Exchanges = new(() => deadLetters.Value);
+        QueueDirectory queues = new(router.Leaders, consumers, topology, services.ConfigAlteration, services.Admin);
+        DeadLetterRouter deadLetters = new(router, topology, queues, monitor, shares.Discards, environment.Refine);
+        shares.DeadLetters.Exchanges = deadLetters;
 
         // An admin operation can declare a transient queue on a broker that has no AMQP client.
-        QueueDirectory queues = NewDirectory();
         var watch = new QueueWatch(queues.Exists, shares.Transient.HasAny, shares.Transient.Refresh, services.Time);
-        shares.Transient.Delete = topology.RemoveQueueAsync;
+        shares.Transient.Delete = topology.Remover.RemoveAsync;
         parts.Log.Subscribe(watch);
         return new(Start);
 
@@ -37,15 +36,12 @@ internal static class NodeFlow
         {
             topology.Remover.AwaitLetters = shares.Transient.AwaitLettersAsync;
             parts.Log.Subscribe(topology.Remover);
-            return new(router, queues, shares.Transient, watch, deadLetters.Value, monitor, unwritten)
+            return new(router, queues, shares.Transient, watch, deadLetters, monitor, unwritten)
             {
                 LargeMessages = HeapShare.AmqpLargeMessages.NewBudget(services.Options.Resources),
                 States = shares.States,
                 Discards = shares.Discards.Log,
             };
         }
-
-        QueueDirectory NewDirectory() =>
-            new(router.Leaders, consumers, topology, services.ConfigAlteration, services.Admin);
     }
 }

@@ -106,7 +106,8 @@ internal sealed class MessagePublisher(
             Transit = flow.Value.Unwritten,
             Guard = work => _ = outcome.GuardAsync(work),
         };
-        ChannelPublisher channel = new(flow.Value.Connect(client, session, static () => { }), outcome);
+        MessageConnection connection = new(flow.Value, client, session, static () => { });
+        ChannelPublisher channel = new(connection, outcome) { Confirms = true };
         new Serial().Post(() => client.Guard(PublishOnChannelAsync()));
         if (!await outcome.IsAccepted.WithinAsync(call.Timeout * 0.7, time, call.Cancellation))
         {
@@ -126,8 +127,7 @@ internal sealed class MessagePublisher(
         {
             try
             {
-                await Serial.Outside(async () => await session.RefreshAsync());
-                channel.Confirms = true;
+                await connection.RefreshAsync();
                 PendingMessage pending = channel.Prepare(message, isMandatory: true, replyAddress: null);
                 channel.Send(pending, channel.Route(pending));
                 await Waiting.FirstAsync(outcome.IsAccepted);

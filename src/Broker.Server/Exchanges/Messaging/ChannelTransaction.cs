@@ -43,6 +43,7 @@ internal sealed class ChannelTransaction(MessageConnection connection, ChannelPu
     public async Task CommitAsync()
     {
         // As in RabbitMQ, the bindings at the commit apply.
+        await connection.RefreshAsync();
         List<(PendingMessage Message, RouteTarget[] Targets)> routed =
             _messages.ConvertAll(each => (each, publisher.Route(each)));
         var work = new LocalTransaction(connection.Authorized, publisher.Writer.Session) { IncludesRejections = true };

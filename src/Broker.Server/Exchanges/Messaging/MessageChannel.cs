@@ -20,53 +20,27 @@ internal sealed record GetResult(ulong DeliveryTag, bool IsRedelivered, BasicMes
 /// The publishes, consumers and transaction of one AMQP 0-9-1 channel. Call one method at a time, in the connection's
 /// <see cref="Serial"/>. After a <see cref="ReplyException"/>, close it.
 /// </summary>
-internal sealed class MessageChannel
+internal sealed class MessageChannel(MessageConnection connection, IChannelSink sink)
 {
-    private readonly MessageConnection _connection;
-    private readonly IChannelSink _sink;
-    private readonly Action<MessageChannel> _closed;
-    private readonly ChannelPublisher _publisher;
+    private readonly ChannelPublisher _publisher = new(connection, sink);
     private readonly ChannelDeliveries _deliveries = new();
     private ChannelTransaction? _transaction;
     private ChannelConsumer? _replies;
     private Task _current = Task.CompletedTask;
     private Task<bool>? _closing;
 
-    public MessageChannel(MessageConnection connection, IChannelSink sink, Action<MessageChannel> closed) =>
-        (_connection, _sink, _closed, _publisher) = (connection, sink, closed, new(connection, sink));
-
     private ChannelTransaction Transaction =>
         _transaction ?? throw new ReplyException(ReplyCode.PreconditionFailed, "channel is not transactional");
 
-    private Router Router => _connection.Flow.Router;
+    private Router Router => connection.Flow.Router;
 
     /// <summary>Returns once the message is routed, which waits only if the bindings may be outdated.</summary>
     public async ValueTask PublishAsync(BasicMessage message, bool mandatory)
     {
-        if (BasicProperties.Has(message.Properties.Span, BasicField.UserId) && _connection.Topology.MessageKey is null)
-            await (_current = RefreshAndRunAsync(PublishWithNewKeyAsync));
-        else if (!_connection.Topology.IsCurrent)
-            await (_current = RefreshAndRunAsync(Publish));
+        if (NeedsKey(message) || !connection.Topology.IsCurrent)
+            await (_current = RefreshAndPublishAsync(message, mandatory));
         else
-            await Publish();
-
-        async Task PublishWithNewKeyAsync()
-        {
-            await Serial.Outside(() => _connection.Topology.ProvideMessageKeyAsync());
-            await RefreshAndRunAsync(Publish);
-        }
-
-        Task Publish()
-        {
-            PendingMessage pending =
-                _publisher.Prepare(message, mandatory, _replies is { IsActive: true } ? _replies.Queue.Name : null);
-            RouteTarget[] targets = _publisher.Route(pending);
-            if (_transaction is null)
-                _publisher.Send(pending, targets);
-            else
-                _transaction.Publish(pending);
-            return Task.CompletedTask;
-        }
+            Publish(message, mandatory);
     }
 
     public void SelectConfirms()
@@ -81,10 +55,10 @@ internal sealed class MessageChannel
     public void SelectTransactions()
     {
         ReplyException.ThrowIfInvalid(_publisher.Confirms ? "cannot switch from confirm to tx mode" : null);
-        _transaction ??= new(_connection, _publisher);
+        _transaction ??= new(connection, _publisher);
     }
 
-    public async Task CommitAsync() => await (_current = RefreshAndRunAsync(Transaction.CommitAsync));
+    public async Task CommitAsync() => await (_current = Transaction.CommitAsync());
 
     public void RollBack() => Transaction.RollBack().ForEach(_deliveries.Add);
 
@@ -104,9 +78,9 @@ internal sealed class MessageChannel
                 throw new ReplyException(ReplyCode.NotAllowed, $"attempt to reuse consumer tag '{tag}'");
             QueueDeclaration found =
                 queue == TopologyNames.DirectReplyTo ? NewReplyQueue(noAck) : await PrepareAsync(queue, arguments);
-            if (isExclusive && found.Kind.IsDeclared && _connection.Flow.RulesOf(found).HasSingleActiveConsumer)
+            if (isExclusive && found.Kind.IsDeclared && connection.Flow.RulesOf(found).HasSingleActiveConsumer)
                 throw new ReplyException(ReplyCode.AccessRefused, $"{found} in exclusive use");
-            ChannelConsumer consumer = new(_connection, _deliveries, _sink, found, tag == "" ? NewTag() : tag, noAck);
+            ChannelConsumer consumer = new(connection, _deliveries, sink, found, tag == "" ? NewTag() : tag, noAck);
             await consumer.OpenAsync(
                 isExclusive, (int)Math.Clamp(arguments["x-priority"].AsInteger ?? 0, int.MinValue, int.MaxValue));
             _replies = consumer.IsForReplies ? consumer : _replies;
@@ -129,14 +103,14 @@ internal sealed class MessageChannel
 
         async Task<GetResult?> RunAsync()
         {
-            QueueDeclaration found = await _connection.FindAsync(queue, AclOperation.Read);
-            long ready = (await _connection.CountAsync(found) ?? throw _connection.NotFound(queue)).Messages;
+            QueueDeclaration found = await connection.FindAsync(queue, AclOperation.Read);
+            long ready = (await connection.CountAsync(found) ?? throw connection.NotFound(queue)).Messages;
             if (ready == 0 || _closing is not null)
                 return null;
             ChannelConsumer? getter = _deliveries.Consumers.Find(
                 each => each is { Tag: null, IsActive: true } && each.Queue.Id == found.Id && each.NoAck == noAck);
             if (getter is null)
-                await (getter = new(_connection, _deliveries, _sink, found, null, noAck)).OpenAsync(isExclusive: false);
+                await (getter = new(connection, _deliveries, sink, found, null, noAck)).OpenAsync(isExclusive: false);
             return await getter.GetAsync() is { } result ? result with { Remaining = ready - 1 } : null;
         }
     }
@@ -170,14 +144,34 @@ internal sealed class MessageChannel
         Task<bool> writing = _publisher.CloseAsync(awaitsBlocked: end == ConsumerEnd.Cancelled);
         await Waiting.AllAsync(
             [writing, .. _deliveries.Consumers.Select(each => each.CloseAsync(end, held[each], isError))]);
-        _closed(this);
+        connection.Forget(this);
         return await writing;
     }
 
-    private async Task RefreshAndRunAsync(Func<Task> route)
+    private bool NeedsKey(BasicMessage message) =>
+        BasicProperties.Has(message.Properties.Span, BasicField.UserId) && connection.Topology.MessageKey is null;
+
+    private async Task RefreshAndPublishAsync(BasicMessage message, bool mandatory)
     {
-        await Serial.Outside(async () => await _connection.Topology.RefreshAsync());
-        await route();
+        if (NeedsKey(message))
+        {
+            await connection.RefreshAsync();
+            await Serial.Outside(connection.Topology.ProvideMessageKeyAsync);
+        }
+
+        await connection.RefreshAsync();
+        Publish(message, mandatory);
+    }
+
+    private void Publish(BasicMessage message, bool mandatory)
+    {
+        PendingMessage pending =
+            _publisher.Prepare(message, mandatory, _replies is { IsActive: true } ? _replies.Queue.Name : null);
+        RouteTarget[] targets = _publisher.Route(pending);
+        if (_transaction is null)
+            _publisher.Send(pending, targets);
+        else
+            _transaction.Publish(pending);
     }
 
     private void Settle(ulong tag, bool multiple, Settlement outcome, ChannelTransaction? transaction)
@@ -202,15 +196,15 @@ internal sealed class MessageChannel
 
     private async Task<QueueDeclaration> PrepareAsync(string name, FieldTable arguments)
     {
-        QueueDeclaration queue = await _connection.FindAsync(name, AclOperation.Read);
+        QueueDeclaration queue = await connection.FindAsync(name, AclOperation.Read);
         ReplyException.ThrowIfInvalid(arguments["x-priority"] is { IsMissing: false, AsInteger: null }
             ? $"invalid arg 'x-priority' for {queue}: it must be an integer"
             : arguments["x-stream-offset"].IsMissing ? null
             : $"invalid arg 'x-stream-offset' for {queue}: streams are unsupported; read a topic with a Kafka client");
 
         // What overflowed before the consumer came must not reach it.
-        bool hasLimit = _connection.Flow.RulesOf(queue) is not { MaxLength: null, MaxBytes: null };
-        await (hasLimit ? _connection.CountAsync(queue) : _connection.FlushAsync(queue.Id));
+        bool hasLimit = connection.Flow.RulesOf(queue) is not { MaxLength: null, MaxBytes: null };
+        await (hasLimit ? connection.CountAsync(queue) : connection.FlushAsync(queue.Id));
         return queue;
     }
 
@@ -220,6 +214,6 @@ internal sealed class MessageChannel
             : noAck ? null
             : "reply consumer cannot acknowledge");
         string address = ReplyAddress.Create(Router.Leaders.Cluster.Self, Router.Ids.NewGuid());
-        return ReplyAddress.Resolve(_connection.Topology.VirtualHost, address)!;
+        return ReplyAddress.Resolve(connection.Topology.VirtualHost, address)!;
     }
 }

@@ -18,6 +18,7 @@ internal readonly record struct QueueStatus(string Name, long Messages, int Cons
 /// One client's channels, and its operations on whole queues. These see the client's earlier publishes and
 /// acknowledgements. Use it in the connection's <see cref="Serial"/>. Methods fail with a <see cref="ReplyException"/>.
 /// </summary>
+/// <param name="changed">Called when its <see cref="Window"/> may have become or ceased to be full or blocked.</param>
 internal sealed class MessageConnection(
     MessageFlow flow, ClientContext client, TopologySession topology, Action changed)
 {
@@ -44,15 +45,6 @@ internal sealed class MessageConnection(
     /// <summary>The adapter must take a part of it before it receives a large message.</summary>
     public Lease LargeMessages { get; } = new(flow.LargeMessages);
 
-    /// <summary>While this is true, the adapter must read no further publish.</summary>
-    public bool IsFull => Window.IsFull;
-
-    /// <summary>Why messages without confirms are waiting to be written again, or null.</summary>
-    public string? BlockedReason => Window.BlockedReason;
-
-    /// <summary>Whether any of its messages is not written yet, also of a closed channel.</summary>
-    public bool HasUnwritten => !Window.IsEmpty;
-
     /// <summary>The largest property list that fits into one of the client's frames.</summary>
     public int MaxPropertyBytes { get; set; } = LargestProperties;
 
@@ -64,10 +56,12 @@ internal sealed class MessageConnection(
 
     public MessageChannel OpenChannel(IChannelSink sink)
     {
-        var channel = new MessageChannel(this, sink, closed => _channels.Remove(closed));
+        var channel = new MessageChannel(this, sink);
         _channels.Add(channel);
         return channel;
     }
+
+    public void Forget(MessageChannel closed) => _channels.Remove(closed);
 
     public async Task<QueueStatus> DeclareQueueAsync(QueueSpec spec)
     {
@@ -143,6 +137,9 @@ internal sealed class MessageConnection(
         _ = await CountAsync(queue) ?? throw NotFound(name);
         return await Serial.Outside(() => flow.Queues.PurgeAsync(Authorized.Caller, flow.Queues.DestinationOf(queue)));
     }
+
+    /// <inheritdoc cref="TopologyLog.RefreshAsync"/>
+    public Task RefreshAsync() => Serial.Outside(async () => await topology.RefreshAsync());
 
     public Task<QueueDeclaration> FindAsync(string name, AclOperation operation) =>
         Serial.Outside(async () => await topology.FindQueueAsync(name, operation));

@@ -6,7 +6,6 @@ using Broker.Server.Discarding;
 using Broker.Server.Exchanges.Messaging.Messages;
 using Broker.Server.Exchanges.Services;
 using Broker.Server.Queues;
-using Broker.Server.Queues.Messaging;
 using Broker.Server.Queues.Transient;
 using Broker.Server.Routing;
 using Broker.Storage;
@@ -62,10 +61,6 @@ internal sealed record MessageFlow(
             ? [.. targets, new(null, reply, IsByName: true)]
             : targets;
     }
-
-    /// <param name="changed">Called when the connection may have become or ceased to be full or blocked.</param>
-    public MessageConnection Connect(ClientContext client, TopologySession topology, Action changed) =>
-        new(this, client, topology, changed);
 
     private sealed record Resolved(long Index, QueueRules Rules);
 }

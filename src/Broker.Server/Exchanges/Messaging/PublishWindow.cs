@@ -15,11 +15,16 @@ internal sealed class PublishWindow(ClientContext client, MemoryBudget budget, F
     private readonly Dictionary<Outbox, string> _blocked = [];
     private bool _isThrottled;
 
-    /// <summary>Computed only when the connection's own state changes, so that each change is reported.</summary>
+    /// <summary>
+    /// While this is true, the adapter must read no further publish. It is computed only when the connection's own
+    /// state changes, so that each change is reported.
+    /// </summary>
     public bool IsFull { get; private set; }
 
+    /// <summary>Why messages without confirms are waiting to be written again, or null.</summary>
     public string? BlockedReason => _blocked.Count == 0 ? null : _blocked.Values.First();
 
+    /// <summary>Whether all messages are written, also those of closed channels.</summary>
     public bool IsEmpty => _memory.Bytes == 0;
 
     /// <summary>Ignores memory pressure, which must not make a closed channel abandon its messages.</summary>

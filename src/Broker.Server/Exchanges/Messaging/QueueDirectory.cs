@@ -124,7 +124,7 @@ internal sealed class QueueDirectory(
             return;
         var self = CallContext.OfBroker(leaders.Cluster.Self, default);
         await Waiting.FirstAsync(CountAsync(self, DestinationOf(queue), awaitsPending: true));
-        await topology.RemoveQueueAsync(queue);
+        await topology.Remover.RemoveAsync(queue);
     }
 
     private static ReplyException Unavailable(Destination queue, RouteError error) =>

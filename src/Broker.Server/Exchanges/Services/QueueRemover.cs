@@ -69,6 +69,7 @@ internal sealed class QueueRemover(
     }
 
     /// <summary>Never fails. After a timeout it returns, and continues in the background.</summary>
+    /// <param name="queue">A replicated one that may be in use is left to expire.</param>
     public Task RemoveAsync(QueueDeclaration queue)
     {
         var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);

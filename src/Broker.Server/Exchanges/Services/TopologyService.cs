@@ -36,12 +36,6 @@ internal sealed class TopologyService(
                 ReplyCode.NotAllowed, $"vhost {host} not found; create it with 'broker vhost create'");
     }
 
-    /// <summary>
-    /// Deletes a queue whose last consumer has left, or that has expired. It never fails, and continues in the
-    /// background after a timeout. A replicated queue that may be in use is left to expire.
-    /// </summary>
-    public Task RemoveQueueAsync(QueueDeclaration queue) => cleanup.RemoveAsync(queue);
-
     /// <summary>Routes a message through the dead-letter exchange, which the queue must have.</summary>
     /// <exception cref="ReplyException">
     /// The queue's creator may not write to the exchange, or to a queue that the default exchange selects.

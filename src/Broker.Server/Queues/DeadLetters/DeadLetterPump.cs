@@ -235,7 +235,7 @@ internal sealed class DeadLetterPump(SharePartition share, QueueResources resour
 
     private async Task<string?> RouteAsync(LetterSelection selection, DeadLetterBatch batch, ExchangeLetters letters)
     {
-        if (resources.DeadLetters.Exchanges?.Value is not { } router)
+        if (resources.DeadLetters.Exchanges is not { } router)
             return "The broker is starting.";
         (IReadOnlyList<RoutedLetter> routed, string? error) = await router.RouteAsync(letters, _lanes.WrittenOf);
         if (error is not null)

@@ -23,7 +23,7 @@ internal sealed class DeadLetterSender(HostedPartitions partitions, Authorizer a
     public Func<string, Task<string?>>? CreateTopic { get; set; }
 
     /// <summary>For dead-letter exchanges. Null during startup.</summary>
-    public Lazy<ILetterRouter>? Exchanges { get; set; }
+    public ILetterRouter? Exchanges { get; set; }
 
     /// <summary>The state of a topic that refused dead letters, as the rest of a sentence. Null for no fault.</summary>
     public static string? Explain(PartitionFault fault) => fault switch

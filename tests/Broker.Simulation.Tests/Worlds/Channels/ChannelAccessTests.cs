@@ -43,7 +43,7 @@ public sealed class ChannelAccessTests
             RoutedWorld.Caller, new(ClientId: "test"), [(ClientQuota.ProducerByteRate, 1000)], validateOnly: false));
         client.Send("q", new string('x', 30_000));
         Assert.Equal((1, 0), client.Count("q"));
-        Assert.True(client.Connection.IsFull);
-        world.Until(() => !client.Connection.IsFull);
+        Assert.True(client.Connection.Window.IsFull);
+        world.Until(() => !client.Connection.Window.IsFull);
     }
 }

@@ -42,7 +42,7 @@ internal sealed class ChannelClient : IChannelSink
         };
         MessageFlow flow = world.Run(broker, () => Task.FromResult(Host.Flow));
         TopologySession topology = world.Run(broker, () => Host.Topology.OpenAsync(RoutedWorld.Caller, "/"));
-        Connection = flow.Connect(context, topology, () => { });
+        Connection = new(flow, context, topology, () => { });
         Channel = Connection.OpenChannel(this);
     }
 

@@ -98,7 +98,7 @@ public sealed class ChannelFaultTests
         world.Create("q", configs: [new(QueueConfigs.MaxBacklogRecords, "2")]);
         ChannelClient sender = new(world, 0), worker = new(world, 1);
         sender.Send("q", "a b c d e f g");
-        world.Until(() => sender.Connection.BlockedReason is not null);
+        world.Until(() => sender.Connection.Window.BlockedReason is not null);
         sender.Send("q", "h");
         Assert.Equal((2, 0), sender.Count("q"));
         Assert.True(sender.Warns("publishers_blocked"));
@@ -106,7 +106,7 @@ public sealed class ChannelFaultTests
         worker.Consume("q", noAck: true);
         sender.Close();
         worker.Expect("a b c d e f g h");
-        Assert.Null(sender.Connection.BlockedReason);
+        Assert.Null(sender.Connection.Window.BlockedReason);
         Assert.False(sender.Warns("publishers_blocked"));
     }
 

@@ -61,7 +61,7 @@ public sealed class OverrideTests : IDisposable
         _client.Declare("q", true, ("x-max-length-bytes", 3));
         Configure(Overflow, "reject");
         _client.Send("q", "aa bb c oversized d");
-        _world.Until(() => _client.Connection.BlockedReason is not null);
+        _world.Until(() => _client.Connection.Window.BlockedReason is not null);
 
         _client.Consume("q", noAck: true);
 

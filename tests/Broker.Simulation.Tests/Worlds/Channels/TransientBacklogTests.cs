@@ -127,7 +127,7 @@ public sealed class TransientBacklogTests : IDisposable
             _world.Until(() => _owner.Confirmed.Count > i);
         }
 
-        _owner.Start(() => _owner.Host.Topology.RemoveQueueAsync(_owner.Find("q")!));
+        _owner.Start(() => _owner.Host.Topology.Remover.RemoveAsync(_owner.Find("q")!));
         _world.World.RunFor(TimeSpan.FromSeconds(35));
         Assert.InRange(_client.Received.Count, 1, (3 * Messages) - 2);
         Assert.False(_owner.Warns("queue_deletion_stuck"));

@@ -132,7 +132,7 @@ public sealed class DeclarationTests : IDisposable
     {
         QueueSpec spec = new("q", isDurable, IsAutoDelete: true);
         QueueDeclaration old = Declare(_one, spec);
-        _world.Do(_one.Broker, () => _ = ServiceOf(_one.Broker).RemoveQueueAsync(old));
+        _world.Do(_one.Broker, () => _ = ServiceOf(_one.Broker).Remover.RemoveAsync(old));
 
         QueueDeclaration next = Declare(_one, spec);
         _world.World.RunFor(TimeSpan.FromSeconds(15));
@@ -154,7 +154,7 @@ public sealed class DeclarationTests : IDisposable
         if (isIsolated)
             Isolate(_other, rejects: false);
         _world.World.RunFor(TimeSpan.FromSeconds(10));
-        _world.Do(_one.Broker, () => _ = ServiceOf(_one.Broker).RemoveQueueAsync(queue));
+        _world.Do(_one.Broker, () => _ = ServiceOf(_one.Broker).Remover.RemoveAsync(queue));
         _world.World.RunFor(TimeSpan.FromSeconds(30));
         Assert.Equal(queue, Image.FindDeclaration("/", "q"));
 

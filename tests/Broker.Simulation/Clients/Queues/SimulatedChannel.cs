@@ -170,7 +170,7 @@ internal sealed class SimulatedChannel : IRuleChannel, IChannelSink
             Guard = static _ => { },
         };
         TopologySession topology = await Serial.Outside(async () => await broker.Topology.OpenAsync(Caller, host));
-        _connection = broker.Flow.Connect(client, topology, static () => { });
+        _connection = new(broker.Flow, client, topology, static () => { });
         _channel = _connection.OpenChannel(this);
         _channel.SelectConfirms();
         return true;
