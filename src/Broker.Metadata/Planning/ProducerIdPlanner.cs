@@ -19,6 +19,6 @@ internal static class ProducerIdPlanner
             return Plan.Refuse(RefusalReason.StaleBroker, $"Broker {broker} is not registered by that process.");
         }
 
-        return Plan.Of(new ProducerIdsAllocated(broker, image.NextProducerId, count));
+        return Plan.Of(new ProducerIdsAllocated(broker, ProducerIdEra.NextBlock(image, process), count));
     }
 }

@@ -354,7 +354,7 @@ internal sealed class ControllerService
                 ProducerIdPlanner.NextBlock(image, request.Broker, request.Process, count),
                 new ControllerReply(ControllerStatus.Done)
                 {
-                    FirstProducerId = image.NextProducerId,
+                    FirstProducerId = ProducerIdEra.NextBlock(image, request.Process),
                     ProducerIds = count,
                 }),
             cancellation);

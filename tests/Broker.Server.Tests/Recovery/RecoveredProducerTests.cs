@@ -1,3 +1,4 @@
+using Broker.Model;
 using Broker.Protocol;
 using Broker.Protocol.Messages;
 using Broker.Server.Tests.Node;
@@ -41,5 +42,22 @@ public sealed class RecoveredProducerTests
         producer.Next(Orders, "skipped");
         Assert.Equal(ErrorCode.OutOfOrderSequenceNumber, await producer.SendAsync(producer.Next(Orders, "4")));
         Assert.Equal(["survived", "1", "2"], await broker.ReadCommittedAsync(Orders));
+    }
+
+    [Fact]
+    public async Task Two_recoveries_from_one_state_assign_different_producer_ids()
+    {
+        await using RecoveredBroker broker = await RecoveredBroker.StartAsync(Orders);
+        await broker.SaveAsync();
+        List<ProducerId> ids = [(await WireProducer.StartAsync(broker, null)).Id];
+        for (int i = 0; i < 2; i++)
+        {
+            await broker.RecoverCopyAsync();
+            ids.Add((await WireProducer.StartAsync(broker, null)).Id);
+        }
+
+        // Blocks and reserves are assigned in either order.
+        Assert.All(ids.Order().Zip(ids.Order().Skip(1)), pair => Assert.InRange(
+            pair.Second.Value - pair.First.Value, 2_000_000, long.MaxValue));
     }
 }
