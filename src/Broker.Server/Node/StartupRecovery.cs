@@ -118,8 +118,8 @@ internal sealed partial class StartupRecovery
             peers.Follow(MetadataChoice.Of([ReadMetadata()]).Metadata.Image);
         while (_state.Stage == RecoveryStage.Frozen)
         {
-            _obstacle = "frozen by 'broker recover': repeat that command, or run it with --cancel";
-            LogFrozen(_logger, request.Survivors);
+            _obstacle = "frozen by 'broker recover': run that command with --accept-data-loss or with --cancel";
+            LogFrozen(_logger);
             await Task.Delay(LogInterval, _environment.Time, stop);
         }
 
@@ -277,9 +277,9 @@ internal sealed partial class StartupRecovery
     private static partial void LogMetadataChosen(ILogger log, string store, BrokerId broker, long index);
 
     [LoggerMessage(2710, LogLevel.Warning,
-        "This broker is frozen for a recovery with the survivors {Survivors}, and serves no client. If 'broker "
-        + "recover' has ended, repeat it, or run it with --cancel")]
-    private static partial void LogFrozen(ILogger log, IEnumerable<BrokerId> survivors);
+        "This broker is frozen for a recovery, and serves no client. Unless 'broker recover' is still running, run it "
+        + "with --accept-data-loss or with --cancel")]
+    private static partial void LogFrozen(ILogger log);
 
     [LoggerMessage(2711, LogLevel.Error,
         "Recovery cannot read the backup, and retries: {Reason}. To give up what only the backup has, repeat 'broker "

@@ -19,6 +19,9 @@ internal sealed class ClusterRecovery(BrokerOptions options, BrokerEnvironment e
         "No survivor has a readable metadata log or metadata.copy. Start every broker that still has its data, or "
         + "restore a backup with 'broker restore'.";
 
+    /// <summary>Differs from the hash of every plan.</summary>
+    private const string NoPlan = "none";
+
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(250);
 
     /// <summary>How long elections may take, and connections to lost hosts may last.</summary>
@@ -103,6 +106,26 @@ internal sealed class ClusterRecovery(BrokerOptions options, BrokerEnvironment e
                 throw Superseded(report.Broker);
             _notes.AddRange(report.Notes.Except(_notes).ToArray());
             return report is { State.Stage: RecoveryStage.Completed, Obstacle: null };
+        }
+    }
+
+    /// <summary>
+    /// Freezes this configuration's stopped broker ahead of a plan. Snapshots from different times must not elect
+    /// leaders, because a majority of the older ones would overwrite what the newest has committed.
+    /// </summary>
+    /// <exception cref="RefusedByClusterException">The broker is running.</exception>
+    public async Task FreezeStoppedAsync(CancellationToken cancellation)
+    {
+        _client ??= await SurvivorClient.OpenAsync(options, environment, cancellation);
+        DataDirectory directory = _client.Stopped ?? throw new RefusedByClusterException(
+            $"Broker {options.Id} is running. Stop it, and repeat the command.");
+        var files = new SurvivorFiles(environment.Files, directory, options.Id);
+
+        // In the other stages, the broker waits for a recovery already. The plan's order replaces this one.
+        if (files.Read().Stage is RecoveryStage.None or RecoveryStage.Completed)
+        {
+            RecoveryRequest alone = new(ClusterLineage.Successor(directory.Cluster, [options.Id]), [options.Id]);
+            files.Execute(new(RecoveryStep.Freeze, alone, NoPlan));
         }
     }
 

@@ -277,6 +277,31 @@ public sealed class ClusterRecoveryTests
     }
 
     [Fact]
+    public async Task Brokers_that_were_frozen_while_stopped_elect_no_leader_before_their_recovery()
+    {
+        await using NodeCluster cluster = await StartAsync(3);
+        NodeUnderTest[] all = [.. cluster.Nodes];
+        await ProduceAsync(cluster, "a");
+        await Assert.ThrowsAsync<RefusedByClusterException>(() => FreezeStoppedAsync(all[0]));
+        await KillAsync(all);
+
+        await Task.WhenAll(all.Select(FreezeStoppedAsync));
+        await ListenAsync(all);
+        await NodeCluster.UntilAsync(() => cluster.Log.Count(IsFrozen) >= all.Length, "all are frozen");
+        RecoveryProposal plan = await RecoverAsync(all[0]);
+
+        Assert.Equal(Ids(1, 2, 3), plan.Request.Survivors);
+        Assert.All(all, node => Assert.Equal(plan.Request.Cluster, node.Current!.Cluster!.Image.ClusterId));
+        await AssertRecordsAsync(cluster, "a");
+
+        static async Task FreezeStoppedAsync(NodeUnderTest node)
+        {
+            using ClusterRecovery recovery = Open(node);
+            await recovery.FreezeStoppedAsync(Token);
+        }
+    }
+
+    [Fact]
     public async Task A_cluster_that_serves_is_not_recovered()
     {
         await using NodeCluster cluster = await StartAsync(3);

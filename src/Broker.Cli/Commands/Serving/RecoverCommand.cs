@@ -44,9 +44,14 @@ internal sealed class RecoverCommand : Command
         Description = "Restart the partitions without a surviving replica empty, and do not read the backup",
     };
 
+    private readonly Option<bool> _freeze = new("--freeze")
+    {
+        Description = "Only make this stopped broker wait for the recovery when it starts, without serving or voting",
+    };
+
     private readonly Option<bool> _cancel = new("--cancel")
     {
-        Description = "Make the survivors that an interrupted command has frozen serve their old cluster again",
+        Description = "Make the frozen survivors serve their old cluster again",
     };
 
     private readonly Option<OutputFormat> _format = CommonOptions.Format();
@@ -58,15 +63,17 @@ internal sealed class RecoverCommand : Command
         Options.AddAll(_lost, _survivors);
         Options.AddAll(_accept, _hash);
         Options.AddAll(DryRun.Option(), _withoutBackup);
-        Options.AddAll(_cancel, _format);
+        Options.AddAll(_freeze, _cancel);
+        Options.Add(_format);
         SetAction(RunAsync);
     }
 
     private async Task RunAsync(ParseResult parsed, CancellationToken token)
     {
         var roll = new BrokerRoll { Lost = IdsOf(_lost) ?? [], Survivors = IdsOf(_survivors) };
-        if (parsed.GetValue(_cancel) && (parsed.GetValue(_accept) || parsed.IsDryRun()))
-            throw new UsageException("--cancel cannot be combined with --accept-data-loss or --dry-run");
+        (bool freezes, bool cancels) = (parsed.GetValue(_freeze), parsed.GetValue(_cancel));
+        if ((freezes && cancels) || ((freezes || cancels) && (parsed.GetValue(_accept) || parsed.IsDryRun())))
+            throw new UsageException("--freeze and --cancel exclude each other, --accept-data-loss and --dry-run");
 
         BrokerOptions options = _config.Load(parsed, out _);
         OutputFormat format = parsed.GetValue(_format);
@@ -79,7 +86,17 @@ internal sealed class RecoverCommand : Command
             Backup = store is null ? null : new RecoveryBackup(new BackupArchive(store)),
             Progress = Console.Error.WriteLine,
         };
-        if (parsed.GetValue(_cancel))
+        if (freezes)
+        {
+            await recovery.FreezeStoppedAsync(token);
+            if (format == OutputFormat.Json)
+                Json.Print(new JsonObject { ["frozen"] = ToJson([options.Id]) });
+            else
+                Console.WriteLine($"Broker {options.Id} is frozen. Start it, and it waits for 'broker recover'.");
+            return;
+        }
+
+        if (cancels)
         {
             PrintResumed(await recovery.CancelAsync(token), format);
             return;
@@ -139,7 +156,7 @@ internal sealed class RecoverCommand : Command
         if (format == OutputFormat.Json)
             Json.Print(new JsonObject { ["resumed"] = ToJson(resumed) });
         else
-            Console.WriteLine(resumed is [] ? "No broker is frozen." : $"Brokers {Join(resumed)} have resumed.");
+            Console.WriteLine(resumed is [] ? "No running broker is frozen." : $"Resumed brokers: {Join(resumed)}.");
     }
 
     private static void PrintPlan(RecoveryProposal plan, MetadataChoice metadata, List<string> warnings)

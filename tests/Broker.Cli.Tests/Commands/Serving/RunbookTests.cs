@@ -44,8 +44,10 @@ public sealed class RunbookTests(CliFixture cli)
         CliResult changed = await cli.RunAsync([.. command, "1", "--accept-data-loss", "--plan-hash=0"]);
         Assert.Equal(1, changed.Code);
         Assert.Contains($"now has the hash {json["planHash"]}", changed.Error);
-        Assert.Contains("No broker is frozen", (await cli.RunAsync([.. command[..^1], "--cancel"])).Success());
+        Assert.Contains("No running broker", (await cli.RunAsync([.. command[..^1], "--cancel"])).Success());
         Assert.False(Directory.Exists(Path.Combine(root, "recovery")));
+        Assert.Contains("Broker 1 is frozen", (await cli.RunAsync([.. command[..^1], "--freeze"])).Success());
+        Assert.Contains("Resumed brokers: 1", (await cli.RunAsync([.. command[..^1], "--cancel"])).Success());
 
         CliResult accepted = await cli.RunAsync(
             [.. command, "1", "--accept-data-loss", $"--plan-hash={json["planHash"]}", "--format=json"]);
