@@ -28,6 +28,8 @@ internal sealed class BackUp() : OperatorAction("backup", weight: 1)
         }
 
         long point = progress.Point.Number;
+        BackupListing listing = await context.Calls.RunAsync(BackupOperations.List, new(point));
+        bool wasPinned = listing.Points.Any(each => each.Number == point && each.IsPinned);
         await context.Calls.RunAsync(BackupOperations.Pin, new(point, IsPinned: false));
         TopicRestorePlan plan;
         try
@@ -41,9 +43,9 @@ internal sealed class BackUp() : OperatorAction("backup", weight: 1)
             throw new RetryException(refusal.Message);
         }
 
-        return new("a plan for the same topic", after =>
+        return new("a pinned point, and a plan for the same topic", after =>
         {
-            if (after[step.Name]?.Id != topic.Id || plan.Topics[0].Partitions != topic.Partitions)
+            if (!wasPinned || after[step.Name]?.Id != topic.Id || plan.Topics[0].Partitions != topic.Partitions)
                 return false;
             context.Backups[step.Name] = new(
                 plan.Point, plan.Time, topic,
