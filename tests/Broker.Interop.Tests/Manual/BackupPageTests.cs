@@ -74,7 +74,7 @@ public sealed class BackupPageTests : Procedure
             stop broker-2 KILL; stop broker-3 KILL; rm -r broker-2 broker-3
             """);
 
-        Expect(await ExampleAsync("Recover from the loss of a majority"), "--plan-hash", "orders");
+        Expect(await ExampleAsync("Recover from the loss of a majority"), "orders", "--plan-hash");
         await RunAsync("test ! -e broker-1/recovery");
         await ExampleAsync("Recover from the loss of a majority#2");
 
