@@ -157,7 +157,7 @@ public sealed class FailoverTests
             await WriteAsync(sites, sites.B, "c", count: 6, bytes: 800_000);
             string[] oldest = [.. SegmentsOfLongestLog(directory).Take(2)];
             await using BrokerClient client = sites.Connect(sites.B);
-            await client.Admin.DeleteRecordsAsync(new("t", 0), new(6), Token);
+            await client.Admin.DeleteRecordsAsync(new("t", 0), new((await ReadAsync(client, "t"))[^1].Offset), Token);
             await sites.UntilAsync("the deletion", () => !oldest.Any(File.Exists));
         });
 
