@@ -297,7 +297,8 @@ internal sealed class ClusterRecovery(BrokerOptions options, BrokerEnvironment e
         {
             string resumed = string.Join(", ", await CancelAsync(cancellation));
             throw new RefusedByClusterException(
-                $"{refused.Message} No data was given up, and these brokers have resumed: {resumed}.");
+                $"{refused.Message} No data was given up, and these brokers have resumed: {resumed}."
+                + (HasPinned ? $" Backup point {plan.Point!.Number} stays pinned." : ""));
         }
     }
 

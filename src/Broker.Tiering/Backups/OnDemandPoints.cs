@@ -1,3 +1,4 @@
+using Broker.Metadata;
 using Broker.Model;
 using Broker.Protocol.Admin.Restoring;
 using Broker.Replication;
@@ -28,6 +29,8 @@ internal sealed class OnDemandPoints(StorageHost host, BackupArchive archive, Ba
             return new(first);
         }
 
+        // After a lost response, the earlier request may have pinned a point already.
+        latest = (await Pins.ListAsync(cancellation)).Where(pinned => pinned >= first).DefaultIfEmpty(latest).Min();
         string? problem = null;
         while (latest < first && problem is null)
         {
@@ -42,7 +45,16 @@ internal sealed class OnDemandPoints(StorageHost host, BackupArchive archive, Ba
 
         BackupPoint point = await Archive.ReadPointAsync(latest, cancellation);
         if (!point.IsComplete)
-            return new(first, Problem: "the latest point is partial, because a partition has no leader");
+        {
+            // Partial points would only displace older complete ones, so the next is requested once it can succeed.
+            ClusterImage image = host.Cluster.Image;
+            bool haveLeaders =
+                point.Carried.Keys.All(id => image.FindPartition(id) is not { } each || image.IsAlive(each.Leader));
+            return new(
+                haveLeaders ? latest + 1 : first,
+                Problem: "the latest point is partial, because a partition had no leader");
+        }
+
         await Pins.PinAsync(point, cancellation);
         return new(first, Summarize(point, point.DecodeImage()));
     }

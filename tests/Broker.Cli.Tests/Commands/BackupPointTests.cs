@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Broker.Client;
 using Broker.Testing;
 using Xunit;
 
@@ -44,6 +45,31 @@ public sealed class BackupPointTests(CliFixture cli) : IDisposable
             from JsonNode point in (await RunAsync("backup list --format json")).Json()["points"]!.AsArray()
             where (bool)point["isPinned"]!
             select (long)point["number"]!;
+    }
+
+    [Fact]
+    [Trait("Tier", "Full")]
+    public async Task A_point_on_demand_waits_for_a_leaderless_partition_and_not_for_the_interval()
+    {
+        TestClusterOptions options = new() { Brokers = 3 };
+        options.Settings["remote.storage.url"] = $"file://{_store}";
+        options.Settings["backup.interval.ms"] = "3600000";
+        await using TestCluster cluster = await TestCluster.StartAsync(options, Token);
+        await cluster.CreateTopicAsync("lonely", new TopicSettings { Partitions = 1, ReplicationFactor = 1 }, Token);
+        (await CreateAsync("2m")).Success();
+        TestBroker holder = await cluster.WaitForLeaderAsync("lonely", 0, Token);
+        await holder.KillAsync();
+
+        CliResult refused = await CreateAsync("15s");
+        Assert.Equal(1, refused.Code);
+        Assert.Contains("the latest point is partial", refused.Error);
+
+        Task<CliResult> waiting = CreateAsync("2m");
+        holder.Start();
+        Assert.Empty((await waiting).Json()["carriedPartitions"]!.AsArray());
+
+        Task<CliResult> CreateAsync(string timeout) => cli.RunAsync(
+            ["backup", "create", "--timeout", timeout, "--format", "json", "-b", cluster.BootstrapServers]);
     }
 
     [Theory]

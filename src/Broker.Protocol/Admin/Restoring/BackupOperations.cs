@@ -33,7 +33,7 @@ internal sealed record ListedBackup(long Number, DateTimeOffset Written, bool Is
 /// <param name="First">From the previous response. The first request has none, and only validates.</param>
 internal sealed record CreateBackupRequest(long? First = null);
 
-/// <param name="First">The first point that is certain to hold everything from before the first request.</param>
+/// <param name="First">The first point that can be complete, and is cut after the first request.</param>
 /// <param name="Point">Null until it is written and pinned.</param>
 /// <param name="Problem">Why the last attempt failed; null if none did.</param>
 internal sealed record BackupProgress(long First, BackupSummary? Point = null, string? Problem = null);
