@@ -164,7 +164,11 @@ public sealed class FailoverTests
         using var files = new PosixFileSystem();
         LostRecords lost = await LostRecords.OpenAsync(files, sites.Files.Archive.Store, [directory], Token);
         Assert.InRange(lost.Read("t").Count(), 1, 5);
-        Assert.Contains("may have replaced records before offset", Assert.Single(lost.Warnings));
+
+        // The failover skipped offsets, so the deleted records are also after the end of the restored point.
+        Assert.Collection(
+            lost.Warnings, each => Assert.Contains("have expired", each),
+            each => Assert.Contains("may have replaced records before offset", each));
     }
 
     [Fact]
