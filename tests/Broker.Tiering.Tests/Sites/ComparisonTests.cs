@@ -7,6 +7,7 @@ using Broker.Server.Recovery;
 using Broker.Storage;
 using Broker.Tiering.Backups;
 using Broker.Tiering.Restoring;
+using Broker.Tiering.Retaining;
 using Broker.Tiering.Sites;
 using Broker.Tiering.Tests.Backups;
 using Broker.Tiering.Tests.Restoring;
@@ -21,10 +22,12 @@ public sealed class ComparisonTests
 
     [Theory]
     [InlineData(false, "cleanup.policy", "delete")]
+    [InlineData(false, "cleanup.policy", "delete", true)]
     [InlineData(true, "cleanup.policy", "compact")]
+    [InlineData(true, "cleanup.policy", "delete", true)]
     [InlineData(true, "remote.storage.enable", "true")]
     public async Task A_former_leader_that_misses_a_switch_keeps_its_disks_only_for_its_own_records(
-        bool hasOwnRecord, string config, string value)
+        bool hasOwnRecord, string config, string value, bool isLate = false)
     {
         await using TwoSites sites = await TwoSites.StartAsync(3);
         await using BrokerClient client = sites.Connect();
@@ -51,6 +54,8 @@ public sealed class ComparisonTests
         await sites.SwitchAsync("b");
         await sites.UntilAsync("two standbys", () => sites.A.Count(host => TwoSites.DirectoryOf(host).IsStaged) == 2);
         Assert.Equal($"broker {leader} has not compared its logs with the backup yet", await sites.FindLossAsync());
+        if (isLate)
+            await ExpireEarlierPointsAsync(sites.Files);
         former.Start();
 
         if (hasOwnRecord)
@@ -181,6 +186,13 @@ public sealed class ComparisonTests
         Assert.Equal(
             Of140(isSwitch: false, "this release does not compare its disks with the backup (upgrade the hosts)"),
             SiteRecord.Decode(Of140(isSwitch: true, null), "").Encode());
+    }
+
+    private static async Task ExpireEarlierPointsAsync(BackupSite files)
+    {
+        BackupPoint latest = await files.NextPointAsync();
+        (long[] earlier, _) = await BackupErasure.PlanAsync(files.Archive, latest, Token);
+        await BackupErasure.RunAsync(files.Archive, latest, earlier, Token);
     }
 
     private static string PathIn(TwoSites sites, params string[] names) =>

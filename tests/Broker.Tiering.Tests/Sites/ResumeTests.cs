@@ -1,4 +1,5 @@
 using Broker.Client;
+using Broker.Tiering.Backups;
 using Broker.Tiering.Sites;
 using Broker.Tiering.Tests.Backups;
 using Broker.Tiering.Tests.Restoring;
@@ -69,5 +70,35 @@ public sealed class ResumeTests
             (old.Faults.IsHung, next.Faults.IsDown) = (true, true);
             formed.SetResult();
         }
+    }
+
+    [Fact]
+    public async Task A_site_that_is_resumed_after_a_failover_retires_again_and_keeps_its_new_records()
+    {
+        await using TwoSites sites = await TwoSites.StartAsync(1);
+        SiteBroker old = sites.A[0];
+        await using BrokerClient client = sites.Connect(sites.A);
+        await client.Admin.CreateTopicAsync("t", new() { Partitions = 1 }, Token);
+        await sites.Files.NextPointAsync();
+        await sites.UntilReadyAsync("b");
+        await TwoSites.KillAsync(sites.B);
+        BackupPoint point = await sites.Files.NextPointAsync();
+        var log = new SiteLog(sites.Files.Archive.Store);
+        SiteSurvey survey = await sites.Operations.SurveyAsync(Token);
+        SiteRecord active = survey.Record;
+        var restore = await log.PlanPromotionAsync(active, survey.Find("b"), point, point.Time, new(), Token);
+        await log.TryTransferAsync(active, "b", new("a", active.Cluster, IsPlanned: false, restore), point, Token);
+        await sites.UntilAsync("the comparison", () => old.Node!.NotReadyReason?.Contains("has found all") == true);
+
+        old.Faults.IsDown = true;
+        TwoSites.DirectoryOf(old).RequestResume();
+        await sites.UntilAsync("the restart", () => !old.Node!.IsStandby && old.IsServing);
+        await using var producer = client.CreateProducer<string, string>();
+        await producer.SendAsync("t", "resumed", "", Token);
+        old.Faults.IsDown = false;
+
+        await sites.UntilAsync("the retirement", () => old.Node!.NotReadyReason?.Contains("1 record") == true);
+        await Assert.ThrowsAsync<BackupException>(() => sites.RejoinAsync(old));
+        Assert.Equal(["resumed"], await sites.RescueAsync(sites.A, "t"));
     }
 }

@@ -38,7 +38,20 @@ public sealed class SiteCommandTests(CliFixture cli)
         Assert.Contains("already", (await east.RunAsync("site", "switch", "--to=west", "--yes")).Success());
         await west.LoggedAsync("action=\"SwitchSite\"");
 
+        // A repeated command must not hide what an old broker has not found.
         await UntilReadyAsync(east);
+        using (IObjectStore store = ObjectStores.OpenPlain(new() { Url = $"file://{east.Store}" }))
+        {
+            var comparisons = new Comparisons(store);
+            Takeover takeover = (await new SiteLog(store).LatestAsync(null, Token))!.Takeover!;
+            Comparison found = Assert.Single(await comparisons.ReadAsync(takeover.FromCluster, Token));
+            await comparisons.WriteAsync("east", found with { Records = 2, Partitions = 1 }, Token);
+        }
+
+        JsonNode repeated = (await east.RunAsync("site", "switch", "--to=west", "--yes", "--format=json")).Json();
+        Assert.NotNull(repeated["lostAfter"]);
+        Assert.Contains("has 2 records", (string?)repeated["unprovenBecause"]);
+
         long point = await west.NextPointAsync();
         await producer.SendAsync("orders", "key", "lost", Token);
         await west.NextPointAsync();
