@@ -56,7 +56,7 @@ internal abstract class TakeoverCommand : SiteCommand
         if (record.Site == site && record.Phase == SitePhase.Active
             && record.Takeover is null or { IsPlanned: true, AcceptsLoss: false })
         {
-            return Print(new(record.Site, site, null, IsDone: true), isJson);
+            return Print(await RecallSwitchAsync(context, record, token), isJson);
         }
 
         if (!parsed.IsConfirmed(_yes) && record.Site != site)
@@ -101,6 +101,18 @@ internal abstract class TakeoverCommand : SiteCommand
 
     protected abstract Task<SiteRecord> ChangeAsync(
         ParseResult parsed, Context context, string site, CancellationToken token);
+
+    /// <summary>An interrupted command is repeated for its result, which must not hide a loss.</summary>
+    private static async Task<Outcome> RecallSwitchAsync(Context context, SiteRecord active, CancellationToken token) =>
+        active.Takeover is { } last && await new SiteLog(context.Store).FindPointAsync(last, token) is { } point
+        && await new Comparisons(context.Store).FindLossAsync(point, TimeProvider.System, token) is { } doubt
+            ? new(last.FromSite, active.Site, point, IsDone: true)
+            {
+                IsLossless = false,
+                HasLease = true,
+                Doubt = doubt,
+            }
+            : new(active.Site, active.Site, null, IsDone: true);
 
     private static int Print(Outcome outcome, bool isJson)
     {
@@ -157,7 +169,7 @@ internal abstract class TakeoverCommand : SiteCommand
             outcome.IsLossless && outcome.IsDone ? "  lost records:      none; the old brokers have checked their logs"
             : outcome.IsLossless ? "  lost records:      none with acks=all; the old brokers keep any others"
             : outcome.Doubt is { } doubt
-                ? $"  lost records:      possibly some with acks=1, because {doubt}. Those disks are kept; "
+                ? $"  lost records:      possibly some, because {doubt}. Those disks are kept; "
                     + "'broker site status' shows the next step"
             : $"  lost records:      those after {Text(point.Time)}; 'broker site rescue' exports them from the disks");
         if (!outcome.IsLossless && !point.Carried.IsEmpty)
