@@ -8,7 +8,7 @@ namespace Broker.Simulation.Tests;
 public sealed class ReplayTests
 {
     public static TheoryData<string> Worlds => Tier.IsFull
-        ? ["replica", "cluster", "losses", "groups", "moves", "gone", "operator", "sites"]
+        ? ["replica", "cluster", "losses", "groups", "moves", "gone", "operator", "sites", "recover", "restore"]
         : ["replica", "groups"];
 
     [Theory]

@@ -9,12 +9,12 @@ public sealed class SiteWorldTests
 {
     [Fact]
     public void One_site_is_writable_and_every_loss_is_reported() =>
-        Searches.RunWorlds<SiteWorld>(SiteWorld.Name, [1, 2, 3], static _ => { });
+        Searches.RunWorlds<SiteWorld>("sites", [1, 2, 3], static _ => { });
 
     // The new site serves without one of its hosts, whose last object was lost with the old site's region.
     [Fact]
     public void A_host_whose_promotion_cannot_read_an_object_joins_the_running_cluster() =>
-        Searches.RunWorlds<SiteWorld>(SiteWorld.Name, [100162274], static _ => { });
+        Searches.RunWorlds<SiteWorld>("sites", [100162274], static _ => { });
 
     [Fact]
     public void A_former_leader_that_misses_a_switch_keeps_the_records_that_only_it_has()
@@ -52,7 +52,7 @@ public sealed class SiteWorldTests
     {
         // The fixed seeds alone reach every case.
         HashSet<SiteCase> covered = [];
-        Searches.RunWorlds<SiteWorld>(SiteWorld.Name, Search.Seeds(20), world => covered.UnionWith(world.Covered));
+        Searches.RunWorlds<SiteWorld>("sites", Search.Seeds(20), world => covered.UnionWith(world.Covered));
 
         Assert.Empty(Enum.GetValues<SiteCase>().Except(covered));
     }

@@ -97,11 +97,17 @@ internal sealed class MetadataGroup
 
     public void Join(MetadataMember member) => _members[member.Broker] = member;
 
-    public void AddVoter(BrokerId broker)
+    public VoterOutcome AddVoter(BrokerId broker)
     {
-        if (!_voters.Contains(broker))
-            _voters.Add(broker);
+        if (_voters.Contains(broker))
+            return new(VoterStatus.AlreadyVotes, "");
+        _queue.Trace.Note(_queue.Now, "metadata", $"broker {broker} becomes a voter");
+        _voters.Add(broker);
+        return VoterOutcome.Done;
     }
+
+    public VoterOutcome RemoveVoter(BrokerId broker) =>
+        _voters.Remove(broker) ? VoterOutcome.Done : new(VoterStatus.NoVoter, "");
 
     public bool Reaches(BrokerId from, BrokerId to) =>
         from == to || (!_cutOff.Contains(from) && !_cutOff.Contains(to) && _reaches(from, to));

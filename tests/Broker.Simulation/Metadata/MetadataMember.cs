@@ -9,7 +9,7 @@ namespace Broker.Simulation.Metadata;
 /// The metadata log as one life of a broker has it: as much of the group's log as has reached it, and whom it takes for
 /// the leader.
 /// </summary>
-internal sealed class MetadataMember : IMetadataLog, IAsyncDisposable
+internal class MetadataMember : IMetadataLog, IAsyncDisposable
 {
     private const long Millisecond = EventQueue.TicksPerMillisecond;
 

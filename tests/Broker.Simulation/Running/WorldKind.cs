@@ -1,6 +1,7 @@
 using Broker.Raft.Tests.Worlds;
 using Broker.Simulation.Worlds;
 using Broker.Simulation.Worlds.Clusters;
+using Broker.Simulation.Worlds.Disasters;
 using Broker.Simulation.Worlds.Replicas;
 using Broker.Simulation.Worlds.Sites;
 using World = Broker.Simulation.Worlds.World;
@@ -36,7 +37,10 @@ internal sealed record WorldKind(string Name, Func<int, TextWriter?, WorldOutcom
         OfReplicas("replica-large-hosts", WorldOptions.LargeHosts),
         new("operator", (seed, lines) => OperatorWorld.Search(seed, new(), lines)),
         new("rules", (seed, lines) => RuleWorld.Search(seed, new(), lines)),
-        Of(SiteWorld.Name, (seed, lines) => new SiteWorld(seed, lines)),
+        Of("sites", (seed, lines) => new SiteWorld(seed, lines)),
+        Of("recover", (seed, lines) => new RecoverWorld(seed, lines)),
+        Of("restore", (seed, lines) => new RestoreWorld(seed, lines)),
+        Of("failover", (seed, lines) => new FailoverWorld(seed, lines)),
         new("raft", (seed, lines) => OfCores(WorldSetup.Draw(seed), lines)),
         new("raft-members", (seed, lines) => OfCores(WorldSetup.DrawMoving(seed), lines)),
         new("raft-sleep", (seed, lines) => OfCores(WorldSetup.DrawSleeping(seed), lines)),

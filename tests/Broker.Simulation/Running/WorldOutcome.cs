@@ -1,5 +1,6 @@
 using System.Globalization;
 using Broker.Simulation.Worlds;
+using Broker.Simulation.Worlds.Disasters;
 
 namespace Broker.Simulation.Running;
 
@@ -11,9 +12,10 @@ internal readonly record struct WorldOutcome(string? Finding, string Story)
     public static WorldOutcome Of(World world)
     {
         string? finding = world.Run();
+        string lost = world is IDisasterWorld disaster ? $", {disaster.Lost} lost" : "";
         return new WorldOutcome(finding, string.Create(
             CultureInfo.InvariantCulture,
-            $"{world.Queue.Trace.Hash:x16} {world.Queue.Executed} events, {world.Acknowledged} acknowledged: "));
+            $"{world.Queue.Trace.Hash:x16} {world.Queue.Executed} events, {world.Acknowledged} acknowledged{lost}: "));
     }
 
     public override string ToString() => Story + (Finding ?? "ok");

@@ -172,6 +172,7 @@ internal static class JobCatalog
         ["Simulation"] =
         [
             new("clusters", "Worlds.Clusters.ClusterSeedTests.") { SearchSeconds = 15 },
+            new("disasters", "Worlds.DisasterWorldTests.") { SearchSeconds = 90 },
             new("discards", "Worlds.Discards.") { SearchSeconds = 120 },
             new("liveness", "Worlds.Clusters.LivenessTests.") { SearchSeconds = 10 },
             new("operator", "Worlds.Clusters.OperatorWorldTests.") { SearchSeconds = 90 },

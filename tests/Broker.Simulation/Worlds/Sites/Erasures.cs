@@ -73,7 +73,7 @@ internal sealed class Erasures(SiteWorld world)
                     continue;
                 }
 
-                foreach (string key in SiteClients.KeysOf(walk.Entry.Payload))
+                foreach (string key in SiteClients.KeysOf(walk.Entry.Payload).Where(SiteClients.IsOwn))
                     yield return key;
             }
         }

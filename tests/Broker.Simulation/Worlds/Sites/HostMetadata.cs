@@ -18,7 +18,7 @@ internal sealed class HostMetadata(Site site, BrokerId id) : IMetadataStore
     public void Join(MetadataGroup group, MetadataMember member)
     {
         (_index, Group, _member) = (group == Group ? Index : 0, group, member);
-        site.Join(group, member);
+        group.Join(member);
     }
 
     public StoredMetadata Read(string directory) => Group is { } group && group.Voters.Contains(id) && Index > 0

@@ -67,14 +67,6 @@ internal sealed class Site
         return group;
     }
 
-    /// <summary>A configured voter that a recovery has left out votes again as soon as it joins.</summary>
-    public void Join(MetadataGroup group, MetadataMember member)
-    {
-        if (_voters.Contains(member.Broker))
-            group.AddVoter(member.Broker);
-        group.Join(member);
-    }
-
     private MetadataGroup AddGroup(ClusterImage origin, IReadOnlyList<BrokerId> voters)
     {
         _groups.Add(new MetadataGroup(_world.Queue, voters, Reaches)

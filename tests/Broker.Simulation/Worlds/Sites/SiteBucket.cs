@@ -13,6 +13,9 @@ internal sealed class SiteBucket(EventQueue queue, SiteHistory history)
     /// <summary>Called once a write has taken effect, before its response.</summary>
     public Action<StoreLink>? Written { get; set; }
 
+    /// <summary>No new backup point can be written.</summary>
+    public bool RefusesPoints { get; set; }
+
     public IObjectStore Open(StoreLink link, TimeProvider time) =>
         new FaultyStore(new Watched(this, link), link.Faults, time, new Random(queue.Random.Next()));
 
@@ -42,6 +45,9 @@ internal sealed class SiteBucket(EventQueue queue, SiteHistory history)
 
         public async Task<StoreResult> PutAsync(string key, ReadOnlyMemory<byte> data, CancellationToken cancellation)
         {
+            if (bucket.RefusesPoints && key.StartsWith(SiteHistory.PointKeys, StringComparison.Ordinal))
+                return StoreResult.Failed(StoreStatus.Unavailable, "put", Url, key, "points are refused");
+
             StoreResult result = await _inner.PutAsync(key, data, cancellation);
             bucket.Wrote(link, key);
             return result;

@@ -26,6 +26,9 @@ internal sealed class SiteClients(SiteWorld world)
 
     public PartitionId IdOf(TopicPartition partition) => new(_ids[partition.Topic], partition.Partition);
 
+    /// <summary>Whether these producers have made the key, and not another client or a coordinator.</summary>
+    public static bool IsOwn(string key) => key.Length > 0 && key.All(char.IsAsciiDigit);
+
     public static IEnumerable<string> KeysOf(ReadOnlyMemory<byte> batch)
     {
         List<string> keys = [];

@@ -8,8 +8,9 @@ namespace Broker.Simulation.Worlds.Sites;
 /// <summary>Every site record and backup point that has reached the bucket.</summary>
 internal sealed class SiteHistory(EventQueue queue)
 {
+    public const string PointKeys = "backup/points/";
+
     private const string RecordKeys = "sites/log/";
-    private const string PointKeys = "backup/points/";
 
     /// <summary>With the simulated times of their writes.</summary>
     public List<(SiteRecord Record, long At)> Records { get; } = [];

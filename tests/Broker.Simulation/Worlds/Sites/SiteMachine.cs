@@ -18,6 +18,7 @@ internal sealed class SiteMachine(BucketWorld world, Site site, BrokerOptions op
 
     private HostMetadata _metadata = new(site, options.Id);
     private Func<BrokerEnvironment, Task>? _command;
+    private Life? _beside;
 
     public Site Site => site;
 
@@ -56,11 +57,34 @@ internal sealed class SiteMachine(BucketWorld world, Site site, BrokerOptions op
         }.WithTiering(_ => world.Bucket.Open(Store, time));
     }
 
-    /// <summary>Runs a command in place of the broker, which must be down. The host is up until it ends.</summary>
-    public void Run(Func<BrokerEnvironment, Task> command)
+    /// <summary>Runs a command beside the broker or, if that is down, in its place. A crash ends both.</summary>
+    /// <returns>The command's process.</returns>
+    public Life Run(Func<BrokerEnvironment, Task> command)
     {
-        _command = command;
-        Start();
+        if (!IsUp)
+        {
+            _command = command;
+            Start();
+            return Life;
+        }
+
+        Life process = _beside = new Life($"{Name} command", Queue);
+        Queue.After(1, process, "command", () => _ = RunAsync());
+        return process;
+
+        async Task RunAsync()
+        {
+            try
+            {
+                await command(EnvironmentOf(process));
+            }
+            catch (Exception failure) when (process.IsAlive)
+            {
+                world.Findings.Add($"a command on {Name} crashes: {failure}");
+            }
+
+            process.End();
+        }
     }
 
     /// <summary>Gives a lost host an empty disk.</summary>
@@ -93,7 +117,11 @@ internal sealed class SiteMachine(BucketWorld world, Site site, BrokerOptions op
 
     protected override void Starting() => site.ClientNetwork.PowerOn(Id);
 
-    protected override void Ended() => (Node, _command) = (null, null);
+    protected override void Ended()
+    {
+        _beside?.End();
+        (Node, _command) = (null, null);
+    }
 
     protected override void ProcessGone() => site.ClientNetwork.ProcessGone(Id);
 
@@ -112,7 +140,10 @@ internal sealed class SiteMachine(BucketWorld world, Site site, BrokerOptions op
         }
         while ((group = site.GroupOf(cluster)) is null);
 
-        var member = new MetadataMember(Queue, group, life, Id, quorum.Cluster.IsEmpty ? 0 : group.Origin.Index);
+        long index = quorum.Cluster.IsEmpty ? 0 : group.Origin.Index;
+        MetadataMember member = group.Voters.SequenceEqual(quorum.Voters)
+            ? new MetadataMember(Queue, group, life, Id, index)
+            : new VotingMember(Queue, group, life, Id, index);
         _metadata.Join(group, member);
         return member;
     }

@@ -37,6 +37,12 @@ internal sealed class SiteMoves(SiteWorld world)
             () => FailOverAndLoseNewSite(from, to))();
     }
 
+    public void FailOverAtRandom()
+    {
+        (Site from, Site to) = (world.Active, world.Other(world.Active));
+        world.OneOf<Action<Site, Site>>(FailOver, FailOver, FailOver, FailOverAndLoseNewSite)(from, to);
+    }
+
     /// <summary>A switch without a former leader, which is down and alone has some acks=1 records.</summary>
     public void SwitchWithoutAFormerLeader()
     {

@@ -5,8 +5,6 @@ namespace Broker.Simulation.Worlds.Sites;
 /// <summary>Two unequal sites and one bucket. An operator moves the cluster between them, under faults.</summary>
 internal class SiteWorld : BucketWorld
 {
-    public const string Name = "sites";
-
     private const int MovesWithFaults = 3;
 
     /// <param name="settings">Those of all brokers.</param>
