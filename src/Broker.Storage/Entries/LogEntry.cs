@@ -8,6 +8,9 @@ namespace Broker.Storage;
 /// </summary>
 internal readonly struct LogEntry
 {
+    /// <summary>The size of a record batch's header.</summary>
+    private const int EmptyBatchBytes = 61;
+
     public required SharedBuffer Buffer { get; init; }
 
     /// <summary>Where the frame begins in the buffer.</summary>
@@ -34,6 +37,9 @@ internal readonly struct LogEntry
     public LogIndex LastIndex => Kind is EntryKind.Hole ? HoleFrame.LastIndexOf(this) : Index;
 
     public Offset NextOffset => Offset + OffsetSpan;
+
+    /// <summary>False also for the empty batches that fill an offset gap, or that compaction leaves.</summary>
+    public bool HasRecords => Kind is EntryKind.Data && Length != EntryFrame.HeaderSize + EmptyBatchBytes;
 
     public ReadOnlyMemory<byte> Frame => Buffer.Memory.Slice(Start, Length);
 

@@ -108,7 +108,7 @@ internal sealed class RecordTimes
             {
                 long timestamp = Inspect(segment, cursor.Entry);
                 max = Math.Max(max, timestamp);
-                hasUntimed |= timestamp < 0 && cursor.Entry.Kind is EntryKind.Data;
+                hasUntimed |= timestamp < 0 && cursor.Entry.HasRecords;
             }
 
             segment.Times.Scan = scan with { End = cursor.Here, MaxTimestamp = max, HasUntimed = hasUntimed };

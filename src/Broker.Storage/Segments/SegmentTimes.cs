@@ -25,7 +25,7 @@ internal sealed class SegmentTimes
         if (entry.Kind is not EntryKind.Data)
             return;
         LastAppend = Math.Max(LastAppend, now);
-        if (entry.MaxTimestamp <= 0)
+        if (entry.MaxTimestamp <= 0 && entry.HasRecords)
             HasUnset = true;
     }
 

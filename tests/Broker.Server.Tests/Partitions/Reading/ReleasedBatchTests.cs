@@ -1,8 +1,10 @@
+using Broker.Metadata;
 using Broker.Model;
 using Broker.Protocol.Compression;
 using Broker.Protocol.Records;
 using Broker.Server.Configuration;
 using Broker.Server.Partitions.Reading;
+using Broker.Server.Recovery;
 using Broker.Simulation.Disks;
 using Broker.Storage;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -65,6 +67,22 @@ public sealed class ReleasedBatchTests : IDisposable
         Assert.False(IsExpired());
         _time.Advance(TimeSpan.FromHours(25));
         Assert.True(IsExpired());
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void An_offset_gap_does_not_keep_the_expired_part_of_its_segment(bool restart)
+    {
+        _log.AppendGap(new Term(1), new Offset(OffsetFloor.Step));
+        _log.WriteAll();
+        foreach (long timestamp in (long[])[Now - (2 * Day), Now - (2 * Day), Now, Now])
+            Append(timestamp, valueBytes: 600_000);
+        if (restart)
+            Reopen();
+
+        Assert.True(IsExpired());
+        Assert.Equal(OffsetFloor.Step + 2, _log.RetentionCut(Now - Day, -1, _log.LastIndex)?.FirstOffset.Value);
     }
 
     [Fact]
