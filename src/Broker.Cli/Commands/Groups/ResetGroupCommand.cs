@@ -62,7 +62,7 @@ internal sealed class ResetGroupCommand : ClientCommand
         var resets = await (isQueue ? client.Queues.PlanResetAsync(group, topic, to, token) : planning!);
 
         // A queue deletes the records before its own group's start.
-        long skipped = isQueue && group == topic ? resets.Sum(each => Math.Max(0, Skipped(each))) : 0;
+        long skipped = isQueue && group == topic ? await CountSkippedAsync(client, topic, resets, token) : 0;
         NamedLoss[] losses = skipped == 0 ? [] : [new(group, $"up to {CountText.Of(skipped, "job")} never run")];
         bool isPlan = parsed.GetValue(_plan) || parsed.IsDryRun();
         if (parsed.IsDryRun())
@@ -105,7 +105,13 @@ internal sealed class ResetGroupCommand : ClientCommand
         }
     }
 
-    private static long Skipped(OffsetReset reset) => reset.To.Value - (reset.From ?? reset.To).Value;
+    private static async Task<long> CountSkippedAsync(
+        BrokerClient client, string topic, IEnumerable<OffsetReset> resets, CancellationToken token)
+    {
+        var gaps = await client.AdminClient.FindGapsAsync([topic], token);
+        return resets.Sum(each => gaps.GetValueOrDefault(each.Partition, OffsetGaps.None)
+            .Distance((each.From ?? each.To).Value, each.To.Value));
+    }
 
     private static JsonObject ForMachines(OffsetReset reset) => new()
     {
