@@ -15,4 +15,8 @@ internal interface IRecoveryBackup
 
 /// <param name="Logs">The end of each partition's log in the point.</param>
 internal sealed record RecoveryPoint(
-    long Number, DateTimeOffset Time, ClusterImage Image, IReadOnlyDictionary<PartitionId, ReplicaPosition> Logs);
+    long Number, DateTimeOffset Time, ClusterImage Image, IReadOnlyDictionary<PartitionId, ReplicaPosition> Logs)
+{
+    /// <summary>Some of its partitions had no leader, and are older than the point.</summary>
+    public bool IsPartial { get; init; }
+}

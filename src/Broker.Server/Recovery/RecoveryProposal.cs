@@ -128,6 +128,11 @@ internal sealed record RecoveryProposal(RecoveryRequest Request)
         ClusterImage image = Metadata!.Metadata.Image;
         yield return "Records, committed offsets and metadata changes that reached no survivor will be lost.";
         yield return "A partition that may have lost records skips offsets, so that no offset is used twice.";
+        if (Point is { IsPartial: true } && Downloads!.Count > 0)
+        {
+            yield return $"Backup point {Point.Number} is partial: partitions that had no leader are older than it. "
+                + $"'broker backup list --point {Point.Number}' names them.";
+        }
 
         TopicConfigDefaults defaults = new LiveOptions(options).At(image).Topics.Configs;
         foreach (var topic in Partitions.GroupBy(each => each.Topic))

@@ -14,7 +14,10 @@ internal sealed class RecoveryBackup(BackupArchive archive) : IRecoveryBackup
         if (await archive.FindReadableAsync(cancellation) is { } point)
         {
             return new RecoveryPoint(point.Number, point.Time, point.DecodeImage(), point.Partitions.ToDictionary(
-                each => each.Key, each => new ReplicaPosition(each.Value.LastTerm, each.Value.Last, default)));
+                each => each.Key, each => new ReplicaPosition(each.Value.LastTerm, each.Value.Last, default)))
+            {
+                IsPartial = !point.IsComplete,
+            };
         }
 
         return image.RemoteStorageClaim is { Generation: > 1 }

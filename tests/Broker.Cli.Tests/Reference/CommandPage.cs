@@ -36,7 +36,8 @@ internal static class CommandPage
 
     private static string Section(string heading, string name, Command command)
     {
-        string[][] rows = [.. command.Arguments.Select(Row), .. command.Options.Select(Row)];
+        string[][] rows =
+            [.. command.Arguments.Select(Row), .. command.Options.Where(each => !each.Hidden).Select(Row)];
         bool connects = rows.Count(IsConnection) == ConnectionRows.Length;
         string usage = string.Join(' ', [name, "[options]", .. command.Arguments.Select(Usage)]);
         return Blocks(

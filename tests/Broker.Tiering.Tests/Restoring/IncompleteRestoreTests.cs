@@ -258,6 +258,7 @@ public sealed class IncompleteRestoreTests
         {
             RecoveryProposal plan = await recovery.PlanAsync(new() { Survivors = [new(1)] }, Token);
             Assert.Equal(2, plan.Partitions.Count(each => each is { Topic: "orders", Source: PartitionSource.Backup }));
+            Assert.Contains(plan.Warnings, warning => warning.Contains("is partial"));
             await recovery.ConfirmAsync(plan, Token);
             Assert.Equal([plan.Point!.Number], await new PointPins(site.Archive).ListAsync(Token));
         }
