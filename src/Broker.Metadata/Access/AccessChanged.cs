@@ -14,6 +14,7 @@ internal sealed record AccessChanged(
     [property: Key(2)] ImmutableArray<ClientQuota> Quotas,
     [property: Key(3)] CredentialChanges? Credentials = null) : MetadataRecord
 {
+    /// <summary>Below the floor, but the JSON of a request to the metadata leader has this value.</summary>
     [IgnoreMember]
     public override int RequiredLevel => FeatureLevel.AccessControl;
 }

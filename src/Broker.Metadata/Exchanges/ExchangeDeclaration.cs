@@ -36,10 +36,6 @@ internal sealed record ExchangeDeclaration(
 
     public static ImmutableArray<string> Types { get; } = [Direct, Fanout, Topic, Headers, Delayed, ConsistentHash];
 
-    [IgnoreMember]
-    public override int RequiredLevel =>
-        Type is Delayed or ConsistentHash ? FeatureLevel.ExchangePlugins : FeatureLevel.Exchanges;
-
     /// <summary>Gets the messages that match no binding. It need not exist.</summary>
     [IgnoreMember]
     public string? Alternate => Arguments[AlternateArgument].AsText ?? Applied?["x-" + AlternateArgument].AsText;

@@ -18,9 +18,6 @@ internal sealed record QueueOverrides(
     private static readonly string[] OfArguments =
         [.. default(QueueArguments).AllConfigs().Select(each => each.Config)];
 
-    [IgnoreMember]
-    public override int RequiredLevel => FeatureLevel.QueueOverrides;
-
     /// <summary>
     /// Adds the records that a change of a declared queue's topic or group configs needs. Clients switch a rule off by
     /// deleting its config, so a deletion overrides too, unless it removes an earlier override. The overflow cannot be

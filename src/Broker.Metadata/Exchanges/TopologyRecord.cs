@@ -1,10 +1,4 @@
-using MessagePack;
-
 namespace Broker.Metadata.Exchanges;
 
 /// <summary>A record that changes the <see cref="ExchangeTopology"/>.</summary>
-internal abstract record TopologyRecord : MetadataRecord
-{
-    [IgnoreMember]
-    public override int RequiredLevel => FeatureLevel.Exchanges;
-}
+internal abstract record TopologyRecord : MetadataRecord;

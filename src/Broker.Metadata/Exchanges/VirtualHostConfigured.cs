@@ -18,9 +18,6 @@ internal sealed record VirtualHostConfigured(
     private const int MaxDescriptionBytes = 4096;
     private const int MaxTags = 64;
 
-    [IgnoreMember]
-    public override int RequiredLevel => FeatureLevel.DefaultQueueTypes;
-
     /// <summary>The settings of a new virtual host.</summary>
     public static VirtualHostConfigured DefaultsOf(string host) => new(host, DeclarationRules.Classic, "", []);
 

@@ -7,8 +7,4 @@ namespace Broker.Metadata;
 internal sealed record ProtectionChanged(
     [property: Key(0)] string Name,
     [property: Key(1)] bool IsPrefix,
-    [property: Key(2)] bool IsProtected = true) : MetadataRecord
-{
-    [IgnoreMember]
-    public override int RequiredLevel => FeatureLevel.Protections;
-}
+    [property: Key(2)] bool IsProtected = true) : MetadataRecord;

@@ -30,30 +30,15 @@ internal static class FeatureLevel
     // The levels up to the floor select no behavior. They decide how an old metadata log or backup point is replayed,
     // and which defaults its cluster was created with.
     public const int Reassignments = 2;
-    public const int Draining = 2;
-    public const int TopicConfigs = 4;
-    public const int BrokerConfigs = 6;
     public const int AccessControl = 7;
-    public const int ExtendedConfigs = 7;
-    public const int UnregisterBroker = 7;
     public const int Balancer = 9;
-    public const int RemoteStorageClaims = 9;
     public const int StateBudgets = 9;
-    public const int AtomicQueues = 10;
     public const int DefaultReplication = 10;
-    public const int TopicRestores = 10;
     public const int VerifiedBackups = 10;
     public const int AdaptiveCatchUp = 11;
-    public const int Exchanges = 11;
-    public const int Teams = 11;
     public const int CreationLevels = 12;
-    public const int ExchangePlugins = 12;
-    public const int Policies = 12;
     public const int Protections = 12;
     public const int UnsubscribedOffsets = 12;
-    public const int DefaultQueueTypes = 13;
     public const int OffsetsPastGaps = 13;
     public const int QueueOverrides = 13;
-    public const int StaticSettings = 13;
-    public const int TopicCopies = 13;
 }

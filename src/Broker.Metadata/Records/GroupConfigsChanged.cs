@@ -7,8 +7,4 @@ namespace Broker.Metadata;
 [MessagePackObject]
 internal sealed record GroupConfigsChanged(
     [property: Key(0)] string Group,
-    [property: Key(1)] ImmutableSortedDictionary<string, string> Configs) : MetadataRecord
-{
-    [IgnoreMember]
-    public override int RequiredLevel => FeatureLevel.ExtendedConfigs;
-}
+    [property: Key(1)] ImmutableSortedDictionary<string, string> Configs) : MetadataRecord;

@@ -51,7 +51,7 @@ namespace Broker.Metadata;
 [Union(50, typeof(FormerPasswords))]
 internal abstract record MetadataRecord
 {
-    /// <summary>The feature level from which on this record may be proposed.</summary>
+    /// <summary>The level from which on it may be proposed. Nothing is proposed below the floor.</summary>
     [IgnoreMember]
     public virtual int RequiredLevel => FeatureLevel.Oldest;
 }

@@ -9,8 +9,4 @@ namespace Broker.Metadata;
 internal sealed record PartitionsPinned(
     [property: Key(0)] TopicId Topic,
     [property: Key(1)] ImmutableArray<int> Partitions,
-    [property: Key(2)] bool IsPinned) : MetadataRecord
-{
-    [IgnoreMember]
-    public override int RequiredLevel => FeatureLevel.Balancer;
-}
+    [property: Key(2)] bool IsPinned) : MetadataRecord;

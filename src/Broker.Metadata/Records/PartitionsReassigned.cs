@@ -9,8 +9,4 @@ namespace Broker.Metadata;
 /// </summary>
 [MessagePackObject]
 internal sealed record PartitionsReassigned(
-    [property: Key(0)] ImmutableArray<PartitionTarget> Partitions) : MetadataRecord
-{
-    [IgnoreMember]
-    public override int RequiredLevel => FeatureLevel.Reassignments;
-}
+    [property: Key(0)] ImmutableArray<PartitionTarget> Partitions) : MetadataRecord;

@@ -9,8 +9,4 @@ namespace Broker.Metadata;
 /// </summary>
 [MessagePackObject]
 internal sealed record ReassignmentsFinished(
-    [property: Key(0)] ImmutableArray<FinishedMove> Partitions) : MetadataRecord
-{
-    [IgnoreMember]
-    public override int RequiredLevel => FeatureLevel.Reassignments;
-}
+    [property: Key(0)] ImmutableArray<FinishedMove> Partitions) : MetadataRecord;

@@ -16,8 +16,4 @@ internal sealed record RemoteStorageClaimed(
     [property: Key(1)] long Generation,
     [property: Key(2)] long Token,
     [property: Key(3)] long PreviousToken,
-    [property: Key(4)] ImmutableArray<ProcessIncarnation> Processes) : MetadataRecord
-{
-    [IgnoreMember]
-    public override int RequiredLevel => FeatureLevel.RemoteStorageClaims;
-}
+    [property: Key(4)] ImmutableArray<ProcessIncarnation> Processes) : MetadataRecord;

@@ -6,8 +6,4 @@ namespace Broker.Metadata;
 /// The built-in replication factor for a metadata leader of release 1.4.0. It is written only at bootstrap.
 /// </summary>
 [MessagePackObject]
-internal sealed record ReplicationDefaultSet([property: Key(0)] int Factor) : MetadataRecord
-{
-    [IgnoreMember]
-    public override int RequiredLevel => FeatureLevel.DefaultReplication;
-}
+internal sealed record ReplicationDefaultSet([property: Key(0)] int Factor) : MetadataRecord;

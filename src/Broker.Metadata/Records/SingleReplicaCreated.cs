@@ -8,8 +8,4 @@ namespace Broker.Metadata;
 [MessagePackObject]
 internal sealed record SingleReplicaCreated(
     [property: Key(0)] TopicId Topic,
-    [property: Key(1)] bool IsDefault) : MetadataRecord
-{
-    [IgnoreMember]
-    public override int RequiredLevel => FeatureLevel.DefaultReplication;
-}
+    [property: Key(1)] bool IsDefault) : MetadataRecord;

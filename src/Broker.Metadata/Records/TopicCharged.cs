@@ -7,8 +7,4 @@ namespace Broker.Metadata;
 /// <param name="Principal">Such as <c>User:alice</c>.</param>
 [MessagePackObject]
 internal sealed record TopicCharged([property: Key(0)] TopicId Topic, [property: Key(1)] string Principal)
-    : MetadataRecord
-{
-    [IgnoreMember]
-    public override int RequiredLevel => FeatureLevel.Teams;
-}
+    : MetadataRecord;

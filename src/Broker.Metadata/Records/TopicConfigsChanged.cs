@@ -8,8 +8,4 @@ namespace Broker.Metadata;
 [MessagePackObject]
 internal sealed record TopicConfigsChanged(
     [property: Key(0)] TopicId Topic,
-    [property: Key(1)] ImmutableSortedDictionary<string, string> Configs) : MetadataRecord
-{
-    [IgnoreMember]
-    public override int RequiredLevel => FeatureLevel.TopicConfigs;
-}
+    [property: Key(1)] ImmutableSortedDictionary<string, string> Configs) : MetadataRecord;

@@ -4,8 +4,4 @@ namespace Broker.Metadata;
 
 /// <summary>Removes the limits of a prefix.</summary>
 [MessagePackObject]
-internal sealed record TeamRemoved([property: Key(0)] string Prefix) : MetadataRecord
-{
-    [IgnoreMember]
-    public override int RequiredLevel => FeatureLevel.Teams;
-}
+internal sealed record TeamRemoved([property: Key(0)] string Prefix) : MetadataRecord;

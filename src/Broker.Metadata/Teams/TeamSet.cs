@@ -4,8 +4,4 @@ namespace Broker.Metadata;
 
 /// <summary>Creates a team, or replaces its limits.</summary>
 [MessagePackObject]
-internal sealed record TeamSet([property: Key(0)] Team Team) : MetadataRecord
-{
-    [IgnoreMember]
-    public override int RequiredLevel => FeatureLevel.Teams;
-}
+internal sealed record TeamSet([property: Key(0)] Team Team) : MetadataRecord;

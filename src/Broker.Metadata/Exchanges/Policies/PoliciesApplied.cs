@@ -16,9 +16,6 @@ internal sealed record PoliciesApplied(
     [property: Key(3)] string? Policy,
     [property: Key(4)] string? OperatorPolicy) : TopologyRecord
 {
-    [IgnoreMember]
-    public override int RequiredLevel => FeatureLevel.Policies;
-
     public static PoliciesApplied To(QueueDeclaration queue) =>
         new(queue.VirtualHost, queue.Name, queue.Id, queue.Applied?.Policy?.Name, queue.Applied?.Operator?.Name);
 

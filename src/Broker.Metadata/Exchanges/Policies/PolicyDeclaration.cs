@@ -26,9 +26,6 @@ internal sealed record PolicyDeclaration(
     public string Creator { get; init; } = "";
 
     [IgnoreMember]
-    public override int RequiredLevel => FeatureLevel.Policies;
-
-    [IgnoreMember]
     public (string Host, string Name, bool IsOperator) Id => (VirtualHost, Name, IsOperator);
 
     public bool HasSameEffectAs(PolicyDeclaration? other) => other is not null

@@ -12,8 +12,4 @@ namespace Broker.Metadata;
 [MessagePackObject]
 internal sealed record BrokerConfigsChanged(
     [property: Key(0)] BrokerId Broker,
-    [property: Key(1)] ImmutableSortedDictionary<string, string> Configs) : MetadataRecord
-{
-    [IgnoreMember]
-    public override int RequiredLevel => FeatureLevel.BrokerConfigs;
-}
+    [property: Key(1)] ImmutableSortedDictionary<string, string> Configs) : MetadataRecord;

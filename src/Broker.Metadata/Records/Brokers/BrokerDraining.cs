@@ -10,8 +10,4 @@ namespace Broker.Metadata;
 [MessagePackObject]
 internal sealed record BrokerDraining(
     [property: Key(0)] BrokerId Broker,
-    [property: Key(1)] bool IsDraining) : MetadataRecord
-{
-    [IgnoreMember]
-    public override int RequiredLevel => FeatureLevel.Draining;
-}
+    [property: Key(1)] bool IsDraining) : MetadataRecord;

@@ -13,9 +13,6 @@ internal sealed record StaticSettingsReported(
     [property: Key(0)] BrokerId Broker,
     [property: Key(1)] ImmutableSortedDictionary<string, string> Settings) : MetadataRecord
 {
-    [IgnoreMember]
-    public override int RequiredLevel => FeatureLevel.StaticSettings;
-
     /// <summary>Returns null if the image has these settings.</summary>
     public static StaticSettingsReported? IfChanged(
         ClusterImage image, BrokerId broker, IReadOnlyDictionary<string, string>? settings) =>

@@ -7,8 +7,4 @@ namespace Broker.Metadata;
 /// <param name="Copy">Null if it is cancelled.</param>
 [MessagePackObject]
 internal sealed record TopicCopyChanged([property: Key(0)] TopicId Topic, [property: Key(1)] TopicCopyState? Copy)
-    : MetadataRecord
-{
-    [IgnoreMember]
-    public override int RequiredLevel => FeatureLevel.TopicCopies;
-}
+    : MetadataRecord;

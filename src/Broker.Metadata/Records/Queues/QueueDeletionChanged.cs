@@ -6,8 +6,4 @@ namespace Broker.Metadata;
 /// <param name="Deletion">Null once it is finished or rolled back.</param>
 [MessagePackObject]
 internal sealed record QueueDeletionChanged([property: Key(0)] string Queue, [property: Key(1)] QueueDeletion? Deletion)
-    : MetadataRecord
-{
-    [IgnoreMember]
-    public override int RequiredLevel => FeatureLevel.AtomicQueues;
-}
+    : MetadataRecord;

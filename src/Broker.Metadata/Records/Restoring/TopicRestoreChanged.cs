@@ -7,8 +7,4 @@ namespace Broker.Metadata;
 /// <param name="Restore">Null once it is finished.</param>
 [MessagePackObject]
 internal sealed record TopicRestoreChanged([property: Key(0)] TopicId Topic, [property: Key(1)] TopicRestore? Restore)
-    : MetadataRecord
-{
-    [IgnoreMember]
-    public override int RequiredLevel => FeatureLevel.TopicRestores;
-}
+    : MetadataRecord;
