@@ -92,9 +92,7 @@ internal static class GroupRecordCodec
 
     private static CommittedOffset DecodeOffset(ReadOnlyMemory<byte> value)
     {
-        var reader = new ProtocolReader(value);
-        var offset = new OffsetCommitValue();
-        offset.Read(ref reader, reader.ReadInt16());
+        OffsetCommitValue offset = Read<OffsetCommitValue>(value)!;
         return new CommittedOffset(
             offset.Offset, offset.LeaderEpoch, offset.Metadata, offset.CommitTimestamp, offset.ExpireTimestamp)
         {
@@ -102,10 +100,23 @@ internal static class GroupRecordCodec
         };
     }
 
-    public static byte[] Bytes(short version, IMessagePart message)
+    public static TValue? Read<TValue>(ReadOnlyMemory<byte>? bytes)
+        where TValue : class, IMessagePart, new()
+    {
+        if (bytes is not { } there)
+            return null;
+
+        var reader = new ProtocolReader(there);
+        var value = new TValue();
+        value.Read(ref reader, reader.ReadInt16());
+        return value;
+    }
+
+    /// <param name="type">Precedes a key in place of its version.</param>
+    public static byte[] Bytes(short version, IMessagePart message, short? type = null)
     {
         using var writer = new ProtocolWriter();
-        writer.WriteInt16(version);
+        writer.WriteInt16(type ?? version);
         message.Write(writer, version);
         return writer.ToArray();
     }

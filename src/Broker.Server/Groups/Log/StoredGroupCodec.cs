@@ -34,9 +34,7 @@ internal static class StoredGroupCodec
     /// <exception cref="ProtocolException">The value is malformed, or has an unknown version.</exception>
     public static StoredGroup Read(string group, ReadOnlyMemory<byte> bytes)
     {
-        var reader = new ProtocolReader(bytes);
-        var value = new GroupMetadataValue();
-        value.Read(ref reader, reader.ReadInt16());
+        GroupMetadataValue value = GroupRecordCodec.Read<GroupMetadataValue>(bytes)!;
         var members = new List<MemberMetadata>();
         foreach (GroupMetadataValue.MemberMetadata entry in value.Members)
         {

@@ -2,6 +2,7 @@ using Broker.Model;
 using Broker.Protocol;
 using Broker.Protocol.Messages;
 using Broker.Server.Groups.Consumer;
+using static Broker.Server.Groups.Log.GroupRecordCodec;
 
 namespace Broker.Server.Groups.Share;
 
@@ -23,7 +24,7 @@ internal static class ShareRecordCodec
             _ => throw new InvalidOperationException($"{record} cannot be serialized."),
         };
 
-        byte[] Key(short type, string id) => Bytes(type, new ShareGroupKey { Group = record.Group, Member = id });
+        byte[] Key(short type, string id) => Bytes(0, new ShareGroupKey { Group = record.Group, Member = id }, type);
     }
 
     /// <param name="reader">Positioned in the key, after its type.</param>
@@ -79,25 +80,5 @@ internal static class ShareRecordCodec
         }
 
         return Bytes(0, value);
-    }
-
-    private static T? Read<T>(ReadOnlyMemory<byte>? value)
-        where T : class, IMessagePart, new()
-    {
-        if (value is not { } bytes)
-            return null;
-
-        var reader = new ProtocolReader(bytes);
-        var message = new T();
-        message.Read(ref reader, reader.ReadInt16());
-        return message;
-    }
-
-    private static byte[] Bytes(short prefix, IMessagePart message)
-    {
-        using var writer = new ProtocolWriter();
-        writer.WriteInt16(prefix);
-        message.Write(writer, 0);
-        return writer.ToArray();
     }
 }

@@ -1,5 +1,6 @@
 using Broker.Protocol;
 using Broker.Protocol.Messages;
+using static Broker.Server.Groups.Log.GroupRecordCodec;
 
 namespace Broker.Server.Groups.Consumer.Log;
 
@@ -74,16 +75,4 @@ internal static class ConsumerRecordCodec
 
     private static ConsumerGroupMemberKey KeyOf(MemberRecord record) =>
         new() { Group = record.Group, Member = record.Member };
-
-    public static TValue? Read<TValue>(ReadOnlyMemory<byte>? bytes)
-        where TValue : class, IMessagePart, new()
-    {
-        if (bytes is not { } there)
-            return null;
-
-        var reader = new ProtocolReader(there);
-        var value = new TValue();
-        value.Read(ref reader, reader.ReadInt16());
-        return value;
-    }
 }

@@ -1,6 +1,7 @@
 using Broker.Protocol;
 using Broker.Protocol.Messages;
 using Broker.Server.Groups.Streams;
+using static Broker.Server.Groups.Log.GroupRecordCodec;
 
 namespace Broker.Server.Groups.Consumer.Log;
 
@@ -11,13 +12,13 @@ internal static class StreamsRecordCodec
     public const short StateType = 10_004;
 
     public static (byte[] Key, byte[]? Value) Encode(TopologyRecord record) =>
-        (KeyOf(TopologyType, record.Group), record.Topology is { } set ? ValueOf(TopologyCodec.MessageOf(set)) : null);
+        (KeyOf(TopologyType, record.Group), record.Topology is { } set ? Bytes(0, TopologyCodec.MessageOf(set)) : null);
 
     public static (byte[] Key, byte[]? Value) Encode(StreamsStateRecord record)
     {
         var value = new StreamsGroupStateValue();
         (value.StandbyReplicas, value.EndpointEpoch, value.ShutdownRequester) = record.State;
-        return (KeyOf(StateType, record.Group), record.State == default ? null : ValueOf(value));
+        return (KeyOf(StateType, record.Group), record.State == default ? null : Bytes(0, value));
     }
 
     /// <param name="key">Positioned after its type.</param>
@@ -26,11 +27,11 @@ internal static class StreamsRecordCodec
         string group = key.ReadString(flexible: false);
         if (type == TopologyType)
         {
-            var topology = ConsumerRecordCodec.Read<StreamsGroupHeartbeatRequest.GroupTopology>(value);
+            var topology = Read<StreamsGroupHeartbeatRequest.GroupTopology>(value);
             return new TopologyRecord(group, topology is null ? null : TopologyCodec.Read(topology));
         }
 
-        return new StreamsStateRecord(group, ConsumerRecordCodec.Read<StreamsGroupStateValue>(value) is { } state
+        return new StreamsStateRecord(group, Read<StreamsGroupStateValue>(value) is { } state
             ? new StreamsState(state.StandbyReplicas, state.EndpointEpoch, state.ShutdownRequester)
             : default);
     }
@@ -66,6 +67,4 @@ internal static class StreamsRecordCodec
         writer.WriteString(group, flexible: false);
         return writer.ToArray();
     }
-
-    private static byte[] ValueOf(IMessagePart value) => Groups.Log.GroupRecordCodec.Bytes(0, value);
 }
