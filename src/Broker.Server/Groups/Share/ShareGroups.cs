@@ -138,14 +138,14 @@ internal sealed class ShareGroups(
             after = ShareRules.Refresh(after, known, assignsAll);
         if (assignsAll != active.HasAssignedAll)
             after = ShareRules.Reassign(after, known, assignsAll);
-        after = TrackTopics(before, after);
+        after = ShareRules.TrackTopics(before, after, topics.Current);
 
         List<(Operation, ShareResult)> results = [];
         while (results.Count < OperationsPerRound && active.Waiting.TryDequeue(out Operation? next))
         {
             ShareResult result = next.Change(after);
             if (result.Error == ErrorCode.None)
-                result = result with { Group = TrackTopics(after, result.Group) };
+                result = result with { Group = ShareRules.TrackTopics(after, result.Group, topics.Current) };
             results.Add((next, result));
             if (result.Error == ErrorCode.None)
                 after = result.Group;
@@ -166,9 +166,6 @@ internal sealed class ShareGroups(
             FailWaiting(active, error);
         });
     }
-
-    private ShareGroup TrackTopics(ShareGroup before, ShareGroup after) =>
-        ShareRules.TrackTopics(before, after, topics.Current);
 
     private void Write(Active active, GroupRecord[] records, Action<ErrorCode> done)
     {

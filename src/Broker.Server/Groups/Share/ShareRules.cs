@@ -28,7 +28,7 @@ internal static class ShareRules
         if (old is null)
             group = group with { Assignments = group.Assignments.SetItem(id, new(0, 0, PartitionSet.Empty)) };
         if (resubscribes)
-            group = Assign(group, topics, assignsAll) with { Epoch = group.Epoch + 1 };
+            group = Assign(group, topics, assignsAll);
 
         ShareAssignment assignment = group.Assignments[id];
         if (assignment.Epoch != group.Epoch)
@@ -44,7 +44,7 @@ internal static class ShareRules
             Members = group.Members.RemoveRange(members),
             Assignments = group.Assignments.RemoveRange(members),
         };
-        return Assign(rest, topics, assignsAll) with { Epoch = group.Epoch + 1 };
+        return Assign(rest, topics, assignsAll);
     }
 
     /// <summary>Rebalances if a subscribed topic was created, deleted or given more partitions.</summary>
@@ -54,7 +54,7 @@ internal static class ShareRules
             .SelectMany(topic => Enumerable.Range(0, topic.Partitions).Select(i => new PartitionId(topic.Id, i)));
         return subscribed.ToHashSet().SetEquals(group.Assignments.Values.SelectMany(each => each.Partitions))
             ? group
-            : Assign(group, topics, assignsAll) with { Epoch = group.Epoch + 1 };
+            : Assign(group, topics, assignsAll);
     }
 
     /// <summary>Applies the group's current mode of assignment.</summary>
@@ -63,9 +63,7 @@ internal static class ShareRules
         if (group.Members.IsEmpty)
             return group;
         ShareGroup assigned = Assign(group, topics, assignsAll);
-        return assigned.Assignments.Values.SequenceEqual(group.Assignments.Values)
-            ? group
-            : assigned with { Epoch = group.Epoch + 1 };
+        return assigned.Assignments.Values.SequenceEqual(group.Assignments.Values) ? group : assigned;
     }
 
     /// <summary>Brings <see cref="ShareGroup.InitialTopics"/> in line with a change of the group's topics.</summary>
@@ -108,6 +106,7 @@ internal static class ShareRules
     private static string[] Subscribed(ShareGroup group, KnownTopics topics) =>
         [.. group.Members.Values.SelectMany(member => member.Topics).Distinct().Where(topics.Shapes.ContainsKey)];
 
+    /// <summary>Starts a new epoch.</summary>
     private static ShareGroup Assign(ShareGroup group, KnownTopics topics, bool assignsAll)
     {
         ILookup<(string, TopicId), int> previous = group.Assignments
@@ -129,6 +128,7 @@ internal static class ShareRules
 
         return group.Using(subscribed) with
         {
+            Epoch = group.Epoch + 1,
             Assignments = group.Assignments.SetItems(group.Assignments.Select(each => KeyValuePair.Create(
                 each.Key, each.Value with { Partitions = PartitionSet.Of(assigned[each.Key]) }))),
         };
