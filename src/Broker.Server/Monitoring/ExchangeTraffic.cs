@@ -25,10 +25,14 @@ internal sealed partial class ExchangeTraffic(TimeProvider time)
 
     /// <param name="copies">The number of its destinations.</param>
     public void Count(string host, string exchange, int copies) =>
-        Advance().Current.Of(host, exchange).Add(1, copies, copies == 0 ? 1 : 0);
+        Advance().Current.GetOrAdd((host, exchange), static _ => new()).Add(copies);
 
     /// <summary>This broker's last complete window.</summary>
-    public Counts[] Read() => Advance().Previous.Read();
+    public Counts[] Read() =>
+    [
+        .. Advance().Previous.Select(each => each.Value.Read(each.Key.Host, each.Key.Exchange))
+            .OrderBy(at => at.Host, StringComparer.Ordinal).ThenBy(at => at.Exchange, StringComparer.Ordinal),
+    ];
 
     public void Serve(PeerMesh mesh) => mesh.Serve(Call, async (_, _, _) =>
     {
@@ -40,23 +44,23 @@ internal sealed partial class ExchangeTraffic(TimeProvider time)
     public async Task<Func<string, string, ExchangeRates>?> SurveyAsync(
         IClusterView cluster, PeerMesh mesh, CancellationToken token)
     {
-        Task<Counts[]?>[] reads =
-            [.. cluster.Image.Brokers.Keys.Where(id => id == cluster.Self || cluster.IsAlive(id)).Select(ReadAsync)];
-        Window sum = new();
-        bool isComplete = !cluster.IsInMinority;
-        foreach (Task<Counts[]?> read in reads)
-        {
-            Counts[]? report = await read;
-            isComplete &= report is not null;
-            foreach (Counts each in report ?? [])
-                sum.Of(each.Host, each.Exchange).Add(each.Published, each.Routed, each.Unroutable);
-        }
+        bool isInMinority = cluster.IsInMinority;
+        Counts[]?[] reports = await Task.WhenAll(
+            cluster.Image.Brokers.Keys.Where(id => id == cluster.Self || cluster.IsAlive(id)).Select(ReadAsync));
+        if (isInMinority || reports.Contains(null))
+            return null;
 
-        return isComplete ? (host, exchange) => sum.Of(host, exchange).Read(host, exchange).ToRates() : null;
+        var counts = reports.SelectMany(report => report!).ToLookup(each => (each.Host, each.Exchange));
+        return (host, exchange) => RatesOf(counts[(host, exchange)]);
 
         async Task<Counts[]?> ReadAsync(BrokerId broker) =>
             broker == cluster.Self ? Read() : (await mesh.SendAsync(broker, Call, default, CallTimeout, token)).Value;
     }
+
+    public static ExchangeRates RatesOf(IEnumerable<Counts> counts) => new(
+        (double)counts.Sum(each => each.Published) / WindowSeconds,
+        (double)counts.Sum(each => each.Routed) / WindowSeconds,
+        (double)counts.Sum(each => each.Unroutable) / WindowSeconds);
 
     /// <summary>A thread that has read the clock before another one advanced counts in the newer window.</summary>
     private Windows Advance()
@@ -72,32 +76,11 @@ internal sealed partial class ExchangeTraffic(TimeProvider time)
         return known;
     }
 
-    internal sealed record Counts(string Host, string Exchange)
-    {
-        public long Published { get; set; }
-
-        public long Routed { get; set; }
-
-        public long Unroutable { get; set; }
-
-        public ExchangeRates ToRates() =>
-            new((double)Published / WindowSeconds, (double)Routed / WindowSeconds, (double)Unroutable / WindowSeconds);
-    }
+    internal sealed record Counts(string Host, string Exchange, long Published, long Routed, long Unroutable);
 
     private sealed record Windows(long Index, Window Previous, Window Current);
 
-    private sealed class Window
-    {
-        private readonly ConcurrentDictionary<(string Host, string Exchange), Counter> _exchanges = [];
-
-        public Counter Of(string host, string exchange) => _exchanges.GetOrAdd((host, exchange), static _ => new());
-
-        public Counts[] Read() =>
-        [
-            .. _exchanges.Select(each => each.Value.Read(each.Key.Host, each.Key.Exchange))
-                .OrderBy(at => at.Host, StringComparer.Ordinal).ThenBy(at => at.Exchange, StringComparer.Ordinal),
-        ];
-    }
+    private sealed class Window : ConcurrentDictionary<(string Host, string Exchange), Counter>;
 
     private sealed class Counter
     {
@@ -105,20 +88,17 @@ internal sealed partial class ExchangeTraffic(TimeProvider time)
         private long _routed;
         private long _unroutable;
 
-        public void Add(long published, long routed, long unroutable)
+        public void Add(int copies)
         {
-            Interlocked.Add(ref _published, published);
-            Interlocked.Add(ref _routed, routed);
-            if (unroutable > 0)
-                Interlocked.Add(ref _unroutable, unroutable);
+            Interlocked.Increment(ref _published);
+            if (copies == 0)
+                Interlocked.Increment(ref _unroutable);
+            else
+                Interlocked.Add(ref _routed, copies);
         }
 
-        public Counts Read(string host, string exchange) => new(host, exchange)
-        {
-            Published = Volatile.Read(ref _published),
-            Routed = Volatile.Read(ref _routed),
-            Unroutable = Volatile.Read(ref _unroutable),
-        };
+        public Counts Read(string host, string exchange) => new(
+            host, exchange, Volatile.Read(ref _published), Volatile.Read(ref _routed), Volatile.Read(ref _unroutable));
     }
 
     [JsonSourceGenerationOptions(GenerationMode = JsonSourceGenerationMode.Metadata)]

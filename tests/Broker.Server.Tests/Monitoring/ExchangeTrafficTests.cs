@@ -18,7 +18,8 @@ public sealed class ExchangeTrafficTests
 
         time.Advance(TimeSpan.FromSeconds(5));
         traffic.Count("/", "y", copies: 1);
-        Assert.Equal([new(0.4, 0.6, 0.2), new(0.2, 0.2, 0)], traffic.Read().Select(each => each.ToRates()));
+        Assert.Equal(
+            [new(0.4, 0.6, 0.2), new(0.2, 0.2, 0)], traffic.Read().Select(each => ExchangeTraffic.RatesOf([each])));
 
         time.Advance(TimeSpan.FromSeconds(10));
         Assert.Empty(traffic.Read());
