@@ -123,17 +123,8 @@ internal sealed class Preflight(BrokerClient client, CancellationToken token)
         Array.Exists(await _cluster.BrokersAsync(), each => each.Id == broker);
 
     /// <summary>Null if the topic does not exist.</summary>
-    public async Task<TopicDescription?> FindTopicAsync(string name)
-    {
-        try
-        {
-            return await client.Admin.DescribeTopicAsync(name, token);
-        }
-        catch (RequestException e) when (e.Code == ErrorCode.UnknownTopicOrPartition)
-        {
-            return null;
-        }
-    }
+    public Task<TopicDescription?> FindTopicAsync(string name) =>
+        client.Admin.DescribeTopicAsync(name, token).OrNullAsync(ErrorCode.UnknownTopicOrPartition);
 
     /// <param name="partition">One that the topic must have.</param>
     public async Task<TopicDescription> RequireTopicAsync(string name, AclOperation operation, int partition = 0)

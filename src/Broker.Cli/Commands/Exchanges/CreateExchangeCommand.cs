@@ -1,5 +1,4 @@
 using System.CommandLine;
-using Broker.Cli.Setup.Exchanges;
 using Broker.Client;
 using Broker.Metadata.Exchanges;
 using Broker.Protocol.Admin.Exchanges;
@@ -23,7 +22,7 @@ internal sealed class CreateExchangeCommand : ClientCommand
     public CreateExchangeCommand()
         : base("create", "Create an exchange, unless an equivalent one exists")
     {
-        _type.AcceptOnlyFromAmong(ExchangeKind.Types);
+        _type.AcceptOnlyFromAmong([.. ExchangeDeclaration.Types]);
         Arguments.Add(_name);
         Options.AddAll(_type, _host, _durable, _autoDelete, _internal, _arguments);
         Options.AddAll(CommonOptions.Format(), DryRun.Option());

@@ -53,7 +53,10 @@ internal sealed class ConfigureQueueCommand : ClientCommand
             await client.Queues.ConfigureAsync(group, all, token);
         HasChangedRules = all.Count > 0;
         var configs = await client.Queues.DescribeConfigsAsync(group, token);
-        QueuePolicies? policies = await DescribePoliciesAsync(client, group, token);
+
+        // The policies also need Describe, which configuring does not.
+        QueuePolicies? policies = (await client.Queues.DescribeUsageAsync(group, token)
+            .OrNullAsync(ErrorCode.GroupAuthorizationFailed))?.Policies;
 
         // A user who may not describe the group sees no policies, and would not find it in the list either.
         if (policies is not null && await IsMissingAsync(client, group, token))
@@ -94,20 +97,6 @@ internal sealed class ConfigureQueueCommand : ClientCommand
             && !token.IsCancellationRequested)
         {
             return false;
-        }
-    }
-
-    private static async Task<QueuePolicies?> DescribePoliciesAsync(
-        BrokerClient client, string group, CancellationToken token)
-    {
-        try
-        {
-            return (await client.Queues.DescribeUsageAsync(group, token))?.Policies;
-        }
-        catch (RequestException e) when (e.Code == ErrorCode.GroupAuthorizationFailed)
-        {
-            // They also need Describe, which configuring does not.
-            return null;
         }
     }
 }

@@ -31,16 +31,10 @@ internal sealed class DescribeQueueCommand : WatchableCommand
         string group = name.Id;
         QueueDescription queue = await client.Queues.DescribeAsync(group, token);
         QueueUsage? usage = await client.Queues.DescribeUsageAsync(group, token);
-        IReadOnlyList<ConfigEntry>? configs = null;
-        try
-        {
-            configs = await client.Queues.DescribeConfigsAsync(group, token);
-        }
-        catch (RequestException e) when (e.Code == ErrorCode.GroupAuthorizationFailed)
-        {
-            // Configs need a permission of their own.
-        }
 
+        // Configs need a permission of their own.
+        IReadOnlyList<ConfigEntry>? configs =
+            await client.Queues.DescribeConfigsAsync(group, token).OrNullAsync(ErrorCode.GroupAuthorizationFailed);
         if (format == OutputFormat.Text)
         {
             Print(name, queue, usage, configs ?? []);

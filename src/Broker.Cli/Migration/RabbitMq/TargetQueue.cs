@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Broker.Cli.Commands;
 using Broker.Client;
 using Broker.Client.Administration;
 using Broker.Model;
@@ -161,36 +162,18 @@ internal sealed class TargetQueue(BrokerClient client, Producer producer, Target
     }
 
     /// <summary>Null if the user may not read the queue, which a move does not require.</summary>
-    private async Task<PeekJobsResponse?> PeekAsync(int limit, string? after, CancellationToken token)
-    {
-        try
-        {
-            return await client.Queues.PeekAsync(new(_partition.Topic, limit, after), token);
-        }
-        catch (RequestException e)
-            when (e.Code is ErrorCode.GroupAuthorizationFailed or ErrorCode.TopicAuthorizationFailed)
-        {
-            return null;
-        }
-    }
+    private Task<PeekJobsResponse?> PeekAsync(int limit, string? after, CancellationToken token) =>
+        client.Queues.PeekAsync(new(_partition.Topic, limit, after), token)
+            .OrNullAsync(ErrorCode.GroupAuthorizationFailed, ErrorCode.TopicAuthorizationFailed);
 
     /// <summary>Waits for a leader.</summary>
     private async Task<long> OffsetAsync(StartPosition position, CancellationToken token) =>
         (await client.Partitions.ListOffsetsAsync([_partition], position, token: token))[_partition].Value;
 
     /// <summary>Includes the messages that consumers hold, since those may return. Null if it is unknown.</summary>
-    private async Task<long?> BacklogAsync(CancellationToken token)
-    {
-        try
-        {
-            return (await client.Queues.ListOffsetsAsync(_partition.Topic, token))
-                .FirstOrDefault(each => each.Partition == _partition)?.Backlog;
-        }
-        catch (RequestException e) when (e.Code == ErrorCode.GroupAuthorizationFailed)
-        {
-            return null;
-        }
-    }
+    private async Task<long?> BacklogAsync(CancellationToken token) =>
+        (await client.Queues.ListOffsetsAsync(_partition.Topic, token).OrNullAsync(ErrorCode.GroupAuthorizationFailed))
+            ?.FirstOrDefault(each => each.Partition == _partition)?.Backlog;
 
     private long? Limit(string name) => Number(name) is >= 0 and long limit ? limit : null;
 

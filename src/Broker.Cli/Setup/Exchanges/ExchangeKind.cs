@@ -10,13 +10,11 @@ internal sealed class ExchangeKind() : DeclarationKind("exchanges", "exchange")
     public const string Type = "type";
     public const string Internal = "internal";
 
-    public static readonly string[] Types = [.. ExchangeDeclaration.Types];
-
     public override Field[] Fields { get; } =
     [
         NameField,
         HostField,
-        new(Type, FieldType.Choice(Types), "How it matches bindings. Default: direct."),
+        new(Type, FieldType.Choice([.. ExchangeDeclaration.Types]), "How it matches bindings. Default: direct."),
         DurableField,
         new(AutoDelete, FieldType.Flag, "Whether it is deleted with its last binding."),
         new(Internal, FieldType.Flag, "Whether only other exchanges may route to it."),

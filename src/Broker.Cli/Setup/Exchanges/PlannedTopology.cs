@@ -15,8 +15,6 @@ internal sealed class PlannedTopology
 
     public SetupPlan Plan { get; }
 
-    public ClusterState Cluster => Plan.Cluster;
-
     public static async Task<PlannedTopology> OfAsync(SetupPlan plan)
     {
         PlannedTopology planned = new(plan);

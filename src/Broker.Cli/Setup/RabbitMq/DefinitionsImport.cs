@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Broker.Cli.Commands;
 using Broker.Cli.Setup.Exchanges;
 using Broker.Cli.Setup.Files;
 using Broker.Client;
@@ -179,15 +180,8 @@ internal sealed class DefinitionsImport(SetupFile file, Problems problems)
                 .DistinctBy(each => (each.VirtualHost, each.IsOperator))
                 .Select(each => new PolicyName(each.Name, each.VirtualHost, each.IsOperator)),
         ];
-        try
-        {
-            await cluster.Client.Exchanges.ChangePoliciesAsync(new([], names, ValidateOnly: true), cluster.Token);
-            return true;
-        }
-        catch (RequestException e) when (e.Code == ErrorCode.ClusterAuthorizationFailed)
-        {
-            return false;
-        }
+        return await cluster.Client.Exchanges.ChangePoliciesAsync(new([], names, ValidateOnly: true), cluster.Token)
+            .OrNullAsync(ErrorCode.ClusterAuthorizationFailed) is not null;
     }
 
     private void ReadPermissions()
@@ -266,7 +260,7 @@ internal sealed class DefinitionsImport(SetupFile file, Problems problems)
         if (entry.Name == "" || BuiltInExchanges.Contains(entry.Name))
             return;
         string type = entry.Required(ExchangeKind.Type);
-        if (type is ['x', '-', ..] && !ExchangeKind.Types.Contains(type))
+        if (type is ['x', '-', ..] && !ExchangeDeclaration.Types.Contains(type))
         {
             Skip(entry, BindingDefinition.Exchange, $"the type {type} is not supported");
         }
