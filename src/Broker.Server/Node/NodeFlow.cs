@@ -1,4 +1,5 @@
 using Broker.Server.Configuration;
+using Broker.Server.Discarding;
 using Broker.Server.Exchanges.Messaging;
 using Broker.Server.Exchanges.Services;
 using Broker.Server.Queues.Messaging;
@@ -18,13 +19,14 @@ internal static class NodeFlow
         NodeServices services, NodeParts parts, NodeQueues shares, Router router, ConsumerRegistry consumers,
         TopologyService topology, BrokerEnvironment environment)
     {
+        DiscardGate discards = shares.Resources.Discards;
         FlowMonitor monitor =
-            new(services.ExchangeTraffic, shares.Discards.Log, services.Loggers.CreateLogger("Broker.Groups"));
+            new(services.ExchangeTraffic, discards.Log, services.Loggers.CreateLogger("Broker.Groups"));
         MemoryBudget unwritten = HeapShare.AmqpUnwritten.NewBudget(services.Options.Resources);
         monitor.Register(parts.Health, parts.Metrics.Meter, shares.Transient, unwritten);
         QueueDirectory queues = new(router.Leaders, consumers, topology, services.ConfigAlteration, services.Admin);
-        DeadLetterRouter deadLetters = new(router, topology, queues, monitor, shares.Discards, environment.Refine);
-        shares.DeadLetters.Exchanges = deadLetters;
+        DeadLetterRouter deadLetters = new(router, topology, queues, monitor, discards, environment.Refine);
+        shares.Resources.DeadLetters.Exchanges = deadLetters;
 
         // An admin operation can declare a transient queue on a broker that has no AMQP client.
         var watch = new QueueWatch(queues.Exists, shares.Transient.HasAny, shares.Transient.Refresh, services.Time);
@@ -40,7 +42,7 @@ internal static class NodeFlow
             {
                 LargeMessages = HeapShare.AmqpLargeMessages.NewBudget(services.Options.Resources),
                 States = shares.States,
-                Discards = shares.Discards.Log,
+                Discards = discards.Log,
             };
         }
     }

@@ -70,7 +70,7 @@ internal sealed class NodeMetrics(BrokerOptions options, BrokerEnvironment envir
     {
         var ranges = new OffsetRanges(peers.Mesh, replicas.Partitions);
         ranges.Serve();
-        new QueueMetrics(replicas.Queues.Replicas, replicas.Queues.Traffic, _meter, options.Metrics.MaxSeries)
+        new QueueMetrics(replicas.Queues.Replicas, replicas.Queues.Resources.Traffic, _meter, options.Metrics.MaxSeries)
             .Register();
         new PartitionMetrics(control.View, replicas.Partitions, options.Metrics.MaxSeries).Register(_meter);
         _lag = new ConsumerLag(control.View, replicas.Groups, ranges, options.Metrics.MaxSeries);
@@ -144,7 +144,7 @@ internal sealed class NodeMetrics(BrokerOptions options, BrokerEnvironment envir
         var topics = new TopicActivity(
             control.View, replicas.Partitions, new TopicRates(_traffic!, environment.Time), _lag!, replicas.Groups,
             replicas.Queues.Replicas);
-        var queues = new QueueActivity(_traffic!, replicas.Queues.Traffic, environment.Time);
+        var queues = new QueueActivity(_traffic!, replicas.Queues.Resources.Traffic, environment.Time);
         var reports = new ActivityReports(parts.Peers.Mesh, topics, queues, parts.Listeners.Clients!.Open.ListKafka);
         reports.Serve();
         return reports;

@@ -19,8 +19,6 @@ namespace Broker.Server.Node;
 /// <summary>Composes the delivery state of share groups, and serves its peer calls.</summary>
 internal sealed class NodeQueues
 {
-    private readonly QueueResources _resources;
-
     public NodeQueues(
         NodeParts parts,
         NodeControl control,
@@ -42,7 +40,7 @@ internal sealed class NodeQueues
             Image = () => cluster.Image,
             Agreed = control.LiveOptions.Access,
         };
-        _resources = new QueueResources
+        Resources = new QueueResources
         {
             Cluster = cluster,
             Options = control.LiveOptions,
@@ -59,21 +57,21 @@ internal sealed class NodeQueues
         };
         var files = new SpillFiles(
             parts.Storage.Resources.FileSystem, Path.Combine(parts.Storage.Root, SpillFiles.DirectoryName), disk,
-            HeapShare.TransientQueues.NewBudget(options.Resources), discards.Log, _resources.Logger);
+            HeapShare.TransientQueues.NewBudget(options.Resources), discards.Log, Resources.Logger);
         files.DeleteLeftovers();
-        Transient = new TransientQueues(parts.Identity.Process, files, _resources);
+        Transient = new TransientQueues(parts.Identity.Process, files, Resources);
         partitions.Configured += Replicas.Review;
         States = new(cluster, mesh, Replicas, new(cluster, control.Client.Lease, authorizer, audit), deadlines.Time);
         States.Serve();
         Readers = new TopicReaderSearch(cluster, mesh, groups, deadlines.Time);
         Readers.Serve();
-        Cleaner = new QueueCleaner(Replicas, host, Readers, _resources, options.Topics.RetentionCheckInterval);
+        Cleaner = new QueueCleaner(Replicas, host, Readers, Resources, options.Topics.RetentionCheckInterval);
         QueueHealth.Register(parts.Health, Replicas, Transient);
     }
 
     public ShareReplicas Replicas { get; } = new();
 
-    public QueueResources Resources => _resources;
+    public QueueResources Resources { get; }
 
     public TransientQueues Transient { get; }
 
@@ -83,17 +81,9 @@ internal sealed class NodeQueues
 
     public ShareStates States { get; }
 
-    public DeadLetterSender DeadLetters => _resources.DeadLetters;
-
-    public DiskReads Decompression => _resources.Decompression;
-
-    public DiscardGate Discards => _resources.Discards;
-
-    public QueueTraffic Traffic => _resources.Traffic;
-
     public IReplicaStateMachine MachineOf(string topic, Partition partition)
     {
-        ShareReplica replica = new(partition, topic, _resources);
+        ShareReplica replica = new(partition, topic, Resources);
         partition.RepeatFinder = replica;
         partition.HoldingProducers = replica.HoldingProducers;
         return Replicas.Add(replica);

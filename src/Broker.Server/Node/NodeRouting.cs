@@ -23,7 +23,7 @@ internal static class NodeRouting
             services.ProduceService,
             new LocalReads(services.Cluster, services.FetchService, services.PartitionService, services.ShareReplicas),
             new LocalQueues(services.QueueService, services.ShareReplicas, queues.Transient, services.Time),
-            queues.DeadLetters,
+            queues.Resources.DeadLetters,
             services.TransactionService,
             services.ShareGroupService,
             services.GroupService,
@@ -49,7 +49,7 @@ internal static class NodeRouting
             Metadata = services.MetadataService,
             Options = services.LiveOptions,
             Ids = services.Ids,
-            Decompression = queues.Decompression,
+            Decompression = queues.Resources.Decompression,
             Producers = new ProducerPool(
                 services.TransactionService, CallContext.OfBroker(services.Cluster.Self, default), services.Deadlines),
             TransactionalIds =
@@ -64,8 +64,8 @@ internal static class NodeRouting
         router.Inspector.Serve();
         services.QueueService.SoleConsumers.Leaders.Serve(mesh);
         lanes.Serve(local);
-        queues.DeadLetters.Route = router.AppendDeadLettersAsync;
-        queues.DeadLetters.CreateTopic = router.ImplicitQueues.CreateDeadLetterTopicAsync;
+        queues.Resources.DeadLetters.Route = router.AppendDeadLettersAsync;
+        queues.Resources.DeadLetters.CreateTopic = router.ImplicitQueues.CreateDeadLetterTopicAsync;
         work.Add(router.RunAsync);
         return router;
     }

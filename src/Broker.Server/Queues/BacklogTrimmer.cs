@@ -73,7 +73,7 @@ internal static class BacklogTrimmer
             if (credit > 0 && share.Limit - machine?.Cuts.NotWaiting <= credit)
                 return;
 
-            if (machine is { IsPaused: true } || share.ConfirmedRules is not { } rules)
+            if (machine is { Retries.IsPaused: true } || share.ConfirmedRules is not { } rules)
             {
                 share.Indexer.Schedule(DeliveryMachine.PauseRetryMs);
                 return;

@@ -26,12 +26,12 @@ internal static class QueueHealth
             "have jobs that an open transaction has held for 10 minutes; end the transaction or fence its producer");
         Add(
             "queue_looping",
-            () => Shares(share => share.HasLoopingRecord),
+            () => Shares(share => share.Has(static machine => machine.HasLoopingRecord)),
             "have a job that consumers keep returning without a counted delivery, or whose headers are too large for "
                 + "AMQP 0-9-1; make them fail or reject it, or take it with `broker queue consume`");
         Add(
             "queue_waits_for_retries",
-            () => Shares(share => share.WaitsForRetries),
+            () => Shares(share => share.Has(static machine => machine.WaitsForRetries)),
             "keep later jobs from their only receiver while failing ones back off; to let them pass, run "
                 + "`broker queue configure NAME -c share.retry.overtaking.enable=true`");
         Add(

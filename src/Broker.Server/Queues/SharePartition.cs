@@ -187,8 +187,6 @@ internal sealed class SharePartition : Deadline
         }
     }
 
-    public bool HasLoopingRecord => Has(static machine => machine.HasLoopingRecord);
-
     public bool HasShortWindow => Has(machine => Uptime - machine.Ids?.LastEviction < HealthWindowMs);
 
     /// <summary>The first offset that a later leader needs for its message ids. Null without deduplication.</summary>
@@ -200,8 +198,6 @@ internal sealed class SharePartition : Deadline
                 return Config.Deduplicates ? machine?.Ids?.First ?? 0 : null;
         }
     }
-
-    public bool WaitsForRetries => Has(static machine => machine.WaitsForRetries);
 
     public bool IsSaturated => Has(static machine => machine.IsSaturated);
 
@@ -261,14 +257,14 @@ internal sealed class SharePartition : Deadline
                 return Task.FromResult(false);
             if (!IsReplicated)
                 Apply(_machine!);
-            if (_machine?.TakeDiscarded() is { } discarded)
+            if (_machine?.Failures.TakeDiscarded() is { } discarded)
                 new JobDiscards(this, _machine, _resources).Report(discarded);
             bool hasChanged = _machine is { Changes.Count: > 0 } or { Repeats.NeedsWrite: true };
             if (_nextWrite is null && (_isReplaced || _isSoleChanged || hasChanged))
                 _lastWrite = (_nextWrite = new ShareWrite(Term, TakeChanges)).Committed;
             (write, committed) = (_isProposed ? null : _nextWrite, _lastWrite);
             _isProposed = _nextWrite is not null;
-            (hasDeadLetters, hasUnread) = (_machine?.DeadLetters.Count > 0, _machine?.UnreadLetters.Count > 0);
+            (hasDeadLetters, hasUnread) = (_machine?.DeadLetters.Count > 0, _machine?.Failures.Unread.Count > 0);
             if (_machine is not null)
                 Arm(Math.Min(_machine.UntilLockExpiry, _waiters.Count > 0 ? _machine.UntilDue : long.MaxValue));
             Charge();
@@ -659,7 +655,7 @@ internal sealed class SharePartition : Deadline
         machine.Repeats.Possible.Remove(0, machine.Ledger.Start);
     }
 
-    private bool Has(Func<DeliveryMachine, bool> condition)
+    public bool Has(Func<DeliveryMachine, bool> condition)
     {
         using (Enter(out DeliveryMachine? machine))
             return machine is not null && condition(machine);
@@ -699,7 +695,7 @@ internal sealed class SharePartition : Deadline
         if (config != machine.Config && IsReplicated)
             machine.Ledger.ConfigIndex = Math.Max(machine.Ledger.ConfigIndex, _configImage!.Index);
         machine.Configure(config, Kind.OwnsRecords);
-        machine.KeepsLetters = machine.Ledger.TakesDeadLetters && Kind.HoldsDeadLetters;
+        machine.Retries.KeepsLetters = machine.Ledger.TakesDeadLetters && Kind.HoldsDeadLetters;
         machine.Ledger.SelectForm();
         LimitMemory(machine);
         if (_resources.Skipped - _skipped is { Ticks: > 0 } skipped)

@@ -87,7 +87,7 @@ internal sealed class ShareStates(
     {
         bool[] known = await MessageIds.FindAsync(share, ids);
         if (known.Count(isKnown => isKnown) is > 0 and int repeats)
-            share.Update(machine => machine.CountRepeats(repeats));
+            share.Update(machine => machine.Failures.CountWithdrawn(DeliveryEvent.Deduplicated, repeats));
         return new(ErrorCode.None) { KnownIds = known };
     }
 

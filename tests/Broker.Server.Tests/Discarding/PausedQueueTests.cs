@@ -25,13 +25,13 @@ public sealed class PausedQueueTests
         bench.Machine.PauseDiscards(true);
         Assert.Equal(2, bench.Fetch("a", 10).Count);
         Assert.True(bench.Machine.Expire(new(0, 6, Expired)));
-        Assert.Null(bench.Machine.TakeDiscarded());
+        Assert.Null(bench.Machine.Failures.TakeDiscarded());
         Assert.Equal(DeliveryMachine.PauseRetryMs, bench.Machine.UntilDue);
 
         expiredBelow = isRaised ? 0 : 6;
         Assert.True(bench.Machine.PauseDiscards(false));
         Assert.Equal(6 - expiredBelow, bench.Fetch("a", 10).Count);
-        Assert.Equal(expiredBelow, bench.Machine.TakeDiscarded()?[(DeliveryEvent.Expired, true)] ?? 0);
+        Assert.Equal(expiredBelow, bench.Machine.Failures.TakeDiscarded()?[(DeliveryEvent.Expired, true)] ?? 0);
     }
 
     [Fact]

@@ -101,7 +101,7 @@ internal sealed class DeadLetterPump(SharePartition share, QueueResources resour
         using (share.Enter(out DeliveryMachine? machine))
         {
             return machine is { DeadLetters.Count: > 0 } && _failure.Error is null && (_firstMoving < end
-                || (!_isFull && machine.UnreadLetters.TryFind(0, out var run) && run.First < end));
+                || (!_isFull && machine.Failures.Unread.TryFind(0, out var run) && run.First < end));
         }
     }
 
@@ -118,7 +118,7 @@ internal sealed class DeadLetterPump(SharePartition share, QueueResources resour
         using (share.Enter(out DeliveryMachine? first))
         {
             foreach (OffsetRun<RecordState> run in first?.DeadLetters ?? new())
-                first!.UnreadLetters.Add(run.First, run.End);
+                first!.Failures.Unread.Add(run.First, run.End);
         }
 
         while (true)
@@ -169,7 +169,7 @@ internal sealed class DeadLetterPump(SharePartition share, QueueResources resour
             if (machine is { DeadLetters.Count: > 0 })
             {
                 _pending = machine.DeadLetters.Length;
-                selection = _lanes.Select(machine.DeadLetters, machine.UnreadLetters, share.Uptime, version);
+                selection = _lanes.Select(machine.DeadLetters, machine.Failures.Unread, share.Uptime, version);
                 _failure = selection is null ? default : _failure;
                 Publish();
                 return true;
@@ -374,15 +374,15 @@ internal sealed class DeadLetterPump(SharePartition share, QueueResources resour
                 foreach ((long first, long after, RecordState state) in machine.DeadLetters.Within(run.First, run.End))
                 {
                     // A dead letter that fails again stays where it is, and waits for a redrive.
-                    if (machine.KeepsLetters)
+                    if (machine.Retries.KeepsLetters)
                         machine.Park(first, after, LetterLedger.GivenUp);
                     else
-                        machine.CountDiscarded(state.Status, after - first);
+                        machine.Failures.CountDiscarded(state.Status, after - first, machine.Config.HasDeadLetters);
                 }
             }
 
             foreach (OffsetRun<bool> run in read.Within(0, long.MaxValue))
-                machine.UnreadLetters.Remove(run.First, run.End);
+                machine.Failures.Unread.Remove(run.First, run.End);
             foreach (OffsetRun<bool> run in done.Within(0, long.MaxValue))
                 machine.FinishDeadLetters(run.First, run.End);
             Publish();

@@ -18,9 +18,6 @@ internal sealed class DeliveryMachine
     /// <summary>The budget for share-partitions covers this much of the derived sets.</summary>
     private const int BaseEntries = 16;
 
-    private readonly LockTable _locks = new();
-    private readonly RetryPolicy _retries = new();
-    private readonly FailedRecords _failures;
     private readonly TransactionHolds _holds;
     private readonly ReadySet _ready;
     private readonly ReturnWatch _returns;
@@ -45,24 +42,24 @@ internal sealed class DeliveryMachine
     public DeliveryMachine(ShareLedger ledger, DeliveryCounts counts, int maxEntries)
     {
         (Ledger, _counts, _maxEntries, _frontier) = (ledger, counts, maxEntries, ledger.FinishedEnd);
-        _ready = new ReadySet(ledger, _locks) { Added = (first, end) => Index?.OnReady(first, end) };
-        _failures = new FailedRecords(ledger, counts);
-        Cuts = new BacklogCuts(this, _ready, _failures);
-        Allowance = new LockAllowance(_locks, _ready);
+        _ready = new ReadySet(ledger, Locks) { Added = (first, end) => Index?.OnReady(first, end) };
+        Failures = new FailedRecords(ledger, counts);
+        Cuts = new BacklogCuts(this, _ready, Failures);
+        Allowance = new LockAllowance(Locks, _ready);
         _returns = new ReturnWatch(ledger);
-        _holds = new TransactionHolds(ledger, _locks, _ready, _retries, _failures, counts, NoteFinished);
+        _holds = new TransactionHolds(ledger, Locks, _ready, Retries, Failures, counts, NoteFinished);
         Searches = new SelectorSearches(maxEntries / 16);
         Repeats = new RepeatMarks(ledger);
-        Succession = new LockSuccession(ledger, _locks, _ready, Repeats);
+        Succession = new LockSuccession(ledger, Locks, _ready, Repeats);
         foreach (OffsetRun<RecordState> run in ledger.Runs)
         {
             _frontier = Math.Max(_frontier, run.End);
             if (run.Value.IsDeadLetter)
-                _failures.AddPending(run.First, run.End, run.Value);
+                Failures.AddPending(run.First, run.End, run.Value);
         }
     }
 
-    public QueueRules Config => _retries.Config;
+    public QueueRules Config => Retries.Config;
 
     /// <summary>Null unless the group is a queue's own, or its config reorders records.</summary>
     public BacklogIndex? Index { get; private set; }
@@ -76,20 +73,14 @@ internal sealed class DeliveryMachine
 
     public BacklogCuts Cuts { get; }
 
-    public LockTable Locks => _locks;
+    public LockTable Locks { get; } = new();
 
-    /// <inheritdoc cref="RetryPolicy.KeepsLetters"/>
-    public bool KeepsLetters
-    {
-        get => _retries.KeepsLetters;
-        set => _retries.KeepsLetters = value;
-    }
+    public RetryPolicy Retries { get; } = new();
 
-    /// <inheritdoc cref="RetryPolicy.IsPaused"/>
-    public bool IsPaused => _retries.IsPaused;
+    public FailedRecords Failures { get; }
 
     /// <summary>A record's own expiry cannot be stale, unlike the group's TTL.</summary>
-    public bool MayExpire => !IsPaused || !Config.HasTtl;
+    public bool MayExpire => !Retries.IsPaused || !Config.HasTtl;
 
     public RepeatMarks Repeats { get; }
 
@@ -101,12 +92,9 @@ internal sealed class DeliveryMachine
     /// <summary>The changes to the ledger since the caller last cleared this map.</summary>
     public RangeMap<RecordState> Changes { get; } = new();
 
-    public RangeMap<RecordState> DeadLetters => _failures.DeadLetters;
+    public RangeMap<RecordState> DeadLetters => Failures.DeadLetters;
 
-    /// <inheritdoc cref="FailedRecords.Unread"/>
-    public OffsetSet UnreadLetters => _failures.Unread;
-
-    public long InFlight => _locks.Runs.Length;
+    public long InFlight => Locks.Runs.Length;
 
     public long Delayed => _ready.DelayedAt(_now);
 
@@ -138,7 +126,7 @@ internal sealed class DeliveryMachine
 
     public long? OldestHold => _holds.Oldest;
 
-    public long UntilLockExpiry => InFlight == 0 ? long.MaxValue : _locks.NextExpiry - _uptime;
+    public long UntilLockExpiry => InFlight == 0 ? long.MaxValue : Locks.NextExpiry - _uptime;
 
     public long UntilDue => Math.Min(
         _ready.NextDue == long.MaxValue ? long.MaxValue : _ready.NextDue - _now,
@@ -159,14 +147,14 @@ internal sealed class DeliveryMachine
             == (Config.Ordering, Config.HasPriorities, Config.ReadCommitted, Config.TtlMs)
             && config.Deduplicates == Config.Deduplicates;
         keepsIndex &= (config.Declaration, config.MaxBytes) == (Config.Declaration, Config.MaxBytes);
-        _failures.Rules = config;
-        (_retries.Config, Allowance.Config, _isQueue) = (config, config, isQueue);
+        Failures.Rules = config;
+        (Retries.Config, Allowance.Config, _isQueue) = (config, config, isQueue);
         Ids = config.Deduplicates ? Ids ?? new() : null;
         Ids?.WindowMs = config.DeduplicationWindowMs;
         if (!(isQueue || config.Reorders || config.Deduplicates))
             Index = null;
         else if (Index is null || !keepsIndex)
-            Index = new BacklogIndex(Ledger, _locks, _ready);
+            Index = new BacklogIndex(Ledger, Locks, _ready);
     }
 
     /// <summary>
@@ -176,7 +164,7 @@ internal sealed class DeliveryMachine
     /// <returns>Whether such records have become ready again.</returns>
     public bool PauseDiscards(bool isPaused)
     {
-        _retries.IsPaused = isPaused;
+        Retries.IsPaused = isPaused;
         if (isPaused || !_hasWithheld)
             return false;
         _hasWithheld = false;
@@ -195,18 +183,18 @@ internal sealed class DeliveryMachine
     {
         (_now, _uptime) = (now, uptime);
         _ready.EndBackoffs(now);
-        if (uptime <= _locks.NextExpiry)
+        if (uptime <= Locks.NextExpiry)
             return;
 
-        _locks.NextExpiry = long.MaxValue;
-        foreach (OffsetRun<RecordLock> run in _locks.Runs)
+        Locks.NextExpiry = long.MaxValue;
+        foreach (OffsetRun<RecordLock> run in Locks.Runs)
         {
             if (run.Value.Expiry < uptime && run.Value.Kind == LockKind.Unclaimed)
                 Succession.Lapse(run);
             else if (run.Value.Expiry < uptime)
                 Release(run, backsOff: true);
             else
-                _locks.NextExpiry = Math.Min(_locks.NextExpiry, run.Value.Expiry);
+                Locks.NextExpiry = Math.Min(Locks.NextExpiry, run.Value.Expiry);
         }
     }
 
@@ -220,13 +208,13 @@ internal sealed class DeliveryMachine
         long removed = Ledger.IsProvisional
             ? 0
             : Ledger.Unfinished(0, logStart).Sum(run => run.Value.Status == RecordStatus.Parked ? 0 : run.Length);
-        foreach (OffsetRun<RecordLock> run in _locks.Runs.Within(0, logStart))
-            _locks.Remove(run);
+        foreach (OffsetRun<RecordLock> run in Locks.Runs.Within(0, logStart))
+            Locks.Remove(run);
         DeadLetters.Remove(0, logStart);
         _passed.Remove(0, logStart);
         Store(Ledger.Start, logStart, RecordState.Finished);
         ForgetDelays();
-        _failures.CountWithdrawn(DeliveryEvent.Removed, removed);
+        Failures.CountWithdrawn(DeliveryEvent.Removed, removed);
         return removed;
     }
 
@@ -236,13 +224,6 @@ internal sealed class DeliveryMachine
         _ready.Rebuild();
         _ready.EndBackoffs(_now);
     }
-
-    /// <summary>Counts pending dead letters that finish without a copy of their content.</summary>
-    public void CountDiscarded(RecordStatus reason, long records) =>
-        _failures.CountDiscarded(reason, records, Config.HasDeadLetters);
-
-    /// <inheritdoc cref="FailedRecords.TakeDiscarded"/>
-    public Dictionary<(DeliveryEvent Kind, bool IsLoss), long>? TakeDiscarded() => _failures.TakeDiscarded();
 
     /// <summary>Finds the next offsets to read, if a lock is free.</summary>
     public bool TryFindReady(long from, long limit, out OffsetRun<bool> run)
@@ -287,7 +268,7 @@ internal sealed class DeliveryMachine
         into.Config = Config;
         (int ceiling, int members, bool hasRivals) =
             Allowance.For(into, maxRecords, completesBatch ? 2L * maxRecords : maxRecords, fetching, limit);
-        into.Picker = !Config.Reorders && into.Selector is null ? null : new(into, Ledger, _locks, _ready, Index)
+        into.Picker = !Config.Reorders && into.Selector is null ? null : new(into, Ledger, Locks, _ready, Index)
         {
             KeepsOrder = Config is { Ordering: not ShareOrdering.None, OvertakesRetries: false } && into.IsSequential
                 && members == 1 && into.Selector is null,
@@ -329,7 +310,7 @@ internal sealed class DeliveryMachine
         if (Ids is not { End: >= 0 } ids)
             return;
         Func<long, bool> isNew = offset => offset >= Ledger.Start && Ledger.At(offset).Value == default
-            && !(_locks.Runs.TryFind(offset, out OffsetRun<RecordLock> locked) && locked.First == offset);
+            && !(Locks.Runs.TryFind(offset, out OffsetRun<RecordLock> locked) && locked.First == offset);
         foreach (IdentifiedRecord record in records)
         {
             long offset = record.Offset;
@@ -337,7 +318,7 @@ internal sealed class DeliveryMachine
                 continue;
 
             Withdraw(offset, offset + 1, RecordState.Finished);
-            _failures.CountWithdrawn(DeliveryEvent.Deduplicated, 1);
+            Failures.CountWithdrawn(DeliveryEvent.Deduplicated, 1);
         }
 
         ids.End = Math.Max(ids.End, end);
@@ -345,9 +326,6 @@ internal sealed class DeliveryMachine
 
     /// <inheritdoc cref="RecentIds.Find"/>
     public bool[]? FindIds(UInt128[] ids) => Ids?.Find(ids, _now);
-
-    /// <summary>For repeats that were confirmed without being written.</summary>
-    public void CountRepeats(long records) => _failures.CountWithdrawn(DeliveryEvent.Deduplicated, records);
 
     /// <summary>Extends the index up to an offset.</summary>
     /// <param name="records">All deliverable records from <see cref="IndexedEnd"/> to there, in order.</param>
@@ -394,7 +372,7 @@ internal sealed class DeliveryMachine
             remains |= !isDue && !state.IsDeadLetter && state.Status != RecordStatus.Parked;
             for (long at = first; isDue && at < end;)
             {
-                bool isLocked = _locks.Runs.TryFind(at, out OffsetRun<RecordLock> locked) && locked.First < end;
+                bool isLocked = Locks.Runs.TryFind(at, out OffsetRun<RecordLock> locked) && locked.First < end;
                 if ((isLocked ? locked.First : end) is var free && free > at)
                 {
                     TakeReady(at, free);
@@ -459,7 +437,7 @@ internal sealed class DeliveryMachine
 
         foreach (Acknowledgement each in acknowledgements)
         {
-            foreach (OffsetRun<RecordLock> run in _locks.Runs.Within(each.First, each.Last + 1))
+            foreach (OffsetRun<RecordLock> run in Locks.Runs.Within(each.First, each.Last + 1))
                 Apply(each.Type, each.IsUnread, run);
             KeepError(each);
         }
@@ -499,10 +477,10 @@ internal sealed class DeliveryMachine
     /// <summary>Releases the records of a member that has left.</summary>
     public void ReleaseAll(string member)
     {
-        foreach (OffsetRun<RecordLock> run in _locks.Runs)
+        foreach (OffsetRun<RecordLock> run in Locks.Runs)
         {
             if (run.Value.Member == member)
-                Release(_retries.Spare(run), backsOff: false);
+                Release(Retries.Spare(run), backsOff: false);
         }
     }
 
@@ -511,13 +489,13 @@ internal sealed class DeliveryMachine
     {
         foreach (AcquiredRange range in acquisition.Ranges)
         {
-            foreach (OffsetRun<RecordLock> run in _locks.Runs.Within(range.First, range.Last + 1))
+            foreach (OffsetRun<RecordLock> run in Locks.Runs.Within(range.First, range.Last + 1))
             {
                 bool isSame = run.Value.Deliveries == range.DeliveryCount
                     || (run.Value.Deliveries, range.DeliveryCount) is (1, 2);
                 if (run.Value.Member != acquisition.Member || !isSame)
                     continue;
-                _locks.Remove(run);
+                Locks.Remove(run);
                 _ready.Add(run.First, run.End);
             }
         }
@@ -536,13 +514,13 @@ internal sealed class DeliveryMachine
     }
 
     /// <summary>Makes the indexer start over, if there is an index.</summary>
-    public void ResetIndex() => Index = Index is null ? null : new BacklogIndex(Ledger, _locks, _ready);
+    public void ResetIndex() => Index = Index is null ? null : new BacklogIndex(Ledger, Locks, _ready);
 
     /// <summary>Takes unfinished records out of delivery for good, and ends their locks. None may be held.</summary>
     public void Park(long first, long end, RecordState parked)
     {
-        foreach (OffsetRun<RecordLock> run in _locks.Runs.Within(first, end))
-            _locks.Remove(run);
+        foreach (OffsetRun<RecordLock> run in Locks.Runs.Within(first, end))
+            Locks.Remove(run);
         DeadLetters.Remove(first, end);
         Withdraw(first, end, parked);
         NoteFinished(first, end);
@@ -600,11 +578,11 @@ internal sealed class DeliveryMachine
         (long first, long end, int deliveries) = (run.First, Math.Min(run.End, known.End), known.Value.Deliveries);
         if (!into.Expires && (run.Window.ExpiresAt <= _now
             ? !MayExpire || (into.Config ?? Config) != Config
-            : deliveries >= _retries.DeliveryLimit && !_retries.MayExhaust))
+            : deliveries >= Retries.DeliveryLimit && !Retries.MayExhaust))
             _hasWithheld = true;
         else if (run.Window.ExpiresAt <= _now || into.Expires)
             Abandon(first, end, RecordStatus.Expired, deliveries);
-        else if (deliveries >= _retries.DeliveryLimit)
+        else if (deliveries >= Retries.DeliveryLimit)
             Abandon(first, end, RecordStatus.Exhausted, deliveries);
         else if (deliveries == 0 && run.Window.DeliverAt > _now)
             _ready.Delay(first, end, Math.Min(run.Window.DeliverAt, run.Window.ExpiresAt), batch, _now);
@@ -616,15 +594,15 @@ internal sealed class DeliveryMachine
 
     private long Acquire(long first, long end, int deliveries, long neighbours, Acquisition into)
     {
-        bool isSuspect = into.CanIsolate && StartsIn(_retries.Suspects, first, ref end);
-        _retries.Throttle(into, deliveries, neighbours, isSuspect);
+        bool isSuspect = into.CanIsolate && StartsIn(Retries.Suspects, first, ref end);
+        Retries.Throttle(into, deliveries, neighbours, isSuspect);
         if (into.IsFull)
             return first;
 
         end = Math.Min(end, first + into.Target - into.Count);
         bool mayRepeat = deliveries == 0 && MarksRepeats(into) && StartsIn(Repeats.Possible, first, ref end);
         long expiry = into.NeverExpires ? long.MaxValue : LockExpiry;
-        _locks.Add(first, end, new(into.Member, deliveries + 1, expiry, into.Kind) { Consumer = into.Consumer });
+        Locks.Add(first, end, new(into.Member, deliveries + 1, expiry, into.Kind) { Consumer = into.Consumer });
         into.Add(first, end, mayRepeat ? 2 : deliveries + 1);
         into.IsIsolated = isSuspect;
         into.Picker?.Took(first, end);
@@ -655,10 +633,10 @@ internal sealed class DeliveryMachine
             return (ErrorCode.InvalidRequest, "Acknowledgements need a known type and ascending, distinct offsets.");
         }
 
-        if (_locks.HoldsAll(member, Math.Max(each.First, ignoreBelow), each.Last + 1))
+        if (Locks.HoldsAll(member, Math.Max(each.First, ignoreBelow), each.Last + 1))
             return null;
 
-        return each.Last >= _frontier && _locks.HeldBy(member) > 0
+        return each.Last >= _frontier && Locks.HeldBy(member) > 0
             ? (ErrorCode.InvalidRequest, $"Offset {each.Last} is beyond the acquired records.")
             : (ErrorCode.InvalidRecordState, $"The member does not hold all of offsets {each.First} to {each.Last}: "
                 + "a lock expired, the leader changed, or a record was already acknowledged.");
@@ -680,9 +658,9 @@ internal sealed class DeliveryMachine
             return;
         }
 
-        _locks.Remove(run);
+        Locks.Remove(run);
         if (type == AcknowledgeType.Renew)
-            _locks.Add(run.First, run.End, run.Value with { Expiry = Math.Max(run.Value.Expiry, LockExpiry) });
+            Locks.Add(run.First, run.End, run.Value with { Expiry = Math.Max(run.Value.Expiry, LockExpiry) });
         else if (type == AcknowledgeType.Release)
             _ready.Add(run.First, run.End);
         else if (type == AcknowledgeType.Reject)
@@ -695,8 +673,8 @@ internal sealed class DeliveryMachine
 
     private void Release(in OffsetRun<RecordLock> run, bool backsOff)
     {
-        _locks.Remove(run);
-        RecordState state = _retries.AfterFailure(run.Value, backsOff, _now);
+        Locks.Remove(run);
+        RecordState state = Retries.AfterFailure(run.Value, backsOff, _now);
         if (state.IsDeadLetter)
         {
             Abandon(run.First, run.End, state.Status, state.Deliveries);
@@ -709,9 +687,9 @@ internal sealed class DeliveryMachine
 
     private void Abandon(long first, long end, RecordStatus reason, int deliveries)
     {
-        RecordState state = _retries.Discards ? RecordState.Finished : new(reason, deliveries);
+        RecordState state = Retries.Discards ? RecordState.Finished : new(reason, deliveries);
         Store(first, end, state);
-        _failures.Add(first, end, reason, state);
+        Failures.Add(first, end, reason, state);
     }
 
     private void TakeReady(long first, long end)
@@ -734,7 +712,7 @@ internal sealed class DeliveryMachine
 
     private void NoteFinished(long first, long end)
     {
-        _retries.Suspects.Remove(first, end);
+        Retries.Suspects.Remove(first, end);
         Skip(end, Index?.Finish(first, end) ?? end);
     }
 }

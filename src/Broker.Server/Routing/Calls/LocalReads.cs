@@ -69,7 +69,7 @@ internal sealed class LocalReads(
         if (shares.Find(new(call.Topic, index), call.Group).Share is not { } share)
             return 0;
         using (share.Enter(out DeliveryMachine? machine))
-            return (machine is { KeepsLetters: true } ? machine.Ledger.Start : share.Start) ?? 0;
+            return (machine is { Retries.KeepsLetters: true } ? machine.Ledger.Start : share.Start) ?? 0;
     }
 
     private LogReadResult ResultOf(LogReadCall call, FetchPart part)

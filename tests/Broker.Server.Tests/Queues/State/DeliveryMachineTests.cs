@@ -104,13 +104,13 @@ public sealed class DeliveryMachineTests
         var bench = new MachineBench(new() { DeliveryCountLimit = limit }) { End = 100, BatchRecords = 100 };
         foreach (int size in sizes)
         {
-            Assert.Null(bench.Machine.TakeDiscarded());
+            Assert.Null(bench.Machine.Failures.TakeDiscarded());
             Acquisition fetched = bench.Fetch("a", 500, completesBatch: true);
             Assert.Equal(size, fetched.Count);
             bench.Acknowledge(fetched, AcknowledgeType.Release);
         }
 
-        Assert.Equal((DeliveryEvent.Exhausted, true), bench.Machine.TakeDiscarded()!.Keys.Single());
+        Assert.Equal((DeliveryEvent.Exhausted, true), bench.Machine.Failures.TakeDiscarded()!.Keys.Single());
     }
 
     [Theory]
