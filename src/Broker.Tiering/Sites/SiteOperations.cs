@@ -9,7 +9,7 @@ namespace Broker.Tiering.Sites;
 /// <param name="Point">Null for the latest.</param>
 /// <param name="Force">Fails over although the active site is running.</param>
 /// <param name="AcceptsLoss">Allows a point that is partial or unproven, or has lost objects or settings.</param>
-internal sealed record FailoverRequest(string Site, long? Point, bool Force, bool AcceptsLoss, int OffsetGap = 0)
+internal sealed record FailoverRequest(string Site, long? Point, bool Force, bool AcceptsLoss)
 {
     /// <summary>The operator has made sure that no client can write to the old site.</summary>
     public bool IsOldSiteStopped { get; init; }

@@ -190,7 +190,7 @@ internal sealed class SiteMoves(SiteWorld world)
         _operator.Finish(_operator.Switch(to), TimeSpan.FromSeconds(_queue.Draw(5, 20)));
         Life? undo = world.OneOf<Func<Life?>>(
             _operator.Cancel, () => _operator.Switch(from),
-            () => _operator.FailOver(new(from.Name, null, Force: false, AcceptsLoss: false, 0)), () => null)();
+            () => _operator.FailOver(new(from.Name, null, Force: false, AcceptsLoss: false)), () => null)();
         if (undo is not null)
             _operator.Finish(undo);
         _faults.Calm();
@@ -239,7 +239,7 @@ internal sealed class SiteMoves(SiteWorld world)
     {
         world.Cover(SiteCase.NewSiteLostInFailover);
         _faults.Plan(FailoverPhases);
-        RunUntilAnyStep(FailoverPhases, _operator.FailOver(new(to.Name, null, Force: true, AcceptsLoss: false, 0)));
+        RunUntilAnyStep(FailoverPhases, _operator.FailOver(new(to.Name, null, Force: true, AcceptsLoss: false)));
         _faults.Lose(to);
         MakeWritable(from, force: false);
     }
@@ -247,7 +247,7 @@ internal sealed class SiteMoves(SiteWorld world)
     /// <summary>The manual's procedure after the loss of the other site. The first attempt meets the faults.</summary>
     private void MakeWritable(Site site, bool force)
     {
-        var request = new FailoverRequest(site.Name, null, force, AcceptsLoss: false, world.OneOf(0, 0, 1000));
+        var request = new FailoverRequest(site.Name, null, force, AcceptsLoss: false);
         Life first = _operator.FailOver(request);
         if (_queue.Chance(0.3))
             _faults.AtAnyStep(FailoverPhases, _ => first.End());
