@@ -569,12 +569,13 @@ internal sealed class SharePartition : Deadline
                 return new(_isClosed ? ErrorCode.NotLeaderOrFollower : ErrorCode.None, LeaderEpoch: Term.Value);
 
             JobCounts jobs = BacklogCounter.Count(this, machine, start);
+            long finished = machine?.Ledger.Finished + machine?.Ledger.Parked ?? 0;
             return new ShareStateResult(ErrorCode.None, start, Term.Value, jobs.Backlog)
             {
                 IsReset = machine?.Ledger.ConfigIndex == long.MaxValue,
                 TakesDeadLetters = machine is { Ledger.TakesDeadLetters: true },
                 InFlight = jobs.InFlight,
-                Finished = machine?.Ledger.Finished + machine?.Ledger.Parked ?? 0,
+                Finished = Math.Max(0, finished - _offsetGaps.CountIn(start, long.MaxValue)),
 
                 // The messages of a delayed exchange wait for their expiry, and then become dead letters.
                 Delayed = Kind.RoutesWhenDue ? jobs.Ready : Math.Clamp(machine?.Delayed ?? 0, 0, jobs.Ready),

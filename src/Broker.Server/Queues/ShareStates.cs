@@ -103,7 +103,7 @@ internal sealed class ShareStates(
         }
 
         replica.SlowestReader = null;
-        return new(ErrorCode.None) { Purged = end - first };
+        return new(ErrorCode.None) { Purged = replica.OffsetGaps.Distance(first, end) };
     }
 
     private async Task<ShareStateResult> DescribeAsync(ShareReplica replica, SharePartition share)

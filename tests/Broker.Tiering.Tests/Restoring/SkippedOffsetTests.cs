@@ -89,6 +89,29 @@ public sealed class SkippedOffsetTests
             (await after.Queues.DescribeAsync(queue, Token)).Partitions.Single().Backlog ?? -1;
     }
 
+    [Fact]
+    public async Task Skipped_offsets_are_not_finished_jobs()
+    {
+        var jobs = new TopicPartition("jobs", 0);
+        using var site = new BackupSite();
+        await using (TestCluster old = await site.StartAsync("old", 1))
+        await using (BrokerClient client = await old.ConnectAsync(Token))
+        {
+            await client.Queues.CreateAsync(jobs.Topic, new() { Partitions = 1 }, Token);
+            await SendAsync(client, jobs.Topic, "a", "b");
+            await client.Groups.ResetAsync("audit", [new(jobs, null, Offset.Zero)], Token);
+            await site.NextPointAsync();
+        }
+
+        await using TestCluster restored = await site.RestoreAsync("new", 1);
+        await using BrokerClient after = await restored.ConnectAsync(Token);
+        await SendAsync(after, jobs.Topic, "c");
+        long? finished = (await after.Queues.ListOffsetsAsync(jobs.Topic, Token)).Single().Finished;
+        long purged = await after.Queues.PurgeAsync(jobs.Topic, token: Token);
+
+        Assert.Equal((0, 3, 3), (finished, purged, await after.Queues.TrimAsync(jobs.Topic, Token)));
+    }
+
     private static async Task SendAsync(BrokerClient client, string topic, params string[] values)
     {
         await using var producer = client.CreateProducer<string, string>();
