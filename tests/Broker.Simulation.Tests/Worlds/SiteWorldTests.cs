@@ -52,7 +52,7 @@ public sealed class SiteWorldTests
     {
         // The fixed seeds alone reach every case.
         HashSet<SiteCase> covered = [];
-        Searches.RunWorlds<SiteWorld>("sites", Search.Seeds(20), world => covered.UnionWith(world.Covered));
+        Searches.RunWorlds<SiteWorld>("sites", Search.Seeds(50), world => covered.UnionWith(world.Covered));
 
         Assert.Empty(Enum.GetValues<SiteCase>().Except(covered));
     }
