@@ -31,6 +31,7 @@ namespace Broker.Metadata;
 //   RemoteStorageClaimed  directly after the last claim
 //   QueueDeletionChanged  always
 //   TopicRestoreChanged   of a topic that is there
+//   OffsetGapsRestored    of a topic that is being restored
 //   TopicCopyChanged      of an existing topic
 //   TopicCharged          of an existing topic
 //   TeamSet, TeamRemoved  always
@@ -348,6 +349,7 @@ internal sealed record ClusterImage
             BrokerConfigsChanged changed => Configure(changed),
             StaticSettingsReported reported => Configure(reported),
             TopicRestoreChanged changed => Restore(changed),
+            OffsetGapsRestored restored => RestoreGaps(restored),
             TopicCopyChanged changed => ChangeCopy(changed),
             RemoteStorageClaimed claimed => Claim(claimed),
             TopicCharged charged => Charge(charged),
@@ -557,6 +559,17 @@ internal sealed record ClusterImage
             TopicRestores = record.Restore is { } begun
                 ? TopicRestores.SetItem(record.Topic, begun)
                 : TopicRestores.Remove(record.Topic),
+        };
+    }
+
+    private ClusterImage RestoreGaps(OffsetGapsRestored record)
+    {
+        Require(TopicRestores.ContainsKey(record.Topic), record, $"topic id {record.Topic} is not being restored");
+        return this with
+        {
+            OffsetGaps = OffsetGaps.SetItems(record.Gaps
+                .GroupBy(gap => new PartitionId(record.Topic, gap.Partition), gap => new OffsetGap(gap.First, gap.End))
+                .Select(gaps => KeyValuePair.Create(gaps.Key, new OffsetGaps([.. gaps])))),
         };
     }
 

@@ -27,6 +27,9 @@ internal static class FeatureLevel
     /// <summary>See <see cref="ProducerIdEra"/>. A coordinator of release 1.4.0 lets a retired id go on.</summary>
     public const int ProducerIdEras = 14;
 
+    /// <summary>A topic restore lists the offset gaps of its source for the new topic.</summary>
+    public const int RestoredGaps = 14;
+
     // The levels up to the floor select no behavior. They decide how an old metadata log or backup point is replayed,
     // and which defaults its cluster was created with.
     public const int Reassignments = 2;

@@ -49,6 +49,7 @@ namespace Broker.Metadata;
 [Union(48, typeof(VirtualHostConfigured))]
 [Union(49, typeof(TopicCopyChanged))]
 [Union(50, typeof(FormerPasswords))]
+[Union(51, typeof(OffsetGapsRestored))]
 internal abstract record MetadataRecord
 {
     /// <summary>The level from which on it may be proposed. Nothing is proposed below the floor.</summary>

@@ -37,7 +37,10 @@ internal static class OffsetFloor
         var all = image.OffsetGaps.Clear().ToBuilder();
         foreach ((PartitionId id, long end, long next) in logs)
         {
-            OffsetGaps gaps = next > end ? image.GapsOf(id).With(new(end, next)) : image.GapsOf(id).Below(end);
+            // A topic restore continues, and so reaches the gaps after the end of its log.
+            OffsetGaps gaps = image.TopicRestores.ContainsKey(id.Topic) ? image.GapsOf(id)
+                : next > end ? image.GapsOf(id).With(new(end, next))
+                : image.GapsOf(id).Below(end);
             if (!gaps.All.IsEmpty)
                 all[id] = gaps;
         }

@@ -42,9 +42,17 @@ internal static class TopicDecisions
     }
 
     /// <summary>A retry creates nothing, and so cannot begin a restore again that has ended.</summary>
-    public static Decision BeginRestore(Decision creation, BeginTopicRestore request) => creation.Records.Count == 0
-        ? creation
-        : new([.. creation.Records, new TopicRestoreChanged(request.Topic.Id, request.Restore)], creation.Reply);
+    public static Decision BeginRestore(Decision creation, BeginTopicRestore request)
+    {
+        if (creation.Records.Count == 0)
+            return creation;
+
+        TopicId topic = request.Topic.Id;
+        List<MetadataRecord> records = [.. creation.Records, new TopicRestoreChanged(topic, request.Restore)];
+        if (request.Gaps is { } gaps)
+            records.Add(new OffsetGapsRestored(topic, [.. gaps]));
+        return new(records, creation.Reply);
+    }
 
     /// <summary>Keeps restores that start at the same time from exceeding a team's byte limit together.</summary>
     public static Decision CheckRestores(ClusterImage image, RequireNoNewRestore request)

@@ -71,7 +71,8 @@ internal sealed class ReplicaRestore(
         foreach (byte[] batch in checkpoint is { } state ? OffsetLimits.BatchesFor(plan, topic, state) : [])
             target.Log.AppendBatch(placed.Term, batch);
         target.Log.AppendGap(placed.Term, target.Log.NextOffset + OffsetLimits.GapOf(plan, topic), now);
-        target.Log.AppendGap(placed.Term, new Offset(plan.Image.GapsOf(id).End));
+        if (OffsetFloor.AppliesTo(plan.Original, topic))
+            target.Log.AppendGap(placed.Term, new Offset(plan.Image.GapsOf(id).End));
 
         target.Finish();
         return [];

@@ -138,6 +138,19 @@ internal sealed class BackupCatalog : IBackupCatalog
         return [.. sizes];
     }
 
+    public async Task<PartitionGap[]> GapsOfAsync(TopicRestore restore, CancellationToken cancellation)
+    {
+        // The backup of a partition without a leader may be older than a gap, whose offsets new records would get.
+        (BackupPoint point, ClusterImage image) = await _points.ReadAsync(restore.Point, cancellation);
+        return
+        [
+            .. from backup in PartitionsOf(point, restore.Source)
+               orderby backup.Id.Index
+               from gap in image.GapsOf(backup.Id).Below(backup.EndOffset.Value).All
+               select new PartitionGap(backup.Id.Index, gap.First, gap.End),
+        ];
+    }
+
     public async Task<ILookup<string, ReadPosition>> OffsetsOfAsync(
         TopicRestore restore, CancellationToken cancellation)
     {

@@ -89,7 +89,7 @@ internal sealed class Refills(StorageHost host, BackupArchive archive, PointCach
             // An error is over once the next attempt has got further.
             Offset reached = replica.HighWatermark;
             string? error = job.Task.Running.IsCompleted || reached <= job.Resumed ? job.Task.Error : null;
-            progress.Add(new(replica.Id, Math.Max(0, job.End - reached), job.IsDone, error));
+            progress.Add(new(replica.Id, job.Gaps.Distance(reached.Value, job.End.Value), job.IsDone, error));
         }
 
         foreach (Job ended in former.Values)
@@ -121,7 +121,7 @@ internal sealed class Refills(StorageHost host, BackupArchive archive, PointCach
         bool isQueue = original.FindQueue(source) is not null;
         if (point.Partitions.TryGetValue(new PartitionId(source.Id, id.Index), out PartitionBackup? backup))
         {
-            job.End = backup.EndOffset;
+            (job.Gaps, job.End) = (original.GapsOf(backup.Id), backup.EndOffset);
             using var turn = await _turns.EnterAsync(cancellation);
             var losses = new LossPolicy(restore.AcceptsLoss, error => UploadLog.LossAccepted(_logger, id, error));
             var batches = new CommittedBatches(
@@ -146,6 +146,9 @@ internal sealed class Refills(StorageHost host, BackupArchive archive, PointCach
         public Offset Resumed { get; set; }
 
         public Offset End { get; set; }
+
+        /// <summary>Those of the source.</summary>
+        public OffsetGaps Gaps { get; set; } = OffsetGaps.None;
 
         public bool IsDone { get; set; }
     }

@@ -36,6 +36,7 @@ public sealed class RecordCodecTests
             new TopicCharged(Cluster.Topic(1), "User:red"),
             new SingleReplicaCreated(Cluster.Topic(1), true),
             new TopicRestoreChanged(Cluster.Topic(1), new(7, Cluster.Topic(2), WithGroups: true)),
+            new OffsetGapsRestored(Cluster.Topic(1), [new(0, 3, 1_000_000_000_000)]),
             new TopicCopyChanged(Cluster.Topic(1), new("kafka", Cluster.Topic(2), 7, true, 9)),
             new QueueDeletionChanged("jobs", new(Cluster.Topic(1), new(1), new(Guid.NewGuid()))),
             Cluster.Broker(1, "rack"),

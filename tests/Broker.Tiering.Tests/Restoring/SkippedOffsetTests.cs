@@ -5,6 +5,7 @@ using Broker.Model;
 using Broker.Protocol.Messages;
 using Broker.Server.Partitions;
 using Broker.Testing;
+using Broker.Tiering.Backups;
 using Broker.Tiering.Tests.Backups;
 using static Broker.Tiering.Tests.Backups.BackupSite;
 
@@ -110,6 +111,114 @@ public sealed class SkippedOffsetTests
         long purged = await after.Queues.PurgeAsync(jobs.Topic, token: Token);
 
         Assert.Equal((0, 3, 3), (finished, purged, await after.Queues.TrimAsync(jobs.Topic, Token)));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_restored_topic_keeps_its_gap_out_of_the_lag(bool losesCluster)
+    {
+        using var site = new BackupSite();
+        await using TestCluster first = await RestoreWithGapAsync(site);
+        await using BrokerClient before = await first.ConnectAsync(Token);
+        BackupPoint point = await site.NextPointAsync();
+        await before.Admin.DeleteTopicAsync(Orders.Topic, Token);
+        LoseOrPutBack(site, point);
+        await before.Restores.StartAsync(new(Orders.Topic) { Point = point.Number, WithGroups = true }, Token);
+        if (losesCluster)
+        {
+            await site.NextPointAsync();
+            await first.DisposeAsync();
+        }
+
+        LoseOrPutBack(site, point);
+        await using TestCluster? second = losesCluster ? await site.RestoreAsync("third", 1) : null;
+        await using BrokerClient client = await (second ?? first).ConnectAsync(Token);
+        await client.Restores.WaitAsync(Orders.Topic, null, Token);
+
+        Assert.Equal([0, 1, 2, Floor, Floor + 1], (await ReadAsync(client, Orders.Topic)).Select(each => each.Offset));
+        Assert.Equal([(1, 4), (Floor, 2), (Floor, 2)], await ProgressAsync(client));
+        Assert.Equal(["b", "c", "d", "e"], await ReadFromAsync(client, 1));
+        Assert.Equal(["d", "e"], await ReadFromAsync(client, 50));
+    }
+
+    [Theory]
+    [InlineData(FeatureLevel.Floor)]
+    [InlineData(FeatureLevel.Newest)]
+    public async Task The_progress_of_a_topic_restore_leaves_out_the_gap(int level)
+    {
+        using var site = new BackupSite();
+        site.Settings["metadata.founding.level"] = $"{level}";
+        await using TestCluster cluster = await RestoreWithGapAsync(site);
+        await using BrokerClient client = await cluster.ConnectAsync(Token);
+        BackupPoint point = await site.NextPointAsync();
+        await client.Admin.DeleteTopicAsync(Orders.Topic, Token);
+        LoseOrPutBack(site, point);
+
+        await client.Restores.StartAsync(new(Orders.Topic) { Point = point.Number }, Token);
+        long remaining = 0;
+        await UntilAsync("the leader's report", async () =>
+            (remaining = (await client.Restores.ListAsync(Token)).Sum(each => each.RemainingOffsets)) > 0);
+
+        Assert.Equal(5, remaining);
+        Assert.Equal(level == FeatureLevel.Floor ? 0 : Floor, cluster[1].Node.Cluster!.Image.GapsOf(Orders).End);
+    }
+
+    [Fact]
+    public async Task A_restored_queue_and_its_dead_letter_topic_keep_their_gaps_out_of_the_counts()
+    {
+        var letters = new TopicPartition("jobs.dlq", 0);
+        using var site = new BackupSite();
+        await using (TestCluster old = await site.StartAsync("old", 1))
+        await using (BrokerClient before = await old.ConnectAsync(Token))
+        {
+            await before.Queues.CreateAsync("jobs", new() { Partitions = 1 }, Token);
+            await SendAsync(before, "jobs", "a", "b");
+            await SendAsync(before, letters.Topic, "x");
+            await before.Groups.ResetAsync("audit", [new(letters, null, Offset.Zero)], Token);
+            await site.NextPointAsync();
+        }
+
+        await using TestCluster cluster = await site.RestoreAsync("new", 1);
+        await using BrokerClient client = await cluster.ConnectAsync(Token);
+        await SendAsync(client, "jobs", "c");
+        await SendAsync(client, letters.Topic, "y");
+        BackupPoint point = await site.NextPointAsync();
+        await client.Queues.DeleteAsync("jobs", force: true, Token);
+
+        await client.Restores.StartAsync(new("jobs") { Point = point.Number }, Token);
+        await client.Restores.WaitAsync("jobs", null, Token);
+        await client.Restores.WaitAsync(letters.Topic, null, Token);
+
+        Assert.Equal(2, (await client.Groups.DescribeAsync("audit", Token)).Progress.Single().Lag);
+        Assert.Equal(3, (await client.Queues.DescribeAsync("jobs", Token)).Partitions.Single().Backlog);
+        Assert.Equal(0, (await client.Queues.ListOffsetsAsync("jobs", Token)).Single().Finished);
+        Assert.Equal(["a", "b", "c"], await ClusterRestoreTests.ReceiveAsync(client, 3));
+    }
+
+    /// <summary>A restored cluster whose topic has three records before the gap and two after it.</summary>
+    internal static async Task<TestCluster> RestoreWithGapAsync(BackupSite site, params (string, string?)[] configs)
+    {
+        await using (TestCluster old = await site.StartAsync("old", 1))
+        await using (BrokerClient client = await old.ConnectAsync(Token))
+        {
+            await ClusterRestoreTests.CreateAsync(old, Orders.Topic, configs);
+            await SendAsync(client, Orders.Topic, "a", "b", "c");
+            foreach ((string group, long offset) in ((string, long)[])[("lagging", 1), ("current", 3), ("ahead", 50)])
+                await client.Groups.ResetAsync(group, [new(Orders, null, new Offset(offset))], Token);
+            await site.NextPointAsync();
+        }
+
+        TestCluster restored = await site.RestoreAsync("new", 1);
+        await using BrokerClient after = await restored.ConnectAsync(Token);
+        await SendAsync(after, Orders.Topic, "d", "e");
+        return restored;
+    }
+
+    private static void LoseOrPutBack(BackupSite site, BackupPoint point)
+    {
+        foreach (LogChunk chunk in BackupOf(point, Orders.Topic).Chunks)
+            site.Corrupt(chunk.Object.Key, chunk.Object.Position);
     }
 
     private static async Task SendAsync(BrokerClient client, string topic, params string[] values)

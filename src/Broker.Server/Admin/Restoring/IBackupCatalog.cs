@@ -25,6 +25,9 @@ internal interface IBackupCatalog
     /// <summary>Keeps a point until the restore into a topic has ended. Call it before creating the topic.</summary>
     Task HoldAsync(long point, TopicId topic, CancellationToken cancellation);
 
+    /// <summary>The offset gaps of the topic; none is beyond the restored records.</summary>
+    Task<PartitionGap[]> GapsOfAsync(TopicRestore restore, CancellationToken cancellation);
+
     /// <summary>The offsets of consumer groups, by group; none is beyond the restored records.</summary>
     Task<ILookup<string, ReadPosition>> OffsetsOfAsync(TopicRestore restore, CancellationToken cancellation);
 

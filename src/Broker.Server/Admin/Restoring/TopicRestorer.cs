@@ -276,7 +276,9 @@ internal sealed class TopicRestorer(
         foreach ((PartitionId id, DateTimeOffset cut) in draft.Point.Carried.Where(each => each.Key.Topic == source.Id))
             NotePartial(draft, request, $"{source.Name}-{id.Index} had no leader, and is restored as of {cut:u}.");
 
-        draft.Steps.Add(new BeginTopicRestore(spec, restore));
+        PartitionGap[] gaps =
+            cluster.Image.Level >= FeatureLevel.RestoredGaps ? await catalog!.GapsOfAsync(restore, token) : [];
+        draft.Steps.Add(new BeginTopicRestore(spec, restore, gaps is [] ? null : gaps));
         long[] sizes = await catalog!.BytesOfAsync(restore, token);
         draft.Topics.Add(new(name, spec.Partitions, factor, sizes.Sum(), groups));
 

@@ -96,7 +96,9 @@ internal sealed record CommitQueueDeletion(string Queue, long Index, ImmutableAr
 internal sealed record EndQueueDeletion(string Queue, long Index, bool IsRollback) : ControllerRequest;
 
 /// <summary>Creates a topic that serves no clients until its restore has ended.</summary>
-internal sealed record BeginTopicRestore(TopicWish Topic, TopicRestore Restore) : ControllerRequest;
+/// <param name="Gaps">Null if the source has none, and below <see cref="FeatureLevel.RestoredGaps"/>.</param>
+internal sealed record BeginTopicRestore(TopicWish Topic, TopicRestore Restore, PartitionGap[]? Gaps = null)
+    : ControllerRequest;
 
 internal sealed record EndTopicRestore(TopicId Topic) : ControllerRequest;
 
