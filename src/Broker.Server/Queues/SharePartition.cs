@@ -62,7 +62,7 @@ internal sealed class SharePartition : Deadline
         (Store, Group, Term, Counts, _resources) = (store, group, term, counts, resources);
         (Gaps, _budget, _createdAt, _skipped) = (store.Gaps, store.Budget, resources.Deadlines.Now, resources.Skipped);
         _offsetGaps = store.Partition is null ? OffsetGaps.None : resources.Cluster.Image.GapsOf(store.Id);
-        _machine = ledger is null ? null : new DeliveryMachine(ledger, Counts, resources.MaxEntries);
+        _machine = ledger is null ? null : new DeliveryMachine(ledger, Counts, resources.MaxEntries, _offsetGaps);
         _machine?.Succession.TakeOver(inheritedEnd);
         Consumers = new PartitionConsumers(this, ledger?.SoleConsumer, resources.Cluster);
         Indexer = new BacklogIndexer(this, _budget, resources);

@@ -14,10 +14,11 @@ internal sealed class MachineBench
     private readonly Dictionary<string, ShareLedger> _follower = new() { [Group] = new ShareLedger(0) };
     private readonly List<ScheduledRun> _runs = [];
     private readonly bool _isQueue;
+    private readonly int _maxEntries;
 
     public MachineBench(QueueRules config, int maxEntries = int.MaxValue, bool isQueue = false)
     {
-        _isQueue = isQueue;
+        (_isQueue, _maxEntries) = (isQueue, maxEntries);
         Machine = new DeliveryMachine(new ShareLedger(0), new DeliveryCounts(), maxEntries);
         Machine.Configure(config, isQueue);
         Advance(0);
@@ -44,6 +45,9 @@ internal sealed class MachineBench
     public int BatchRecords { get; init; } = 4;
 
     public int BatchBytes { get; init; } = 1;
+
+    /// <summary>The offset gaps that a new leader knows.</summary>
+    public OffsetGaps Gaps { get; init; } = OffsetGaps.None;
 
     public long End { get; set; }
 
@@ -135,7 +139,7 @@ internal sealed class MachineBench
     {
         LedgerCodec.Apply(LedgerCodec.Replace(Group, _follower[Group]), _follower);
         QueueRules config = Machine.Config;
-        Machine = new(_follower[Group].Clone(), new DeliveryCounts(), int.MaxValue);
+        Machine = new(_follower[Group].Clone(), new DeliveryCounts(), _maxEntries, Gaps);
         Machine.Succession.TakeOver(End);
         Machine.Configure(config, _isQueue);
         Advance(0);

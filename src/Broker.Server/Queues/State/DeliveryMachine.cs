@@ -39,7 +39,8 @@ internal sealed class DeliveryMachine
     private readonly OffsetSet _passed = new();
 
     /// <param name="maxEntries">With this many runs and timers, no new records are examined until some finish.</param>
-    public DeliveryMachine(ShareLedger ledger, DeliveryCounts counts, int maxEntries)
+    /// <param name="gaps">The partition's, if the ledger is from an earlier leader.</param>
+    public DeliveryMachine(ShareLedger ledger, DeliveryCounts counts, int maxEntries, OffsetGaps? gaps = null)
     {
         (Ledger, _counts, _maxEntries, _frontier) = (ledger, counts, maxEntries, ledger.FinishedEnd);
         _ready = new ReadySet(ledger, Locks) { Added = (first, end) => Index?.OnReady(first, end) };
@@ -56,6 +57,13 @@ internal sealed class DeliveryMachine
             _frontier = Math.Max(_frontier, run.End);
             if (run.Value.IsDeadLetter)
                 Failures.AddPending(run.First, run.End, run.Value);
+        }
+
+        // A leader finishes a gap at once, so the frontier does not show that a fetch has reached the records before.
+        foreach (OffsetGap gap in gaps?.All ?? [])
+        {
+            if (ledger.Start < gap.First && gap.First < _frontier && ledger.At(gap.First - 1).Value == default)
+                _passed.Add(ledger.Unfinished(ledger.Start, gap.First).Last().First, gap.First);
         }
     }
 

@@ -1,3 +1,4 @@
+using Broker.Model;
 using Broker.Protocol;
 using Broker.Protocol.Records;
 using Broker.Server.Queues.State;
@@ -85,6 +86,36 @@ public sealed class DeliveryMachineTests
         Assert.InRange(bench.Machine.Entries, 10, 12);
         bench.Advance(100);
         Assert.Equal((996, 1_000), (early + AcceptAll(), bench.Machine.Ledger.Start));
+
+        int AcceptAll()
+        {
+            int count = 0;
+            for (; bench.Fetch("a", 1) is { Count: > 0 } next; count++)
+                bench.Acknowledge(next, AcknowledgeType.Accept);
+            return count;
+        }
+    }
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(4)]
+    public void A_new_leader_keeps_the_backlog_before_an_offset_gap_within_the_entry_limit(int finishedAfterGap)
+    {
+        var bench = new MachineBench(new() { MaxRecordLocks = 4 }, maxEntries: 10)
+        {
+            End = 2_000,
+            BatchBytes = 32 << 10,
+            Gaps = OffsetGaps.None.With(new(1_000, 1_500)),
+            WindowOf = offset => new DeliveryWindow(offset % 2 * 100, long.MaxValue),
+        };
+        bench.Machine.Skip(1_000, 1_500 + finishedAfterGap);
+        bench.Commit();
+        bench.FailOver();
+
+        int early = AcceptAll();
+        Assert.InRange(bench.Machine.Entries, 10, 13);
+        bench.Advance(100);
+        Assert.Equal((1_500 - finishedAfterGap, 2_000), (early + AcceptAll(), bench.Machine.Ledger.Start));
 
         int AcceptAll()
         {
