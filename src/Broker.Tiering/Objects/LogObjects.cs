@@ -22,7 +22,7 @@ internal sealed class LogObjects(PartitionLog log, Partition partition, int obje
         int maxBytes = Pressure.ScaleObject(objectBytes);
         using var writer = new ObjectWriter((int)Math.Min(log.BytesFrom(from), maxBytes), maxBytes);
         using var slices = new LogSlices();
-        (Offset next, LogIndex last, long retainedSince) = (from, LogIndex.Zero, 0L);
+        (Offset next, LogIndex last, long? retainedSince) = (from, LogIndex.Zero, null);
         var scan = new AbortScan();
         while (next < limit && writer.Length < maxBytes)
         {
@@ -37,8 +37,10 @@ internal sealed class LogObjects(PartitionLog log, Partition partition, int obje
 
             foreach (LogEntry entry in slices.Frames)
             {
+                // The empty batches of an offset gap have no timestamp, and no record that needs to be retained.
                 long timestamp = log.MaxTimestampOf(entry);
-                retainedSince = Math.Max(retainedSince, timestamp < 0 ? now : Math.Min(timestamp, now));
+                if (timestamp >= 0 || entry.HasRecords)
+                    retainedSince = Math.Max(retainedSince ?? 0, timestamp < 0 ? now : Math.Min(timestamp, now));
                 writer.BeginEpoch(new RemoteEpoch(entry.Term, entry.Offset));
                 writer.Append(entry.Frame.Span, entry.Offset, timestamp);
                 scan.Add(entry.Payload);
@@ -57,7 +59,7 @@ internal sealed class LogObjects(PartitionLog log, Partition partition, int obje
                 Next = next,
                 LastIndex = last,
                 LastTerm = term,
-                RetainedSince = retainedSince,
+                RetainedSince = retainedSince ?? (writer.Length > 0 ? now : 0),
                 Aborted = [.. aborted],
             })
             : null;

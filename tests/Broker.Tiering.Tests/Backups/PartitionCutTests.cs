@@ -335,6 +335,6 @@ public sealed class PartitionCutTests
     private static async Task<PartitionBackup> UploadAsync(PointUploader uploader, PartitionCut cut) =>
         (await uploader.FinishAsync([await uploader.UploadAsync(cut, cut.Snapshot!, Token)], Token))[0];
 
-    private static NodeReplicas ReplicasOf(TestCluster cluster) => (NodeReplicas)typeof(BrokerNode)
+    internal static NodeReplicas ReplicasOf(TestCluster cluster) => (NodeReplicas)typeof(BrokerNode)
         .GetField("_replicas", BindingFlags.Instance | BindingFlags.NonPublic)!.GetValue(cluster[1].Node)!;
 }
