@@ -41,8 +41,10 @@ internal sealed class CompactedLogs(HostedPartitions partitions, DiscardGate gat
         long uncertainty = Math.Max(0, time.GetUtcNow().ToUnixTimeMilliseconds() - now);
         BrokerOptions options = rules.Broker.Options;
         long tableBytes = options.Compaction.TableBytes / Math.Max(1, options.Threads.Compaction);
+        long end = need.DirtyEnd.Value;
+        long records = rules.Broker.Image.GapsOf(partition.Id).Distance(end - need.DirtyOffsets, end);
         return new RecordCompaction(
-            KeyTable.For(need.DirtyOffsets, tableBytes, HeapPressure.OfProcess),
+            KeyTable.For(records, tableBytes, HeapPressure.OfProcess),
             AbortedRecords.Of(partition),
             now,
             Math.Min(rules.Settings.DeleteRetentionMs, long.MaxValue - uncertainty) + uncertainty,

@@ -9,6 +9,9 @@ namespace Broker.Storage;
 /// <param name="DirtyOffsets">An upper bound on the number of records that were never compacted.</param>
 internal readonly record struct CompactionNeed(LogIndex UpTo, long CleanBytes, long DirtyBytes, long DirtyOffsets)
 {
+    /// <summary>The offset after the <see cref="DirtyOffsets"/>, which are consecutive.</summary>
+    public Offset DirtyEnd { get; init; }
+
     /// <summary>The dirty ratio from 0 to 1, as defined for <c>min.cleanable.dirty.ratio</c>.</summary>
     public double Ratio => DirtyBytes == 0 ? 0 : (double)DirtyBytes / (CleanBytes + DirtyBytes);
 }

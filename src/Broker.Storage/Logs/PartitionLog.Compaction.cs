@@ -36,7 +36,7 @@ internal sealed partial class PartitionLog
         {
             LogIndex mapped = MappedTo();
             long clean = 0, dirty = 0, offsets = 0;
-            LogIndex upTo = LogIndex.Zero;
+            (LogIndex upTo, Offset end) = (LogIndex.Zero, Offset.Zero);
             foreach (Segment segment in Compactable(notAbove, olderThan, before))
             {
                 upTo = segment.LastIndex;
@@ -48,9 +48,10 @@ internal sealed partial class PartitionLog
 
                 dirty += segment.Length;
                 offsets += segment.NextOffset - segment.FirstOffset;
+                end = segment.NextOffset;
             }
 
-            return new CompactionNeed(upTo, clean, dirty, offsets);
+            return new CompactionNeed(upTo, clean, dirty, offsets) { DirtyEnd = end };
         }
     }
 

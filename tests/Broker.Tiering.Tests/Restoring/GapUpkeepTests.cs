@@ -1,7 +1,9 @@
 using Broker.Model;
 using Broker.Replication;
+using Broker.Server.Compaction;
 using Broker.Server.Node;
 using Broker.Server.Partitions.Remote;
+using Broker.Storage;
 using Broker.Testing;
 using Broker.Tiering.Objects;
 using Broker.Tiering.Tests.Backups;
@@ -33,6 +35,26 @@ public sealed class GapUpkeepTests
             built.Buffer.Release();
             return built.Entry;
         }
+    }
+
+    [Fact]
+    public async Task The_key_table_of_a_compaction_has_no_slots_for_a_gap()
+    {
+        // The lag keeps the broker's own compaction away.
+        using var site = new BackupSite();
+        await using TestCluster cluster = await SkippedOffsetTests.RestoreWithGapAsync(
+            site, ("cleanup.policy", "compact"), ("segment.bytes", "4096"), ("min.compaction.lag.ms", "86400000"));
+        (NodeReplicas replicas, Replica replica) = OrdersOn(cluster);
+        var logs = new CompactedLogs(replicas.Partitions, replicas.Discards.Gate, TimeProvider.System);
+        CompactionNeed need = default;
+        await BackupSite.UntilAsync("a checkpoint in the gap", () => Task.FromResult(
+            (need = replica.Log.NeedOfCompaction(replica.CommitIndex, long.MaxValue)).DirtyOffsets > int.MaxValue
+            && logs.TermsOf(replica.Id) is not null));
+
+        long before = GC.GetAllocatedBytesForCurrentThread();
+        logs.TermsOf(replica.Id)!.NewPolicy(need);
+
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 1 << 20);
     }
 
     private static (NodeReplicas, Replica) OrdersOn(TestCluster cluster)
