@@ -112,7 +112,8 @@ public sealed class TopicRestoreTests
 
         await site.Archive.Store.PutAsync(
             BackupArchive.KeyOf(point.Number), PointCodec.Encode(point with { IsUnproven = true }), Token);
-        var unproven = await client.Restores.PlanAsync(new("plain") { NewName = "p", Point = point.Number }, Token);
+        var unproven = await client.Restores.PlanAsync(
+            new("plain") { NewName = "p", Point = point.Number, AcceptDataLoss = true }, Token);
         Assert.Contains(unproven.Notes, note => note.Contains("a part of a transaction"));
 
         // The producer of the restored records starts its sequence over.
