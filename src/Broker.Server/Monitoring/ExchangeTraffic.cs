@@ -45,8 +45,11 @@ internal sealed partial class ExchangeTraffic(TimeProvider time)
         IClusterView cluster, PeerMesh mesh, CancellationToken token)
     {
         bool isInMinority = cluster.IsInMinority;
-        Counts[]?[] reports = await Task.WhenAll(
-            cluster.Image.Brokers.Keys.Where(id => id == cluster.Self || cluster.IsAlive(id)).Select(ReadAsync));
+        Task<Counts[]?>[] reads =
+            [.. cluster.Image.Brokers.Keys.Where(id => id == cluster.Self || cluster.IsAlive(id)).Select(ReadAsync)];
+        List<Counts[]?> reports = [];
+        foreach (Task<Counts[]?> read in reads)
+            reports.Add(await read);
         if (isInMinority || reports.Contains(null))
             return null;
 
