@@ -137,6 +137,12 @@ internal sealed record ClusterImage
     public long NextProducerId { get; init; }
 
     /// <summary>
+    /// The ids of every other <see cref="ProducerIdEra"/> are retired. Only a recovery or restore at
+    /// <see cref="FeatureLevel.ProducerIdEras"/> sets it, so that raising the level aborts no transaction.
+    /// </summary>
+    internal bool HasRetiredProducerIds { get; init; }
+
+    /// <summary>
     /// What is set on brokers while they run, by broker; for all together under <see cref="BrokerId.None"/>. The same
     /// object for as long as nothing of it changes.
     /// </summary>

@@ -38,6 +38,7 @@ internal static class ImageCodec
             CreatedAtLevel = image.CreatedAtLevel,
             StaticSettings = image.StaticSettings,
             FormerLayout = image.FormerLayout,
+            HasRetiredProducerIds = image.HasRetiredProducerIds,
             OffsetGaps = [.. image.OffsetGaps.OrderBy(pair => pair.Key).SelectMany(pair => pair.Value.All.Select(
                 gap => new OffsetGapSnapshot(pair.Key.Topic, pair.Key.Index, gap.First, gap.End)))],
             TopicRestores = [.. image.TopicRestores.OrderBy(pair => pair.Key.Value)
@@ -103,6 +104,7 @@ internal static class ImageCodec
             CreatedAtLevel = snapshot.CreatedAtLevel,
             StaticSettings = snapshot.StaticSettings ?? ClusterImage.Empty.StaticSettings,
             FormerLayout = snapshot.FormerLayout,
+            HasRetiredProducerIds = snapshot.HasRetiredProducerIds,
             OffsetGaps = snapshot.OffsetGaps
                 .GroupBy(gap => new PartitionId(gap.Topic, gap.Partition), gap => new OffsetGap(gap.First, gap.End))
                 .ToImmutableDictionary(gaps => gaps.Key, gaps => new OffsetGaps([.. gaps])),

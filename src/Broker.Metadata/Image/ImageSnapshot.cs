@@ -90,4 +90,7 @@ internal sealed record ImageSnapshot(
 
     [Key(31)]
     public ImmutableArray<OffsetGapSnapshot> OffsetGaps { get; init => field = value.IsDefault ? [] : value; } = [];
+
+    [Key(32)]
+    public bool HasRetiredProducerIds { get; init; }
 }

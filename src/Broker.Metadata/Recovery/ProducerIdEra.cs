@@ -15,9 +15,12 @@ internal static class ProducerIdEra
 
     public static int Of(ProducerId producer) => (int)(producer.Value / Size);
 
+    /// <summary>Whether a recovery or restore from the image retires its producer ids.</summary>
+    public static bool CanRetire(ClusterImage image) => image.Level >= FeatureLevel.ProducerIdEras;
+
     /// <summary>The next producer id of a cluster that is recovered or restored from the image.</summary>
     public static long After(ClusterImage image) =>
-        image.Level >= FeatureLevel.ProducerIdEras ? (Of(image) + 1L) * Size : image.NextProducerId + Size;
+        CanRetire(image) ? (Of(image) + 1L) * Size : image.NextProducerId + Size;
 
     /// <summary>
     /// Where the next block starts. Two recoveries from one state get the same era, so the first block starts at a
@@ -34,10 +37,8 @@ internal static class ProducerIdEra
     /// so it takes part in no further transaction.
     /// </summary>
     public static bool IsRetired(ClusterImage image, ProducerId producer) =>
-        IsRecovered(image) && Of(producer) != Of(image);
+        image.HasRetiredProducerIds && Of(producer) != Of(image);
 
-    /// <summary>Whether any id is retired.</summary>
-    public static bool IsRecovered(ClusterImage image) => image.Level >= FeatureLevel.ProducerIdEras && Of(image) > 0;
-
-    private static bool IsUnused(ClusterImage image) => IsRecovered(image) && image.NextProducerId % Size == 0;
+    private static bool IsUnused(ClusterImage image) =>
+        image.Level >= FeatureLevel.ProducerIdEras && Of(image) > 0 && image.NextProducerId % Size == 0;
 }

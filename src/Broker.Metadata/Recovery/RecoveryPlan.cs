@@ -55,6 +55,7 @@ internal sealed record RecoveryPlan(
             Topics = topics.ToImmutable(),
             Topology = old.Topology.RemoveTransient(_ => true),
             NextProducerId = ProducerIdEra.After(old),
+            HasRetiredProducerIds = ProducerIdEra.CanRetire(old),
 
             // As after a disk replacement, replicas abstain until their group has taken them in. Otherwise lagging
             // replicas could elect a leader under the old configuration.

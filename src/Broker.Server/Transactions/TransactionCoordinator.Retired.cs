@@ -49,7 +49,7 @@ internal sealed partial class TransactionCoordinator
         if (search.IsCommit)
             return Resolution.Commit;
 
-        // Just after the feature level was raised, the search may have missed a commit.
+        // The search has missed a record that is in flight, or that was written meanwhile.
         if (_table.Find(id) is { } stored && stored.Producer == last.Producer
             && (_underway.Contains(id) || (stored.Number, stored.Status) != (last.Number, last.Status)))
         {

@@ -50,6 +50,7 @@ internal sealed class RestorePlan
             Origin = Original.Origin,
             Generation = record.Generation,
             NextProducerId = Math.Max(ProducerIdEra.After(Original), record.Generation * ProducerIdFloor),
+            HasRetiredProducerIds = ProducerIdEra.CanRetire(Original),
             RemoteStorageClaim = null,
             Brokers = Original.Brokers.Clear(),
             BrokerConfigs = configs.IsEmpty ? brokerConfigs : brokerConfigs.SetItem(BrokerId.None, configs),

@@ -152,7 +152,7 @@ public sealed class ImageCodecTests
     private static byte[] AsFirstLevelWrote(byte[] bytes)
     {
         object?[] snapshot = MessagePackSerializer.Deserialize<object?[]>(bytes);
-        Assert.Equal(32, snapshot.Length);
+        Assert.Equal(33, snapshot.Length);
         snapshot = snapshot[..8];
         object?[] brokers = (object?[])snapshot[4]!;
         for (int i = 0; i < brokers.Length; i++)

@@ -1,4 +1,5 @@
 using System.Text;
+using Broker.Metadata;
 using Broker.Model;
 using Broker.Protocol;
 using Broker.Protocol.Messages;
@@ -23,9 +24,12 @@ internal sealed class RecoveredBroker(TestCluster cluster) : IAsyncDisposable
 
     private string Root => cluster[1].Options.DataDirectory;
 
-    public static async Task<RecoveredBroker> StartAsync(params string[] topics)
+    public static Task<RecoveredBroker> StartAsync(params string[] topics) => StartAsync(FeatureLevel.Newest, topics);
+
+    public static async Task<RecoveredBroker> StartAsync(int level, params string[] topics)
     {
-        TestCluster cluster = await TestCluster.StartAsync(1, Token);
+        TestCluster cluster = await TestCluster.StartAsync(
+            new TestClusterOptions { Brokers = 1, Settings = { ["metadata.founding.level"] = $"{level}" } }, Token);
         foreach (string topic in topics)
             await cluster.CreateTopicAsync(topic, 1, Token);
         return new RecoveredBroker(cluster);

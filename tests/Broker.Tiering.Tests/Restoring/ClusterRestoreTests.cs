@@ -51,6 +51,7 @@ public sealed class ClusterRestoreTests
             Assert.Equal("compact", after.Topics["prices"].Configs["cleanup.policy"]);
             Assert.Equal("2", after.Topics["orders"].Configs["min.insync.replicas"]);
             Assert.True(after.NextProducerId >= before.NextProducerId + 1_000_000_000_000);
+            Assert.True(after.HasRetiredProducerIds);
             Assert.True(after.Topics["orders"].Partitions[0].Term > before.Topics["orders"].Partitions[0].Term);
 
             // The open transaction is aborted: its job returns, and its record stays hidden but blocks nothing.

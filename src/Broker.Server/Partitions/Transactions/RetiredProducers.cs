@@ -13,7 +13,7 @@ internal sealed class RetiredProducers(Partition partition, PartitionResources r
     public void Report(Term term)
     {
         ClusterImage image = resources.Image();
-        if (!ProducerIdEra.IsRecovered(image))
+        if (!image.HasRetiredProducerIds)
             return;
         foreach (ProducerId producer in Open().Where(each => ProducerIdEra.IsRetired(image, each)).Order())
             Report(producer, term);
@@ -31,7 +31,7 @@ internal sealed class RetiredProducers(Partition partition, PartitionResources r
         if (!Open().Contains(producer))
             return false;
 
-        // The feature level may have been raised in this term.
+        // The resolver ignores a repeated report.
         Report(producer, term);
         return true;
     }
