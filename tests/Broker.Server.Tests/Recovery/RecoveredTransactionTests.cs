@@ -15,6 +15,7 @@ public sealed class RecoveredTransactionTests
 {
     private const string Orders = "orders";
     private const string Id = "transfers";
+    private const string CheckpointId = "sink-0-7";
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
@@ -63,6 +64,62 @@ public sealed class RecoveredTransactionTests
         Assert.Equal(ErrorCode.None, await successor.EndAsync(commit: true));
         Assert.Equal(["committed", "new"], await broker.ReadCommittedAsync(Orders));
         Assert.Equal(ErrorCode.ProducerFenced, await producer.InitAsync());
+    }
+
+    [Fact]
+    public async Task A_lost_second_transaction_of_a_checkpoint_id_is_aborted()
+    {
+        await using RecoveredBroker broker = await RecoveredBroker.StartAsync(Orders);
+        WireProducer producer = await WireProducer.StartAsync(broker, CheckpointId);
+        await producer.WriteAsync(Orders, "committed");
+        Assert.Equal(ErrorCode.None, await producer.EndAsync(commit: true));
+        await broker.SaveAsync();
+        await producer.WriteAsync(Orders, "open");
+
+        await broker.RecoverAsync(InternalTopics.TransactionState);
+
+        Assert.Equal(["committed"], await broker.ReadCommittedAsync(Orders));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task The_second_transaction_of_a_checkpoint_id_gets_its_own_outcome(bool commit)
+    {
+        await using RecoveredBroker broker = await RecoveredBroker.StartAsync(Orders);
+        WireProducer producer = await WireProducer.StartAsync(broker, CheckpointId);
+        await producer.WriteAsync(Orders, "first");
+        Assert.Equal(ErrorCode.None, await producer.EndAsync(commit: true));
+        await producer.WriteAsync(Orders, "second");
+        await broker.SaveAsync();
+        Assert.Equal(ErrorCode.None, await producer.EndAsync(commit));
+
+        await broker.RecoverAsync(Orders);
+
+        Assert.Equal(commit ? ["first", "second"] : ["first"], await broker.ReadCommittedAsync(Orders));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_committed_checkpoint_whose_marker_is_lost_is_committed(bool isPooled)
+    {
+        await using RecoveredBroker broker = await RecoveredBroker.StartAsync(Orders);
+        WireProducer producer = await WireProducer.StartAsync(broker, CheckpointId);
+        if (isPooled)
+        {
+            await producer.WriteAsync(Orders, "aborted");
+            Assert.Equal(ErrorCode.None, await producer.InitAsync());
+        }
+
+        await producer.WriteAsync(Orders, "a");
+        await producer.WriteAsync(Orders, "b");
+        await broker.SaveAsync();
+        Assert.Equal(ErrorCode.None, await producer.EndAsync(commit: true));
+
+        await broker.RecoverAsync(Orders);
+
+        Assert.Equal(["a", "b"], await broker.ReadCommittedAsync(Orders));
     }
 
     [Fact]

@@ -30,6 +30,10 @@ internal sealed class ProducerTable
 
     internal bool IsInTransaction(ProducerId producer) => _producers.GetValueOrDefault(producer)?.Window.IsOpen == true;
 
+    /// <summary>The first offset of the producer's open transaction; null if none is open.</summary>
+    internal Offset? OpenSinceOf(ProducerId producer) =>
+        IsInTransaction(producer) ? _producers[producer].Window.OpenSince : null;
+
     internal IEnumerable<ProducerId> InTransaction() =>
         _producers.Where(each => each.Value.Window.IsOpen).Select(each => each.Key);
 

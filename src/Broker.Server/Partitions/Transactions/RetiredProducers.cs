@@ -46,7 +46,11 @@ internal sealed class RetiredProducers(Partition partition, PartitionResources r
         long after = table.EndedNumberOf(producer);
         var transaction = new RetiredTransaction(
             partition.Topic, partition.Id.Index, producer.Value, table.IsInTransaction(producer) ? epoch : null, after,
-            IsNext: after >= 0 || (coordinator < 0 && producer > table.Forgotten));
+            IsNext: after >= 0 || (coordinator < 0 && producer > table.Forgotten))
+        {
+            HasUnnumberedMarker = after < 0 && coordinator >= 0,
+            FirstOffset = table.OpenSinceOf(producer)?.Value,
+        };
 
         // The marker repeats the log's epochs, which may be ahead of the coordinator's.
         var abort = new TransactionEnd(producer, epoch ?? 0, false, long.MaxValue, Math.Max(coordinator, 0), term);

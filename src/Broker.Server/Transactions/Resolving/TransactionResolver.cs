@@ -2,12 +2,14 @@ using System.Collections.Immutable;
 using System.Text.Json.Serialization;
 using Broker.Metadata;
 using Broker.Model;
+using Broker.Protocol.Records;
 using Broker.Replication;
 using Broker.Server.Controller;
 using Broker.Server.Coordination;
 using Broker.Server.Partitions;
 using Broker.Server.Partitions.Reading;
 using Broker.Server.Partitions.Transactions;
+using Broker.Storage;
 using Microsoft.Extensions.Logging;
 
 namespace Broker.Server.Transactions.Resolving;
@@ -66,6 +68,13 @@ internal sealed class TransactionResolver(
             await Task.Delay(Interval, time, cancellation);
             foreach (Pending[] some in Snapshot().Chunk(MaxPerCall))
             {
+                foreach (Pending pending in some.Where(each => !each.IsRead && each.Partition.IsAttached))
+                {
+                    int? sequence = await disk.RunAsync(() => ReadFirstSequence(pending));
+                    (pending.Transaction, pending.IsRead) =
+                        (pending.Transaction with { FirstSequence = sequence }, true);
+                }
+
                 TopicImage? log = cluster.Image.FindTopic(InternalTopics.TransactionState);
                 int count = log?.Partitions.Count ?? 0;
                 await Waiting.AllAsync(Enumerable.Range(0, count).Select(i => AskAsync(log!, i, some, cancellation)));
@@ -86,11 +95,27 @@ internal sealed class TransactionResolver(
             return [.. _pending.Values];
     }
 
+    // The producer table has only the last five batches. May block.
+    private static int? ReadFirstSequence(Pending pending)
+    {
+        (Partition partition, RetiredTransaction open) = (pending.Partition, pending.Transaction);
+        if (open.FirstOffset is not { } first)
+            return null;
+
+        using var slices = new LogSlices();
+        ReadOutcome outcome = partition.Replica.ReadBatches(
+            new Offset(first), partition.HighWatermark, maxBytes: 1, atLeastOne: true, memoryOnly: false, slices);
+        return outcome != ReadOutcome.Ok ? null : slices.Pieces.SelectMany(AbortScan.BatchesIn)
+            .Select(batch => RecordBatchHeader.Read(batch.Span))
+            .Where(header => header.BaseOffset.Value == first && header.ProducerEpoch == open.Epoch)
+            .Select(header => header.BaseSequence >= 0 ? header.BaseSequence : (int?)null).FirstOrDefault();
+    }
+
     private async Task AskAsync(TopicImage log, int index, Pending[] all, CancellationToken cancellation)
     {
         Pending[] asked;
         lock (_gate)
-            asked = [.. all.Where(each => each.IsCommit is null && !each.UnknownTo.Contains(index))];
+            asked = [.. all.Where(each => each.IsRead && each.IsCommit is null && !each.UnknownTo.Contains(index))];
         BrokerId leader = cluster.LeaderOf(log, index).Leader;
         if (asked.Length == 0 || leader == BrokerId.None)
             return;
@@ -147,7 +172,10 @@ internal sealed class TransactionResolver(
     {
         public Partition Partition => partition;
 
-        public RetiredTransaction Transaction => transaction;
+        public RetiredTransaction Transaction { get; set; } = transaction;
+
+        /// <summary>The log was read for <see cref="RetiredTransaction.FirstSequence"/>.</summary>
+        public bool IsRead { get; set; }
 
         public TransactionEnd Marker => marker;
 

@@ -40,8 +40,29 @@ public sealed class OutcomeSearchTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void The_prepare_record_alone_shows_a_commit(bool bumpsEpoch) =>
-        Assert.True(IsCommit([Log("ac", bumpsEpoch)[^2]], (short)(bumpsEpoch ? 1 : 0), after: 0));
+    public void The_prepare_record_shows_a_commit_unless_compaction_has_removed_the_records_before_it(bool bumpsEpoch)
+    {
+        List<TransactionState> log = Log("ac", bumpsEpoch);
+        short epoch = (short)(bumpsEpoch ? 1 : 0);
+
+        Assert.True(IsCommit(log[^4..^1], epoch, after: 0));
+        Assert.False(IsCommit([log[^2]], epoch, after: 0));
+    }
+
+    [Theory]
+    [InlineData("transfers", "c", 0, true)]
+    [InlineData("transfers", "c", 5, false)]
+    [InlineData("sink-0-7", "c", 0, true)]
+    [InlineData("sink-0-7", "c", 5, false)]
+    [InlineData("sink-0-7", "cc", 5, false)]
+    [InlineData("sink-0-7", "c", null, false)]
+    public void The_sequence_reveals_a_marker_that_was_evicted_or_deleted_with_its_topic(
+        string id, string history, int? sequence, bool commit)
+    {
+        var open = new RetiredTransaction("orders", 0, Producer.Value, Epoch: 0, After: -1, IsNext: true);
+
+        Assert.Equal(commit, IsCommit(Log(history, bumpsEpoch: false, id), open with { FirstSequence = sequence }));
+    }
 
     [Fact]
     public void An_earlier_commit_does_not_count_if_the_partition_may_have_forgotten_its_marker()
@@ -50,18 +71,51 @@ public sealed class OutcomeSearchTests
         Assert.True(IsCommit(Log("ac", bumpsEpoch: true), epoch: 1, after: -1, isNext: false));
     }
 
-    private static bool IsCommit(IEnumerable<TransactionState> log, short? epoch, long after, bool isNext = true)
+    [Fact]
+    public void An_earlier_commit_does_not_stand_in_for_a_transaction_that_the_coordinator_has_lost() =>
+        Assert.False(IsCommit(Log("c", bumpsEpoch: false), epoch: 0, after: -1, isNext: false));
+
+    [Theory]
+    [InlineData("cc", true)]
+    [InlineData("ca", false)]
+    [InlineData("ac", false)]
+    public void Without_a_marker_a_finished_epoch_shows_a_commit_if_it_has_only_commits(string history, bool commit)
     {
-        var search = new OutcomeSearch(new RetiredTransaction("orders", 0, Producer.Value, epoch, after, isNext));
+        List<TransactionState> log = Log(history, bumpsEpoch: false);
+        log.Add(TransactionRules.Init(log[^1], log[^1].Id, 60_000, null, null, 9).Next!);
+
+        Assert.Equal(commit, IsCommit(log, epoch: 0, after: -1, isNext: false));
+    }
+
+    [Fact]
+    public void A_timeout_does_not_finish_an_epoch_because_it_may_follow_the_recovery()
+    {
+        List<TransactionState> log = Log("c-", bumpsEpoch: false)[..^2];
+        log.Add(TransactionRules.TimeOut(log[^1], 9)!);
+        log.Add(TransactionRules.Complete(log[^1], 9));
+
+        Assert.False(IsCommit(log, epoch: 0, after: -1, isNext: false));
+    }
+
+    [Fact]
+    public void The_only_commit_that_compaction_has_left_may_be_of_another_transaction() =>
+        Assert.False(IsCommit(Log("cac", bumpsEpoch: false).Where(each => each.Number >= 2), epoch: 0, after: 0));
+
+    private static bool IsCommit(IEnumerable<TransactionState> log, short? epoch, long after, bool isNext = true) =>
+        IsCommit(log, new RetiredTransaction("orders", 0, Producer.Value, epoch, after, isNext));
+
+    private static bool IsCommit(IEnumerable<TransactionState> log, RetiredTransaction open)
+    {
+        var search = new OutcomeSearch(open);
         foreach (TransactionState state in log)
             search.Add(state);
         return search.IsCommit;
     }
 
     // A transaction's number is its position in the history.
-    private static List<TransactionState> Log(string history, bool bumpsEpoch)
+    private static List<TransactionState> Log(string history, bool bumpsEpoch, string id = "transfers")
     {
-        List<TransactionState> log = [TransactionRules.Init(null, "transfers", 60_000, null, Producer, 0).Next!];
+        List<TransactionState> log = [TransactionRules.Init(null, id, 60_000, null, Producer, 0).Next!];
         foreach ((int now, char outcome) in history.Index())
         {
             (short epoch, bool commit) = (log[^1].Epoch, outcome != 'a');
