@@ -61,6 +61,9 @@ public sealed class AdminAuthorizationTests
         new("StartTopicRestore", "{'Topic':'orders','NewName':'copy'}", Result: ErrorCode.ResourceNotFound, Acls:
             [OnCluster(Alter), OnTopic(Read), OnTopic(Create, "copy")]),
         new("ListTopicRestores", "{'Topic':'orders.dlq'}", [OnTopic(Describe, DeadLetters)]),
+        new("ListBackups", "{}", [OnCluster(Describe)], ErrorCode.ResourceNotFound),
+        new("CreateBackup", "{}", [OnCluster(Alter)], ErrorCode.ResourceNotFound),
+        new("PinBackup", "{'Point':1,'IsPinned':true}", [OnCluster(Alter)], ErrorCode.ResourceNotFound),
         new("ListTopicCopies", "{}", []),
         new("ChangeTopicCopies", $"{{'Action':'Claim','Copies':[{Copy}]}}", Acls:
             [OnTopic(Write), OnTopic(Alter), OnTopic(Delete)]),

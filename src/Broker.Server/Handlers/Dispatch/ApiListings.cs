@@ -25,6 +25,7 @@ internal static class ApiListings
     private static readonly HashSet<string> SmallOperations =
     [
         AccessOperations.RotatePassword.Name, AccessOperations.FinishRotation.Name,
+        BackupOperations.Create.Name, BackupOperations.Pin.Name,
         ConnectionOperations.Close.Name, CopyOperations.Change.Name,
         DrainOperations.Start.Name, DrainOperations.Cancel.Name,
         ExchangeOperations.DeclareHost.Name, ExchangeOperations.DeleteHost.Name, ExchangeOperations.Declare.Name,

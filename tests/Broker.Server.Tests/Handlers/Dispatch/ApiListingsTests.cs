@@ -24,9 +24,9 @@ public sealed class ApiListingsTests : IDisposable
     private static readonly string[] ListingOperations =
     [
         "CanStop", "CheckHealth", "DescribeDiagnostics", "DescribeDrain", "DescribePasswords", "DescribeReplicas",
-        "DescribeReplication", "DescribeVisibility", "ListAccessDependencies", "ListConnections", "ListDefinitions",
-        "ListProtections", "ListQueues", "ListTeams", "ListTopicCopies", "ListTopicRestores", "PeekJobs",
-        "PlanTopicRestore", "ReviewChanges",
+        "DescribeReplication", "DescribeVisibility", "ListAccessDependencies", "ListBackups", "ListConnections",
+        "ListDefinitions", "ListProtections", "ListQueues", "ListTeams", "ListTopicCopies", "ListTopicRestores",
+        "PeekJobs", "PlanTopicRestore", "ReviewChanges",
     ];
 
     private readonly HandlerBench _bench = new();
