@@ -394,6 +394,8 @@ internal sealed class ClusterRestore
             await (_request.VerifiesTiered
                 ? losses.DownloadAsync([.. tiered.Values], cancellation)
                 : losses.ListAsync(Plan.Point with { Partitions = tiered }, suspects, either.Token));
+            if (Source.Length == 0)
+                await losses.ExcludeRepairableAsync(Plan.Point, either.Token);
         }
         catch (Exception failure) when (failure is OperationCanceledException or StoreException
             && _request.AcceptsLoss && !cancellation.IsCancellationRequested)

@@ -1,5 +1,9 @@
 using System.Collections.Concurrent;
+using Broker.Model;
+using Broker.Server.Partitions.Remote;
 using Broker.Tiering.Backups;
+using Broker.Tiering.Manifests;
+using Broker.Tiering.Objects;
 using Broker.Tiering.Verifying;
 
 namespace Broker.Tiering.Restoring;
@@ -10,9 +14,10 @@ internal sealed class TieredLosses(BackupArchive archive)
     private const int Width = 4;
 
     private readonly ConcurrentQueue<RestoreLoss> _found = new();
+    private readonly HashSet<string> _repairable = [];
 
     public IEnumerable<RestoreLoss> Found =>
-        _found.DistinctBy(each => each.Keys[0]).OrderBy(each => (each.Partition, each.First));
+        _found.ExceptBy(_repairable, each => each.Keys[0]).OrderBy(each => (each.Partition, each.First));
 
     /// <summary>
     /// Downloads only the suspects, what the cluster's verification had reported, and what was overwritten since.
@@ -50,6 +55,17 @@ internal sealed class TieredLosses(BackupArchive archive)
             Check = each => each.Entry is null ? Task.CompletedTask : each.DownloadAsync(archive, cancellation),
         };
         return Concurrently.ForEachAsync(partitions, Width, each => walk.RunAsync(each, cancellation));
+    }
+
+    /// <summary>Drops the findings whose records the next owner of the store rebuilds from later objects.</summary>
+    public async Task ExcludeRepairableAsync(BackupPoint point, CancellationToken cancellation)
+    {
+        foreach (PartitionId id in _found.Select(each => each.Partition).Distinct())
+        {
+            RemoteManifest manifest = (await archive.ReadSnapshotAsync(point.Partitions[id], cancellation)).Manifest!;
+            foreach (var repair in await ManifestRepair.FindAsync(archive.Store, id, manifest, cancellation))
+                _repairable.Add(RemoteKeys.Of(id, repair.Missing));
+        }
     }
 
     private void Add(NeededObject lost)

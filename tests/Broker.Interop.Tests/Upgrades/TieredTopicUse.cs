@@ -48,10 +48,13 @@ internal sealed class TieredTopicUse : IFeatureUse
 
     private async Task WaitForEvictionAsync(Round round)
     {
+        // A restore skips offsets, so the log end is not the number of records.
+        var ends = await round.Client.Partitions.ListOffsetsAsync(
+            [Partition], StartPosition.Latest, token: round.Token);
         await round.UntilAsync("the leader to upload and evict all records", async () =>
             (await round.Client.Partitions.ListTieredOffsetsAsync([Partition], round.Token))[Partition] is var offsets
-            && offsets.LatestTiered?.Value == _written.Count - 1
-            && offsets.EarliestLocal.Value == _written.Count);
+            && offsets.LatestTiered?.Value == ends[Partition].Value - 1
+            && offsets.EarliestLocal == ends[Partition]);
         foreach (BrokerDescription broker in (await round.Client.Admin.DescribeClusterAsync(round.Token)).Brokers)
         {
             await round.UntilAsync($"broker {broker.Id} to evict all records", async () =>

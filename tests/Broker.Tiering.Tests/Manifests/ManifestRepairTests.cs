@@ -85,7 +85,9 @@ public sealed class ManifestRepairTests
         await using BrokerClient reader = await restored.ConnectAsync(Token);
         Assert.Equal(2, written.Count);
         Assert.Equal(written, await ReadAsync(reader, "orders"));
-        Assert.Equal(new Offset(6), ManifestOf(restored, id)!.End);
+
+        // The record that the new cluster never had is left out. The gap after the old end may be uploaded too.
+        Assert.Contains(ManifestOf(restored, id)!.Entries, each => each.Next == new Offset(6));
     }
 
     private static RemoteManifest? ManifestOf(TestCluster cluster, PartitionId id) =>

@@ -73,7 +73,7 @@ public sealed class AcceptedLossesTests
         await using BrokerClient reader = await restored.ConnectAsync(Token);
         await using var writer = reader.CreateProducer<string, string>();
         await writer.SendAsync("orders", "k", "new", Token);
-        Assert.Equal([new(0, 1, "k", "new")], await ReadAsync(reader, "orders"));
+        Assert.Equal([new(0, 3 * Metadata.OffsetFloor.Step, "k", "new")], await ReadAsync(reader, "orders"));
 
         void LoseOrPutBack() => Array.ForEach(chunks, chunk => site.Corrupt(chunk.Key, chunk.Position));
 

@@ -49,7 +49,7 @@ internal sealed class SiteStatusCommand : SiteCommand
         if (record.Note.Length > 0)
             Console.WriteLine($"  last switch:  cancelled at {Text(record.Time)}: {record.Note}");
         if (record.Takeover is { } failover and ({ IsPlanned: false } or { AcceptsLoss: true }))
-            Console.WriteLine($"  failed over:  from '{failover.FromSite}', whose disks 'broker site rescue' can read");
+            Console.WriteLine($"  failed over:  from '{failover.FromSite}'");
         Console.WriteLine();
         if (survey.Standbys.Length == 0)
         {
