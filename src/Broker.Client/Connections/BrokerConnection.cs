@@ -171,8 +171,11 @@ internal sealed class BrokerConnection : IAsyncDisposable
         where TResponse : class, IResponse, new()
     {
         short version = Math.Min(maxVersion, _versions.Choose(request));
-        ResponseFrame frame = await ExchangeAsync(request, version, timeout, token).ConfigureAwait(false);
+        IRequest sent = UnbatchedVersions.Convert(request, version);
+        ResponseFrame frame = await ExchangeAsync(sent, version, timeout, token).ConfigureAwait(false);
         TResponse response = Decode<TResponse>(frame, request.ApiKey, version);
+        if (sent != request)
+            UnbatchedVersions.AddBatch(sent, response);
         if (response is MetadataResponse metadata)
             ClusterId ??= metadata.ClusterId;
         return response;
@@ -196,10 +199,12 @@ internal sealed class BrokerConnection : IAsyncDisposable
     }
 
     /// <summary>Fetches into a pooled buffer, which the response refers to and the caller releases.</summary>
+    /// <param name="byName">Whether a topic of its session has no id.</param>
     public async Task<(FetchResponse Response, ResponseBuffer Buffer)> FetchAsync(
-        FetchRequest request, TimeSpan timeout, CancellationToken token)
+        FetchRequest request, bool byName, TimeSpan timeout, CancellationToken token)
     {
-        var (response, buffer) = await SendPooledAsync(request, timeout, token).ConfigureAwait(false);
+        short maxVersion = byName ? VersionTable.LastFetchByName : short.MaxValue;
+        var (response, buffer) = await SendPooledAsync(request, timeout, token, maxVersion).ConfigureAwait(false);
         Throttle(response.ThrottleTimeMs);
         return (response, buffer);
     }
@@ -210,11 +215,11 @@ internal sealed class BrokerConnection : IAsyncDisposable
 
     /// <summary>As <see cref="FetchAsync"/> for any request. The caller applies the throttle time.</summary>
     public async Task<(TResponse Response, ResponseBuffer Buffer)> SendPooledAsync<TResponse>(
-        IRequestFor<TResponse> request, TimeSpan timeout, CancellationToken token)
+        IRequestFor<TResponse> request, TimeSpan timeout, CancellationToken token, short maxVersion = short.MaxValue)
         where TResponse : class, IResponse, new()
     {
         _poolsResponses = true;
-        short version = _versions.Choose(request.ApiKey);
+        short version = Math.Min(maxVersion, _versions.Choose(request.ApiKey));
         ResponseFrame frame = await ExchangeAsync(request, version, timeout, token).ConfigureAwait(false);
         return (Decode<TResponse>(frame, request.ApiKey, version), new ResponseBuffer(frame.Rented));
     }

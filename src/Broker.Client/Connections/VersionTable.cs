@@ -7,6 +7,9 @@ namespace Broker.Client.Connections;
 /// <summary>The version of each API that both this client and one broker know best.</summary>
 internal sealed class VersionTable
 {
+    /// <summary>Kafka offers later versions even while <c>inter.broker.protocol.version</c> denies it ids.</summary>
+    public const short LastFetchByName = 12;
+
     private readonly Dictionary<ApiKey, short> _highest = [];
     private HostAndPort _broker;
 
@@ -44,11 +47,13 @@ internal sealed class VersionTable
 
     public bool Supports(ApiKey key) => _highest.ContainsKey(key);
 
-    /// <summary>As for its API, except that a commit without topic ids needs a version that has names.</summary>
-    public short Choose(IRequest request) =>
-        request is OffsetCommitRequest commit && commit.Topics.Any(topic => topic.TopicId.IsEmpty)
-            ? Math.Min(Choose(request.ApiKey), (short)9)
-            : Choose(request.ApiKey);
+    /// <summary>As for its API, except that a request without topic ids needs a version that has names.</summary>
+    public short Choose(IRequest request) => Math.Min(Choose(request.ApiKey), request switch
+    {
+        OffsetCommitRequest commit when commit.Topics.Any(topic => topic.TopicId.IsEmpty) => (short)9,
+        FetchRequest fetch when fetch.Topics.Any(topic => topic.TopicId.IsEmpty) => LastFetchByName,
+        _ => short.MaxValue,
+    });
 
     // The schemas also cover versions in which requests or responses have another shape or meaning.
     private static short HighestImplemented(ApiDescription api) => api.Key switch

@@ -26,6 +26,9 @@ internal sealed class FetchSession(int maxPartitionBytes)
     /// <summary>Whether the next request can be incremental.</summary>
     public bool IsOpen => _epoch != OpeningEpoch;
 
+    /// <summary>Whether a topic has no id. All requests of the session then use names, even empty ones.</summary>
+    public bool UsesNames { get; private set; }
+
     public string NameOf(TopicId topic) => _names.GetValueOrDefault(topic, "");
 
     /// <summary>Makes the request fetch exactly these partitions.</summary>
@@ -56,6 +59,7 @@ internal sealed class FetchSession(int maxPartitionBytes)
         Add(request, changed);
         if (_entries.Count > parts.Count)
             Forget(request, [.. _entries.Values.Where(entry => !parts.ContainsKey(entry.Partition))]);
+        UsesNames = _names.ContainsKey(TopicId.Empty);
     }
 
     /// <summary>False if the broker has lost the session. The fetch is then repeated at once, in full.</summary>

@@ -212,7 +212,8 @@ internal sealed class Fetcher(
         async Task<(FetchResponse, ResponseBuffer)> SendAsync(CancellationToken abandon)
         {
             BrokerConnection connection = await pool.GetAsync(fetch.Address, abandon).ConfigureAwait(false);
-            return await connection.FetchAsync(request, options.RequestTimeout + settings.MaxWait, abandon)
+            return await connection
+                .FetchAsync(request, fetch.Session.UsesNames, options.RequestTimeout + settings.MaxWait, abandon)
                 .ConfigureAwait(false);
         }
     }
