@@ -30,24 +30,28 @@ internal sealed class MaintenanceCommand : ClientCommand
     {
         var broker = new BrokerId(parsed.GetRequiredValue(_broker));
         bool isOn = !parsed.GetValue(_off);
+        string? hidden = isOn ? await HiddenTopics.FindAsync(client, "their leaders are not checked", token) : null;
+        if (hidden is not null)
+            await Console.Error.WriteLineAsync($"broker: {hidden}");
+
         if (await StopsAtAsync(
             $"{(isOn ? "start" : "end")} the maintenance of broker {broker}",
             check => check.ConfigureAsync(
                 ConfigResourceType.Broker, $"{broker}", [new("broker.maintenance", isOn ? "true" : null)])))
         {
+            ExitCode = hidden is null ? ExitCode : 1;
             return;
         }
 
         await client.Balancer.SetMaintenanceAsync(broker, isOn, token);
         string[] led = isOn ? await TransferAsync(client, broker, token) : [];
-        ExitCode = led.Length > 0 ? 1 : 0;
-        bool isPartial = isOn && await HiddenTopics.WarnAsync(client, "their leaders are not checked", token);
+        ExitCode = led.Length > 0 || hidden is not null ? 1 : 0;
         JsonObject result = new() { ["broker"] = broker.Value, ["maintenance"] = isOn, ["leads"] = led.ToJson() };
         Console.WriteLine(
             parsed.GetValue(_format) == OutputFormat.Json ? Json.Line(result)
             : !isOn ? $"broker {broker} is no longer in maintenance; its leaderships will return"
             : led.Length == 0 ? $"broker {broker} is in maintenance and leads no partition"
-                + (isPartial ? " that you may describe" : "")
+                + (hidden is null ? "" : " that you may describe")
             : $"broker {broker} is in maintenance, but still leads {led.Length} partition(s) that no other replica can "
                 + $"lead now, such as {string.Join(", ", led.Take(5))}. Each needs another in-sync replica on a "
                 + "broker that is not in maintenance");

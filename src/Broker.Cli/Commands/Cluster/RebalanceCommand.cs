@@ -49,7 +49,9 @@ internal sealed class RebalanceCommand : ClientCommand
         if (concurrent < 1)
             throw new UsageException($"--concurrent {concurrent}: must be at least 1");
 
-        bool checkedVisibility = false;
+        if (await HiddenTopics.FindAsync(client, "no balanced plan can be made", token) is { } hidden)
+            throw new IOException(hidden);
+
         if (parsed.GetValue(_plan))
             await _watch.ShowAsync(ShowPlanAsync, parsed, token);
         else
@@ -65,9 +67,6 @@ internal sealed class RebalanceCommand : ClientCommand
         async Task<RebalanceReport> PlanAsync()
         {
             ClusterLayout layout = await ReadAsync(client, token);
-            if (!checkedVisibility)
-                await HiddenTopics.WarnAsync(client, "their partitions are neither counted nor moved", token);
-            checkedVisibility = true;
             if (parsed.GetValue(_includePinned))
                 layout = layout with { Pinned = new HashSet<TopicPartition>() };
             return new RebalanceReport(RebalancePlan.Make(layout), layout);

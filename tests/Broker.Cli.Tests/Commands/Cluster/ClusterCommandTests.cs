@@ -82,7 +82,11 @@ public sealed class ClusterCommandTests(CliFixture cli)
                 + "sasl.username=ops\nsasl.password=a-long-password\n",
                 Token);
             await AssertAsync("can-stop 2", 1, "1 partition(s) of topics");
-            await AssertAsync("rebalance --plan", 0, "their partitions are neither counted nor moved");
+            await AssertAsync("rebalance --plan", 1, "may not describe some topics");
+            await AssertAsync("rebalance", 1, "may not describe some topics");
+            await AssertAsync("maintenance 2 --dry-run", 1, "may not describe some topics");
+            await AssertAsync("maintenance 2", 1, "may not describe some topics");
+            await AssertAsync("maintenance 2 --off", 0, "no longer in maintenance");
             await AssertAsync("decommission 2 --plan", 0, "1 replica of topics that you may not describe would move");
             Assert.Equal(2, await admin.Balancer.CountReplicasAsync(new(2), Token));
 
