@@ -66,17 +66,16 @@ internal sealed class MigrateMessagesCommand : ClientCommand
         };
         IReadOnlyList<QueueMove> results = await move.RunAsync(parsed.GetValue(_dryRun), token);
         Print(results, parsed.GetValue(_format));
-        if (named is [] && listing is null)
+        bool mayOmitQueues = named is [] && listing is null;
+        if (mayOmitQueues)
         {
             Console.Error.WriteLine(
-                "AMQP shows neither the source's list of queues nor unacknowledged messages, so only the ready "
-                + $"messages of the {targets.Count} queue(s) of this cluster were checked. Before you remove the "
-                + "source, run this command with --from-api, or check with 'rabbitmqctl list_queues' or "
-                + "'broker queue list' that it has no messages left.");
+                "problem: AMQP does not list the source's queues, so any that this cluster lacks are left behind; "
+                + "add --from-api to check all of them, or name the queues with --queue");
         }
 
         bool isComplete = parsed.GetValue(_dryRun) || results.All(each => each.Remaining == 0);
-        ExitCode = isComplete && results.All(each => each.Problem is null) ? 0 : FoundProblems;
+        ExitCode = isComplete && !mayOmitQueues && results.All(each => each.Problem is null) ? 0 : FoundProblems;
     }
 
     private static void Print(IReadOnlyList<QueueMove> results, OutputFormat format)

@@ -76,7 +76,7 @@ public sealed class MigrateMessagesSafetyTests(CliFixture cli) : IAsyncLifetime
         await FillAsync();
         await DeclareAsync(_to, new() { [name] = ms });
 
-        CliResult run = await MoveAsync("--accept-data-loss", Queue);
+        CliResult run = await MoveAsync("--queue", Queue, "--accept-data-loss", Queue);
 
         run.Success();
         Assert.Contains($"'jobs' discards its messages after {ms} ms", run.Error);
@@ -210,10 +210,23 @@ public sealed class MigrateMessagesSafetyTests(CliFixture cli) : IAsyncLifetime
             await raw.SendAsync(SourceFrames.Content(properties, [], raw.MaxFrameBytes));
         }
 
-        (await MoveAsync("--accept-data-loss", Queue)).Success();
+        (await MoveAsync("--queue", Queue, "--accept-data-loss", Queue)).Success();
 
         ConsumedRecord stored = await _target.WaitForRecordAsync(Queue, _ => true, token: Token);
         Assert.Equal(properties, stored.Headers.Last().Value![^properties.Length..]);
+    }
+
+    [Fact]
+    public async Task A_move_of_all_queues_fails_if_the_source_cannot_list_them()
+    {
+        await FillAsync();
+        await DeclareAsync(_to);
+
+        CliResult run = await MoveAsync("--accept-data-loss", Queue);
+
+        Assert.Equal(3, run.Code);
+        Assert.Contains("--from-api", run.Error);
+        Assert.Equal((uint)Count, await _to.MessageCountAsync(Queue, Token));
     }
 
     [Fact]
@@ -223,7 +236,7 @@ public sealed class MigrateMessagesSafetyTests(CliFixture cli) : IAsyncLifetime
         await DeclareAsync(_to);
         await _from.BasicPublishAsync("", Queue, true, new BasicProperties { UserId = "guest" }, default, Token);
 
-        CliResult run = await MoveAsync("--accept-data-loss", Queue);
+        CliResult run = await MoveAsync("--queue", Queue, "--accept-data-loss", Queue);
 
         Assert.Equal(3, run.Code);
         Assert.Contains("1 moved message(s) lost the user-id", run.Output);

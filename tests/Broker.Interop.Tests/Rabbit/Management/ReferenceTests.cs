@@ -51,7 +51,8 @@ public sealed class ReferenceTests(ReferenceTests.Servers servers) : IClassFixtu
         await target.OkAsync("PUT policies/shop/d", "{'pattern':'^pol','definition':{'deduplication-window':600000}}");
         string[] move =
         [
-            "migrate", "messages", "--from", rabbit.UrlOf("shop"), "-b", bootstrap,
+            "migrate", "messages", "--from", rabbit.UrlOf("shop"), "--from-api", $"http://{rabbit.Http}",
+            "-b", bootstrap,
             .. JsonNode.Parse(definitions)!["queues"]!.AsArray().Select(each => $"--accept-data-loss={each!["name"]}"),
         ];
 

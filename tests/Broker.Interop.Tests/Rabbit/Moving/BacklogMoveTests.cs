@@ -64,7 +64,7 @@ public sealed class BacklogMoveTests(MoveSource source) : IClassFixture<MoveSour
         {
             Dictionary<string, string?> limit = new() { ["max.message.bytes"] = bytes };
             await client.Configs.AlterAsync(ConfigResourceType.Topic, "jobs", limit, Token);
-            Assert.Equal(code, (await servers.MoveAsync("--accept-data-loss", "jobs")).Code);
+            Assert.Equal(code, (await servers.MoveAsync("--queue", "jobs", "--accept-data-loss", "jobs")).Code);
         }
 
         await using IConnection connection = await servers.ConnectToTargetAsync();
@@ -118,8 +118,8 @@ public sealed class BacklogMoveTests(MoveSource source) : IClassFixture<MoveSour
         foreach (string queue in queues)
             await servers.PublishAsync(queue, bodies);
 
-        (int code, string output) =
-            await servers.MoveAsync([.. queues.Select(each => $"--accept-data-loss={each}")]);
+        (int code, string output) = await servers.MoveAsync(
+            [.. queues.SelectMany(each => new[] { "--queue", each, "--accept-data-loss", each })]);
 
         Assert.True(code == 0, output);
         foreach (string queue in queues)
