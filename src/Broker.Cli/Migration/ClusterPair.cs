@@ -1,12 +1,8 @@
 using Broker.Cli.Input;
 using Broker.Cli.Setup;
-using Broker.Cli.Setup.Exporting;
 using Broker.Client;
 using Broker.Client.Administration;
-using Broker.Metadata;
-using Broker.Model.Acls;
 using Broker.Protocol;
-using Broker.Protocol.Admin.Access;
 using Broker.Protocol.Messages;
 
 namespace Broker.Cli.Migration;
@@ -14,9 +10,6 @@ namespace Broker.Cli.Migration;
 /// <summary>The two clusters of a migration. Only requests that read may go to the source.</summary>
 internal sealed record ClusterPair(ClusterState Source, ClusterState Target, TopicSelection Selection)
 {
-    /// <summary>Makes an unused topic name of a prefix.</summary>
-    private const string Probe = "-migration-probe";
-
     public required RegistryConnection SourceRegistry { get; init; }
 
     public required RegistryConnection TargetRegistry { get; init; }
@@ -25,6 +18,8 @@ internal sealed record ClusterPair(ClusterState Source, ClusterState Target, Top
     public string? Caller { get; init; }
 
     public Action<string> Progress { get; init; } = _ => { };
+
+    public TimeProvider Clock { get; init; } = TimeProvider.System;
 
     public CancellationToken Token => Source.Token;
 
@@ -48,57 +43,6 @@ internal sealed record ClusterPair(ClusterState Source, ClusterState Target, Top
         where Selection.HasPrefix(name) && !Selection.Includes(name)
         select $"topic '{name}' is left out: it is internal or excluded";
 
-    /// <summary>
-    /// A listing silently omits the topics that its user cannot describe. A request for an unused name fails with an
-    /// authorization error unless the user may describe the whole prefix.
-    /// </summary>
-    public async Task<List<string>> CheckVisibilityAsync()
-    {
-        List<string> problems = [];
-        foreach (string prefix in Selection.Prefixes.DefaultIfEmpty(""))
-        {
-            if (await IsHiddenAsync(prefix + Probe))
-            {
-                problems.Add("the source may have topics that its user cannot see; grant it Describe on "
-                    + (prefix == "" ? "the topic '*', or pass --prefix" : $"the topic prefix '{prefix}'"));
-            }
-        }
-
-        // Only this broker has these kinds, and reports what it hides.
-        SetupScope scope = new([.. Selection.Prefixes], []);
-        if (problems is [] && await ExportVisibility.DescribeAsync(Source.Client, scope, Token) is { } visibility)
-        {
-            if (visibility.Hidden.HasFlag(ListedKinds.Exchanges))
-                problems.Add("the source has exchanges that its user cannot see; grant it Describe on the exchanges");
-            if (visibility.Hidden.HasFlag(ListedKinds.Groups))
-                problems.Add("the source has groups that its user cannot see; grant it Describe on the groups");
-        }
-
-        return problems;
-    }
-
-    /// <summary>
-    /// The selected names that a DENY ACL hides from the source's user. These are only notes, because the source does
-    /// not reveal whether such a topic exists.
-    /// </summary>
-    public async Task<List<string>> DescribeDeniedAsync()
-    {
-        List<string> notes = [];
-        foreach (AclBinding deny in await TopicDenialsAsync())
-        {
-            bool isPrefix = deny.PatternType == AclPatternType.Prefixed;
-            string topic = deny.ResourceName + (isPrefix ? Probe : "");
-            string names = deny.ResourceName + (isPrefix ? "*" : "");
-            if (TopicNames.Check(topic) is null && Selection.Includes(topic) && await IsHiddenAsync(topic))
-            {
-                notes.Add($"any topic named '{names}' is left out, because a DENY ACL hides it from the source's user; "
-                    + $"migrate as another user, or confirm that with --exclude '{names}'");
-            }
-        }
-
-        return notes;
-    }
-
     /// <summary>Refuses the mistakes with which any comparison would succeed.</summary>
     public async Task CheckAsync()
     {
@@ -108,6 +52,15 @@ internal sealed record ClusterPair(ClusterState Source, ClusterState Target, Top
         {
             throw new UsageException($"the source and the target are the same cluster, {source.ClusterId}; "
                 + "name the source with --from, and the target with --bootstrap-server");
+        }
+
+        try
+        {
+            await Source.IdAsync();
+        }
+        catch (RequestException e) when (e.Code == ErrorCode.UnsupportedVersion)
+        {
+            throw new UsageException("the source lacks DescribeCluster; upgrade it to Kafka 2.8 or later");
         }
 
         if (await TopicsAsync() is [])
@@ -129,30 +82,6 @@ internal sealed record ClusterPair(ClusterState Source, ClusterState Target, Top
         static IEnumerable<string> PartsOf(MetadataResponse cluster) =>
             cluster.Brokers.Select(b => $"{b.Host}:{b.Port}")
             .Concat(cluster.Topics.Where(topic => !topic.TopicId.IsEmpty).Select(topic => $"{topic.TopicId}"));
-    }
-
-    private async Task<bool> IsHiddenAsync(string topic)
-    {
-        MetadataRequest request = new() { Topics = [], AllowAutoTopicCreation = false };
-        request.Topics.Add().Name = topic;
-        MetadataResponse response = await Source.Client.SendToControllerAsync(request, Token);
-        return response.Topics.Any(each => each.ErrorCode == ErrorCode.TopicAuthorizationFailed);
-    }
-
-    private async Task<IEnumerable<AclBinding>> TopicDenialsAsync()
-    {
-        try
-        {
-            return (await Source.Client.Acls.ListAsync(null, Token))
-                .Where(acl => acl is { Permission: AclPermission.Deny, ResourceType: AclResourceType.Topic }
-                    && acl.Operation is AclOperation.Describe or AclOperation.All)
-                .DistinctBy(acl => (acl.ResourceName, acl.PatternType));
-        }
-        catch (RequestException e) when (ClusterState.IsUnavailable(e))
-        {
-            // The comparison of the ACLs reports this.
-            return [];
-        }
     }
 
     private async Task<MetadataResponse> DescribeAsync(ClusterState cluster, string role)

@@ -9,6 +9,7 @@ using Broker.Client.Groups;
 using Broker.Metadata;
 using Broker.Metadata.Exchanges;
 using Broker.Model;
+using Broker.Protocol;
 
 namespace Broker.Cli.Migration;
 
@@ -18,7 +19,12 @@ internal sealed class SetupComparison(ClusterPair clusters, Findings findings)
     public const string DeliveryLimit = "group.share.delivery.count.limit";
     public const string RetentionExtension = "log.retention.extension.ms";
 
+    /// <summary>Each default that differs, and the first resource that uses it.</summary>
+    private readonly OrderedDictionary<string, string> _inherited = [];
     private int _mirroring;
+
+    /// <summary>Is appended to each difference that applying a new plan would remove.</summary>
+    public string Remedy { get; init; } = "";
 
     /// <summary>False while a copy adds the missing ones.</summary>
     public bool ComparesPartitions { get; init; } = true;
@@ -42,9 +48,7 @@ internal sealed class SetupComparison(ClusterPair clusters, Findings findings)
                     continue;
                 var existing = (await clusters.Target.ReadAsync(kind)).ToDictionary(each => each.Name);
                 Compare(kind, wanted.FindAll(each => Includes(kind, each)), existing);
-                if (kind == ResourceKinds.Acls)
-                    CheckExtraAcls(setup, existing.Values, await clusters.TopicsAsync());
-                else if (kind == ResourceKinds.Topics)
+                if (kind == ResourceKinds.Topics)
                     await CheckBrokerLimitAsync(RetentionExtension, "delete records");
                 else if (kind == ResourceKinds.Groups)
                     await CheckGroupRulesAsync(existing.Values);
@@ -58,6 +62,10 @@ internal sealed class SetupComparison(ClusterPair clusters, Findings findings)
             }
         }
 
+        Findings extra = await ExtraAccess.FindAsync(clusters, setup);
+        findings.Problems.AddRange(extra.Problems);
+        findings.Notes.AddRange(extra.Notes);
+        findings.Notes.AddRange(_inherited.Select(each => $"{each.Key}, as for {each.Value}"));
         if (_mirroring > 0)
         {
             findings.Notes.Add(
@@ -68,7 +76,7 @@ internal sealed class SetupComparison(ClusterPair clusters, Findings findings)
 
     /// <summary>Whether an entry that only the target has can affect what is migrated.</summary>
     private static bool HasLeftovers(ResourceKind kind) =>
-        kind == ResourceKinds.Acls || kind == ResourceKinds.Groups || kind == ResourceKinds.Policies;
+        kind == ResourceKinds.Groups || kind == ResourceKinds.Policies;
 
     private async Task CheckGroupRulesAsync(IEnumerable<Resource> extra)
     {
@@ -94,8 +102,8 @@ internal sealed class SetupComparison(ClusterPair clusters, Findings findings)
     {
         try
         {
-            if (await ReadAsync(clusters.Source) is { } source && await ReadAsync(clusters.Target) is { } target
-                && target < source)
+            if (await ReadAsync(clusters.Source) is > 0 and var source
+                && await ReadAsync(clusters.Target) is { } target && target < source)
             {
                 findings.Problems.Add($"{key} is {source} in the source, but {target} in the target, which would "
                     + $"{consequence} earlier; raise it on the target's brokers");
@@ -103,7 +111,8 @@ internal sealed class SetupComparison(ClusterPair clusters, Findings findings)
         }
         catch (RequestException e) when (ClusterState.IsUnavailable(e))
         {
-            findings.Notes.Add($"{key} is not compared: {e.Message}");
+            (e.Code == ErrorCode.ClusterAuthorizationFailed ? findings.Problems : findings.Notes)
+                .Add($"{key} is not compared: {e.Message}");
         }
 
         async Task<long?> ReadAsync(ClusterState cluster) =>
@@ -137,6 +146,8 @@ internal sealed class SetupComparison(ClusterPair clusters, Findings findings)
         foreach (Resource wanted in resources)
         {
             existing.Remove(wanted.Name, out Resource? found);
+            if (found is not null)
+                CompareInherited(kind, wanted, found);
             string[] differences = found is null ? ["it is missing from the target"]
                 : found.Denial is { } denial ? [$"not compared: {denial}"]
                 : [.. Differences(kind, wanted, found)];
@@ -150,25 +161,23 @@ internal sealed class SetupComparison(ClusterPair clusters, Findings findings)
             else if (mirror is not null && found is { Denial: null })
                 differences = new[] { differences, [.. Differences(kind, mirror, found)] }.MinBy(each => each.Length)!;
             _mirroring += differences is [] ? 1 : 0;
-            findings.Problems.AddRange(differences.Select(each => $"{kind.Label(wanted.Name)}: {each}"));
+            findings.Problems.AddRange(differences.Select(each => $"{kind.Label(wanted.Name)}: {each}{Remedy}"));
         }
     }
 
-    // The target has users and topics of its own, and MirrorMaker needs more permissions there than in the source.
-    private void CheckExtraAcls(TargetSetup setup, IEnumerable<Resource> acls, TopicState[] topics)
+    /// <summary>The plan pins only the configs that decide which records a topic accepts and keeps.</summary>
+    private void CompareInherited(ResourceKind kind, Resource wanted, Resource found)
     {
-        HashSet<string?> moved =
-        [
-            "User:*", .. setup.Sections[ResourceKinds.Acls].Select(TargetSetup.PrincipalOf),
-            .. setup.Sections.GetValueOrDefault(ResourceKinds.Users, []).Select(user => $"User:{user.Name}"),
-        ];
-        foreach (Resource acl in acls)
+        foreach ((string key, string value) in wanted.Inherited)
         {
-            string? principal = TargetSetup.PrincipalOf(acl);
-            bool namesTopic = acl["topic"] is { } name && topics.Any(topic =>
-                acl["prefixed"] is null ? topic.Name == name : topic.Name.StartsWith(name, StringComparison.Ordinal));
-            bool matters = principal != clusters.Caller && (namesTopic || moved.Contains(principal));
-            (matters ? findings.Problems : findings.Notes).Add($"ACL '{acl.Name}' is only in the target");
+            if (wanted[key] is null && found[key] is null && found.Inherited.GetValueOrDefault(key) is { } other
+                && other != value && kind.FindField(key) is { Role: FieldRole.Value } field
+                && field.Type.Parse(value) != field.Type.Parse(other))
+            {
+                _inherited.TryAdd(
+                    $"the default of {key} is '{value}' in the source, but '{other}' in the target",
+                    kind.Label(wanted.Name));
+            }
         }
     }
 }

@@ -1,13 +1,20 @@
 using System.Text.RegularExpressions;
+using Broker.Metadata;
 
 namespace Broker.Cli.Migration;
 
 /// <summary>The topics that move, as regular expressions that MirrorMaker reads in the same way.</summary>
 internal sealed class TopicSelection
 {
-    /// <summary>The topics of brokers, registries, vendors' tools and MirrorMaker.</summary>
-    private static readonly string[] Internal =
-        ["__*", "_schemas", "_confluent*", "temp-queue.*", "mm2*.internal", "*.checkpoints.internal"];
+    /// <summary>The brokers' own state. Other names with underscores may be those of applications.</summary>
+    private static readonly string[] OfBrokers =
+    [
+        InternalTopics.ConsumerOffsets, InternalTopics.TransactionState, InternalTopics.Schemas, "__share_group_state",
+        "__remote_log_metadata", "temp-queue.*",
+    ];
+
+    /// <summary>The state of a schema registry and of MirrorMaker, which moves only if a prefix names it.</summary>
+    private static readonly string[] OfTools = ["_schemas", "mm2*.internal", "*.checkpoints.internal"];
 
     private readonly Regex _selected;
     private readonly Regex _names;
@@ -21,7 +28,8 @@ internal sealed class TopicSelection
         Check("--exclude", excluded, "._-*", "one topic name, in which '*' matches any text");
         Prefixes = prefixes;
         Included = [.. prefixes.Distinct().DefaultIfEmpty("").Select(prefix => PatternOf($"{prefix}*"))];
-        Excluded = [.. Internal.Union(excluded).Select(PatternOf)];
+        var tools = OfTools.Where(name => !prefixes.Any(prefix => Regex.IsMatch(prefix, $"^{PatternOf(name)}$")));
+        Excluded = [.. OfBrokers.Union(tools).Union(excluded).Select(PatternOf)];
         _names = new($"^({string.Join('|', Included)})");
         _selected = new($"^(?!({string.Join('|', Excluded)})$){_names}");
     }

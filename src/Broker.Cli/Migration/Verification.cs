@@ -1,9 +1,12 @@
+using System.Collections.Concurrent;
+using Broker.Cli.Migration.Copying;
 using Broker.Cli.Migration.Groups;
 using Broker.Cli.Migration.Records;
 using Broker.Cli.Setup;
 using Broker.Client;
 using Broker.Client.Groups;
 using Broker.Model;
+using Broker.Protocol;
 
 namespace Broker.Cli.Migration;
 
@@ -15,6 +18,9 @@ internal sealed class Verification(ClusterPair clusters)
 
     private readonly Lazy<Task<ILookup<TopicPartition, (GroupListing Group, long Offset)>>> _readers =
         new(() => GroupPositions.ReadersAsync(clusters.Source));
+
+    private readonly ConcurrentDictionary<TopicPartition, Mismatch> _suspected = new();
+    private HashSet<string> _copied = [];
 
     public string[] Parts { get; init; } = AllParts;
 
@@ -35,8 +41,7 @@ internal sealed class Verification(ClusterPair clusters)
     public async Task RunAsync()
     {
         Findings.Notes.AddRange(await clusters.DescribeExcludedAsync());
-        Findings.Notes.AddRange(await clusters.DescribeDeniedAsync());
-        Findings.Problems.AddRange(await clusters.CheckVisibilityAsync());
+        Findings.Problems.AddRange(await SourceVisibility.CheckAsync(clusters));
         await new SetupComparison(clusters, Findings).RunAsync([.. TargetSetupKinds()]);
         if (Parts.Contains("schemas"))
             await SchemaComparison.RunAsync(clusters, Findings, expectsCopy: true);
@@ -57,8 +62,10 @@ internal sealed class Verification(ClusterPair clusters)
     private async Task CompareRecordsAsync()
     {
         TopicPartition[] partitions = await PartitionsAsync(clusters);
+        _copied = await ListCopiedAsync();
         var results = await PartitionScan.RunAsync(
-            clusters, partitions, CompareAsync, cause => (new LogResult(0, new(cause)), (LogPair?)null));
+            clusters, partitions, CompareAsync, cause => (new LogResult(0, new(cause)), (LogPair?)null),
+            overtaken: cause => (new LogResult(0, new(cause) { IsLag = true }), null));
 
         // A partition that matched at the start of a long run may have changed since.
         foreach (TopicPartition[] batch in partitions.Chunk(ClusterState.BatchSize))
@@ -92,7 +99,23 @@ internal sealed class Verification(ClusterPair clusters)
 
     private async Task<(LogResult, LogPair?)> CompareAsync(TopicPartition partition, LogPair pair)
     {
-        DateTimeOffset opened = DateTimeOffset.UtcNow;
+        DateTimeOffset opened = clusters.Clock.GetUtcNow();
+        LogResult result = _copied.Contains(partition.Topic)
+            ? await CompareByOffsetAsync(pair)
+            : await CompareByContentAsync(partition, pair);
+        bool isRecent = result.Mismatch is { IsLag: true, Source: { } next }
+            && (opened - DateTimeOffset.FromUnixTimeMilliseconds(next.Timestamp)).Duration() <= MaxLag;
+        return (isRecent ? result with { Mismatch = null } : result, pair);
+    }
+
+    private async Task<LogResult> CompareByOffsetAsync(LogPair pair) => await SameOffsetComparison.RunAsync(
+        pair,
+        Since is { } time && !pair.IsCompacted
+            ? Math.Min(await pair.Source.SeekAsync(time.ToUnixTimeMilliseconds()), pair.Target.End)
+            : 0);
+
+    private async Task<LogResult> CompareByContentAsync(TopicPartition partition, LogPair pair)
+    {
         if (pair.Target.IsTrimmed && (await clusters.Source.TopicsAsync())[partition.Topic].Configs.IsQueue)
         {
             var offsets = (await _readers.Value)[partition].Select(reader => reader.Offset);
@@ -102,11 +125,35 @@ internal sealed class Verification(ClusterPair clusters)
         LogPair part =
             Since is { } time && !pair.IsCompacted ? await pair.SinceAsync(time.ToUnixTimeMilliseconds()) : pair;
         LogResult result = await new LogComparison(part).RunAsync();
-        if (part.Source.Start > pair.Source.Start)
-            result = result with { OnlyInTarget = 0 };
-        bool isRecent = result.Mismatch is { IsLag: true, Source: { } next }
-            && (opened - DateTimeOffset.FromUnixTimeMilliseconds(next.Timestamp)).Duration() <= MaxLag;
-        return (isRecent ? result with { Mismatch = null } : result, pair);
+
+        // This comparison reads a log several times. A difference that compaction has caused meanwhile does not recur.
+        if (pair.IsCompacted && result.Mismatch is { IsLag: false } found
+            && _suspected.GetValueOrDefault(partition) != found)
+        {
+            _suspected[partition] = found;
+            throw new LogChangedException();
+        }
+
+        return part.Source.Start > pair.Source.Start ? result with { OnlyInTarget = 0 } : result;
+    }
+
+    /// <summary>The topics that <c>broker migrate copy</c> is copying from this source.</summary>
+    private async Task<HashSet<string>> ListCopiedAsync()
+    {
+        try
+        {
+            string source = await clusters.Source.IdAsync();
+            return
+            [
+                .. from copy in (await new CopyRequests(clusters.Target.Client, clusters.Token).ListAsync()).Values
+                   where copy.SourceCluster == source && copy.CutoverEnd is null
+                   select copy.Topic,
+            ];
+        }
+        catch (RequestException e) when (e.Code == ErrorCode.UnsupportedVersion)
+        {
+            return [];
+        }
     }
 }
 

@@ -34,16 +34,18 @@ internal sealed class CopyCommand : MigrateCommand
     {
         CopyThrottle throttle = new(parsed.GetBytes(_throttle, minimum: 1024, maxGiB: 1024));
         await clusters.CheckAsync();
-        Report("note", (await clusters.DescribeExcludedAsync()).Concat(await clusters.DescribeDeniedAsync()));
-        List<string> hidden = await clusters.CheckVisibilityAsync();
+        Report("note", await clusters.DescribeExcludedAsync());
+        List<string> hidden = await SourceVisibility.CheckNamesAsync(clusters);
         Report("problem", hidden);
+        List<string> later = await CutoverForecast.FindProblemsAsync(clusters);
+        Report("warning: the cutover will refuse", later);
 
         if (parsed.IsDryRun())
         {
             Findings findings = await TopicClaims.PreviewAsync(clusters);
             string names = string.Join(", ", (await clusters.TopicsAsync()).Select(each => each.Name));
             await StopsAtAsync($"copy these topics: {names}", check => Warn(check, findings));
-            ExitCode = hidden is [] && findings.Problems is [] ? 0 : FoundProblems;
+            ExitCode = hidden is [] && later is [] && findings.Problems is [] ? 0 : FoundProblems;
             return;
         }
 

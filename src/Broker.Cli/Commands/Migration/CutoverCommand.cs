@@ -41,7 +41,7 @@ internal sealed class CutoverCommand : MigrateCommand
 
     private readonly Option<bool> _keepConfigs = new("--keep-target-configs")
     {
-        Description = "Accept topic configs that differ from the source's, such as a shorter retention",
+        Description = "Accept configs, quotas, users and ACLs that differ from the source's",
     };
 
     public CutoverCommand()
@@ -50,10 +50,11 @@ internal sealed class CutoverCommand : MigrateCommand
 
     protected override async Task RunAsync(ClusterPair clusters, ParseResult parsed)
     {
+        string[] skipped = parsed.GetValue(_skipped) ?? [];
         Cutover run = new(clusters, part => new(part)
         {
             IsDryRun = true,
-            Skipped = parsed.GetValue(_skipped) ?? [],
+            Skipped = skipped,
             AllowsInexact = parsed.GetValue(_inexact),
             Rewinds = parsed.GetValue(_rewind),
         })
@@ -62,6 +63,7 @@ internal sealed class CutoverCommand : MigrateCommand
             Timeout = parsed.GetDuration(_timeout, allowsZero: true)!.Value,
             IsDryRun = parsed.GetValue(_plan),
             KeepsTargetConfigs = parsed.GetValue(_keepConfigs),
+            Skipped = skipped,
         };
         await clusters.CheckAsync();
         await run.RunAsync();
@@ -85,7 +87,7 @@ internal sealed class CutoverCommand : MigrateCommand
         Print("problem", run.Findings.Problems);
         if (run.OpenedEarlier is not [])
             Console.WriteLine($"{CountText.Of(run.OpenedEarlier.Count, "topic was", "topics were")} cut over earlier.");
-        Console.WriteLine(run.Opened is [] ? "Nothing was changed."
+        Console.WriteLine(run is { Opened: [], Groups: [] } ? "Nothing was changed."
             : $"{(run.IsDryRun ? "Would move" : "Moved")} {CountText.Of(run.Groups.Count, "group")}, and "
                 + $"{(run.IsDryRun ? "open" : "opened")} {CountText.Of(run.Opened.Count, "topic")}."
                 + (run.IsDryRun || ExitCode != 0 ? "" : " Start the clients on the target."));

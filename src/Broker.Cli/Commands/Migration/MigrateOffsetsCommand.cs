@@ -40,12 +40,20 @@ internal sealed class MigrateOffsetsCommand : MigrateCommand
             Rewinds = parsed.GetValue(_rewind),
         };
         await clusters.CheckAsync();
+        List<string> hidden = await (run.Names is []
+            ? SourceVisibility.CheckAsync(clusters)
+            : SourceVisibility.CheckNamesAsync(clusters));
         await run.RunAsync();
-        ExitCode = run.Groups.TrueForAll(run.Accepts) ? 0 : FoundProblems;
+        ExitCode = hidden is [] && run.Groups.TrueForAll(run.Accepts) ? 0 : FoundProblems;
         if (IsJson(parsed))
-            Json.Print(new JsonObject { ["groups"] = run.Groups.Select(ToJson).ToJson() });
-        else
-            PrintText(run);
+        {
+            Json.Print(
+                new JsonObject { ["groups"] = run.Groups.Select(ToJson).ToJson(), ["problems"] = hidden.ToJson() });
+            return;
+        }
+
+        Print("problem", hidden);
+        PrintText(run);
     }
 
     private static void PrintText(OffsetMigration run)

@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Diagnostics;
 using Broker.Cli.Migration.Groups;
 using Broker.Cli.Setup;
 using Broker.Client;
@@ -13,7 +12,8 @@ namespace Broker.Cli.Migration.Copying;
 
 /// <summary>
 /// Checks that the source is no longer in use and that the copy is complete, moves the groups, and opens the topics. It
-/// reads one batch per partition. Nothing changes until every check has passed.
+/// reads one batch per partition. Nothing changes until two observations, before and after the wait, have found no
+/// problem. A last one finds the clients that have used the source meanwhile.
 /// </summary>
 internal sealed class Cutover(ClusterPair clusters, Func<ClusterPair, OffsetMigration> newGroups)
 {
@@ -27,9 +27,6 @@ internal sealed class Cutover(ClusterPair clusters, Func<ClusterPair, OffsetMigr
     /// <summary>The partitions whose copy is complete.</summary>
     private readonly ConcurrentDictionary<TopicPartition, LogEnds> _complete = new();
 
-    /// <summary>The running copies that are not selected.</summary>
-    private string[] _pending = [];
-
     /// <summary>How long the source must have had no write and no commit.</summary>
     public TimeSpan QuietTime { get; init; }
 
@@ -40,131 +37,143 @@ internal sealed class Cutover(ClusterPair clusters, Func<ClusterPair, OffsetMigr
 
     public bool KeepsTargetConfigs { get; init; }
 
-    public Findings Findings { get; } = new();
+    /// <summary>The groups that are neither checked nor moved.</summary>
+    public string[] Skipped { get; init; } = [];
+
+    public Findings Findings { get; private set; } = new();
 
     /// <summary>The topics that this run has opened, or would open.</summary>
     public List<string> Opened { get; } = [];
 
     public List<string> OpenedEarlier { get; } = [];
 
+    /// <summary>The groups that this run has set, or would set.</summary>
     public List<GroupMove> Groups { get; } = [];
 
     public async Task RunAsync()
     {
-        Findings.Notes.AddRange(await clusters.DescribeDeniedAsync());
-        Findings.Problems.AddRange(await clusters.CheckVisibilityAsync());
-        CopyState[] all = await FindCopiesAsync();
-        OpenedEarlier.AddRange(all.Where(each => each.CutoverEnd is not null).Select(each => each.Topic));
-        await CheckLateWritesAsync(all.Where(each => each.CutoverEnd is not null));
-        CopyState[] copies = Array.FindAll(all, each => each.CutoverEnd is null);
-        if (copies is [])
+        (CutoverTopics topics, Dictionary<TopicPartition, long> ends, OffsetMigration? before) =
+            await ObserveAsync(clusters, isFinal: false);
+        OpenedEarlier.AddRange(topics.Opened.Select(each => each.Topic));
+        await CheckReturnedAsync(clusters, topics.Opened);
+        if (before is null)
             return;
 
-        ClusterPair part = clusters with { Selection = clusters.Selection.Only(copies.Select(each => each.Topic)) };
-        long began = Stopwatch.GetTimestamp();
-        Dictionary<TopicPartition, long> ends = await ReadEndsAsync(copies);
-        OffsetMigration before = await ReadGroupsAsync(part);
-        await CompareSetupAsync(
-            part with { Selection = part.Selection.WithReaders(before.Groups.Select(each => each.Listing.Id)) });
+        // A refusal lists all problems, so that a rehearsal beside running clients finds the lasting ones too.
+        if (Findings.Problems is [] || IsDryRun)
+        {
+            await Task.Delay(QuietTime, clusters.Clock, clusters.Token);
+            CheckQuiet(ends, await ReadEndsAsync(topics.Closed));
+        }
+
+        await AwaitCopyAsync(topics.Closed, Findings.Problems is [] ? Timeout : TimeSpan.Zero);
         if (Findings.Problems is not [])
             return;
 
-        await Task.Delay(
-            TimeSpan.FromTicks(Math.Max(0, (QuietTime - Stopwatch.GetElapsedTime(began)).Ticks)), clusters.Token);
-        if (!await IsQuietAsync(copies, ends) || !await AwaitCopyAsync(copies))
-            return;
-        OffsetMigration groups = await ReadGroupsAsync(part.Reread());
+        (topics, Dictionary<TopicPartition, long> later, OffsetMigration? groups) =
+            await ObserveAsync(clusters.Reread(), isFinal: true);
+        CheckQuiet(ends, later);
+        var positions = before.Groups.ToDictionary(each => each.Listing.Id, each => each.Positions);
         Findings.Problems.AddRange(
-            from moved in groups.Groups
-            where before.Groups.Find(each => each.Listing.Id == moved.Listing.Id)?.Positions
-                .SequenceEqual(moved.Positions) != true
+            from moved in groups?.Groups ?? []
+            where positions.GetValueOrDefault(moved.Listing.Id)?.SequenceEqual(moved.Positions) != true
             select $"group '{moved.Listing.Id}': its offsets are still changing in the source; stop its consumers");
-        if (!await IsQuietAsync(copies, ends))
+        if (groups is null || Findings.Problems is not [])
             return;
 
         Groups.AddRange(groups.Groups);
         Findings.Notes.AddRange(
             Groups.SelectMany(at => at.Notes.Concat(at.Inexact), (at, note) => $"group '{at.Listing.Id}': {note}"));
         if (IsDryRun)
-        {
-            Opened.AddRange(copies.Select(each => each.Topic));
-            return;
-        }
+            Opened.AddRange(topics.Closed.Select(each => each.Topic));
+        else
+            await OpenAsync(topics, groups, ends);
+    }
 
+    private async Task OpenAsync(CutoverTopics topics, OffsetMigration groups, Dictionary<TopicPartition, long> ends)
+    {
         await MoveLogStartsAsync();
         await groups.CommitAsync();
+
+        // While the topics are closed, the copy can still take a late record along.
+        CheckQuiet(ends, await ReadEndsAsync(topics.Closed));
+        if (Findings.Problems is not [])
+            return;
         ILookup<string, long> byTopic = ends.ToLookup(each => each.Key.Topic, each => each.Value);
-        copies = Array.ConvertAll(copies, each => each with { CutoverEnd = byTopic[each.Topic].Sum() });
+        CopyState[] copies = [.. topics.Closed.Select(each => each with { CutoverEnd = byTopic[each.Topic].Sum() })];
         Dictionary<string, string> refusals = await _requests.ChangeAsync(CopyAction.CutOver, copies);
         Findings.Problems.AddRange(refusals.Select(each => $"topic '{each.Key}': {each.Value}"));
         Opened.AddRange(copies.Select(each => each.Topic).Except(refusals.Keys));
-        await CheckLateWritesAsync(copies.Where(each => !refusals.ContainsKey(each.Topic)));
+
+        await CheckReturnedAsync(clusters.Reread(), Array.FindAll(copies, each => !refusals.ContainsKey(each.Topic)));
+        Findings.Problems.AddRange(
+            (await ClusterRoutes.ReadAsync(clusters.Source.Client, "source", clusters.Token)).Topics.Keys
+            .Where(clusters.Selection.Includes).Except(copies.Concat(topics.Opened).Select(each => each.Topic))
+            .Select(name => $"topic '{name}': {CutoverTopics.NotCopied}"));
     }
 
-    private async Task<CopyState[]> FindCopiesAsync()
+    /// <summary>Replaces the findings with those of one reading of both clusters.</summary>
+    /// <returns>No groups if no topic is left to open.</returns>
+    private async Task<(CutoverTopics Topics, Dictionary<TopicPartition, long> Ends, OffsetMigration? Groups)>
+        ObserveAsync(ClusterPair now, bool isFinal)
     {
-        Dictionary<string, CopyState> copies = await _requests.ListAsync();
-        var (sources, targets) = (await clusters.Source.TopicsAsync(), await clusters.Target.TopicsAsync());
-        string cluster = await clusters.Source.IdAsync();
-        string[] running =
-            [.. copies.Values.Where(at => at.SourceCluster == cluster && at.CutoverEnd is null).Select(at => at.Topic)];
-        _pending = Array.FindAll(running, name => !clusters.Selection.Includes(name));
-        List<CopyState> found = [];
-        foreach (string name in
-            sources.Keys.Union(running).Where(clusters.Selection.Includes).Order(StringComparer.Ordinal))
-        {
-            var (copy, source) = (copies.GetValueOrDefault(name), sources.GetValueOrDefault(name));
-            int partitions = targets.GetValueOrDefault(name)?.Partitions ?? 0;
-            string? problem = source is null ? DeletedInSource
-                : copy?.SourceCluster != cluster
-                    ? "it is not being copied from this source; run 'broker migrate copy', or --exclude it"
-                : copy.SourceTopic != source.Id.Value
-                    ? "it was deleted and created again in the source, and the target has the earlier topic"
-                : copy.CutoverEnd is null && partitions > source.Partitions
-                    ? TopicClaims.TooManyPartitions(partitions, source.Partitions)
-                : null;
-            if (problem is null)
-                found.Add(copy!);
-            else
-                Findings.Problems.Add($"topic '{name}': {problem}");
-        }
+        CutoverTopics topics = CutoverTopics.Plan(
+            now.Selection, await now.Source.IdAsync(), await now.Source.TopicsAsync(), await now.Target.TopicsAsync(),
+            await _requests.ListAsync());
+        Findings = new();
+        Findings.Notes.AddRange(await now.DescribeExcludedAsync());
+        Findings.Problems.AddRange([.. await SourceVisibility.CheckAsync(now), .. topics.Problems]);
+        if (topics.Closed is [])
+            return (topics, [], null);
 
-        return [.. found];
+        ClusterPair part = now with { Selection = now.Selection.Only(topics.Closed.Select(each => each.Topic)) };
+        OffsetMigration groups = await ReadGroupsAsync(part, topics, isFinal);
+        await CompareSetupAsync(
+            part with { Selection = part.Selection.WithReaders(groups.Groups.Select(each => each.Listing.Id)) });
+        return (topics, await ReadEndsAsync(topics.Closed), groups);
     }
 
-    // An opened topic applies its retention at once, so a difference could delete what the source keeps.
+    // An opened topic applies its retention and its ACLs at once, so a difference could delete what the source keeps,
+    // or grant what the source has revoked.
     private async Task CompareSetupAsync(ClusterPair part)
     {
-        Findings topics = new(), access = new();
-        SetupComparison rules =
-            new(part, topics) { ComparesPartitions = false, AcceptsMirrorPhase = false, Includes = ConcernsCopy };
+        Findings found = new();
+        SetupComparison rules = new(part, found)
+        {
+            ComparesPartitions = false,
+            AcceptsMirrorPhase = false,
+            Includes = ConcernsCopy,
+            Remedy = KeepsTargetConfigs ? "" : "; run 'broker migrate plan', and apply its final.yaml"
+                + (part.Selection.Prefixes is [] ? "" : " (it has only the groups with your prefixes)"),
+        };
         await rules.RunAsync(
         [
             ResourceKinds.Topics, ResourceKinds.Queues, ResourceKinds.Groups, ResourceKinds.Hosts,
             ResourceKinds.Exchanges, ResourceKinds.Bindings, ResourceKinds.Policies, ResourceKinds.Protections,
+            ResourceKinds.Users, ResourceKinds.Acls, ResourceKinds.Quotas,
         ]);
-        await new SetupComparison(part, access).RunAsync([ResourceKinds.Users, ResourceKinds.Acls]);
-        const string Remedy = "run 'broker migrate plan', and apply its final.yaml";
-        string remedy = Remedy + (part.Selection.Prefixes is [] ? "" : " (it has only the groups with your prefixes)");
+        Findings.Notes.AddRange(found.Notes);
         if (KeepsTargetConfigs)
-            Findings.Notes.AddRange(topics.Problems);
+            Findings.Notes.AddRange(found.Problems);
         else
-            Findings.Problems.AddRange(topics.Problems.Select(at => $"{at}; {remedy}, or add --keep-target-configs"));
-        if (access.Problems is [var first, ..])
-        {
-            Findings.Notes.Add($"users and ACLs have {CountText.Of(access.Problems.Count, "difference")}, such as "
-                + $"{first}; {Remedy}");
-        }
+            Findings.Problems.AddRange(found.Problems.Select(each => $"{each}, or add --keep-target-configs"));
 
         // A topic that was deleted and copied again has lost its bindings.
         bool ConcernsCopy(ResourceKind kind, Resource each) => kind != ResourceKinds.Bindings
             || ((each["topic"] ?? each["queue"]) is { } topic && part.Selection.Includes(topic));
     }
 
-    private async Task<OffsetMigration> ReadGroupsAsync(ClusterPair part)
+    private async Task<OffsetMigration> ReadGroupsAsync(ClusterPair part, CutoverTopics topics, bool isFinal)
     {
         OffsetMigration groups = newGroups(part);
-        await groups.RunWithSameOffsetsAsync(OpenedEarlier, _pending);
+        groups.FindsFirstCommits = isFinal;
+        await groups.RunWithSameOffsetsAsync([.. topics.Opened.Select(each => each.Topic)], topics.Pending);
+        if (!isFinal)
+        {
+            await CommitLimits.CheckPermissionsAsync(part.Target, groups.Groups);
+            await CommitLimits.CheckMetadataAsync(part.Target, groups.Groups);
+        }
+
         Findings.Problems.AddRange(
             from moved in groups.Groups
             where !groups.Accepts(moved)
@@ -195,23 +204,16 @@ internal sealed class Cutover(ClusterPair clusters, Func<ClusterPair, OffsetMigr
                 ? topic.Partitions.Select(each => new TopicPartition(copy.Topic, each.PartitionIndex))
                 : throw new IOException($"topic '{copy.Topic}' has just been deleted in the source; try again"));
 
-    private async Task<bool> IsQuietAsync(CopyState[] copies, Dictionary<TopicPartition, long> before)
-    {
-        Findings.Problems.AddRange((await ReadEndsAsync(copies)).Except(before)
-            .Select(each => each.Key.Topic).Distinct()
+    private void CheckQuiet(Dictionary<TopicPartition, long> before, Dictionary<TopicPartition, long> after) =>
+        Findings.Problems.AddRange(after.Except(before).Select(each => each.Key.Topic).Distinct()
             .Select(topic => $"topic '{topic}' is still being written to in the source; stop its producers"));
-        return Findings.Problems is [];
-    }
 
-    private async Task CheckLateWritesAsync(IEnumerable<CopyState> copies)
+    private async Task CheckReturnedAsync(ClusterPair now, CopyState[] opened)
     {
-        ILookup<string, long> ends = (await ReadEndsAsync(copies)).ToLookup(each => each.Key.Topic, each => each.Value);
-        Findings.Problems.AddRange(
-            from copy in copies
-            let late = ends[copy.Topic].Sum() - copy.CutoverEnd!.Value
-            where late > 0
-            select $"topic '{copy.Topic}' got {CountText.Of(late, "offset")} in the source after its cutover, which "
-                + "the target does not have; move that producer, and send those records again");
+        if (opened is [])
+            return;
+        Findings.Problems.AddRange(await ReturnedClients.FindConsumersAsync(now, opened, Skipped));
+        Findings.Problems.AddRange(await ReturnedClients.FindProducersAsync(now, opened, await ReadEndsAsync(opened)));
     }
 
     // Records that the source has deleted since the copy last ran must not return.
@@ -230,9 +232,10 @@ internal sealed class Cutover(ClusterPair clusters, Func<ClusterPair, OffsetMigr
         }
     }
 
-    private async Task<bool> AwaitCopyAsync(CopyState[] copies)
+    private async Task AwaitCopyAsync(CopyState[] copies, TimeSpan timeout)
     {
-        for (long began = Stopwatch.GetTimestamp(); ; await Task.Delay(PollInterval, clusters.Token))
+        TimeProvider clock = clusters.Clock;
+        for (long began = clock.GetTimestamp(); ; await Task.Delay(PollInterval, clock, clusters.Token))
         {
             CopyObstacle[] obstacles;
             try
@@ -244,10 +247,10 @@ internal sealed class Cutover(ClusterPair clusters, Func<ClusterPair, OffsetMigr
                 obstacles = [obstacle];
             }
 
-            if (obstacles is [] || obstacles.Any(each => each.IsProblem) || Stopwatch.GetElapsedTime(began) >= Timeout)
+            if (obstacles is [] || obstacles.Any(each => each.IsProblem) || clock.GetElapsedTime(began) >= timeout)
             {
                 Findings.Problems.AddRange(obstacles.Select(each => each.Message).Order(StringComparer.Ordinal));
-                return obstacles is [];
+                return;
             }
         }
     }

@@ -77,6 +77,19 @@ internal sealed class GroupMove(GroupListing listing)
             new(position.Partition, position.Offset, offset, metadata) { SkipsUnmatched = found.SkipsUnmatched });
     }
 
+    /// <summary>Runs a step, and adds its failure to the errors.</summary>
+    public async Task TryAsync(Func<Task> step)
+    {
+        try
+        {
+            await step();
+        }
+        catch (Exception e) when (e is RequestException or UnreachableException or IOException)
+        {
+            Errors.Add(e.Message);
+        }
+    }
+
     public async Task CommitAsync(BrokerClient target, CancellationToken token)
     {
         if (IsShare)

@@ -17,13 +17,14 @@ internal static class GroupPositions
     public const string Share = "share";
 
     private const int PartitionsPerRequest = 2000;
+    private const int GroupsInFlight = 256;
 
     private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan ListTimeout = TimeSpan.FromSeconds(30);
 
     /// <summary>Whether Kafka Streams would give this name to an internal topic of the application.</summary>
     public static bool IsStreamsTopic(string group, string topic) =>
-        topic.StartsWith($"{group}-", StringComparison.Ordinal)
+        topic.StartsWith(group, StringComparison.Ordinal) && topic.AsSpan(group.Length) is ['-', ..]
         && topic.Split('-') is [.., "changelog" or "repartition"]
             or [.., "subscription", "registration" or "response", "topic"];
 
@@ -32,11 +33,6 @@ internal static class GroupPositions
     /// <summary>Fails instead of omitting the groups of an unavailable coordinator.</summary>
     public static async Task<Dictionary<string, GroupListing>> ListAsync(ClusterState cluster, string role)
     {
-        ApiVersionsResponse apis = await cluster.Client.SendToControllerAsync(
-            new ApiVersionsRequest { ClientSoftwareName = "broker-cli", ClientSoftwareVersion = "1" }, cluster.Token);
-        if (!apis.ApiKeys.Any(api => api is { ApiKey: (short)ApiKey.OffsetFetch, MaxVersion: >= 8 }))
-            throw new IOException($"reading the {role}'s groups needs Kafka 3.0 or later");
-
         MetadataRequest request = new() { AllowAutoTopicCreation = false, ElectedLeadersOnly = true };
         request.Topics!.Add().Name = InternalTopics.ConsumerOffsets;
         for (long started = Stopwatch.GetTimestamp(); ; await Task.Delay(RetryDelay, cluster.Token))
@@ -63,14 +59,39 @@ internal static class GroupPositions
             .OrderBy(each => each.Partition.Topic, StringComparer.Ordinal).ThenBy(each => each.Partition.Partition),
     ];
 
+    /// <summary>Runs a step for many groups. Their requests are pipelined, so they share the round trips.</summary>
+    public static Task ForEachAsync(
+        IEnumerable<GroupMove> groups, Func<GroupMove, Task> step, CancellationToken token) =>
+        Parallel.ForEachAsync(
+            groups, new ParallelOptions { MaxDegreeOfParallelism = GroupsInFlight, CancellationToken = token },
+            (group, _) => new(step(group)));
+
+    /// <summary>The groups that have positions in these topics, or that have an error in place of them.</summary>
+    public static async Task<GroupMove[]> SurveyAsync(
+        ClusterState cluster, Predicate<string> topics, string[] skipped, string role = "source")
+    {
+        GroupMove[] groups =
+        [
+            .. from listing in (await ListAsync(cluster, role)).Values
+               where !skipped.Contains(listing.Id)
+               select new GroupMove(listing),
+        ];
+        await ForEachAsync(groups, each => each.TryAsync(() => FillAsync(each)), cluster.Token);
+        return Array.FindAll(groups, each => each is not { Positions: [], Errors: [] });
+
+        async Task FillAsync(GroupMove group) => group.Positions =
+            Array.FindAll(await ReadAsync(cluster, group.Listing, isStable: false), at => topics(at.Partition.Topic));
+    }
+
     /// <summary>The groups that have an offset in each partition of the source.</summary>
     public static async Task<ILookup<TopicPartition, (GroupListing Group, long Offset)>> ReadersAsync(
         ClusterState source)
     {
-        List<(GroupListing Group, GroupPosition At)> all = [];
-        foreach (GroupListing group in (await ListAsync(source, "source")).Values)
-            all.AddRange((await ReadAsync(source, group, isStable: false)).Select(each => (group, each)));
-        return all.ToLookup(each => each.At.Partition, each => (each.Group, each.At.Offset));
+        GroupMove[] groups = await SurveyAsync(source, _ => true, []);
+        return Array.Find(groups, each => each.Errors is not []) is { } failed
+            ? throw new IOException($"group '{failed.Listing.Id}': {failed.Errors[0]}")
+            : groups.SelectMany(each => each.Positions, (each, at) => (each.Listing, At: at))
+                .ToLookup(each => each.At.Partition, each => (each.Listing, each.At.Offset));
     }
 
     /// <summary>Names each partition, because a request for all omits one whose first commit is pending.</summary>

@@ -18,6 +18,8 @@ internal sealed class OffsetMigration(ClusterPair clusters)
     /// <summary>Null unless this is a cutover.</summary>
     private HashSet<string>? _pending;
 
+    private HashSet<string> _selected = [];
+
     /// <summary>Empty for all groups that have offsets in the selected topics.</summary>
     public string[] Names { get; init; } = [];
 
@@ -31,7 +33,12 @@ internal sealed class OffsetMigration(ClusterPair clusters)
     /// <summary>Whether a group that is further ahead in the target is moved back.</summary>
     public bool Rewinds { get; init; }
 
+    /// <summary>False saves a request that names every partition, for a reading that a later one replaces.</summary>
+    public bool FindsFirstCommits { get; set; } = true;
+
     public List<GroupMove> Groups { get; } = [];
+
+    private bool IsCutover => _pending is not null;
 
     public bool Accepts(GroupMove group) => group.Errors is [] && (AllowsInexact || group.Inexact is []);
 
@@ -69,11 +76,11 @@ internal sealed class OffsetMigration(ClusterPair clusters)
     }
 
     /// <summary>Sets the groups that a dry run has accepted.</summary>
-    public async Task CommitAsync()
-    {
-        foreach (GroupMove group in Groups.Where(Accepts))
-            await group.CommitAsync(clusters.Target.Client, clusters.Token);
-    }
+    public Task CommitAsync() =>
+        ForEachAsync(Groups.Where(Accepts), group => group.CommitAsync(clusters.Target.Client, clusters.Token));
+
+    private Task ForEachAsync(IEnumerable<GroupMove> groups, Func<GroupMove, Task> step) =>
+        GroupPositions.ForEachAsync(groups, step, clusters.Token);
 
     /// <param name="translate">Gets the accepted groups, and the ids of all groups.</param>
     private async Task RunAsync(Func<GroupMove[], IEnumerable<string>, Task> translate)
@@ -81,63 +88,58 @@ internal sealed class OffsetMigration(ClusterPair clusters)
         Dictionary<string, GroupListing> listed = await GroupPositions.ListAsync(clusters.Source, "source");
         if (Names.FirstOrDefault(name => !listed.ContainsKey(name)) is { } unknown)
             throw new UsageException($"--group {unknown}: the source has no such group, or its user cannot see it");
-        foreach (GroupListing listing in listed.Values
-            .Where(each => (Names is [] || Names.Contains(each.Id)) && !Skipped.Contains(each.Id)))
-        {
-            GroupMove group = new(listing);
-            await TryAsync(group, async () => group.Positions = await ReadAsync(listing, group.Notes));
-            if (group is { Positions: [], Errors: [] } && Names is not [])
-                group.Errors.Add("it has no offsets in the selected topics");
-            if (group is { Positions: [], Errors: [] })
-                continue;
-            CheckStopped(group, listed);
-            Groups.Add(group);
-        }
+        GroupMove[] all =
+        [
+            .. from listing in listed.Values
+               where (Names is [] || Names.Contains(listing.Id)) && !Skipped.Contains(listing.Id)
+               select new GroupMove(listing),
+        ];
+        _selected = [.. (await clusters.TopicsAsync()).Select(each => each.Name)];
+        await ForEachAsync(
+            all, group => group.TryAsync(async () => group.Positions = await ReadAsync(group.Listing, group.Notes)));
+        foreach (GroupMove group in all.Where(each => each is { Positions: [], Errors: [] } && Names is not []))
+            group.Errors.Add("it has no offsets in the selected topics");
+        Groups.AddRange(all.Where(each => each is not { Positions: [], Errors: [] }));
 
+        // A cutover reads the groups again itself, and reports a running group's other problems too.
+        if (!IsCutover)
+            Groups.ForEach(group => CheckStopped(group, listed));
         await translate([.. Groups.Where(Accepts)], listed.Keys);
-        listed = await GroupPositions.ListAsync(clusters.Source, "source");
+        listed = IsCutover ? listed : await GroupPositions.ListAsync(clusters.Source, "source");
+        GroupMove[] translated = [.. Groups.Where(Accepts)];
+        Groups.ForEach(group => CheckStopped(group, listed));
+
         Dictionary<string, GroupListing> inTarget = await GroupPositions.ListAsync(clusters.Target, "target");
         Dictionary<string, TopicState> topics = await clusters.Target.TopicsAsync();
-        bool IsQueue(GroupMove group) => topics.GetValueOrDefault(group.Listing.Id) is { Configs.IsQueue: true };
-        foreach (GroupMove group in Groups.Where(Accepts).OrderBy(IsQueue))
-        {
-            CheckStopped(group, listed);
-            if (IsQueue(group))
-                await TryAsync(group, () => CheckReadersAsync(group, inTarget));
-            await TryAsync(group, () => FinishAsync(group, inTarget.GetValueOrDefault(group.Listing.Id)));
-        }
+        ILookup<bool, GroupMove> isQueue =
+            translated.ToLookup(group => topics.GetValueOrDefault(group.Listing.Id) is { Configs.IsQueue: true });
+        await ForEachAsync(isQueue[false], TryFinishAsync);
+        foreach (GroupMove queue in isQueue[true])
+            await queue.TryAsync(() => CheckReadersAsync(queue, inTarget));
+        await ForEachAsync(isQueue[true], TryFinishAsync);
+
+        Task TryFinishAsync(GroupMove group) =>
+            group.TryAsync(() => FinishAsync(group, inTarget.GetValueOrDefault(group.Listing.Id)));
     }
 
     private void CheckStopped(GroupMove group, Dictionary<string, GroupListing> listed)
     {
         const string Running = "it has members in the source; stop them, and wait until their sessions have expired";
         bool isRunning = listed.TryGetValue(group.Listing.Id, out var now) && GroupPositions.IsRunning(now);
-        List<string> problems = _pending is null ? group.Inexact : group.Errors;
+        List<string> problems = IsCutover ? group.Errors : group.Inexact;
         if (isRunning && !problems.Contains(Running))
             problems.Add(Running);
-    }
-
-    private static async Task TryAsync(GroupMove group, Func<Task> step)
-    {
-        try
-        {
-            await step();
-        }
-        catch (Exception e) when (e is RequestException or UnreachableException or IOException)
-        {
-            group.Errors.Add(e.Message);
-        }
     }
 
     private async Task<GroupPosition[]> ReadAsync(GroupListing group, List<string> notes)
     {
         Dictionary<string, TopicState> topics = await clusters.Source.TopicsAsync();
         bool isStable = !GroupPositions.IsRunning(group);
-        if (isStable && group.ProtocolType != GroupPositions.Share)
-            await GroupPositions.RequireNoPendingCommitAsync(clusters.Source, group.Id, clusters.Selection.Includes);
+        if (FindsFirstCommits && isStable && group.ProtocolType != GroupPositions.Share)
+            await GroupPositions.RequireNoPendingCommitAsync(clusters.Source, group.Id, _selected.Contains);
         var isSelected = (await GroupPositions.ReadAsync(clusters.Source, group, isStable))
             .Where(each => each.Partition.Partition < topics.GetValueOrDefault(each.Partition.Topic)?.Partitions)
-            .ToLookup(each => clusters.Selection.Includes(each.Partition.Topic));
+            .ToLookup(each => _selected.Contains(each.Partition.Topic));
         if (isSelected.Contains(true)
             && isSelected[false].FirstOrDefault(each => _pending?.Contains(each.Partition.Topic) == true) is { } split)
         {
@@ -176,7 +178,7 @@ internal sealed class OffsetMigration(ClusterPair clusters)
         var ends = await clusters.Source.Client.Partitions.ListOffsetsAsync(
             groups.SelectMany(group => state[group.Listing.Id]), StartPosition.Latest, token: clusters.Token);
         if (groups.Any(group => GroupPositions.IsRunning(group.Listing) && state.Contains(group.Listing.Id)))
-            await Task.Delay(CopyDelay, clusters.Token);
+            await Task.Delay(CopyDelay, clusters.Clock, clusters.Token);
         ILookup<TopicPartition, long> wanted = groups.SelectMany(group => group.Positions)
             .SelectMany(GroupMove.OffsetsIn, (position, offset) => (position.Partition, Offset: offset))
             .Concat(ends.Select(each => (Partition: each.Key, Offset: each.Value.Value)))
@@ -222,7 +224,7 @@ internal sealed class OffsetMigration(ClusterPair clusters)
     private async Task FinishAsync(GroupMove group, GroupListing? inTarget)
     {
         // A consumer that assigns its own partitions commits without being a member.
-        if (group.Inexact is [] && !(await ReadAsync(group.Listing, [])).SequenceEqual(group.Positions))
+        if (!IsCutover && group.Inexact is [] && !(await ReadAsync(group.Listing, [])).SequenceEqual(group.Positions))
             group.Inexact.Add("its offsets are still changing in the source; stop its consumers");
         if (inTarget is not null && await ConflictAsync(group, inTarget) is { } conflict)
             group.Errors.Add(conflict);
@@ -244,7 +246,7 @@ internal sealed class OffsetMigration(ClusterPair clusters)
         }
 
         GroupPosition[] positions = await GroupPositions.ReadAsync(clusters.Target, inTarget, isStable: true);
-        if (_pending is not null && !group.IsShare
+        if (IsCutover && !group.IsShare
             && positions.Where(at => clusters.Selection.Includes(at.Partition.Topic))
                 .ExceptBy(group.Offsets.Select(at => at.Partition), at => at.Partition).FirstOrDefault() is { } own)
         {

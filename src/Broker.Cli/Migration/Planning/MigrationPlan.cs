@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Broker.Cli.Migration.Copying;
 using Broker.Cli.Migration.Groups;
 using Broker.Cli.Output;
 using Broker.Cli.Setup;
@@ -64,6 +65,9 @@ internal sealed class MigrationPlan(ClusterPair clusters)
 
         await CheckBrokersAsync();
         await CheckGroupsAsync();
+        Findings.Problems.AddRange(await CutoverForecast.FindProblemsAsync(clusters));
+        Findings.Notes.AddRange((await ExtraAccess.FindAsync(clusters, setup)).Problems
+            .Select(each => $"the cutover will refuse: {each}"));
         await SchemaComparison.RunAsync(clusters, Findings, expectsCopy: false);
         try
         {
@@ -152,8 +156,7 @@ internal sealed class MigrationPlan(ClusterPair clusters)
         List<string> skipped = [];
         Dictionary<string, TopicState> existing = await clusters.Target.TopicsAsync();
         Findings.Notes.AddRange(await clusters.DescribeExcludedAsync());
-        Findings.Notes.AddRange(await clusters.DescribeDeniedAsync());
-        Findings.Problems.AddRange(await clusters.CheckVisibilityAsync());
+        Findings.Problems.AddRange(await SourceVisibility.CheckNamesAsync(clusters));
         foreach (TopicState topic in await clusters.TopicsAsync())
         {
             if (!planned.Contains(topic.Name))
@@ -167,6 +170,10 @@ internal sealed class MigrationPlan(ClusterPair clusters)
             {
                 Findings.Problems.Add(
                     $"topic '{topic.Name}': MirrorMaker skips names that start with a dot; copy it yourself");
+            }
+            else if (topic.Name is ['_', '_', ..])
+            {
+                Findings.Notes.Add($"topic '{topic.Name}': MirrorMaker skips this name, but the copy does not");
             }
         }
 

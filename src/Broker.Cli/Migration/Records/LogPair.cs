@@ -12,6 +12,9 @@ internal sealed record LogPair(RecordLog Source, RecordLog Target)
     /// <summary>Reads how far MirrorMaker has copied; null if it has recorded nothing.</summary>
     public Func<Task<MirrorPosition?>> Mirrored { get; init; } = () => Task.FromResult<MirrorPosition?>(null);
 
+    /// <summary>Reads the source's bounds again; null if they cannot change.</summary>
+    public Func<Task<RecordLog>>? ReopenSource { get; init; }
+
     /// <summary>The source offset before which all groups have read a queue.</summary>
     public long FinishedBefore { get; init; }
 

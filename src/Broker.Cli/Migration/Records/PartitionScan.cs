@@ -14,11 +14,13 @@ internal static class PartitionScan
     private static readonly TimeSpan ProgressInterval = TimeSpan.FromSeconds(5);
 
     /// <param name="failed">Gives the result of a partition that could not be compared, from the cause.</param>
+    /// <param name="overtaken">Replaces that if the logs kept changing during the comparison.</param>
     public static async Task<IReadOnlyDictionary<TopicPartition, T>> RunAsync<T>(
         ClusterPair clusters,
         TopicPartition[] partitions,
         Func<TopicPartition, LogPair, Task<T>> compare,
-        Func<string, T> failed)
+        Func<string, T> failed,
+        Func<string, T>? overtaken = null)
     {
         await using ClusterLogs sources = new(clusters.Source);
         await using ClusterLogs targets = new(clusters.Target);
@@ -57,13 +59,16 @@ internal static class PartitionScan
                     return await compare(partition, new(source, target)
                     {
                         Mirrored = async () => (await mirrored.Value).GetValueOrDefault(partition),
+                        ReopenSource = () => sources.OpenAsync(partition, original.Configs, hashesKeys),
                     });
                 }
                 catch (Exception e)
                     when (e is RequestException or ProtocolException or IOException)
                 {
-                    if (e is not LogChangedException || attempt == Attempts)
+                    if (e is not LogChangedException)
                         return failed($"not compared: {e.Message}");
+                    if (attempt == Attempts)
+                        return (overtaken ?? failed)($"not compared: {e.Message}");
                 }
             }
         }

@@ -124,6 +124,9 @@ internal sealed class CopyBench(CliFixture cli, TestCluster from, TestCluster to
     public Task<CliResult> CutOverAsync(int quietSeconds, params string[] options) =>
         cli.RunAsync(["migrate", "cutover", .. Clusters, "--quiet-time", $"{quietSeconds}", .. options]);
 
+    public Task<CliResult> MigrateAsync(params string[] arguments) =>
+        cli.RunAsync(["migrate", .. arguments, .. Clusters]);
+
     public Task<CliResult> OnTargetAsync(params string[] arguments) =>
         cli.RunAsync([.. arguments, "-b", to.BootstrapServers]);
 

@@ -115,6 +115,8 @@ public sealed class CopyCommandTests(CliFixture cli)
         await run.ExpectSameAsync("t");
         await ExpectRefusedAsync(() => WriteAsync(run.Target, "other", "early"));
         Assert.False(copy.HasExited);
+        Expect(await run.CutOverAsync(), "group 'both' is at offset 1 of t-0 in the source, but has none");
+        await run.Target.Groups.ResetAsync("both", [new(new("t", 0), null, new(1))], Token);
         (await run.CutOverAsync()).Success();
         Assert.Equal(0, await CliFixture.WaitForExitAsync(copy));
     }

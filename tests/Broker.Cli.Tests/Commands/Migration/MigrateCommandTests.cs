@@ -207,9 +207,12 @@ public sealed class MigrateCommandTests(CliFixture cli) : IAsyncLifetime
 
         await all.RunAsync();
 
-        Assert.Contains("the topic '*'", Assert.Single(all.Findings.Problems));
+        Assert.Collection(
+            all.Findings.Problems,
+            problem => Assert.Contains("the topic '*'", problem),
+            problem => Assert.Contains("Describe on the cluster", problem));
         pair = pair with { Selection = new(["a.", "b."], []) };
-        Assert.Contains("prefix 'b.'", Assert.Single(await pair.CheckVisibilityAsync()));
+        Assert.Contains("prefix 'b.'", Assert.Single(await SourceVisibility.CheckNamesAsync(pair)));
     }
 
     [Fact]
@@ -228,10 +231,10 @@ public sealed class MigrateCommandTests(CliFixture cli) : IAsyncLifetime
             _clusters[0].ClientOptions with { Sasl = new() { Username = "team", Password = "secret-X" } });
 
         Assert.Collection(
-            await (Pair() with { Source = new(team, null, Token) }).CheckVisibilityAsync(),
+            await SourceVisibility.CheckAsync(Pair() with { Source = new(team, null, Token) }),
             problem => Assert.Contains("has exchanges that its user cannot see", problem),
             problem => Assert.Contains("has groups that its user cannot see", problem));
-        Assert.Empty(await Pair().CheckVisibilityAsync());
+        Assert.Empty(await SourceVisibility.CheckAsync(Pair()));
     }
 
     [Fact]
@@ -239,6 +242,7 @@ public sealed class MigrateCommandTests(CliFixture cli) : IAsyncLifetime
     {
         await _source.Users.SetPasswordAsync("team", "secret-X", token: Token);
         await _source.ApplyAsync("""
+            topics: [{name: pay}, {name: hr.staff}]
             acls:
               - {principal: "User:team", cluster: true, operations: [Describe]}
               - {principal: "User:team", topic: "*", operations: [Describe]}
@@ -254,10 +258,12 @@ public sealed class MigrateCommandTests(CliFixture cli) : IAsyncLifetime
         await all.RunAsync();
 
         Assert.Collection(
-            all.Findings.Notes.Where(note => note.Contains("DENY")).Order(),
-            note => Assert.EndsWith("--exclude 'hr.*'", note),
-            note => Assert.EndsWith("--exclude 'pay'", note));
-        Assert.Empty(await (pair with { Selection = new([], ["hr.*", "pay"]) }).DescribeDeniedAsync());
+            all.Findings.Problems.Where(problem => problem.Contains("an ACL hides")).Order(),
+            problem => Assert.EndsWith("--exclude 'hr.*'", problem),
+            problem => Assert.EndsWith("--exclude 'pay'", problem));
+        Assert.DoesNotContain(
+            await SourceVisibility.CheckAsync(pair with { Selection = new([], ["hr.*", "pay"]) }),
+            problem => problem.Contains("topic"));
     }
 
     [Fact]

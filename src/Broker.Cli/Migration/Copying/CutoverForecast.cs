@@ -1,0 +1,27 @@
+using Broker.Cli.Migration.Groups;
+using Broker.Client;
+
+namespace Broker.Cli.Migration.Copying;
+
+/// <summary>
+/// Finds, before anything is copied, what would keep the groups from moving once the clients have stopped.
+/// </summary>
+internal static class CutoverForecast
+{
+    public static async Task<List<string>> FindProblemsAsync(ClusterPair clusters)
+    {
+        List<string> problems = await SourceVisibility.CheckClusterAsync(clusters);
+        try
+        {
+            GroupMove[] groups = await GroupPositions.SurveyAsync(clusters.Source, clusters.Selection.Includes, []);
+            await CommitLimits.CheckMetadataAsync(clusters.Target, groups);
+            problems.AddRange(groups.SelectMany(at => at.Errors, (at, error) => $"group '{at.Listing.Id}': {error}"));
+        }
+        catch (Exception e) when (e is RequestException or UnreachableException or IOException)
+        {
+            problems.Add($"the groups are not checked: {e.Message}");
+        }
+
+        return problems;
+    }
+}
