@@ -27,6 +27,9 @@ internal sealed class Cutover(ClusterPair clusters, Func<ClusterPair, OffsetMigr
     /// <summary>The partitions whose copy is complete.</summary>
     private readonly ConcurrentDictionary<TopicPartition, LogEnds> _complete = new();
 
+    /// <summary>When the source's ends and offsets were read. The other checks count towards the quiet time.</summary>
+    private long _readAt;
+
     /// <summary>How long the source must have had no write and no commit.</summary>
     public TimeSpan QuietTime { get; init; }
 
@@ -62,7 +65,8 @@ internal sealed class Cutover(ClusterPair clusters, Func<ClusterPair, OffsetMigr
         // A refusal lists all problems, so that a rehearsal beside running clients finds the lasting ones too.
         if (Findings.Problems is [] || IsDryRun)
         {
-            await Task.Delay(QuietTime, clusters.Clock, clusters.Token);
+            TimeSpan left = QuietTime - clusters.Clock.GetElapsedTime(_readAt);
+            await Task.Delay(left > TimeSpan.Zero ? left : TimeSpan.Zero, clusters.Clock, clusters.Token);
             CheckQuiet(ends, await ReadEndsAsync(topics.Closed));
         }
 
@@ -127,10 +131,11 @@ internal sealed class Cutover(ClusterPair clusters, Func<ClusterPair, OffsetMigr
             return (topics, [], null);
 
         ClusterPair part = now with { Selection = now.Selection.Only(topics.Closed.Select(each => each.Topic)) };
+        Dictionary<TopicPartition, long>? first = isFinal ? null : await ReadEndsAsync(topics.Closed);
         OffsetMigration groups = await ReadGroupsAsync(part, topics, isFinal);
         await CompareSetupAsync(
             part with { Selection = part.Selection.WithReaders(groups.Groups.Select(each => each.Listing.Id)) });
-        return (topics, await ReadEndsAsync(topics.Closed), groups);
+        return (topics, first ?? await ReadEndsAsync(topics.Closed), groups);
     }
 
     // An opened topic applies its retention and its ACLs at once, so a difference could delete what the source keeps,
@@ -170,6 +175,7 @@ internal sealed class Cutover(ClusterPair clusters, Func<ClusterPair, OffsetMigr
         await groups.RunWithSameOffsetsAsync([.. topics.Opened.Select(each => each.Topic)], topics.Pending);
         if (!isFinal)
         {
+            _readAt = clusters.Clock.GetTimestamp();
             await CommitLimits.CheckPermissionsAsync(part.Target, groups.Groups);
             await CommitLimits.CheckMetadataAsync(part.Target, groups.Groups);
         }

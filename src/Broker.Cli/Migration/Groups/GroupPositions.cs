@@ -33,6 +33,8 @@ internal static class GroupPositions
     /// <summary>Fails instead of omitting the groups of an unavailable coordinator.</summary>
     public static async Task<Dictionary<string, GroupListing>> ListAsync(ClusterState cluster, string role)
     {
+        // Read once here, before many groups need the brokers at the same time.
+        await cluster.BrokersAsync();
         MetadataRequest request = new() { AllowAutoTopicCreation = false, ElectedLeadersOnly = true };
         request.Topics!.Add().Name = InternalTopics.ConsumerOffsets;
         for (long started = Stopwatch.GetTimestamp(); ; await Task.Delay(RetryDelay, cluster.Token))
@@ -55,7 +57,7 @@ internal static class GroupPositions
     [
         .. (await (group.ProtocolType == Share
             ? ReadShareAsync(cluster, group.Id)
-            : FetchAsync(cluster, group.Id, isStable)))
+            : FetchAsync(cluster, group, isStable)))
             .OrderBy(each => each.Partition.Topic, StringComparer.Ordinal).ThenBy(each => each.Partition.Partition),
     ];
 
@@ -95,7 +97,8 @@ internal static class GroupPositions
     }
 
     /// <summary>Names each partition, because a request for all omits one whose first commit is pending.</summary>
-    public static async Task RequireNoPendingCommitAsync(ClusterState cluster, string group, Predicate<string> topics)
+    public static async Task RequireNoPendingCommitAsync(
+        ClusterState cluster, GroupListing group, Predicate<string> topics)
     {
         IEnumerable<TopicPartition> partitions =
             from topic in (await cluster.TopicsAsync()).Values
@@ -105,7 +108,7 @@ internal static class GroupPositions
         foreach (TopicPartition[] chunk in partitions.Chunk(PartitionsPerRequest))
         {
             OffsetFetchRequest request = new() { RequireStable = true };
-            request.Groups.Add().GroupId = group;
+            request.Groups.Add().GroupId = group.Id;
             foreach (var indexes in chunk.GroupBy(each => each.Topic, each => each.Partition))
             {
                 var topic = request.Groups[0].Topics!.Add();
@@ -113,7 +116,7 @@ internal static class GroupPositions
                 topic.PartitionIndexes.AddRange(indexes);
             }
 
-            IResponse response = await cluster.Client.SendToCoordinatorAsync(group, request, cluster.Token);
+            IResponse response = await SendAsync(cluster, group, request);
             response.ForEachError(code =>
             {
                 if (code is not (ErrorCode.None or ErrorCode.UnknownTopicOrPartition))
@@ -129,11 +132,33 @@ internal static class GroupPositions
             ? new(progress.Partition, Math.Max(end.Value, progress.StartOffset!.Value.Value), "")
             : new(progress.Partition, progress.StartOffset!.Value.Value, "", ProblemOf(progress, end));
 
-    private static async Task<IEnumerable<GroupPosition>> FetchAsync(ClusterState cluster, string group, bool isStable)
+    // The broker that has listed a group is almost always still its coordinator, which saves the lookup.
+    private static async Task<OffsetFetchResponse> SendAsync(
+        ClusterState cluster, GroupListing group, OffsetFetchRequest request)
+    {
+        try
+        {
+            if (Array.Find(await cluster.BrokersAsync(), each => each.Id == group.Coordinator) is { } broker
+                && await cluster.Client.SendToBrokerAsync(broker, request, cluster.Token) is var response
+                && response.Groups.Single().ErrorCode == ErrorCode.None)
+            {
+                return response;
+            }
+        }
+        catch (Client.UnreachableException)
+        {
+            // The lookup finds its successor.
+        }
+
+        return await cluster.Client.SendToCoordinatorAsync(group.Id, request, cluster.Token);
+    }
+
+    private static async Task<IEnumerable<GroupPosition>> FetchAsync(
+        ClusterState cluster, GroupListing group, bool isStable)
     {
         OffsetFetchRequest request = new() { RequireStable = isStable };
-        request.Groups.Add(new() { GroupId = group, Topics = null });
-        OffsetFetchResponse response = await cluster.Client.SendToCoordinatorAsync(group, request, cluster.Token);
+        request.Groups.Add(new() { GroupId = group.Id, Topics = null });
+        OffsetFetchResponse response = await SendAsync(cluster, group, request);
         ((IResponse)response).ForEachError(code =>
         {
             if (code != ErrorCode.None)

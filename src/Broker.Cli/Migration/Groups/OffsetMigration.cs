@@ -136,7 +136,7 @@ internal sealed class OffsetMigration(ClusterPair clusters)
         Dictionary<string, TopicState> topics = await clusters.Source.TopicsAsync();
         bool isStable = !GroupPositions.IsRunning(group);
         if (FindsFirstCommits && isStable && group.ProtocolType != GroupPositions.Share)
-            await GroupPositions.RequireNoPendingCommitAsync(clusters.Source, group.Id, _selected.Contains);
+            await GroupPositions.RequireNoPendingCommitAsync(clusters.Source, group, _selected.Contains);
         var isSelected = (await GroupPositions.ReadAsync(clusters.Source, group, isStable))
             .Where(each => each.Partition.Partition < topics.GetValueOrDefault(each.Partition.Topic)?.Partitions)
             .ToLookup(each => _selected.Contains(each.Partition.Topic));
@@ -242,7 +242,7 @@ internal sealed class OffsetMigration(ClusterPair clusters)
         if (!group.IsShare)
         {
             HashSet<string> names = [.. group.Offsets.Select(each => each.Partition.Topic)];
-            await GroupPositions.RequireNoPendingCommitAsync(clusters.Target, inTarget.Id, names.Contains);
+            await GroupPositions.RequireNoPendingCommitAsync(clusters.Target, inTarget, names.Contains);
         }
 
         GroupPosition[] positions = await GroupPositions.ReadAsync(clusters.Target, inTarget, isStable: true);
