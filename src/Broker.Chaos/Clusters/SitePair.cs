@@ -51,8 +51,7 @@ internal sealed class SitePair
         DateTimeOffset now = DateTimeOffset.UtcNow;
         return UntilAsync(
             "a backup point",
-            status => status.GetProperty("pointTime") is { ValueKind: JsonValueKind.String } time
-                && time.GetDateTimeOffset() > now,
+            status => status.TryGetProperty("pointTime", out JsonElement time) && time.GetDateTimeOffset() > now,
             token);
     }
 
@@ -101,7 +100,8 @@ internal sealed class SitePair
 
     // A host that has found all its records is also retired after a switch, until the new site's first point.
     private static bool NeedsRescue(JsonElement host) => host.GetProperty("state").ValueEquals("retired")
-        && host.GetProperty("reason").GetString() == ErrorText.NameOf(RefusalReason.NeedsRescue);
+        && host.TryGetProperty("reason", out JsonElement reason)
+        && reason.ValueEquals(ErrorText.NameOf(RefusalReason.NeedsRescue));
 
     private static ConsumedRecord Parse(string line)
     {
