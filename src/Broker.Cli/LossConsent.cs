@@ -1,9 +1,9 @@
 using System.CommandLine;
-using Broker.Chaos.Scenarios;
 using Broker.Cli.Commands;
 using Broker.Cli.Setup.Files;
 using Broker.Metadata;
 using Broker.Metadata.Exchanges;
+using Broker.Model;
 using Broker.Server.Configuration.Live;
 
 namespace Broker.Cli;
@@ -51,8 +51,7 @@ internal sealed record LossConsent(params string[] Names)
     public static LossConsent Of(ParseResult parsed) => new(parsed.ValueOf<string[]>(OptionName) ?? []);
 
     /// <summary>The option as it is typed in a shell.</summary>
-    public static string OptionFor(string name) =>
-        $"{OptionName}{(name.StartsWith('-') ? '=' : ' ')}{FaultCommand.Quote(name)}";
+    public static string OptionFor(string name) => Shell.Command($"--accept-data-loss {name}");
 
     public LossConsent With(IEnumerable<string> names) => this with { Names = [.. Names.Union(names)] };
 

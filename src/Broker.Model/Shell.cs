@@ -77,6 +77,12 @@ internal static class Shell
     /// <summary>The CLI's parser also takes <c>/h</c> and <c>/?</c> for its help option.</summary>
     private static bool IsOption(string quoted) => quoted.TrimStart('$', '\'') is ['-', ..] or "/h" or "/?'";
 
+    /// <summary>An option that a command has once for each value.</summary>
+    public sealed record Repeated(string Option, IEnumerable<string> Values);
+
+    /// <summary>An option without a value, which is left out unless it is set.</summary>
+    public sealed record Flag(string Option, bool IsSet);
+
     /// <summary>Splits an interpolated string into words at the spaces of its literal parts.</summary>
     [InterpolatedStringHandler]
     public readonly struct Template(int literalLength, int formattedCount)
@@ -95,6 +101,14 @@ internal static class Shell
 
         public void AppendFormatted<T>(T value) =>
             Extend(value is null ? null : Convert.ToString(value, CultureInfo.InvariantCulture), isInserted: true);
+
+        public void AppendFormatted(Repeated option)
+        {
+            foreach (string value in option.Values)
+                _words.AddRange([(option.Option, false), (value, true)]);
+        }
+
+        public void AppendFormatted(Flag flag) => AppendLiteral(flag.IsSet ? flag.Option : "");
 
         private void Extend(string? text, bool isInserted) => _words[^1] =
             (text is null || _words[^1].Text is null ? null : _words[^1].Text + text,

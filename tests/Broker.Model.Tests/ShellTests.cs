@@ -42,4 +42,10 @@ public sealed class ShellTests
     [InlineData("/?", "/h", "broker queue reset --vhost=/h -c 'key=/?' --yes -- '/?' NEXT")]
     public void A_command_keeps_names_apart_from_options(string name, string? host, string expected) =>
         Assert.Equal(expected, Shell.Command($"broker queue reset {name} NEXT --vhost {host} -c key={name} --yes"));
+
+    [Fact]
+    public void Repeated_options_and_flags_come_before_a_name_with_a_dash() => Assert.Equal(
+        "broker queue create -c a=1 -c 'b=$2' --yes -- -q",
+        Shell.Command($"broker queue create {"-q"} {new Shell.Repeated("-c", ["a=1", "b=$2"])} "
+            + $"{new Shell.Flag("--force", false)} {new Shell.Flag("--yes", true)}"));
 }

@@ -9,6 +9,7 @@ using Broker.Chaos.Network;
 using Broker.Chaos.Reports;
 using Broker.Chaos.Runs;
 using Broker.Chaos.Scenarios;
+using Broker.Model;
 
 namespace Broker.Chaos.Harness.Commands;
 
@@ -77,7 +78,7 @@ internal sealed class SoakCommand : Command
             Nodes = ProductionCluster.Brokers,
             Network = Sandbox.IsThere ? Requirements.Namespaces : Requirements.Proxy,
             Broker = [Tree.Broker],
-            Command = string.Join(' ', words.Select(FaultCommand.Quote)),
+            Command = string.Join(' ', words.Select(Shell.Quote)),
         };
         await Requirements.CheckAsync(options.AllFaults, options.Network);
 

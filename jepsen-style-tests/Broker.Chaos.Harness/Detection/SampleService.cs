@@ -3,6 +3,7 @@ using System.Diagnostics;
 using System.Text.Json.Nodes;
 using Broker.Chaos.Clusters;
 using Broker.Chaos.Scenarios;
+using Broker.Model;
 
 namespace Broker.Chaos.Harness.Detection;
 
@@ -69,7 +70,7 @@ internal sealed record SampleService(string Kind, string Version, string? Anomal
     private string[] Pipeline => Kind switch
     {
         Postgres => ["--input", "orders", "--id", "json:id", "--results", "psql -XAtc 'select order_id from invoices'"],
-        Celery => ["--feed", $"{FaultCommand.Quote(Program)} --send", "--results", "cat \"$INVOICES\""],
+        Celery => ["--feed", $"{Shell.Quote(Program)} --send", "--results", "cat \"$INVOICES\""],
         Avro => ["--input", "orders", "--schema", PathOf("order.avsc"), "--output", "invoices"],
         Outbox => ["--expected", "psql -XAtc 'select id from invoices'", "--output", "invoices", "--id", "json:id"],
         _ => ["--input", "orders", "--output", "invoices", "--id", "json:id"],

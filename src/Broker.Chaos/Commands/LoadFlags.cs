@@ -3,6 +3,7 @@ using System.Globalization;
 using Broker.Chaos.Clusters;
 using Broker.Chaos.Runs;
 using Broker.Chaos.Scenarios;
+using Broker.Model;
 
 namespace Broker.Chaos.Commands;
 
@@ -88,6 +89,6 @@ internal sealed class LoadFlags
         List<string> words = [.. parsed.Tokens.Select(token => token.Value)];
         if (parsed.GetValue(_seed) is null)
             words.InsertRange(words.IndexOf("--") is >= 0 and var end ? end : words.Count, ["--seed", $"{seed}"]);
-        return string.Join(' ', words.Select(FaultCommand.Quote).Prepend(program));
+        return string.Join(' ', words.Select(Shell.Quote).Prepend(program));
     }
 }

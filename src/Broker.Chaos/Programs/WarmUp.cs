@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using Broker.Chaos.Clusters;
 using Broker.Chaos.Reports;
+using Broker.Model;
 
 namespace Broker.Chaos.Programs;
 
@@ -86,7 +87,7 @@ internal sealed class WarmUp(UserProgram program, RecordFeed feed, Func<long> cl
             { FeedsEachRecord: true } => "--feed contains {id}, so it must send that record; it gets no standard input",
             { Feed: not null } => "The program must process what --feed sends",
             { InputType: DestinationType.Exchange } => "The program must connect to $BROKER_AMQP_URL, and a binding "
-                + $"must match --routing-key '{_pipeline.RoutingKey}'",
+                + $"must match {Shell.Command($"--routing-key {_pipeline.RoutingKey ?? ""}")}",
             _ when feed.IsOrdered => "The program must connect to $BROKER_BOOTSTRAP and read every partition of "
                 + $"{_pipeline.Input}; for a queue, pass --input-type queue",
             _ => $"The program must connect to the run's brokers and take the jobs of {_pipeline.Input}",

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Broker.Client.Queues;
+using Broker.Model;
 
 namespace Broker.Client.Hosting.Declarations;
 
@@ -15,20 +16,16 @@ internal abstract record Declaration(string Kind, string Name, int? Partitions, 
     public virtual string[] Names => [Name];
 
     /// <summary>The shell command that creates it as declared.</summary>
-    public string Command => string.Join(' ', [
-        $"broker {Kind} create {Name}",
-        .. Partitions is { } partitions ? [$"--partitions {partitions}"] : Array.Empty<string>(),
-        .. Replicas is { } replicas ? [$"--replication-factor {replicas}"] : Array.Empty<string>(),
-        .. from config in Configs where config.Value is not null select $"--config {Quote(config)}",
-    ]);
+    /// <param name="converts">Whether a topic has its name already.</param>
+    public string Command(bool converts) => Shell.Command(
+        $"broker {Kind} create {Name} --partitions {Partitions} --replication-factor {Replicas} "
+        + $"{ConfigOptions} {new Shell.Flag("--convert-topic", converts)}");
 
     /// <summary>Returns false if it exists, as when another instance has just created it.</summary>
     public abstract Task<bool> CreateAsync(BrokerClient client, CancellationToken token);
 
-    private static string Quote(KeyValuePair<string, string?> config) =>
-        $"{config.Key}={config.Value}" is var text && text.All(c => char.IsAsciiLetterOrDigit(c) || "=.,_-".Contains(c))
-            ? text
-            : $"\"{text}\"";
+    private Shell.Repeated ConfigOptions =>
+        new("--config", from config in Configs where config.Value is not null select $"{config.Key}={config.Value}");
 }
 
 internal sealed record TopicDeclaration(string Name, TopicSettings Settings)

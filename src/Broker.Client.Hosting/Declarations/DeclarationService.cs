@@ -160,8 +160,8 @@ internal sealed class DeclarationService(BrokerClient client, List<Declaration> 
         if (options.VerifyOnly)
         {
             return isNoQueue
-                ? $"'{each.Name}' is not a queue; convert it with '{each.Command} --convert-topic'"
-                : $"{each.Subject} does not exist; create it with '{each.Command}'";
+                ? $"'{each.Name}' is not a queue; convert it with `{each.Command(converts: true)}`"
+                : $"{each.Subject} does not exist; create it with `{each.Command(converts: false)}`";
         }
 
         if (await each.CreateAsync(client, stop).ConfigureAwait(false))

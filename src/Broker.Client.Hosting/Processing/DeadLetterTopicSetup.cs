@@ -1,5 +1,6 @@
 using Broker.Client.Administration;
 using Broker.Client.Queues;
+using Broker.Model;
 using Broker.Protocol;
 using Microsoft.Extensions.Logging;
 
@@ -39,8 +40,8 @@ internal sealed class DeadLetterTopicSetup(BrokerClient client, HandlerOptions o
         }
     }
 
-    private static string Options(Dictionary<string, string?> configs) =>
-        string.Join(' ', configs.Select(each => $"-c {each.Key}={each.Value}"));
+    private static Shell.Repeated Options(Dictionary<string, string?> configs) =>
+        new("-c", configs.Select(each => $"{each.Key}={each.Value}"));
 
     private async Task CheckAsync()
     {
@@ -87,8 +88,8 @@ internal sealed class DeadLetterTopicSetup(BrokerClient client, HandlerOptions o
             return;
         if (verifyOnly)
         {
-            throw new InvalidOperationException(
-                $"the records of topic '{Topic}' would expire; run 'broker topic alter {Topic} {Options(missing)}'");
+            throw new InvalidOperationException($"the records of topic '{Topic}' would expire; run "
+                + $"`{Shell.Command($"broker topic alter {Topic} {Options(missing)}")}`");
         }
 
         await client.Configs.AlterAsync(ConfigResourceType.Topic, Topic, missing).ConfigureAwait(false);
@@ -98,9 +99,8 @@ internal sealed class DeadLetterTopicSetup(BrokerClient client, HandlerOptions o
     {
         if (verifyOnly)
         {
-            throw new InvalidOperationException(
-                $"topic '{Topic}' does not exist; run 'broker topic create {Topic} "
-                + $"{Options(DeadLetterConfigs.KeepingConfigs())}'");
+            throw new InvalidOperationException($"topic '{Topic}' does not exist; run "
+                + $"`{Shell.Command($"broker topic create {Topic} {Options(DeadLetterConfigs.KeepingConfigs())}")}`");
         }
 
         bool isKafka = await ApacheKafka.IsKafkaAsync(client, default).ConfigureAwait(false);
@@ -128,7 +128,7 @@ internal sealed class DeadLetterTopicSetup(BrokerClient client, HandlerOptions o
         }
         catch (RequestException e)
         {
-            log.DeadLetterTopicNotNamed(Group, Topic, e.Message);
+            log.DeadLetterTopicNotNamed(Group, Shell.Command($"--from-topic {Topic}"), e.Message);
         }
     }
 }

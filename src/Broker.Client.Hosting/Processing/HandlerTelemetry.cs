@@ -69,8 +69,8 @@ internal static partial class HandlerTelemetry
     public static partial void DeliveryFailed(
         this ILogger log, Exception error, string group, int count, TopicPartition partition, Offset offset);
 
-    [LoggerMessage(22, LogLevel.Information, "Group {Group}: a redrive needs --from-topic {Topic}, because {Reason}")]
-    public static partial void DeadLetterTopicNotNamed(this ILogger log, string group, string topic, string reason);
+    [LoggerMessage(22, LogLevel.Information, "Group {Group}: a redrive needs {Option}, because {Reason}")]
+    public static partial void DeadLetterTopicNotNamed(this ILogger log, string group, string option, string reason);
 
     [LoggerMessage(24, LogLevel.Warning, "Group {Group}: committing the output failed; retrying")]
     public static partial void CommitFailed(this ILogger log, Exception error, string group);

@@ -1,5 +1,6 @@
 using System.Text;
 using Broker.Metadata.Fields;
+using Broker.Model;
 using Rule = System.Func<Broker.Metadata.Fields.FieldValue, string?>;
 
 namespace Broker.Metadata.Exchanges;
@@ -153,7 +154,7 @@ internal static class DeclarationRules
             if (set != value)
             {
                 return $"inequivalent arg '{argument}' for {current}: leave it out, or run "
-                    + $"'broker queue configure {current.Topic} -c {config}={value}'";
+                    + $"`{Shell.Command($"broker queue configure {current.Topic} -c {config}={value}")}`";
             }
         }
 

@@ -34,7 +34,7 @@ internal static class TeamPlanner
                     RefusalReason.TeamLimit,
                     $"Topic '{topic}' would take team '{team.Prefix}' from {used} to {used + added} partitions, and "
                     + $"its limit is {team.MaxPartitions}. Dead-letter topics count too. Delete unused topics, or "
-                    + $"raise the limit with 'broker team set {team.Prefix} --max-partitions'.");
+                    + $"raise the limit with `{Shell.Command($"broker team set {team.Prefix} --max-partitions N")}`.");
             }
         }
 
@@ -51,12 +51,12 @@ internal static class TeamPlanner
 
         string remedy = image.FindTopic(topic) is null
             ? "Leave out the replication factor"
-            : $"Run 'broker topic set-replication-factor {topic} {min}'";
+            : $"Run `{Shell.Command($"broker topic set-replication-factor {topic} {min}")}`";
         return new(
             RefusalReason.TeamLimit,
             $"Team '{team.Prefix}' has a minimum replication factor of {min}, so partitions of '{topic}' cannot have "
-            + $"{factor}. {remedy}, or lower the minimum with 'broker team set {team.Prefix} "
-            + "--min-replication-factor'.");
+            + $"{factor}. {remedy}, or lower the minimum with "
+            + $"`{Shell.Command($"broker team set {team.Prefix} --min-replication-factor N")}`.");
     }
 
     private static string? FindProblem(ClusterImage image, Team team, Team? current) => team switch

@@ -1,3 +1,5 @@
+using Broker.Model;
+
 namespace Broker.Protocol.Security;
 
 /// <summary>Recognizes Java's own keystore formats, which neither brokers nor clients can read.</summary>
@@ -21,7 +23,7 @@ internal static class JavaKeystore
             return type is null
                 ? null
                 : $"{path} is a {type} file. Convert it to PKCS#12, and use the new file: keytool -importkeystore "
-                    + $"-srckeystore {Quote(path)} -srcstoretype {type} -destkeystore {Quote(target)} "
+                    + $"-srckeystore {Shell.Quote(path)} -srcstoretype {type} -destkeystore {Shell.Quote(target)} "
                     + "-deststoretype PKCS12";
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or ArgumentException)
@@ -29,6 +31,4 @@ internal static class JavaKeystore
             return null;
         }
     }
-
-    private static string Quote(string path) => $"'{path.Replace("'", @"'\''", StringComparison.Ordinal)}'";
 }

@@ -26,9 +26,8 @@ internal static partial class QueueLog
     public static partial void DeadLetterLoop(ILogger logger, PartitionId partition, string group, long count);
 
     [LoggerMessage(LogLevel.Warning,
-        "{Partition}: jobs that keep returning as dead letters go to {Topic}. To retry them, run "
-        + "`broker queue redrive {Queue} --from-topic {Topic}`.")]
-    public static partial void DeadLettersDiverted(ILogger logger, PartitionId partition, string topic, string queue);
+        "{Partition}: jobs that keep returning as dead letters go to {Topic}. To retry them, run `{Command}`.")]
+    public static partial void DeadLettersDiverted(ILogger logger, PartitionId partition, string topic, string command);
 
     [LoggerMessage(LogLevel.Warning,
         "{Partition}: the share state budget of the partition or broker is full. New records of group {Group} wait "

@@ -160,8 +160,8 @@ internal sealed record RecoveryProposal(RecoveryRequest Request)
             later.Index > image.Index && !InternalTopics.IsInternal(topic.Name)
             && topic.Partitions.Count > (image.FindTopic(topic.Id)?.Partitions.Count ?? 0)))
         {
-            yield return $"The backup has partitions of {topic.Name} that the survivors' metadata lacks. Run 'broker "
-                + $"topic restore {topic.Name} --point {Point.Number}' after the recovery.";
+            yield return $"The backup has partitions of {topic.Name} that the survivors' metadata lacks. Run "
+                + $"`{Shell.Command($"broker topic restore {topic.Name} --point {Point.Number}")}` after the recovery.";
         }
     }
 }

@@ -307,7 +307,8 @@ internal sealed class SiteOperations(IObjectStore store, TimeProvider time, Rand
                 {
                     Waiting?.Invoke(
                         $"site '{site}' to form its cluster, with a majority of each partition. To serve without the "
-                        + $"missing brokers, run 'broker site failover --to {site} --accept-data-loss'");
+                        + "missing brokers, run "
+                        + $"`{Shell.Command($"broker site failover --to {site} --accept-data-loss")}`");
                 }
 
                 foreach (HostReport host in await ReportsOf(record).ReadSiteAsync(site, cancellation))

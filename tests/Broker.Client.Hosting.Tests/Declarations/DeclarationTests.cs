@@ -46,7 +46,7 @@ public sealed class DeclarationTests
 
         Assert.Contains(
             "topic 'orders' does not exist; create it with "
-                + "'broker topic create orders --partitions 4 --config retention.ms=1000000'",
+                + "`broker topic create orders --partitions 4 --config retention.ms=1000000`",
             error);
         Assert.Contains("'jobs' is not a queue", error);
         await using BrokerClient client = await cluster.ConnectAsync(Token);

@@ -155,7 +155,7 @@ public sealed class SecuredKafkaPropertiesTests
             ],
             errors.Select(error => error.Split(':')[0]).Order(StringComparer.Ordinal));
         Assert.EndsWith(
-            "keytool -importkeystore -srckeystore '/k.jks' -srcstoretype JKS -destkeystore '/k.p12' "
+            "keytool -importkeystore -srckeystore /k.jks -srcstoretype JKS -destkeystore /k.p12 "
             + "-deststoretype PKCS12",
             errors[^1]);
     }

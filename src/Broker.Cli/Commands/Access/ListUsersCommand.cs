@@ -1,9 +1,9 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
-using Broker.Chaos.Scenarios;
 using Broker.Cli.Output;
 using Broker.Client;
 using Broker.Client.Access;
+using Broker.Model;
 using Broker.Protocol.Admin.Access;
 
 namespace Broker.Cli.Commands.Access;
@@ -23,7 +23,7 @@ internal sealed class ListUsersCommand : ClientCommand
         foreach (Rotation each in states.Rotations)
         {
             await Console.Error.WriteLineAsync($"broker: an old password of '{each.User}' still works, until "
-                + $"`broker app rotate {FaultCommand.Quote(each.User)} --finish`");
+                + $"`{Shell.Command($"broker app rotate {each.User} --finish")}`");
         }
 
         (string User, string Mechanism, int? Iterations)[] users =

@@ -1,9 +1,9 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
-using Broker.Chaos.Scenarios;
 using Broker.Cli.Commands.Access;
 using Broker.Cli.Output;
 using Broker.Client;
+using Broker.Model;
 using Broker.Model.Acls;
 
 namespace Broker.Cli.Commands.Apps;
@@ -128,6 +128,6 @@ internal sealed class AddAppCommand : CredentialsCommand
         throw new UsageException($"the user '{user}' exists, and "
             + (given is null ? $"{file.Location} does not have its password" : "has another password")
             + ". Name its credentials file with --file, or pass its password with --read-password. "
-            + $"`broker app rotate {FaultCommand.Quote(user)}` issues a new one, and keeps the old one working.");
+            + $"`{Shell.Command($"broker app rotate {user}")}` issues a new one, and keeps the old one working.");
     }
 }

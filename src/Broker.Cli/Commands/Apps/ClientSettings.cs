@@ -1,5 +1,4 @@
 using System.Text.Json.Nodes;
-using Broker.Chaos.Scenarios;
 using Broker.Cli.Output;
 using Broker.Client;
 using Broker.Client.Administration;
@@ -78,7 +77,7 @@ internal sealed class ClientSettings(AppFile file, (string Scheme, HostAndPort[]
     public void Print()
     {
         Console.WriteLine($"Its credentials are in {file.Location}.");
-        Section("The CLI", $"broker topic list --profile {FaultCommand.Quote(file.Location)}");
+        Section("The CLI", Shell.Command($"broker topic list --profile {file.Location}"));
         Section("The .NET SDK", $"ClientOptions.FromFile({Json.Quote(file.Location)})");
         Console.WriteLine();
         Console.WriteLine($"For other clients, replace {Placeholder} with the value of sasl.password in that file.");

@@ -1,9 +1,9 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
-using Broker.Chaos.Scenarios;
 using Broker.Cli.Commands.Access;
 using Broker.Cli.Output;
 using Broker.Client;
+using Broker.Model;
 using Broker.Model.Acls;
 
 namespace Broker.Cli.Commands.Apps;
@@ -38,7 +38,7 @@ internal sealed class DescribeAppCommand : ClientCommand
         if (state.OldPasswords == 0)
             return;
         Console.WriteLine();
-        Console.WriteLine($"An old password works until `broker app rotate {FaultCommand.Quote(user)} --finish`.");
+        Console.WriteLine($"An old password works until `{Shell.Command($"broker app rotate {user} --finish")}`.");
         state.PrintConnections("These connections still use it:");
     }
 }

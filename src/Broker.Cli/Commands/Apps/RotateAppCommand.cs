@@ -1,9 +1,9 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
-using Broker.Chaos.Scenarios;
 using Broker.Cli.Commands.Access;
 using Broker.Cli.Output;
 using Broker.Client;
+using Broker.Model;
 using Broker.Model.Acls;
 
 namespace Broker.Cli.Commands.Apps;
@@ -53,11 +53,11 @@ internal sealed class RotateAppCommand : CredentialsCommand
             return;
         }
 
-        string name = FaultCommand.Quote(user);
+        string describe = Shell.Command($"broker app describe {user}");
         Console.WriteLine($"The new password of '{user}' is in {file.Location}. The old one still works.");
         Console.WriteLine("1. Give that file, or its password, to every instance of the application.");
-        Console.WriteLine($"2. Run `broker app describe {name}`, until no connection uses the old password.");
-        Console.WriteLine($"3. Run `broker app rotate {name} --finish`.");
+        Console.WriteLine($"2. Run `{describe}`, until no connection uses the old password.");
+        Console.WriteLine($"3. Run `{Shell.Command($"broker app rotate {user} --finish")}`.");
     }
 
     private async Task FinishAsync(

@@ -128,7 +128,7 @@ internal sealed class DescribeQueueCommand : WatchableCommand
         foreach ((string? group, long jobs) in usage?.Readers ?? [])
         {
             Console.WriteLine($"{(group is null ? "another group" : $"group '{group}'")} keeps {jobs} finished job(s) "
-                + $"on disk until it reads them; `broker queue trim {queue.Id}` deletes them");
+                + $"on disk until it reads them; `{Shell.Command($"broker queue trim {queue.Id}")}` deletes them");
         }
 
         if (usage is { Consumers.Count: > 0 })

@@ -1,10 +1,10 @@
 using System.CommandLine;
-using Broker.Chaos.Scenarios;
 using Broker.Cli.Output;
 using Broker.Cli.Setup;
 using Broker.Cli.Setup.Files;
 using Broker.Client;
 using Broker.Client.Security;
+using Broker.Model;
 
 namespace Broker.Cli.Commands.Setup;
 
@@ -116,7 +116,7 @@ internal sealed class ApplyCommand : ClientCommand
             Console.WriteLine(line);
 
         string? saved = parsed.GetValue(_save);
-        string next = saved is not null ? $"`broker apply {FaultCommand.Quote(saved)} --yes`"
+        string next = saved is not null ? $"`{Shell.Command($"broker apply {saved} --yes")}`"
             : string.Join(' ', plan.RefusedLosses.Select(LossConsent.OptionFor).Prepend("with --yes"));
         if (applies)
             begin();

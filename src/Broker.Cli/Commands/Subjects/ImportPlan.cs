@@ -1,4 +1,5 @@
 using Broker.Client.SchemaRegistry;
+using Broker.Model;
 using Broker.Schemas;
 
 namespace Broker.Cli.Commands.Subjects;
@@ -58,8 +59,8 @@ internal sealed class ImportPlan
         if (source.ListingFailure is { } failure)
             Warnings.Add($"the source's aliases and the ids of unread subjects are unknown: {failure}");
 
-        Conflicts.AddRange(_locked.Select(subject =>
-            $"{subject}: it has its own mode in the target; run `broker schema configure {subject} --mode default`"));
+        Conflicts.AddRange(_locked.Select(subject => $"{subject}: it has its own mode in the target; run "
+            + $"`{Shell.Command($"broker schema configure {subject} --mode default")}`"));
         Conflicts.AddRange(
             source.Unreadable.Select(e => $"{e.Key}: it cannot be read: {e.Value}").Order(StringComparer.Ordinal));
     }

@@ -35,7 +35,8 @@ internal sealed class AcceptStateLossCommand : ClientCommand
 
         Console.WriteLine(elected
             ? $"{topic}/{index} is online. For each queue on it, run "
-                + $"`broker queue reset GROUP --topic {topic} --to earliest`, or waiting jobs may be skipped"
+                + $"`{Shell.Command($"broker queue reset GROUP --topic {topic} --to earliest")}`, "
+                + "or waiting jobs may be skipped"
             : $"{topic}/{index} already has a leader; nothing changed");
 
         async Task ValidateAsync(Preflight check)

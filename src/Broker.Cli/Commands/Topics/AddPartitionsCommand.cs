@@ -55,7 +55,7 @@ internal sealed class AddPartitionsCommand : ClientCommand
                 + "produces them");
             Console.Error.WriteLine(
                 "to spread them, stop the producers, let the jobs finish, and run: "
-                + $"broker topic alter {name} -c {OrderedPartitions}={total}");
+                + Shell.Command($"broker topic alter {name} -c {OrderedPartitions}={total}"));
         }
     }
 

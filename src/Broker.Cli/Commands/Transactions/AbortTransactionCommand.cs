@@ -109,12 +109,12 @@ internal sealed class AbortTransactionCommand : ClientCommand
         if (found.FirstOrDefault(each => each.TransactionStart == start) is not { } open)
         {
             throw new IOException($"no open transaction starts at offset {start} of {name}; "
-                + $"see `broker transaction describe --partition {name}`");
+                + $"see `{Shell.Command($"broker transaction describe --partition {name}")}`");
         }
 
         // A marker in one partition would not keep the coordinator from committing the others.
         string? id = (await transactions.ListAsync(token)).FirstOrDefault(each => each.ProducerId == open.Id)?.Id;
         throw new IOException($"the transaction at offset {start} of {name} is not hanging: its coordinator may still "
-            + $"end it. Abort it in all its partitions with `broker transaction abort {id ?? "ID"}`");
+            + $"end it. Abort it in all its partitions with `{Shell.Command($"broker transaction abort {id ?? "ID"}")}`");
     }
 }

@@ -4,6 +4,7 @@ using Broker.Cli.Setup.Configs;
 using Broker.Cli.Setup.Files;
 using Broker.Client.Queues;
 using Broker.Metadata;
+using Broker.Model;
 using Broker.Protocol.Admin;
 using Broker.Protocol.Admin.Protecting;
 
@@ -102,7 +103,8 @@ internal sealed class QueueKind() : ResourceKind("queues", "queue")
             if (isTopic && plan.Options.ConvertsTopics)
                 ReviewConversion(change);
             else if (isTopic)
-                change.Error = $"it is a topic; convert it with `broker queue create {change.Name} --convert-topic`";
+                change.Error = "it is a topic; convert it with "
+                    + $"`{Shell.Command($"broker queue create {change.Name} --convert-topic")}`";
 
             // The group may have configs from before the queue, which creating it would keep.
             Resource group = await WithGroupAsync(plan.Cluster, new(change.Name));

@@ -35,7 +35,7 @@ internal static class RestoreLimits
                     ErrorCode.PolicyViolation,
                     $"The restore would take team '{team.Prefix}' from {used} to {used + added} bytes, and its limit "
                     + $"is {team.MaxBytes}. Delete topics or records, or raise the limit with "
-                    + $"'broker team set {team.Prefix} --max-bytes'.");
+                    + $"`{Shell.Command($"broker team set {team.Prefix} --max-bytes SIZE")}`.");
             }
         }
 

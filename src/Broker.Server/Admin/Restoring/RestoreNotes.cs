@@ -48,7 +48,8 @@ internal static class RestoreNotes
             && letters == saved.GroupOf(source).DeadLetterTopic)
         {
             yield return $"{name} shares the dead-letter topic {letters}, whose earlier records belong to {source}. "
-                + $"'broker queue redrive {source} --from-topic {letters} --to-topic {name}' sends them to the copy.";
+                + $"`{Shell.Command($"broker queue redrive {source} --from-topic {letters} --to-topic {name}")}` "
+                + "sends them to the copy.";
         }
     }
 }

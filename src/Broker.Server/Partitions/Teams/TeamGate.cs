@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Broker.Metadata;
+using Broker.Model;
 using Broker.Protocol.Records;
 
 namespace Broker.Server.Partitions.Teams;
@@ -62,7 +63,7 @@ internal sealed class TeamGate(Partition partition, PartitionResources resources
                 used.CountRefusal();
                 return $"Team '{team.Prefix}' stores {stored} bytes, and its limit is {team.MaxBytes}. Delete topics "
                     + "or records, lower their retention, or raise the limit with "
-                    + $"'broker team set {team.Prefix} --max-bytes'.";
+                    + $"`{Shell.Command($"broker team set {team.Prefix} --max-bytes SIZE")}`.";
             }
         }
 

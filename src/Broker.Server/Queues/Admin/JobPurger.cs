@@ -60,8 +60,8 @@ internal sealed class JobPurger(
         {
             throw new AdminException(
                 ErrorCode.PolicyViolation,
-                $"The group '{group}' only watches its topic. Delete that group with `broker queue delete {group}`, "
-                + "and purge again.");
+                $"The group '{group}' only watches its topic. Delete that group with "
+                + $"`{Shell.Command($"broker queue delete {group}")}`, and purge again.");
         }
 
         audit.Changed(

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Broker.Metadata;
+using Broker.Model;
 using Broker.Model.Acls;
 using Broker.Protocol;
 using Broker.Protocol.Admin;
@@ -137,7 +138,7 @@ internal sealed class QueueCreator(
             throw new AdminException(
                 ErrorCode.TopicAlreadyExists,
                 "a topic that is not a queue has this name; choose another, or convert the topic with "
-                + $"`broker queue create {name} --convert-topic`");
+                + $"`{Shell.Command($"broker queue create {name} --convert-topic")}`");
         }
 
         if (topic is not null)

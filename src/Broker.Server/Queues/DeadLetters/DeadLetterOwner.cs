@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Broker.Metadata;
+using Broker.Model;
 using Broker.Model.Acls;
 using Broker.Server.Security;
 
@@ -46,10 +47,10 @@ internal static class DeadLetterOwner
     public static (AclOperation Operation, string Topic)[] Permissions(IEnumerable<string> sources, string target) =>
         [.. sources.Select(source => (AclOperation.Read, source)), (AclOperation.Write, target)];
 
-    /// <summary>How to change the owner, as the end of a sentence. A group id can be unsafe in a shell.</summary>
+    /// <summary>How to change the owner, as the end of a sentence.</summary>
     public static string Takeover(string group, string target) =>
-        $"run `broker queue configure {(TopicNames.Check(group) is null ? group : "GROUP")} -c "
-        + $"{ShareConfigTable.DeadLetterTopic}={target}` as a user who may read the jobs and write to that topic";
+        $"run `{Shell.Command($"broker queue configure {group} -c {ShareConfigTable.DeadLetterTopic}={target}")}` "
+        + "as a user who may read the jobs and write to that topic";
 
     /// <summary>Adds the caller to config changes that touch the dead-letter topic.</summary>
     public static ImmutableArray<ConfigChange> Record(in CallContext call, ImmutableArray<ConfigChange> changes)

@@ -275,7 +275,8 @@ internal sealed class DeadLetterPump(SharePartition share, QueueResources resour
     private async Task DivertAsync(LetterSelection selection, DeadLetterBatch batch, byte[] bytes, TopicImage topic)
     {
         if (!_hasLoggedLoop)
-            QueueLog.DeadLettersDiverted(resources.Logger, share.Store.Id, topic.Name, share.Group);
+            QueueLog.DeadLettersDiverted(resources.Logger, share.Store.Id, topic.Name,
+                Shell.Command($"broker queue redrive {share.Group} --from-topic {topic.Name}"));
         _hasLoggedLoop = true;
 
         if (await WriteAsync(selection, batch, bytes, topic.Name, topic) is { } error)
