@@ -18,18 +18,19 @@ internal static class CommonOptions
             DefaultValueFactory = _ => OutputFormat.Text,
         };
 
-    /// <summary>Prints a command's result in its <see cref="Format"/>. A null line is left out.</summary>
-    public static void PrintResult(this ParseResult parsed, JsonObject json, params string?[] lines)
-    {
-        if (parsed.ValueOf<OutputFormat>("--format") == OutputFormat.Json)
-        {
-            Json.Print(json);
-            return;
-        }
+    /// <summary>Records and exports have formats of their own, of which all but JSON count as text.</summary>
+    public static OutputFormat GetFormat(this ParseResult parsed) =>
+        parsed.ValueOf<Records.ConsumeFormat>("--format") == Records.ConsumeFormat.Json
+        || parsed.ValueOf<Setup.ExportFormat>("--format") == Setup.ExportFormat.Json
+            ? OutputFormat.Json
+            : parsed.ValueOf<OutputFormat>("--format");
 
-        foreach (string line in lines.OfType<string>())
-            Console.WriteLine(line);
-    }
+    /// <summary>For a command that is no <see cref="ResultCommand"/>, or that prints before it ends.</summary>
+    public static void Print(this ParseResult parsed, Result result) => parsed.GetFormat().Print(result);
+
+    /// <inheritdoc cref="Print"/>
+    public static void PrintResult(this ParseResult parsed, JsonObject? json, params Block?[] text) =>
+        parsed.Print(new(json, text));
 
     public static Argument<string> Topic() => new("topic") { Description = "The topic name" };
 

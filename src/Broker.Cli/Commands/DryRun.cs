@@ -27,34 +27,25 @@ internal static class DryRun
     {
         review ??= new([], []);
         string[] discards = [.. review.Discards.Select(each => each.Description)];
-        if (parsed.ValueOf<OutputFormat>("--format") == OutputFormat.Json
-            || parsed.ValueOf<Records.ConsumeFormat>("--format") == Records.ConsumeFormat.Json)
+        string?[] warnings =
+            [.. review.Warnings, review.InUse, review.Owner is null ? null : $"it belongs to {review.Owner}"];
+        JsonObject json = new()
         {
-            Json.Print(new JsonObject
-            {
-                ["dryRun"] = true,
-                ["action"] = action,
-                ["discards"] = discards.ToJson(),
-                ["warnings"] = review.Warnings.ToJson(),
-                ["inUse"] = review.InUse,
-                ["owner"] = review.Owner,
-                ["refusal"] = review.Refusal,
-            });
-        }
-        else
-        {
-            string?[] warnings =
-                [.. review.Warnings, review.InUse, review.Owner is null ? null : $"it belongs to {review.Owner}"];
-            Console.WriteLine($"would {action}");
-            foreach (string line in discards.Select(loss => $"DISCARDS DATA: {loss}")
-                .Concat(warnings.OfType<string>().Select(warning => $"warning: {warning}")))
-            {
-                Console.WriteLine(line);
-            }
-
-            Console.WriteLine(review.Refusal is null ? "Nothing was changed." : $"refused: {review.Refusal}");
-        }
-
+            ["dryRun"] = true,
+            ["action"] = action,
+            ["discards"] = discards.ToJson(),
+            ["warnings"] = review.Warnings.ToJson(),
+            ["inUse"] = review.InUse,
+            ["owner"] = review.Owner,
+            ["refusal"] = review.Refusal,
+        };
+        parsed.PrintResult(json,
+        [
+            $"would {action}",
+            .. discards.Select(loss => $"DISCARDS DATA: {loss}"),
+            .. warnings.OfType<string>().Select(warning => $"warning: {warning}"),
+            review.Refusal is null ? "Nothing was changed." : $"refused: {review.Refusal}",
+        ]);
         return review.Refusal is null ? 0 : 1;
     }
 

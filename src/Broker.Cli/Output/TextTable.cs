@@ -3,7 +3,7 @@ using Spectre.Console;
 namespace Broker.Cli.Output;
 
 /// <summary>A plain table: columns in line on a terminal and in a file alike, nothing cut off.</summary>
-internal static class TextTable
+internal sealed class TextTable(string[] columns, IEnumerable<string[]> rows) : Block(() => Print(columns, rows))
 {
     private const int FileWidth = 500;
 

@@ -12,7 +12,6 @@ internal sealed class ChangeAclsCommand : ClientCommand
 {
     private readonly bool _adds;
     private readonly AclResources _resources = new();
-    private readonly Option<OutputFormat> _format = CommonOptions.Format();
     private readonly Option<bool> _prefixed = new("--prefixed") { Description = "Treat the names as prefixes" };
     private readonly Option<bool> _deny = new("--deny") { Description = "Deny instead of allow" };
     private readonly Option<string> _host =
@@ -31,11 +30,8 @@ internal sealed class ChangeAclsCommand : ClientCommand
         : base(adds ? "add" : "remove", $"{(adds ? "Add" : "Remove")} ACLs or role memberships, and print them")
     {
         _adds = adds;
-        Option[] options =
-            [_principal, _operations, _producer, _consumer, .. _resources.Options, _prefixed, _deny, _host, _roles];
-        foreach (Option option in options.Append(_format))
-            Options.Add(option);
-        Options.Add(DryRun.Option());
+        Options.AddAll([_principal, _operations, _producer, _consumer, .. _resources.Options]);
+        Options.AddAll(_prefixed, _deny, _host, _roles, CommonOptions.Format(), DryRun.Option());
     }
 
     protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
@@ -60,7 +56,7 @@ internal sealed class ChangeAclsCommand : ClientCommand
         }
 
         IReadOnlyList<AclBinding> changed = removal is null ? acls : await removal;
-        ListAclsCommand.Print(changed, parsed.GetValue(_format));
+        parsed.Print(ListAclsCommand.ResultOf(changed));
 
         // A typo must not look like a revocation.
         foreach (AclBinding missing in acls.Where(acl => !changed.Any(AclFilter.Of(acl).Matches)))

@@ -7,11 +7,10 @@ using Broker.Model.Quotas;
 namespace Broker.Cli.Commands.Access;
 
 /// <summary><c>broker quota set</c> and <c>delete</c>. Both print the entity's quotas afterwards.</summary>
-internal sealed class ChangeQuotasCommand : ClientCommand
+internal sealed class ChangeQuotasCommand : ResultCommand
 {
     private readonly bool _sets;
     private readonly Argument<string[]> _quotas;
-    private readonly Option<OutputFormat> _format = CommonOptions.Format();
     private readonly Option<string> _user = new("--for-user") { Description = "A user name, or '*' for the default" };
     private readonly Option<string> _client =
         new("--for-client") { Description = "A client id, or '*' for the default" };
@@ -28,12 +27,13 @@ internal sealed class ChangeQuotasCommand : ClientCommand
                 + $"{ClientQuota.RequestPercentage} or {ClientQuota.ControllerMutationRate}; "
                 + $"for an address, {ClientQuota.ConnectionCreationRate}",
         });
-        foreach (Option option in (Option[])[_user, _client, _ip, _format])
+        foreach (Option option in (Option[])[_user, _client, _ip])
             Options.Add(option);
         Options.Add(DryRun.Option());
     }
 
-    protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
+    protected override async Task<Result?> ExecuteAsync(
+        BrokerClient client, ParseResult parsed, CancellationToken token)
     {
         var entity = new QuotaEntity(NameOf(_user), NameOf(_client), NameOf(_ip));
         if (entity == default)
@@ -53,12 +53,12 @@ internal sealed class ChangeQuotasCommand : ClientCommand
             $"{(_sets ? "set" : "delete")} {string.Join(", ", parsed.GetRequiredValue(_quotas))} for {entity}",
             check => check.ChangeQuotasAsync(entity, values)))
         {
-            return;
+            return null;
         }
 
         await client.Quotas.AlterAsync(entity, values, token);
         IReadOnlyList<ClientQuota> all = await client.Quotas.ListAsync(token);
-        ListQuotasCommand.Print(all.Where(quota => quota.Entity == entity), parsed.GetValue(_format));
+        return ListQuotasCommand.ResultOf(all.Where(quota => quota.Entity == entity));
 
         string? NameOf(Option<string> option) =>
             parsed.GetValue(option) is var name && name == "*" ? QuotaEntity.Default : name;

@@ -30,13 +30,12 @@ internal sealed class CreateCertificatesCommand : Command
     };
 
     private readonly Option<int> _days = Days();
-    private readonly Option<OutputFormat> _format = CommonOptions.Format();
 
     public CreateCertificatesCommand()
         : base("create", "Create a CA, and certificates for brokers and clients")
     {
         Arguments.Add(_directory);
-        Options.AddAll(_brokers, _clients, _days, _renew, _createAuthority, _format, DryRun.Option());
+        Options.AddAll(_brokers, _clients, _days, _renew, _createAuthority, CommonOptions.Format(), DryRun.Option());
         SetAction(Run);
     }
 
@@ -104,8 +103,7 @@ internal sealed class CreateCertificatesCommand : Command
 
         try
         {
-            OutputFormat format = parsed.GetValue(_format);
-            TextWriter progress = format.ProgressWriter();
+            TextWriter progress = parsed.GetFormat().ProgressWriter();
             var authority = new CertificateAuthority(directory, TimeProvider.System);
             if (!hasAuthority)
                 progress.WriteLine("Created a new CA.");
@@ -116,8 +114,7 @@ internal sealed class CreateCertificatesCommand : Command
             foreach (string name in clients)
                 Add(new(authority.IssueClient(name, validity), null, name), $"User:CN={name}");
             progress.WriteLine("Keep ca.key off the brokers. It is needed only to issue certificates.");
-            if (format == OutputFormat.Json)
-                Json.Print(ToJson(authority, !hasAuthority, issued));
+            parsed.PrintResult(ToJson(authority, !hasAuthority, issued));
 
             void Add(Keystore keystore, string owner)
             {

@@ -7,16 +7,15 @@ using Broker.Model.Acls;
 namespace Broker.Cli.Commands.Access;
 
 /// <summary><c>broker acl list</c></summary>
-internal sealed class ListAclsCommand : ClientCommand
+internal sealed class ListAclsCommand : ResultCommand
 {
     private readonly AclResources _resources = new();
-    private readonly Option<OutputFormat> _format = CommonOptions.Format();
     private readonly Option<string> _principal = new("--principal") { Description = "User:NAME or Role:NAME" };
 
     public ListAclsCommand()
         : base("list", "List all ACLs and role memberships, or those that apply to the given resources")
     {
-        foreach (Option option in (Option[])[_principal, .. _resources.Options, _format])
+        foreach (Option option in (Option[])[_principal, .. _resources.Options])
             Options.Add(option);
     }
 
@@ -31,30 +30,25 @@ internal sealed class ListAclsCommand : ClientCommand
         ["host"] = acl.Host,
     };
 
-    public static void Print(IEnumerable<AclBinding> acls, OutputFormat format)
+    public static Result ResultOf(IEnumerable<AclBinding> acls)
     {
-        if (format == OutputFormat.Json)
-        {
-            Json.Print(acls.Select(JsonOf));
-            return;
-        }
-
-        TextTable.Print(
+        return new(acls.Select(JsonOf).ToJson(), new TextTable(
             ["PRINCIPAL", "PERMISSION", "OPERATION", "TYPE", "PATTERN", "NAME", "HOST"],
             acls.Select(acl => new[]
             {
                 acl.Principal, $"{acl.Permission}", $"{acl.Operation}", $"{acl.ResourceType}", $"{acl.PatternType}",
                 acl.ResourceName, acl.Host,
-            }));
+            })));
     }
 
-    protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
+    protected override async Task<Result?> ExecuteAsync(
+        BrokerClient client, ParseResult parsed, CancellationToken token)
     {
         List<(AclResourceType Type, string Name)> resources = _resources.Read(parsed);
         IEnumerable<AclBinding> acls =
             await client.Acls.ListAsync(new AclFilter { Principal = parsed.GetValue(_principal) }, token);
         if (resources.Count > 0)
             acls = acls.Where(acl => resources.Any(each => each.Type == acl.ResourceType && acl.AppliesTo(each.Name)));
-        Print(acls, parsed.GetValue(_format));
+        return ResultOf(acls);
     }
 }

@@ -8,32 +8,26 @@ using Broker.Model.Quotas;
 namespace Broker.Cli.Commands.Access;
 
 /// <summary><c>broker quota list</c></summary>
-internal sealed class ListQuotasCommand : ClientCommand
+internal sealed class ListQuotasCommand()
+    : ResultCommand("list", "List all client quotas")
 {
-    private readonly Option<OutputFormat> _format = CommonOptions.Format();
-
-    public ListQuotasCommand()
-        : base("list", "List all client quotas") => Options.Add(_format);
-
-    public static void Print(IEnumerable<ClientQuota> quotas, OutputFormat format)
+    public static Result ResultOf(IEnumerable<ClientQuota> quotas)
     {
-        if (format == OutputFormat.Json)
+        JsonArray json = quotas.Select(quota => new JsonObject
         {
-            Json.Print(quotas.Select(quota => new JsonObject
-            {
-                ["user"] = quota.Entity.User,
-                ["clientId"] = quota.Entity.ClientId,
-                ["ip"] = quota.Entity.Ip,
-                ["key"] = quota.Key,
-                ["value"] = quota.Value,
-            }));
-            return;
-        }
-
-        TextTable.Print(["ENTITY", "QUOTA", "LIMIT"], quotas.Select(
-            quota => new[] { quota.Entity.ToString(), quota.Key, quota.Value.ToString(CultureInfo.InvariantCulture) }));
+            ["user"] = quota.Entity.User,
+            ["clientId"] = quota.Entity.ClientId,
+            ["ip"] = quota.Entity.Ip,
+            ["key"] = quota.Key,
+            ["value"] = quota.Value,
+        }).ToJson();
+        return new(json, new TextTable(
+            ["ENTITY", "QUOTA", "LIMIT"],
+            quotas.Select(string[] (each) =>
+                [$"{each.Entity}", each.Key, each.Value.ToString(CultureInfo.InvariantCulture)])));
     }
 
-    protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token) =>
-        Print(await client.Quotas.ListAsync(token), parsed.GetValue(_format));
+    protected override async Task<Result?> ExecuteAsync(
+        BrokerClient client, ParseResult parsed, CancellationToken token) =>
+        ResultOf(await client.Quotas.ListAsync(token));
 }

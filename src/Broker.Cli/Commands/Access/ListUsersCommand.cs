@@ -9,14 +9,11 @@ using Broker.Protocol.Admin.Access;
 namespace Broker.Cli.Commands.Access;
 
 /// <summary><c>broker user list</c></summary>
-internal sealed class ListUsersCommand : ClientCommand
+internal sealed class ListUsersCommand()
+    : ResultCommand("list", "List users and their SCRAM credentials")
 {
-    private readonly Option<OutputFormat> _format = CommonOptions.Format();
-
-    public ListUsersCommand()
-        : base("list", "List users and their SCRAM credentials") => Options.Add(_format);
-
-    protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
+    protected override async Task<Result?> ExecuteAsync(
+        BrokerClient client, ParseResult parsed, CancellationToken token)
     {
         IReadOnlyList<UserCredential> credentials = await client.Users.ListAsync(token);
         PasswordStates states = await client.Rotations.DescribeAsync(token);
@@ -31,19 +28,14 @@ internal sealed class ListUsersCommand : ClientCommand
             .. credentials.Select(each => (each.User, each.Mechanism, (int?)each.Iterations)),
             .. states.ConfiguredUsers.Select(user => (user, "configured", (int?)null)),
         ];
-        if (parsed.GetValue(_format) == OutputFormat.Json)
+        JsonArray json = users.Select(each => new JsonObject
         {
-            Json.Print(users.Select(each => new JsonObject
-            {
-                ["user"] = each.User,
-                ["mechanism"] = each.Mechanism,
-                ["iterations"] = each.Iterations,
-            }));
-            return;
-        }
-
-        TextTable.Print(
+            ["user"] = each.User,
+            ["mechanism"] = each.Mechanism,
+            ["iterations"] = each.Iterations,
+        }).ToJson();
+        return new(json, new TextTable(
             ["USER", "MECHANISM", "ITERATIONS"],
-            users.Select(each => new[] { each.User, each.Mechanism, $"{each.Iterations}" }));
+            users.Select(each => new[] { each.User, each.Mechanism, $"{each.Iterations}" })));
     }
 }

@@ -24,7 +24,8 @@ internal sealed class AddAppCommand : CredentialsCommand
         : base("add", "Create an application's user, ACLs and credentials file, or update them") =>
         Options.AddAll(_prefix, _reads, _writes);
 
-    protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
+    protected override async Task<Result?> ExecuteAsync(
+        BrokerClient client, ParseResult parsed, CancellationToken token)
     {
         string user = parsed.GetRequiredValue(User);
         if (user == Connection.Sasl?.Username)
@@ -48,7 +49,7 @@ internal sealed class AddAppCommand : CredentialsCommand
             $"{(exists ? "update" : "add")} the application '{user}', and write {file.Location}",
             check => check.RequireClusterAsync(AclOperation.Alter)))
         {
-            return;
+            return null;
         }
 
         // The user comes last, so that an interrupted run leaves no password that only the cluster has.
@@ -59,16 +60,11 @@ internal sealed class AddAppCommand : CredentialsCommand
         await VerifyAsync(file, token);
 
         ClientSettings settings = new(file, await ClientSettings.FindAmqpAsync(client, file.Cluster, token));
-        if (parsed.GetValue(Format) == OutputFormat.Json)
-        {
-            Json.Print(settings.AddTo(new JsonObject { ["user"] = user, ["created"] = !exists, ["prefix"] = prefix }));
-        }
-        else
-        {
-            string owns = prefix is null ? "" : $", which owns the names that start with '{prefix}'";
-            Console.WriteLine($"{(exists ? "Updated" : "Added")} '{user}'{owns}.");
-            settings.Print();
-        }
+        string owns = prefix is null ? "" : $", which owns the names that start with '{prefix}'";
+        return new(
+            settings.AddTo(new JsonObject { ["user"] = user, ["created"] = !exists, ["prefix"] = prefix }),
+            $"{(exists ? "Updated" : "Added")} '{user}'{owns}.",
+            new Block(settings.Print));
     }
 
     /// <summary>Services of one team may share a prefix, but not by the default.</summary>

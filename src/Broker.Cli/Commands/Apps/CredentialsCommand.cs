@@ -7,7 +7,7 @@ using Broker.Client;
 namespace Broker.Cli.Commands.Apps;
 
 /// <summary>A command that gives an application a password, and writes its credentials file.</summary>
-internal abstract class CredentialsCommand : ClientCommand
+internal abstract class CredentialsCommand : ResultCommand
 {
     private readonly Option<string> _file =
         new("--file") { Description = "The credentials file; default: NAME.properties" };
@@ -19,12 +19,10 @@ internal abstract class CredentialsCommand : ClientCommand
         : base(name, description)
     {
         Arguments.Add(User);
-        Options.AddAll(_file, _readsPassword, Format, DryRun.Option());
+        Options.AddAll(_file, _readsPassword, DryRun.Option());
     }
 
     protected Argument<string> User { get; } = NameArgument();
-
-    protected Option<OutputFormat> Format { get; } = CommonOptions.Format();
 
     public static Argument<string> NameArgument()
     {

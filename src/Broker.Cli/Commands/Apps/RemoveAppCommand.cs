@@ -1,5 +1,7 @@
 using System.CommandLine;
+using System.Text.Json.Nodes;
 using Broker.Cli.Commands.Access;
+using Broker.Cli.Output;
 using Broker.Client;
 using Broker.Model.Acls;
 using Broker.Protocol;
@@ -7,7 +9,7 @@ using Broker.Protocol;
 namespace Broker.Cli.Commands.Apps;
 
 /// <summary><c>broker app remove</c></summary>
-internal sealed class RemoveAppCommand : ClientCommand
+internal sealed class RemoveAppCommand : ResultCommand
 {
     private readonly Argument<string> _user = CredentialsCommand.NameArgument();
 
@@ -15,10 +17,11 @@ internal sealed class RemoveAppCommand : ClientCommand
         : base("remove", "Delete an application's user and the ACLs that allow it something; its data stays")
     {
         Arguments.Add(_user);
-        Options.AddAll(CommonOptions.Format(), DryRun.Option());
+        Options.Add(DryRun.Option());
     }
 
-    protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
+    protected override async Task<Result?> ExecuteAsync(
+        BrokerClient client, ParseResult parsed, CancellationToken token)
     {
         string user = parsed.GetRequiredValue(_user);
         if (user == Connection.Sasl?.Username || user is AclBinding.Wildcard or "ANONYMOUS")
@@ -40,15 +43,15 @@ internal sealed class RemoveAppCommand : ClientCommand
         DependencyWarnings.Print(await DependencyWarnings.FindAsync(client, allows.Principal, token));
         string subject = exists ? $"the user '{user}' and its {acls} ACL(s)" : $"the {acls} ACL(s) of '{user}'";
         if (await StopsAtAsync($"delete {subject}", check => check.RequireClusterAsync(AclOperation.Alter)))
-            return;
+            return null;
 
         Revocation revocation = new();
         if (exists)
             await revocation.AwaitAsync(client.Users.DeleteAsync(user, token));
         await revocation.AwaitAsync(client.Acls.DeleteAsync([allows], token));
-        parsed.PrintResult(
-            new() { ["user"] = user, ["deleted"] = exists, ["deletedAcls"] = acls },
-            $"Deleted {subject}. Its topics, queues and groups stay.");
         ExitCode = revocation.Report();
+        return new(
+            new JsonObject { ["user"] = user, ["deleted"] = exists, ["deletedAcls"] = acls },
+            $"Deleted {subject}. Its topics, queues and groups stay.");
     }
 }

@@ -18,19 +18,21 @@ internal sealed class RotateAppCommand : CredentialsCommand
         : base("rotate", "Write a new password to the credentials file; the old one works until --finish") =>
         Options.Add(_finish);
 
-    protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
+    protected override async Task<Result?> ExecuteAsync(
+        BrokerClient client, ParseResult parsed, CancellationToken token)
     {
         if (parsed.GetValue(_finish) && ReadsPassword(parsed))
             throw new UsageException("--finish sets no password; remove --read-password");
 
         string user = parsed.GetRequiredValue(User);
         RotationState state = await RotationState.ReadAsync(client, user, token);
-        await (parsed.GetValue(_finish)
+        return await (parsed.GetValue(_finish)
             ? FinishAsync(client, user, state, parsed, token)
             : StartAsync(client, user, parsed, token));
     }
 
-    private async Task StartAsync(BrokerClient client, string user, ParseResult parsed, CancellationToken token)
+    private async Task<Result?> StartAsync(
+        BrokerClient client, string user, ParseResult parsed, CancellationToken token)
     {
         AppFile file = await OpenFileAsync(client, parsed, token);
         await file.CheckAsync(Connection, token);
@@ -38,7 +40,7 @@ internal sealed class RotateAppCommand : CredentialsCommand
             $"add a new password to '{user}', and write it to {file.Location}",
             _ => client.Rotations.StartAsync(new(user, NewPassword(), ValidateOnly: true), token)))
         {
-            return;
+            return null;
         }
 
         if (file.Password is null)
@@ -47,41 +49,28 @@ internal sealed class RotateAppCommand : CredentialsCommand
             file.AddAuthorities(Connection);
         string password = await ReadPasswordAsync(parsed, token) ?? NewPassword();
         await file.WriteAfterAsync(password, () => client.Rotations.StartAsync(new(user, password), token));
-        if (parsed.GetValue(Format) == OutputFormat.Json)
-        {
-            Json.Print(new JsonObject { ["user"] = user, ["file"] = file.Location });
-            return;
-        }
-
         string describe = Shell.Command($"broker app describe {user}");
-        Console.WriteLine($"The new password of '{user}' is in {file.Location}. The old one still works.");
-        Console.WriteLine("1. Give that file, or its password, to every instance of the application.");
-        Console.WriteLine($"2. Run `{describe}`, until no connection uses the old password.");
-        Console.WriteLine($"3. Run `{Shell.Command($"broker app rotate {user} --finish")}`.");
+        return new(
+            new JsonObject { ["user"] = user, ["file"] = file.Location },
+            $"The new password of '{user}' is in {file.Location}. The old one still works.",
+            "1. Give that file, or its password, to every instance of the application.",
+            $"2. Run `{describe}`, until no connection uses the old password.",
+            $"3. Run `{Shell.Command($"broker app rotate {user} --finish")}`.");
     }
 
-    private async Task FinishAsync(
+    private async Task<Result?> FinishAsync(
         BrokerClient client, string user, RotationState state, ParseResult parsed, CancellationToken token)
     {
         if (await StopsAtAsync($"end the old passwords of '{user}'", ValidateAsync))
-            return;
+            return null;
 
         Revocation revocation = new() { Unconfirmed = (await client.Rotations.FinishAsync(user, token)).Unconfirmed };
-        if (parsed.GetValue(Format) == OutputFormat.Json)
-        {
-            Json.Print(state.AddTo(new JsonObject { ["user"] = user }));
-        }
-        else if (state.OldPasswords == 0)
-        {
-            Console.WriteLine($"'{user}' has no old password.");
-        }
-        else
-        {
-            Console.WriteLine($"Ended the old password of '{user}'.");
-            state.PrintConnections("Closed these connections, which still used it:");
-        }
-
         ExitCode = revocation.Report();
+        JsonObject json = state.AddTo(new JsonObject { ["user"] = user });
+        return state.OldPasswords == 0 ? new(json, $"'{user}' has no old password.") : new(
+            json,
+            $"Ended the old password of '{user}'.",
+            new Block(() => state.PrintConnections("Closed these connections, which still used it:")));
 
         Task ValidateAsync(Preflight check)
         {

@@ -41,7 +41,7 @@ internal sealed record RotationState(int OldPasswords, ConnectionDescription[] C
         if (Connections is [_, ..])
         {
             Console.WriteLine(title);
-            ListConnectionsCommand.Print(Connections);
+            ListConnectionsCommand.TableOf(Connections).Write();
         }
         else if (Unavailable is [])
         {

@@ -23,7 +23,7 @@ internal abstract class BucketCommand : Command
             BrokerOptions options = bucket.Config.Load(parsed, out _);
             var environment = BrokerEnvironment.Real(TimeProvider.System, new Random(), NullLoggerFactory.Instance);
             using IObjectStore source = Open(options, parsed.GetValue(bucket.From));
-            return await RunAsync(parsed, new(options, environment, new(source), point, bucket.IsJson(parsed)), token);
+            return await RunAsync(parsed, new(options, environment, new(source), point), token);
         });
     }
 
@@ -43,5 +43,5 @@ internal abstract class BucketCommand : Command
 
     /// <param name="Point">Null for the latest.</param>
     protected sealed record Bucket(
-        BrokerOptions Options, BrokerEnvironment Environment, BackupArchive Archive, long? Point, bool IsJson);
+        BrokerOptions Options, BrokerEnvironment Environment, BackupArchive Archive, long? Point);
 }

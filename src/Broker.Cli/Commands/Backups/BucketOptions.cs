@@ -12,8 +12,6 @@ internal sealed class BucketOptions
         Description = "The number of a backup point; default: the latest",
     };
 
-    private readonly Option<OutputFormat> _format = CommonOptions.Format();
-
     public ConfigOptions Config { get; } = new();
 
     public Option<string> From { get; } = new("--from")
@@ -24,10 +22,8 @@ internal sealed class BucketOptions
     public void AddTo(Command command)
     {
         Config.AddTo(command);
-        command.Options.AddAll(From, _point, _format);
+        command.Options.AddAll(From, _point, CommonOptions.Format());
     }
-
-    public bool IsJson(ParseResult parsed) => parsed.GetValue(_format) == OutputFormat.Json;
 
     /// <summary>Null for the latest.</summary>
     public long? PointOf(ParseResult parsed) => parsed.GetValue(_point) is < 1 and long invalid

@@ -6,7 +6,7 @@ using Broker.Protocol.Admin.Restoring;
 namespace Broker.Cli.Commands.Backups;
 
 /// <summary><c>broker backup create</c>.</summary>
-internal sealed class CreateBackupCommand : ClientCommand
+internal sealed class CreateBackupCommand : ResultCommand
 {
     private const string Failed = "no backup point was created";
 
@@ -16,19 +16,18 @@ internal sealed class CreateBackupCommand : ClientCommand
         DefaultValueFactory = _ => "5m",
     };
 
-    private readonly Option<OutputFormat> _format = CommonOptions.Format();
-
     public CreateBackupCommand()
-        : base("create", "Write a backup point now, and pin it") => Options.AddAll(_timeout, DryRun.Option(), _format);
+        : base("create", "Write a backup point now, and pin it") => Options.AddAll(_timeout, DryRun.Option());
 
-    protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
+    protected override async Task<Result?> ExecuteAsync(
+        BrokerClient client, ParseResult parsed, CancellationToken token)
     {
-        (TimeSpan timeout, OutputFormat format) = (parsed.GetDuration(_timeout)!.Value, parsed.GetValue(_format));
+        TimeSpan timeout = parsed.GetDuration(_timeout)!.Value;
         BackupProgress progress = await StepAsync(null);
         if (parsed.IsDryRun())
         {
             ExitCode = DryRun.Print(parsed, "write a backup point, and pin it");
-            return;
+            return null;
         }
 
         await Deployment.Waiting.UntilAsync(
@@ -36,14 +35,10 @@ internal sealed class CreateBackupCommand : ClientCommand
             timeout, Console.Error, token);
         BackupSummary point = progress.Point ?? throw new IOException(
             $"{Failed} in time: {progress.Problem!.TrimEnd('.')}. See 'broker cluster health', or raise --timeout.");
-        if (format == OutputFormat.Json)
-        {
-            Json.Print(PointText.ToJson(point));
-            return;
-        }
-
-        PointText.Print(point);
-        Console.WriteLine($"It is pinned. To let it expire, run: broker backup unpin --point {point.Number}");
+        return new(
+            PointText.ToJson(point),
+            new Block(() => PointText.Print(point)),
+            $"It is pinned. To let it expire, run: broker backup unpin --point {point.Number}");
 
         Task<BackupProgress> StepAsync(long? first) =>
             client.AdminClient.Operations.RunAsync(BackupOperations.Create, new(first), Failed, token);

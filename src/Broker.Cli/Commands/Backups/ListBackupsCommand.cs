@@ -18,26 +18,20 @@ internal sealed class ListBackupsCommand() : PointsCommand("list", "List the bac
             BackupOperations.List, new(Bucket.PointOf(parsed)), "cannot list the backup points", token),
         parsed);
 
-    private void Print(BackupListing listing, ParseResult parsed)
+    private static void Print(BackupListing listing, ParseResult parsed)
     {
         // The list comes first, because it is needed most when the latest point is corrupt.
-        if (!Bucket.IsJson(parsed) && listing.Points.Count > 0)
+        if (listing.Points.Count > 0)
         {
-            TextTable.Print(
+            TextTable points = new(
                 ["POINT", "WRITTEN", "PINNED"],
                 listing.Points.Select(string[] (each) =>
                     [$"{each.Number}", PointText.Of(each.Written), each.IsPinned ? "yes" : ""]));
-            Console.WriteLine();
+            parsed.PrintResult(null, points, "");
         }
 
         BackupSummary point = listing.Point ?? throw new BackupException(listing.Problem!);
-        if (!Bucket.IsJson(parsed))
-        {
-            PointText.Print(point);
-            return;
-        }
-
-        Json.Print(new JsonObject
+        JsonObject json = new()
         {
             ["point"] = PointText.ToJson(point),
             ["points"] = listing.Points.Select(each => new JsonObject
@@ -46,6 +40,7 @@ internal sealed class ListBackupsCommand() : PointsCommand("list", "List the bac
                 ["written"] = each.Written,
                 ["isPinned"] = each.IsPinned,
             }).ToJson(),
-        });
+        };
+        parsed.Print(new(json, () => PointText.Print(point)));
     }
 }

@@ -47,9 +47,7 @@ internal sealed class PinBackupCommand : PointsCommand
 
         if (parsed.IsDryRun())
             ExitCode = DryRun.Print(parsed, $"{Name} {point}");
-        else if (Bucket.IsJson(parsed))
-            Json.Print(result);
         else
-            Console.WriteLine($"{(_pins ? "Pinned" : "Unpinned")} {point}.");
+            parsed.PrintResult(result, $"{(_pins ? "Pinned" : "Unpinned")} {point}.");
     }
 }

@@ -65,22 +65,18 @@ internal sealed class PruneBackupsCommand : BucketCommand
                 + "compaction and retention, and repeat the command.");
         }
 
-        if (bucket.IsJson)
+        JsonObject json = new()
         {
-            Json.Print(new JsonObject
-            {
-                ["isDeleted"] = deletes,
-                ["points"] = points.Length,
-                ["pinned"] = pinned.Select(number => new JsonObject { ["number"] = number }).ToJson(),
-            });
-            return 0;
-        }
-
+            ["isDeleted"] = deletes,
+            ["points"] = points.Length,
+            ["pinned"] = pinned.Select(number => new JsonObject { ["number"] = number }).ToJson(),
+        };
         string what = $"{CountText.Of(points.Length, "point")} before point {oldest.Number}, which was taken at "
             + $"{Text(oldest.Time)}";
-        Console.WriteLine(deletes ? $"Deleted {what}." : $"Nothing was changed. Add --yes to delete {what}.");
-        if (pinned.Length > 0)
-            Console.WriteLine($"These pinned points stay, with their data: {string.Join(", ", pinned)}.");
+        parsed.PrintResult(
+            json,
+            deletes ? $"Deleted {what}." : $"Nothing was changed. Add --yes to delete {what}.",
+            pinned.Length > 0 ? $"These pinned points stay, with their data: {string.Join(", ", pinned)}." : null);
         return 0;
     }
 }

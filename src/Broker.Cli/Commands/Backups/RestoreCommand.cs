@@ -89,17 +89,15 @@ internal sealed class RestoreCommand : BucketCommand
             : default;
         if (why is not null)
         {
-            if (bucket.IsJson)
-                Json.Print(new JsonObject { ["broker"] = self.Value, ["skippedBecause"] = why });
-            else
-                Console.WriteLine($"Nothing to restore: {why}.");
+            parsed.PrintResult(
+                new JsonObject { ["broker"] = self.Value, ["skippedBecause"] = why },
+                $"Nothing to restore: {why}.");
             return 0;
         }
 
         ClusterRestore restore = await ClusterRestore.PlanAsync(
             bucket.Options, bucket.Environment, store, bucket.Archive.Store, request with { LostOwner = lost }, token);
-        if (!bucket.IsJson)
-            PrintPlan(restore, self, store.Url);
+        parsed.Print(new(null, () => PrintPlan(restore, self, store.Url)));
         if (parsed.IsDryRun() && !restore.IsComplete)
             restore.Validate();
         if (parsed.IsConfirmed(_yes))
@@ -118,11 +116,13 @@ internal sealed class RestoreCommand : BucketCommand
             await OfflineAudit.RecordAsync(new(store), "RestoreCluster", detail, token);
         }
 
-        if (bucket.IsJson)
-        {
-            Json.Print(ToJson(restore, self));
-        }
-        else if (restore.IsComplete)
+        parsed.Print(new(ToJson(restore, self), () => PrintOutcome(restore, self)));
+        return 0;
+    }
+
+    private static void PrintOutcome(ClusterRestore restore, BrokerId self)
+    {
+        if (restore.IsComplete)
         {
             foreach (RestoreLoss loss in restore.Losses)
                 Console.WriteLine($"Warning: {loss.Describe(restore.Plan.Original)}.");
@@ -138,8 +138,6 @@ internal sealed class RestoreCommand : BucketCommand
                 Console.WriteLine($"Warning: {objection}");
             Console.WriteLine("Nothing was changed. To restore, repeat the command with --yes on each broker.");
         }
-
-        return 0;
     }
 
     private static Action<RestoreProgress> ProgressPrinter()

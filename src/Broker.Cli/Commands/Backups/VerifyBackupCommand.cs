@@ -21,32 +21,26 @@ internal sealed class VerifyBackupCommand : BucketCommand
     protected override async Task<int> RunAsync(ParseResult parsed, Bucket bucket, CancellationToken token)
     {
         BackupPoint point = await bucket.Archive.ReadPointAsync(bucket.Point, token);
-        if (!bucket.IsJson)
-            Print(point, point.DecodeImage());
+        parsed.Print(new(null, () => Print(point, point.DecodeImage())));
 
         var verifier = new BackupVerifier(bucket.Archive, parsed.GetValue(_quick));
         BackupReport report = await verifier.VerifyAsync(point, token);
         bool isIntact = report.Problems.Count == 0;
-        if (bucket.IsJson)
+        JsonObject json = new()
         {
-            Json.Print(new JsonObject
-            {
-                ["point"] = ToJson(point, point.DecodeImage()),
-                ["objects"] = report.Objects,
-                ["bytes"] = report.Bytes,
-                ["isIntact"] = isIntact,
-                ["problems"] = report.Problems.ToJson(),
-            });
-        }
-        else
-        {
-            Console.WriteLine();
-            foreach (string problem in report.Problems)
-                Console.WriteLine(problem);
-            string verdict = isIntact ? "no problems found" : $"{report.Problems.Count} MISSING OR CORRUPT";
-            Console.WriteLine(
-                $"{CountText.Of(report.Objects, "object")} with {ByteText.Of(report.Bytes)} checked: {verdict}");
-        }
+            ["point"] = ToJson(point, point.DecodeImage()),
+            ["objects"] = report.Objects,
+            ["bytes"] = report.Bytes,
+            ["isIntact"] = isIntact,
+            ["problems"] = report.Problems.ToJson(),
+        };
+        string verdict = isIntact ? "no problems found" : $"{report.Problems.Count} MISSING OR CORRUPT";
+        parsed.PrintResult(json,
+        [
+            "",
+            .. report.Problems,
+            $"{CountText.Of(report.Objects, "object")} with {ByteText.Of(report.Bytes)} checked: {verdict}",
+        ]);
 
         return isIntact ? 0 : 1;
     }

@@ -9,7 +9,7 @@ using Broker.Server.Configuration;
 namespace Broker.Cli.Commands.Bundles;
 
 /// <summary><c>broker debug bundle</c>: succeeds if it collects anything, and lists what is missing.</summary>
-internal sealed class DebugBundleCommand : ClientCommand
+internal sealed class DebugBundleCommand : ResultCommand
 {
     private readonly ConfigOptions _config = new();
 
@@ -28,18 +28,17 @@ internal sealed class DebugBundleCommand : ClientCommand
         Description = "Contact no broker; read only --config and --data-dir",
     };
 
-    private readonly Option<OutputFormat> _format = CommonOptions.Format();
-
     public DebugBundleCommand()
         : base("bundle", "Collect versions, health, configs without secrets, metrics and crash reports in one archive")
     {
         Options.Add(_output);
         Options.Add(_dataDirectory);
         _config.AddTo(this);
-        Options.AddAll(_offline, _format);
+        Options.Add(_offline);
     }
 
-    protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
+    protected override async Task<Result?> ExecuteAsync(
+        BrokerClient client, ParseResult parsed, CancellationToken token)
     {
         string path = OutputOf(parsed);
         ConfigSummary? config = _config.Summarize(parsed);
@@ -65,11 +64,9 @@ internal sealed class DebugBundleCommand : ClientCommand
             throw new IOException("Nothing was collected. On a broker's host, pass --config or --data-dir.");
 
         bundle.Save(path);
-        OutputFormat format = parsed.GetValue(_format);
-        format.ProgressWriter().WriteLine(
+        parsed.GetFormat().ProgressWriter().WriteLine(
             $"Wrote {path}. It names hosts, users, topics and groups: review it before you share it.");
-        if (format == OutputFormat.Json)
-            Json.Print(new JsonObject { ["path"] = path, ["missing"] = bundle.Missing.ToJson() });
+        return new(new JsonObject { ["path"] = path, ["missing"] = bundle.Missing.ToJson() });
     }
 
     private string OutputOf(ParseResult parsed)

@@ -9,8 +9,6 @@ namespace Broker.Cli.Commands.Chaos;
 /// <summary>The output options of a chaos run. Progress goes to standard error, results to standard output.</summary>
 internal sealed class ChaosOutput
 {
-    private readonly Option<OutputFormat> _format = CommonOptions.Format();
-
     private readonly Option<FileInfo> _junit = new("--junit")
     {
         Description = "Also write the report's JUnit XML to this file",
@@ -24,14 +22,12 @@ internal sealed class ChaosOutput
 
     public ChaosOutput(Command command)
     {
-        command.Options.Add(_format);
+        command.Options.Add(CommonOptions.Format());
         command.Options.Add(_junit);
         command.Options.Add(_dryRun);
     }
 
     public static Progress NewProgress() => new(Console.Error, !Console.IsErrorRedirected);
-
-    public bool IsJson(ParseResult parsed) => parsed.GetValue(_format) == OutputFormat.Json;
 
     /// <summary>Prints the plan for a dry run, or else makes sure that the results can be written.</summary>
     /// <returns>Whether to run.</returns>
@@ -63,16 +59,11 @@ internal sealed class ChaosOutput
     {
         if (parsed.GetValue(_junit) is { } file)
             JUnit.Write(report, file.FullName);
-        if (IsJson(parsed))
+        Block summary = new(() => Summary.Write(Console.Out, report));
+        parsed.Print(new(null, summary, $"report: {Path.Combine(folder, ReportFolder.PageName)}")
         {
-            Console.WriteLine(VerdictJson.Write(report, folder));
-        }
-        else
-        {
-            Summary.Write(Console.Out, report);
-            Console.WriteLine($"report: {Path.Combine(folder, ReportFolder.PageName)}");
-        }
-
+            WriteJson = () => VerdictJson.Write(report, folder),
+        });
         return report.ExitCode;
     }
 }

@@ -133,26 +133,20 @@ internal sealed class ChaosVerifyCommand : ClientCommand
             : counts.Acknowledged == 0 ? "no write succeeded"
             : counts.LongestPause > options.Objectives.MaxWritePause ? "a write pause exceeded the limit"
             : null;
-        if (_output.IsJson(parsed))
+        JsonObject json = new()
         {
-            Json.Print(new JsonObject
-            {
-                ["valid"] = failure is null,
-                ["failure"] = failure,
-                ["acknowledged"] = counts.Acknowledged,
-                ["failed"] = counts.Failed,
-                ["verified"] = counts.Verified,
-                ["lost"] = counts.Lost,
-                ["duplicated"] = counts.Duplicated,
-                ["unverified"] = unread,
-                ["longestWritePauseMs"] = counts.LongestPause.TotalMilliseconds,
-            });
-        }
-        else
-        {
-            string verdict = failure is null ? "No anomaly" : $"Failed, {failure}";
-            Console.WriteLine($"{verdict}: {CanaryRun.Describe(counts)}");
-        }
+            ["valid"] = failure is null,
+            ["failure"] = failure,
+            ["acknowledged"] = counts.Acknowledged,
+            ["failed"] = counts.Failed,
+            ["verified"] = counts.Verified,
+            ["lost"] = counts.Lost,
+            ["duplicated"] = counts.Duplicated,
+            ["unverified"] = unread,
+            ["longestWritePauseMs"] = counts.LongestPause.TotalMilliseconds,
+        };
+        string verdict = failure is null ? "No anomaly" : $"Failed, {failure}";
+        parsed.PrintResult(json, $"{verdict}: {CanaryRun.Describe(counts)}");
 
         return failure is not null ? 1 : cleanup.Count > 0 ? 2 : 0;
     }

@@ -26,14 +26,13 @@ internal sealed class BalancerCommand : Command
     {
         private readonly bool _isPreview;
         private readonly Watching _watch;
-        private readonly Option<OutputFormat> _format = CommonOptions.Format();
 
         public Show(string name, string description, bool isPreview)
             : base(name, description)
         {
             _isPreview = isPreview;
             _watch = AddWatch("Refresh every second until nothing is left to move");
-            Options.Add(_format);
+            Options.Add(CommonOptions.Format());
         }
 
         protected override Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token) =>
@@ -42,7 +41,7 @@ internal sealed class BalancerCommand : Command
                 {
                     BalancerStatus status =
                         await (_isPreview ? client.Balancer.PreviewAsync(token) : client.Balancer.DescribeAsync(token));
-                    BalancerOutput.Print(status, _isPreview, parsed.GetValue(_format));
+                    parsed.Print(BalancerOutput.ResultOf(status, _isPreview));
                     return status is { PlannedMoves: 0, Running.Count: 0 }
                         && (_isPreview || status.State != BalancerState.Waiting);
                 },
@@ -50,56 +49,55 @@ internal sealed class BalancerCommand : Command
                 token);
     }
 
-    private sealed class Switch : ClientCommand
+    private sealed class Switch : ResultCommand
     {
         private readonly Func<BalancerClient, CancellationToken, Task> _change;
-        private readonly Option<OutputFormat> _format = CommonOptions.Format();
 
         public Switch(string name, string description, Func<BalancerClient, CancellationToken, Task> change)
             : base(name, description)
         {
             _change = change;
-            Options.AddAll(_format, DryRun.Option());
+            Options.Add(DryRun.Option());
         }
 
-        protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
+        protected override async Task<Result?> ExecuteAsync(
+            BrokerClient client, ParseResult parsed, CancellationToken token)
         {
             if (await StopsAtAsync($"{Name} the balancer", check => Task.WhenAll(
                 check.RequireClusterAsync(AclOperation.AlterConfigs), client.Balancer.DescribeAsync(token))))
             {
-                return;
+                return null;
             }
 
             await _change(client.Balancer, token);
-            BalancerOutput.PrintState(await client.Balancer.DescribeAsync(token), parsed.GetValue(_format));
+            return BalancerOutput.StateOf(await client.Balancer.DescribeAsync(token));
         }
     }
 
-    private sealed class Unpin : ClientCommand
+    private sealed class Unpin : ResultCommand
     {
         private readonly Argument<string> _topic = new("topic") { Description = "The topic's name" };
-        private readonly Option<OutputFormat> _format = CommonOptions.Format();
 
         public Unpin()
             : base("unpin", "Let the balancer move a topic's manually placed partitions")
         {
             Arguments.Add(_topic);
-            Options.AddAll(_format, DryRun.Option());
+            Options.Add(DryRun.Option());
         }
 
-        protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
+        protected override async Task<Result?> ExecuteAsync(
+            BrokerClient client, ParseResult parsed, CancellationToken token)
         {
             string topic = parsed.GetRequiredValue(_topic);
             if (await StopsAtAsync($"unpin the partitions of '{topic}'", check => Task.WhenAll(
                 check.RequireClusterAsync(AclOperation.Alter), check.RequireTopicAsync(topic, AclOperation.Describe))))
             {
-                return;
+                return null;
             }
 
             await client.Balancer.UnpinAsync(topic, token);
-            Console.WriteLine(parsed.GetValue(_format) == OutputFormat.Json
-                ? Json.Line(new JsonObject { ["topic"] = topic, ["pinned"] = false })
-                : $"no partition of {topic} is pinned now");
+            JsonObject json = new() { ["topic"] = topic, ["pinned"] = false };
+            return new(json, $"no partition of {topic} is pinned now") { IsLine = true };
         }
     }
 }

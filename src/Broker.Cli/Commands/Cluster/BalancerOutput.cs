@@ -10,20 +10,20 @@ internal static class BalancerOutput
 {
     private const int ShownInStatus = 20;
 
-    public static void PrintState(BalancerStatus status, OutputFormat format) =>
-        Console.WriteLine(format == OutputFormat.Json
-            ? Json.Line(new JsonObject { ["state"] = NameOf(status.State), ["message"] = status.Message })
-            : $"{NameOf(status.State)}: {status.Message}");
-
-    public static void Print(BalancerStatus status, bool isPreview, OutputFormat format)
+    public static Result StateOf(BalancerStatus status) => new(
+        new JsonObject { ["state"] = NameOf(status.State), ["message"] = status.Message }, Headline(status))
     {
-        if (format == OutputFormat.Json)
-        {
-            Json.Print(ToJson(status));
-            return;
-        }
+        IsLine = true,
+    };
 
-        PrintState(status, format);
+    public static Result ResultOf(BalancerStatus status, bool isPreview) =>
+        new(ToJson(status), () => Print(status, isPreview));
+
+    private static string Headline(BalancerStatus status) => $"{NameOf(status.State)}: {status.Message}";
+
+    private static void Print(BalancerStatus status, bool isPreview)
+    {
+        Console.WriteLine(Headline(status));
         TextTable.Print(
             ["BROKER", "RACK", "STATE", "REPLICAS", "LEADERS", "BYTES", "TRAFFIC", "DISK"],
             status.Brokers.Select(broker => new[]

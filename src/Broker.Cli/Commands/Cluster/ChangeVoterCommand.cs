@@ -7,11 +7,10 @@ using Broker.Model;
 namespace Broker.Cli.Commands.Cluster;
 
 /// <summary><c>broker cluster voters add ID</c> and <c>broker cluster voters remove ID</c></summary>
-internal sealed class ChangeVoterCommand : ClientCommand
+internal sealed class ChangeVoterCommand : ResultCommand
 {
     private readonly Func<QuorumClient, BrokerId, CancellationToken, Task> _change;
     private readonly Argument<int> _broker = VotersCommand.Broker("id", "The broker id");
-    private readonly Option<OutputFormat> _format = CommonOptions.Format();
 
     public ChangeVoterCommand(
         string name, string description, Func<QuorumClient, BrokerId, CancellationToken, Task> change)
@@ -19,20 +18,21 @@ internal sealed class ChangeVoterCommand : ClientCommand
     {
         _change = change;
         Arguments.Add(_broker);
-        Options.AddAll(_format, DryRun.Option());
+        Options.Add(DryRun.Option());
     }
 
-    protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
+    protected override async Task<Result?> ExecuteAsync(
+        BrokerClient client, ParseResult parsed, CancellationToken token)
     {
         BrokerId broker = new(parsed.GetRequiredValue(_broker));
         if (await StopsAtAsync(
             $"{Name} voter {broker}",
             check => Name == "add" ? check.ChangeVotersAsync(broker, null) : check.ChangeVotersAsync(null, broker)))
         {
-            return;
+            return null;
         }
 
         await _change(client.Quorum, broker, token);
-        await VoterTable.PrintAsync(client, parsed.GetValue(_format), token);
+        return await VoterTable.DescribeAsync(client, token);
     }
 }

@@ -42,18 +42,10 @@ internal sealed class ClusterHealth(ClusterHealthReport report, string[] ignored
 
     /// <param name="withLinks">Adds the table of links to the text. JSON always has them.</param>
     /// <param name="listsAll">Lists each partition in the text, however many there are.</param>
-    public void Print(OutputFormat format, bool withLinks, bool listsAll)
-    {
-        if (format == OutputFormat.Json)
-        {
-            Json.Print(ForMachines());
-            return;
-        }
-
-        PrintText(listsAll);
-        if (withLinks)
-            TextTable.Print(LinkColumns, report.Links.Select(Row));
-    }
+    public Result ToResult(bool withLinks, bool listsAll) => new(
+        ForMachines(),
+        new Block(() => PrintText(listsAll)),
+        withLinks ? new TextTable(LinkColumns, report.Links.Select(Row)) : null);
 
     private JsonObject ForMachines() => new()
     {

@@ -40,7 +40,7 @@ internal sealed class ClusterHealthCommand : WatchableCommand
         BrokerClient client, ParseResult parsed, OutputFormat format, CancellationToken token)
     {
         ClusterHealth health = new(await ClusterHealthCheck.RunAsync(client, token), parsed.GetValue(_ignore) ?? []);
-        health.Print(format, parsed.GetValue(_links), parsed.GetValue(_all));
+        format.Print(health.ToResult(parsed.GetValue(_links), parsed.GetValue(_all)));
         ExitCode = health.ExitCode;
         return health.IsSettled;
     }

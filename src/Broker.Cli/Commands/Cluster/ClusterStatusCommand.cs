@@ -23,32 +23,29 @@ internal sealed class ClusterStatusCommand()
         PartitionDescription[] partitions = [.. topics.SelectMany(topic => topic.Partitions)];
         int leaderless = partitions.Count(partition => partition.Leader == BrokerId.None);
         int underReplicated = partitions.Count(partition => partition.InSync.Count < partition.Replicas.Count);
-        if (format == OutputFormat.Json)
+        JsonObject json = new()
         {
-            Json.Print(new JsonObject
-            {
-                ["clusterId"] = cluster.ClusterId,
-                ["metadataLeader"] = cluster.MetadataLeader.Value,
-                ["brokers"] = cluster.Brokers.Select(
-                    broker => ForMachines(broker, partitions, draining.Contains(broker.Id))).ToJson(),
-                ["topics"] = topics.Count,
-                ["partitions"] = partitions.Length,
-                ["leaderless"] = leaderless,
-                ["underReplicated"] = underReplicated,
-            });
-            return false;
-        }
-
-        Console.WriteLine($"cluster {cluster.ClusterId}");
-        TextTable.Print(
-            ["BROKER", "ADDRESS", "RACK", "LEADERS", "REPLICAS", ""],
-            cluster.Brokers.Select(broker => Row(
-                broker, partitions, State(broker.Id, cluster.MetadataLeader, draining.Contains(broker.Id)))));
-        Console.WriteLine(
+            ["clusterId"] = cluster.ClusterId,
+            ["metadataLeader"] = cluster.MetadataLeader.Value,
+            ["brokers"] = cluster.Brokers.Select(
+                broker => ForMachines(broker, partitions, draining.Contains(broker.Id))).ToJson(),
+            ["topics"] = topics.Count,
+            ["partitions"] = partitions.Length,
+            ["leaderless"] = leaderless,
+            ["underReplicated"] = underReplicated,
+        };
+        format.Print(new(
+            json,
+            $"cluster {cluster.ClusterId}",
+            new TextTable(
+                ["BROKER", "ADDRESS", "RACK", "LEADERS", "REPLICAS", ""],
+                cluster.Brokers.Select(broker => Row(
+                    broker, partitions, State(broker.Id, cluster.MetadataLeader, draining.Contains(broker.Id))))),
             $"{CountText.Of(topics.Count, "topic")}, {CountText.Of(partitions.Length, "partition")}: "
-            + $"{leaderless} without a leader, {underReplicated} under-replicated");
-        if (cluster.MetadataLeader == BrokerId.None)
-            Console.WriteLine("The metadata quorum has no known leader. Run 'broker cluster health' for the cause.");
+                + $"{leaderless} without a leader, {underReplicated} under-replicated",
+            cluster.MetadataLeader == BrokerId.None
+                ? "The metadata quorum has no known leader. Run 'broker cluster health' for the cause."
+                : null));
         return false;
     }
 

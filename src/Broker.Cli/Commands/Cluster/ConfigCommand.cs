@@ -11,7 +11,7 @@ using Broker.Server.Configuration.Live;
 namespace Broker.Cli.Commands.Cluster;
 
 /// <summary><c>broker cluster config</c></summary>
-internal sealed class ConfigCommand : ClientCommand
+internal sealed class ConfigCommand : ResultCommand
 {
     private readonly Argument<int?> _broker = new("broker")
     {
@@ -29,18 +29,17 @@ internal sealed class ConfigCommand : ClientCommand
         Description = "Delete the dynamic config of this name (repeatable)",
     };
 
-    private readonly Option<OutputFormat> _format = CommonOptions.Format();
-
     public ConfigCommand()
         : base("config", "Show the effective broker configs, or change them without a restart")
     {
         Arguments.Add(_broker);
         Options.Add(_configs);
         Options.Add(_deleted);
-        Options.AddAll(_format, DryRun.Option(), LossConsent.Option());
+        Options.AddAll(DryRun.Option(), LossConsent.Option());
     }
 
-    protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
+    protected override async Task<Result?> ExecuteAsync(
+        BrokerClient client, ParseResult parsed, CancellationToken token)
     {
         BrokerId? broker = parsed.GetValue(_broker) is { } id ? new BrokerId(id) : null;
         string[] deleted = [.. (parsed.GetValue(_deleted) ?? []).Distinct()];
@@ -53,7 +52,7 @@ internal sealed class ConfigCommand : ClientCommand
             NameOfLoss = loss => loss.Config ?? all.Keys.First(),
         };
         if (await StopsAtAsync(intent))
-            return;
+            return null;
 
         var configs = all.Where(each => each.Value is not null).ToDictionary();
         string[] changed = [.. configs.Keys, .. deleted];
@@ -67,38 +66,35 @@ internal sealed class ConfigCommand : ClientCommand
         {
             IReadOnlyList<BrokerConfig> now = await client.BrokerConfigs.DescribeAsync(broker, token);
             bool isAll = broker is null || changed.Length == 0;
-            Print(isAll ? now : [.. now.Where(config => changed.Contains(config.Name))], parsed);
+            return ResultOf(isAll ? now : [.. now.Where(config => changed.Contains(config.Name))]);
         }
         catch (UnreachableException) when (broker is not null && changed.Length > 0)
         {
             Console.Error.WriteLine(
                 $"changed; broker {broker} is not responding and will apply the change when it is back");
+            return null;
         }
     }
 
-    private void Print(IReadOnlyList<BrokerConfig> now, ParseResult parsed)
+    private static Result ResultOf(IReadOnlyList<BrokerConfig> now)
     {
-        if (parsed.GetValue(_format) == OutputFormat.Json)
+        JsonArray json = now.Select(config => new JsonObject
         {
-            Json.Print(now.Select(config => new JsonObject
-            {
-                ["name"] = config.Name,
-                ["value"] = config.Value,
-                ["from"] = Told(config),
-                ["isReadOnly"] = config.IsReadOnly,
-            }));
-        }
-        else if (now.Count == 0)
-            Console.WriteLine("no cluster-wide dynamic configs are set");
-        else
-        {
-            TextTable.Print(
-                ["NAME", "VALUE", "FROM", "CHANGES"],
-                now.Select(config => new[]
-                {
-                    config.Name, config.Value ?? "", Told(config), config.IsReadOnly ? "on restart" : "dynamically",
-                }));
-        }
+            ["name"] = config.Name,
+            ["value"] = config.Value,
+            ["from"] = Told(config),
+            ["isReadOnly"] = config.IsReadOnly,
+        }).ToJson();
+        return new(
+            json,
+            now.Count == 0
+                ? "no cluster-wide dynamic configs are set"
+                : new TextTable(
+                    ["NAME", "VALUE", "FROM", "CHANGES"],
+                    now.Select(config => new[]
+                    {
+                        config.Name, config.Value ?? "", Told(config), config.IsReadOnly ? "on restart" : "dynamically",
+                    })));
     }
 
     private static string Told(BrokerConfig config) => config.Source switch

@@ -23,8 +23,6 @@ internal sealed class DecommissionCommand : ClientCommand
         Description = "Cancel the decommission; moved replicas are not moved back",
     };
 
-    private readonly Option<OutputFormat> _format = CommonOptions.Format();
-
     public DecommissionCommand()
         : base("decommission", "Move all replicas off a broker so that it can be removed")
     {
@@ -33,13 +31,13 @@ internal sealed class DecommissionCommand : ClientCommand
         _watch = AddWatch("With --plan, refresh every second until nothing is left to move. "
             + "Without --plan, progress is always printed");
         Options.Add(_cancel);
-        Options.Add(_format);
+        Options.Add(CommonOptions.Format());
     }
 
     protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
     {
         var leaving = new BrokerId(parsed.GetRequiredValue(_broker));
-        OutputFormat format = parsed.GetValue(_format);
+        OutputFormat format = parsed.GetFormat();
         try
         {
             if (parsed.GetValue(_cancel))
@@ -69,10 +67,9 @@ internal sealed class DecommissionCommand : ClientCommand
         BrokerClient client, BrokerId broker, OutputFormat format, CancellationToken token)
     {
         await client.Draining.CancelAsync(broker, token);
-        if (format == OutputFormat.Json)
-            Console.WriteLine(Json.Line(new JsonObject { ["broker"] = broker.Value, ["draining"] = false }));
-        else
-            Console.WriteLine($"broker {broker} is no longer draining and accepts new replicas");
+        format.Print(new(
+            new JsonObject { ["broker"] = broker.Value, ["draining"] = false },
+            $"broker {broker} is no longer draining and accepts new replicas") { IsLine = true });
     }
 
     private static async Task DrainAsync(
@@ -94,45 +91,38 @@ internal sealed class DecommissionCommand : ClientCommand
 
     private static void Print(IReadOnlyList<ReplicaMove> moves, OutputFormat format)
     {
-        if (format == OutputFormat.Json)
+        JsonArray json = moves.Select(move => new JsonObject
         {
-            Json.Print(moves.Select(move => new JsonObject
-            {
-                ["topic"] = move.Topic,
-                ["partition"] = move.Partition,
-                ["replicas"] = move.Replicas.Select(replica => replica.Value).ToJson(),
-            }));
-            return;
-        }
-
-        foreach (ReplicaMove move in moves)
-            Console.WriteLine($"{move.Topic}/{move.Partition} would move to {string.Join(',', move.Replicas)}");
+            ["topic"] = move.Topic,
+            ["partition"] = move.Partition,
+            ["replicas"] = move.Replicas.Select(replica => replica.Value).ToJson(),
+        }).ToJson();
+        format.Print(new(json,
+        [
+            .. moves.Select(move => $"{move.Topic}/{move.Partition} would move to {string.Join(',', move.Replicas)}"),
+        ]));
     }
 
     private static void PrintProgress(BrokerId leaving, int left, OutputFormat format)
     {
-        if (format == OutputFormat.Json)
-            Console.WriteLine(Json.Line(new JsonObject { ["broker"] = leaving.Value, ["replicasLeft"] = left }));
-        else
-            Console.WriteLine($"broker {leaving} has {CountText.Of(left, "replica")} left");
+        format.Print(new(
+            new JsonObject { ["broker"] = leaving.Value, ["replicasLeft"] = left },
+            $"broker {leaving} has {CountText.Of(left, "replica")} left") { IsLine = true });
     }
 
     private static void PrintEnd(BrokerId leaving, bool votes, OutputFormat format)
     {
-        if (format == OutputFormat.Json)
+        JsonObject json = new()
         {
-            Console.WriteLine(Json.Line(new JsonObject
-            {
-                ["broker"] = leaving.Value,
-                ["replicasLeft"] = 0,
-                ["votesOnMetadata"] = votes,
-            }));
-        }
-        else if (votes)
-            Console.WriteLine(
-                $"broker {leaving} has no replicas left, but is a metadata voter: replace it before you shut it down "
-                + $"(broker cluster voters replace {leaving} ID)");
-        else
-            Console.WriteLine($"broker {leaving} has no replicas left and can be shut down permanently");
+            ["broker"] = leaving.Value,
+            ["replicasLeft"] = 0,
+            ["votesOnMetadata"] = votes,
+        };
+        format.Print(new(
+            json,
+            votes
+                ? $"broker {leaving} has no replicas left, but is a metadata voter: replace it before you shut it down "
+                    + $"(broker cluster voters replace {leaving} ID)"
+                : $"broker {leaving} has no replicas left and can be shut down permanently") { IsLine = true });
     }
 }

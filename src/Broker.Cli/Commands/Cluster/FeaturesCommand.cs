@@ -18,29 +18,25 @@ internal sealed class FeaturesCommand()
         BrokerClient client, ParseResult parsed, OutputFormat format, CancellationToken token)
     {
         FeatureDescription features = await client.Features.DescribeAsync(token);
-        if (format == OutputFormat.Json)
+        JsonObject json = new()
         {
-            Json.Print(new JsonObject
-            {
-                ["level"] = features.Level,
-                ["supportedByAll"] = features.SupportedByAll,
-                ["brokers"] = features.Brokers.Select(
-                    broker => new JsonObject
-                    {
-                        ["id"] = broker.Broker.Value,
-                        ["oldest"] = broker.Oldest,
-                        ["newest"] = broker.Newest,
-                    }).ToJson(),
-            });
-        }
-        else
-        {
-            Console.WriteLine($"cluster at feature level {Text(features.Level)}");
-            TextTable.Print(
+            ["level"] = features.Level,
+            ["supportedByAll"] = features.SupportedByAll,
+            ["brokers"] = features.Brokers.Select(
+                broker => new JsonObject
+                {
+                    ["id"] = broker.Broker.Value,
+                    ["oldest"] = broker.Oldest,
+                    ["newest"] = broker.Newest,
+                }).ToJson(),
+        };
+        format.Print(new(
+            json,
+            $"cluster at feature level {Text(features.Level)}",
+            new TextTable(
                 ["BROKER", "OLDEST", "NEWEST"],
                 features.Brokers.Select(
-                    broker => new[] { broker.Broker.ToString(), Text(broker.Oldest), Text(broker.Newest) }));
-        }
+                    broker => new[] { broker.Broker.ToString(), Text(broker.Oldest), Text(broker.Newest) }))));
 
         return features.Brokers.All(broker => broker.Newest == features.Level);
     }

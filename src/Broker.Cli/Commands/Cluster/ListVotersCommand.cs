@@ -12,7 +12,7 @@ internal sealed class ListVotersCommand()
     protected override async Task<bool> ShowAsync(
         BrokerClient client, ParseResult parsed, OutputFormat format, CancellationToken token)
     {
-        await VoterTable.PrintAsync(client, format, token);
+        format.Print(await VoterTable.DescribeAsync(client, token));
         return false;
     }
 }

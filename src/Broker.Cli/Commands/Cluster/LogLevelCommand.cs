@@ -8,7 +8,7 @@ using Broker.Model;
 namespace Broker.Cli.Commands.Cluster;
 
 /// <summary><c>broker cluster log-level</c></summary>
-internal sealed class LogLevelCommand : ClientCommand
+internal sealed class LogLevelCommand : ResultCommand
 {
     private readonly Argument<int?> _broker = new("broker")
     {
@@ -27,16 +27,15 @@ internal sealed class LogLevelCommand : ClientCommand
         Description = "Let this logger inherit its level again (repeatable)",
     };
 
-    private readonly Option<OutputFormat> _format = CommonOptions.Format();
-
     public LogLevelCommand()
         : base("log-level", "Show the brokers' log levels, or change them until the next restart")
     {
         Arguments.Add(_broker);
-        Options.AddAll(_set, _reset, _format, DryRun.Option());
+        Options.AddAll(_set, _reset, DryRun.Option());
     }
 
-    protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
+    protected override async Task<Result?> ExecuteAsync(
+        BrokerClient client, ParseResult parsed, CancellationToken token)
     {
         Dictionary<string, string?> changes = CommonOptions.Pairs(
             (parsed.GetValue(_set) ?? []).Select(text => text.Contains('=') ? text : $"root={text}"), "--set");
@@ -54,7 +53,7 @@ internal sealed class LogLevelCommand : ClientCommand
             check => Task.WhenAll(
                 brokers.Select(each => check.ConfigureAsync(ConfigResourceType.BrokerLogger, $"{each}", changes)))))
         {
-            return;
+            return null;
         }
 
         List<(BrokerId Broker, ConfigEntry Logger)> levels = [];
@@ -75,25 +74,23 @@ internal sealed class LogLevelCommand : ClientCommand
             }
         }
 
-        Print(levels, parsed.GetValue(_format));
+        return ResultOf(levels);
     }
 
-    private static void Print(List<(BrokerId Broker, ConfigEntry Logger)> levels, OutputFormat format)
+    private static Result ResultOf(List<(BrokerId Broker, ConfigEntry Logger)> levels)
     {
-        if (format == OutputFormat.Json)
+        JsonArray json = levels.Select(each => new JsonObject
         {
-            Json.Print(levels.Select(each => new JsonObject
-            {
-                ["broker"] = each.Broker.Value,
-                ["logger"] = each.Logger.Name,
-                ["level"] = each.Logger.Value,
-            }));
-        }
-        else if (levels.Count > 0)
-        {
-            TextTable.Print(
-                ["BROKER", "LOGGER", "LEVEL"],
-                levels.Select(each => new[] { $"{each.Broker}", each.Logger.Name, each.Logger.Value ?? "" }));
-        }
+            ["broker"] = each.Broker.Value,
+            ["logger"] = each.Logger.Name,
+            ["level"] = each.Logger.Value,
+        }).ToJson();
+        return new(
+            json,
+            levels.Count > 0
+                ? new TextTable(
+                    ["BROKER", "LOGGER", "LEVEL"],
+                    levels.Select(each => new[] { $"{each.Broker}", each.Logger.Name, each.Logger.Value ?? "" }))
+                : null);
     }
 }

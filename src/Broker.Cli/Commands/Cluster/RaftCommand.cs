@@ -30,10 +30,7 @@ internal sealed class RaftCommand : WatchableCommand
         ReplicaSurvey survey = await client.Replicas.SurveyAsync(
             cluster.Brokers.Where(broker => partition.Replicas.Contains(broker.Id)), [asked], token);
         var report = new RaftReport(asked, partition, survey);
-        if (format == OutputFormat.Json)
-            Json.Print(report.ForMachines());
-        else
-            report.Print();
+        format.Print(new(report.ForMachines(), () => report.Print()));
         if (report.Leader is null)
             await Console.Error.WriteLineAsync($"broker: {report.WhyNoLeader()}");
         ExitCode = report.Leader is null ? 1 : 0;

@@ -10,7 +10,7 @@ using Broker.Protocol;
 namespace Broker.Cli.Commands.Cluster;
 
 /// <summary><c>broker cluster reassign</c></summary>
-internal sealed class ReassignCommand : ClientCommand
+internal sealed class ReassignCommand : ResultCommand
 {
     private readonly Argument<string> _partition = new("partition") { Description = PartitionName.Description };
 
@@ -29,8 +29,6 @@ internal sealed class ReassignCommand : ClientCommand
         Description = "Replace a reassignment that is in progress",
     };
 
-    private readonly Option<OutputFormat> _format = CommonOptions.Format();
-
     public ReassignCommand()
         : base("reassign", "Move a partition's replicas to other brokers; `reassignments` shows the progress")
     {
@@ -38,10 +36,11 @@ internal sealed class ReassignCommand : ClientCommand
         Options.Add(_replicas);
         Options.Add(_cancel);
         Options.Add(_replace);
-        Options.AddAll(_format, DryRun.Option());
+        Options.Add(DryRun.Option());
     }
 
-    protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
+    protected override async Task<Result?> ExecuteAsync(
+        BrokerClient client, ParseResult parsed, CancellationToken token)
     {
         (string topic, int partition) = PartitionName.Parse(parsed.GetRequiredValue(_partition));
         string? list = parsed.GetValue(_replicas);
@@ -60,27 +59,22 @@ internal sealed class ReassignCommand : ClientCommand
 
         string target = replicas is null ? "its original replicas" : string.Join(',', replicas);
         if (await StopsAtAsync($"reassign {topic}/{partition} to {target}", ValidateAsync))
-            return;
+            return null;
 
         await client.Admin.ReassignAsync(topic, partition, replicas, token);
-        if (parsed.GetValue(_format) == OutputFormat.Json)
+        JsonObject json = new()
         {
-            Json.Print(new JsonObject
-            {
-                ["topic"] = topic,
-                ["partition"] = partition,
-                ["replicas"] = replicas?.Select(id => id.Value).ToJson(),
-                ["replaces"] = before is null ? null : TargetOf(before).Select(id => id.Value).ToJson(),
-            });
-            return;
-        }
-
-        if (before is not null)
-            Console.WriteLine($"replacing the reassignment to {string.Join(',', TargetOf(before))}:");
-        if (replicas is null)
-            Console.WriteLine($"{topic}/{partition} is reverting to its original replicas");
-        else
-            Console.WriteLine($"{topic}/{partition} is being reassigned to {string.Join(',', replicas)}");
+            ["topic"] = topic,
+            ["partition"] = partition,
+            ["replicas"] = replicas?.Select(id => id.Value).ToJson(),
+            ["replaces"] = before is null ? null : TargetOf(before).Select(id => id.Value).ToJson(),
+        };
+        return new(
+            json,
+            before is not null ? $"replacing the reassignment to {string.Join(',', TargetOf(before))}:" : null,
+            replicas is null
+                ? $"{topic}/{partition} is reverting to its original replicas"
+                : $"{topic}/{partition} is being reassigned to {string.Join(',', replicas)}");
 
         async Task ValidateAsync(Preflight check)
         {

@@ -26,7 +26,7 @@ internal sealed class ReassignmentsCommand : WatchableCommand
             .. (await client.Admin.ListReassignmentsAsync(token)).Where(
                 move => topic is null || move.Topic == topic),
         ];
-        Print(moves.Length == 0 ? [] : await ProgressAsync(client, moves, token), format);
+        format.Print(ResultOf(moves.Length == 0 ? [] : await ProgressAsync(client, moves, token)));
         return moves.Length == 0;
     }
 
@@ -45,22 +45,12 @@ internal sealed class ReassignmentsCommand : WatchableCommand
 
     private static TopicPartition NameOf(ReassignmentDescription move) => new(move.Topic, move.Partition);
 
-    private static void Print(IReadOnlyList<Progress> moves, OutputFormat format)
+    private static Result ResultOf(IReadOnlyList<Progress> moves)
     {
-        if (format == OutputFormat.Json)
-        {
-            Json.Print(moves.Select(move => move.ForMachines()));
-            return;
-        }
-
-        if (moves.Count == 0)
-        {
-            Console.WriteLine("no reassignments in progress");
-            return;
-        }
-
-        TextTable.Print(
-            ["PARTITION", "LEADER", "REPLICAS", "ADDING", "REMOVING", ""], moves.Select(move => move.Row()));
+        return new(
+            moves.Select(move => move.ForMachines()).ToJson(),
+            moves.Count == 0 ? "no reassignments in progress" : new TextTable(
+                ["PARTITION", "LEADER", "REPLICAS", "ADDING", "REMOVING", ""], moves.Select(move => move.Row())));
     }
 
     private static PartitionDescription? Find(

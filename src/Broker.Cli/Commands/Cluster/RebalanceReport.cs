@@ -41,14 +41,10 @@ internal sealed class RebalanceReport(RebalancePlan plan, ClusterLayout layout)
             broker => $"sizes are ignored because broker {broker.Key} did not report them: {broker.Value}"),
     ];
 
-    public void Print(OutputFormat format)
-    {
-        if (format == OutputFormat.Json)
-        {
-            Json.Print(ForMachines());
-            return;
-        }
+    public void Print(OutputFormat format) => format.Print(new(ForMachines(), PrintPlan));
 
+    private void PrintPlan()
+    {
         if (plan.Moves.Count == 0)
             Console.WriteLine($"nothing to do: {What} are as balanced as possible");
         foreach (ReplicaMove move in plan.Moves)
@@ -75,17 +71,17 @@ internal sealed class RebalanceReport(RebalancePlan plan, ClusterLayout layout)
     /// <summary>While it is done, and at the end.</summary>
     public void Tell(int left, OutputFormat format)
     {
-        if (format == OutputFormat.Json)
+        JsonObject json = new()
         {
-            Console.WriteLine(Json.Line(new JsonObject
-            {
-                ["partitions"] = plan.Moves.Count,
-                ["partitionsLeft"] = left,
-                ["skippedBrokers"] = Skipped is { Count: > 0 } skipped ? skipped : null,
-            }));
-            return;
-        }
+            ["partitions"] = plan.Moves.Count,
+            ["partitionsLeft"] = left,
+            ["skippedBrokers"] = Skipped is { Count: > 0 } skipped ? skipped : null,
+        };
+        format.Print(new(json, () => PrintProgress(left)) { IsLine = true });
+    }
 
+    private void PrintProgress(int left)
+    {
         if (left > 0)
         {
             Console.WriteLine($"{left} of {plan.Moves.Count} partitions are left");

@@ -11,21 +11,21 @@ namespace Broker.Cli.Commands.Cluster;
 /// <c>broker cluster voters replace OLD NEW</c>: two changes, first the one that adds. Asked again after it broke off,
 /// it does what is left.
 /// </summary>
-internal sealed class ReplaceVoterCommand : ClientCommand
+internal sealed class ReplaceVoterCommand : ResultCommand
 {
     private readonly Argument<int> _old = VotersCommand.Broker("old", "The id of the voter to remove");
     private readonly Argument<int> _new = VotersCommand.Broker("new", "The id of the running broker to add");
-    private readonly Option<OutputFormat> _format = CommonOptions.Format();
 
     public ReplaceVoterCommand()
         : base("replace", "Replace a metadata voter with another broker")
     {
         Arguments.Add(_old);
         Arguments.Add(_new);
-        Options.AddAll(_format, DryRun.Option());
+        Options.Add(DryRun.Option());
     }
 
-    protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
+    protected override async Task<Result?> ExecuteAsync(
+        BrokerClient client, ParseResult parsed, CancellationToken token)
     {
         var old = new BrokerId(parsed.GetRequiredValue(_old));
         var next = new BrokerId(parsed.GetRequiredValue(_new));
@@ -44,7 +44,7 @@ internal sealed class ReplaceVoterCommand : ClientCommand
 
         BrokerId? added = quorum.Voters.All(voter => voter.Broker != next) ? next : null;
         if (await StopsAtAsync($"replace voter {old} with {next}", check => check.ChangeVotersAsync(added, old)))
-            return;
+            return null;
 
         if (added is not null)
         {
@@ -52,7 +52,7 @@ internal sealed class ReplaceVoterCommand : ClientCommand
         }
 
         await RemoveAsync(client, old, next, token);
-        await VoterTable.PrintAsync(client, parsed.GetValue(_format), token);
+        return await VoterTable.DescribeAsync(client, token);
     }
 
     private static async Task RemoveAsync(BrokerClient client, BrokerId old, BrokerId next, CancellationToken token)

@@ -14,8 +14,6 @@ internal sealed class RunbookCommand : Command
         Arity = ArgumentArity.ZeroOrOne,
     };
 
-    private readonly Option<OutputFormat> _format = CommonOptions.Format();
-
     public RunbookCommand()
         : base("runbook", "Print what to do about a health condition; needs no cluster")
     {
@@ -25,8 +23,8 @@ internal sealed class RunbookCommand : Command
                 result.AddError($"There is no runbook '{name}'.{Suggest(name)} Run 'broker runbook' to list them.");
         });
         Arguments.Add(_condition);
-        Options.Add(_format);
-        SetAction(Run);
+        Options.Add(CommonOptions.Format());
+        SetAction(parsed => parsed.Print(Run(parsed)));
     }
 
     private static string Suggest(string name)
@@ -39,46 +37,35 @@ internal sealed class RunbookCommand : Command
 
     private static JsonObject ToJson(RunbookLink link) => new() { ["name"] = link.Name, ["title"] = link.Title };
 
-    private static void PrintList(OutputFormat format)
+    private static Result List()
     {
         IEnumerable<RunbookLink> others = ManualSection.All.Where(each => each.Page == ManualSection.RunbookPage)
             .Skip(1).Except(Runbook.Conditions.Values).Select(each => new RunbookLink(each.Name, each.Title));
         IEnumerable<RunbookLink> all =
             Runbook.Conditions.Select(each => new RunbookLink(each.Key, each.Value.Title)).Concat(others);
-        if (format == OutputFormat.Json)
-            Json.Print(all.Select(ToJson));
-        else
-            TextTable.Print(["NAME", "TITLE"], all.Select(each => new[] { each.Name, each.Title }));
+        return new(
+            all.Select(ToJson).ToJson(),
+            new TextTable(["NAME", "TITLE"], all.Select(each => new[] { each.Name, each.Title })));
     }
 
-    private void Run(ParseResult parsed)
+    private Result Run(ParseResult parsed)
     {
-        OutputFormat format = parsed.GetValue(_format);
         if (parsed.GetValue(_condition) is not { } name)
-        {
-            PrintList(format);
-            return;
-        }
+            return List();
 
         Runbook entry = Runbook.Find(name)!;
-        if (format == OutputFormat.Json)
+        JsonObject json = new()
         {
-            Json.Print(new JsonObject
-            {
-                ["name"] = name,
-                ["title"] = entry.Title,
-                ["text"] = entry.Text,
-                ["related"] = entry.Related.Select(ToJson).ToJson(),
-            });
-            return;
-        }
-
-        LineWriter.PrintDocument($"{entry.Title}\n\n{entry.Text}");
-        if (entry.Related.Count == 0)
-            return;
-
-        LineWriter.PrintDocument("\nSee also:");
-        foreach (RunbookLink link in entry.Related)
-            Console.WriteLine($"  {link.Title}: broker runbook {link.Name}");
+            ["name"] = name,
+            ["title"] = entry.Title,
+            ["text"] = entry.Text,
+            ["related"] = entry.Related.Select(ToJson).ToJson(),
+        };
+        return new(json,
+        [
+            new Block(() => LineWriter.PrintDocument($"{entry.Title}\n\n{entry.Text}")),
+            entry.Related.Count == 0 ? null : new Block(() => LineWriter.PrintDocument("\nSee also:")),
+            .. entry.Related.Select(link => $"  {link.Title}: broker runbook {link.Name}"),
+        ]);
     }
 }

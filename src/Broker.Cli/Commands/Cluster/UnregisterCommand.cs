@@ -1,4 +1,6 @@
 using System.CommandLine;
+using System.Text.Json.Nodes;
+using Broker.Cli.Output;
 using Broker.Client;
 using Broker.Model;
 using Broker.Model.Acls;
@@ -7,7 +9,7 @@ using Broker.Protocol;
 namespace Broker.Cli.Commands.Cluster;
 
 /// <summary><c>broker cluster unregister</c></summary>
-internal sealed class UnregisterCommand : ClientCommand
+internal sealed class UnregisterCommand : ResultCommand
 {
     private readonly Argument<int> _broker = new("broker") { Description = "The id of the broker to unregister" };
 
@@ -15,19 +17,22 @@ internal sealed class UnregisterCommand : ClientCommand
         : base("unregister", "Remove a stopped broker that has no replicas and is not a metadata voter")
     {
         Arguments.Add(_broker);
-        Options.AddAll(CommonOptions.Format(), DryRun.Option());
+        Options.Add(DryRun.Option());
     }
 
-    protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
+    protected override async Task<Result?> ExecuteAsync(
+        BrokerClient client, ParseResult parsed, CancellationToken token)
     {
         int id = parsed.GetRequiredValue(_broker);
         if (await StopsAtAsync($"unregister broker {id}", check => ValidateAsync(check, client, new(id), token)))
-            return;
+            return null;
 
         await client.Admin.UnregisterBrokerAsync(new BrokerId(id), token);
-        parsed.PrintResult(new() { ["broker"] = id, ["unregistered"] = true }, $"unregistered broker {id}");
-        await Console.Error.WriteLineAsync(
-            $"note: disable the service of broker {id}. If it starts again, it rejoins the cluster and gets replicas.");
+        return new(new JsonObject { ["broker"] = id, ["unregistered"] = true }, $"unregistered broker {id}")
+        {
+            Warnings = [$"note: disable the service of broker {id}. If it starts again, it rejoins the cluster "
+                + "and gets replicas."],
+        };
     }
 
     private static async Task ValidateAsync(Preflight check, BrokerClient client, BrokerId id, CancellationToken token)

@@ -7,29 +7,24 @@ using Broker.Model;
 
 namespace Broker.Cli.Commands.Cluster;
 
-/// <summary>Prints who votes on the metadata, for people or machines.</summary>
+/// <summary>The voters and observers of the metadata quorum.</summary>
 internal static class VoterTable
 {
-    public static async Task PrintAsync(BrokerClient client, OutputFormat format, CancellationToken token)
+    public static async Task<Result> DescribeAsync(BrokerClient client, CancellationToken token)
     {
         QuorumDescription quorum = await client.Quorum.DescribeAsync(token);
-        if (format == OutputFormat.Json)
+        JsonObject json = new()
         {
-            Json.Print(new JsonObject
-            {
-                ["leader"] = quorum.Leader == BrokerId.None ? (int?)null : quorum.Leader.Value,
-                ["epoch"] = quorum.Epoch.Value,
-                ["highWatermark"] = quorum.HighWatermark,
-                ["voters"] = quorum.Voters.Select(ForMachines).ToJson(),
-                ["observers"] = quorum.Observers.Select(ForMachines).ToJson(),
-            });
-            return;
-        }
-
-        TextTable.Print(
+            ["leader"] = quorum.Leader == BrokerId.None ? (int?)null : quorum.Leader.Value,
+            ["epoch"] = quorum.Epoch.Value,
+            ["highWatermark"] = quorum.HighWatermark,
+            ["voters"] = quorum.Voters.Select(ForMachines).ToJson(),
+            ["observers"] = quorum.Observers.Select(ForMachines).ToJson(),
+        };
+        return new(json, new TextTable(
             ["BROKER", "ROLE", "LOG END", ""],
             quorum.Voters.Select(voter => Row(voter, "voter", quorum))
-                .Concat(quorum.Observers.Select(observer => Row(observer, "observer", quorum))));
+                .Concat(quorum.Observers.Select(observer => Row(observer, "observer", quorum)))));
     }
 
     private static JsonObject ForMachines(QuorumReplica replica) => new()

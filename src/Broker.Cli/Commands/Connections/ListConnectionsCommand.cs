@@ -8,9 +8,8 @@ using Broker.Protocol.Admin.Connections;
 namespace Broker.Cli.Commands.Connections;
 
 /// <summary><c>broker connection list</c></summary>
-internal sealed class ListConnectionsCommand : ClientCommand
+internal sealed class ListConnectionsCommand : ResultCommand
 {
-    private readonly Option<OutputFormat> _format = CommonOptions.Format();
     private readonly Option<string?> _user = new("--user") { Description = "Only the connections of this user" };
     private readonly Option<string?> _client = new("--client") { Description = "Only those with this client id" };
     private readonly Option<int?> _broker = new("--broker") { Description = "Only those to the broker with this id" };
@@ -26,7 +25,7 @@ internal sealed class ListConnectionsCommand : ClientCommand
 
     public ListConnectionsCommand()
         : base("list", "List the client connections of all brokers, by user and client id") =>
-        Options.AddAll(_user, _client, _protocol, _broker, _search, _format);
+        Options.AddAll(_user, _client, _protocol, _broker, _search);
 
     public static JsonObject JsonOf(ConnectionDescription each) => new()
     {
@@ -46,7 +45,7 @@ internal sealed class ListConnectionsCommand : ClientCommand
         ["usesOldPassword"] = each.UsesOldPassword,
     };
 
-    public static void Print(IEnumerable<ConnectionDescription> connections) => TextTable.Print(
+    public static TextTable TableOf(IEnumerable<ConnectionDescription> connections) => new(
         ["ID", "USER", "CLIENT", "PROTOCOL", "ADDRESS", "AGE", "IDLE", "SOFTWARE"],
         connections.Select(string[] (each) =>
         [
@@ -72,22 +71,19 @@ internal sealed class ListConnectionsCommand : ClientCommand
         return (all, unavailable);
     }
 
-    protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
+    protected override async Task<Result?> ExecuteAsync(
+        BrokerClient client, ParseResult parsed, CancellationToken token)
     {
         ListConnectionsRequest request = new(
             parsed.GetValue(_search), parsed.GetValue(_user), parsed.GetValue(_client), parsed.GetValue(_protocol),
             parsed.GetValue(_broker));
         var (all, unavailable) = await ReadAllAsync(client, request, token);
-        if (parsed.GetValue(_format) == OutputFormat.Json)
-            Json.Print(all.Select(JsonOf));
-        else
-            Print(all);
-        foreach (int broker in unavailable)
+        ExitCode = unavailable.Any() ? 1 : 0;
+        return new(all.Select(JsonOf).ToJson(), TableOf(all))
         {
-            ExitCode = 1;
-            await Console.Error.WriteLineAsync(
-                $"broker: connections to broker {broker} may be missing: it did not respond");
-        }
+            Warnings = unavailable.Select(broker =>
+                $"broker: connections to broker {broker} may be missing: it did not respond"),
+        };
     }
 
     private static string Seconds(long ms) => string.Create(CultureInfo.InvariantCulture, $"{ms / 1000} s");

@@ -58,7 +58,7 @@ internal sealed class BindCommand : ClientCommand
             ? client.Exchanges.BindAsync(binding, token: token)
             : client.Exchanges.UnbindAsync(binding, token));
         if (_binds)
-            DeclarationOutput.PrintCreation(parsed, subject, changed);
+            parsed.Print(DeclarationOutput.OfCreation(subject, changed));
         else
             ExitCode = DeclarationOutput.PrintDeletion(parsed, subject, changed);
     }

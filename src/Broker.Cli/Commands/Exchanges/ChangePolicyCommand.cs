@@ -10,7 +10,6 @@ namespace Broker.Cli.Commands.Exchanges;
 /// <summary><c>broker policy set</c> and <c>delete</c></summary>
 internal sealed class ChangePolicyCommand : ClientCommand
 {
-    private readonly Option<OutputFormat> _format = CommonOptions.Format();
     private readonly Argument<string> _name = new("policy") { Description = "The policy's name" };
     private readonly Option<string> _host = DeclarationOptions.VirtualHost();
     private readonly Option<bool> _operator = new("--operator") { Description = "An operator policy" };
@@ -35,7 +34,7 @@ internal sealed class ChangePolicyCommand : ClientCommand
         Arguments.Add(_name);
         if (sets)
             Options.AddAll(_pattern, _definition, _applyTo, _priority);
-        Options.AddAll(_host, _operator, _yes, _format, DryRun.Option(), LossConsent.Option());
+        Options.AddAll(_host, _operator, _yes, CommonOptions.Format(), DryRun.Option(), LossConsent.Option());
     }
 
     protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
@@ -51,7 +50,7 @@ internal sealed class ChangePolicyCommand : ClientCommand
         if (applies)
             await client.Exchanges.ChangePoliciesAsync(request, token);
         HasChangedRules = applies && (_sets || effect.Existed);
-        Print(effect, applies, parsed.GetValue(_format));
+        parsed.Print(ResultOf(effect, applies));
         if (request.Set is [var policy])
             await WarnOfMissingExchangesAsync(client, policy, token);
 
@@ -89,32 +88,24 @@ internal sealed class ChangePolicyCommand : ClientCommand
             : throw new UsageException("give at least one setting, such as --set message-ttl=60000"),
         name.VirtualHost, parsed.GetRequiredValue(_applyTo), parsed.GetValue(_priority), name.IsOperator);
 
-    private void Print(PolicyEffect effect, bool isApplied, OutputFormat format)
+    private Result ResultOf(PolicyEffect effect, bool isApplied)
     {
-        if (format == OutputFormat.Json)
-        {
-            Json.Print(new JsonObject
-            {
-                ["changed"] = effect.Changed && isApplied,
-                ["existed"] = effect.Existed,
-                ["queues"] = effect.Queues,
-                ["exchanges"] = effect.Exchanges,
-                ["discards"] = effect.Discards.ToJson(),
-            });
-            return;
-        }
-
-        foreach (string loss in effect.Discards)
-            Console.WriteLine($"DISCARDS DATA: {loss}");
         string verb = !_sets ? "delete" : effect.Existed ? "replace" : "create";
-        if (effect.Changed)
+        JsonObject json = new()
         {
-            Console.WriteLine($"{(isApplied ? $"{verb}d" : $"would {verb}")} {effect.Policy}, which affects "
-                + $"{effect.Queues} queue(s) and {effect.Exchanges} exchange(s)");
-        }
-        else if (_sets)
-        {
-            Console.WriteLine($"{effect.Policy} is unchanged");
-        }
+            ["changed"] = effect.Changed && isApplied,
+            ["existed"] = effect.Existed,
+            ["queues"] = effect.Queues,
+            ["exchanges"] = effect.Exchanges,
+            ["discards"] = effect.Discards.ToJson(),
+        };
+        return new(json,
+        [
+            .. effect.Discards.Select(loss => $"DISCARDS DATA: {loss}"),
+            effect.Changed
+                ? $"{(isApplied ? $"{verb}d" : $"would {verb}")} {effect.Policy}, which affects "
+                    + $"{effect.Queues} queue(s) and {effect.Exchanges} exchange(s)"
+                : _sets ? $"{effect.Policy} is unchanged" : null,
+        ]);
     }
 }

@@ -38,7 +38,7 @@ internal sealed class ChangeVirtualHostCommand : ClientCommand
             ? client.Exchanges.DeclareVirtualHostAsync(name, token: token)
             : client.Exchanges.DeleteVirtualHostAsync(name, token));
         if (_creates)
-            DeclarationOutput.PrintCreation(parsed, $"vhost '{name}'", changed);
+            parsed.Print(DeclarationOutput.OfCreation($"vhost '{name}'", changed));
         else
             ExitCode = DeclarationOutput.PrintDeletion(parsed, $"vhost '{name}'", changed);
         if (_creates && changed)

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Broker.Cli.Output;
 using Broker.Client;
 using Broker.Metadata.Exchanges;
 using Broker.Protocol.Admin.Exchanges;
@@ -7,7 +8,7 @@ using Broker.Protocol.Admin.Protecting;
 namespace Broker.Cli.Commands.Exchanges;
 
 /// <summary><c>broker exchange create</c></summary>
-internal sealed class CreateExchangeCommand : ClientCommand
+internal sealed class CreateExchangeCommand : ResultCommand
 {
     private readonly Argument<string> _name = DeclarationOptions.Exchange();
     private readonly Option<string> _host = DeclarationOptions.VirtualHost();
@@ -25,10 +26,11 @@ internal sealed class CreateExchangeCommand : ClientCommand
         _type.AcceptOnlyFromAmong([.. ExchangeDeclaration.Types]);
         Arguments.Add(_name);
         Options.AddAll(_type, _host, _durable, _autoDelete, _internal, _arguments);
-        Options.AddAll(CommonOptions.Format(), DryRun.Option());
+        Options.Add(DryRun.Option());
     }
 
-    protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
+    protected override async Task<Result?> ExecuteAsync(
+        BrokerClient client, ParseResult parsed, CancellationToken token)
     {
         (string name, string host) = (parsed.GetRequiredValue(_name), parsed.GetRequiredValue(_host));
         ExchangeDefinition exchange = new(
@@ -41,9 +43,9 @@ internal sealed class CreateExchangeCommand : ClientCommand
             Change = new(ProposedChange.Create, ProposedChange.Exchange, name) { ExchangeDefinition = exchange },
         };
         if (await StopsAtAsync(intent))
-            return;
+            return null;
 
         bool isNew = await client.Exchanges.DeclareAsync(exchange, token: token);
-        DeclarationOutput.PrintCreation(parsed, TopologyNames.OfExchange(host, name), isNew);
+        return DeclarationOutput.OfCreation(TopologyNames.OfExchange(host, name), isNew);
     }
 }

@@ -11,8 +11,8 @@ namespace Broker.Cli.Commands.Exchanges;
 /// <summary>Exchanges, declared queues and bindings as tables and as JSON.</summary>
 internal static class DeclarationOutput
 {
-    public static void PrintCreation(ParseResult parsed, string subject, bool isNew) =>
-        parsed.PrintResult(new() { ["created"] = isNew }, isNew ? $"created {subject}" : $"{subject} already exists");
+    public static Result OfCreation(string subject, bool isNew) =>
+        new(new JsonObject { ["created"] = isNew }, isNew ? $"created {subject}" : $"{subject} already exists");
 
     /// <summary>Returns the exit code: a typo must not look like a deletion.</summary>
     public static int PrintDeletion(ParseResult parsed, string subject, bool existed, params string[] discards)
@@ -63,7 +63,7 @@ internal static class DeclarationOutput
         ["arguments"] = Json.OfArguments(binding.Arguments),
     };
 
-    public static void PrintExchanges(IEnumerable<ExchangeDefinition> exchanges) => TextTable.Print(
+    public static TextTable TableOfExchanges(IEnumerable<ExchangeDefinition> exchanges) => new(
         ["VHOST", "EXCHANGE", "TYPE", "FLAGS", "ARGUMENTS"],
         exchanges.Select(string[] (each) =>
         [
@@ -72,7 +72,7 @@ internal static class DeclarationOutput
             Text(each.Arguments),
         ]));
 
-    public static void PrintRates(IEnumerable<ExchangeDefinition> exchanges) => TextTable.Print(
+    public static TextTable TableOfRates(IEnumerable<ExchangeDefinition> exchanges) => new(
         ["VHOST", "EXCHANGE", "TYPE", "PUBLISHED/S", "ROUTED/S", "UNROUTABLE/S"],
         exchanges.Select(string[] (each) =>
         [
@@ -80,7 +80,7 @@ internal static class DeclarationOutput
             Rate(each.Rates?.Unroutable),
         ]));
 
-    public static void PrintQueues(IEnumerable<QueueDefinition> queues) => TextTable.Print(
+    public static TextTable TableOfQueues(IEnumerable<QueueDefinition> queues) => new(
         ["QUEUE", "STORED IN", "FLAGS", "ARGUMENTS", "POLICY"],
         queues.Select(string[] (each) =>
         [
@@ -91,7 +91,7 @@ internal static class DeclarationOutput
                 .DefaultIfEmpty("-")),
         ]));
 
-    public static void PrintBindings(IEnumerable<BindingDefinition> bindings) => TextTable.Print(
+    public static TextTable TableOfBindings(IEnumerable<BindingDefinition> bindings) => new(
         ["SOURCE", "TO", "DESTINATION", "ROUTING KEY", "ARGUMENTS"],
         bindings.Select(string[] (each) =>
             [each.Source, each.DestinationType, each.Destination, each.RoutingKey, Text(each.Arguments)]));

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Broker.Cli.Output;
 using Broker.Cli.Setup.Files;
 using Broker.Client;
 using Broker.Metadata.Exchanges;
@@ -8,7 +9,7 @@ using Broker.Protocol.Admin.Protecting;
 namespace Broker.Cli.Commands.Exchanges;
 
 /// <summary><c>broker queue declare</c></summary>
-internal sealed class DeclareQueueCommand : ClientCommand
+internal sealed class DeclareQueueCommand : ResultCommand
 {
     private readonly Argument<string> _name = new("name") { Description = "Its name in the virtual host" };
     private readonly Option<string> _host = DeclarationOptions.VirtualHost();
@@ -23,10 +24,11 @@ internal sealed class DeclareQueueCommand : ClientCommand
         : base("declare", "Create a queue as an AMQP 0-9-1 client would, with RabbitMQ's arguments and defaults")
     {
         Arguments.Add(_name);
-        Options.AddAll(_host, _durable, _autoDelete, _arguments, _policy, CommonOptions.Format(), DryRun.Option());
+        Options.AddAll(_host, _durable, _autoDelete, _arguments, _policy, DryRun.Option());
     }
 
-    protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
+    protected override async Task<Result?> ExecuteAsync(
+        BrokerClient client, ParseResult parsed, CancellationToken token)
     {
         (string name, string host) = (parsed.GetRequiredValue(_name), parsed.GetRequiredValue(_host));
         QueueDefinition queue = new(
@@ -41,9 +43,9 @@ internal sealed class DeclareQueueCommand : ClientCommand
             Change = new(ProposedChange.Create, ProposedChange.DeclaredQueue, name) { QueueDefinition = queue },
         };
         if (await StopsAtAsync(intent))
-            return;
+            return null;
 
         bool isNew = await client.Exchanges.DeclareQueueAsync(queue, token: token);
-        DeclarationOutput.PrintCreation(parsed, TopologyNames.OfQueue(host, name), isNew);
+        return DeclarationOutput.OfCreation(TopologyNames.OfQueue(host, name), isNew);
     }
 }

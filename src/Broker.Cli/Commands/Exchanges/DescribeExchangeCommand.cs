@@ -9,9 +9,8 @@ using Broker.Protocol.Admin.Exchanges;
 namespace Broker.Cli.Commands.Exchanges;
 
 /// <summary><c>broker exchange describe</c></summary>
-internal sealed class DescribeExchangeCommand : ClientCommand
+internal sealed class DescribeExchangeCommand : ResultCommand
 {
-    private readonly Option<OutputFormat> _format = CommonOptions.Format();
     private readonly Argument<string> _name = DeclarationOptions.Exchange();
     private readonly Option<string> _host = DeclarationOptions.VirtualHost();
 
@@ -19,10 +18,11 @@ internal sealed class DescribeExchangeCommand : ClientCommand
         : base("describe", "Show an exchange, and the bindings from and to it")
     {
         Arguments.Add(_name);
-        Options.AddAll(_host, _format);
+        Options.Add(_host);
     }
 
-    protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
+    protected override async Task<Result?> ExecuteAsync(
+        BrokerClient client, ParseResult parsed, CancellationToken token)
     {
         (string name, string host) = (parsed.GetRequiredValue(_name), parsed.GetRequiredValue(_host));
         TopologyDefinitions all = await client.Exchanges.ListAsync(host, token);
@@ -32,18 +32,15 @@ internal sealed class DescribeExchangeCommand : ClientCommand
                 "it does not exist, or this user may not describe it; see 'broker exchange list'");
         IEnumerable<BindingDefinition> bindings = all.Bindings.Where(each =>
             each.Source == name || (each.DestinationType, each.Destination) == (BindingDefinition.Exchange, name));
-        if (parsed.GetValue(_format) == OutputFormat.Json)
+        JsonObject json = new()
         {
-            Json.Print(new JsonObject
-            {
-                ["exchange"] = DeclarationOutput.JsonOfExchange(exchange),
-                ["bindings"] = bindings.Select(DeclarationOutput.JsonOfBinding).ToJson(),
-            });
-            return;
-        }
-
-        DeclarationOutput.PrintExchanges([exchange]);
-        Console.WriteLine();
-        DeclarationOutput.PrintBindings(bindings);
+            ["exchange"] = DeclarationOutput.JsonOfExchange(exchange),
+            ["bindings"] = bindings.Select(DeclarationOutput.JsonOfBinding).ToJson(),
+        };
+        return new(
+            json,
+            DeclarationOutput.TableOfExchanges([exchange]),
+            "",
+            DeclarationOutput.TableOfBindings(bindings));
     }
 }

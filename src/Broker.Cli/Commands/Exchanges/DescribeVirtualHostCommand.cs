@@ -7,9 +7,8 @@ using Broker.Protocol.Admin.Exchanges;
 namespace Broker.Cli.Commands.Exchanges;
 
 /// <summary><c>broker vhost describe</c></summary>
-internal sealed class DescribeVirtualHostCommand : ClientCommand
+internal sealed class DescribeVirtualHostCommand : ResultCommand
 {
-    private readonly Option<OutputFormat> _format = CommonOptions.Format();
     private readonly Argument<string> _name =
         new("vhost") { Description = "The virtual host", DefaultValueFactory = _ => VirtualHostDefinition.DefaultName };
 
@@ -17,27 +16,24 @@ internal sealed class DescribeVirtualHostCommand : ClientCommand
         : base("describe", "Show the exchanges, declared queues and bindings of a virtual host")
     {
         Arguments.Add(_name);
-        Options.Add(_format);
     }
 
-    protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
+    protected override async Task<Result?> ExecuteAsync(
+        BrokerClient client, ParseResult parsed, CancellationToken token)
     {
         TopologyDefinitions all = await client.Exchanges.ListAsync(parsed.GetRequiredValue(_name), token);
-        if (parsed.GetValue(_format) == OutputFormat.Json)
+        JsonObject json = new()
         {
-            Json.Print(new JsonObject
-            {
-                ["exchanges"] = all.Exchanges.Select(DeclarationOutput.JsonOfExchange).ToJson(),
-                ["queues"] = all.Queues.Select(DeclarationOutput.JsonOfQueue).ToJson(),
-                ["bindings"] = all.Bindings.Select(DeclarationOutput.JsonOfBinding).ToJson(),
-            });
-            return;
-        }
-
-        DeclarationOutput.PrintExchanges(all.Exchanges);
-        Console.WriteLine();
-        DeclarationOutput.PrintQueues(all.Queues);
-        Console.WriteLine();
-        DeclarationOutput.PrintBindings(all.Bindings);
+            ["exchanges"] = all.Exchanges.Select(DeclarationOutput.JsonOfExchange).ToJson(),
+            ["queues"] = all.Queues.Select(DeclarationOutput.JsonOfQueue).ToJson(),
+            ["bindings"] = all.Bindings.Select(DeclarationOutput.JsonOfBinding).ToJson(),
+        };
+        return new(
+            json,
+            DeclarationOutput.TableOfExchanges(all.Exchanges),
+            "",
+            DeclarationOutput.TableOfQueues(all.Queues),
+            "",
+            DeclarationOutput.TableOfBindings(all.Bindings));
     }
 }

@@ -10,9 +10,8 @@ using Broker.Protocol.Admin.Exchanges;
 namespace Broker.Cli.Commands.Exchanges;
 
 /// <summary><c>broker policy explain</c></summary>
-internal sealed class ExplainPolicyCommand : ClientCommand
+internal sealed class ExplainPolicyCommand : ResultCommand
 {
-    private readonly Option<OutputFormat> _format = CommonOptions.Format();
     private readonly Argument<string> _name = new("name") { Description = "A declared queue" };
     private readonly Option<string> _host = DeclarationOptions.VirtualHost();
     private readonly Option<bool> _exchange = new("--exchange") { Description = "The name is that of an exchange" };
@@ -21,10 +20,11 @@ internal sealed class ExplainPolicyCommand : ClientCommand
         : base("explain", "Show the settings of a queue or exchange, and where each comes from")
     {
         Arguments.Add(_name);
-        Options.AddAll(_host, _exchange, _format);
+        Options.AddAll(_host, _exchange);
     }
 
-    protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
+    protected override async Task<Result?> ExecuteAsync(
+        BrokerClient client, ParseResult parsed, CancellationToken token)
     {
         (string name, string host) = (parsed.GetRequiredValue(_name), parsed.GetRequiredValue(_host));
         TopologyDefinitions all = await client.Exchanges.ListAsync(host, token);
@@ -36,30 +36,27 @@ internal sealed class ExplainPolicyCommand : ClientCommand
             .ToArray() is [var found] ? found : throw new RequestException(
                 ErrorCode.ResourceNotFound, $"cannot explain {subject}",
                 "it is not declared, or this user may not describe it; see 'broker vhost describe'");
-        if (parsed.GetValue(_format) == OutputFormat.Json)
+        JsonObject json = new()
         {
-            Json.Print(new JsonObject
+            ["policy"] = policies?.Policy,
+            ["operatorPolicy"] = policies?.OperatorPolicy,
+            ["settings"] = Json.OfArguments((settings ?? []).ToDictionary(each => each.Name, each => each.Value)),
+            ["sources"] = (settings ?? []).Select(each => new JsonObject
             {
-                ["policy"] = policies?.Policy,
-                ["operatorPolicy"] = policies?.OperatorPolicy,
-                ["settings"] = Json.OfArguments((settings ?? []).ToDictionary(each => each.Name, each => each.Value)),
-                ["sources"] = (settings ?? []).Select(each => new JsonObject
-                {
-                    ["name"] = each.Name,
-                    ["source"] = each.Source,
-                    ["sourceName"] = each.SourceName,
-                }).ToJson(),
-            });
-            return;
-        }
-
-        Console.WriteLine($"policy: {policies?.Policy ?? "-"}");
-        Console.WriteLine($"operator policy: {policies?.OperatorPolicy ?? "-"}");
-        Console.WriteLine();
-        TextTable.Print(
-            ["SETTING", "VALUE", "SOURCE"],
-            (settings ?? []).Select(string[] (each) =>
-                [each.Name, TextOf(each.Value), $"{each.Source} {each.SourceName}".TrimEnd()]));
+                ["name"] = each.Name,
+                ["source"] = each.Source,
+                ["sourceName"] = each.SourceName,
+            }).ToJson(),
+        };
+        return new(
+            json,
+            $"policy: {policies?.Policy ?? "-"}",
+            $"operator policy: {policies?.OperatorPolicy ?? "-"}",
+            "",
+            new TextTable(
+                ["SETTING", "VALUE", "SOURCE"],
+                (settings ?? []).Select(string[] (each) =>
+                    [each.Name, TextOf(each.Value), $"{each.Source} {each.SourceName}".TrimEnd()])));
     }
 
     /// <summary>The broker reports a rule that is switched off as -1.</summary>

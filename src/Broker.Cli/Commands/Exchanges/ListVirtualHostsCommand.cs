@@ -7,22 +7,15 @@ using Broker.Protocol.Admin.Exchanges;
 namespace Broker.Cli.Commands.Exchanges;
 
 /// <summary><c>broker vhost list</c></summary>
-internal sealed class ListVirtualHostsCommand : ClientCommand
+internal sealed class ListVirtualHostsCommand()
+    : ResultCommand("list", "List the virtual hosts, with the prefixes of their names in topics and ACLs")
 {
-    private readonly Option<OutputFormat> _format = CommonOptions.Format();
-
-    public ListVirtualHostsCommand()
-        : base("list", "List the virtual hosts, with the prefixes of their names in topics and ACLs")
-    {
-        Options.Add(_format);
-    }
-
-    protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
+    protected override async Task<Result?> ExecuteAsync(
+        BrokerClient client, ParseResult parsed, CancellationToken token)
     {
         IReadOnlyList<VirtualHostDefinition> hosts = (await client.Exchanges.ListAsync(token: token)).VirtualHosts;
-        if (parsed.GetValue(_format) == OutputFormat.Json)
-            Json.Print(hosts.Select(host => new JsonObject { ["name"] = host.Name, ["prefix"] = host.Prefix }));
-        else
-            TextTable.Print(["VHOST", "PREFIX"], hosts.Select(string[] (host) => [host.Name, host.Prefix ?? ""]));
+        return new(
+            hosts.Select(host => new JsonObject { ["name"] = host.Name, ["prefix"] = host.Prefix }).ToJson(),
+            new TextTable(["VHOST", "PREFIX"], hosts.Select(string[] (host) => [host.Name, host.Prefix ?? ""])));
     }
 }

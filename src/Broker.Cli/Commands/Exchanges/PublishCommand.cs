@@ -9,7 +9,7 @@ using Broker.Protocol.Input;
 namespace Broker.Cli.Commands.Exchanges;
 
 /// <summary><c>broker exchange publish</c></summary>
-internal sealed class PublishCommand : ClientCommand
+internal sealed class PublishCommand : ResultCommand
 {
     private const int Unroutable = 3;
 
@@ -28,16 +28,16 @@ internal sealed class PublishCommand : ClientCommand
     private readonly Option<string?> _correlation = new("--correlation-id") { Description = "The correlation id" };
     private readonly Option<string?> _replyTo = new("--reply-to") { Description = "The queue for the reply" };
     private readonly Option<bool> _dryRun = new("--dry-run") { Description = "Only print where it would be routed" };
-    private readonly Option<OutputFormat> _format = CommonOptions.Format();
 
     public PublishCommand()
         : base("publish", $"Publish one message, and print its destinations; exits with {Unroutable} if it has none")
     {
         Arguments.Add(_name);
-        Options.AddAll(_key, _headers, _body, _file, _type, _id, _correlation, _replyTo, _host, _dryRun, _format);
+        Options.AddAll(_key, _headers, _body, _file, _type, _id, _correlation, _replyTo, _host, _dryRun);
     }
 
-    protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
+    protected override async Task<Result?> ExecuteAsync(
+        BrokerClient client, ParseResult parsed, CancellationToken token)
     {
         (string name, bool isDryRun) = (parsed.GetRequiredValue(_name), parsed.GetValue(_dryRun));
         PublishRequest message = new(
@@ -54,20 +54,14 @@ internal sealed class PublishCommand : ClientCommand
         };
         MessageRoute route = await client.Exchanges.PublishAsync(message, isDryRun, token);
         ExitCode = route.Count == 0 ? Unroutable : 0;
-        if (parsed.GetValue(_format) == OutputFormat.Json)
+        JsonObject json = new()
         {
-            Json.Print(new JsonObject
-            {
-                ["published"] = !isDryRun && route.Count > 0,
-                ["count"] = route.Count,
-                ["destinations"] = route.Destinations.Select(each =>
-                    new JsonObject { ["name"] = each.Name, ["type"] = each.Type, ["topic"] = each.Topic }).ToJson(),
-            });
-        }
-        else
-        {
-            Print(route, isDryRun);
-        }
+            ["published"] = !isDryRun && route.Count > 0,
+            ["count"] = route.Count,
+            ["destinations"] = route.Destinations.Select(each =>
+                new JsonObject { ["name"] = each.Name, ["type"] = each.Type, ["topic"] = each.Topic }).ToJson(),
+        };
+        return new(json, () => Print(route, isDryRun));
     }
 
     private static void Print(MessageRoute route, bool isDryRun)

@@ -7,10 +7,9 @@ using Broker.Client.Administration;
 namespace Broker.Cli.Commands.Groups;
 
 /// <summary><c>broker group configure GROUP</c></summary>
-internal sealed class ConfigureGroupCommand : ClientCommand
+internal sealed class ConfigureGroupCommand : ResultCommand
 {
     private readonly Argument<string> _group = CommonOptions.Group();
-    private readonly Option<OutputFormat> _format = CommonOptions.Format();
     private readonly Option<string[]> _configs = new("--config", "-c") { Description = "name=value; may be repeated" };
     private readonly Option<string[]> _deleted = new("--delete-config")
     {
@@ -21,10 +20,11 @@ internal sealed class ConfigureGroupCommand : ClientCommand
         : base("configure", "Change and show the configs of a consumer or streams group; it need not exist yet")
     {
         Arguments.Add(_group);
-        Options.AddAll(_configs, _deleted, _format, DryRun.Option());
+        Options.AddAll(_configs, _deleted, DryRun.Option());
     }
 
-    protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
+    protected override async Task<Result?> ExecuteAsync(
+        BrokerClient client, ParseResult parsed, CancellationToken token)
     {
         string group = parsed.GetRequiredValue(_group);
         var changes = CommonOptions.Changes(parsed.GetValue(_configs), parsed.GetValue(_deleted));
@@ -34,7 +34,7 @@ internal sealed class ConfigureGroupCommand : ClientCommand
             $"{DryRun.Describe(changes)} in group '{group}'",
             check => check.ConfigureAsync(ConfigResourceType.Group, group, changes)))
         {
-            return;
+            return null;
         }
 
         if (changes.Count > 0)
@@ -43,16 +43,10 @@ internal sealed class ConfigureGroupCommand : ClientCommand
 
         var configs = (await client.Configs.DescribeAsync(ConfigResourceType.Group, group, token))
             .Where(each => IsOfGroup(each.Name));
-        if (parsed.GetValue(_format) == OutputFormat.Json)
-        {
-            JsonNode? values = configs.ToDictionary(each => each.Name, each => each.Value).ToJson();
-            Json.Print(new JsonObject { ["id"] = group, ["configs"] = values });
-            return;
-        }
-
-        TextTable.Print(
+        JsonNode? values = configs.ToDictionary(each => each.Name, each => each.Value).ToJson();
+        return new(new JsonObject { ["id"] = group, ["configs"] = values }, new TextTable(
             ["CONFIG", "VALUE", "SOURCE"],
-            configs.Select(each => new[] { each.Name, each.Value ?? "", each.IsDefault ? "default" : "set" }));
+            configs.Select(each => new[] { each.Name, each.Value ?? "", each.IsDefault ? "default" : "set" })));
     }
 
     private static bool IsOfGroup(string config) =>

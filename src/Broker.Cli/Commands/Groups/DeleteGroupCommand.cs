@@ -1,10 +1,12 @@
 using System.CommandLine;
+using System.Text.Json.Nodes;
+using Broker.Cli.Output;
 using Broker.Client;
 
 namespace Broker.Cli.Commands.Groups;
 
 /// <summary><c>broker group delete GROUP</c></summary>
-internal sealed class DeleteGroupCommand : ClientCommand
+internal sealed class DeleteGroupCommand : ResultCommand
 {
     private readonly Argument<string> _group = CommonOptions.Group();
 
@@ -12,20 +14,21 @@ internal sealed class DeleteGroupCommand : ClientCommand
         : base("delete", "Delete a group that has no members, with its committed offsets")
     {
         Arguments.Add(_group);
-        Options.AddAll(CommonOptions.Format(), DryRun.Option());
+        Options.Add(DryRun.Option());
     }
 
-    protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
+    protected override async Task<Result?> ExecuteAsync(
+        BrokerClient client, ParseResult parsed, CancellationToken token)
     {
         string group = parsed.GetRequiredValue(_group);
         if (await StopsAtAsync(
             $"delete group '{group}' with its offsets",
             check => check.RequireEmptyGroupAsync(group)))
         {
-            return;
+            return null;
         }
 
         await client.Groups.DeleteAsync(group, token);
-        parsed.PrintResult(new() { ["deleted"] = group }, $"deleted group '{group}'");
+        return new(new JsonObject { ["deleted"] = group }, $"deleted group '{group}'");
     }
 }

@@ -7,10 +7,9 @@ using Broker.Protocol;
 namespace Broker.Cli.Commands.Groups;
 
 /// <summary><c>broker group delete-offsets GROUP --topic TOPIC</c></summary>
-internal sealed class DeleteOffsetsCommand : ClientCommand
+internal sealed class DeleteOffsetsCommand : ResultCommand
 {
     private readonly Argument<string> _group = CommonOptions.Group();
-    private readonly Option<OutputFormat> _format = CommonOptions.Format();
     private readonly Option<bool> _dryRun = new("--dry-run") { Description = "Only print the offsets" };
     private readonly Option<string> _topic = new("--topic", "-t")
     {
@@ -22,10 +21,11 @@ internal sealed class DeleteOffsetsCommand : ClientCommand
         : base("delete-offsets", "Delete a group's committed offsets in a topic that no member is subscribed to")
     {
         Arguments.Add(_group);
-        Options.AddAll(_topic, _dryRun, _format);
+        Options.AddAll(_topic, _dryRun);
     }
 
-    protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
+    protected override async Task<Result?> ExecuteAsync(
+        BrokerClient client, ParseResult parsed, CancellationToken token)
     {
         (string group, string topic) = (parsed.GetRequiredValue(_group), parsed.GetRequiredValue(_topic));
         var offsets = (await client.Groups.ListOffsetsAsync(group, token))
@@ -42,22 +42,19 @@ internal sealed class DeleteOffsetsCommand : ClientCommand
             await client.Groups.DeleteOffsetsAsync(group, offsets.Select(each => each.Key), token);
         else
             await RequireUnassignedAsync(client, group, topic, token);
-        if (parsed.GetValue(_format) == OutputFormat.Json)
+        JsonObject json = new()
         {
-            Json.Print(new JsonObject
-            {
-                ["group"] = group,
-                ["topic"] = topic,
-                ["applied"] = isApplied,
-                ["offsets"] = offsets.Select(each =>
-                    new JsonObject { ["partition"] = each.Key.Partition, ["committed"] = each.Value.Value }).ToJson(),
-            });
-            return;
-        }
-
-        TextTable.Print(
-            ["PARTITION", "COMMITTED"], offsets.Select(each => new[] { $"{each.Key.Partition}", $"{each.Value}" }));
-        Console.WriteLine($"{(isApplied ? "deleted" : "would delete")} the offsets of '{topic}' in group '{group}'");
+            ["group"] = group,
+            ["topic"] = topic,
+            ["applied"] = isApplied,
+            ["offsets"] = offsets.Select(each =>
+                new JsonObject { ["partition"] = each.Key.Partition, ["committed"] = each.Value.Value }).ToJson(),
+        };
+        return new(
+            json,
+            new TextTable(
+                ["PARTITION", "COMMITTED"], offsets.Select(each => new[] { $"{each.Key.Partition}", $"{each.Value}" })),
+            $"{(isApplied ? "deleted" : "would delete")} the offsets of '{topic}' in group '{group}'");
     }
 
     private static async Task RequireUnassignedAsync(

@@ -10,67 +10,52 @@ using Broker.Model;
 namespace Broker.Cli.Commands.Groups;
 
 /// <summary><c>broker group describe GROUP</c></summary>
-internal sealed class DescribeGroupCommand : ClientCommand
+internal sealed class DescribeGroupCommand : ResultCommand
 {
     private const string Unknown = "-";
 
     private readonly Argument<string> _group = CommonOptions.Group();
-    private readonly Option<OutputFormat> _format = CommonOptions.Format();
 
     public DescribeGroupCommand()
         : base("describe", "Show a group's members, assignments, committed offsets and lag")
     {
         Arguments.Add(_group);
-        Options.Add(_format);
     }
 
-    protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
+    protected override async Task<Result?> ExecuteAsync(
+        BrokerClient client, ParseResult parsed, CancellationToken token)
     {
         string id = parsed.GetRequiredValue(_group);
         Task<GroupDescription> describing = client.Groups.DescribeAsync(id, token);
         if (await GroupTypes.IsShareGroupAsync(client, id, describing, token))
-        {
-            await DescribeQueueCommand.PrintAsync(client, new(id), parsed.GetValue(_format), token);
-            return;
-        }
+            return await DescribeQueueCommand.DescribeAsync(client, new(id), token);
 
         GroupDescription group = await describing;
         long? deadLetters = (await client.Queues.DescribeUsageAsync(id, token))?.DeadLetters;
-        if (parsed.GetValue(_format) == OutputFormat.Json)
+        TextTable members = new(["MEMBER", "INSTANCE", "CLIENT", "HOST", "ASSIGNED"], group.Members.Select(Row));
+        TextTable progress =
+            new(["TOPIC", "PARTITION", "COMMITTED", "LOG END", "LAG", "OWNER"], group.Progress.Select(Row));
+        JsonObject json = new()
         {
-            Json.Print(new JsonObject
-            {
-                ["id"] = group.Id,
-                ["state"] = group.State,
-                ["protocolType"] = group.ProtocolType,
-                ["protocol"] = group.Protocol,
-                ["coordinator"] = group.Coordinator.Value,
-                ["members"] = group.Members.Select(ForMachines).ToJson(),
-                ["partitions"] = group.Progress.Select(ForMachines).ToJson(),
-                ["deadLetters"] = deadLetters,
-                ["streams"] = group.Streams is null ? null : StreamsGroupOutput.ForMachines(group.Streams),
-            });
-            return;
-        }
-
-        Console.WriteLine($"group {group.Id}  state {group.State}  coordinator {group.Coordinator}");
-        Console.WriteLine($"protocol {OrUnknown(group.Protocol)}  type {OrUnknown(group.ProtocolType)}");
-        if (deadLetters is not null)
-            Console.WriteLine($"dead letters {deadLetters}");
-        if (group.Streams is not null)
-            StreamsGroupOutput.Print(group.Streams);
-        if (group.Members.Count > 0)
-        {
-            Console.WriteLine();
-            TextTable.Print(["MEMBER", "INSTANCE", "CLIENT", "HOST", "ASSIGNED"], group.Members.Select(Row));
-        }
-
-        if (group.Progress.Count > 0)
-        {
-            Console.WriteLine();
-            TextTable.Print(
-                ["TOPIC", "PARTITION", "COMMITTED", "LOG END", "LAG", "OWNER"], group.Progress.Select(Row));
-        }
+            ["id"] = group.Id,
+            ["state"] = group.State,
+            ["protocolType"] = group.ProtocolType,
+            ["protocol"] = group.Protocol,
+            ["coordinator"] = group.Coordinator.Value,
+            ["members"] = group.Members.Select(ForMachines).ToJson(),
+            ["partitions"] = group.Progress.Select(ForMachines).ToJson(),
+            ["deadLetters"] = deadLetters,
+            ["streams"] = group.Streams is null ? null : StreamsGroupOutput.ForMachines(group.Streams),
+        };
+        return new(json,
+        [
+            $"group {group.Id}  state {group.State}  coordinator {group.Coordinator}",
+            $"protocol {OrUnknown(group.Protocol)}  type {OrUnknown(group.ProtocolType)}",
+            deadLetters is null ? null : $"dead letters {deadLetters}",
+            group.Streams is null ? null : new Block(() => StreamsGroupOutput.Print(group.Streams)),
+            .. group.Members.Count > 0 ? (Block[])["", members] : [],
+            .. group.Progress.Count > 0 ? (Block[])["", progress] : [],
+        ]);
     }
 
     public static JsonObject ForMachines(MemberDescription member) => new()

@@ -8,37 +8,30 @@ using Broker.Model;
 namespace Broker.Cli.Commands.Groups;
 
 /// <summary><c>broker group list</c>. Ends with 1 where a broker did not tell of its groups.</summary>
-internal sealed class ListGroupsCommand : ClientCommand
+internal sealed class ListGroupsCommand()
+    : ResultCommand("list", "List all groups with their states and coordinators")
 {
-    private readonly Option<OutputFormat> _format = CommonOptions.Format();
-
-    public ListGroupsCommand()
-        : base("list", "List all groups with their states and coordinators") =>
-        Options.Add(_format);
-
-    protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
+    protected override async Task<Result?> ExecuteAsync(
+        BrokerClient client, ParseResult parsed, CancellationToken token)
     {
         GroupSurvey survey = await client.Groups.ListAsync(token);
-        if (parsed.GetValue(_format) == OutputFormat.Json)
-        {
-            Json.Print(new JsonObject
-            {
-                ["groups"] = survey.Groups.Select(ForMachines).ToJson(),
-                ["notTold"] = survey.Silent.Select(told => new JsonObject
-                {
-                    ["broker"] = told.Key.Value,
-                    ["why"] = told.Value,
-                }).ToJson(),
-            });
-        }
-        else
-        {
-            TextTable.Print(["GROUP", "STATE", "TYPE", "PROTOCOL TYPE", "COORDINATOR"], survey.Groups.Select(Row));
-        }
-
-        foreach ((BrokerId broker, string why) in survey.Silent)
-            await Console.Error.WriteLineAsync($"broker: groups of broker {broker} may be missing: {why}");
         ExitCode = survey.Silent.Count == 0 ? 0 : 1;
+        JsonObject json = new()
+        {
+            ["groups"] = survey.Groups.Select(ForMachines).ToJson(),
+            ["notTold"] = survey.Silent.Select(told => new JsonObject
+            {
+                ["broker"] = told.Key.Value,
+                ["why"] = told.Value,
+            }).ToJson(),
+        };
+        return new(
+            json,
+            new TextTable(["GROUP", "STATE", "TYPE", "PROTOCOL TYPE", "COORDINATOR"], survey.Groups.Select(Row)))
+        {
+            Warnings = survey.Silent.Select(each =>
+                $"broker: groups of broker {each.Key} may be missing: {each.Value}"),
+        };
     }
 
     private static JsonObject ForMachines(GroupListing group) => new()

@@ -12,7 +12,7 @@ using Broker.Protocol;
 namespace Broker.Cli.Commands.Groups;
 
 /// <summary><c>broker group reset GROUP --topic T --to earliest|latest|OFFSET|TIME</c></summary>
-internal sealed class ResetGroupCommand : ClientCommand
+internal sealed class ResetGroupCommand : ResultCommand
 {
     private readonly Argument<string> _group = CommonOptions.Group();
 
@@ -29,7 +29,6 @@ internal sealed class ResetGroupCommand : ClientCommand
     };
 
     private readonly Option<bool> _plan = new("--plan") { Description = "Only print the new offsets" };
-    private readonly Option<OutputFormat> _format = CommonOptions.Format();
     private readonly Option<string?> _host = QueueArgument.VirtualHost();
     private readonly bool _isQueue;
 
@@ -41,12 +40,13 @@ internal sealed class ResetGroupCommand : ClientCommand
         Options.Add(_topic);
         Options.Add(_to);
         Options.Add(_plan);
-        Options.AddAll(_format, DryRun.Option(), LossConsent.Option());
+        Options.AddAll(DryRun.Option(), LossConsent.Option());
         if (isQueue)
             Options.Add(_host);
     }
 
-    protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
+    protected override async Task<Result?> ExecuteAsync(
+        BrokerClient client, ParseResult parsed, CancellationToken token)
     {
         string group = parsed.GetRequiredValue(_group);
         StartPosition to = PositionText.Parse("--to", parsed.GetRequiredValue(_to));
@@ -74,22 +74,19 @@ internal sealed class ResetGroupCommand : ClientCommand
         else if (!isPlan)
             await client.Groups.ResetAsync(group, resets, token);
 
-        if (parsed.GetValue(_format) == OutputFormat.Json)
+        JsonObject json = new()
         {
-            Json.Print(new JsonObject
-            {
-                ["group"] = group,
-                ["done"] = !isPlan,
-                ["discards"] = losses.Select(each => each.Description).ToJson(),
-                ["partitions"] = resets.Select(ForMachines).ToJson(),
-            });
-            return;
-        }
-
-        TextTable.Print(["TOPIC", "PARTITION", "FROM", "TO"], resets.Select(Row));
-        foreach (NamedLoss loss in losses)
-            Console.WriteLine($"DISCARDS DATA: {loss.Description}");
-        Console.WriteLine(isPlan ? $"group '{group}' was not changed" : $"reset the offsets of group '{group}'");
+            ["group"] = group,
+            ["done"] = !isPlan,
+            ["discards"] = losses.Select(each => each.Description).ToJson(),
+            ["partitions"] = resets.Select(ForMachines).ToJson(),
+        };
+        return new(json,
+        [
+            new TextTable(["TOPIC", "PARTITION", "FROM", "TO"], resets.Select(Row)),
+            .. losses.Select(loss => $"DISCARDS DATA: {loss.Description}"),
+            isPlan ? $"group '{group}' was not changed" : $"reset the offsets of group '{group}'",
+        ]);
     }
 
     private static async Task ValidateAsync(Preflight check, string group, string topic)

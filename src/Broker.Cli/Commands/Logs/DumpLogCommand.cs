@@ -15,34 +15,30 @@ internal sealed class DumpLogCommand : Command
         Description = "A stopped broker's data directory, or a topic or partition directory in it",
     };
 
-    private readonly Option<OutputFormat> _format = CommonOptions.Format();
-
     public DumpLogCommand()
         : base("dump", "List the entries of a data directory offline")
     {
         Arguments.Add(_directory);
-        Options.Add(_format);
+        Options.Add(CommonOptions.Format());
         SetAction(Run);
     }
 
     private void Run(ParseResult parsed)
     {
         using var files = new PosixFileSystem();
-        bool isJson = parsed.GetValue(_format) == OutputFormat.Json;
+        OutputFormat format = parsed.GetFormat();
         foreach ((string partition, DumpedEntry? entry, LogProblem? problem) in
             LogDump.Read(files, parsed.GetRequiredValue(_directory)))
         {
-            if (isJson)
+            JsonObject json = new()
             {
-                Console.WriteLine(Json.Line(new JsonObject
-                {
-                    ["partition"] = partition,
-                    ["entry"] = JsonValue.Create(entry, JsonTypes.Default.DumpedEntry),
-                    ["problem"] = JsonValue.Create(problem, JsonTypes.Default.LogProblem),
-                }));
-            }
-            else
-                Console.WriteLine(entry is null ? $"{partition} {problem}" : $"{partition} {Text(entry)}");
+                ["partition"] = partition,
+                ["entry"] = JsonValue.Create(entry, JsonTypes.Default.DumpedEntry),
+                ["problem"] = JsonValue.Create(problem, JsonTypes.Default.LogProblem),
+            };
+            format.Print(new(
+                json,
+                entry is null ? $"{partition} {problem}" : $"{partition} {Text(entry)}") { IsLine = true });
         }
     }
 

@@ -23,13 +23,11 @@ internal sealed class VerifyLogCommand : Command
         Arity = ArgumentArity.OneOrMore,
     };
 
-    private readonly Option<OutputFormat> _format = CommonOptions.Format();
-
     public VerifyLogCommand()
         : base("verify", "Verify logs offline, and compare replicas entry by entry")
     {
         Arguments.Add(_directories);
-        Options.Add(_format);
+        Options.Add(CommonOptions.Format());
         SetAction(Run);
     }
 
@@ -38,10 +36,7 @@ internal sealed class VerifyLogCommand : Command
         using var files = new PosixFileSystem();
         VerifyReport report = LogVerify.Run(
             files, parsed.GetRequiredValue(_directories), static () => new LastRecords());
-        if (parsed.GetValue(_format) == OutputFormat.Json)
-            Json.Print(JsonValue.Create(report, JsonTypes.Default.VerifyReport));
-        else
-            Print(report);
+        parsed.Print(new(JsonValue.Create(report, JsonTypes.Default.VerifyReport), () => Print(report)));
         return report.IsClean ? 0 : Damaged;
     }
 

@@ -31,15 +31,11 @@ internal sealed class PerfReport(string mode, PerfPlan plan, PerfRun run, Except
     public void Print(OutputFormat format)
     {
         PerfResult? produced = run.Producers?.Acknowledged.Total();
-        if (format == OutputFormat.Json)
-        {
-            Json.Print(ToJson(produced));
-        }
-        else
+        format.Print(new(ToJson(produced), () =>
         {
             foreach ((string name, Measurement measurement) in run.Measurements)
                 Print(name, measurement.Total());
-        }
+        }));
 
         if (run.Groups.Sum(group => group.Receipts.Duplicates) is > 0 and long duplicates)
             Console.Error.WriteLine($"broker: {duplicates} repeated deliveries were not counted");

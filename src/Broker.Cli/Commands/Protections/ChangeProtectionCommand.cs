@@ -16,7 +16,6 @@ internal sealed class ChangeProtectionCommand : ClientCommand
     private readonly Argument<string> _name = new("name") { Description = "A topic or queue, or the start of names" };
     private readonly Option<bool> _prefixed = new("--prefixed") { Description = "Treat the name as a prefix" };
     private readonly Option<string?> _host = QueueArgument.VirtualHost();
-    private readonly Option<OutputFormat> _format = CommonOptions.Format();
     private readonly bool _adds;
 
     public ChangeProtectionCommand(bool adds)
@@ -26,7 +25,7 @@ internal sealed class ChangeProtectionCommand : ClientCommand
     {
         _adds = adds;
         Arguments.Add(_name);
-        Options.AddAll(_prefixed, _host, _format, DryRun.Option());
+        Options.AddAll(_prefixed, _host, CommonOptions.Format(), DryRun.Option());
     }
 
     protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
@@ -47,12 +46,11 @@ internal sealed class ChangeProtectionCommand : ClientCommand
             ? client.Protections.AddAsync(protection, token: token)
             : client.Protections.RemoveAsync(protection, token));
         HasChangedRules = _adds || changed;
-        if (parsed.GetValue(_format) == OutputFormat.Json)
-            Json.Print(new JsonObject { ["name"] = protection.Name, ["changed"] = changed, ["topics"] = topics });
-        else if (_adds)
-            Console.WriteLine($"{protection} is protected; that covers {topics} topic(s)");
-        else if (changed)
-            Console.WriteLine($"lifted the protection of {protection}");
+        parsed.PrintResult(
+            new JsonObject { ["name"] = protection.Name, ["changed"] = changed, ["topics"] = topics },
+            _adds ? $"{protection} is protected; that covers {topics} topic(s)"
+            : changed ? $"lifted the protection of {protection}"
+            : null);
 
         // A typo must look neither like a protection nor like its end.
         if (_adds && topics == 0)

@@ -7,30 +7,22 @@ using Broker.Protocol.Admin.Protecting;
 namespace Broker.Cli.Commands.Protections;
 
 /// <summary><c>broker protection list</c></summary>
-internal sealed class ListProtectionsCommand : ClientCommand
+internal sealed class ListProtectionsCommand()
+    : ResultCommand("list", "List the protected names and prefixes")
 {
-    private readonly Option<OutputFormat> _format = CommonOptions.Format();
-
-    public ListProtectionsCommand()
-        : base("list", "List the protected names and prefixes") => Options.Add(_format);
-
-    protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
+    protected override async Task<Result?> ExecuteAsync(
+        BrokerClient client, ParseResult parsed, CancellationToken token)
     {
         IReadOnlyList<ProtectionStatus> all = await client.Protections.ListAsync(token);
-        if (parsed.GetValue(_format) == OutputFormat.Json)
+        JsonArray json = all.Select(each => new JsonObject
         {
-            Json.Print(all.Select(each => new JsonObject
-            {
-                ["name"] = each.Protection.Name,
-                ["prefixed"] = each.Protection.IsPrefix,
-                ["topics"] = each.Topics,
-            }));
-            return;
-        }
-
-        TextTable.Print(
+            ["name"] = each.Protection.Name,
+            ["prefixed"] = each.Protection.IsPrefix,
+            ["topics"] = each.Topics,
+        }).ToJson();
+        return new(json, new TextTable(
             ["NAME", "MATCH", "TOPICS"],
             all.Select(string[] (each) =>
-                [each.Protection.Name, each.Protection.IsPrefix ? "prefix" : "exact", $"{each.Topics}"]));
+                [each.Protection.Name, each.Protection.IsPrefix ? "prefix" : "exact", $"{each.Topics}"])));
     }
 }

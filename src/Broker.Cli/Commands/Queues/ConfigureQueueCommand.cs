@@ -10,14 +10,13 @@ using Broker.Protocol.Admin.Protecting;
 namespace Broker.Cli.Commands.Queues;
 
 /// <summary><c>broker queue configure GROUP</c></summary>
-internal sealed class ConfigureQueueCommand : ClientCommand
+internal sealed class ConfigureQueueCommand : ResultCommand
 {
     // The configs are changed by then, so a broker that hangs must not hold up the command.
     private static readonly TimeSpan ListTimeout = TimeSpan.FromSeconds(5);
 
     private readonly Argument<string> _group = QueueArgument.Name();
     private readonly Option<string?> _host = QueueArgument.VirtualHost();
-    private readonly Option<OutputFormat> _format = CommonOptions.Format();
     private readonly PolicyOptions _policies = new();
     private readonly Option<string[]> _configs = new("--config", "-c") { Description = "name=value; may be repeated" };
     private readonly Option<string[]> _deleted = new("--delete-config")
@@ -30,11 +29,12 @@ internal sealed class ConfigureQueueCommand : ClientCommand
     {
         Aliases.Add("alter");
         Arguments.Add(_group);
-        Options.AddAll(_host, _configs, _deleted, _format, DryRun.Option(), LossConsent.Option());
+        Options.AddAll(_host, _configs, _deleted, DryRun.Option(), LossConsent.Option());
         Options.AddAll(_policies.All);
     }
 
-    protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
+    protected override async Task<Result?> ExecuteAsync(
+        BrokerClient client, ParseResult parsed, CancellationToken token)
     {
         var changes = CommonOptions.Changes(parsed.GetValue(_configs), parsed.GetValue(_deleted));
         var all = _policies.AddTo(changes, parsed);
@@ -47,7 +47,7 @@ internal sealed class ConfigureQueueCommand : ClientCommand
             NameOfLoss = loss => ChangeReviews.IsSideEffect(loss, all) ? group : null,
         };
         if (await StopsAtAsync(intent))
-            return;
+            return null;
 
         if (all.Count > 0)
             await client.Queues.ConfigureAsync(group, all, token);
@@ -65,22 +65,19 @@ internal sealed class ConfigureQueueCommand : ClientCommand
                 $"broker: no queue or share group is named '{group}' yet. Its configs apply once it is created.");
         }
 
-        if (parsed.GetValue(_format) == OutputFormat.Json)
+        JsonNode? values = configs.ToDictionary(config => config.Name, config => config.Value).ToJson();
+        JsonObject json = new()
         {
-            JsonNode? values = configs.ToDictionary(config => config.Name, config => config.Value).ToJson();
-            Json.Print(new JsonObject
-            {
-                ["id"] = group,
-                ["configs"] = values,
-                ["policies"] = JsonValue.Create(policies, JsonTypes.Default.QueuePolicies),
-            });
-            return;
-        }
-
-        TextTable.Print(
-            ["CONFIG", "VALUE", "SOURCE"],
-            configs.Select(each => new[] { each.Name, each.Value ?? "", each.IsDefault ? "default" : "set" }));
-        PolicyOptions.Print(policies);
+            ["id"] = group,
+            ["configs"] = values,
+            ["policies"] = JsonValue.Create(policies, JsonTypes.Default.QueuePolicies),
+        };
+        return new(
+            json,
+            new TextTable(
+                ["CONFIG", "VALUE", "SOURCE"],
+                configs.Select(each => new[] { each.Name, each.Value ?? "", each.IsDefault ? "default" : "set" })),
+            new Block(() => PolicyOptions.Print(policies)));
     }
 
     /// <summary>False if in doubt.</summary>

@@ -1,4 +1,6 @@
 using System.CommandLine;
+using System.Text.Json.Nodes;
+using Broker.Cli.Output;
 using Broker.Client;
 using Broker.Client.Administration;
 using Broker.Client.Queues;
@@ -8,7 +10,7 @@ using Broker.Protocol;
 namespace Broker.Cli.Commands.Queues;
 
 /// <summary><c>broker queue create NAME</c></summary>
-internal sealed class CreateQueueCommand : ClientCommand
+internal sealed class CreateQueueCommand : ResultCommand
 {
     private readonly Argument<string> _name = new("name") { Description = "The name of the topic and its share group" };
     private readonly PolicyOptions _policies = new();
@@ -41,11 +43,12 @@ internal sealed class CreateQueueCommand : ClientCommand
         : base("create", "Create a queue that keeps each job until it is finished or dead-lettered; safe to repeat")
     {
         Arguments.Add(_name);
-        Options.AddAll(_partitions, _replication, _maxBytes, _configs, _convert, CommonOptions.Format());
+        Options.AddAll(_partitions, _replication, _maxBytes, _configs, _convert);
         Options.AddAll([DryRun.Option(), LossConsent.Option(), .. _policies.All]);
     }
 
-    protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
+    protected override async Task<Result?> ExecuteAsync(
+        BrokerClient client, ParseResult parsed, CancellationToken token)
     {
         string name = parsed.GetRequiredValue(_name);
         QueueSettings settings = new()
@@ -60,12 +63,12 @@ internal sealed class CreateQueueCommand : ClientCommand
 
         LossConsent.Of(parsed).Require(await LossesOfConversionAsync(client, name, settings, token));
         if (await StopsAtAsync($"create queue '{name}'", check => ValidateAsync(check, client, name, settings, token)))
-            return;
+            return null;
 
         bool isNew = await client.Queues.CreateAsync(name, settings, token);
         HasChangedRules = isNew && settings.ConvertTopic;
-        parsed.PrintResult(
-            new() { ["name"] = name, ["created"] = isNew },
+        return new(
+            new JsonObject { ["name"] = name, ["created"] = isNew },
             isNew ? $"created queue '{name}'" : $"queue '{name}' already exists; its settings stay");
     }
 

@@ -25,8 +25,7 @@ internal sealed class DescribeQueueCommand : WatchableCommand
         Options.Add(_host);
     }
 
-    public static async Task PrintAsync(
-        BrokerClient client, QueueName name, OutputFormat format, CancellationToken token)
+    public static async Task<Result> DescribeAsync(BrokerClient client, QueueName name, CancellationToken token)
     {
         string group = name.Id;
         QueueDescription queue = await client.Queues.DescribeAsync(group, token);
@@ -35,13 +34,7 @@ internal sealed class DescribeQueueCommand : WatchableCommand
         // Configs need a permission of their own.
         IReadOnlyList<ConfigEntry>? configs =
             await client.Queues.DescribeConfigsAsync(group, token).OrNullAsync(ErrorCode.GroupAuthorizationFailed);
-        if (format == OutputFormat.Text)
-        {
-            Print(name, queue, usage, configs ?? []);
-            return;
-        }
-
-        Json.Print(QueueFigures.Of(queue.Partitions).AddTo(new()
+        JsonObject json = QueueFigures.Of(queue.Partitions).AddTo(new()
         {
             ["id"] = queue.Id,
             ["name"] = name.Name,
@@ -57,7 +50,8 @@ internal sealed class DescribeQueueCommand : WatchableCommand
             ["deadLetters"] = usage?.DeadLetters,
             ["readers"] = JsonValue.Create(usage?.Readers ?? [], JsonTypes.Default.IReadOnlyListQueueReader),
             ["partitions"] = queue.Partitions.Select(ToJson).ToJson(),
-        }));
+        });
+        return new(json, () => Print(name, queue, usage, configs ?? []));
     }
 
     protected override async Task<bool> ShowAsync(
@@ -65,45 +59,41 @@ internal sealed class DescribeQueueCommand : WatchableCommand
     {
         QueueName name =
             await QueueArgument.FindAsync(client, new(parsed.GetRequiredValue(_group), parsed.GetValue(_host)), token);
-        await (name.Owner is null
-            ? PrintAsync(client, name, format, token)
-            : PrintTransientAsync(client, name, format, token));
+        format.Print(await (name.Owner is null
+            ? DescribeAsync(client, name, token)
+            : DescribeTransientAsync(client, name, token)));
         return false;
     }
 
-    private static async Task PrintTransientAsync(
-        BrokerClient client, QueueName name, OutputFormat format, CancellationToken token)
+    private static async Task<Result> DescribeTransientAsync(
+        BrokerClient client, QueueName name, CancellationToken token)
     {
         string subject = $"transient {TopologyNames.OfQueue(name.VirtualHost!, name.Name!)}";
         QueueSummary queue = (await client.Queues.ListCountsAsync(new(Id: name.Id), token)).Queues.SingleOrDefault()
             ?? throw new RequestException(
                 ErrorCode.UnknownTopicOrPartition, $"{subject} can't be described", "it has just ended");
         QueueFigures figures = QueueFigures.Of(queue);
-        if (format == OutputFormat.Json)
+        JsonObject json = figures.AddTo(new()
         {
-            Json.Print(figures.AddTo(new()
-            {
-                ["id"] = name.Id,
-                ["name"] = name.Name,
-                ["virtualHost"] = name.VirtualHost,
-                ["owner"] = name.Owner,
-                ["state"] = queue.State,
-                ["consumerCount"] = queue.Consumers,
-                ["members"] = new JsonArray(),
-                ["consumers"] = new JsonArray(),
-                ["partitions"] = new JsonArray(),
-            }));
-            return;
-        }
-
+            ["id"] = name.Id,
+            ["name"] = name.Name,
+            ["virtualHost"] = name.VirtualHost,
+            ["owner"] = name.Owner,
+            ["state"] = queue.State,
+            ["consumerCount"] = queue.Consumers,
+            ["members"] = new JsonArray(),
+            ["consumers"] = new JsonArray(),
+            ["partitions"] = new JsonArray(),
+        });
         string state = QueueFigures.StateOf(queue.State, queue.Consumers);
-        Console.WriteLine($"{subject}  state {state}  broker {name.Owner}");
-        Console.WriteLine();
-        TextTable.Print(
-            ["CONSUMERS", .. QueueFigures.Columns, QueueFigures.PendingColumn],
-            [[QueueFigures.Text(queue.Consumers), .. figures.Cells(), QueueFigures.Text(figures.Pending)]]);
-        if (queue.Backlog is null)
-            Console.WriteLine($"broker {name.Owner} did not report the counts");
+        return new(
+            json,
+            $"{subject}  state {state}  broker {name.Owner}",
+            "",
+            new TextTable(
+                ["CONSUMERS", .. QueueFigures.Columns, QueueFigures.PendingColumn],
+                [[QueueFigures.Text(queue.Consumers), .. figures.Cells(), QueueFigures.Text(figures.Pending)]]),
+            queue.Backlog is null ? $"broker {name.Owner} did not report the counts" : null);
     }
 
     private static void Print(

@@ -7,14 +7,11 @@ using Broker.Protocol.Admin;
 namespace Broker.Cli.Commands.Queues;
 
 /// <summary><c>broker queue list</c>. Exits with 1 if the list may be incomplete.</summary>
-internal sealed class ListQueuesCommand : ClientCommand
+internal sealed class ListQueuesCommand()
+    : ResultCommand("list", "List queues and share groups with their topics and backlogs")
 {
-    private readonly Option<OutputFormat> _format = CommonOptions.Format();
-
-    public ListQueuesCommand()
-        : base("list", "List queues and share groups with their topics and backlogs") => Options.Add(_format);
-
-    protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
+    protected override async Task<Result?> ExecuteAsync(
+        BrokerClient client, ParseResult parsed, CancellationToken token)
     {
         (List<QueueSummary> queues, List<string> errors) = ([], []);
         for (QueuePage? page = null; page is not { Next: null };)
@@ -24,23 +21,18 @@ internal sealed class ListQueuesCommand : ClientCommand
             errors = [.. errors.Union(page.Errors)];
         }
 
-        if (parsed.GetValue(_format) == OutputFormat.Json)
-        {
-            Json.Print(new JsonObject { ["queues"] = queues.Select(ToJson).ToJson(), ["errors"] = errors.ToJson() });
-        }
-        else
-        {
-            TextTable.Print(
+        ExitCode = errors.Count == 0 ? 0 : 1;
+        return new(
+            new JsonObject { ["queues"] = queues.Select(ToJson).ToJson(), ["errors"] = errors.ToJson() },
+            new TextTable(
                 [
                     "GROUP", "STATE", "CONSUMERS", .. QueueFigures.Columns, "TOPICS", QueueFigures.PendingColumn,
                     "VHOST", "DECLARED AS",
                 ],
-                queues.Select(Row));
-        }
-
-        foreach (string error in errors)
-            await Console.Error.WriteLineAsync($"broker: {error}");
-        ExitCode = errors.Count == 0 ? 0 : 1;
+                queues.Select(Row)))
+        {
+            Warnings = errors.Select(error => $"broker: {error}"),
+        };
     }
 
     private static JsonObject ToJson(QueueSummary each) => QueueFigures.Of(each).AddTo(new()

@@ -1,4 +1,6 @@
 using System.CommandLine;
+using System.Text.Json.Nodes;
+using Broker.Cli.Output;
 using Broker.Client;
 using Broker.Model.Acls;
 using Broker.Protocol.Admin;
@@ -7,7 +9,7 @@ using Broker.Protocol.Admin.Protecting;
 namespace Broker.Cli.Commands.Queues;
 
 /// <summary><c>broker queue purge GROUP</c></summary>
-internal sealed class PurgeQueueCommand : ClientCommand
+internal sealed class PurgeQueueCommand : ResultCommand
 {
     private readonly Argument<string> _group = QueueArgument.Name();
     private readonly Option<string?> _host = QueueArgument.VirtualHost();
@@ -25,10 +27,11 @@ internal sealed class PurgeQueueCommand : ClientCommand
         : base("purge", "Discard waiting and delayed jobs, and unroutable retries; held jobs and dead letters stay")
     {
         Arguments.Add(_group);
-        Options.AddAll(_host, _topic, _before, CommonOptions.Format(), DryRun.Option());
+        Options.AddAll(_host, _topic, _before, DryRun.Option());
     }
 
-    protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
+    protected override async Task<Result?> ExecuteAsync(
+        BrokerClient client, ParseResult parsed, CancellationToken token)
     {
         string group = parsed.GetRequiredValue(_group);
         DateTimeOffset? before = parsed.GetValue(_before) is { } time ? PositionText.ParseTime("--before", time) : null;
@@ -38,10 +41,10 @@ internal sealed class PurgeQueueCommand : ClientCommand
             Change = queue.Owner is null ? new(ProposedChange.Purge, ProposedChange.Queue, queue.Id) : null,
         };
         if (await StopsAtAsync(intent))
-            return;
+            return null;
 
         long purged = await client.Queues.PurgeAsync(queue.Id, parsed.GetValue(_topic), before, token);
-        parsed.PrintResult(new() { ["purged"] = purged }, $"purged {purged} job(s) from '{group}'");
+        return new(new JsonObject { ["purged"] = purged }, $"purged {purged} job(s) from '{group}'");
 
         async Task ValidateAsync(Preflight check)
         {

@@ -1,4 +1,6 @@
 using System.CommandLine;
+using System.Text.Json.Nodes;
+using Broker.Cli.Output;
 using Broker.Client;
 using Broker.Client.Queues;
 using Broker.Model;
@@ -6,7 +8,7 @@ using Broker.Model;
 namespace Broker.Cli.Commands.Queues;
 
 /// <summary><c>broker queue redrive GROUP</c></summary>
-internal sealed class RedriveCommand : ClientCommand
+internal sealed class RedriveCommand : ResultCommand
 {
     private readonly Argument<string> _group = QueueArgument.Name();
     private readonly Option<string?> _host = QueueArgument.VirtualHost();
@@ -26,10 +28,11 @@ internal sealed class RedriveCommand : ClientCommand
         : base("redrive", "Send a group's dead letters back for processing, except those already redriven")
     {
         Arguments.Add(_group);
-        Options.AddAll(_count, _from, _to, _plan, _host, CommonOptions.Format());
+        Options.AddAll(_count, _from, _to, _plan, _host);
     }
 
-    protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
+    protected override async Task<Result?> ExecuteAsync(
+        BrokerClient client, ParseResult parsed, CancellationToken token)
     {
         string group = parsed.GetRequiredValue(_group);
         RedriveOptions options = new()
@@ -42,8 +45,8 @@ internal sealed class RedriveCommand : ClientCommand
         if (parsed.GetValue(_host) is { } host)
             group = (await QueueArgument.FindAsync(client, new(group, host), token)).Id;
         RedriveResult result = await client.Queues.RedriveAsync(group, options, token);
-        parsed.PrintResult(
-            new()
+        return new(
+            new JsonObject
             {
                 ["group"] = group,
                 ["deadLetterTopic"] = result.DeadLetterTopic,

@@ -1,11 +1,13 @@
 using System.CommandLine;
+using System.Text.Json.Nodes;
+using Broker.Cli.Output;
 using Broker.Client;
 using Broker.Protocol.Admin;
 
 namespace Broker.Cli.Commands.Queues;
 
 /// <summary><c>broker queue release GROUP</c></summary>
-internal sealed class ReleaseJobsCommand : ClientCommand
+internal sealed class ReleaseJobsCommand : ResultCommand
 {
     private readonly Argument<string> _group = QueueArgument.Name();
     private readonly Option<string?> _host = QueueArgument.VirtualHost();
@@ -18,10 +20,11 @@ internal sealed class ReleaseJobsCommand : ClientCommand
         : base("release", "Take jobs back from stalled consumers, so that other workers get them")
     {
         Arguments.Add(_group);
-        Options.AddAll(_host, _heldFor, CommonOptions.Format(), DryRun.Option());
+        Options.AddAll(_host, _heldFor, DryRun.Option());
     }
 
-    protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
+    protected override async Task<Result?> ExecuteAsync(
+        BrokerClient client, ParseResult parsed, CancellationToken token)
     {
         TimeSpan heldFor = parsed.GetDuration(_heldFor) ?? TimeSpan.FromMinutes(10);
         QueueName queue =
@@ -29,13 +32,13 @@ internal sealed class ReleaseJobsCommand : ClientCommand
         string group = queue.Id;
         string action = $"release the jobs that consumers of '{group}' have held for {heldFor}";
         if (await StopsAtAsync(action, _ => RequireAsync()))
-            return;
+            return null;
 
         ReleaseJobsResponse result = await client.Queues.ReleaseAsync(group, heldFor, token);
         if (result.Consumers == 0)
             await RequireAsync();
-        parsed.PrintResult(
-            new() { ["consumers"] = result.Consumers, ["jobs"] = result.Jobs },
+        return new(
+            new JsonObject { ["consumers"] = result.Consumers, ["jobs"] = result.Jobs },
             result.Consumers == 0
                 ? $"no receiver of '{group}' has stalled for that long; see --held-for"
                 : $"released {result.Jobs} job(s) of {result.Consumers} receiver(s)");

@@ -1,4 +1,6 @@
 using System.CommandLine;
+using System.Text.Json.Nodes;
+using Broker.Cli.Output;
 using Broker.Client;
 using Broker.Model.Acls;
 using Broker.Protocol;
@@ -6,7 +8,7 @@ using Broker.Protocol;
 namespace Broker.Cli.Commands.Queues;
 
 /// <summary><c>broker queue trim QUEUE</c></summary>
-internal sealed class TrimQueueCommand : ClientCommand
+internal sealed class TrimQueueCommand : ResultCommand
 {
     private readonly Argument<string> _queue = new("queue") { Description = "The queue" };
     private readonly Option<string?> _host = QueueArgument.VirtualHost();
@@ -15,18 +17,19 @@ internal sealed class TrimQueueCommand : ClientCommand
         : base("trim", "Delete the finished jobs that other groups have not read yet; unfinished jobs stay")
     {
         Arguments.Add(_queue);
-        Options.AddAll(_host, CommonOptions.Format(), DryRun.Option());
+        Options.AddAll(_host, DryRun.Option());
     }
 
-    protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
+    protected override async Task<Result?> ExecuteAsync(
+        BrokerClient client, ParseResult parsed, CancellationToken token)
     {
         string queue = await QueueArgument.FindReplicatedAsync(
             client, new(parsed.GetRequiredValue(_queue), parsed.GetValue(_host)), token);
         if (await StopsAtAsync($"trim queue '{queue}'", ValidateAsync))
-            return;
+            return null;
 
         long deleted = await client.Queues.TrimAsync(queue, token);
-        parsed.PrintResult(new() { ["deleted"] = deleted }, $"deleted {deleted} finished job(s) of '{queue}'");
+        return new(new JsonObject { ["deleted"] = deleted }, $"deleted {deleted} finished job(s) of '{queue}'");
 
         async Task ValidateAsync(Preflight check)
         {

@@ -231,17 +231,13 @@ internal sealed class ProduceCommand : ClientCommand
                 : new(client, template.Record.Topic),
         };
 
-    private static void Report(RecordPosition position, OutputFormat format)
+    private static void Report(RecordPosition position, OutputFormat format) => format.Print(new(null)
     {
-        if (format == OutputFormat.Json)
+        WriteJson = () => Json.Line(new JsonObject
         {
-            var where = new JsonObject
-            {
-                ["topic"] = position.Partition.Topic,
-                ["partition"] = position.Partition.Partition,
-                ["offset"] = position.Offset.Value,
-            };
-            Console.WriteLine(Json.Line(where));
-        }
-    }
+            ["topic"] = position.Partition.Topic,
+            ["partition"] = position.Partition.Partition,
+            ["offset"] = position.Offset.Value,
+        }),
+    });
 }

@@ -45,13 +45,11 @@ internal sealed class TraceCommand : ClientCommand
         Description = "Stop once this many records are scanned; default: 10000000",
     };
 
-    private readonly Option<OutputFormat> _format = CommonOptions.Format();
-
     public TraceCommand()
         : base("trace", "Find a message, and show what each group and queue has done with it")
     {
         Arguments.Add(_value);
-        Options.AddAll(_field, _from, _to, _topics, _host, _count, _maxRecords, _format);
+        Options.AddAll(_field, _from, _to, _topics, _host, _count, _maxRecords, CommonOptions.Format());
     }
 
     protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
@@ -96,10 +94,8 @@ internal sealed class TraceCommand : ClientCommand
         {
             // Also after Ctrl-C or an error, once the scan has begun.
             total = total with { Matches = [.. matches.OrderBy(each => each.Timestamp)] };
-            if (total.Next != "" && parsed.GetValue(_format) == OutputFormat.Json)
-                Json.Print(TraceReport.JsonOf(total));
-            else if (total.Next != "")
-                TraceReport.Print(request, total);
+            if (total.Next != "")
+                parsed.Print(new(TraceReport.JsonOf(total), () => TraceReport.Print(request, total)));
         }
 
         ExitCode = TraceReport.IsComplete(total) ? 0 : Incomplete;

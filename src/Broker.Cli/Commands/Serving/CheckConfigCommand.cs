@@ -31,15 +31,13 @@ internal sealed class CheckConfigCommand : Command
         Description = "Also write, read, list and delete a test object at remote.storage.url",
     };
 
-    private readonly Option<OutputFormat> _format = CommonOptions.Format();
-
     public CheckConfigCommand()
         : base("check", "Validate the configuration that 'broker serve' would use, without starting the broker")
     {
         _config.AddTo(this);
         Options.Add(_strict);
         Options.Add(_skipStartupChecks);
-        Options.AddAll(_remoteStorage, _format);
+        Options.AddAll(_remoteStorage, CommonOptions.Format());
         SetAction(RunAsync);
     }
 
@@ -57,15 +55,11 @@ internal sealed class CheckConfigCommand : Command
         foreach (string warning in warnings)
             Console.Error.WriteLine($"warning: {warning}");
 
-        OutputFormat format = parsed.GetValue(_format);
-        if (format == OutputFormat.Text)
-            Print(options);
+        OutputFormat format = parsed.GetFormat();
+        format.Print(new(null, () => Print(options)));
         StoreCheck? store =
             await CheckRemoteStorageAsync(options, parsed.GetValue(_remoteStorage), format.ProgressWriter(), stop);
-        if (format == OutputFormat.Json)
-            Json.Print(ToJson(options, store, warnings));
-        else
-            Console.WriteLine("The configuration is valid.");
+        parsed.PrintResult(ToJson(options, store, warnings), "The configuration is valid.");
     }
 
     private static string RoleOf(BrokerOptions options) =>

@@ -54,8 +54,6 @@ internal sealed class RecoverCommand : Command
         Description = "Make the frozen survivors serve their old cluster again",
     };
 
-    private readonly Option<OutputFormat> _format = CommonOptions.Format();
-
     public RecoverCommand()
         : base("recover", "Recover from the permanent loss of a majority; start the survivors, and run it on one")
     {
@@ -64,7 +62,7 @@ internal sealed class RecoverCommand : Command
         Options.AddAll(_accept, _hash);
         Options.AddAll(DryRun.Option(), _withoutBackup);
         Options.AddAll(_freeze, _cancel);
-        Options.Add(_format);
+        Options.Add(CommonOptions.Format());
         SetAction(RunAsync);
     }
 
@@ -76,7 +74,6 @@ internal sealed class RecoverCommand : Command
             throw new UsageException("--freeze and --cancel exclude each other, --accept-data-loss and --dry-run");
 
         BrokerOptions options = _config.Load(parsed, out _);
-        OutputFormat format = parsed.GetValue(_format);
         bool hasBackup = options is { RemoteStorage.IsEnabled: true, Backup.IsEnabled: true };
         using IObjectStore? store =
             hasBackup && !parsed.GetValue(_withoutBackup) ? BucketCommand.Open(options, null) : null;
@@ -89,16 +86,18 @@ internal sealed class RecoverCommand : Command
         if (freezes)
         {
             await recovery.FreezeStoppedAsync(token);
-            if (format == OutputFormat.Json)
-                Json.Print(new JsonObject { ["frozen"] = ToJson([options.Id]) });
-            else
-                Console.WriteLine($"Broker {options.Id} is frozen. Start it, and it waits for 'broker recover'.");
+            parsed.PrintResult(
+                new JsonObject { ["frozen"] = ToJson([options.Id]) },
+                $"Broker {options.Id} is frozen. Start it, and it waits for 'broker recover'.");
             return;
         }
 
         if (cancels)
         {
-            PrintResumed(await recovery.CancelAsync(token), format);
+            BrokerId[] resumed = await recovery.CancelAsync(token);
+            parsed.PrintResult(
+                new() { ["resumed"] = ToJson(resumed) },
+                resumed is [] ? "No running broker is frozen." : $"Resumed brokers: {Join(resumed)}.");
             return;
         }
 
@@ -106,8 +105,8 @@ internal sealed class RecoverCommand : Command
         List<string> warnings = [.. plan.Warnings, .. recovery.Notes];
         if (plan.NeedsBackup && hasBackup && store is null)
             warnings.Add("The backup of the lost partitions expires with its points, unless you pin one.");
-        if (format != OutputFormat.Json && plan.Metadata is not null)
-            PrintPlan(plan, plan.Metadata, warnings);
+        if (plan.Metadata is { } metadata)
+            parsed.Print(new(null, () => PrintPlan(plan, metadata, warnings)));
         if (parsed.GetValue(_hash) is { } hash && hash != plan.Hash && !plan.IsConfirmed)
         {
             throw new RefusedByClusterException(
@@ -121,12 +120,9 @@ internal sealed class RecoverCommand : Command
             await OfflineAudit.RecordAsync(new(store!), "PinBackup", $"point={plan.Point!.Number}", token);
 
         string[] notes = [.. recovery.Notes.Except(warnings)];
-        if (format == OutputFormat.Json)
-            Json.Print(ToJson(plan, options.Id, accepted, [.. warnings, .. notes]));
-        else
-            Array.ForEach(notes, Console.WriteLine);
+        parsed.PrintResult(ToJson(plan, options.Id, accepted, [.. warnings, .. notes]), [.. notes]);
         foreach (string step in NextSteps(plan, recovery, options.Id, accepted))
-            format.ProgressWriter().WriteLine(step);
+            parsed.GetFormat().ProgressWriter().WriteLine(step);
 
         BrokerId[]? IdsOf(Option<string> option) =>
             parsed.GetValue(option) is { } text ? CommonOptions.BrokerIds(text, option.Name) : null;
@@ -149,14 +145,6 @@ internal sealed class RecoverCommand : Command
             yield return $"Backup point {plan.Point!.Number} is pinned. When you no longer need it, run 'broker backup "
                 + $"unpin --point {plan.Point.Number}'.";
         }
-    }
-
-    private static void PrintResumed(BrokerId[] resumed, OutputFormat format)
-    {
-        if (format == OutputFormat.Json)
-            Json.Print(new JsonObject { ["resumed"] = ToJson(resumed) });
-        else
-            Console.WriteLine(resumed is [] ? "No running broker is frozen." : $"Resumed brokers: {Join(resumed)}.");
     }
 
     private static void PrintPlan(RecoveryProposal plan, MetadataChoice metadata, List<string> warnings)

@@ -19,7 +19,6 @@ internal sealed class ApplyCommand : ClientCommand
     };
 
     private readonly ScopeOptions _scope = new();
-    private readonly Option<OutputFormat> _format = CommonOptions.Format();
     private readonly Option<bool> _yes = new("--yes") { Description = "Make the changes; otherwise only print them" };
     private readonly Option<bool> _check = new("--check")
     {
@@ -54,7 +53,7 @@ internal sealed class ApplyCommand : ClientCommand
     {
         Arguments.Add(_file);
         Options.AddAll([_yes, DryRun.Option(), _check, .. PlanningOptions, _noLoss, LossConsent.Option()]);
-        Options.AddAll(_save, _format);
+        Options.AddAll(_save, CommonOptions.Format());
     }
 
     /// <summary>Those that a saved plan already has.</summary>
@@ -111,9 +110,7 @@ internal sealed class ApplyCommand : ClientCommand
             throw new UsageException("--check compared nothing; --prefix and --only select no resource of the file");
         }
 
-        bool isText = parsed.GetValue(_format) == OutputFormat.Text;
-        foreach (string line in isText ? PlanOutput.Lines(plan) : [])
-            Console.WriteLine(line);
+        parsed.PrintResult(null, [.. PlanOutput.Lines(plan)]);
 
         string? saved = parsed.GetValue(_save);
         string next = saved is not null ? $"`{Shell.Command($"broker apply {saved} --yes")}`"
@@ -124,10 +121,11 @@ internal sealed class ApplyCommand : ClientCommand
         HasChangedRules = plan.Changes.Any(change => change.IsApplied && ChangesRules(change, plan.Options));
         foreach (string line in failed ? PlanOutput.Failures(plan) : [])
             await Console.Error.WriteLineAsync($"broker: {line}");
-        if (!isText)
-            Json.Print(PlanOutput.ToJson(plan));
-        else if (plan.Changes.Length > 0 && !failed)
-            Console.WriteLine(applies ? "Applied." : $"Nothing was changed. To apply the plan, run {next}.");
+        parsed.PrintResult(
+            PlanOutput.ToJson(plan),
+            plan.Changes is [] || failed ? null
+            : applies ? "Applied."
+            : $"Nothing was changed. To apply the plan, run {next}.");
         bool failsPreview = (parsed.GetValue(_noLoss) || plan.File.Rules.FailsPreview) && saved is null && !checks;
         if (parsed.IsDryRun() || (failsPreview && plan.RefusedLosses.Any()))
             plan.RequireApplicable();

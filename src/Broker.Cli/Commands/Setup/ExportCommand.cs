@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.Text.Json.Nodes;
 using Broker.Cli.Output;
 using Broker.Cli.Setup;
 using Broker.Cli.Setup.Files;
@@ -37,12 +38,11 @@ internal sealed class ExportCommand : ClientCommand
         }
 
         SetupExport export = await SetupExport.ReadAsync(client, _scope.Read(parsed), token);
-        if (parsed.GetValue(_format) == ExportFormat.Json)
-            Json.Print(export.ToDocument());
-        else
-            Console.Write(YamlOutput.Of(export.ToDocument()));
-        foreach (string note in export.Notes)
-            await Console.Error.WriteLineAsync($"note: {note}");
+        JsonObject document = export.ToDocument();
+        parsed.Print(new(document, () => Console.Write(YamlOutput.Of(document)))
+        {
+            Warnings = export.Notes.Select(note => $"note: {note}"),
+        });
     }
 }
 

@@ -10,19 +10,14 @@ namespace Broker.Cli.Commands.Sites;
 /// <summary><c>broker site status</c>. Exits with 1 unless <see cref="SiteSurvey.IsCovered"/>.</summary>
 internal sealed class SiteStatusCommand : SiteCommand
 {
-    private readonly Option<OutputFormat> _format = CommonOptions.Format();
-
     public SiteStatusCommand()
         : base("status", "Show the active site, and whether a standby could take over; exits with 1 if none could") =>
-        Options.Add(_format);
+        Options.Add(CommonOptions.Format());
 
     protected override async Task<int> RunAsync(ParseResult parsed, Context context, CancellationToken token)
     {
         SiteSurvey survey = await context.Sites.SurveyAsync(token);
-        if (parsed.GetValue(_format) == OutputFormat.Json)
-            Json.Print(ToJson(survey));
-        else
-            Print(survey);
+        parsed.Print(new(ToJson(survey), () => Print(survey)));
         return survey.IsCovered ? 0 : 1;
     }
 

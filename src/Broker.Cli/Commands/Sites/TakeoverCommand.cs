@@ -12,7 +12,6 @@ namespace Broker.Cli.Commands.Sites;
 /// <summary>A command that makes another site the active one. Without <c>--yes</c> it prints its plan.</summary>
 internal abstract class TakeoverCommand : SiteCommand
 {
-    private readonly Option<OutputFormat> _format = CommonOptions.Format();
     private readonly Option<string> _to = new("--to") { Description = "The site.name to move to", Required = true };
     private readonly Option<bool> _yes = new("--yes") { Description = "Make the change; default: print the plan" };
 
@@ -22,13 +21,13 @@ internal abstract class TakeoverCommand : SiteCommand
     };
 
     protected TakeoverCommand(string name, string description)
-        : base(name, description) => Options.AddAll(_to, _yes, DryRun.Option(), _timeout, _format);
+        : base(name, description) => Options.AddAll(_to, _yes, DryRun.Option(), _timeout, CommonOptions.Format());
 
     protected abstract string AuditAction { get; }
 
     protected sealed override async Task<int> RunAsync(ParseResult parsed, Context context, CancellationToken token)
     {
-        (string site, bool isJson) = (parsed.GetRequiredValue(_to), parsed.GetValue(_format) == OutputFormat.Json);
+        string site = parsed.GetRequiredValue(_to);
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(token);
         timeout.CancelAfter(parsed.GetDuration(_timeout) ?? TimeSpan.FromMinutes(5));
         SiteSurvey survey = await context.Sites.SurveyAsync(token);
@@ -43,11 +42,11 @@ internal abstract class TakeoverCommand : SiteCommand
                 Warning = $"this undoes the switch to site '{record.Site}', which has served no client",
             };
             if (!parsed.IsConfirmed(_yes))
-                return Print(back, isJson);
+                return Print(back, parsed);
             if ((await ChangeAsync(parsed, context, site, timeout.Token)).Cluster == record.Takeover.FromCluster)
             {
                 await OfflineAudit.RecordAsync(new(context.Store), AuditAction, $"to={site}", token);
-                return Print(back with { IsDone = true }, isJson);
+                return Print(back with { IsDone = true }, parsed);
             }
 
             record = (survey = await context.Sites.SurveyAsync(token)).Record;
@@ -56,11 +55,11 @@ internal abstract class TakeoverCommand : SiteCommand
         if (record.Site == site && record.Phase == SitePhase.Active
             && record.Takeover is null or { IsPlanned: true, AcceptsLoss: false })
         {
-            return Print(await RecallSwitchAsync(context, record, token), isJson);
+            return Print(await RecallSwitchAsync(context, record, token), parsed);
         }
 
         if (!parsed.IsConfirmed(_yes) && record.Site != site)
-            return Print(await PlanAsync(parsed, context, survey, site, token), isJson);
+            return Print(await PlanAsync(parsed, context, survey, site, token), parsed);
 
         try
         {
@@ -93,7 +92,7 @@ internal abstract class TakeoverCommand : SiteCommand
                 : await new SupersededPoints(new(context.Store)).ListAsync(point.Number, token),
             Review = survey.Standbys.Where(each => each.Name == site).Select(survey.Review).FirstOrDefault(),
         };
-        return Print(done, isJson);
+        return Print(done, parsed);
     }
 
     protected abstract Task<Outcome> PlanAsync(
@@ -114,48 +113,44 @@ internal abstract class TakeoverCommand : SiteCommand
             }
             : new(active.Site, active.Site, null, IsDone: true);
 
-    private static int Print(Outcome outcome, bool isJson)
+    private static int Print(Outcome outcome, ParseResult parsed)
     {
         (ClusterImage image, BackupPoint? point) = (outcome.Point?.DecodeImage() ?? ClusterImage.Empty, outcome.Point);
         int aborted = point?.Partitions.Values.SelectMany(each => each.OpenProducers).Distinct().Count() ?? 0;
         string[] transient = [.. image.DeclaredQueues.Where(each => each.Kind.IsInMemory).Select(each => each.Name)];
         string[] warnings = [.. (outcome.Review?.Shortfalls ?? []).Prepend(outcome.Warning).OfType<string>()];
         string? inherited = outcome.Review?.Inherited is [_, ..] settings ? settings : null;
-        if (isJson)
+        JsonObject json = new()
         {
-            Json.Print(new JsonObject
-            {
-                ["from"] = outcome.From,
-                ["to"] = outcome.To,
-                ["isDone"] = outcome.IsDone,
-                ["point"] = point?.Number,
-                ["lostAfter"] = outcome.IsLossless ? null : point!.Carried.Values.Append(point.Time).Min(),
-                ["abortedTransactions"] = aborted,
-                ["transientQueues"] = transient.ToJson(),
-                ["problem"] = outcome.Problem,
-                ["needsConfirmation"] = outcome.Question,
-                ["pinnedPoints"] = outcome.Superseded.Select(JsonNode (number) => number).ToJson(),
-                ["warnings"] = warnings.ToJson(),
-                ["inheritedSettings"] = inherited,
-                ["unprovenBecause"] = outcome.Doubt,
-                ["partitions"] = outcome.IsLossless ? null : EndsOf(point!, image).ToJson(),
-            });
-            return outcome.Problem is null ? 0 : 1;
-        }
-
-        Console.WriteLine(point is null && outcome.IsDone ? $"Site '{outcome.To}' is already the active one."
+            ["from"] = outcome.From,
+            ["to"] = outcome.To,
+            ["isDone"] = outcome.IsDone,
+            ["point"] = point?.Number,
+            ["lostAfter"] = outcome.IsLossless ? null : point?.Carried.Values.Append(point.Time).Min(),
+            ["abortedTransactions"] = aborted,
+            ["transientQueues"] = transient.ToJson(),
+            ["problem"] = outcome.Problem,
+            ["needsConfirmation"] = outcome.Question,
+            ["pinnedPoints"] = outcome.Superseded.Select(JsonNode (number) => number).ToJson(),
+            ["warnings"] = warnings.ToJson(),
+            ["inheritedSettings"] = inherited,
+            ["unprovenBecause"] = outcome.Doubt,
+            ["partitions"] = outcome.IsLossless || point is null ? null : EndsOf(point, image).ToJson(),
+        };
+        parsed.PrintResult(json,
+        [
+            point is null && outcome.IsDone ? $"Site '{outcome.To}' is already the active one."
             : outcome.IsDone ? $"Site '{outcome.To}' has taken over from '{outcome.From}' at point {point!.Number}."
-            : $"Site '{outcome.To}' takes over from site '{outcome.From}'.");
-        if (point is not null)
-            PrintLosses(outcome, point, aborted, transient);
-        if (inherited is not null)
-            Console.WriteLine($"  kept settings:     {inherited}; those of site '{outcome.To}' would delete more");
-        foreach (string warning in warnings.Append(outcome.Question).OfType<string>())
-            Console.WriteLine($"Warning: {warning}.");
-        if (outcome.Problem is { } problem)
-            Console.WriteLine($"Cannot continue: {problem}.");
-        else if (!outcome.IsDone)
-            Console.WriteLine($"Nothing was changed. To continue, {NextStep(outcome)}.");
+            : $"Site '{outcome.To}' takes over from site '{outcome.From}'.",
+            point is null ? null : new Block(() => PrintLosses(outcome, point, aborted, transient)),
+            inherited is null
+                ? null
+                : $"  kept settings:     {inherited}; those of site '{outcome.To}' would delete more",
+            .. warnings.Append(outcome.Question).OfType<string>().Select(warning => $"Warning: {warning}."),
+            outcome.Problem is { } problem ? $"Cannot continue: {problem}."
+            : outcome.IsDone ? null
+            : $"Nothing was changed. To continue, {NextStep(outcome)}.",
+        ]);
         return outcome.Problem is null ? 0 : 1;
     }
 

@@ -39,26 +39,25 @@ internal sealed class CheckSchemaCommand : SchemaCommand
         Invalid,
     }
 
-    protected override async Task RunAsync(RegistryConnection connection, ParseResult parsed, CancellationToken token)
+    protected override async Task<Result?> ExecuteAsync(
+        RegistryConnection connection, ParseResult parsed, CancellationToken token)
     {
         SchemaFile[] files = _files.Read(parsed);
         int? version = parsed.GetAtLeast(_version, 1);
         ISchemaRegistryClient registry = await connection.GetAsync(token);
-        List<Result> results = [];
+        List<Verdict> results = [];
         foreach (SchemaFile file in files)
         {
             results.Add(await CheckAsync(file));
-            if (!IsJson(parsed))
-                Print(results[^1]);
+            parsed.Print(new(null, () => Print(results[^1])));
         }
 
         ExitCode = results.Any(each => each.Status == Status.Invalid) ? InvalidCode
             : results.Any(each => each.Status == Status.Incompatible) ? IncompatibleCode
             : 0;
-        if (IsJson(parsed))
-            Json.Print(new JsonObject { ["passed"] = ExitCode == 0, ["files"] = results.Select(Describe).ToJson() });
+        return new(new JsonObject { ["passed"] = ExitCode == 0, ["files"] = results.Select(Describe).ToJson() });
 
-        async Task<Result> CheckAsync(SchemaFile file)
+        async Task<Verdict> CheckAsync(SchemaFile file)
         {
             try
             {
@@ -90,7 +89,7 @@ internal sealed class CheckSchemaCommand : SchemaCommand
             ? result.Incompatibilities
             : [.. result.Messages.Select(message => new SchemaIncompatibility("", message, null))];
 
-    private static void Print(Result result)
+    private static void Print(Verdict result)
     {
         string subject = result.File.Subject;
         Console.WriteLine($"{result.File.Path}: " + result.Status switch
@@ -107,7 +106,7 @@ internal sealed class CheckSchemaCommand : SchemaCommand
         }
     }
 
-    private static JsonObject Describe(Result result) => new()
+    private static JsonObject Describe(Verdict result) => new()
     {
         ["file"] = result.File.Path,
         ["subject"] = result.File.Subject,
@@ -121,6 +120,6 @@ internal sealed class CheckSchemaCommand : SchemaCommand
         }).ToJson(),
     };
 
-    private sealed record Result(
+    private sealed record Verdict(
         SchemaFile File, Status Status, IReadOnlyList<SchemaIncompatibility> Causes, string? Error = null);
 }

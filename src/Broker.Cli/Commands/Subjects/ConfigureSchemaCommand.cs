@@ -37,7 +37,8 @@ internal sealed class ConfigureSchemaCommand : SchemaCommand
     public static string NameOf(RegistryMode? mode) =>
         mode == RegistryMode.ReadOnlyOverride ? "READONLY_OVERRIDE" : $"{mode}".ToUpperInvariant();
 
-    protected override async Task RunAsync(RegistryConnection connection, ParseResult parsed, CancellationToken token)
+    protected override async Task<Result?> ExecuteAsync(
+        RegistryConnection connection, ParseResult parsed, CancellationToken token)
     {
         string? subject = parsed.GetValue(_subject);
         CompatibilityLevel? level = Choice<CompatibilityLevel>(parsed, _compatibility);
@@ -46,7 +47,7 @@ internal sealed class ConfigureSchemaCommand : SchemaCommand
         var changes = new[] { _compatibility, _mode }.Where(each => parsed.GetValue(each) is not null)
             .ToDictionary(each => each.Name.TrimStart('-'), each => parsed.GetValue(each));
         if (await StopsAtAsync($"{DryRun.Describe(changes)} in {subject ?? "the registry"}", ValidateAsync))
-            return;
+            return null;
 
         // A read-only mode refuses the other change, so it starts after it and ends before it.
         bool setsMode = parsed.GetValue(_mode) is not null;
@@ -60,10 +61,9 @@ internal sealed class ConfigureSchemaCommand : SchemaCommand
 
         string levelName = NameOf(await registry.GetCompatibilityAsync(subject, token: token));
         string modeName = NameOf(await registry.GetModeAsync(subject, token: token));
-        if (IsJson(parsed))
-            Json.Print(new JsonObject { ["subject"] = subject, ["compatibility"] = levelName, ["mode"] = modeName });
-        else
-            Console.WriteLine($"compatibility {levelName}, mode {modeName}");
+        return new(
+            new JsonObject { ["subject"] = subject, ["compatibility"] = levelName, ["mode"] = modeName },
+            $"compatibility {levelName}, mode {modeName}");
 
         async Task ValidateAsync(Preflight check)
         {

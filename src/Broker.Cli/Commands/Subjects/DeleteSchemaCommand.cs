@@ -26,7 +26,8 @@ internal sealed class DeleteSchemaCommand : SchemaCommand
         Options.AddAll(_version, _permanent, _ifExists, DryRun.Option());
     }
 
-    protected override async Task RunAsync(RegistryConnection connection, ParseResult parsed, CancellationToken token)
+    protected override async Task<Result?> ExecuteAsync(
+        RegistryConnection connection, ParseResult parsed, CancellationToken token)
     {
         string subject = parsed.GetRequiredValue(_subject);
         int? version = parsed.GetAtLeast(_version, 1);
@@ -34,7 +35,7 @@ internal sealed class DeleteSchemaCommand : SchemaCommand
         ISchemaRegistryClient registry = await connection.GetAsync(token);
         string versions = version is null ? "all versions" : $"version {version}";
         if (await StopsAtAsync($"{(isPermanent ? "" : "soft-")}delete {versions} of {subject}", ValidateAsync))
-            return;
+            return null;
 
         // A registry deletes permanently only what is soft-deleted. If it refuses for another reason, such as a
         // protection, the subject must stay usable, so the soft delete is not the first request.
@@ -50,18 +51,12 @@ internal sealed class DeleteSchemaCommand : SchemaCommand
             deleted = await DeleteAsync(permanent: true, mayBeMissing: ifExists);
         }
 
-        if (IsJson(parsed))
-        {
-            Json.Print(
-                new JsonObject { ["subject"] = subject, ["versions"] = deleted.ToJson(), ["permanent"] = isPermanent });
-        }
-        else
-        {
-            string how = isPermanent ? "permanently deleted" : "soft-deleted";
-            Console.WriteLine(deleted.Count == 0
+        string how = isPermanent ? "permanently deleted" : "soft-deleted";
+        return new(
+            new JsonObject { ["subject"] = subject, ["versions"] = deleted.ToJson(), ["permanent"] = isPermanent },
+            deleted.Count == 0
                 ? $"{subject}: nothing to delete"
                 : $"{subject}: {how} version{(deleted.Count > 1 ? "s" : "")} {string.Join(", ", deleted)}");
-        }
 
         async Task ValidateAsync(Preflight check)
         {

@@ -25,7 +25,8 @@ internal sealed class GetSchemaCommand : SchemaCommand
         Options.AddAll(_version, _id, _deleted);
     }
 
-    protected override async Task RunAsync(RegistryConnection connection, ParseResult parsed, CancellationToken token)
+    protected override async Task<Result?> ExecuteAsync(
+        RegistryConnection connection, ParseResult parsed, CancellationToken token)
     {
         string? subject = parsed.GetValue(_subject);
         (int? version, int? id) = (parsed.GetAtLeast(_version, 1), parsed.GetAtLeast(_id, 1));
@@ -37,13 +38,7 @@ internal sealed class GetSchemaCommand : SchemaCommand
             ? null
             : await registry.GetVersionAsync(subject, version, parsed.GetValue(_deleted), token);
         SchemaDefinition schema = found?.Schema ?? await registry.GetSchemaAsync(id!.Value, token);
-        if (!IsJson(parsed))
-        {
-            LineWriter.PrintDocument(schema.Type == SchemaType.Protobuf ? schema.Text.TrimEnd() : Indent(schema.Text));
-            return;
-        }
-
-        Json.Print(new JsonObject
+        JsonObject json = new()
         {
             ["subject"] = subject,
             ["version"] = found?.Version,
@@ -56,7 +51,9 @@ internal sealed class GetSchemaCommand : SchemaCommand
                 ["subject"] = each.Subject,
                 ["version"] = each.Version,
             }).ToJson(),
-        });
+        };
+        return new(json, () =>
+            LineWriter.PrintDocument(schema.Type == SchemaType.Protobuf ? schema.Text.TrimEnd() : Indent(schema.Text)));
     }
 
     private static string Indent(string text)

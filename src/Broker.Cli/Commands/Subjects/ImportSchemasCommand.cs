@@ -49,7 +49,8 @@ internal sealed class ImportSchemasCommand : SchemaCommand
         : base("import", "Copy another registry with its ids, versions and configs; can be repeated") =>
         Options.AddAll(_from, _fromProfile, _plan, _subjects, _excluded, _skipConflicts);
 
-    protected override async Task RunAsync(RegistryConnection connection, ParseResult parsed, CancellationToken token)
+    protected override async Task<Result?> ExecuteAsync(
+        RegistryConnection connection, ParseResult parsed, CancellationToken token)
     {
         ConnectionProfile? profile = parsed.GetValue(_fromProfile) is { } name ? ConnectionProfile.Open(name) : null;
         string urls = parsed.GetValue(_from) ?? profile?.RegistryUrls
@@ -89,13 +90,11 @@ internal sealed class ImportSchemasCommand : SchemaCommand
 
         foreach (string line in plan.Warnings.Select(w => $"warning: {w}").Concat(failures.Select(f => $"error: {f}")))
             await Console.Error.WriteLineAsync(line);
-        if (IsJson(parsed))
-            PrintJson(plan, applies, source.LeftOut, failures, lookups);
-        else if (isBlocked)
-            PrintConflicts(plan, isReadOnly ? "" : ". Add --skip-conflicts to copy the rest");
-        else
-            PrintText(plan, source.LeftOut, applies ? lookups : null);
         ExitCode = failures.Count > 0 ? Failed : plan.Conflicts.Count + lookups.Differences.Count > 0 ? Conflicting : 0;
+        JsonObject json = ToJson(plan, applies, source.LeftOut, failures, lookups);
+        return isBlocked
+            ? new(json, () => PrintConflicts(plan, isReadOnly ? "" : ". Add --skip-conflicts to copy the rest"))
+            : new(json, () => PrintText(plan, source.LeftOut, applies ? lookups : null));
 
         async Task<ImportPlan> PlanAsync() =>
             new(source, await RegistrySnapshot.ReadAsync(target, source, ImportScope.All, token));
@@ -127,10 +126,10 @@ internal sealed class ImportSchemasCommand : SchemaCommand
             + (leftOut.Count > 0 ? $"; subjects left out: {leftOut.Count}" : ""));
     }
 
-    private static void PrintJson(
+    private static JsonObject ToJson(
         ImportPlan plan, bool isApplied, IReadOnlyList<string> leftOut, List<string> failures, LookupComparison lookups)
     {
-        Json.Print(new JsonObject
+        return new()
         {
             ["applied"] = isApplied,
             ["present"] = plan.Present,
@@ -150,7 +149,7 @@ internal sealed class ImportSchemasCommand : SchemaCommand
             ["failures"] = failures.ToJson(),
             ["lookups"] = lookups.Count,
             ["differences"] = lookups.Differences.ToJson(),
-        });
+        };
 
         static JsonObject Describe(StoredVersion each) =>
             new() { ["subject"] = each.Entry.Subject, ["version"] = each.Entry.Version, ["id"] = each.Entry.Id };

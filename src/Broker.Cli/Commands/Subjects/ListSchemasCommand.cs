@@ -21,44 +21,36 @@ internal sealed class ListSchemasCommand : SchemaCommand
         Options.Add(_deleted);
     }
 
-    protected override async Task RunAsync(RegistryConnection connection, ParseResult parsed, CancellationToken token)
+    protected override async Task<Result?> ExecuteAsync(
+        RegistryConnection connection, ParseResult parsed, CancellationToken token)
     {
         (string? subject, string? prefix) = (parsed.GetValue(_subject), parsed.GetValue(_prefix));
         if (subject is not null && prefix is not null)
             throw new UsageException("use either a subject or --prefix");
         ISchemaRegistryClient registry = await connection.GetAsync(token);
         if (subject is not null)
-        {
-            Print(await StoredVersion.ReadAsync(registry, subject, parsed.GetValue(_deleted), token), IsJson(parsed));
-            return;
-        }
+            return ResultOf(await StoredVersion.ReadAsync(registry, subject, parsed.GetValue(_deleted), token));
 
         List<string> names = [.. await registry.ListSubjectsAsync(prefix, parsed.GetValue(_deleted), token)];
         names.Sort(StringComparer.Ordinal);
-        if (IsJson(parsed))
-            Json.Print(names.ToJson());
-        else
-            names.ForEach(Console.WriteLine);
+        return new(names.ToJson(), [.. names]);
     }
 
-    private static void Print(List<StoredVersion> versions, bool isJson)
+    private static Result ResultOf(List<StoredVersion> versions)
     {
-        if (isJson)
+        JsonArray json = versions.Select(each => new JsonObject
         {
-            Json.Print(versions.Select(each => new JsonObject
+            ["version"] = each.Entry.Version,
+            ["id"] = each.Entry.Id,
+            ["type"] = each.Entry.Schema.Type.Name(),
+            ["deleted"] = each.IsDeleted,
+        }).ToJson();
+        return new(
+            json,
+            new TextTable(["VERSION", "ID", "TYPE", "STATE"], versions.Select(each => new[]
             {
-                ["version"] = each.Entry.Version,
-                ["id"] = each.Entry.Id,
-                ["type"] = each.Entry.Schema.Type.Name(),
-                ["deleted"] = each.IsDeleted,
-            }));
-            return;
-        }
-
-        TextTable.Print(["VERSION", "ID", "TYPE", "STATE"], versions.Select(each => new[]
-        {
-            $"{each.Entry.Version}", $"{each.Entry.Id}", each.Entry.Schema.Type.Name(),
-            each.IsDeleted ? "deleted" : "active",
-        }));
+                $"{each.Entry.Version}", $"{each.Entry.Id}", each.Entry.Schema.Type.Name(),
+                each.IsDeleted ? "deleted" : "active",
+            })));
     }
 }

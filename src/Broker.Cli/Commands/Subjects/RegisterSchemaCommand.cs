@@ -20,7 +20,8 @@ internal sealed class RegisterSchemaCommand : SchemaCommand
         Options.Add(DryRun.Option());
     }
 
-    protected override async Task RunAsync(RegistryConnection connection, ParseResult parsed, CancellationToken token)
+    protected override async Task<Result?> ExecuteAsync(
+        RegistryConnection connection, ParseResult parsed, CancellationToken token)
     {
         SchemaFile[] files = _files.Read(parsed);
         bool normalize = parsed.GetValue(_files.Normalize);
@@ -29,7 +30,7 @@ internal sealed class RegisterSchemaCommand : SchemaCommand
             $"register {string.Join(", ", files.Select(each => $"{each.Path} as {each.Subject}"))}",
             ValidateAllAsync))
         {
-            return;
+            return null;
         }
 
         foreach (SchemaFile file in files)
@@ -46,10 +47,11 @@ internal sealed class RegisterSchemaCommand : SchemaCommand
 
             int id = await registry.RegisterAsync(file.Subject, schema, normalize, token);
             int? version = (await registry.FindAsync(file.Subject, schema, normalize, token))?.Version;
-            Console.WriteLine(IsJson(parsed)
-                ? Json.Line(new JsonObject { ["subject"] = file.Subject, ["version"] = version, ["id"] = id })
-                : $"{file.Subject}: version {version}, id {id}");
+            JsonObject json = new() { ["subject"] = file.Subject, ["version"] = version, ["id"] = id };
+            parsed.Print(new(json, $"{file.Subject}: version {version}, id {id}") { IsLine = true });
         }
+
+        return null;
 
         async Task ValidateAllAsync(Preflight check)
         {

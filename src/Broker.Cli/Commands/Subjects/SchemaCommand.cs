@@ -10,16 +10,14 @@ using Broker.Protocol.Admin.Protecting;
 namespace Broker.Cli.Commands.Subjects;
 
 /// <summary>A command of <c>broker schema</c>.</summary>
-internal abstract class SchemaCommand : ClientCommand
+internal abstract class SchemaCommand : ResultCommand
 {
     private readonly Option<string?> _registry = RegistryConnection.Option();
-    private readonly Option<OutputFormat> _format = CommonOptions.Format();
 
     protected SchemaCommand(string name, string description)
         : base(name, description)
     {
         Options.Add(_registry);
-        Options.Add(_format);
     }
 
     public static Command Group() => new("schema", "List, register, check, delete and import schemas")
@@ -54,14 +52,14 @@ internal abstract class SchemaCommand : ClientCommand
             await check.RequirePermissionAsync(operation, ProposedChange.Subject, subject);
     }
 
-    protected bool IsJson(ParseResult parsed) => parsed.GetValue(_format) == OutputFormat.Json;
-
     /// <summary>Validate all options before using the connection.</summary>
-    protected abstract Task RunAsync(RegistryConnection connection, ParseResult parsed, CancellationToken token);
+    protected abstract Task<Result?> ExecuteAsync(
+        RegistryConnection connection, ParseResult parsed, CancellationToken token);
 
-    protected sealed override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
+    protected sealed override async Task<Result?> ExecuteAsync(
+        BrokerClient client, ParseResult parsed, CancellationToken token)
     {
         using RegistryConnection connection = RegistryOf(client, parsed.GetValue(_registry));
-        await RunAsync(connection, parsed, token);
+        return await ExecuteAsync(connection, parsed, token);
     }
 }

@@ -8,13 +8,9 @@ using Broker.Protocol.Admin.Teams;
 namespace Broker.Cli.Commands.Teams;
 
 /// <summary><c>broker team list</c></summary>
-internal sealed class ListTeamsCommand : ClientCommand
+internal sealed class ListTeamsCommand()
+    : ResultCommand("list", "List the limits and usage of teams")
 {
-    private readonly Option<OutputFormat> _format = CommonOptions.Format();
-
-    public ListTeamsCommand()
-        : base("list", "List the limits and usage of teams") => Options.Add(_format);
-
     public static JsonObject JsonOf(TeamStatus team) => new()
     {
         ["prefix"] = team.Limits.Prefix,
@@ -28,7 +24,7 @@ internal sealed class ListTeamsCommand : ClientCommand
         ["allowRestore"] = team.Limits.AllowRestore,
     };
 
-    public static void PrintTable(IEnumerable<TeamStatus> teams) => TextTable.Print(
+    public static TextTable TableOf(IEnumerable<TeamStatus> teams) => new(
         ["PREFIX", "TOPICS", "PARTITIONS", "STORED", "MIN REPLICAS", "RESTORE"],
         teams.Select(string[] (team) =>
         [
@@ -41,13 +37,11 @@ internal sealed class ListTeamsCommand : ClientCommand
             team.Limits.AllowRestore ? "yes" : "no",
         ]));
 
-    protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
+    protected override async Task<Result?> ExecuteAsync(
+        BrokerClient client, ParseResult parsed, CancellationToken token)
     {
         IReadOnlyList<TeamStatus> teams = await client.Teams.ListAsync(token);
-        if (parsed.GetValue(_format) == OutputFormat.Json)
-            Json.Print(teams.Select(JsonOf));
-        else
-            PrintTable(teams);
+        return new(teams.Select(JsonOf).ToJson(), TableOf(teams));
     }
 
     private static string Usage(long used, long? limit, Func<long, string> format) =>

@@ -7,31 +7,30 @@ using Broker.Model.Acls;
 namespace Broker.Cli.Commands.Teams;
 
 /// <summary><c>broker team remove</c></summary>
-internal sealed class RemoveTeamCommand : ClientCommand
+internal sealed class RemoveTeamCommand : ResultCommand
 {
     private readonly Argument<string> _prefix = TeamCommand.Prefix();
-    private readonly Option<OutputFormat> _format = CommonOptions.Format();
 
     public RemoveTeamCommand()
         : base("remove", "Remove all limits of a team, and keep its topics")
     {
         Arguments.Add(_prefix);
-        Options.AddAll(_format, DryRun.Option());
+        Options.Add(DryRun.Option());
     }
 
-    protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
+    protected override async Task<Result?> ExecuteAsync(
+        BrokerClient client, ParseResult parsed, CancellationToken token)
     {
         string prefix = parsed.GetRequiredValue(_prefix);
         if (await StopsAtAsync($"remove the limits of team '{prefix}'", ValidateAsync))
-            return;
+            return null;
 
         bool existed = await client.Teams.RemoveAsync(prefix, token);
-        if (parsed.GetValue(_format) == OutputFormat.Json)
-            Json.Print(new JsonObject { ["prefix"] = prefix, ["removed"] = existed });
-        else if (existed)
-            Console.WriteLine($"Removed the limits of team '{prefix}'.");
-        else
-            Console.WriteLine($"No team has the prefix '{prefix}'; see 'broker team list'.");
+        return new(
+            new JsonObject { ["prefix"] = prefix, ["removed"] = existed },
+            existed
+                ? $"Removed the limits of team '{prefix}'."
+                : $"No team has the prefix '{prefix}'; see 'broker team list'.");
 
         async Task ValidateAsync(Preflight check)
         {

@@ -11,7 +11,6 @@ namespace Broker.Cli.Commands.Teams;
 internal sealed class SetTeamCommand : ClientCommand
 {
     private readonly Argument<string> _prefix = TeamCommand.Prefix();
-    private readonly Option<OutputFormat> _format = CommonOptions.Format();
     private readonly Option<string?> _partitions =
         new("--max-partitions") { Description = "The partitions of all its topics, or 'none'" };
     private readonly Option<string?> _bytes =
@@ -25,7 +24,7 @@ internal sealed class SetTeamCommand : ClientCommand
         : base("set", "Create a team, or change the given limits and keep its others")
     {
         Arguments.Add(_prefix);
-        foreach (Option option in (Option[])[_partitions, _bytes, _replicas, _restore, _format])
+        foreach (Option option in (Option[])[_partitions, _bytes, _replicas, _restore, CommonOptions.Format()])
             Options.Add(option);
         Options.Add(DryRun.Option());
     }
@@ -54,10 +53,7 @@ internal sealed class SetTeamCommand : ClientCommand
         }
 
         TeamStatus team = await client.Teams.SetAsync(limits, token);
-        if (parsed.GetValue(_format) == OutputFormat.Json)
-            Json.Print(ListTeamsCommand.JsonOf(team));
-        else
-            ListTeamsCommand.PrintTable([team]);
+        parsed.PrintResult(ListTeamsCommand.JsonOf(team), ListTeamsCommand.TableOf([team]));
         if (existing is null)
             await ChangeReviews.WarnAsync(client, [new(ProposedChange.Create, ProposedChange.Team, prefix)], token);
 

@@ -8,36 +8,32 @@ using Broker.Model.Acls;
 namespace Broker.Cli.Commands.Topics;
 
 /// <summary><c>broker topic accept-state-loss</c></summary>
-internal sealed class AcceptStateLossCommand : ClientCommand
+internal sealed class AcceptStateLossCommand : ResultCommand
 {
     private readonly Argument<string> _partition = new("partition") { Description = PartitionName.Description };
-    private readonly Option<OutputFormat> _format = CommonOptions.Format();
 
     public AcceptStateLossCommand()
         : base("accept-state-loss", "Bring a partition online without the queue and producer state that it has lost")
     {
         Arguments.Add(_partition);
-        Options.AddAll(_format, DryRun.Option());
+        Options.Add(DryRun.Option());
     }
 
-    protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
+    protected override async Task<Result?> ExecuteAsync(
+        BrokerClient client, ParseResult parsed, CancellationToken token)
     {
         (string topic, int index) = PartitionName.Parse(parsed.GetRequiredValue(_partition));
         if (await StopsAtAsync($"bring {topic}/{index} online without its lost state", ValidateAsync))
-            return;
+            return null;
 
         bool elected = await client.Partitions.AcceptStateLossAsync(new TopicPartition(topic, index), token);
-        if (parsed.GetValue(_format) == OutputFormat.Json)
-        {
-            Json.Print(new JsonObject { ["topic"] = topic, ["partition"] = index, ["elected"] = elected });
-            return;
-        }
-
-        Console.WriteLine(elected
-            ? $"{topic}/{index} is online. For each queue on it, run "
-                + $"`{Shell.Command($"broker queue reset GROUP --topic {topic} --to earliest")}`, "
-                + "or waiting jobs may be skipped"
-            : $"{topic}/{index} already has a leader; nothing changed");
+        return new(
+            new JsonObject { ["topic"] = topic, ["partition"] = index, ["elected"] = elected },
+            elected
+                ? $"{topic}/{index} is online. For each queue on it, run "
+                    + $"`{Shell.Command($"broker queue reset GROUP --topic {topic} --to earliest")}`, "
+                    + "or waiting jobs may be skipped"
+                : $"{topic}/{index} already has a leader; nothing changed");
 
         async Task ValidateAsync(Preflight check)
         {

@@ -8,12 +8,11 @@ using Broker.Model;
 namespace Broker.Cli.Commands.Topics;
 
 /// <summary><c>broker topic add-partitions</c></summary>
-internal sealed class AddPartitionsCommand : ClientCommand
+internal sealed class AddPartitionsCommand : ResultCommand
 {
     private const string OrderedPartitions = "broker.ordered.partitions";
 
     private readonly Argument<string> _topic = CommonOptions.Topic();
-    private readonly Option<OutputFormat> _format = CommonOptions.Format();
     private readonly Option<int?> _total = new("--partitions", "-p", "--total")
     {
         Description = "The new total number of partitions",
@@ -25,10 +24,11 @@ internal sealed class AddPartitionsCommand : ClientCommand
     {
         Arguments.Add(_topic);
         Options.Add(_total);
-        Options.AddAll(_format, DryRun.Option());
+        Options.Add(DryRun.Option());
     }
 
-    protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
+    protected override async Task<Result?> ExecuteAsync(
+        BrokerClient client, ParseResult parsed, CancellationToken token)
     {
         string name = parsed.GetRequiredValue(_topic);
         int total = parsed.GetAtLeast(_total, 1).GetValueOrDefault();
@@ -36,27 +36,23 @@ internal sealed class AddPartitionsCommand : ClientCommand
             $"grow topic '{name}' to {CountText.Of(total, "partition")}",
             check => check.AddPartitionsAsync(name, total)))
         {
-            return;
+            return null;
         }
 
         await client.Admin.AddPartitionsAsync(name, total, token);
         int? ordered = await FindOrderedPartitionsAsync(client, name, total, token);
-        if (parsed.GetValue(_format) == OutputFormat.Json)
+        string[] advice =
+        [
+            $"ordered groups stay in the first {ordered} to keep their order, unless a stock Kafka client "
+                + "produces them",
+            "to spread them, stop the producers, let the jobs finish, and run: "
+                + Shell.Command($"broker topic alter {name} -c {OrderedPartitions}={total}"),
+        ];
+        JsonObject json = new() { ["name"] = name, ["partitions"] = total, ["orderedPartitions"] = ordered };
+        return new(json, $"topic '{name}' now has {CountText.Of(total, "partition")}")
         {
-            Json.Print(new JsonObject { ["name"] = name, ["partitions"] = total, ["orderedPartitions"] = ordered });
-            return;
-        }
-
-        Console.WriteLine($"topic '{name}' now has {CountText.Of(total, "partition")}");
-        if (ordered < total)
-        {
-            Console.Error.WriteLine(
-                $"ordered groups stay in the first {ordered} to keep their order, unless a stock Kafka client "
-                + "produces them");
-            Console.Error.WriteLine(
-                "to spread them, stop the producers, let the jobs finish, and run: "
-                + Shell.Command($"broker topic alter {name} -c {OrderedPartitions}={total}"));
-        }
+            Warnings = ordered < total ? advice : [],
+        };
     }
 
     /// <summary>Null if the configs cannot be read, which must not make the finished change look failed.</summary>

@@ -8,7 +8,7 @@ using Broker.Protocol.Admin.Protecting;
 namespace Broker.Cli.Commands.Topics;
 
 /// <summary><c>broker topic alter</c></summary>
-internal sealed class AlterTopicCommand : ClientCommand
+internal sealed class AlterTopicCommand : ResultCommand
 {
     private readonly Argument<string> _topic = CommonOptions.Topic();
     private readonly Option<string[]> _configs = new("--config", "-c")
@@ -21,18 +21,17 @@ internal sealed class AlterTopicCommand : ClientCommand
         Description = "Reset this config to its default; may be repeated",
     };
 
-    private readonly Option<OutputFormat> _format = CommonOptions.Format();
-
     public AlterTopicCommand()
         : base("alter", "Set or reset individual topic configs")
     {
         Arguments.Add(_topic);
         Options.Add(_configs);
         Options.Add(_deleted);
-        Options.AddAll(_format, DryRun.Option(), LossConsent.Option());
+        Options.AddAll(DryRun.Option(), LossConsent.Option());
     }
 
-    protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
+    protected override async Task<Result?> ExecuteAsync(
+        BrokerClient client, ParseResult parsed, CancellationToken token)
     {
         string name = parsed.GetRequiredValue(_topic);
         string[] deleted = parsed.GetValue(_deleted) ?? [];
@@ -48,19 +47,15 @@ internal sealed class AlterTopicCommand : ClientCommand
             NameOfLoss = loss => ChangeReviews.IsSideEffect(loss, changes) ? name : null,
         };
         if (await StopsAtAsync(intent))
-            return;
+            return null;
 
         var configs = changes.Where(each => each.Value is not null).ToDictionary();
         await client.Admin.AlterTopicConfigsAsync(name, configs, [.. deleted.Distinct()], token);
         HasChangedRules = true;
         IReadOnlyDictionary<string, string?> now = await client.Admin.DescribeTopicConfigsAsync(name, token);
-        if (parsed.GetValue(_format) == OutputFormat.Json)
-        {
-            Json.Print(new JsonObject { ["name"] = name, ["configs"] = now.ToJson() });
-            return;
-        }
-
         string settings = string.Join(", ", now.Select(config => $"{config.Key}={config.Value}"));
-        Console.WriteLine($"altered topic '{name}'; configs  {(now.Count == 0 ? "(defaults)" : settings)}");
+        return new(
+            new JsonObject { ["name"] = name, ["configs"] = now.ToJson() },
+            $"altered topic '{name}'; configs  {(now.Count == 0 ? "(defaults)" : settings)}");
     }
 }

@@ -1,4 +1,6 @@
 using System.CommandLine;
+using System.Text.Json.Nodes;
+using Broker.Cli.Output;
 using Broker.Client;
 using Broker.Model;
 using Broker.Protocol;
@@ -6,7 +8,7 @@ using Broker.Protocol;
 namespace Broker.Cli.Commands.Topics;
 
 /// <summary><c>broker topic create</c></summary>
-internal sealed class CreateTopicCommand : ClientCommand
+internal sealed class CreateTopicCommand : ResultCommand
 {
     private readonly Argument<string> _topic = CommonOptions.Topic();
     private readonly Option<int?> _partitions = new("--partitions", "-p")
@@ -36,10 +38,11 @@ internal sealed class CreateTopicCommand : ClientCommand
         Options.Add(_partitions);
         Options.Add(_replication);
         Options.Add(_configs);
-        Options.AddAll(_ifNotExists, CommonOptions.Format(), DryRun.Option());
+        Options.AddAll(_ifNotExists, DryRun.Option());
     }
 
-    protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
+    protected override async Task<Result?> ExecuteAsync(
+        BrokerClient client, ParseResult parsed, CancellationToken token)
     {
         string name = parsed.GetRequiredValue(_topic);
         TopicSettings settings = new()
@@ -53,7 +56,7 @@ internal sealed class CreateTopicCommand : ClientCommand
         try
         {
             if (await StopsAtAsync($"create topic '{name}'", check => check.CreateTopicAsync(name, settings)))
-                return;
+                return null;
             id = await client.Admin.CreateTopicAsync(name, settings, token);
         }
         catch (RequestException e) when (e.Code == ErrorCode.TopicAlreadyExists && parsed.GetValue(_ifNotExists))
@@ -61,8 +64,8 @@ internal sealed class CreateTopicCommand : ClientCommand
             id = null;
         }
 
-        parsed.PrintResult(
-            new() { ["name"] = name, ["id"] = id?.ToString(), ["created"] = id is not null },
+        return new(
+            new JsonObject { ["name"] = name, ["id"] = id?.ToString(), ["created"] = id is not null },
             id is null ? $"topic '{name}' already exists" : $"created topic '{name}' ({id})");
     }
 }

@@ -1,4 +1,6 @@
 using System.CommandLine;
+using System.Text.Json.Nodes;
+using Broker.Cli.Output;
 using Broker.Client;
 using Broker.Model;
 using Broker.Model.Acls;
@@ -8,7 +10,7 @@ using Broker.Protocol.Admin.Protecting;
 namespace Broker.Cli.Commands.Topics;
 
 /// <summary><c>broker topic delete-records</c></summary>
-internal sealed class DeleteRecordsCommand : ClientCommand
+internal sealed class DeleteRecordsCommand : ResultCommand
 {
     private readonly Argument<string> _partition = new("partition") { Description = PartitionName.Description };
 
@@ -23,10 +25,11 @@ internal sealed class DeleteRecordsCommand : ClientCommand
     {
         Arguments.Add(_partition);
         Options.Add(_before);
-        Options.AddAll(CommonOptions.Format(), DryRun.Option());
+        Options.Add(DryRun.Option());
     }
 
-    protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
+    protected override async Task<Result?> ExecuteAsync(
+        BrokerClient client, ParseResult parsed, CancellationToken token)
     {
         (string topic, int index) = PartitionName.Parse(parsed.GetRequiredValue(_partition));
         StartPosition position = PositionText.Parse("--before", parsed.GetRequiredValue(_before));
@@ -41,11 +44,11 @@ internal sealed class DeleteRecordsCommand : ClientCommand
             Change = new(ProposedChange.Purge, ProposedChange.Topic, topic),
         };
         if (await StopsAtAsync(intent))
-            return;
+            return null;
 
         Offset start = await DeleteAsync(client, partition, before, token);
-        parsed.PrintResult(
-            new() { ["topic"] = topic, ["partition"] = index, ["logStart"] = start.Value },
+        return new(
+            new JsonObject { ["topic"] = topic, ["partition"] = index, ["logStart"] = start.Value },
             $"{topic}/{index} now starts at offset {start}");
     }
 

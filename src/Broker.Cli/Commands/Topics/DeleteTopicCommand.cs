@@ -10,7 +10,7 @@ using Broker.Protocol.Admin.Protecting;
 namespace Broker.Cli.Commands.Topics;
 
 /// <summary><c>broker topic delete</c></summary>
-internal sealed class DeleteTopicCommand : ClientCommand
+internal sealed class DeleteTopicCommand : ResultCommand
 {
     private readonly Argument<string> _topic = CommonOptions.Topic();
     private readonly Option<bool> _ifExists = new("--if-exists") { Description = "Succeed if the topic is missing" };
@@ -20,19 +20,17 @@ internal sealed class DeleteTopicCommand : ClientCommand
         Description = "Delete the topic of a queue even if it has workers, unfinished jobs or unread records",
     };
 
-    private readonly Option<OutputFormat> _format = CommonOptions.Format();
-
     public DeleteTopicCommand()
         : base("delete", "Delete a topic with all its records")
     {
         Arguments.Add(_topic);
-        Options.AddAll(_ifExists, _force, _format, DryRun.Option(), LossConsent.Option());
+        Options.AddAll(_ifExists, _force, DryRun.Option(), LossConsent.Option());
     }
 
-    protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
+    protected override async Task<Result?> ExecuteAsync(
+        BrokerClient client, ParseResult parsed, CancellationToken token)
     {
         string name = parsed.GetRequiredValue(_topic);
-        OutputFormat format = parsed.GetValue(_format);
         (bool existed, bool force) = (true, parsed.GetValue(_force));
         try
         {
@@ -44,7 +42,7 @@ internal sealed class DeleteTopicCommand : ClientCommand
                     : null,
             };
             if (await StopsAtAsync(intent))
-                return;
+                return null;
 
             await client.Admin.DeleteTopicAsync(name, force, token);
         }
@@ -53,9 +51,8 @@ internal sealed class DeleteTopicCommand : ClientCommand
             existed = false;
         }
 
-        if (format == OutputFormat.Json)
-            Json.Print(new JsonObject { ["name"] = name, ["deleted"] = existed });
-        else
-            Console.WriteLine(existed ? $"deleted topic '{name}'" : $"topic '{name}' does not exist");
+        return new(
+            new JsonObject { ["name"] = name, ["deleted"] = existed },
+            existed ? $"deleted topic '{name}'" : $"topic '{name}' does not exist");
     }
 }

@@ -8,44 +8,40 @@ using Broker.Model;
 namespace Broker.Cli.Commands.Topics;
 
 /// <summary><c>broker topic describe</c></summary>
-internal sealed class DescribeTopicCommand : ClientCommand
+internal sealed class DescribeTopicCommand : ResultCommand
 {
     private readonly Argument<string> _topic = CommonOptions.Topic();
-    private readonly Option<OutputFormat> _format = CommonOptions.Format();
 
     public DescribeTopicCommand()
         : base("describe", "Show a topic's configs, leaders, replicas, offsets and sizes")
     {
         Arguments.Add(_topic);
-        Options.Add(_format);
     }
 
-    protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
+    protected override async Task<Result?> ExecuteAsync(
+        BrokerClient client, ParseResult parsed, CancellationToken token)
     {
         string name = parsed.GetRequiredValue(_topic);
         TopicDescription topic = await client.Admin.DescribeTopicAsync(name, token);
         IReadOnlyDictionary<string, string?> configs = await client.Admin.DescribeTopicConfigsAsync(name, token);
         bool isTiered = bool.TryParse(configs.GetValueOrDefault("remote.storage.enable"), out bool isOn) && isOn;
         PartitionLog[] logs = await PartitionLog.DescribeAsync(client, topic, isTiered, token);
-        if (parsed.GetValue(_format) == OutputFormat.Json)
+        JsonObject json = new()
         {
-            Json.Print(new JsonObject
-            {
-                ["name"] = topic.Name,
-                ["id"] = topic.Id.ToString(),
-                ["configs"] = configs.ToJson(),
-                ["partitions"] = topic.Partitions.Zip(logs, ForMachines).ToJson(),
-            });
-            return;
-        }
-
+            ["name"] = topic.Name,
+            ["id"] = topic.Id.ToString(),
+            ["configs"] = configs.ToJson(),
+            ["partitions"] = topic.Partitions.Zip(logs, ForMachines).ToJson(),
+        };
         string settings = string.Join(", ", configs.Select(config => $"{config.Key}={config.Value}"));
-        Console.WriteLine($"topic {topic.Name}  id {topic.Id}");
-        Console.WriteLine($"configs  {(configs.Count == 0 ? "(defaults)" : settings)}");
         string[] tiers = isTiered ? ["LOCAL START", "LAST TIERED"] : [];
-        TextTable.Print(
-            ["PARTITION", "LEADER", "EPOCH", "REPLICAS", "IN SYNC", "OFFLINE", "START", "END", "SIZE", .. tiers],
-            topic.Partitions.Zip(logs, (partition, log) => Row(partition, log, isTiered)));
+        return new(
+            json,
+            $"topic {topic.Name}  id {topic.Id}",
+            $"configs  {(configs.Count == 0 ? "(defaults)" : settings)}",
+            new TextTable(
+                ["PARTITION", "LEADER", "EPOCH", "REPLICAS", "IN SYNC", "OFFLINE", "START", "END", "SIZE", .. tiers],
+                topic.Partitions.Zip(logs, (partition, log) => Row(partition, log, isTiered))));
     }
 
     private static JsonObject ForMachines(PartitionDescription partition, PartitionLog log) => new()

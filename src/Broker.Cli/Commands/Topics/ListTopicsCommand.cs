@@ -7,23 +7,16 @@ using Broker.Client;
 namespace Broker.Cli.Commands.Topics;
 
 /// <summary><c>broker topic list</c></summary>
-internal sealed class ListTopicsCommand : ClientCommand
+internal sealed class ListTopicsCommand()
+    : ResultCommand("list", "List all topics")
 {
-    private readonly Option<OutputFormat> _format = CommonOptions.Format();
-
-    public ListTopicsCommand()
-        : base("list", "List all topics") => Options.Add(_format);
-
-    protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
+    protected override async Task<Result?> ExecuteAsync(
+        BrokerClient client, ParseResult parsed, CancellationToken token)
     {
         IReadOnlyList<TopicDescription> topics = await client.Admin.ListTopicsAsync(token);
-        if (parsed.GetValue(_format) == OutputFormat.Json)
-        {
-            Json.Print(topics.Select(ForMachines));
-            return;
-        }
-
-        TextTable.Print(["TOPIC", "PARTITIONS", "REPLICATION", "ID"], topics.Select(Row));
+        return new(
+            topics.Select(ForMachines).ToJson(),
+            new TextTable(["TOPIC", "PARTITIONS", "REPLICATION", "ID"], topics.Select(Row)));
     }
 
     private static JsonObject ForMachines(TopicDescription topic) => new()

@@ -8,7 +8,7 @@ using Broker.Protocol.Admin.Restoring;
 namespace Broker.Cli.Commands.Topics;
 
 /// <summary><c>broker topic restore</c></summary>
-internal sealed class RestoreTopicCommand : ClientCommand
+internal sealed class RestoreTopicCommand : ResultCommand
 {
     private readonly Argument<string> _name = new("name") { Description = "The topic or queue in the backup" };
 
@@ -38,18 +38,18 @@ internal sealed class RestoreTopicCommand : ClientCommand
 
     private readonly Option<bool> _yes = new("--yes") { Description = "Restore. Without it, print the plan" };
     private readonly Option<bool> _noWait = new("--no-wait") { Description = "Return once the restore has started" };
-    private readonly Option<OutputFormat> _format = CommonOptions.Format();
 
     public RestoreTopicCommand()
         : base("restore", "Restore a topic or queue from the backup into the running cluster")
     {
         Arguments.Add(_name);
-        foreach (Option option in (Option[])[_time, _point, _as, _groups, _factor, _configs, _yes, _noWait, _format])
+        foreach (Option option in (Option[])[_time, _point, _as, _groups, _factor, _configs, _yes, _noWait])
             Options.Add(option);
         Options.AddAll(_acceptLoss, DryRun.Option());
     }
 
-    protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
+    protected override async Task<Result?> ExecuteAsync(
+        BrokerClient client, ParseResult parsed, CancellationToken token)
     {
         var request = new TopicRestoreRequest(parsed.GetRequiredValue(_name))
         {
@@ -61,21 +61,19 @@ internal sealed class RestoreTopicCommand : ClientCommand
             ReplicationFactor = parsed.GetValue(_factor),
             Configs = CommonOptions.Pairs(parsed.GetValue(_configs) ?? [], _configs.Name),
         };
-        (bool starts, bool isJson) = (parsed.IsConfirmed(_yes), parsed.GetValue(_format) == OutputFormat.Json);
+        bool starts = parsed.IsConfirmed(_yes);
         bool waits = starts && !parsed.GetValue(_noWait);
         TopicRestorePlan plan =
             await (starts ? client.Restores.StartAsync(request, token) : client.Restores.PlanAsync(request, token));
-        if (!isJson)
-            Print(plan);
+        parsed.Print(new(null, () => Print(plan)));
         foreach (RestoredTopic topic in waits ? plan.Topics : [])
             await client.Restores.WaitAsync(topic.Name, ProgressPrinter(), token);
 
-        if (isJson)
-            Json.Print(ToJson(plan, starts, waits));
-        else if (starts)
-            Console.WriteLine(waits ? $"Restored {plan.Topics[0].Name}." : "Started; see 'broker topic restores'.");
-        else
-            Console.WriteLine("Nothing was changed. To restore, repeat the command with --yes.");
+        return new(
+            ToJson(plan, starts, waits),
+            waits ? $"Restored {plan.Topics[0].Name}."
+            : starts ? "Started; see 'broker topic restores'."
+            : "Nothing was changed. To restore, repeat the command with --yes.");
     }
 
     private static Action<TopicRestoreStatus> ProgressPrinter()

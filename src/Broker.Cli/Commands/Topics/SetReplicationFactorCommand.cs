@@ -10,7 +10,7 @@ using Broker.Protocol.Admin.Replicas;
 namespace Broker.Cli.Commands.Topics;
 
 /// <summary><c>broker topic set-replication-factor</c>. If it is interrupted, running it again continues.</summary>
-internal sealed class SetReplicationFactorCommand : ClientCommand
+internal sealed class SetReplicationFactorCommand : ResultCommand
 {
     private readonly Argument<string> _topic = CommonOptions.Topic();
     private readonly Argument<int> _factor = new("factor") { Description = "The number of replicas per partition" };
@@ -21,17 +21,16 @@ internal sealed class SetReplicationFactorCommand : ClientCommand
         Description = "Exit once the reassignments have started; `cluster reassignments` shows their progress",
     };
 
-    private readonly Option<OutputFormat> _format = CommonOptions.Format();
-
     public SetReplicationFactorCommand()
         : base("set-replication-factor", "Add or remove replicas of all partitions of a topic")
     {
         Arguments.Add(_topic);
         Arguments.Add(_factor);
-        Options.AddAll(_plan, _noWait, _format);
+        Options.AddAll(_plan, _noWait);
     }
 
-    protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
+    protected override async Task<Result?> ExecuteAsync(
+        BrokerClient client, ParseResult parsed, CancellationToken token)
     {
         (string name, int factor) = (parsed.GetRequiredValue(_topic), parsed.GetRequiredValue(_factor));
         if (factor < 1)
@@ -44,19 +43,17 @@ internal sealed class SetReplicationFactorCommand : ClientCommand
         if (factor == 2)
             Console.Error.WriteLine("warning: with two replicas, writes fail while either broker is stopped");
         bool waits = !isPlan && !parsed.GetValue(_noWait);
-        bool isText = parsed.GetValue(_format) == OutputFormat.Text;
         string verb = isPlan ? "would be" : "is being";
-        foreach (ReplicaChange move in isText ? moves : [])
-            Console.WriteLine($"{name}/{move.Partition} {verb} reassigned to {string.Join(',', move.To)}");
+        parsed.PrintResult(null,
+            [.. moves.Select(move => $"{name}/{move.Partition} {verb} reassigned to {string.Join(',', move.To)}")]);
 
         if (waits && await ReassignmentWait.ForFactorAsync(client, name, factor, token) is { } failure)
             throw new IOException(failure);
-        if (!isText)
-            Json.Print(ToJson(name, factor, moves));
-        else if (waits)
-            Console.WriteLine($"topic '{name}' has replication factor {factor}");
-        else if (moves.Count == 0)
-            Console.WriteLine("no partition needs another reassignment");
+        return new(
+            ToJson(name, factor, moves),
+            waits ? $"topic '{name}' has replication factor {factor}"
+            : moves.Count == 0 ? "no partition needs another reassignment"
+            : null);
     }
 
     private static async Task<ReplicationChange> SetAsync(

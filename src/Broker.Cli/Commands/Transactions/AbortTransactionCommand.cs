@@ -8,7 +8,7 @@ using Broker.Model;
 namespace Broker.Cli.Commands.Transactions;
 
 /// <summary><c>broker transaction abort ID</c>, or <c>--partition</c> for a hanging transaction.</summary>
-internal sealed class AbortTransactionCommand : ClientCommand
+internal sealed class AbortTransactionCommand : ResultCommand
 {
     private readonly TransactionTarget _target;
 
@@ -22,32 +22,29 @@ internal sealed class AbortTransactionCommand : ClientCommand
         Description = "Abort. Without it, print the transaction and change nothing",
     };
 
-    private readonly Option<OutputFormat> _format = CommonOptions.Format();
-
     public AbortTransactionCommand()
         : base("abort", "Abort the open transaction of an id and fence its producer, or abort a hanging transaction")
     {
         _target = new TransactionTarget(this, "Abort a hanging transaction in this partition");
         Options.Add(_startOffset);
         Options.AddAll(_yes, DryRun.Option());
-        Options.Add(_format);
     }
 
-    protected override Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
+    protected override Task<Result?> ExecuteAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
     {
-        (bool aborts, bool isJson) = (parsed.IsConfirmed(_yes), parsed.GetValue(_format) == OutputFormat.Json);
+        bool aborts = parsed.IsConfirmed(_yes);
         return (_target.Read(parsed), parsed.GetValue(_startOffset)) switch
         {
-            (({ } id, _), null) => AbortAsync(client.Transactions, id, aborts, isJson, token),
+            (({ } id, _), null) => AbortAsync(client.Transactions, id, aborts, token),
             ((null, var partition), >= 0 and long start) =>
-                AbortHangingAsync(client.Transactions, partition, new Offset(start), aborts, isJson, token),
+                AbortHangingAsync(client.Transactions, partition, new Offset(start), aborts, token),
             _ => throw new UsageException(
                 "use --partition together with a --start-offset of 0 or more; `transaction list --hanging` shows both"),
         };
     }
 
-    private static async Task AbortAsync(
-        ITransactionClient transactions, string id, bool aborts, bool isJson, CancellationToken token)
+    private static async Task<Result?> AbortAsync(
+        ITransactionClient transactions, string id, bool aborts, CancellationToken token)
     {
         // Fencing would create an id that does not exist, and stop a producer that has nothing to abort.
         TransactionDescription transaction = await transactions.DescribeAsync(id, token);
@@ -56,44 +53,33 @@ internal sealed class AbortTransactionCommand : ClientCommand
             await transactions.FenceAsync(id, token);
 
         // The producer may have committed before it was fenced, and fencing erases the outcome.
-        if (isJson)
+        JsonObject json = new()
         {
-            Json.Print(new JsonObject
-            {
-                ["fenced"] = isOpen && aborts,
-                ["transaction"] = TransactionOutput.ForMachines(transaction),
-            });
-            return;
-        }
-
-        TransactionOutput.Print(transaction);
-        Console.WriteLine(!isOpen ? "Nothing was changed: the id has no transaction that can still be aborted."
+            ["fenced"] = isOpen && aborts,
+            ["transaction"] = TransactionOutput.ForMachines(transaction),
+        };
+        return new(json,
+        [
+            .. TransactionOutput.LinesOf(transaction),
+            !isOpen ? "Nothing was changed: the id has no transaction that can still be aborted."
             : aborts ? "The producer was fenced. The transaction was aborted, unless the producer committed it first."
-            : "Nothing was changed. To abort the transaction and fence its producer, repeat the command with --yes.");
+            : "Nothing was changed. To abort the transaction and fence its producer, repeat the command with --yes.",
+        ]);
     }
 
-    private static async Task AbortHangingAsync(
-        ITransactionClient transactions,
-        TopicPartition partition,
-        Offset start,
-        bool aborts,
-        bool isJson,
-        CancellationToken token)
+    private static async Task<Result?> AbortHangingAsync(
+        ITransactionClient transactions, TopicPartition partition, Offset start, bool aborts, CancellationToken token)
     {
         ProducerDescription producer = await FindHangingAsync(transactions, partition, start, token);
         if (aborts)
             await transactions.ForceAbortAsync(producer, token);
 
-        if (isJson)
-        {
-            Json.Print(new JsonObject { ["aborted"] = aborts, ["producer"] = TransactionOutput.ForMachines(producer) });
-            return;
-        }
-
-        TransactionOutput.Print([producer]);
-        Console.WriteLine(aborts
-            ? "The transaction was aborted in this partition."
-            : "Nothing was changed. To abort the transaction in this partition, repeat the command with --yes.");
+        return new(
+            new JsonObject { ["aborted"] = aborts, ["producer"] = TransactionOutput.ForMachines(producer) },
+            TransactionOutput.TableOf([producer]),
+            aborts
+                ? "The transaction was aborted in this partition."
+                : "Nothing was changed. To abort the transaction in this partition, repeat the command with --yes.");
     }
 
     private static async Task<ProducerDescription> FindHangingAsync(
@@ -115,6 +101,7 @@ internal sealed class AbortTransactionCommand : ClientCommand
         // A marker in one partition would not keep the coordinator from committing the others.
         string? id = (await transactions.ListAsync(token)).FirstOrDefault(each => each.ProducerId == open.Id)?.Id;
         throw new IOException($"the transaction at offset {start} of {name} is not hanging: its coordinator may still "
-            + $"end it. Abort it in all its partitions with `{Shell.Command($"broker transaction abort {id ?? "ID"}")}`");
+            + "end it. Abort it in all its partitions with "
+            + $"`{Shell.Command($"broker transaction abort {id ?? "ID"}")}`");
     }
 }

@@ -9,7 +9,7 @@ using Broker.Protocol;
 namespace Broker.Cli.Commands.Transactions;
 
 /// <summary><c>broker transaction list</c></summary>
-internal sealed class ListTransactionsCommand : ClientCommand
+internal sealed class ListTransactionsCommand : ResultCommand
 {
     /// <summary>The default of <c>transaction.max.timeout.ms</c>, which no live transaction outlasts.</summary>
     private static readonly TimeSpan MaxTimeout = TimeSpan.FromMinutes(15);
@@ -28,7 +28,6 @@ internal sealed class ListTransactionsCommand : ClientCommand
     };
 
     private readonly Option<string?> _topic = new("--topic") { Description = "With --hanging: search only this topic" };
-    private readonly Option<OutputFormat> _format = CommonOptions.Format();
 
     public ListTransactionsCommand()
         : base("list", "List transactional ids with their states, or hanging transactions")
@@ -37,22 +36,20 @@ internal sealed class ListTransactionsCommand : ClientCommand
         Options.Add(_hanging);
         Options.Add(_olderThan);
         Options.Add(_topic);
-        Options.Add(_format);
     }
 
-    protected override Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
+    protected override Task<Result?> ExecuteAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
     {
         TimeSpan? age = parsed.GetDuration(_olderThan, allowsZero: true);
-        bool isJson = parsed.GetValue(_format) == OutputFormat.Json;
         if (parsed.GetValue(_hanging))
-            return ListHangingAsync(client, parsed.GetValue(_topic), age ?? MaxTimeout, isJson, token);
+            return ListHangingAsync(client, parsed.GetValue(_topic), age ?? MaxTimeout, token);
         return parsed.GetValue(_topic) is null
-            ? ListIdsAsync(client, parsed.GetValue(_open) ? age ?? TimeSpan.Zero : age, isJson, token)
+            ? ListIdsAsync(client, parsed.GetValue(_open) ? age ?? TimeSpan.Zero : age, token)
             : throw new UsageException("--topic needs --hanging");
     }
 
     /// <param name="minAge">Null to include the ids that have no open transaction.</param>
-    private static async Task ListIdsAsync(BrokerClient client, TimeSpan? minAge, bool isJson, CancellationToken token)
+    private static async Task<Result?> ListIdsAsync(BrokerClient client, TimeSpan? minAge, CancellationToken token)
     {
         List<TransactionListing> listed = [];
         foreach (TransactionListing each in await client.Transactions.ListAsync(token))
@@ -61,19 +58,13 @@ internal sealed class ListTransactionsCommand : ClientCommand
                 listed.Add(each);
         }
 
-        if (isJson)
-        {
-            Json.Print(new JsonObject { ["transactions"] = listed.Select(ForMachines).ToJson() });
-            return;
-        }
-
-        TextTable.Print(
+        return new(new JsonObject { ["transactions"] = listed.Select(ForMachines).ToJson() }, new TextTable(
             ["TRANSACTIONAL ID", "STATE", "PRODUCER ID"],
-            listed.Select(each => (string[])[each.Id, each.State, each.ProducerId.ToString()]));
+            listed.Select(each => (string[])[each.Id, each.State, each.ProducerId.ToString()])));
     }
 
-    private static async Task ListHangingAsync(
-        BrokerClient client, string? topic, TimeSpan minIdle, bool isJson, CancellationToken token)
+    private static async Task<Result?> ListHangingAsync(
+        BrokerClient client, string? topic, TimeSpan minIdle, CancellationToken token)
     {
         IReadOnlyList<TopicDescription> topics = topic is null
             ? await client.Admin.ListTopicsAsync(token)
@@ -82,12 +73,11 @@ internal sealed class ListTransactionsCommand : ClientCommand
             topics.SelectMany(each => each.Partitions.Select((_, index) => new TopicPartition(each.Name, index))),
             minIdle,
             token);
-        if (isJson)
-            Json.Print(new JsonObject { ["hanging"] = hanging.Select(TransactionOutput.ForMachines).ToJson() });
-        else if (hanging.Count > 0)
-            TransactionOutput.Print(hanging);
-        else
-            Console.WriteLine($"no hanging transaction has been idle for {(long)minIdle.TotalSeconds} s or more");
+        return new(
+            new JsonObject { ["hanging"] = hanging.Select(TransactionOutput.ForMachines).ToJson() },
+            hanging.Count > 0
+                ? TransactionOutput.TableOf(hanging)
+                : $"no hanging transaction has been idle for {(long)minIdle.TotalSeconds} s or more");
     }
 
     private static bool IsOpen(string state) => state is not ("Empty" or "CompleteCommit" or "CompleteAbort" or "Dead");

@@ -38,17 +38,15 @@ internal static class TransactionOutput
         ["startOffset"] = producer.TransactionStart?.Value,
     };
 
-    public static void Print(TransactionDescription transaction)
-    {
-        Console.WriteLine($"transactional id {transaction.Id}  state {transaction.State}");
-        Console.WriteLine(
-            $"producer id {transaction.ProducerId}  epoch {transaction.ProducerEpoch}  "
-            + $"timeout {(long)transaction.Timeout.TotalMilliseconds} ms  started {Text(transaction.StartTime)}");
-        if (transaction.Partitions.Count > 0)
-            Console.WriteLine($"partitions {string.Join(' ', transaction.Partitions.Select(NameOf))}");
-    }
+    public static Block?[] LinesOf(TransactionDescription transaction) =>
+    [
+        $"transactional id {transaction.Id}  state {transaction.State}",
+        $"producer id {transaction.ProducerId}  epoch {transaction.ProducerEpoch}  "
+            + $"timeout {(long)transaction.Timeout.TotalMilliseconds} ms  started {Text(transaction.StartTime)}",
+        transaction.Partitions is [] ? null : $"partitions {string.Join(' ', transaction.Partitions.Select(NameOf))}",
+    ];
 
-    public static void Print(IEnumerable<ProducerDescription> producers) => TextTable.Print(
+    public static TextTable TableOf(IEnumerable<ProducerDescription> producers) => new(
         ["PARTITION", "PRODUCER ID", "EPOCH", "COORDINATOR EPOCH", "LAST SEQUENCE", "LAST WRITE", "START OFFSET"],
         producers.Select(producer => (string[])
         [
