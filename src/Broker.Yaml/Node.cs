@@ -5,7 +5,8 @@ namespace Broker.Yaml;
 /// <summary>A YAML or JSON value: text, a list, a mapping, or null if it is none of them.</summary>
 internal sealed record Node(int Line)
 {
-    public const int MaxDepth = 32;
+    /// <summary>A setup file nests AMQP arguments, which have up to 32 levels, in its sections and entries.</summary>
+    public const int MaxDepth = 40;
 
     public string? Text { get; init; }
 

@@ -115,7 +115,7 @@ public sealed class ScenarioFileTests : IDisposable
     {
         IEnumerable<string> doubled = Enumerable.Range(0, 28).Select(n => $"- &a{n + 1} [*a{n}, *a{n}]\n");
 
-        Assert.Contains("nested more than 32 deep", ErrorOf(string.Concat(Enumerable.Repeat("- ", 100_000))));
+        Assert.Contains("nested more than 40 deep", ErrorOf(string.Concat(Enumerable.Repeat("- ", 100_000))));
         Assert.Contains("aliases expand the file", ErrorOf($"- &a0 text\n{string.Concat(doubled)}"));
 
         string ErrorOf(string text)

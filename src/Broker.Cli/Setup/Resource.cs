@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Globalization;
+using Broker.Cli.Output;
 
 namespace Broker.Cli.Setup;
 
@@ -49,6 +50,11 @@ internal sealed record Resource(string Name)
                 Values[key] = value;
         }
     }
+
+    /// <summary>Quotes a part of a <see cref="Name"/> if two resources could otherwise get the same name.</summary>
+    /// <param name="next">The text that starts the next part.</param>
+    public static string? Delimit(string? part, string next) =>
+        part is ['"', ..] || part?.Contains(next, StringComparison.Ordinal) == true ? Json.Quote(part) : part;
 
     public long? Number(string key) => this[key] is { } text ? long.Parse(text, CultureInfo.InvariantCulture) : null;
 

@@ -13,9 +13,13 @@ internal abstract class DeclarationKind(string section, string noun) : ResourceK
     public const string AutoDelete = "autoDelete";
     public const string Arguments = "arguments";
 
+    public static readonly FieldType NameWithLineBreaks = new(
+        $"1 to {TopologyNames.MaxBytes} bytes", text => text == "" ? null : FieldType.ShortText.Parse(text));
+
+    /// <summary>The broker removes line breaks from these names, so a file with one would never match.</summary>
     protected static readonly FieldType AnyName = new(
-        $"1 to {TopologyNames.MaxBytes} bytes without line breaks",
-        text => text == "" || text.AsSpan().ContainsAny('\r', '\n') ? null : FieldType.ShortText.Parse(text));
+        $"{NameWithLineBreaks.Expected} without line breaks",
+        text => text.AsSpan().ContainsAny('\r', '\n') ? null : NameWithLineBreaks.Parse(text));
 
     public static readonly Field NameField = new(Name, AnyName, "The name.", FieldRole.Name);
     public static readonly Field HostField =

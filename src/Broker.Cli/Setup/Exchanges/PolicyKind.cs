@@ -17,7 +17,7 @@ internal sealed class PolicyKind() : ResourceKind("policies", "policy")
 
     public override Field[] Fields { get; } =
     [
-        NameField,
+        NameField with { Type = NameWithLineBreaks },
         HostField,
         new(Operator, FieldType.Flag, "Whether it is an operator policy.", FieldRole.Qualifier),
         new(Pattern, new("a regular expression", text => text), "Matches a part of the names that it applies to."),

@@ -162,7 +162,7 @@ internal sealed class AclKind() : ResourceKind("acls", "ACL")
 
     public static Resource Describe(AclBinding acl)
     {
-        Resource resource = new($"{acl}")
+        Resource resource = new($"{acl with { Principal = Resource.Delimit(acl.Principal, next: " from ")! }}")
         {
             [Principal] = acl.Principal,
             [Operations] = acl.ResourceType == AclResourceType.User ? null : $"{acl.Operation}",

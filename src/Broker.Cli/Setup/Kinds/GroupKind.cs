@@ -11,7 +11,8 @@ internal sealed class GroupKind() : ResourceKind("groups", "configs of group")
 {
     private const string Name = "name";
 
-    public override Field[] Fields { get; } = [new(Name, FieldType.Text(4096), "The group id.", FieldRole.Name)];
+    public override Field[] Fields { get; } =
+        [new(Name, new("text that is not empty", id => id == "" ? null : id), "The group id.", FieldRole.Name)];
 
     public override ConfigCatalog Configs => ConfigCatalog.Group;
 

@@ -21,7 +21,9 @@ internal sealed class QuotaKind() : ResourceKind("quotas", "quota")
         new(ClientQuota.ConsumerByteRate, FieldType.Size(1), "Fetched bytes per second and broker."),
         new(ClientQuota.RequestPercentage, FieldType.PositiveNumber, "Request time, in percent of one thread."),
         new(ClientQuota.ControllerMutationRate, FieldType.PositiveNumber, "Partitions created or deleted per second."),
-        new(ClientQuota.ConnectionCreationRate, FieldType.Count(1), "New connections per second from an address."),
+        new(
+            ClientQuota.ConnectionCreationRate, FieldType.Count(1, long.MaxValue),
+            "New connections per second from an address."),
     ];
 
     public override string? ScopeName(Resource resource) => resource[User] ?? resource[ClientId];
@@ -30,7 +32,7 @@ internal sealed class QuotaKind() : ResourceKind("quotas", "quota")
     {
         if (MistakeOf(entry) is { } mistake)
             problems.Add(entry.Line, mistake);
-        return [entry with { Name = $"{EntityOf(entry)}" }];
+        return [entry with { Name = NameOf(EntityOf(entry)) }];
     }
 
     public override async Task<IEnumerable<Resource>> ReadAsync(ClusterState cluster) =>
@@ -48,6 +50,9 @@ internal sealed class QuotaKind() : ResourceKind("quotas", "quota")
         : quota.Values.Keys.All(key => key is User or ClientId or Ip)
             ? "a quota needs a limit, such as producer_byte_rate"
         : null;
+
+    private static string NameOf(QuotaEntity entity) =>
+        $"{entity with { User = Resource.Delimit(entity.User, next: " client-id=") }}";
 
     private static QuotaEntity EntityOf(Resource quota)
     {
@@ -75,7 +80,7 @@ internal sealed class QuotaKind() : ResourceKind("quotas", "quota")
 
     private Resource Describe(QuotaEntity entity, IEnumerable<ClientQuota> limits)
     {
-        Resource quota = new($"{entity}")
+        Resource quota = new(NameOf(entity))
         {
             [User] = Part(entity.User),
             [ClientId] = Part(entity.ClientId),

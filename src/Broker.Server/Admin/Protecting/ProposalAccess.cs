@@ -22,8 +22,9 @@ internal sealed class ProposalAccess(CallContext call, Authorizer authorizer)
 
     public void Require(ProposedChange change)
     {
-        if (change.Name.Length > MaxNameLength || change.Acl?.ResourceName?.Length > MaxNameLength
-            || change.Host?.Length > MaxNameLength)
+        // The id of a group with configs can be longer, and its dry run must work wherever the change does.
+        if (change is { Kind: not ProposedChange.Group, Name.Length: > MaxNameLength }
+            || change.Acl?.ResourceName?.Length > MaxNameLength || change.Host?.Length > MaxNameLength)
         {
             throw AdminException.Invalid($"A name in a dry run has at most {MaxNameLength} characters.");
         }

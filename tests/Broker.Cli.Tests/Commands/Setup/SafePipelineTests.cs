@@ -229,7 +229,7 @@ public sealed class SafePipelineTests(CliFixture cli) : IAsyncLifetime
 
         Assert.Contains("exceeds 4 MiB", (await cli.RunAsync(["config", "check", "--config", large])).Error);
         Assert.Contains("exceeds 4 MiB", (await RunAsync($"topic list --profile {large}")).Error);
-        await RefusedAsync("apply -", $"x-0: &a0 {{k: v}}\n{aliases}topics: []", "nested more than 32 deep");
+        await RefusedAsync("apply -", $"x-0: &a0 {{k: v}}\n{aliases}topics: []", "nested more than 40 deep");
         (await RunAsync("apply -", $"x-0: &a0 {{name: t}}\n{merges}topics: [*a69]")).Success();
     }
 
