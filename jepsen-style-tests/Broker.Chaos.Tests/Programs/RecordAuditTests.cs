@@ -17,6 +17,26 @@ public sealed class RecordAuditTests
 
     private readonly RecordLedger _ledger = new(partitions: 2);
 
+    [Theory]
+    [InlineData("order-1", "order-1")]
+    [InlineData("-1.5e3", "-1.5e3")]
+    [InlineData("=1+1", "\"'=1+1\"")]
+    [InlineData("-1+1", "\"'-1+1\"")]
+    [InlineData(" @SUM(1,\"2\")", "\"' @SUM(1,\"\"2\"\")\"")]
+    [InlineData("\t+a", "\"'\t+a\"")]
+    [InlineData("a;=1", "\"a;=1\"")]
+    public void No_cell_of_the_list_of_anomalies_is_a_formula(string id, string cell)
+    {
+        _ledger.Acknowledge(_ledger.Send(0, 0, isWarmUp: false, id));
+        string file = Path.GetTempFileName();
+
+        new RecordAudit(_ledger, [new("a, b", "", "", 0, Second, default)], new()).WriteCsv(file);
+
+        string row = File.ReadAllLines(file)[1];
+        File.Delete(file);
+        Assert.Equal($"{cell},record-lost,0,0,\"during a, b at 0:00\"", row);
+    }
+
     [Fact]
     public void A_loss_belongs_to_the_fault_between_its_neighbours_not_to_the_time_it_was_sent()
     {

@@ -126,11 +126,10 @@ internal sealed class RecordAudit
         if (_found.Count == 0)
             return;
         File.WriteAllLines(file, _found.OrderBy(each => each.Record.Id)
-            .Select(each => $"{Id(each.Record)},{each.Kind},{each.Record.Partition},{each.Record.Copies},{each.When}")
+            .Select(each => Csv.Row(
+                each.Record.Name ?? $"{each.Record.Id}", each.Kind, $"{each.Record.Partition}",
+                $"{each.Record.Copies}", each.When))
             .Prepend("id,anomaly,input_partition,copies,when"));
-
-        static string Id(FedRecord record) =>
-            record.Name is { } name ? $"\"{name.Replace("\"", "\"\"", StringComparison.Ordinal)}\"" : $"{record.Id}";
     }
 
     private static TimeSpan DelayOf(FedRecord record) => record is { Copies: > 0, IsWarmUp: false }
