@@ -1,5 +1,4 @@
 using System.CommandLine;
-using Broker.Cli.Output;
 using Broker.Client;
 using Broker.Model.Acls;
 using Broker.Protocol;

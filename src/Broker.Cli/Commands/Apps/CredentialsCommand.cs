@@ -1,7 +1,6 @@
 using System.CommandLine;
 using System.Security.Cryptography;
 using Broker.Cli.Input;
-using Broker.Cli.Output;
 using Broker.Client;
 
 namespace Broker.Cli.Commands.Apps;

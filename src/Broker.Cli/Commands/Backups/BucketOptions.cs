@@ -1,6 +1,5 @@
 using System.CommandLine;
 using Broker.Cli.Commands.Serving;
-using Broker.Cli.Output;
 
 namespace Broker.Cli.Commands.Backups;
 

@@ -1,7 +1,6 @@
 using System.CommandLine;
 using Broker.Chaos.Commands;
 using Broker.Chaos.Reports;
-using Broker.Cli.Output;
 
 namespace Broker.Cli.Commands.Chaos;
 

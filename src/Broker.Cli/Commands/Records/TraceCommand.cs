@@ -1,6 +1,5 @@
 using System.CommandLine;
 using Broker.Cli.Commands.Queues;
-using Broker.Cli.Output;
 using Broker.Client;
 using Broker.Protocol.Admin.Tracing;
 

@@ -1,5 +1,4 @@
 using System.CommandLine;
-using Broker.Cli.Output;
 using Broker.Cli.Setup;
 using Broker.Cli.Setup.Files;
 using Broker.Client;

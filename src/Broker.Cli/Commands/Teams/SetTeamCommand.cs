@@ -1,6 +1,5 @@
 using System.CommandLine;
 using System.Globalization;
-using Broker.Cli.Output;
 using Broker.Client;
 using Broker.Protocol.Admin.Protecting;
 using Broker.Protocol.Admin.Teams;
