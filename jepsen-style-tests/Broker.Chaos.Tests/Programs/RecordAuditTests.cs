@@ -34,7 +34,7 @@ public sealed class RecordAuditTests
 
         string row = File.ReadAllLines(file)[1];
         File.Delete(file);
-        Assert.Equal($"{cell},record-lost,0,0,\"during a, b at 0:00\"", row);
+        Assert.Equal($"{cell},record-unprocessed,0,0,\"during a, b at 0:00\"", row);
     }
 
     [Fact]

@@ -62,7 +62,8 @@ public sealed class ExportRoundTripTests
             string[] copied = await OddResources.ListAsync(other, Token);
             string[] differences =
             [
-                .. expected.Except([.. copied, OddResources.Omitted]).Select(each => $"missing: {JsonEncodedText.Encode(each)}"),
+                .. expected.Except([.. copied, OddResources.Omitted])
+                    .Select(each => $"missing: {JsonEncodedText.Encode(each)}"),
                 .. copied.Except(expected).Select(each => $"added: {JsonEncodedText.Encode(each)}"),
             ];
             Assert.True(differences is [], string.Join('\n', differences));
