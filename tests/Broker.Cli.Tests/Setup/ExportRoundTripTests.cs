@@ -58,7 +58,9 @@ public sealed class ExportRoundTripTests
 
             await using TestCluster empty = await StartAsync();
             await using BrokerClient other = await empty.ConnectAsync(Token);
-            await other.ApplyAsync(file);
+
+            // The policies name dead-letter exchanges that do not exist, which needs consent.
+            await other.ApplyAsync(file, Accepting);
             string[] copied = await OddResources.ListAsync(other, Token);
             string[] differences =
             [
