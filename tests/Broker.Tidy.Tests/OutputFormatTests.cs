@@ -14,10 +14,7 @@ public sealed class OutputFormatTests
 
     /// <summary>The commands that still print for themselves.</summary>
     private static readonly string[] Exempt =
-    [
-        Cli + "Commands/Deploy/", Cli + "Commands/Migration/", Cli + "Commands/Cluster/CanStopCommand.cs",
-        Cli + "Commands/Cluster/MaintenanceCommand.cs",
-    ];
+        [Cli + "Commands/Deploy/", Cli + "Commands/Migration/", Cli + "Commands/Cluster/CanStopCommand.cs"];
 
     private static readonly SourceFile[] Commands =
         [.. Repository.Sources.Where(file => IsIn(file, Cli) && !IsIn(file, Renderer))];

@@ -9,24 +9,23 @@ using Broker.Model;
 namespace Broker.Cli.Commands.Cluster;
 
 /// <summary><c>broker cluster maintenance ID</c>: sets the mode, and waits for the leadership transfers.</summary>
-internal sealed class MaintenanceCommand : ClientCommand
+internal sealed class MaintenanceCommand : ResultCommand
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan StallTimeout = TimeSpan.FromSeconds(15);
 
     private readonly Argument<int> _broker = new("broker") { Description = "The broker id" };
     private readonly Option<bool> _off = new("--off") { Description = "End maintenance mode" };
-    private readonly Option<OutputFormat> _format = CommonOptions.Format();
 
     public MaintenanceCommand()
         : base("maintenance", "Move leaderships off a broker, and keep its replicas and vote while it is down")
     {
         Arguments.Add(_broker);
-        Options.Add(_off);
-        Options.AddAll(_format, DryRun.Option());
+        Options.AddAll(_off, DryRun.Option());
     }
 
-    protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
+    protected override async Task<Result?> ExecuteAsync(
+        BrokerClient client, ParseResult parsed, CancellationToken token)
     {
         var broker = new BrokerId(parsed.GetRequiredValue(_broker));
         bool isOn = !parsed.GetValue(_off);
@@ -40,21 +39,20 @@ internal sealed class MaintenanceCommand : ClientCommand
                 ConfigResourceType.Broker, $"{broker}", [new("broker.maintenance", isOn ? "true" : null)])))
         {
             ExitCode = hidden is null ? ExitCode : 1;
-            return;
+            return null;
         }
 
         await client.Balancer.SetMaintenanceAsync(broker, isOn, token);
         string[] led = isOn ? await TransferAsync(client, broker, token) : [];
         ExitCode = led.Length > 0 || hidden is not null ? 1 : 0;
         JsonObject result = new() { ["broker"] = broker.Value, ["maintenance"] = isOn, ["leads"] = led.ToJson() };
-        Console.WriteLine(
-            parsed.GetValue(_format) == OutputFormat.Json ? Json.Line(result)
-            : !isOn ? $"broker {broker} is no longer in maintenance; its leaderships will return"
+        string text = !isOn ? $"broker {broker} is no longer in maintenance; its leaderships will return"
             : led.Length == 0 ? $"broker {broker} is in maintenance and leads no partition"
                 + (hidden is null ? "" : " that you may describe")
             : $"broker {broker} is in maintenance, but still leads {led.Length} partition(s) that no other replica can "
                 + $"lead now, such as {string.Join(", ", led.Take(5))}. Each needs another in-sync replica on a "
-                + "broker that is not in maintenance");
+                + "broker that is not in maintenance";
+        return new(result, text) { IsLine = true };
     }
 
     /// <summary>Returns the partitions that the broker still leads once the transfers have ended or stalled.</summary>

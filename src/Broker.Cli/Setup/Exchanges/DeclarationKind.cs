@@ -16,14 +16,14 @@ internal abstract class DeclarationKind(string section, string noun) : ResourceK
     public static readonly FieldType NameWithLineBreaks = new(
         $"1 to {TopologyNames.MaxBytes} bytes", text => text == "" ? null : FieldType.ShortText.Parse(text));
 
-    /// <summary>The broker removes line breaks from these names, so a file with one would never match.</summary>
+    /// <summary>The broker removes line breaks from the names of queues and exchanges, as RabbitMQ does.</summary>
     protected static readonly FieldType AnyName = new(
         $"{NameWithLineBreaks.Expected} without line breaks",
         text => text.AsSpan().ContainsAny('\r', '\n') ? null : NameWithLineBreaks.Parse(text));
 
     public static readonly Field NameField = new(Name, AnyName, "The name.", FieldRole.Name);
     public static readonly Field HostField =
-        new(Host, AnyName, "The virtual host. Default: /.", FieldRole.Qualifier);
+        new(Host, NameWithLineBreaks, "The virtual host. Default: /.", FieldRole.Qualifier);
     protected static readonly Field DurableField =
         new(Durable, FieldType.Flag, "The flag that clients declare it with. Default: true.");
 

@@ -12,7 +12,7 @@ internal sealed class VirtualHostKind() : DeclarationKind("vhosts", "vhost")
 
     public override Field[] Fields { get; } =
     [
-        NameField,
+        NameField with { Type = NameWithLineBreaks },
         new(
             DefaultType, FieldType.Choice(DeclarationRules.Classic, DeclarationRules.Quorum),
             "The type of the durable queues that are declared without x-queue-type. Default: unchanged, or classic.",
