@@ -3,6 +3,7 @@ using Broker.Cli.Setup.Exporting;
 using Broker.Client;
 using Broker.Client.Administration;
 using Broker.Metadata;
+using Broker.Model;
 using Broker.Model.Acls;
 using Broker.Protocol;
 using Broker.Protocol.Admin.Access;
@@ -84,7 +85,7 @@ internal static class SourceVisibility
         HashSet<string> hidden = await FindHiddenAsync(clusters.Source, named.Select(each => each.Topic));
         return named.Where(each => hidden.Contains(each.Topic)).Select(each => each.Pattern).Distinct().Select(
             pattern => $"an ACL hides any topic named '{pattern}' from the source's user; migrate as another user, or "
-                + $"leave it behind with --exclude '{pattern}'");
+                + $"leave it behind with {Shell.Command($"--exclude {pattern}")}");
     }
 
     // A request for a name that the user may not describe fails, whether or not the topic exists.

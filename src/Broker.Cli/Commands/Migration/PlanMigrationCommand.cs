@@ -100,14 +100,14 @@ internal sealed class PlanMigrationCommand : MigrateCommand
         Print("note", plan.Findings.Notes);
         Print("problem", plan.Findings.Problems);
         Console.WriteLine($"Planned {CountText.Of(topics, "topic")}; problems: {plan.Findings.Problems.Count}. Next:");
-        Console.WriteLine($"  1. broker apply {paths[2]} --yes");
+        Console.WriteLine($"  1. {Shell.Command($"broker apply {paths[2]} --yes")}");
         Console.WriteLine("  2. broker migrate copy, with the same options");
         Console.WriteLine("  3. Stop the clients, and run `broker migrate cutover`.");
         Console.WriteLine("Or with MirrorMaker, which changes the offsets:");
-        Console.WriteLine($"  1. broker apply {paths[0]} --yes");
+        Console.WriteLine($"  1. {Shell.Command($"broker apply {paths[0]} --yes")}");
         Console.WriteLine($"  2. connect-mirror-maker.sh {paths[1]}");
         Console.WriteLine("  3. Stop the clients, and repeat `broker migrate verify` until the copy is complete.");
         Console.WriteLine("  4. Stop MirrorMaker, and run `broker migrate offsets`.");
-        Console.WriteLine($"  5. broker apply {paths[2]} --yes");
+        Console.WriteLine($"  5. {Shell.Command($"broker apply {paths[2]} --yes")}");
     }
 }

@@ -25,7 +25,7 @@ public sealed class CutoverCommandTests(CliFixture cli) : IDisposable
 
     [Theory]
     [InlineData(AclResourceType.Cluster, AclBinding.ClusterName, "Describe on the cluster")]
-    [InlineData(AclResourceType.Topic, "pay", "--exclude 'pay'")]
+    [InlineData(AclResourceType.Topic, "pay", "--exclude pay")]
     public async Task What_the_user_of_the_source_cannot_see_fails_every_step(
         AclResourceType type, string reserved, string problem)
     {

@@ -260,7 +260,7 @@ public sealed class MigrateCommandTests(CliFixture cli) : IAsyncLifetime
         Assert.Collection(
             all.Findings.Problems.Where(problem => problem.Contains("an ACL hides")).Order(),
             problem => Assert.EndsWith("--exclude 'hr.*'", problem),
-            problem => Assert.EndsWith("--exclude 'pay'", problem));
+            problem => Assert.EndsWith("--exclude pay", problem));
         Assert.DoesNotContain(
             await SourceVisibility.CheckAsync(pair with { Selection = new([], ["hr.*", "pay"]) }),
             problem => problem.Contains("topic"));
