@@ -21,12 +21,12 @@ internal sealed record ExtraAccess(
     public static async Task<Findings> FindAsync(ClusterPair clusters, TargetSetup setup)
     {
         Findings findings = new();
-        if (!setup.Sections.TryGetValue(ResourceKinds.Acls, out List<Resource>? wanted))
-            return findings;
+        bool hasAcls = setup.Sections.ContainsKey(ResourceKinds.Acls);
+        List<Resource> wanted = setup.Sections.GetValueOrDefault(ResourceKinds.Acls, []);
         List<Resource> users = setup.Sections.GetValueOrDefault(ResourceKinds.Users, []);
         try
         {
-            Resource[] acls = [.. await clusters.Target.ReadAsync(ResourceKinds.Acls)];
+            Resource[] acls = hasAcls ? [.. await clusters.Target.ReadAsync(ResourceKinds.Acls)] : [];
             Resource[] extra = [.. acls.ExceptBy(wanted.Select(each => each.Name), each => each.Name)];
             ExtraAccess moved = new(
                 [Everyone, .. wanted.Select(TargetSetup.PrincipalOf), .. users.Select(user => $"User:{user.Name}")],
@@ -43,8 +43,9 @@ internal sealed record ExtraAccess(
             foreach (string name in users is [] ? [] : (await clusters.Target.ReadAsync(ResourceKinds.Users))
                 .Select(each => each.Name).Except(users.Select(each => each.Name)))
             {
+                // Without ACLs, a login alone grants access.
                 Add($"user '{name}'", $"User:{name}" != clusters.Caller && wanted.Select(TargetSetup.PrincipalOf)
-                    .Any(principal => principal == Everyone || principal == $"User:{name}"));
+                    .DefaultIfEmpty(Everyone).Any(principal => principal == Everyone || principal == $"User:{name}"));
             }
         }
         catch (RequestException e) when (ClusterState.IsUnavailable(e))

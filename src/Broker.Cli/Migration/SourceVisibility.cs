@@ -60,6 +60,9 @@ internal static class SourceVisibility
     private static string NameAfter(string prefix) =>
         prefix + Probe[..Math.Clamp(TopicNames.MaxLength - prefix.Length, 0, Probe.Length)];
 
+    // An exclusion such as 'pay-*' covers only a part of the prefix 'pay'.
+    private static string[] NamesWith(string prefix) => [NameAfter(prefix), prefix, $"{prefix}z9"];
+
     // A DENY hides a topic. So does an ALLOW for another user, with allow.everyone.if.no.acl.found.
     private static async Task<IEnumerable<string>> CheckAclsAsync(ClusterPair clusters)
     {
@@ -71,7 +74,7 @@ internal static class SourceVisibility
                 .. from acl in await clusters.Source.Client.Acls.ListAsync(null, clusters.Token)
                    where acl.ResourceType == AclResourceType.Topic
                    let isPrefix = acl.PatternType == AclPatternType.Prefixed
-                   let topic = isPrefix ? NameAfter(acl.ResourceName) : acl.ResourceName
+                   from topic in isPrefix ? NamesWith(acl.ResourceName) : [acl.ResourceName]
                    where TopicNames.Check(topic) is null && clusters.Selection.Includes(topic)
                    select (topic, acl.ResourceName + (isPrefix ? "*" : "")),
             ];

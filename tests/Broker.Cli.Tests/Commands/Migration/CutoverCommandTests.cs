@@ -84,6 +84,19 @@ public sealed class CutoverCommandTests(CliFixture cli) : IDisposable
     }
 
     [Fact]
+    public async Task A_cutover_refuses_a_user_that_a_source_without_ACLs_has_deleted()
+    {
+        await using CopyBench run = await StartAsync(cli);
+        await run.Source.ApplyAsync(Topic);
+        await run.Source.Users.SetPasswordAsync("app", "a-long-password", token: Token);
+        foreach (string user in (string[])["app", "retired"])
+            await run.Target.Users.SetPasswordAsync(user, "a-long-password", token: Token);
+        (await run.CopyAsync()).Success();
+
+        Expect(await run.CutOverAsync(), "user 'retired' is only in the target", "Nothing was changed");
+    }
+
+    [Fact]
     public async Task A_cutover_names_a_config_that_the_topics_inherit_differently()
     {
         TestClusterOptions source = new() { Brokers = 1, Settings = { ["log.segment.bytes"] = "5000000" } };

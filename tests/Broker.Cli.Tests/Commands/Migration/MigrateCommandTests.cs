@@ -264,6 +264,9 @@ public sealed class MigrateCommandTests(CliFixture cli) : IAsyncLifetime
         Assert.DoesNotContain(
             await SourceVisibility.CheckAsync(pair with { Selection = new([], ["hr.*", "pay"]) }),
             problem => problem.Contains("topic"));
+        Assert.Contains(
+            await SourceVisibility.CheckAsync(pair with { Selection = new([], ["hr.-*", "pay"]) }),
+            problem => problem.EndsWith("--exclude 'hr.*'", StringComparison.Ordinal));
     }
 
     [Fact]

@@ -35,7 +35,7 @@ internal sealed class FaultyMove(MoveServers servers, int seed)
             _history.Add($"{fault.Method.Name}: {_arrived.Count} arrived, {await ReadyAsync()} ready of {_published}");
         }
 
-        (int code, string output) = await servers.MoveAsync("--accept-data-loss", Queue);
+        (int code, string output) = await servers.MoveAsync("--queue", Queue, "--accept-data-loss", Queue);
         _arrived.UnionWith(await servers.DrainTargetAsync(Queue));
         string[] lost = [.. Enumerable.Range(0, _published).Select(BodyOf).Except(_arrived)];
         string report =
@@ -59,7 +59,7 @@ internal sealed class FaultyMove(MoveServers servers, int seed)
     /// <summary>Returned messages take turns, so only in a new backlog does every run take the same one.</summary>
     private async Task StartNewBacklogAsync()
     {
-        (int code, string output) = await servers.MoveAsync("--accept-data-loss", Queue);
+        (int code, string output) = await servers.MoveAsync("--queue", Queue, "--accept-data-loss", Queue);
         Assert.True(code == 0, output);
         await PublishAsync();
     }
@@ -80,7 +80,7 @@ internal sealed class FaultyMove(MoveServers servers, int seed)
         await SetAsync($"{value}");
         for (int i = 0; i < runs; i++)
         {
-            (int code, string output) = await servers.MoveAsync("--accept-data-loss", Queue);
+            (int code, string output) = await servers.MoveAsync("--queue", Queue, "--accept-data-loss", Queue);
             Assert.True(code == 3 && output.Contains(problem, StringComparison.Ordinal), $"{code}: {output}");
         }
 
