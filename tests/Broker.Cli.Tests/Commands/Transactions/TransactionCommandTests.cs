@@ -54,7 +54,9 @@ public sealed class TransactionCommandTests(CliFixture cli)
     [Fact]
     public async Task A_transaction_that_its_coordinator_has_lost_is_found_and_aborted_in_its_partition()
     {
-        await using TestCluster cluster = await TestCluster.StartAsync(1, Token);
+        // At a later level, the recovery ends the transaction itself.
+        await using TestCluster cluster = await TestCluster.StartAsync(
+            new TestClusterOptions { Brokers = 1, Settings = { ["metadata.founding.level"] = "13" } }, Token);
         await cluster.CreateTopicAsync("orders", 1, Token);
         await using BrokerClient client = await cluster.ConnectAsync(Token);
         await using var producer = client.CreateProducer<string, int>(new() { TransactionalId = "lost" });
