@@ -10,7 +10,7 @@ namespace Broker.Model;
 internal sealed class OffsetGaps(ImmutableArray<OffsetGap> all)
 {
     /// <summary>An older gap is forgotten, and then counts like offsets that compaction has emptied.</summary>
-    private const int MaxCount = 16;
+    public const int MaxCount = 16;
 
     public static OffsetGaps None { get; } = new([]);
 

@@ -23,6 +23,9 @@ internal sealed partial class RaftCore
     /// <summary>The whole ticks that the latest slow flush of a vote took. Zero while a leader is known.</summary>
     private int _voteFlushTicks;
 
+    /// <summary>The lowest term in which this replica campaigns or stays the leader.</summary>
+    private Term _minTerm;
+
     /// <summary>Why the latest campaign started. A retry of an undecided election keeps the reason.</summary>
     public CampaignReason LastCampaign { get; private set; }
 
@@ -44,6 +47,20 @@ internal sealed partial class RaftCore
         Wake();
         if (_role is Follower && MayCampaign && !Abstains)
             BecomeCandidate(forced: true);
+    }
+
+    /// <summary>
+    /// Makes the next election skip the terms below <paramref name="min"/>, and a leader of such a term start one.
+    /// Terms need only increase (§3.3), so the replicas need not agree on this.
+    /// </summary>
+    public void RequireTerm(Term min)
+    {
+        _minTerm = min;
+        if (CurrentTerm >= min)
+            return;
+
+        Wake();
+        LeaveLowTerm();
     }
 
     internal void EndElectionBackoff() => (_leaderlessTerms, _failoverEnd, _voteFlushTicks) = (0, 0, 0);
@@ -74,10 +91,23 @@ internal sealed partial class RaftCore
         if (forced)
             LastCampaign = CampaignReason.HandedOver;
         _leaderlessTerms++;
-        _outbox.Change(new HardState(CurrentTerm.Next(), Self));
+        _outbox.Change(new HardState(CurrentTerm < _minTerm ? _minTerm : CurrentTerm.Next(), Self));
         var role = new Candidate(this, forced);
         Enter(role);
         role.Begin();
+    }
+
+    /// <summary>The leader's log is the most up-to-date, so it succeeds itself as in a transfer (§3.10).</summary>
+    private void LeaveLowTerm()
+    {
+        if (CurrentTerm >= _minTerm || _role is not Leader { IsReady: true, AcceptsProposals: true }
+            || !Configuration.IsVoter(Self))
+        {
+            return;
+        }
+
+        BecomeFollower(CurrentTerm, BrokerId.None);
+        BecomeCandidate(forced: true);
     }
 
     private void TimeVoteFlush()

@@ -150,6 +150,7 @@ internal sealed partial class RaftCore
         Now++;
         TimeVoteFlush();
         _role.Tick();
+        LeaveLowTerm();
     }
 
     /// <summary>Processes a message from a peer.</summary>

@@ -17,7 +17,7 @@ namespace Broker.Metadata;
 //   PartitionsAdded       directly after the last partition
 //   TopicDeleted          of an existing topic; its id stays in DeletedTopics until many others follow
 //   LeadershipReported    a higher term, or the same leader in the same term; other entries are ignored
-//   ProducerIdsAllocated  directly after the last block, or anywhere in an unused ProducerIdEra
+//   ProducerIdsAllocated  directly after the last block, or later in its ProducerIdEra if the next id is shared
 //   PartitionsReassigned  of existing partitions; see ReplicaMoves
 //   ReassignmentsFinished of the current target; other entries are ignored
 //   PartitionsPinned      of existing partitions
@@ -31,8 +31,9 @@ namespace Broker.Metadata;
 //   RemoteStorageClaimed  directly after the last claim
 //   QueueDeletionChanged  always
 //   TopicRestoreChanged   of a topic that is there
-//   OffsetGapsRestored    of a topic that is being restored
+//   OffsetGapsRestored    of a topic that is being restored or copied
 //   TopicCopyChanged      of an existing topic
+//   TopicOriginChanged    of an existing topic
 //   TopicCharged          of an existing topic
 //   TeamSet, TeamRemoved  always
 //   ProtectionChanged     always
@@ -122,7 +123,7 @@ internal sealed record ClusterImage
     /// </summary>
     internal byte[]? FormerLayout { get; init; }
 
-    /// <summary>Only a recovery or restore adds to them, so those of a running partition never change.</summary>
+    /// <summary>A partition is reopened if its gaps change, so those of a running partition never do.</summary>
     internal ImmutableDictionary<PartitionId, OffsetGaps> OffsetGaps { get; init; } =
         ImmutableDictionary<PartitionId, OffsetGaps>.Empty;
 
@@ -169,6 +170,10 @@ internal sealed record ClusterImage
     /// <summary>The topics that are or were copied from another cluster. For look-ups only.</summary>
     internal ImmutableDictionary<TopicId, TopicCopyState> TopicCopies { get; init; } =
         ImmutableDictionary<TopicId, TopicCopyState>.Empty;
+
+    /// <summary>Likewise, but also of the topics whose copy was cancelled.</summary>
+    internal ImmutableDictionary<TopicId, TopicOrigin> TopicOrigins { get; init; } =
+        ImmutableDictionary<TopicId, TopicOrigin>.Empty;
 
     /// <summary>By prefix, in ordinal order. The same object until a team changes.</summary>
     public ImmutableSortedDictionary<string, Team> Teams { get; internal init; } =
@@ -357,6 +362,7 @@ internal sealed record ClusterImage
             TopicRestoreChanged changed => Restore(changed),
             OffsetGapsRestored restored => RestoreGaps(restored),
             TopicCopyChanged changed => ChangeCopy(changed),
+            TopicOriginChanged changed => ChangeOrigin(changed),
             RemoteStorageClaimed claimed => Claim(claimed),
             TopicCharged charged => Charge(charged),
             TopologyRecord change => Declare(change),
@@ -486,8 +492,8 @@ internal sealed record ClusterImage
             SingleReplicaByDefault = SingleReplicaByDefault.Remove(record.Topic),
             TopicRestores = TopicRestores.Remove(record.Topic),
             TopicCopies = TopicCopies.Remove(record.Topic),
-            OffsetGaps = OffsetGaps.IsEmpty ? OffsetGaps : OffsetGaps.RemoveRange(
-                Enumerable.Range(0, topic.Partitions.Count).Select(each => new PartitionId(record.Topic, each))),
+            TopicOrigins = TopicOrigins.Remove(record.Topic),
+            OffsetGaps = GapsWithout(topic),
             ChargedPrincipals = ChargedPrincipals.Remove(record.Topic),
             Topology = Topology.RemoveTarget(record.Topic),
             DeletedTopics = RecentlyDeleted().Add(record.Topic, index),
@@ -570,13 +576,24 @@ internal sealed record ClusterImage
 
     private ClusterImage RestoreGaps(OffsetGapsRestored record)
     {
-        Require(TopicRestores.ContainsKey(record.Topic), record, $"topic id {record.Topic} is not being restored");
+        bool isFilled = TopicRestores.ContainsKey(record.Topic) || RunningCopyOf(record.Topic) is not null;
+        Require(isFilled, record, $"topic id {record.Topic} is not being restored or copied");
         return this with
         {
-            OffsetGaps = OffsetGaps.SetItems(record.Gaps
+            OffsetGaps = GapsWithout(FindTopic(record.Topic)!).SetItems(record.Gaps
                 .GroupBy(gap => new PartitionId(record.Topic, gap.Partition), gap => new OffsetGap(gap.First, gap.End))
                 .Select(gaps => KeyValuePair.Create(gaps.Key, new OffsetGaps([.. gaps])))),
         };
+    }
+
+    private ImmutableDictionary<PartitionId, OffsetGaps> GapsWithout(TopicImage topic) =>
+        OffsetGaps.IsEmpty ? OffsetGaps : OffsetGaps.RemoveRange(
+            Enumerable.Range(0, topic.Partitions.Count).Select(each => new PartitionId(topic.Id, each)));
+
+    private ClusterImage ChangeOrigin(TopicOriginChanged record)
+    {
+        Require(NamesById.ContainsKey(record.Topic), record, $"topic id {record.Topic} is unknown");
+        return this with { TopicOrigins = TopicOrigins.SetItem(record.Topic, record.Origin) };
     }
 
     private ClusterImage ChangeCopy(TopicCopyChanged record)

@@ -45,6 +45,8 @@ internal static class ImageCodec
                 .Select(pair => new TopicRestoreChanged(pair.Key, pair.Value))],
             TopicCopies = [.. image.TopicCopies.OrderBy(pair => pair.Key.Value)
                 .Select(pair => new TopicCopyChanged(pair.Key, pair.Value))],
+            TopicOrigins = [.. image.TopicOrigins.OrderBy(pair => pair.Key.Value)
+                .Select(pair => new TopicOriginChanged(pair.Key, pair.Value))],
             Passwords = [.. image.Access.Former.Values],
             RemoteStorageClaim = image.RemoteStorageClaim,
             QueueDeletions = image.QueueDeletions,
@@ -111,6 +113,8 @@ internal static class ImageCodec
             TopicRestores = snapshot.TopicRestores.ToImmutableDictionary(each => each.Topic, each => each.Restore!),
             TopicCopies = snapshot.TopicCopies.Cast<TopicCopyChanged>()
                 .ToImmutableDictionary(each => each.Topic, each => each.Copy!),
+            TopicOrigins = snapshot.TopicOrigins.Cast<TopicOriginChanged>()
+                .ToImmutableDictionary(each => each.Topic, each => each.Origin),
             RemoteStorageClaim = snapshot.RemoteStorageClaim,
             Topology = snapshot.Topology.Aggregate(ClusterImage.Empty.Topology, (all, each) => all.Apply(each)),
             Teams = ClusterImage.Empty.Teams.AddRange(snapshot.Teams.ToDictionary(team => team.Prefix)),

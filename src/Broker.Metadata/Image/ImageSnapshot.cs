@@ -93,4 +93,7 @@ internal sealed record ImageSnapshot(
 
     [Key(32)]
     public bool HasRetiredProducerIds { get; init; }
+
+    [Key(33)]
+    public ImmutableArray<MetadataRecord> TopicOrigins { get; init => field = value.IsDefault ? [] : value; } = [];
 }

@@ -82,7 +82,7 @@ internal readonly record struct ReviewSubject(SubjectKind Kind, string Name = ""
         ClusterCreated or FeatureLevelRaised or ReplicationDefaultSet or SingleReplicaCreated or PartitionsAdded
             or ProducerIdsAllocated or PartitionsReassigned or ReassignmentsFinished or PartitionsPinned
             or BrokerDraining or RemoteStorageClaimed or QueueDeletionChanged or TopicRestoreChanged or TopicCharged
-            or VirtualHostDeclaration or MessageKeyCreated or OffsetGapsRestored => [],
+            or VirtualHostDeclaration or MessageKeyCreated or OffsetGapsRestored or TopicOriginChanged => [],
 
         // Existing queues keep their types, and so their policies.
         VirtualHostConfigured => [],

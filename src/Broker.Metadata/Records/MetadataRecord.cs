@@ -50,6 +50,7 @@ namespace Broker.Metadata;
 [Union(49, typeof(TopicCopyChanged))]
 [Union(50, typeof(FormerPasswords))]
 [Union(51, typeof(OffsetGapsRestored))]
+[Union(52, typeof(TopicOriginChanged))]
 internal abstract record MetadataRecord
 {
     /// <summary>The level from which on it may be proposed. Nothing is proposed below the floor.</summary>

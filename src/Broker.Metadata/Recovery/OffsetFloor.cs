@@ -27,8 +27,8 @@ internal static class OffsetFloor
     /// Clients keep no positions in internal topics. The log end is the only progress of a topic restore or a copy,
     /// whose records keep their offsets.
     /// </summary>
-    public static bool AppliesTo(ClusterImage image, TopicImage topic) => !InternalTopics.IsInternal(topic.Name)
-        && !image.TopicRestores.ContainsKey(topic.Id) && image.RunningCopyOf(topic.Id) is null;
+    public static bool AppliesTo(ClusterImage image, TopicImage topic) =>
+        !InternalTopics.IsInternal(topic.Name) && !IsBeingFilled(image, topic.Id);
 
     /// <summary>Records the gaps in the image of the new cluster.</summary>
     /// <param name="logs">The end of each log that is kept, and the offset at which it continues.</param>
@@ -37,8 +37,8 @@ internal static class OffsetFloor
         var all = image.OffsetGaps.Clear().ToBuilder();
         foreach ((PartitionId id, long end, long next) in logs)
         {
-            // A topic restore continues, and so reaches the gaps after the end of its log.
-            OffsetGaps gaps = image.TopicRestores.ContainsKey(id.Topic) ? image.GapsOf(id)
+            // A topic restore or a copy continues, and so reaches the gaps after the end of its log.
+            OffsetGaps gaps = IsBeingFilled(image, id.Topic) ? image.GapsOf(id)
                 : next > end ? image.GapsOf(id).With(new(end, next))
                 : image.GapsOf(id).Below(end);
             if (!gaps.All.IsEmpty)
@@ -47,6 +47,9 @@ internal static class OffsetFloor
 
         return image with { OffsetGaps = all.ToImmutable() };
     }
+
+    private static bool IsBeingFilled(ClusterImage image, TopicId topic) =>
+        image.TopicRestores.ContainsKey(topic) || image.RunningCopyOf(topic) is not null;
 
     // Rounding leaves at least half a step after the highest known offset.
     private static long Above(ClusterImage image, IEnumerable<long> ends, int steps)

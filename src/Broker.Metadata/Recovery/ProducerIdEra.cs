@@ -10,6 +10,9 @@ internal static class ProducerIdEra
 {
     private const long Size = 1_000_000_000_000;
 
+    /// <summary>Kafka and earlier releases count from the start of an era, and stay far below this.</summary>
+    private const long SharedSize = Size / 10;
+
     /// <summary>0 unless the cluster was recovered or restored. Each time, it increases.</summary>
     public static int Of(ClusterImage image) => (int)(image.NextProducerId / Size);
 
@@ -23,14 +26,22 @@ internal static class ProducerIdEra
         CanRetire(image) ? (Of(image) + 1L) * Size : image.NextProducerId + Size;
 
     /// <summary>
-    /// Where the next block starts. Two recoveries from one state get the same era, so the first block starts at a
-    /// random point of its first half.
+    /// Whether other clusters issue this id too, so that it must no longer be issued here. A producer keeps its id when
+    /// its address leads to another cluster, which would take its batches for duplicates of its own producer's.
     /// </summary>
-    public static long NextBlock(ClusterImage image, ProcessIncarnation random) => image.NextProducerId
-        + (IsUnused(image) ? Crc32C.Compute(random.Value.ToByteArray()) * (Size / 2 / uint.MaxValue) : 0);
+    public static bool IsShared(ClusterImage image, long id) =>
+        image.Level >= FeatureLevel.ProducerIdEras && id % Size < SharedSize;
+
+    /// <summary>
+    /// Where the next block starts. Other clusters have the same era, as have two recoveries from one state. So the
+    /// first block starts at a random point after the shared ids, and leaves at least 40% of the era.
+    /// </summary>
+    public static long NextBlock(ClusterImage image, ProcessIncarnation random) => IsShared(image, image.NextProducerId)
+        ? (Of(image) * Size) + SharedSize + (Crc32C.Compute(random.Value.ToByteArray()) * (Size / 2 / uint.MaxValue))
+        : image.NextProducerId;
 
     public static bool MayStartBlock(ClusterImage image, long first) => first == image.NextProducerId
-        || (IsUnused(image) && first / Size == Of(image));
+        || (IsShared(image, image.NextProducerId) && first > image.NextProducerId && first / Size == Of(image));
 
     /// <summary>
     /// Whether the id is of another era. Its coordinator and partitions may have lost different parts of its history,
@@ -38,7 +49,4 @@ internal static class ProducerIdEra
     /// </summary>
     public static bool IsRetired(ClusterImage image, ProducerId producer) =>
         image.HasRetiredProducerIds && Of(producer) != Of(image);
-
-    private static bool IsUnused(ClusterImage image) =>
-        image.Level >= FeatureLevel.ProducerIdEras && Of(image) > 0 && image.NextProducerId % Size == 0;
 }

@@ -100,6 +100,9 @@ internal sealed class Replica
         return done.Task.OrCancelledAsync(token);
     }
 
+    /// <inheritdoc cref="RaftCore.RequireTerm"/>
+    public void RequireTerm(Term min) => Tell(owner => owner.Core.RequireTerm(min));
+
     /// <summary>
     /// Leader: starts a change of voters and learners, see <see cref="RaftCore.ChangeConfiguration"/>. The result
     /// appears in <see cref="Status"/>; the caller repeats the request until it does.

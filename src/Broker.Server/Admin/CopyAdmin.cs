@@ -3,6 +3,7 @@ using Broker.Model;
 using Broker.Model.Acls;
 using Broker.Protocol;
 using Broker.Protocol.Admin.Copying;
+using Broker.Server.Configuration.Live;
 using Broker.Server.Controller;
 using Broker.Server.Controller.Messages;
 using Broker.Server.Routing;
@@ -14,7 +15,8 @@ namespace Broker.Server.Admin;
 
 /// <summary>Begins, takes over and ends the copies of other clusters' topics (decision 0155). Thread-safe.</summary>
 internal sealed class CopyAdmin(
-    IClusterView cluster, ControllerClient controller, LogRequests logs, Authorizer authorizer, AuditLog audit)
+    IClusterView cluster, ControllerClient controller, LogRequests logs, Authorizer authorizer, AuditLog audit,
+    LiveOptions options, TimeProvider time)
 {
     private const string HasData =
         "it exists in the target, and holds other data; delete it there, or leave it out with --exclude";
@@ -50,6 +52,14 @@ internal sealed class CopyAdmin(
                 $"Name at most {ChangeCopiesRequest.MaxCopies} different topics, each with its source and owner.");
         }
 
+        if (request.Copies.FirstOrDefault(each => !CopyOrigins.IsValid(each)) is { } invalid)
+        {
+            throw new AdminException(
+                ErrorCode.InvalidRequest,
+                $"The source of topic '{invalid.Topic}' must have a leader epoch of 0 to {TopicOrigin.MaxSourceEpoch}, "
+                + $"and at most {OffsetGaps.MaxCount} ascending offset gaps in a partition.");
+        }
+
         // These two only surround the topic's deletion.
         bool isOfDeletion = request.Action is CopyAction.Abandon or CopyAction.Resume;
         foreach (CopyState each in request.Copies)
@@ -71,15 +81,19 @@ internal sealed class CopyAdmin(
             else if (RefusalOf(request.Action, wanted, current, image) is { } refusal)
                 refusals[wanted.Topic] = refusal;
             else
-                changes.Add(new(topic, new(topic.Id, current, StateAfter(request.Action, wanted, current))));
+                changes.Add(new(topic, wanted, new(topic.Id, current, StateAfter(request.Action, wanted, current))));
         }
 
         // The first check keeps a topic in use from refusing its writers. The second finds a write between the two.
         changes = [.. changes.Except(await FindUsedAsync(call, changes, refusals))];
+        changes = await AddOriginsAsync(call, image, request.Action, changes);
         await CommitAsync(call, request.Action, changes);
         await CommitAsync(call, CopyAction.Release, (await FindUsedAsync(call, changes, refusals))
-            .ConvertAll(each => each with { Step = new(each.Topic.Id, each.Step.After, null) }));
+            .ConvertAll(each => each with { Step = Undo(each.Step) }));
         return new(refusals);
+
+        static ChangeTopicCopy Undo(ChangeTopicCopy claim) =>
+            new(claim.Topic, claim.After, null, Gaps: claim.Gaps is null ? null : []);
     }
 
     private static string? RefusalOf(
@@ -119,6 +133,29 @@ internal sealed class CopyAdmin(
             _ => null,
         };
 
+    private async Task<List<Change>> AddOriginsAsync(
+        CallContext call, ClusterImage image, CopyAction action, List<Change> changes)
+    {
+        CopyOrigins origins = new(image, options.At(image).Topics.Configs, time.GetUtcNow().ToUnixTimeMilliseconds());
+        IEnumerable<TopicImage> opened = changes.Where(each => CopyOrigins.Opens(each.Step)).Select(each => each.Topic);
+        Dictionary<TopicPartition, long> ends =
+            await FindEndsAsync(call, [.. opened.SelectMany(origins.PartitionsWithGaps)]);
+        return changes.ConvertAll(each => each with
+        {
+            Step = action == CopyAction.Claim ? origins.Claim(each.Step, each.Topic, each.Wanted)
+                : CopyOrigins.Opens(each.Step) ? origins.Open(each.Step, each.Topic, each.Wanted, ends)
+                : each.Step,
+        });
+    }
+
+    private async Task<Dictionary<TopicPartition, long>> FindEndsAsync(CallContext call, TopicPartition[] partitions)
+    {
+        Dictionary<TopicPartition, long> ends = await logs.FindOffsetsAsync(call, partitions, ReadPosition.Latest);
+        return partitions.Except(ends.Keys).ToArray() is [var leaderless, ..]
+            ? throw new AdminException(ErrorCode.LeaderNotAvailable, $"{leaderless} has no reachable leader.")
+            : ends;
+    }
+
     /// <summary>Finds the new copies whose topics have ever had a record, and adds their refusals.</summary>
     private async Task<List<Change>> FindUsedAsync(
         CallContext call, List<Change> changes, Dictionary<string, string> refusals)
@@ -141,9 +178,7 @@ internal sealed class CopyAdmin(
                from index in Enumerable.Range(0, topic.Partitions.Count)
                select new TopicPartition(topic.Name, index),
         ];
-        Dictionary<TopicPartition, long> ends = await logs.FindOffsetsAsync(call, all, ReadPosition.Latest);
-        if (all.Except(ends.Keys).ToArray() is [var leaderless, ..])
-            throw new AdminException(ErrorCode.LeaderNotAvailable, $"{leaderless} has no reachable leader.");
+        Dictionary<TopicPartition, long> ends = await FindEndsAsync(call, all);
         HashSet<string> used = [.. ends.Where(each => each.Value > 0).Select(each => each.Key.Topic)];
         foreach (string topic in used.Intersect(begun.Select(each => each.Topic.Name)))
             refusals[topic] = HasData;
@@ -169,5 +204,5 @@ internal sealed class CopyAdmin(
         AdminException.ThrowIfFailed(result.Cause is null ? result : (ErrorCode.ConcurrentTransactions, result.Text));
     }
 
-    private sealed record Change(TopicImage Topic, ChangeTopicCopy Step);
+    private sealed record Change(TopicImage Topic, CopyState Wanted, ChangeTopicCopy Step);
 }

@@ -112,6 +112,8 @@ internal sealed class ControllerClient(
     public ValueTask<ProducerId?> NextProducerIdAsync(CancellationToken cancellation) =>
         producerIds.NextAsync(cancellation);
 
+    public bool HasReservedProducerIds => producerIds.Reserve?.IsFull == true;
+
     // A default ImmutableArray cannot be serialized, so it is replaced with an empty one.
     private static TopicWish Whole(TopicWish wish) => wish with
     {

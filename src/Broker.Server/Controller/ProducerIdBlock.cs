@@ -1,3 +1,4 @@
+using Broker.Metadata;
 using Broker.Model;
 using Broker.Replication;
 using Broker.Server.Controller.Copies;
@@ -6,7 +7,8 @@ using Broker.Server.Controller.Messages;
 namespace Broker.Server.Controller;
 
 /// <summary>Hands out producer ids from this broker's block, and fetches the next block when it is used up.</summary>
-internal sealed class ProducerIdBlock(ControllerRoute route, Func<AllocateProducerIds> request, TimeSpan patience)
+internal sealed class ProducerIdBlock(
+    ControllerRoute route, MetadataWatch watch, Func<AllocateProducerIds> request, TimeSpan patience)
 {
     private readonly Turns _turn = new(1);
     private ProducerIdRange _block;
@@ -18,6 +20,8 @@ internal sealed class ProducerIdBlock(ControllerRoute route, Func<AllocateProduc
     public async ValueTask<ProducerId?> NextAsync(CancellationToken cancellation)
     {
         using var turn = await _turn.EnterAsync(cancellation);
+        if (ProducerIdEra.IsShared(watch.Image, _block.First))
+            _block = default;
         if (_block.Count == 0
             && await route.AskAsync(request(), patience, cancellation) is { Status: ControllerStatus.Done } reply)
         {

@@ -15,7 +15,7 @@ internal sealed class TopicChanges
     public bool Add(IReadOnlyList<MetadataRecord>? records)
     {
         bool isAll = records is null || records.Any(record => record is BrokerConfigsChanged or TopicRestoreChanged)
-            || records.Any(record => record is StaticSettingsReported or BrokerUnregistered);
+            || records.Any(record => record is StaticSettingsReported or BrokerUnregistered or OffsetGapsRestored);
         TopicId[] topics = [.. records?.SelectMany(TopicsOf) ?? []];
         _topics?.UnionWith(topics);
         if (isAll || _topics?.Count > MaxTopics)
@@ -35,6 +35,7 @@ internal sealed class TopicChanges
         TopicCreated created => [created.Topic],
         TopicDeleted deleted => [deleted.Topic],
         TopicConfigsChanged changed => [changed.Topic],
+        TopicOriginChanged changed => [changed.Topic],
         PartitionsAdded added => [added.Topic],
         PartitionsReassigned moves => moves.Partitions.Select(each => each.Topic),
         ReassignmentsFinished moves => moves.Partitions.Select(each => each.Topic),

@@ -76,9 +76,23 @@ internal static class TopicDecisions
         TopicCopyState? current = image.TopicCopies.GetValueOrDefault(request.Topic);
         Plan plan = image.FindTopic(request.Topic) is null || (current != request.Before && current != request.After)
             ? Plan.Refuse(RefusalReason.InvalidRequest, "A copied topic was changed at the same time. Try again.")
-            : current == request.After ? Plan.Nothing
-            : Plan.Of(new TopicCopyChanged(request.Topic, request.After));
+            : current == request.Before ? Plan.Of([.. Records()])
+            : Plan.Nothing;
         return Decision.Of(plan, new(ControllerStatus.Done));
+
+        // The gaps can change only while the copy runs.
+        IEnumerable<MetadataRecord> Records()
+        {
+            TopicId topic = request.Topic;
+            if (current is null && request.After is not null)
+                yield return new TopicCopyChanged(topic, request.After);
+            if (request.Gaps is { } gaps)
+                yield return new OffsetGapsRestored(topic, [.. gaps]);
+            if (request.Origin is { } origin && origin != image.TopicOrigins.GetValueOrDefault(topic))
+                yield return new TopicOriginChanged(topic, origin);
+            if (current is not null && current != request.After)
+                yield return new TopicCopyChanged(topic, request.After);
+        }
     }
 
     public static Decision Delete(ClusterImage image, DeleteTopics request)

@@ -25,6 +25,9 @@ internal sealed class DiscardGate(
 
     public DiscardLog Log => log;
 
+    /// <summary>The size of a partition's records after the copied ones; null if it has no copied record.</summary>
+    public Func<PartitionId, TopicOrigin, long?> BytesAfterCopy { get; init; } = (_, _) => null;
+
     public bool IsOpen => isImageCurrent() && options.UnknownBrokers(image()).Count == 0;
 
     /// <summary>The cause of a pause and its remedy; null if there is no pause.</summary>
@@ -43,7 +46,7 @@ internal sealed class DiscardGate(
     /// <summary>Null if the topic is deleted, and during a pause. The rules of a running copy delete nothing.</summary>
     public PartitionRules? RulesOf(PartitionId id) =>
         IsOpen && image() is var current && current.FindTopic(id.Topic) is { } topic
-            ? new(new(current, options, log), topic, id.Index, time)
+            ? new(new(current, options, log), topic, id.Index, time, BytesAfterCopy)
             : null;
 
     /// <summary>Whether the rules that the caller reads from the image after this call may delete data.</summary>

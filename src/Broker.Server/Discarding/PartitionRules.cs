@@ -5,14 +5,23 @@ using Broker.Server.Timing;
 namespace Broker.Server.Discarding;
 
 /// <summary>A partition's rules that the <see cref="DiscardGate"/> has just confirmed. Do not keep them.</summary>
-internal sealed class PartitionRules(DiscardRules broker, TopicImage topic, int index, TimeProvider time)
+/// <param name="bytesAfterCopy">See <see cref="DiscardGate.BytesAfterCopy"/>.</param>
+internal sealed class PartitionRules(
+    DiscardRules broker, TopicImage topic, int index, TimeProvider time,
+    Func<PartitionId, TopicOrigin, long?> bytesAfterCopy)
 {
     public DiscardRules Broker => broker;
 
     /// <summary>From the image. A running partition's own copy lags until the reconciler has updated it.</summary>
-    public TopicSettings Settings { get; } = broker.Image.RunningCopyOf(topic.Id) is null
-        ? broker.Options.Topics.Configs.SettingsOf(topic)
-        : KeepingAll(broker.Options.Topics.Configs.SettingsOf(topic));
+    public TopicSettings Settings { get; } = broker.Options.Topics.Configs.SettingsOf(topic) switch
+    {
+        var own when broker.Image.RunningCopyOf(topic.Id) is not null =>
+            WithoutRetention(own) with { Compacts = false },
+        var own when broker.Image.TopicOrigins.GetValueOrDefault(topic.Id) is { Opening: { } opening } origin
+            && bytesAfterCopy(new(topic.Id, index), origin) is { } newBytes
+            && opening.KeepsCopied(own, time.ExpiryNow(), newBytes) => WithoutRetention(own),
+        var own => own,
+    };
 
     /// <summary>Whether the topic is a queue, and no running copy needs its finished jobs.</summary>
     public bool DeletesFinished =>
@@ -58,11 +67,10 @@ internal sealed class PartitionRules(DiscardRules broker, TopicImage topic, int 
     }
 
     // Uploaded records still leave the local disk.
-    private static TopicSettings KeepingAll(TopicSettings own) => own with
+    private static TopicSettings WithoutRetention(TopicSettings own) => own with
     {
         RetentionMs = -1,
         RetentionBytes = -1,
-        Compacts = false,
         LocalRetentionMs = own.LocalRetentionMs < -1 ? own.RetentionMs : own.LocalRetentionMs,
         LocalRetentionBytes = own.LocalRetentionBytes < -1 ? own.RetentionBytes : own.LocalRetentionBytes,
     };

@@ -258,7 +258,7 @@ internal static class AdminTable
     {
         CopyAdmin copies = new(
             services.Cluster, control.Client, new(router.Requests, router.Leaders), services.Authorizer,
-            services.Audit);
+            services.Audit, services.LiveOptions, services.Time);
         services.Admin.Add(CopyOperations.List, copies.ListAsync);
         services.Admin.Add(CopyOperations.Change, copies.ChangeAsync);
         services.CopyService.Register(services.Health);

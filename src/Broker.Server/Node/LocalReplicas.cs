@@ -32,7 +32,7 @@ internal sealed class LocalReplicas(
             IsRelaxed = assignment.Settings.IsRelaxed,
         };
         Replica replica = await host.StartAsync(spec, machines.MachineOf(assignment, partition));
-        return new ReplicaPort(replica, partition, assignment.Gaps);
+        return new ReplicaPort(replica, partition);
     }
 
     public void CompleteStartup() => host.CompleteStartup();

@@ -108,7 +108,7 @@ internal sealed class NodeControl
         {
             MayBeRolledBack = () => parts.Rollbacks.IsAlone,
         };
-        var producerIds = new ProducerIdBlock(Route, () => allocation, timings.Failover) { Reserve = ReservedIds };
+        ProducerIdBlock producerIds = new(Route, Watch, () => allocation, timings.Failover) { Reserve = ReservedIds };
         var lease = new ImageLease(identity.Broker, Watch, peers.Mesh, time);
         Watch.Changed += lease.Observe;
         peers.Mesh.Serve(ImageLease.Call, (_, index, token) => lease.RespondAsync(index, token));

@@ -1,6 +1,8 @@
+using Broker.Model;
 using Broker.Server.Controller;
 using Broker.Server.Discarding;
 using Broker.Server.Monitoring;
+using Broker.Server.Partitions;
 using Broker.Storage;
 using Microsoft.Extensions.Logging;
 
@@ -13,7 +15,8 @@ internal sealed class NodeDiscards
     private readonly DiscardMonitor _monitor;
     private readonly TimeProvider _time;
 
-    public NodeDiscards(NodeParts parts, NodeControl control, BrokerEnvironment environment)
+    public NodeDiscards(
+        NodeParts parts, NodeControl control, Func<PartitionId, Partition?> find, BrokerEnvironment environment)
     {
         _time = environment.Time;
         ILogger logger = environment.Loggers.CreateLogger(DiscardLog.Category);
@@ -21,7 +24,11 @@ internal sealed class NodeDiscards
         control.Client.Lease!.Renewed += _image.Extend;
         Gate = new DiscardGate(
             () => control.Watch.Image, control.LiveOptions, () => _image.IsCurrent, new DiscardLog(_time, logger),
-            _time);
+            _time)
+        {
+            BytesAfterCopy = (id, origin) =>
+                find(id) is { } partition ? CopiedRecords.BytesAfter(partition.Replica, origin) : 0,
+        };
         _monitor = new DiscardMonitor(Gate, _time, logger);
         _monitor.Register(parts.Health, parts.Metrics.Meter);
     }

@@ -56,7 +56,7 @@ internal sealed class NodeReplicas : IAsyncDisposable
         _decompression = new DiskReads(environment.Scheduler, options.Threads.Decompression, "decompress");
         _host = NewHost(parts, options, environment, fatal);
         ILogger logger = environment.Loggers.CreateLogger("Broker.Partitions");
-        Discards = new NodeDiscards(parts, control, environment);
+        Discards = new NodeDiscards(parts, control, id => Partitions!.Find(id), environment);
         Partitions = new HostedPartitions(NewPartitionResources(parts, control, options), control.StatusChanged);
         Groups = new GroupCoordinators(control.View, new GroupResources
         {

@@ -34,8 +34,14 @@ internal sealed class HostedPartitions(
     public IReadOnlyList<Partition> All() => _sorted.Value ??= [.. _partitions.Values.OrderBy(each => each.Id)];
 
     public Partition Make(
-        PartitionId id, TopicSettings settings, QueueTerms queue, string topic = "", bool isRestoring = false) =>
-        new(id, settings, resources, leadershipChanged) { Queue = queue, Topic = topic, IsRestoring = isRestoring };
+        PartitionId id, TopicSettings settings, QueueTerms queue, string topic = "", bool isRestoring = false,
+        OffsetGaps? gaps = null) => new(id, settings, resources, leadershipChanged)
+        {
+            Queue = queue,
+            Topic = topic,
+            IsRestoring = isRestoring,
+            Gaps = gaps ?? OffsetGaps.None,
+        };
 
     public void ReadRemotelyWith(IRemoteReads reads) => resources.RemoteReads = reads;
 

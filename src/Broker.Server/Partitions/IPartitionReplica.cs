@@ -28,6 +28,12 @@ internal interface IPartitionReplica
     /// <summary>An estimate of the bytes from an offset on, in files and in remote storage.</summary>
     long BytesFrom(Offset offset) => SizeInBytes;
 
+    /// <summary>Likewise, but it leaves out a segment that it would have to count as a whole.</summary>
+    long KnownBytesFrom(Offset offset) => BytesFrom(offset);
+
+    /// <summary>Makes the group's leader epoch at least this high, by an election if necessary.</summary>
+    void RequireEpoch(Term epoch);
+
     /// <summary>
     /// Never blocks. Returns false, with no callback, if the group has too many proposals in flight. Otherwise the
     /// owner calls the proposal back.

@@ -61,6 +61,9 @@ internal sealed class Partition : IReplicaStateMachine, IPartition
     /// <summary>It is being filled from a backup, and serves no clients. It is reopened afterwards.</summary>
     public bool IsRestoring { get; init; }
 
+    /// <summary>The offset gaps with which it was opened.</summary>
+    public OffsetGaps Gaps { get; init; } = OffsetGaps.None;
+
     /// <summary>The topic's settings, replaced as a whole when they change.</summary>
     public TopicSettings Settings => _settings;
 

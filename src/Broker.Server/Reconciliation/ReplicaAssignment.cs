@@ -29,5 +29,8 @@ internal sealed record ReplicaAssignment(
 
     public OffsetGaps Gaps { get; init; } = OffsetGaps.None;
 
+    /// <summary>See <see cref="TopicOrigin.FirstEpoch"/>. Zero unless the topic is a copy.</summary>
+    public Term FirstEpoch { get; init; }
+
     public QueueTerms Queue { get; init; } = QueueTerms.None;
 }

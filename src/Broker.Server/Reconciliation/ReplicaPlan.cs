@@ -54,6 +54,7 @@ internal sealed record ReplicaPlan(
                     IsOnlyReplica = partition.Replicas.Length == 1,
                     IsRestoring = image.TopicRestores.ContainsKey(topic.Id),
                     Gaps = image.GapsOf(id),
+                    FirstEpoch = new(image.TopicOrigins.GetValueOrDefault(topic.Id)?.FirstEpoch ?? 0),
                     Queue = queue ??= image.GroupOf(topic.Name).Terms,
                 });
             }

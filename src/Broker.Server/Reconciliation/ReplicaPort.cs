@@ -6,14 +6,18 @@ using Broker.Storage;
 
 namespace Broker.Server.Reconciliation;
 
-/// <summary>A running replica as its partition sees it, with the offsets and epochs of both tiers.</summary>
-/// <param name="gaps">Sizes and counts leave them out, so that no limit sees them.</param>
-internal sealed class ReplicaPort(Replica replica, Partition partition, OffsetGaps gaps) : IPartitionReplica
+/// <summary>
+/// A running replica as its partition sees it, with the offsets and epochs of both tiers. Sizes and counts leave out
+/// the offset gaps, so that no limit sees them.
+/// </summary>
+internal sealed class ReplicaPort(Replica replica, Partition partition) : IPartitionReplica
 {
     // Only whole segments are evicted, so those of a tiered topic must be small next to its local retention.
     private const long MinTieredSegmentBytes = 16 << 20;
     private const long MaxTieredSegmentBytes = 128 << 20;
     private const long MinTieredSegmentMs = 60_000;
+
+    private Term _requiredEpoch;
 
     public ReplicaStatus Status => replica.Status;
 
@@ -53,7 +57,7 @@ internal sealed class ReplicaPort(Replica replica, Partition partition, OffsetGa
     public long BytesFrom(Offset offset)
     {
         long bytes = replica.Log.BytesFrom(offset);
-        foreach ((long first, long end) in gaps.All)
+        foreach ((long first, long end) in partition.Gaps.All)
         {
             if (offset.Value < end)
                 bytes -= replica.Log.BytesFrom(Offset.Max(offset, new(first))) - replica.Log.BytesFrom(new(end));
@@ -62,12 +66,22 @@ internal sealed class ReplicaPort(Replica replica, Partition partition, OffsetGa
         return bytes + (partition.Remote.Manifest?.BytesBetween(offset, replica.Log.FirstOffset) ?? 0);
     }
 
+    public long KnownBytesFrom(Offset offset) => replica.Log.KnownBytesFrom(offset)
+        + (partition.Remote.Manifest?.BytesBetween(offset, replica.Log.FirstOffset) ?? 0);
+
+    public void RequireEpoch(Term epoch)
+    {
+        if (epoch > _requiredEpoch)
+            replica.RequireTerm(_requiredEpoch = epoch);
+    }
+
     public bool TryPropose(Proposal proposal) => replica.TryPropose(proposal);
 
     public async Task<DeletionAnswer> DeleteRecordsAsync(Offset? before)
     {
         DeletionAnswer done = await replica.DeleteRecordsAsync(before);
-        return done with { Deleted = gaps.Distance(done.LogStart.Value - done.Deleted, done.LogStart.Value) };
+        long start = done.LogStart.Value;
+        return done with { Deleted = partition.Gaps.Distance(start - done.Deleted, start) };
     }
 
     public void Configure(TopicSettings settings) => replica.Log.Configure(OptionsOf(settings));

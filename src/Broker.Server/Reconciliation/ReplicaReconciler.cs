@@ -108,7 +108,10 @@ internal sealed class ReplicaReconciler(
         IEnumerable<PartitionId> here = topics is null ? replicas.OnDisk().Concat(running) : running;
         ReplicaPlan plan = ReplicaPlan.Make(image, self, defaults(image), running, here, topics);
         foreach (ReplicaAssignment kept in plan.Keep)
+        {
             partitions.Update(kept.Id, kept.Settings, kept.Queue);
+            partitions.Find(kept.Id)?.Replica.RequireEpoch(kept.FirstEpoch);
+        }
 
         if (plan is not { Start: [], Delete: [], Remove: [], SetAside: [] }
             && !await BeforeChanging(image.Index).OrCancelledAsync(cancellation))
@@ -151,10 +154,13 @@ internal sealed class ReplicaReconciler(
         foreach (PartitionId id in damaged.Where(id => !Quarantine.IsClosed(id)))
             ReconciliationLog.Reopening(logger, id);
 
-        IEnumerable<PartitionId> restored = partitions.All()
-            .Where(each => each.IsRestoring && !image.TopicRestores.ContainsKey(each.Id.Topic)).Select(each => each.Id);
+        IEnumerable<PartitionId> outdated =
+            from each in partitions.All()
+            where (each.IsRestoring && !image.TopicRestores.ContainsKey(each.Id.Topic))
+                || (!each.Gaps.All.SequenceEqual(image.GapsOf(each.Id).All) && image.FindPartition(each.Id) is not null)
+            select each.Id;
         bool done = true;
-        foreach (PartitionId id in damaged.Union(restored))
+        foreach (PartitionId id in damaged.Union(outdated))
         {
             partitions.Remove(id);
             try
@@ -256,10 +262,12 @@ internal sealed class ReplicaReconciler(
         ReplicaAssignment assignment, Turns room, CancellationToken cancellation)
     {
         Partition partition = partitions.Make(
-            assignment.Id, assignment.Settings, assignment.Queue, assignment.Topic, assignment.IsRestoring);
+            assignment.Id, assignment.Settings, assignment.Queue, assignment.Topic, assignment.IsRestoring,
+            assignment.Gaps);
         try
         {
             IPartitionReplica replica = await replicas.StartAsync(assignment, partition, cancellation);
+            replica.RequireEpoch(assignment.FirstEpoch);
             partition.Attach(replica);
             partitions.Add(partition);
             Quarantine.Opened(assignment.Id);

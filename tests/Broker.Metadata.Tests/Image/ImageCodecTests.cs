@@ -128,10 +128,13 @@ public sealed class ImageCodecTests
         (TopicId topic, TopicCopyState copy) = (Cluster.Topic(1), new("kafka", Cluster.Topic(2), 7, true));
         ClusterImage image = Cluster.OfSize(1)
             .Then(new TopicCreated(topic, "t", [Cluster.Ids(1)], ImmutableSortedDictionary<string, string>.Empty))
-            .Then(new TopicCopyChanged(topic, copy));
+            .Then(new TopicCopyChanged(topic, copy))
+            .Then(new TopicOriginChanged(topic, new(1007, new(8, 9, -1))));
         ClusterImage read = ImageCodec.Decode(new ReadOnlySequence<byte>(ImageCodec.Encode(image)));
         Assert.Equal(copy, read.RunningCopyOf(topic));
+        Assert.Equal(image.TopicOrigins[topic], read.Then(new TopicCopyChanged(topic, null)).TopicOrigins[topic]);
         Assert.Empty(read.Then(new TopicDeleted(topic)).TopicCopies);
+        Assert.Empty(read.Then(new TopicDeleted(topic)).TopicOrigins);
     }
 
     [Fact]
@@ -152,7 +155,7 @@ public sealed class ImageCodecTests
     private static byte[] AsFirstLevelWrote(byte[] bytes)
     {
         object?[] snapshot = MessagePackSerializer.Deserialize<object?[]>(bytes);
-        Assert.Equal(33, snapshot.Length);
+        Assert.Equal(34, snapshot.Length);
         snapshot = snapshot[..8];
         object?[] brokers = (object?[])snapshot[4]!;
         for (int i = 0; i < brokers.Length; i++)

@@ -79,8 +79,30 @@ public sealed class BrokerPlannerTests
         ProcessIncarnation process = Three.Brokers[new BrokerId(1)].Process;
         ClusterImage image = Three.Then(ProducerIdPlanner.NextBlock(Three, new BrokerId(1), process));
         Plan second = ProducerIdPlanner.NextBlock(image, new BrokerId(2), process);
-        Assert.Equal(new ProducerIdsAllocated(new BrokerId(2), 1000, 1000), second.Records.Single());
+        Assert.Equal(new ProducerIdsAllocated(new BrokerId(2), image.NextProducerId, 1000), second.Records.Single());
         Assert.Throws<MetadataRecordException>(() => image.Then(new ProducerIdsAllocated(new BrokerId(1), 0, 1000)));
+    }
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(3_001_000)]
+    [InlineData(2_000_003_001_000)]
+    public void Producer_ids_leave_the_range_of_other_clusters_at_the_feature_level(long next)
+    {
+        ClusterImage image = Three with { NextProducerId = next };
+        Random random = new(1);
+        long[] starts =
+            [.. Enumerable.Range(0, 100).Select(_ => ProducerIdEra.NextBlock(image, new(RandomGuid.Next(random))))];
+
+        Assert.Distinct(starts.Select(start => start / 1_000_000));
+        Assert.All(starts, start =>
+        {
+            Assert.InRange(start % 1_000_000_000_000, 100_000_000_000, 600_000_000_000);
+            ClusterImage after = image.Then(new ProducerIdsAllocated(new(1), start, 1000));
+            Assert.Equal(ProducerIdEra.Of(image), ProducerIdEra.Of(after));
+            Assert.Equal(start + 1000, ProducerIdEra.NextBlock(after, default));
+        });
+        Assert.Equal(next, ProducerIdEra.NextBlock(image with { Level = FeatureLevel.ProducerIdEras - 1 }, default));
     }
 
     [Fact]

@@ -38,6 +38,7 @@ public sealed class RecordCodecTests
             new TopicRestoreChanged(Cluster.Topic(1), new(7, Cluster.Topic(2), WithGroups: true)),
             new OffsetGapsRestored(Cluster.Topic(1), [new(0, 3, 1_000_000_000_000)]),
             new TopicCopyChanged(Cluster.Topic(1), new("kafka", Cluster.Topic(2), 7, true, 9)),
+            new TopicOriginChanged(Cluster.Topic(1), new(1007, new(8, 9, -1))),
             new QueueDeletionChanged("jobs", new(Cluster.Topic(1), new(1), new(Guid.NewGuid()))),
             Cluster.Broker(1, "rack"),
             new BrokerFenced(new(1), new(Guid.NewGuid())),

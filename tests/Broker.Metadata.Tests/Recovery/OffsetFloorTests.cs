@@ -67,6 +67,16 @@ public sealed class OffsetFloorTests
     }
 
     [Fact]
+    public void A_running_copy_keeps_the_gaps_that_it_has_yet_to_reach()
+    {
+        TopicId topic = Partition.Topic;
+        ClusterImage image = ImageOf().Then(new TopicCopyChanged(topic, new("source", topic, 1)))
+            .Then(new OffsetGapsRestored(topic, [new(0, 500, Step)]));
+
+        Assert.Equal<OffsetGap>([new(500, Step)], Recover(image, (1, Intact)).Metadata.Image.GapsOf(Partition).All);
+    }
+
+    [Fact]
     public void The_gaps_are_not_audited_and_leave_with_their_topic()
     {
         ClusterImage image = OffsetFloor.Record(ImageOf(), [(Partition, 100, Step)]);

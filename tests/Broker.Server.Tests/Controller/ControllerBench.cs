@@ -103,6 +103,7 @@ internal sealed class ControllerBench : FakePeers<ControllerRequest, ControllerR
         _watches[broker],
         new ProducerIdBlock(
             Routes[broker],
+            _watches[broker],
             () => new AllocateProducerIds(broker, Details[broker].Process),
             ControllerTimings.Default.Failover),
         ControllerTimings.Default,

@@ -116,7 +116,7 @@ public sealed class QuorumLossTests
     }
 
     private static Task UntilReservedAsync(TestCluster cluster) => UntilAsync(
-        () => cluster[1].Node.Cluster!.Image.NextProducerId >= cluster.Brokers.Count * 1_000_000L,
+        () => cluster.Brokers.All(each => ((ControllerClient)each.Node.Services!.Controller).HasReservedProducerIds),
         "every broker has reserved producer ids");
 
     private static async Task<TopicId> CreateAsync(TestCluster cluster, string name, params int[] replicas)

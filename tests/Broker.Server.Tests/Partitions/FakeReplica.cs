@@ -29,6 +29,8 @@ internal sealed class FakeReplica : IPartitionReplica
 
     public void RequestCheckpoint() => throw new NotSupportedException();
 
+    public void RequireEpoch(Term epoch) => throw new NotSupportedException();
+
     public bool TryPropose(Proposal proposal)
     {
         Proposed.Add(proposal);

@@ -212,6 +212,8 @@ internal sealed class ScriptedGroup : IPartitionReplica, IDisposable
 
     public void RequestCheckpoint() => CheckpointRequests++;
 
+    public void RequireEpoch(Term epoch) => throw new NotSupportedException();
+
     public bool TryPropose(Proposal proposal)
     {
         if (IsBusy)

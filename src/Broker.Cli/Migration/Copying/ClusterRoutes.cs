@@ -1,8 +1,10 @@
 using System.Collections.Concurrent;
 using Broker.Client;
 using Broker.Client.Administration;
+using Broker.Client.Metadata;
 using Broker.Model;
 using Broker.Protocol;
+using Broker.Protocol.Admin.Copying;
 using Broker.Protocol.Messages;
 
 namespace Broker.Cli.Migration.Copying;
@@ -21,6 +23,10 @@ internal sealed class ClusterRoutes(
     private readonly Dictionary<BrokerId, BrokerDescription> _brokers = metadata.Brokers.ToDictionary(
         each => each.NodeId, each => new BrokerDescription(each.NodeId, new(each.Host, each.Port), each.Rack));
 
+    private readonly Dictionary<TopicPartition, OffsetGaps> _gaps = metadata.Topics
+        .SelectMany(TopicSnapshot.GapsIn, (topic, each) => (new TopicPartition(topic.Name!, each.Key), each.Value))
+        .ToDictionary();
+
     public string ClusterId => metadata.ClusterId ?? "";
 
     public int BrokerCount => _brokers.Count;
@@ -30,14 +36,28 @@ internal sealed class ClusterRoutes(
         metadata.Topics.Where(each => !each.IsInternal).ToDictionary(
             each => each.Name!, each => (each.TopicId, each.Partitions.OrderBy(at => at.PartitionIndex).ToArray()));
 
-    public static async Task<ClusterRoutes> ReadAsync(BrokerClient client, string role, CancellationToken token) => new(
-        client, await client.SendToControllerAsync(new MetadataRequest { Topics = null }, token), role, token);
+    public static async Task<ClusterRoutes> ReadAsync(BrokerClient client, string role, CancellationToken token)
+    {
+        MetadataRequest request = new() { Topics = null, IncludeLineage = true };
+        return new(client, await client.SendToControllerAsync(request, token), role, token);
+    }
+
+    /// <summary>The highest leader epoch of a topic; 0 if it is not listed.</summary>
+    public int EpochOf(string topic) =>
+        (Topics.GetValueOrDefault(topic).Partitions ?? []).Select(each => each.LeaderEpoch).Append(0).Max();
+
+    public SourceGap[] GapsOf(string topic) =>
+    [
+        .. from each in Topics.GetValueOrDefault(topic).Partitions ?? []
+           from gap in GapsOf(new TopicPartition(topic, each.PartitionIndex)).All
+           select new SourceGap(each.PartitionIndex, gap.First, gap.End),
+    ];
 
     public Route Find(TopicPartition partition) =>
         Topics.TryGetValue(partition.Topic, out var topic)
         && topic.Partitions.ElementAtOrDefault(partition.Partition) is { } found
         && _brokers.TryGetValue(found.LeaderId, out BrokerDescription? leader)
-            ? new(partition, topic.Id, leader, found.LeaderEpoch)
+            ? new(partition, topic.Id, leader, found.LeaderEpoch) { Gaps = GapsOf(partition) }
             : throw new RequestException(ErrorCode.LeaderNotAvailable, $"the {role} is not ready");
 
     /// <param name="position"><see cref="Latest"/> or <see cref="Earliest"/>.</param>
@@ -68,6 +88,8 @@ internal sealed class ClusterRoutes(
             : data.ErrorCode == ErrorCode.None ? data
             : throw Failure(data.ErrorCode);
     }
+
+    private OffsetGaps GapsOf(TopicPartition partition) => _gaps.GetValueOrDefault(partition, OffsetGaps.None);
 
     private RequestException Failure(ErrorCode code) => new(code, $"cannot read the {role}");
 

@@ -16,6 +16,7 @@ internal sealed class CopiedPartition(CopiedTopic topic, int index)
     private long _failedAt;
     private long _sourceEnd = -1;
     private long? _firstEnd;
+    private volatile OffsetGaps _gaps = OffsetGaps.None;
 
     public CopiedTopic Topic => topic;
 
@@ -26,8 +27,8 @@ internal sealed class CopiedPartition(CopiedTopic topic, int index)
     /// <summary>The target's committed end offset.</summary>
     public long Copied { get; private set; }
 
-    /// <summary>The source's offsets that are not copied yet; null until it is known.</summary>
-    public long? Lag => Volatile.Read(ref _sourceEnd) is >= 0 and long end ? Math.Max(0, end - Copied) : null;
+    /// <summary>The source's offsets that are neither copied nor skipped; null until it is known.</summary>
+    public long? Lag => Volatile.Read(ref _sourceEnd) is >= 0 and long end ? _gaps.Distance(Copied, end) : null;
 
     /// <summary>Whether the target has accepted all that the source had at this run's first check.</summary>
     public bool HasCaughtUp { get; private set; }
@@ -45,7 +46,7 @@ internal sealed class CopiedPartition(CopiedTopic topic, int index)
 
     public void Start(LogEnds ends)
     {
-        Copied = ends.Copied;
+        (Copied, _gaps) = (ends.Copied, ends.Source.Gaps);
         _firstEnd ??= ends.HighWatermark;
         FirstStart ??= ends.LogStart;
         Observe(ends.LastStable, ends.HighWatermark);

@@ -96,7 +96,7 @@ internal sealed class CopyLane(CopyRun run, BrokerClient source, BrokerDescripti
         if (data.ErrorCode != ErrorCode.None)
             throw new RequestException(data.ErrorCode, "cannot read the source");
         cursor.Partition.Observe(data.LastStableOffset, data.HighWatermark);
-        SourceBatches batches = SourceBatches.Of(data, cursor.End, cursor.FetchOffset);
+        SourceBatches batches = SourceBatches.Of(data, cursor.End, cursor.FetchOffset, cursor.Source.Gaps);
         if (batches.IsTrimmed || (cursor.End == 0 && batches.End > 0 && cursor.LogStart > cursor.Partition.FirstStart))
             run.SkipDeleted(cursor);
         if (batches.HasGap)

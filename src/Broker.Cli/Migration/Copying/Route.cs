@@ -10,6 +10,9 @@ namespace Broker.Cli.Migration.Copying;
 /// </summary>
 internal sealed record Route(TopicPartition Partition, TopicId Topic, BrokerDescription Leader, int Epoch)
 {
+    /// <summary>The offsets that a recovery has skipped. Kafka has none.</summary>
+    public OffsetGaps Gaps { get; init; } = OffsetGaps.None;
+
     public static FetchRequest NewFetch(int maxBytes, int maxWaitMs) =>
         new() { IsolationLevel = 1, MinBytes = 1, MaxBytes = maxBytes, MaxWaitMs = maxWaitMs };
 

@@ -24,9 +24,12 @@ internal sealed class SourceBatches
     public bool HasGap { get; private set; }
 
     /// <param name="end">The target's end offset. The fetch began there, or at the source's later log start.</param>
+    /// <param name="skipped">The source's offsets that never had a record.</param>
     /// <exception cref="InvalidDataException">The batches cannot continue the target's log.</exception>
-    public static SourceBatches Of(FetchResponse.PartitionData data, long end, long fetchOffset)
+    public static SourceBatches Of(
+        FetchResponse.PartitionData data, long end, long fetchOffset, OffsetGaps? skipped = null)
     {
+        skipped ??= OffsetGaps.None;
         SourceBatches result = new(end);
         (long read, long timestamp) = (end, -1);
         foreach ((RecordBatchHeader header, ReadOnlyMemory<byte> bytes, bool isCommitted) in Read(data))
@@ -37,8 +40,8 @@ internal sealed class SourceBatches
             if (first < read)
                 throw new InvalidDataException(TailCheck.Diverged(read));
             result.IsTrimmed |= read == end && end > 0 && Math.Min(first, fetchOffset) > end;
-            result.HasGap |= end > 0
-                && (first > Math.Max(read, fetchOffset) || header.RecordCount <= header.LastOffsetDelta);
+            result.HasGap |= end > 0 && (skipped.Distance(Math.Max(read, fetchOffset), first) > 0
+                || header.RecordCount < skipped.Distance(first, header.NextOffset.Value));
             if (isCommitted && header.RecordCount > 0)
             {
                 result.SkipTo(first, read > result.End ? timestamp : header.MaxTimestamp);

@@ -16,7 +16,7 @@ internal sealed class TopicClaims(ClusterPair clusters, CopyRequests requests, l
     /// <summary>Why a topic cannot be copied now, by its name.</summary>
     public Dictionary<string, string> Refusals { get; } = [];
 
-    public async Task<List<CopiedTopic>> ClaimAsync(string[] names, string sourceCluster)
+    public async Task<List<CopiedTopic>> ClaimAsync(string[] names, ClusterRoutes source)
     {
         ClusterPair now = clusters.Reread() with { Selection = clusters.Selection.Only(names) };
         TargetSetup setup = await TargetSetup.ReadAsync(now, [ResourceKinds.Topics, ResourceKinds.Queues]);
@@ -39,15 +39,21 @@ internal sealed class TopicClaims(ClusterPair clusters, CopyRequests requests, l
         [
             .. from name in names.Except(Refusals.Keys)
                where targets.ContainsKey(name)
-               select new CopyState(name, targets[name].Id.Value, sourceCluster, sources[name].Id.Value, owner),
+               select new CopyState(
+                   name, targets[name].Id.Value, source.ClusterId, sources[name].Id.Value, owner,
+                   SourceEpoch: source.EpochOf(name), Gaps: source.GapsOf(name)),
         ];
         foreach (CopyState each in wanted.Where(at => targets[at.Topic].Partitions > sources[at.Topic].Partitions))
             Refusals[each.Topic] = TooManyPartitions(targets[each.Topic].Partitions, sources[each.Topic].Partitions);
-        await EachAsync([.. wanted.Select(each => each.Topic).Except(Refusals.Keys)], async some =>
+        await EachAsync([.. wanted.Select(each => each.Topic).Except(Refusals.Keys)], ClaimSomeAsync);
+
+        // The target lists the gaps only of partitions that exist, and only a claimed topic may be given more.
+        var small = wanted.Where(each => each.Gaps!.Any(gap => gap.Partition >= targets[each.Topic].Partitions));
+        await EachAsync([.. small.Select(each => each.Topic).Except(Refusals.Keys)], async some =>
         {
-            var refusals = await requests.ChangeAsync(CopyAction.Claim, wanted.Where(at => some.Contains(at.Topic)));
-            foreach ((string name, string refusal) in refusals)
-                Refusals[name] = refusal;
+            foreach (string name in some)
+                await GrowAsync(name, sources[name].Partitions);
+            await ClaimSomeAsync(some);
         });
         Dictionary<string, CopyState> copies = await requests.ListAsync();
         return
@@ -60,6 +66,13 @@ internal sealed class TopicClaims(ClusterPair clusters, CopyRequests requests, l
                    IsResumed = earlier.ContainsKey(each.Topic),
                },
         ];
+
+        async Task ClaimSomeAsync(HashSet<string> some)
+        {
+            var refusals = await requests.ChangeAsync(CopyAction.Claim, wanted.Where(at => some.Contains(at.Topic)));
+            foreach ((string name, string refusal) in refusals)
+                Refusals[name] = refusal;
+        }
     }
 
     /// <summary>Finds what would keep the selected topics from being created or claimed. Changes nothing.</summary>

@@ -64,7 +64,7 @@ internal sealed class TopicRoster(ClusterPair clusters) : IDisposable
         bool hasNew = unclaimed.Except(Claims.Refusals.Keys).Any();
         if (hasNew || (unclaimed is not [] && Stopwatch.GetElapsedTime(_claimedAt) >= ClaimInterval))
         {
-            foreach (CopiedTopic topic in await Claims.ClaimAsync(unclaimed, source.ClusterId))
+            foreach (CopiedTopic topic in await Claims.ClaimAsync(unclaimed, source))
             {
                 _topics[topic.Name] = topic;
                 _problems.TryRemove(topic.Name, out _);

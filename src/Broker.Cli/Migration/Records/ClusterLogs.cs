@@ -26,6 +26,7 @@ internal sealed class ClusterLogs(ClusterState cluster) : IAsyncDisposable
 
     /// <summary>By isolation level.</summary>
     private readonly ConcurrentQueue<Consumer>[] _idle = [[], []];
+    private readonly ConcurrentDictionary<string, Task<Dictionary<TopicPartition, OffsetGaps>>> _gapsByTopic = new();
     private long _recordsRead;
 
     public long RecordsRead => Interlocked.Read(ref _recordsRead);
@@ -37,12 +38,15 @@ internal sealed class ClusterLogs(ClusterState cluster) : IAsyncDisposable
     {
         long start = await ResolveAsync(partition, StartPosition.Earliest);
         long end = Math.Max(start, await ResolveAsync(partition, StartPosition.Latest, Isolation.ReadCommitted));
+        var gaps = await _gapsByTopic.GetOrAdd(
+            partition.Topic, name => cluster.Client.AdminClient.FindGapsAsync([name], cluster.Token));
         long now = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
         bool expires = !topic.IsQueue
             && ValueOf(topic, TopicConfigTable.CleanupPolicy).Contains("delete", StringComparison.Ordinal);
         return new Log(this, partition, hashesKeys, start, end, await ResolveAsync(partition, StartPosition.Latest))
         {
             IsCompacted = IsCompacted(topic),
+            Gaps = gaps.GetValueOrDefault(partition, OffsetGaps.None),
             ExpiredBefore = Before(expires, TopicConfigTable.RetentionMs),
             TombstonesExpiredBefore = Before(IsCompacted(topic), TopicConfigTable.DeleteRetentionMs),
             RetentionBytes = expires ? Number(TopicConfigTable.RetentionBytes) : -1,

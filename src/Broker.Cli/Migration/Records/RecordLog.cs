@@ -1,3 +1,5 @@
+using Broker.Model;
+
 namespace Broker.Cli.Migration.Records;
 
 /// <summary>The committed records of a partition, between bounds that were read once.</summary>
@@ -9,6 +11,9 @@ internal abstract record RecordLog(long Start, long End, long HighWatermark)
     public bool HasOpenTransaction => HighWatermark > End;
 
     public bool IsCompacted { get; init; }
+
+    /// <summary>The offsets that a recovery has skipped.</summary>
+    public OffsetGaps Gaps { get; init; } = OffsetGaps.None;
 
     /// <summary>Retention may have deleted records with earlier timestamps.</summary>
     public long ExpiredBefore { get; init; } = long.MinValue;
@@ -47,7 +52,7 @@ internal abstract record RecordLog(long Start, long End, long HighWatermark)
         // Markers, aborted records and compaction leave gaps, so it counts backwards in growing windows.
         for (long slack = 16; count > 0 && end > Start; slack *= 4)
         {
-            long from = Math.Max(Start, end - count - slack);
+            long from = Math.Max(Start, Gaps.Before(end, count + slack));
             long found = await Read(from, end).LongCountAsync();
             if (found > count)
                 return (await SkipAsync(from, found - count), 0);

@@ -5,8 +5,8 @@ using MessagePack;
 namespace Broker.Metadata;
 
 /// <summary>
-/// A topic that is being restored has the offset gaps of its source. It is in the entry that creates the topic, so no
-/// replica opens without them.
+/// A topic that is being restored or copied has the offset gaps of its source, and no others. A restore has this in the
+/// entry that creates the topic, and the replicas of a copy are reopened.
 /// </summary>
 /// <param name="Gaps">Ascending within each partition.</param>
 [MessagePackObject]

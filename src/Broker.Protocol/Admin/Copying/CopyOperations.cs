@@ -42,9 +42,14 @@ internal sealed record ListCopiesRequest;
 internal sealed record CopyList(IReadOnlyList<CopyState> Copies);
 
 /// <summary>The metadata's <c>TopicCopyState</c>, with the name and id of its topic.</summary>
+/// <param name="SourceEpoch">In a claim or a cutover: the highest leader epoch of the topic in the source.</param>
+/// <param name="Gaps">In a claim: the offsets that the source has skipped, ascending within each partition.</param>
 internal sealed record CopyState(
     string Topic, Guid Id, string SourceCluster, Guid SourceTopic, long Owner, bool NeedsKeyCheck = false,
-    long? CutoverEnd = null);
+    long? CutoverEnd = null, int SourceEpoch = 0, IReadOnlyList<SourceGap>? Gaps = null);
+
+/// <param name="End">The offset after the gap.</param>
+internal sealed record SourceGap(int Partition, long First, long End);
 
 internal sealed record ChangeCopiesRequest(CopyAction Action, IReadOnlyList<CopyState> Copies)
 {

@@ -21,6 +21,10 @@ internal sealed class ProducerIdReserve(
     /// <summary>Whether no peer has confirmed yet that the data directory is not an older copy.</summary>
     public required Func<bool> MayBeRolledBack { get; init; }
 
+    /// <summary>Whether it has all its ids, and other clusters do not issue them.</summary>
+    public bool IsFull =>
+        copy.ProducerIds is { Count: >= Size } all && !ProducerIdEra.IsShared(watch.Image, all.First);
+
     /// <summary>How many blocks this process has taken.</summary>
     public long TakenBlocks => Volatile.Read(ref _blocks);
 
@@ -72,5 +76,5 @@ internal sealed class ProducerIdReserve(
             : (new(all.First, taken), new(all.First + taken, left));
     }
 
-    private bool IsDue => copy.ProducerIds.Count < Size && watch.Leadership.Leader != BrokerId.None;
+    private bool IsDue => !IsFull && watch.Leadership.Leader != BrokerId.None;
 }

@@ -103,7 +103,11 @@ internal sealed record BeginTopicRestore(TopicWish Topic, TopicRestore Restore, 
 internal sealed record EndTopicRestore(TopicId Topic) : ControllerRequest;
 
 /// <summary>Refused unless the topic's state is still <paramref name="Before"/>, or already the new one.</summary>
-internal sealed record ChangeTopicCopy(TopicId Topic, TopicCopyState? Before, TopicCopyState? After)
+/// <param name="Origin">Null if it stays, and below <see cref="FeatureLevel.TopicOrigins"/>.</param>
+/// <param name="Gaps">All offset gaps of the topic. Null like the origin.</param>
+internal sealed record ChangeTopicCopy(
+    TopicId Topic, TopicCopyState? Before, TopicCopyState? After, TopicOrigin? Origin = null,
+    PartitionGap[]? Gaps = null)
     : ControllerRequest;
 
 internal sealed record CreatePartitions(ImmutableArray<PartitionsWish> Wishes, bool ValidateOnly) : ControllerRequest

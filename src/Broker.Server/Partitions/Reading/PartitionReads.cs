@@ -1,3 +1,4 @@
+using Broker.Metadata;
 using Broker.Model;
 using Broker.Protocol.Records;
 using Broker.Replication;
@@ -172,9 +173,17 @@ internal sealed class PartitionReads(Partition partition, PartitionResources res
             ? next
             : position;
 
-    // The lost cluster went on within the gap, so an epoch before it ends after it, and no position is truncated.
-    private EpochEnd? FindEpochEnd(IPartitionReplica replica, Term epoch) =>
-        replica.EndOfEpoch(epoch) is { } found ? found with { End = SkipGap(found.End, replica.NextOffset) } : null;
+    private EpochEnd? FindEpochEnd(IPartitionReplica replica, Term epoch)
+    {
+        // A copied record has another epoch in the source, so any of the source's may belong to any copied offset.
+        TopicOrigin? origin = resources.Image().TopicOrigins.GetValueOrDefault(partition.Id.Topic);
+        EpochEnd? end = origin is not null && epoch.Value < origin.FirstEpoch
+            ? new(epoch, CopiedRecords.EndIn(replica, origin))
+            : replica.EndOfEpoch(epoch);
+
+        // The lost cluster went on within the gap, so an epoch before it ends after it, and no position is truncated.
+        return end is { } found ? found with { End = SkipGap(found.End, replica.NextOffset) } : null;
+    }
 
     private EpochEnd? Diverges(IPartitionReplica replica, in FetchPosition position)
     {

@@ -35,6 +35,13 @@ public sealed class SourceBatchesTests
         Assert.Equal(expected, string.Join(' ', batches.Batches.Select(TextOf).Concat(flags).Where(at => at != "")));
     }
 
+    [Theory]
+    [InlineData("5a", false)]
+    [InlineData("2... 5a", false)]
+    [InlineData("6a", true)]
+    public void Offsets_that_a_recovery_skipped_hide_no_tombstone(string log, bool hasGap) =>
+        Assert.Equal(hasGap, SourceBatches.Of(Fetched(log), 2, 2, OffsetGaps.None.With(new(2, 5))).HasGap);
+
     [Fact]
     public void A_gap_may_exceed_what_one_batch_can_span()
     {
