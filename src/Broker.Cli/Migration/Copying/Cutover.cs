@@ -104,7 +104,15 @@ internal sealed class Cutover(ClusterPair clusters, Func<ClusterPair, OffsetMigr
         if (Findings.Problems is not [])
             return;
         ILookup<string, long> byTopic = ends.ToLookup(each => each.Key.Topic, each => each.Value);
-        CopyState[] copies = [.. topics.Closed.Select(each => each with { CutoverEnd = byTopic[each.Topic].Sum() })];
+        ILookup<string, int> epochs = _complete.ToLookup(each => each.Key.Topic, each => each.Value.Source.Epoch);
+        CopyState[] copies =
+        [
+            .. topics.Closed.Select(each => each with
+            {
+                CutoverEnd = byTopic[each.Topic].Sum(),
+                SourceEpoch = epochs[each.Topic].Append(0).Max(),
+            }),
+        ];
         Dictionary<string, string> refusals = await _requests.ChangeAsync(CopyAction.CutOver, copies);
         Findings.Problems.AddRange(refusals.Select(each => $"topic '{each.Key}': {each.Value}"));
         Opened.AddRange(copies.Select(each => each.Topic).Except(refusals.Keys));

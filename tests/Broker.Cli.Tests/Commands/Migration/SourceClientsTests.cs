@@ -139,7 +139,6 @@ public sealed class SourceClientsTests(CliFixture cli)
         Assert.Empty(await new CopyRequests(run.Source, Token).ChangeAsync(
             CopyAction.CutOver, [source with { CutoverEnd = 0, SourceEpoch = Epoch }]));
         await UntilAsync("the source's epoch", async () => await EpochAsync(run.Source) > Epoch);
-        (await run.CopyAsync()).Success();
         (await run.CutOverAsync()).Success();
 
         Assert.Equal(gaps, (await ClusterRoutes.ReadAsync(run.Target, "target", Token)).GapsOf("t"));
