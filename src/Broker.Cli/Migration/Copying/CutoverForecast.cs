@@ -1,5 +1,6 @@
 using Broker.Cli.Migration.Groups;
 using Broker.Client;
+using Broker.Metadata;
 
 namespace Broker.Cli.Migration.Copying;
 
@@ -10,7 +11,8 @@ internal static class CutoverForecast
 {
     public static async Task<List<string>> FindProblemsAsync(ClusterPair clusters)
     {
-        List<string> problems = await SourceVisibility.CheckClusterAsync(clusters);
+        List<string> problems =
+            [.. await SourceVisibility.CheckClusterAsync(clusters), .. await CheckLevelAsync(clusters)];
         try
         {
             GroupMove[] groups = await GroupPositions.SurveyAsync(clusters.Source, clusters.Selection.Includes, []);
@@ -23,5 +25,21 @@ internal static class CutoverForecast
         }
 
         return problems;
+    }
+
+    /// <summary>Below this level, the target cannot keep the source's leader epochs, or hold its retention.</summary>
+    public static async Task<string[]> CheckLevelAsync(ClusterPair clusters)
+    {
+        try
+        {
+            int? level = (await clusters.Target.Client.Features.DescribeAsync(clusters.Token)).Level;
+            return level < FeatureLevel.TopicOrigins
+                ? ["the target's upgrade is not finalized, so clients can miss records; run 'broker cluster finalize'"]
+                : [];
+        }
+        catch (UnreachableException e)
+        {
+            return [$"the target's feature level is not checked: {e.Message}"];
+        }
     }
 }

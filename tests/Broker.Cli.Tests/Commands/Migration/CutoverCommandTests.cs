@@ -97,6 +97,21 @@ public sealed class CutoverCommandTests(CliFixture cli) : IDisposable
     }
 
     [Fact]
+    public async Task A_cutover_refuses_a_target_whose_upgrade_is_not_finalized()
+    {
+        TestClusterOptions target = new() { Brokers = 1, Settings = { ["metadata.founding.level"] = "13" } };
+        await using CopyBench run =
+            new(cli, await TestCluster.StartAsync(1, Token), await TestCluster.StartAsync(target, Token));
+        await run.Source.ApplyAsync(Topic);
+        Assert.Contains("broker cluster finalize", (await run.CopyAsync()).Error);
+
+        Expect(await run.CutOverAsync(), "broker cluster finalize", "Nothing was changed");
+
+        await run.Target.Features.RaiseAsync(Metadata.FeatureLevel.Newest, Token);
+        (await run.CutOverAsync()).Success();
+    }
+
+    [Fact]
     public async Task A_cutover_names_a_config_that_the_topics_inherit_differently()
     {
         TestClusterOptions source = new() { Brokers = 1, Settings = { ["log.segment.bytes"] = "5000000" } };
