@@ -9,7 +9,8 @@ namespace Broker.Tiering.Stores.External;
 /// One file per object, under a directory that several processes may share. An object is flushed under a temporary
 /// name and then renamed. Every call has a thread of its own, so a hung mount cannot block the thread pool.
 /// </summary>
-internal sealed class DirectoryStore(StoreLocation location) : ExternalStore(location)
+/// <param name="host">The prefix of the host's configuration files; empty except in tests.</param>
+internal sealed class DirectoryStore(StoreLocation location, string host = "") : ExternalStore(location)
 {
     private const int MaxThreads = 16;
 
@@ -19,6 +20,7 @@ internal sealed class DirectoryStore(StoreLocation location) : ExternalStore(loc
     private static readonly string[] OwnNames = [".tmp", ".lock", "backup", "owner", "sites", "tiered", "topics"];
 
     private readonly string _root = location.Prefix;
+    private readonly Lazy<string?> _mountPoint = new(() => MountTable.MountPointOf(location.Prefix, host));
     private readonly PosixFileSystem _files = new();
     private readonly Turns _threads = new(MaxThreads);
     private int _running;
@@ -106,6 +108,13 @@ internal sealed class DirectoryStore(StoreLocation location) : ExternalStore(loc
     /// <summary>The first write creates the directory. One that disappears later is an outage.</summary>
     private void CheckRoot()
     {
+        // Objects in the empty mount point would reach no other host, and the share would hide them later.
+        if (_mountPoint.Value is { } share && !MountTable.IsMounted(share))
+        {
+            throw Failure(
+                StoreStatus.Unavailable, $"{share} is not mounted. Mount it, or remove its fstab entry or mount unit");
+        }
+
         bool wasSeen = _hasSeenRoot;
         if (Directory.Exists(_root))
             _hasSeenRoot = true;

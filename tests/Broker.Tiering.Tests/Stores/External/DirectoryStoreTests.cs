@@ -26,6 +26,28 @@ public sealed class DirectoryStoreTests : StoreConformance, IDisposable
         Assert.Equal(Bytes(1), (await store.GetAsync("k", Token)).OrThrow());
     }
 
+    [Theory]
+    [InlineData("nas:/export ROOT/my\\040share/ nfs defaults,nofail 0 0", false)]
+    [InlineData(null, false)]
+    [InlineData("#nas:/export ROOT/my\\040share nfs defaults 0 0\n/dev/sda1 / ext4 defaults 0 1", true)]
+    [InlineData("/srv ROOT/my\\040share none defaults,bind 0 0", true)]
+    public async Task Nothing_is_written_to_the_mount_point_of_a_share_that_is_not_mounted(string? fstab, bool writes)
+    {
+        Assert.SkipWhen(Broker.Storage.HostPlatform.UsesPortableIo, "Only Linux reports a directory's device.");
+        string share = Directory.CreateDirectory($"{_root}/my share").FullName;
+        string units = Directory.CreateDirectory($"{_root}/etc/systemd/system").FullName;
+        await File.WriteAllTextAsync(
+            fstab is null ? $"{units}/{MountTable.UnitsOf(share).Last()}" : $"{_root}/etc/fstab",
+            fstab?.Replace("ROOT", _root) ?? "[Mount]\nWhat=nas:/export\n",
+            Token);
+        using DirectoryStore store = new(StoreLocation.Parse(new Uri($"{share}/prod").AbsoluteUri)!, _root);
+
+        Assert.Equal(!writes, (await store.PutAsync("k", Bytes(1), Token)).Status == StoreStatus.Unavailable);
+        Assert.Equal(!writes, (await store.ListAsync("", null, Token)).Status == StoreStatus.Unavailable);
+        Assert.Equal(writes, Directory.Exists($"{share}/prod"));
+        Assert.True(MountTable.IsMounted("/proc"));
+    }
+
     [Fact]
     public async Task Empty_directories_and_abandoned_files_are_removed()
     {
