@@ -90,6 +90,9 @@ public sealed partial record BrokerEnvironment
     /// <summary>The file outside the data directory in which the broker records its cluster; null for none.</summary>
     internal string? ClusterFile { get; init; }
 
+    /// <summary>Null if an application gives the broker its options, so that its next start is unknown.</summary>
+    internal IStartFiles? StartFiles { get; init; }
+
     /// <summary>Null applies <see cref="SkippedTime"/> to all timed locks.</summary>
     internal SkippedLockTime? SkippedLockTime { get; init; }
 

@@ -64,8 +64,10 @@ public sealed class BrokerNode
     private readonly ControlledShutdown _shutdown;
     private readonly NodeFailures _failures;
     private readonly MetricSnapshots _snapshots;
+    private readonly NextStart _nextStart;
     private volatile NodeControl? _control;
     private volatile MeshMetadataChannel? _metadataChannel;
+    private volatile PeerTopology? _topology;
     private volatile NodeReplicas? _replicas;
     private volatile RollbackGuard? _rollbacks;
     private volatile RememberedCluster? _remembered;
@@ -87,6 +89,7 @@ public sealed class BrokerNode
         environment.Scheduler.UseNetworkThreads(_options.Threads.Network);
         _plainNetwork = environment.PeerNetwork;
         Security = new NodeSecurity(_options, environment, () => Cluster!);
+        _nextStart = new NextStart(options, Security, environment);
         _loggers = new PartitionLoggers(
             environment.Loggers,
             new PartitionNames(() => Cluster?.Image ?? ClusterImage.Empty),
@@ -193,6 +196,9 @@ public sealed class BrokerNode
 
     /// <summary>The cluster as this broker sees it; null until it has joined the metadata group.</summary>
     internal IClusterView? Cluster => _control?.View;
+
+    /// <summary>Null until the broker begins to join the metadata group.</summary>
+    internal PeerTopology? Topology => _topology;
 
     /// <summary>The metadata leader, as far as this broker knows.</summary>
     internal BrokerId MetadataLeader => _control?.Watch.Leadership.Leader ?? BrokerId.None;
@@ -384,7 +390,7 @@ public sealed class BrokerNode
         if (copy.Stored is { } stored)
             peers.Follow(stored);
         await rollbacks.MeetPeersAsync(() => peers.HasMetadataLeaderAsync(stop), stop);
-        _metadataChannel = peers.Channel;
+        (_metadataChannel, _topology) = (peers.Channel, peers.Mesh.Topology);
         NodeLog.JoiningMetadata(_logger, _options.Id);
         ClusterId awaited = (_remembered = new RememberedCluster(directory, _environment, _logger)).Awaited;
         BrokerId[] voters = await UnlessFailedAsync(
@@ -585,6 +591,7 @@ public sealed class BrokerNode
             Cluster = control.View,
             Controller = control.Client,
             Route = control.Route,
+            CheckNextStart = _nextStart.CheckAsync,
             Passwords = Security.Authenticator.Passwords,
             Elections = replicas.Elections,
             Voters = parts.Log as IMetadataVoters,

@@ -43,8 +43,8 @@ internal static class ClusterHealthCheck
     }
 
     /// <summary>
-    /// Checks whether every partition and the metadata quorum would stay writable without these brokers. It reserves
-    /// nothing.
+    /// Checks whether every partition and the metadata quorum would stay writable without these brokers, and whether
+    /// they could start again. It reserves nothing.
     /// </summary>
     /// <returns>An empty list if the brokers can be stopped together.</returns>
     /// <exception cref="ArgumentException">No broker is given.</exception>

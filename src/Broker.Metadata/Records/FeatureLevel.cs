@@ -24,6 +24,9 @@ internal static class FeatureLevel
     /// <summary>Deleting a declared queue's overflow config removes its override, instead of setting one.</summary>
     public const int OverflowResets = 14;
 
+    /// <summary>A broker reports to another one whether it could start again.</summary>
+    public const int StartChecks = 14;
+
     /// <summary>See <see cref="ProducerIdEra"/>. A coordinator of release 1.4.0 lets a retired id go on.</summary>
     public const int ProducerIdEras = 14;
 

@@ -38,6 +38,7 @@ internal static class PeerMethods
     public static readonly PeerMethod BrokerHealth = new(155);
     public static readonly PeerMethod ReplicaReports = new(156);
     public static readonly PeerMethod QueueCounters = new(157);
+    public static readonly PeerMethod StartObstacles = new(158);
     public static readonly PeerMethod ShareState = new(160);
 
     // 161 is retired.

@@ -29,7 +29,7 @@ public sealed class HttpServer : IAsyncDisposable
         HostAndPort bind, Func<bool> isReady, ILoggerFactory loggers, CancellationToken cancellation) =>
         StartAsync(bind, isReady, null, loggers, cancellation);
 
-    /// <summary>Also serves <c>/health/quorum</c> for <paramref name="node"/>, unless that is null.</summary>
+    /// <summary>Also serves <c>/health/quorum</c> and <c>/health/links</c>, unless the node is null.</summary>
     /// <exception cref="ListenerException">The address is in use or not local.</exception>
     public static async Task<HttpServer> StartAsync(
         HostAndPort bind, Func<bool> isReady, BrokerNode? node, ILoggerFactory loggers,
@@ -46,8 +46,8 @@ public sealed class HttpServer : IAsyncDisposable
         node.Options.Security.ProbeBind is { } bind
             ? await new HttpServerBuilder(bind, security: null, loggers, hasMetrics: false)
                 .ExplainNotFound(
-                    "This port (http.probe.bind) serves only /health/live, /health/ready and /health/quorum. With "
-                    + "http.api.enable=true, the web console and the HTTP API are at http.bind.")
+                    "This port (http.probe.bind) serves only /health/live, /health/ready, /health/quorum and "
+                    + "/health/links. With http.api.enable=true, the web console and the HTTP API are at http.bind.")
                 .StartAsync(() => node.IsCaughtUp, () => node, cancellation)
             : null;
 

@@ -76,7 +76,11 @@ internal sealed class HttpServerBuilder
     public async Task<HttpServer> StartAsync(Func<bool> isReady, Func<BrokerNode>? node, CancellationToken cancellation)
     {
         if (node is not null)
+        {
             Application.MapGet("/health/quorum", http => QuorumProbe.RespondAsync(node(), http));
+            Application.MapGet("/health/links", http => LinkProbe.RespondAsync(node(), http));
+        }
+
         Application.MapGet("/health/live", Results.Text("live\n").ExecuteAsync);
         Application.MapGet("/health/ready", context => (isReady()
             ? Results.Text("ready\n")

@@ -48,7 +48,7 @@ internal static class AdminTable
         StallAdmin stalls = new(services.Cluster, names, consumers, services.Authorizer, services.Audit);
         services.Admin.Add(QueueOperations.Release, stalls.ReleaseAsync);
         AddBackups(services, parts.Extensions);
-        AddChecks(services, control, router);
+        AddChecks(services, control, router, parts.Peers.Mesh);
         AddCopies(services, control, router);
         AddDrains(services, control);
         AddTeams(services, control);
@@ -72,7 +72,7 @@ internal static class AdminTable
     {
         BrokerDiagnostics diagnostics = new(
             services.Cluster, services.LiveOptions.Own, services.Health, crashes, metrics, services.Authorizer,
-            services.Time.GetUtcNow());
+            services.Time.GetUtcNow(), services.CheckNextStart);
         services.Admin.Add(HealthOperations.DescribeDiagnostics, diagnostics.DescribeAsync);
     }
 
@@ -300,12 +300,14 @@ internal static class AdminTable
         services.Admin.Add(TeamOperations.Remove, teams.RemoveAsync);
     }
 
-    private static void AddChecks(NodeServices services, NodeControl control, Router router)
+    private static void AddChecks(NodeServices services, NodeControl control, Router router, PeerMesh mesh)
     {
         var inspection = new ClusterInspection(
             services.Cluster, router.Inspector, services.ClusterService, services.Authorizer, services.Time);
         HealthCheck health = new(services.Cluster, inspection, control.Probe, services.Authorizer);
-        var stop = new StopCheck(services.Cluster, inspection, services.LiveOptions, services.Authorizer);
+        StartObstacles starts = new(mesh, services.CheckNextStart);
+        starts.Serve();
+        var stop = new StopCheck(services.Cluster, inspection, starts, services.LiveOptions, services.Authorizer);
         services.Admin.Add(HealthOperations.Check, health.RunAsync);
         services.Admin.Add(HealthOperations.CanStop, stop.RunAsync);
         services.Admin.Add(HealthOperations.DescribeLinks, inspection.DescribeLinksAsync);

@@ -99,6 +99,14 @@ internal sealed partial class NodeSecurity
         AccessMetrics.Register(meter, Audit, _ports);
     }
 
+    /// <summary>Why a broker that restarts with these certificates would be rejected on a port.</summary>
+    public IEnumerable<string> ObjectionsToReplacing(NodeSecurity running) =>
+        from endpoint in _endpoints
+        let objection = endpoint.Store.ObjectionAtRestart(running._endpoints.Find(e => e.Name == endpoint.Name)?.Store)
+        where objection is not null
+        group endpoint.Name by objection into ports
+        select $"TLS on '{string.Join("', '", ports)}': {ports.Key}. Replace the certificate files first";
+
     private TlsEndpoint? Open(string name, string? host, EndpointTlsOptions? options)
     {
         if (options is null)

@@ -1,4 +1,5 @@
 using Broker.Metadata;
+using Broker.Protocol.Admin.Health;
 using Broker.Replication;
 using Broker.Server.Configuration;
 using Broker.Server.Configuration.Live;
@@ -43,6 +44,9 @@ internal sealed class NodeServices
     public Passwords? Passwords { get; init; }
 
     public ControllerRoute? Route { get; init; }
+
+    public Func<CancellationToken, Task<StartReport>> CheckNextStart { get; init; } =
+        _ => Task.FromResult(new StartReport([], []));
 
     public required IElections Elections { get; init; }
 

@@ -17,34 +17,52 @@ internal static class StartupCheck
     /// <summary>The problems, apart from those that the constructor of <see cref="BrokerNode"/> reports.</summary>
     public static IReadOnlyList<string> Run(BrokerOptions options, BrokerEnvironment environment)
     {
-        List<string> problems = [];
-        CheckAddresses(options, environment.Files, problems);
-        try
-        {
-            DataDirectory.Verify(environment.Files, options.DataDirectory, options.Id);
-        }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
-        {
-            problems.Add($"data.dir: {e.Message}");
-        }
-
+        List<string> problems = CheckAddresses(options, _ => IsRunning(environment.Files, options.DataDirectory));
+        problems.AddRange(CheckData(options, environment.Files));
         problems.AddRange(SecurityCheck.PeerWarnings(options));
         if (options.Security.Tokens is { } tokens && SigningKeys.CheckFile(tokens) is { } problem)
             problems.Add(problem);
         return problems;
     }
 
-    private static void CheckAddresses(BrokerOptions options, IFileSystem files, List<string> problems)
+    /// <summary>Inside a running broker: the addresses and the data directory that would fail its next start.</summary>
+    public static IReadOnlyList<string> RunBeside(
+        BrokerOptions running, BrokerOptions next, BrokerEnvironment environment) =>
+    [
+        .. CheckAddresses(next, port => BindsOf(running).Any(each => each.Bind?.Port == port)),
+        .. (next.DataDirectory, next.Id) == (running.DataDirectory, running.Id)
+            ? []
+            : CheckData(next, environment.Files),
+    ];
+
+    private static string[] CheckData(BrokerOptions options, IFileSystem files)
     {
-        (string Key, HostAndPort? Bind)[] binds =
-        [
-            .. options.Listeners.Select(each => (ListenerSettings.BindKey(each.Name), (HostAndPort?)each.Bind)),
-            ("peer.bind", options.PeerBind),
-            ("http.bind", options.HttpBind),
-            ("amqp.bind", options.Amqp.Bind),
-            (SchemaRegistrySettings.Bind.Key, options.SchemaRegistry.Bind),
-            ("http.probe.bind", options.Security.ProbeBind),
-        ];
+        try
+        {
+            DataDirectory.Verify(files, options.DataDirectory, options.Id);
+            return [];
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            return [$"data.dir: {e.Message}"];
+        }
+    }
+
+    private static (string Key, HostAndPort? Bind)[] BindsOf(BrokerOptions options) =>
+    [
+        .. options.Listeners.Select(each => (ListenerSettings.BindKey(each.Name), (HostAndPort?)each.Bind)),
+        ("peer.bind", options.PeerBind),
+        ("http.bind", options.HttpBind),
+        ("amqp.bind", options.Amqp.Bind),
+        (SchemaRegistrySettings.Bind.Key, options.SchemaRegistry.Bind),
+        ("http.probe.bind", options.Security.ProbeBind),
+    ];
+
+    /// <param name="isOwn">Whether a port that is in use belongs to the broker, which frees it when it stops.</param>
+    private static List<string> CheckAddresses(BrokerOptions options, Func<int, bool> isOwn)
+    {
+        (string Key, HostAndPort? Bind)[] binds = BindsOf(options);
+        List<string> problems = [];
         List<(string Key, IPEndPoint Address)> taken = [];
         foreach ((string key, HostAndPort? bind) in binds.Where(each => each.Bind is not null))
         {
@@ -58,10 +76,14 @@ internal static class StartupCheck
             }
             catch (SocketException e)
             {
-                if (e.SocketErrorCode != SocketError.AddressAlreadyInUse || !IsRunning(files, options.DataDirectory))
+                if (e.SocketErrorCode != SocketError.AddressAlreadyInUse || !isOwn(bind!.Value.Port))
                     problems.Add($"{key}: cannot bind {bind}: {ListenSockets.Explain(e)}.");
+                else if (Array.Find(binds, each => each.Bind == bind).Key is var first && first != key)
+                    problems.Add($"{key}: {bind} overlaps with {first}; use a different port.");
             }
         }
+
+        return problems;
     }
 
     private static bool Overlap(IPEndPoint left, IPEndPoint right) =>

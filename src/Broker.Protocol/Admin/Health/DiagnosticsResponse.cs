@@ -20,4 +20,7 @@ internal sealed class DiagnosticsResponse
 
     /// <summary>The texts, by file name.</summary>
     public required IReadOnlyDictionary<string, string> CrashReports { get; init; }
+
+    /// <summary>Null from a broker of release 1.4.0.</summary>
+    public StartReport? NextStart { get; init; }
 }

@@ -14,7 +14,7 @@ namespace Broker.Server.Admin.Checks;
 /// <summary>Collects this broker's part of a debug bundle. Needs no quorum, peer or data disk. Thread-safe.</summary>
 internal sealed class BrokerDiagnostics(
     IClusterView cluster, BrokerOptions options, HealthConditions health, CrashReports crashes, MetricSnapshots metrics,
-    Authorizer authorizer, DateTimeOffset startedAt)
+    Authorizer authorizer, DateTimeOffset startedAt, Func<CancellationToken, Task<StartReport>> checkNextStart)
 {
     public async Task<DiagnosticsResponse> DescribeAsync(CallContext call, DiagnosticsRequest request)
     {
@@ -28,6 +28,7 @@ internal sealed class BrokerDiagnostics(
         }
 
         SecretFilter secrets = options.Secrets;
+        Task<StartReport> nextStart = checkNextStart(call.Cancellation);
         return new DiagnosticsResponse
         {
             Version = $"{ProductVersion.Description}feature level: {cluster.Image.Level}\n",
@@ -42,6 +43,7 @@ internal sealed class BrokerDiagnostics(
             Metrics = await metrics.TakeAsync(IsVisible, call.Cancellation),
             StartedAt = startedAt,
             CrashReports = crashes.All.ToDictionary(each => each.Key, each => secrets.Redact(each.Value)),
+            NextStart = await nextStart,
         };
 
         bool IsVisible(KeyValuePair<string, object?> label) =>

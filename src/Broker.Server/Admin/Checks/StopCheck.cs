@@ -12,11 +12,12 @@ using Broker.Server.Services;
 namespace Broker.Server.Admin.Checks;
 
 /// <summary>
-/// Finds the partitions and the quorum that would become unavailable without some brokers. A replica or voter whose
-/// state cannot be confirmed counts as down. Thread-safe.
+/// Finds the partitions and the quorum that would become unavailable without some brokers, and the brokers among them
+/// that could not start again. A replica or voter whose state cannot be confirmed counts as down. Thread-safe.
 /// </summary>
 internal sealed class StopCheck(
-    IClusterView cluster, ClusterInspection inspection, LiveOptions options, Authorizer authorizer)
+    IClusterView cluster, ClusterInspection inspection, StartObstacles starts, LiveOptions options,
+    Authorizer authorizer)
 {
     public async Task<CanStopResponse> RunAsync(CallContext call, CanStopRequest request)
     {
@@ -31,9 +32,16 @@ internal sealed class StopCheck(
                 ErrorCode.BrokerIdNotRegistered, $"broker {unknown} is not running and has no replicas; check the id");
         }
 
+        Task<IReadOnlyList<string>>[] checks =
+            [.. stopping.Order().Where(state.Survey.IsResponding).Select(broker => starts.FindAsync(call, broker))];
+        List<string> obstacles = [];
+        foreach (Task<IReadOnlyList<string>> check in checks)
+            obstacles.AddRange(await check);
+
         // Partitions first, because their survey may find more brokers that do not respond.
         List<StopBlocker> partitions = await CheckPartitionsAsync(call, state, stopping);
-        return new([.. CheckCluster(state, stopping).Select(reason => new StopBlocker(null, reason)), .. partitions]);
+        IEnumerable<string> reasons = obstacles.Concat(CheckCluster(state, stopping));
+        return new([.. reasons.Select(reason => new StopBlocker(null, reason)), .. partitions]);
     }
 
     private static IEnumerable<string> CheckCluster(ClusterState state, HashSet<BrokerId> stopping)

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using Broker.Model;
 using Broker.Protocol.Input;
 using Broker.Protocol.Security;
 
@@ -85,7 +86,7 @@ public sealed class CertificateAuthority
             : throw new ArgumentException($"'{name}' is not a client name. Use 1 to 64 letters, digits and . - _ @");
 
     /// <summary>Checks that the CA can issue a certificate with this validity, and writes nothing.</summary>
-    /// <exception cref="ArgumentException">The CA expires too soon, or its certificate is not a CA's.</exception>
+    /// <exception cref="ArgumentException">It expires too soon, is no CA, or has an encrypted key.</exception>
     /// <exception cref="CryptographicException">Its files are invalid, or do not belong together.</exception>
     public void Verify(TimeSpan validity) => Sign(new("CN=test"), null, validity);
 
@@ -120,8 +121,15 @@ public sealed class CertificateAuthority
     /// <summary>Returns a new key, its certificate and the intermediate CAs above it, as PEM.</summary>
     private string Sign(X500DistinguishedName subject, X509Extension? hosts, TimeSpan validity)
     {
-        using var authority =
-            X509Certificate2.CreateFromPem(SmallFile.ReadText(CertificateFile), SmallFile.ReadText(KeyFile));
+        string secret = SmallFile.ReadText(KeyFile);
+        if (secret.Contains("BEGIN ENCRYPTED PRIVATE KEY", StringComparison.Ordinal)
+            || secret.Contains("Proc-Type: 4,ENCRYPTED", StringComparison.Ordinal))
+        {
+            throw new ArgumentException($"{KeyFile} is encrypted. Move it elsewhere, and write a decrypted copy for "
+                + $"this command with: openssl pkey -in MOVED_FILE -out {Shell.Quote(KeyFile)}");
+        }
+
+        using var authority = X509Certificate2.CreateFromPem(SmallFile.ReadText(CertificateFile), secret);
         if (!authority.Extensions.OfType<X509BasicConstraintsExtension>().Any(each => each.CertificateAuthority))
             throw new ArgumentException($"{CertificateFile} must begin with the certificate of a CA.");
         if (_time.GetUtcNow() + validity > authority.NotAfter.ToUniversalTime())

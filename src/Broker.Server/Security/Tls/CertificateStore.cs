@@ -51,6 +51,20 @@ internal sealed partial class CertificateStore
 
     private bool ExpiresSoon => _current.Expiry - _time.GetUtcNow() < ExpiryNotice;
 
+    /// <summary>Why the other side would reject these certificates after a restart; null if it would not.</summary>
+    /// <param name="running">The port's store in the running broker; null if the port has no TLS there.</param>
+    public string? ObjectionAtRestart(CertificateStore? running)
+    {
+        if (running is null)
+            return _use.Peers is null ? null : ProblemsOf(_current).FirstOrDefault().Text;
+
+        // The links between brokers outlive a certificate, so they do not show that an expired one is accepted.
+        EndpointCertificates inUse = running.Current;
+        IEnumerable<string> accepted = running.ProblemsOf(inUse).Select(problem => problem.Kind)
+            .Where(kind => _use.Peers is null || kind != EndpointCertificates.Dates);
+        return NewProblem(_current, inUse, [.. accepted]);
+    }
+
     private EndpointCertificates Refresh(TimeSpan interval)
     {
         lock (_gate)
@@ -95,14 +109,8 @@ internal sealed partial class CertificateStore
 
     private string? Objection(EndpointCertificates candidate)
     {
-        string[] known = [.. ProblemsOf(_current).Select(problem => problem.Kind)];
-        if (ProblemsOf(candidate).Find(problem => !known.Contains(problem.Kind)).Text is { } text)
+        if (NewProblem(candidate, _current, [.. ProblemsOf(_current).Select(problem => problem.Kind)]) is { } text)
             return text;
-        if (_use.Peers is { Subjects: [] } && candidate.Subject != _current.Subject)
-        {
-            return $"the other brokers expect the subject '{_current.Subject}', not '{candidate.Subject}'; "
-                + $"see {SecuritySettings.PeerSubjects.Key}";
-        }
 
         // Only the peer listener checks the CA. A listener that shares its keystore refuses the same certificates.
         return _use.PeerStore is { } peer && peer._options.Keystore == _options.Keystore
@@ -110,6 +118,14 @@ internal sealed partial class CertificateStore
             ? peer._refusal ?? "the keystore changed while it was read"
             : null;
     }
+
+    /// <param name="accepted">The kinds of problem that the other side is known to tolerate.</param>
+    private string? NewProblem(EndpointCertificates candidate, EndpointCertificates inUse, string[] accepted) =>
+        ProblemsOf(candidate).Find(problem => !accepted.Contains(problem.Kind)).Text
+        ?? (_use.Peers is { Subjects: [] } && candidate.Subject != inUse.Subject
+            ? $"the other brokers expect the subject '{inUse.Subject}', not '{candidate.Subject}'; "
+                + $"see {SecuritySettings.PeerSubjects.Key}"
+            : null);
 
     private List<(string Kind, string Text)> ProblemsOf(EndpointCertificates certificates) =>
         [.. certificates.Problems(_use.Host, _use.Peers, _time.GetUtcNow())];

@@ -9,6 +9,9 @@ namespace Broker.Server.Security.Tls;
 /// <summary>One version of an endpoint's keystore and truststore. Immutable.</summary>
 internal sealed class EndpointCertificates
 {
+    /// <summary>The kind of problem of a certificate that has expired, or is not valid yet.</summary>
+    public const string Dates = "dates";
+
     private const string ServerAuth = "1.3.6.1.5.5.7.3.1";
     private const string ClientAuth = "1.3.6.1.5.5.7.3.2";
     private const string AnyUsage = "2.5.29.37.0";
@@ -75,7 +78,7 @@ internal sealed class EndpointCertificates
         string name = $"certificate '{Leaf.Subject}'";
         X509Certificate2? expired = Array.Find(_chain, each => !Certificates.IsCurrent(each, now.UtcDateTime));
         if (expired is not null)
-            yield return ("dates", Certificates.DescribeDates(expired));
+            yield return (Dates, Certificates.DescribeDates(expired));
         if (IsWeak())
             yield return ("strength", $"{name} has an RSA key below 2048 bits, or a SHA-1 or MD5 signature");
         if (!_fitsCipherSuites)
