@@ -58,6 +58,9 @@ internal abstract class ClientCommand : Command
 
     protected virtual ClientOptions Adjust(ClientOptions options) => options;
 
+    /// <summary>The profile to use if neither the command line nor the environment has one.</summary>
+    protected virtual string? DefaultProfile(ParseResult parsed) => null;
+
     /// <summary>
     /// Call it before the first change, and return if it is true: the command was a dry run, which is now printed.
     /// </summary>
@@ -107,7 +110,8 @@ internal abstract class ClientCommand : Command
     protected ClientOptions ConnectionOf(ParseResult parsed)
     {
         string bootstrap = parsed.GetRequiredValue(_bootstrap);
-        string? name = parsed.GetValue(_profile) ?? Environment.GetEnvironmentVariable("BROKER_PROFILE");
+        string? name = parsed.GetValue(_profile) ?? Environment.GetEnvironmentVariable("BROKER_PROFILE")
+            ?? DefaultProfile(parsed);
         if (string.IsNullOrEmpty(name))
             return ConnectionProfile.ConnectWithout(bootstrap, "--command-config");
 

@@ -23,7 +23,7 @@ internal sealed class CanStopCommand : WatchableCommand
     public CanStopCommand()
         : base(
             "can-stop",
-            "Exit with 0 if all partitions and the metadata quorum would stay writable without these brokers",
+            "Exit with 0 if everything would stay writable without these brokers, and they could start again",
             "until the brokers can be stopped") => Arguments.Add(_brokers);
 
     protected override async Task<bool> ShowAsync(

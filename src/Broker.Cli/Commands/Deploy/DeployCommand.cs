@@ -10,6 +10,7 @@ internal static class DeployCommand
     {
         new PrepareCommand(),
         new InstallCommand(),
+        new DeployStatusCommand(),
         new RollingRestartCommand(),
     };
 }

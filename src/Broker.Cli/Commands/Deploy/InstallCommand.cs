@@ -90,6 +90,7 @@ internal sealed class InstallCommand : Command
         output.WriteLine();
         output.WriteLine("Next, on the machine that prepared the cluster, with its profile in BROKER_PROFILE:");
         output.WriteLine("  broker cluster health                      # checks all brokers and their links");
+        output.WriteLine("  broker deploy status DIRECTORY             # lists what is left to do on any host");
         output.WriteLine("  broker user set alice                      # a login; 'broker acl add' grants it access");
         output.WriteLine("  broker protection add orders. --prefixed   # no command can discard these topics' data");
         output.WriteLine(options.Given.GetValueOrDefault("remote.storage.url") is { Length: > 0 } store
@@ -184,8 +185,8 @@ internal sealed class InstallCommand : Command
 
         if (!isDone)
         {
-            throw new IOException("the broker is not ready in time, and keeps trying. See 'journalctl -u broker', and "
-                + "run this command again to wait for it.");
+            throw new IOException("the broker is not ready in time, or lacks a link, and keeps trying. Remove the "
+                + "obstacles above, and run this command again. 'journalctl -u broker' shows its log.");
         }
 
         output.WriteLine($"Broker {plan.Options.Id} is {(waits ? "ready" : "running, and may not be ready yet")}.");

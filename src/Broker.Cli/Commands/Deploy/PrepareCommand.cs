@@ -1,10 +1,11 @@
 using System.CommandLine;
 using System.Security.Cryptography;
 using System.Text.Json.Nodes;
-using Broker.Chaos.Scenarios;
 using Broker.Cli.Commands.Access;
+using Broker.Cli.Deployment.Installing;
 using Broker.Cli.Deployment.Preparing;
 using Broker.Cli.Output;
+using Broker.Model;
 using Broker.Server.Configuration;
 
 namespace Broker.Cli.Commands.Deploy;
@@ -120,15 +121,18 @@ internal sealed class PrepareCommand : Command
         output.WriteLine($"Open port {first.PeerBind.Port} between the hosts, and "
             + $"{string.Join(", ", ports.OfType<int>())} to clients. Copy each new or updated bundle to its host, and "
             + "install it there, as in:");
-        output.WriteLine($"  scp -r {FaultCommand.Quote(cluster.BundleOf(changed[0]))} {changed[0].Name}:");
-        output.WriteLine($"  ssh {changed[0].Name} sudo broker deploy install {changed[0].Name}");
+        (string name, string bundle) = (Shell.Quote(changed[0].Name), Shell.Quote(cluster.BundleOf(changed[0])));
+        bool isFresh = !changed[0].Exists || change.Replaced is not null;
+        string files = isFresh ? $"{Shell.Quote(Installer.ExecutableToCopy)} {bundle}" : bundle;
+        output.WriteLine($"  scp -r {files} {HostNames.ScpTarget(changed[0].Name)}");
+        output.WriteLine($"  ssh {name} sudo {(isFresh ? "./broker" : "broker")} deploy install {name}");
         if (isNew)
             output.WriteLine("An installation waits for the other hosts, so add --no-wait on all but the last.");
         else if (change.Settings.Count > 0 || change.Racks.Count > 0)
             output.WriteLine("A running broker needs a restart for new settings: see 'broker deploy restart --help'.");
 
         int? PortOf(string key) =>
-            Model.HostAndPort.TryParse(cluster.Hosts[0].Settings[key] ?? "", out var bind) ? bind.Port : null;
+            HostAndPort.TryParse(cluster.Hosts[0].Settings[key] ?? "", out var bind) ? bind.Port : null;
     }
 
     /// <param name="prepare">The command for the next step; null if this run took none.</param>
@@ -244,7 +248,7 @@ internal sealed class PrepareCommand : Command
 
             if (change.AuthorityStep is null)
                 PrintNextSteps(output, cluster, change, isNew);
-            string prepare = $"broker deploy prepare {FaultCommand.Quote(path)}"
+            string prepare = $"broker deploy prepare {Shell.Quote(path)}"
                 + (parsed.GetValue(_profile) is null ? "" : $" --profile {name}");
             PrintAuthorityChange(output, cluster, profile, change.AuthorityStep is null ? null : prepare);
         }

@@ -25,7 +25,7 @@ internal sealed class ConfigOptions
     public bool IsGiven(ParseResult parsed) => parsed.GetValue(_config) is not null || parsed.GetValue(_set) is [_, ..];
 
     /// <summary>Null without <c>--config</c>.</summary>
-    public string? DirectoryOf(ParseResult parsed) => parsed.GetValue(_config)?.DirectoryName;
+    public string? PathOf(ParseResult parsed) => parsed.GetValue(_config)?.FullName;
 
     public void AddTo(Command command)
     {

@@ -31,7 +31,9 @@ internal sealed partial class ServeCommand : Command
     private async Task RunAsync(ParseResult parsed, CancellationToken stop)
     {
         BrokerOptions options = _config.Load(parsed, out IReadOnlyList<string> warnings);
-        using IHost host = Build(options, Bundle.ClusterFileIn(_config.DirectoryOf(parsed)));
+        string? config = _config.PathOf(parsed);
+        StartFiles files = new(options, config, () => _config.Load(parsed, out _), Environment.ProcessPath!);
+        using IHost host = Build(options, Bundle.ClusterFileIn(Path.GetDirectoryName(config)), files);
         ILogger logger = host.Services.GetRequiredService<ILogger<BrokerOptions>>();
         foreach (string warning in warnings.Concat(GcVariables.Warnings()))
             LogConfigWarning(logger, warning);
@@ -48,21 +50,21 @@ internal sealed partial class ServeCommand : Command
             ExceptionDispatchInfo.Throw(failure);
     }
 
-    private static IHost Build(BrokerOptions options, string? clusterFile)
+    private static IHost Build(BrokerOptions options, string? clusterFile, StartFiles files)
     {
         HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(null);
         ConsoleLogs.Add(builder.Logging, LogLevel.Trace, options.LogFormat); // LoggerLevels filters at run time.
         builder.Services.Configure<HostOptions>(host => host.ShutdownTimeout = Invocation.StopLimit);
         builder.Services.AddSingleton(options);
         builder.Services.AddSingleton(
-            services => NewEnvironment(services.GetRequiredService<ILoggerFactory>(), clusterFile));
+            services => NewEnvironment(services.GetRequiredService<ILoggerFactory>(), clusterFile, files));
         builder.Services.AddSingleton<BrokerService>();
         builder.Services.AddHostedService(services => services.GetRequiredService<BrokerService>());
         builder.Services.AddHostedService<SystemdNotifier>();
         return builder.Build();
     }
 
-    private static BrokerEnvironment NewEnvironment(ILoggerFactory loggers, string? clusterFile)
+    private static BrokerEnvironment NewEnvironment(ILoggerFactory loggers, string? clusterFile, StartFiles files)
     {
         BrokerEnvironment environment = BrokerEnvironment
             .Real(TimeProvider.System, new Random(), new LoggerLevels(loggers, LogLevel.Information))
@@ -74,6 +76,7 @@ internal sealed partial class ServeCommand : Command
             KeepsCrashReports = true,
             AwaitsExistingCluster = true,
             ClusterFile = clusterFile,
+            StartFiles = files,
             QuarantinesFailedReplicas = Environment.GetEnvironmentVariable("BROKER_EXIT_ON_REPLICA_FAILURE") != "1",
         };
     }

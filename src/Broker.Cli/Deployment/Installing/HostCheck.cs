@@ -22,6 +22,8 @@ internal static class HostCheck
         }
     }
 
+    public static bool AreLoopback(IPAddress[] addresses) => addresses is not [] && addresses.All(IPAddress.IsLoopback);
+
     /// <param name="name">The host that the bundle advertises. Its other names may be shared, as by a proxy.</param>
     /// <exception cref="UsageException">It is another machine.</exception>
     public static async Task VerifyAsync(string name, CancellationToken token)

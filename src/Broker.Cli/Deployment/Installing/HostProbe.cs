@@ -1,10 +1,13 @@
 using System.Net;
+using System.Net.Http.Json;
 using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
+using System.Text.Json;
 using Broker.Model;
 using Broker.Protocol.Security;
+using Broker.Server.Http;
 
 namespace Broker.Cli.Deployment.Installing;
 
@@ -39,6 +42,32 @@ internal sealed class HostProbe(string keystore, string truststore) : IDisposabl
         if (addresses.Length == 0)
             return $"the name {address.Host} does not resolve. Add it to DNS or /etc/hosts";
 
+        string? problem = await ConnectAsync(address, addresses, isOwn, token);
+        return problem is not null && !isOwn && HostCheck.AreLoopback(addresses) && address.Host != $"{addresses[0]}"
+            ? $"the name {address.Host} resolves to the loopback address {addresses[0]}. Correct it in DNS or "
+                + "/etc/hosts"
+            : problem;
+    }
+
+    /// <summary>A broker's links; null if it does not report them.</summary>
+    public async Task<ProbedLink[]?> ReadLinksAsync(HostAndPort http, CancellationToken token)
+    {
+        using HttpResponseMessage? response = await GetAsync(http, "links", token);
+        try
+        {
+            return response?.StatusCode is HttpStatusCode.OK or HttpStatusCode.ServiceUnavailable
+                ? await response.Content.ReadFromJsonAsync(LinkJson.Default.ProbedLinkArray, token)
+                : null;
+        }
+        catch (JsonException)
+        {
+            return null;
+        }
+    }
+
+    private async Task<string?> ConnectAsync(
+        HostAndPort address, IPAddress[] addresses, bool isOwn, CancellationToken token)
+    {
         string? rejection = null;
         SslClientAuthenticationOptions tls = new()
         {

@@ -3,12 +3,14 @@ using System.Text;
 using Broker.Protocol.Input;
 using Broker.Protocol.Security;
 using Broker.Server.Configuration;
+using Broker.Tiering.Stores.External;
 
 namespace Broker.Cli.Deployment.Installing;
 
+/// <param name="Content">Null deletes the file.</param>
 /// <param name="Mode">In octal.</param>
 /// <param name="Group">The owner is always root.</param>
-internal sealed record FileChange(string Path, byte[] Content, string Mode, string Group);
+internal sealed record FileChange(string Path, byte[]? Content, string Mode, string Group);
 
 /// <summary>
 /// The files that a bundle changes on this host. Making the plan writes nothing. The host keeps a copy of the files
@@ -20,8 +22,8 @@ internal sealed class InstallPlan
     public const string DefaultData = "/var/lib/broker";
     public const string OwnExecutable = "/usr/local/bin/broker";
     public const string PackagedExecutable = "/usr/bin/broker";
-    private const string OwnUnit = "/etc/systemd/system/broker.service";
-    private const string PathsUnit = OwnUnit + ".d/deploy-paths.conf";
+    public const string OwnUnit = "/etc/systemd/system/broker.service";
+    public const string PathsUnit = OwnUnit + ".d/deploy-paths.conf";
 
     private readonly string _root;
     private readonly SortedDictionary<string, string> _bundle;
@@ -46,6 +48,14 @@ internal sealed class InstallPlan
         Options = Bundle.Load(_effective[Bundle.Config], SmallFile.ReadBytes(_effective[Bundle.Config]), _effective);
         VerifyData(usesExistingData);
         PlanUnit();
+        PlanPaths();
+
+        // The stamp last: it marks the bundle as installed.
+        if (Changes.Find(change => change.Path == Installed(BundleStamp.FileName)) is { } stamp)
+        {
+            Changes.Remove(stamp);
+            Changes.Add(stamp);
+        }
     }
 
     /// <summary>The configuration after the installation. Its key files are readable before.</summary>
@@ -69,10 +79,13 @@ internal sealed class InstallPlan
         File.Exists(_root + "/usr/lib/systemd/system/broker.service") && File.Exists(_root + PackagedExecutable);
 
     /// <summary>Where the broker writes.</summary>
-    public string[] Directories => Options.Given.GetValueOrDefault("remote.storage.url") is { } url
+    public string[] Directories => Store is null ? [Options.DataDirectory] : [Options.DataDirectory, Store];
+
+    /// <summary>The directory of the remote storage; null if that is off, or is not a directory.</summary>
+    public string? Store => Options.Given.GetValueOrDefault("remote.storage.url") is { } url
         && url.StartsWith("file://", StringComparison.OrdinalIgnoreCase)
-            ? [Options.DataDirectory, new Uri(url).LocalPath]
-            : [Options.DataDirectory];
+            ? new Uri(url).LocalPath
+            : null;
 
     /// <summary>The path of a bundle's file on this host.</summary>
     public string Installed(string name) => $"{_root}{Bundle.Target}/{name}";
@@ -243,23 +256,32 @@ internal sealed class InstallPlan
             else if (!AtomicFile.AreEqual(unit, Samples.Unit))
                 Notes.Add($"keep {OwnUnit}, which was changed on this host");
         }
+    }
 
-        // The unit's sandbox makes every other path read-only.
+    // The unit's sandbox makes every other path read-only.
+    private void PlanPaths()
+    {
         string[] outside =
             [.. Directories.Where(path => !$"{path}/".StartsWith(DefaultData + '/', StringComparison.Ordinal))];
         if (Array.Find(outside, path => path.Any(c => c is '"' or '\\' or '%' || char.IsControl(c))) is { } odd)
             throw new UsageException($"{odd}: choose a directory without quotes, backslashes and percent signs");
-        if (outside.Length > 0)
-        {
-            string paths = string.Join(' ', outside.Select(path => $"\"{path}\""));
-            AddUnit(PathsUnit, Encoding.UTF8.GetBytes(
-                $"[Unit]\nRequiresMountsFor={paths}\n\n[Service]\nReadWritePaths={paths}\n"));
-        }
 
-        void AddUnit(string path, byte[] content)
-        {
-            if (!AtomicFile.Has(_root + path, content))
-                Changes.Add(new(_root + path, content, "644", "root"));
-        }
+        // A broker needs its data, but serves clients without its remote storage. Before version 256, systemd has no
+        // WantsMountsFor.
+        IEnumerable<string> sections = outside.Select(path => path == Options.DataDirectory
+            ? $"[Unit]\nRequiresMountsFor=\"{path}\"\n\n[Service]\nReadWritePaths=\"{path}\"\n"
+            : $"[Unit]\nWants={MountsOf(path)}\nAfter={MountsOf(path)}\n\n[Service]\nReadWritePaths=\"-{path}\"\n");
+        if (outside.Length > 0)
+            AddUnit(PathsUnit, Encoding.UTF8.GetBytes(string.Join('\n', sections)));
+        else if (File.Exists(_root + PathsUnit))
+            Changes.Add(new(_root + PathsUnit, null, "644", "root"));
+
+        static string MountsOf(string path) => string.Join(' ', MountTable.UnitsOf(path));
+    }
+
+    private void AddUnit(string path, byte[] content)
+    {
+        if (!AtomicFile.Has(_root + path, content))
+            Changes.Add(new(_root + path, content, "644", "root"));
     }
 }

@@ -1,3 +1,6 @@
+using Broker.Model;
+using Broker.Tiering.Stores.External;
+
 namespace Broker.Cli.Deployment.Installing;
 
 /// <summary>Carries out an <see cref="InstallPlan"/>, and prints each step. Every step can be repeated.</summary>
@@ -9,6 +12,12 @@ internal sealed class Installer(InstallPlan plan, bool isDryRun, TextWriter prog
     private static readonly string[] Hidden = ["/home/", "/root/", "/tmp/", "/var/tmp/", "/run/user/"];
 
     private readonly List<string> _steps = [];
+
+    /// <summary>This executable if a host can run a copy of it, and otherwise the one that the guide builds.</summary>
+    public static string ExecutableToCopy =>
+        OperatingSystem.IsLinux() && IsSingleFile && Path.GetFileName(Environment.ProcessPath) == "broker"
+            ? Environment.ProcessPath!
+            : "dist/broker";
 
     /// <summary>The steps so far, or those that a dry run would take.</summary>
     public IReadOnlyList<string> Steps => _steps;
@@ -32,14 +41,17 @@ internal sealed class Installer(InstallPlan plan, bool isDryRun, TextWriter prog
         await CreateDirectoryAsync(Bundle.Target, "root", "750");
         await CreateDirectoryAsync($"{Bundle.Target}/{Bundle.State}", User, "700");
         await CreateDirectoryAsync(InstallPlan.DefaultData, User, "700");
-        foreach (string directory in plan.Directories)
-            await CreateDirectoryAsync(directory, User, "700");
-        foreach (FileChange change in plan.Changes)
-            await WriteAsync(change);
+        await CreateDirectoryAsync(plan.Options.DataDirectory, User, "700");
+        if (plan.Store is { } store)
+            await CreateStoreAsync(store);
         if (executable is not null)
             await WriteAsync(executable);
         else if (!keepsExecutable)
             await LinkExecutableAsync();
+        if (SudoPath.NeedsLink())
+            await StepAsync($"link {InstallPlan.PackagedExecutable} to {InstallPlan.OwnExecutable}", LinkForSudoAsync);
+        foreach (FileChange change in plan.Changes)
+            await WriteAsync(change);
 
         if (_steps.Count == 0)
             progress.WriteLine("The files are up to date.");
@@ -109,6 +121,13 @@ internal sealed class Installer(InstallPlan plan, bool isDryRun, TextWriter prog
             () => SystemProgram.RunAsync("ln", "-sfT", running, InstallPlan.OwnExecutable));
     }
 
+    // Some hosts have a read-only /usr/bin, and the broker does not need the link.
+    private static async Task LinkForSudoAsync()
+    {
+        if (!await SystemProgram.SucceedsAsync("ln", "-sT", InstallPlan.OwnExecutable, InstallPlan.PackagedExecutable))
+            Console.Error.WriteLine($"warning: cannot write to /usr/bin. Use 'sudo {InstallPlan.OwnExecutable}'.");
+    }
+
     private async Task CreateUserAsync()
     {
         if (!await SystemProgram.SucceedsAsync("getent", "group", User))
@@ -121,6 +140,14 @@ internal sealed class Installer(InstallPlan plan, bool isDryRun, TextWriter prog
         }
     }
 
+    private async Task CreateStoreAsync(string store)
+    {
+        if (MountTable.MountPointOf(store) is { } share && !MountTable.IsMounted(share))
+            Console.Error.WriteLine($"warning: {share} is not mounted. Mount it, and run this command again.");
+        else
+            await CreateDirectoryAsync(store, User, "700");
+    }
+
     // A new disk's mount point belongs to root. A directory with files keeps its owner.
     private async Task CreateDirectoryAsync(string path, string owner, string mode)
     {
@@ -130,8 +157,9 @@ internal sealed class Installer(InstallPlan plan, bool isDryRun, TextWriter prog
             return;
         if (found is not null && Directory.GetFileSystemEntries(path).Any(IsContent))
         {
+            string chown = $"chown -R {User}:{User} {Shell.Quote(path)}";
             if (owner == User && !found.StartsWith($"{User}:", StringComparison.Ordinal))
-                Console.Error.WriteLine($"warning: {path} belongs to {found}. Run: chown -R {User}:{User} '{path}'");
+                Console.Error.WriteLine($"warning: {path} belongs to {found}. Run: {chown}");
             return;
         }
 
@@ -145,6 +173,9 @@ internal sealed class Installer(InstallPlan plan, bool isDryRun, TextWriter prog
     {
         NeedsRestart |=
             Path.GetFileName(change.Path) is not (Bundle.Keystore or Bundle.Authority or BundleStamp.FileName);
+        if (change.Content is null)
+            return StepAsync($"delete {change.Path}", () => SystemProgram.RunAsync("rm", "-f", change.Path));
+
         return StepAsync($"{(File.Exists(change.Path) ? "replace" : "write")} {change.Path}", async () =>
         {
             Directory.CreateDirectory(Path.GetDirectoryName(change.Path)!);

@@ -1,5 +1,4 @@
 using System.Net.Sockets;
-using Broker.Chaos.Scenarios;
 using Broker.Client;
 using Broker.Client.Security;
 using Broker.Model;
@@ -55,9 +54,10 @@ internal static class AuthorityGuide
         AuthorityChange change = cluster.AuthorityChange;
         string clients = $"Give every client and browser the current {cluster.AuthorityFile}. For an application, "
             + "repeat 'broker app add NAME' with its file. Update your Prometheus server's copy too.";
-        string hosts = string.Join(' ', cluster.Hosts.Select(host => host.Name));
-        string folder = FaultCommand.Quote(Path.GetDirectoryName(cluster.AuthorityFile)!);
-        string install = $"Install the bundles: for host in {hosts}; do scp -r {folder}/$host $host: && "
+        string hosts = string.Join(' ', cluster.Hosts.Select(host => Shell.Quote(host.Name)));
+        string target = cluster.Hosts.Exists(host => host.Name.Contains(':')) ? "\"[$host]:\"" : "$host:";
+        string folder = Shell.Quote(Path.GetDirectoryName(cluster.AuthorityFile)!);
+        string install = $"Install the bundles: for host in {hosts}; do scp -r {folder}/$host {target} && "
             + "ssh $host sudo broker deploy install $host; done";
         (string state, string[] tasks) = change.LastStep switch
         {

@@ -103,6 +103,8 @@ internal sealed class ClusterDirectory
         string key = Path.Combine(_path, Bundle.AuthorityKey);
         if (!isNew && uncertified.Length > 0 && !File.Exists(key))
             throw new UsageException($"{key} is missing, and is needed to issue certificates. Copy it back.");
+        if (uncertified.Length > 0 && change.AuthorityStep is null && CertificateAuthority.Exists(_path))
+            new CertificateAuthority(_path, TimeProvider.System).Verify(change.Validity);
         return uncertified;
     }
 

@@ -18,6 +18,15 @@ internal static class ClusterLayout
     {
         bool isNew = hosts.Count == 0;
         Validate(change, isNew);
+
+        // A cluster keeps the names that it has.
+        if (change.Hosts.SelectMany(host => host.All).Except(hosts.SelectMany(host => host.Names))
+            .FirstOrDefault(name => !HostNames.SuitsJava(name)) is { } refused)
+        {
+            throw new UsageException($"Java clients refuse TLS connections to '{refused}'. Use an IP address, or a "
+                + "name of letters, digits and hyphens in which no part begins or ends with a hyphen.");
+        }
+
         if (change.Replaced is { } replaced)
             Replace(hosts, replaced, change.Hosts[0]);
 

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using Broker.Chaos.Scenarios;
+using Broker.Model;
 
 namespace Broker.Cli.Deployment.Preparing;
 
@@ -12,6 +13,13 @@ internal sealed record HostNames(string[] All)
     /// <summary>Reads <c>NAME,NAME…</c>.</summary>
     public static HostNames Parse(string text) =>
         new([.. text.Split(',', StringSplitOptions.TrimEntries).Select(Normalize).Distinct()]);
+
+    /// <summary>Whether Java's TLS accepts a normalized name, which excludes some that DNS resolves.</summary>
+    public static bool SuitsJava(string name) => IPAddress.TryParse(name, out _) || name.Split('.').All(label =>
+        label is [not '-', ..] and [.., not '-'] && label.All(c => char.IsAsciiLetterOrDigit(c) || c == '-'));
+
+    /// <summary>The home directory of a host, as a shell word for <c>scp</c>.</summary>
+    public static string ScpTarget(string name) => Shell.Quote(name.Contains(':') ? $"[{name}]:" : $"{name}:");
 
     public static string Normalize(string name)
     {

@@ -56,9 +56,10 @@ internal sealed class RollingRestart(BrokerClient client, HostCommand command, T
         List<BrokerRestart> results = [];
         foreach (BrokerDescription broker in Remaining)
         {
-            string version = VersionOf(await DescribeAsync(broker, token));
+            DiagnosticsResponse running = await DescribeAsync(broker, token);
+            string version = VersionOf(running);
             progress.WriteLine($"broker {broker.Id}, version {version}: would run {command.Describe(broker)}");
-            string[] blockers = [.. await FindBlockersAsync(broker, token)];
+            string[] blockers = [.. ObstaclesOf(running).Union(await FindBlockersAsync(broker, token))];
             foreach (string blocker in blockers.Take(5))
                 progress.WriteLine($"  it cannot be stopped now: {blocker}");
             results.Add(new(broker, command.For(broker), version, null, blockers));
@@ -72,6 +73,7 @@ internal sealed class RollingRestart(BrokerClient client, HostCommand command, T
     {
         List<BrokerRestart> results = [];
         BrokerDescription[] all = [.. Remaining];
+        RequireStartable(await Task.WhenAll(all.Select(broker => DescribeAsync(broker, token))));
         foreach ((int index, BrokerDescription broker) in all.Index())
         {
             progress.WriteLine($"[{index + 1}/{all.Length}] broker {broker.Id} on {broker.Address.Host}");
@@ -79,6 +81,7 @@ internal sealed class RollingRestart(BrokerClient client, HostCommand command, T
                 throw new IOException($"broker {broker.Id} cannot be stopped without an outage, and still runs.");
 
             DiagnosticsResponse before = await DescribeAsync(broker, token);
+            RequireStartable(before);
             progress.WriteLine($"  running {command.Describe(broker)}");
             if (await command.RunAsync(broker, token) is not 0 and var code)
                 throw new IOException($"the command for broker {broker.Id} exited with {code}. Check that broker.");
@@ -96,7 +99,19 @@ internal sealed class RollingRestart(BrokerClient client, HostCommand command, T
         return results;
     }
 
-    private static string VersionOf(DiagnosticsResponse broker) => broker.Version.Split('\n')[0].Split(": ")[^1];
+    public static string VersionOf(DiagnosticsResponse broker) => broker.Version.Split('\n')[0].Split(": ")[^1];
+
+    private static IReadOnlyList<string> ObstaclesOf(DiagnosticsResponse broker) => broker.NextStart?.Obstacles ?? [];
+
+    // Waiting would not fix a file. A broker also reports this during an upgrade, when can-stop cannot query it yet.
+    private void RequireStartable(params DiagnosticsResponse[] brokers)
+    {
+        string[] obstacles = [.. brokers.SelectMany(ObstaclesOf)];
+        foreach (string obstacle in obstacles)
+            progress.WriteLine($"  {obstacle}");
+        if (obstacles.Length > 0)
+            throw new IOException($"{obstacles[0]}. It was not stopped.");
+    }
 
     // Health omits a stopped broker without replicas.
     private async Task<IEnumerable<BrokerId>> FindFencedAsync(CancellationToken token)

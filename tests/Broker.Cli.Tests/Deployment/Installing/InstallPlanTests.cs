@@ -17,14 +17,16 @@ public sealed class InstallPlanTests : IDisposable
 
     private string Config => $"{Root}/etc/broker/broker.json";
 
+    private string Paths => $"{Root}/etc/systemd/system/broker.service.d/deploy-paths.conf";
+
     public void Dispose() => _prod.Dispose();
 
     [Fact]
-    public void The_CA_is_installed_first_and_a_repeat_changes_nothing()
+    public void The_CA_is_installed_first_and_the_stamp_last_and_a_repeat_changes_nothing()
     {
         Assert.Equal(
-            ["ca.crt", "admin.password", "broker.json", "broker.pem", "bundle.json", "metrics.password",
-                "broker.service"],
+            ["ca.crt", "admin.password", "broker.json", "broker.pem", "metrics.password", "broker.service",
+                "bundle.json"],
             Install());
         Assert.Empty(Install());
     }
@@ -36,7 +38,7 @@ public sealed class InstallPlanTests : IDisposable
         Write($"{Root}/usr/lib/systemd/system/broker.service", []);
         Write(Config, Samples.PackagedConfig);
         Assert.Equal(
-            ["ca.crt", "admin.password", "broker.json", "broker.pem", "bundle.json", "metrics.password"], Install("b"));
+            ["ca.crt", "admin.password", "broker.json", "broker.pem", "metrics.password", "bundle.json"], Install("b"));
 
         // As after a purge and a new installation of the package.
         Write(Config, Samples.PackagedConfig);
@@ -155,10 +157,33 @@ public sealed class InstallPlanTests : IDisposable
         Assert.Contains("move its data first", Refusal());
 
         Write($"{Root}/srv/my data/meta.json", []);
-        Assert.Equal(["broker.json", "bundle.json", "deploy-paths.conf"], Install());
-        Assert.Contains(
-            "ReadWritePaths=\"/srv/my data\"",
-            File.ReadAllText($"{Root}/etc/systemd/system/broker.service.d/deploy-paths.conf"));
+        Assert.Equal(["broker.json", "deploy-paths.conf", "bundle.json"], Install());
+        Assert.Contains("RequiresMountsFor=\"/srv/my data\"", File.ReadAllLines(Paths));
+        Assert.Contains("ReadWritePaths=\"/srv/my data\"", File.ReadAllLines(Paths));
+    }
+
+    [Fact]
+    public void The_unit_starts_without_the_backup_share()
+    {
+        _prod.Apply(Hosts() with { Settings = new() { ["remote.storage.url"] = "file:///mnt/nas-1/prod" } });
+        Install();
+
+        const string Mounts = @"mnt.mount mnt-nas\x2d1.mount mnt-nas\x2d1-prod.mount";
+        Assert.Equal(
+            ["[Unit]", $"Wants={Mounts}", $"After={Mounts}", "", "[Service]", "ReadWritePaths=\"-/mnt/nas-1/prod\""],
+            File.ReadAllLines(Paths));
+    }
+
+    [Fact]
+    public void The_unit_forgets_a_path_that_the_bundle_no_longer_has()
+    {
+        _prod.Apply(Hosts() with { Settings = new() { ["remote.storage.url"] = "file:///mnt/share" } });
+        Install();
+        _prod.Apply(Hosts() with { Settings = new() { ["remote.storage.url"] = "file:///var/lib/broker/store" } });
+
+        Assert.Equal(["broker.json", "deploy-paths.conf", "bundle.json"], Install());
+        Assert.False(File.Exists(Paths));
+        Assert.Empty(Install());
     }
 
     [Fact]
@@ -172,10 +197,13 @@ public sealed class InstallPlanTests : IDisposable
         Assert.Contains("holds another bundle", Refusal());
     }
 
-    private static void Write(string path, byte[] content)
+    private static void Write(string path, byte[]? content)
     {
         Directory.CreateDirectory(Path.GetDirectoryName(path)!);
-        File.WriteAllBytes(path, content);
+        if (content is null)
+            File.Delete(path);
+        else
+            File.WriteAllBytes(path, content);
     }
 
     private string Refusal(string bundle = "a") => Assert.Throws<UsageException>(() => Install(bundle)).Message;

@@ -18,6 +18,43 @@ public sealed class ClusterDirectoryTests : IDisposable
 
     public void Dispose() => _prod.Dispose();
 
+    [Theory]
+    [InlineData("broker_1")]
+    [InlineData("a,a_b.example.com")]
+    [InlineData("a-.example.com")]
+    public void A_new_name_that_Java_refuses_is_refused(string names)
+    {
+        var refusal = Assert.Throws<UsageException>(() => _prod.Apply(Hosts(names, "b", "c")));
+
+        Assert.Contains($"Java clients refuse TLS connections to '{names.Split(',')[^1]}'", refusal.Message);
+        Assert.Empty(_prod.Snapshot());
+    }
+
+    [Fact]
+    public void A_cluster_keeps_and_replaces_a_host_whose_name_Java_refuses()
+    {
+        _prod.Apply(Hosts("a", "b", "c"));
+        Edit($"{_prod.Path}/c/broker.json", "\"c:9192", "\"c_1:9192");
+        _prod.Apply(Hosts("a", "b", "c_1"));
+
+        Assert.Equal("c-1", _prod.Apply(Hosts("c-1") with { Replaced = "c_1" }).Hosts[2].Name);
+    }
+
+    [Fact]
+    public void An_encrypted_key_of_the_CA_is_named_also_in_a_dry_run()
+    {
+        _prod.Apply(Hosts("a"));
+        using var key = ECDsa.Create();
+        key.ImportFromPem(File.ReadAllText($"{_prod.Path}/ca.key"));
+        PbeParameters cipher = new(PbeEncryptionAlgorithm.Aes256Cbc, HashAlgorithmName.SHA256, 1);
+        File.WriteAllText($"{_prod.Path}/ca.key", key.ExportEncryptedPkcs8PrivateKeyPem("secret", cipher));
+        ClusterChange renewal = Hosts() with { Renews = true };
+
+        Assert.All<Action>(
+            [() => _prod.Apply(renewal), () => new ClusterDirectory(_prod.Path).Plan(renewal)],
+            run => Assert.Contains("ca.key is encrypted", Assert.Throws<ArgumentException>(run).Message));
+    }
+
     [Fact]
     public void A_bundle_is_private_and_secured_and_lacks_the_key_of_the_CA()
     {

@@ -32,7 +32,6 @@ public sealed class DeploymentTests
         using CheckedLoad load = await CheckedLoad.StartAsync(site);
         await site.RunAsync("ssh broker-3 systemctl kill --signal=KILL broker");
         await site.RunAsync("until [[ $(broker cluster health --profile prod) == *'broker 3 is down'* ]]; do :; done");
-        await site.InstallExecutableAsync("broker-3b");
         await site.RunAsync(Assert.Single(CodeBlock.Under(Guide, "Replace a dead host")));
         await site.ExpectAsync(0, "broker cluster status --profile prod", "broker-3b:9092");
 
@@ -53,8 +52,6 @@ public sealed class DeploymentTests
     public async Task The_guide_adds_users_features_certificates_and_a_host_to_a_running_cluster()
     {
         await using Site site = await Site.CreateAsync([.. Hosts, "broker-4"]);
-        foreach (string host in Hosts.Append("broker-4"))
-            await site.InstallExecutableAsync(host);
         string[] first = CodeBlock.Under(Guide, "Linux hosts");
         await site.RunAsync(first[0]);
         await site.RunAsync(first[1]);
@@ -91,6 +88,7 @@ public sealed class DeploymentTests
         await site.RunAsync(CodeBlock.Under(Guide, "Add a host")[0]);
         Assert.Equal("a b c a\n", await site.RunAsync(
             "broker cluster status --profile prod --format json | jq -r '[.brokers[].rack] | join(\" \")'"));
+        await site.ExpectAsync(0, "broker deploy status prod", "broker-4", "Nothing is left to do.");
         Assert.Equal("1\n", await site.RunAsync($"{Kcat} {AsApp} -b broker-4:9092 -Ce -t orders.new"));
 
         string profile = $"sasl.password in {site.Home}/.config/broker/prod.properties";

@@ -86,8 +86,6 @@ public sealed class RotationTests
         Site site = await Site.CreateAsync(Hosts);
         try
         {
-            foreach (string host in Hosts)
-                await site.InstallExecutableAsync(host);
             await site.RunAsync(CodeBlock.Under(DeploymentTests.Guide, "Linux hosts")[0]);
             await site.RunAsync("broker cluster health --watch --profile prod");
             return site;

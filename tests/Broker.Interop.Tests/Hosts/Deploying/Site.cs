@@ -88,10 +88,6 @@ internal sealed class Site(HostNetwork network) : IAsyncDisposable
         _hosts.Add(name);
     }
 
-    /// <summary>Puts the executable on a host's PATH, as the installation guide does.</summary>
-    public Task InstallExecutableAsync(string host) =>
-        RunAsync($"scp -r dist/broker {host}: && ssh {host} sudo cp -P broker /usr/local/bin/");
-
     /// <summary>Runs a script as the operator, and returns both outputs. A failure has the brokers' logs.</summary>
     public async Task<string> RunAsync(string script, string input = "")
     {

@@ -18,8 +18,6 @@ public sealed class SystemdTests
     {
         await using Site site = await CreateAsync("broker-1", "broker-2");
         using VirtualMachine machine = await VirtualMachine.StartAsync(site, Machine);
-        await site.InstallExecutableAsync("broker-1");
-        await site.InstallExecutableAsync("broker-2");
         await site.RunAsync(
             $"""
             '{Tree.Scripts}/lib/package/deb.sh' dist/broker '{Notices}' $(broker --version | cut -d+ -f1) dist
