@@ -49,7 +49,7 @@ internal sealed class HostProbe(string keystore, string truststore) : IDisposabl
             : problem;
     }
 
-    /// <summary>A broker's links; null if it does not report them.</summary>
+    /// <summary>A broker's links; null if it does not respond, and none if it runs release 1.4.0.</summary>
     public async Task<ProbedLink[]?> ReadLinksAsync(HostAndPort http, CancellationToken token)
     {
         using HttpResponseMessage? response = await GetAsync(http, "links", token);
@@ -57,7 +57,7 @@ internal sealed class HostProbe(string keystore, string truststore) : IDisposabl
         {
             return response?.StatusCode is HttpStatusCode.OK or HttpStatusCode.ServiceUnavailable
                 ? await response.Content.ReadFromJsonAsync(LinkJson.Default.ProbedLinkArray, token)
-                : null;
+                : response?.StatusCode == HttpStatusCode.NotFound ? [] : null;
         }
         catch (JsonException)
         {

@@ -142,7 +142,7 @@ internal sealed class Installer(InstallPlan plan, bool isDryRun, TextWriter prog
 
     private async Task CreateStoreAsync(string store)
     {
-        if (MountTable.MountPointOf(store) is { } share && !MountTable.IsMounted(share))
+        if (MountTable.FindUnmounted(store) is { } share)
             Console.Error.WriteLine($"warning: {share} is not mounted. Mount it, and run this command again.");
         else
             await CreateDirectoryAsync(store, User, "700");

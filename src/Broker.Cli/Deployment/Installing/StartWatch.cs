@@ -40,7 +40,7 @@ internal sealed class StartWatch(BrokerOptions options, HostProbe probe)
         }
 
         return links is null
-            ? [$"broker {options.Id} does not report its links: if it runs an older release, restart it"]
+            ? [$"broker {options.Id} does not report its links"]
             : await ExplainAsync(links.Where(link => !link.Inbound || !link.Outbound), token);
     }
 

@@ -32,11 +32,17 @@ internal sealed class StopCheck(
                 ErrorCode.BrokerIdNotRegistered, $"broker {unknown} is not running and has no replicas; check the id");
         }
 
-        Task<IReadOnlyList<string>>[] checks =
-            [.. stopping.Order().Where(state.Survey.IsResponding).Select(broker => starts.FindAsync(call, broker))];
+        // An obstacle names files, addresses and certificates of the broker's configuration.
+        bool seesConfigs = authorizer.Allows(call, AclOperation.DescribeConfigs, Resource.Cluster);
+        BrokerId[] running = [.. stopping.Order().Where(state.Survey.IsResponding)];
+        Task<IReadOnlyList<string>>[] checks = [.. running.Select(broker => starts.FindAsync(call, broker))];
         List<string> obstacles = [];
-        foreach (Task<IReadOnlyList<string>> check in checks)
-            obstacles.AddRange(await check);
+        foreach ((BrokerId broker, Task<IReadOnlyList<string>> check) in running.Zip(checks))
+        {
+            obstacles.AddRange(seesConfigs || (await check).Count == 0
+                ? await check
+                : [$"broker {broker} may not start again; a user with DescribeConfigs on the cluster sees why"]);
+        }
 
         // Partitions first, because their survey may find more brokers that do not respond.
         List<StopBlocker> partitions = await CheckPartitionsAsync(call, state, stopping);

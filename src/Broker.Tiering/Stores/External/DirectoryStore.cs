@@ -109,7 +109,8 @@ internal sealed class DirectoryStore(StoreLocation location, string host = "") :
     private void CheckRoot()
     {
         // Objects in the empty mount point would reach no other host, and the share would hide them later.
-        if (_mountPoint.Value is { } share && !MountTable.IsMounted(share))
+        if (_mountPoint.Value is { } known && !MountTable.IsMounted(known)
+            && MountTable.FindUnmounted(_root, host) is { } share)
         {
             throw Failure(
                 StoreStatus.Unavailable, $"{share} is not mounted. Mount it, or remove its fstab entry or mount unit");

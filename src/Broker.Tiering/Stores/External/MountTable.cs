@@ -16,6 +16,13 @@ internal static partial class MountTable
             listed.Contains(each) || MountsDevice($"{root}/etc/systemd/system/{UnitOf(each)}"));
     }
 
+    /// <summary>The configured mount point above a path, unless it or one below it is mounted; else null.</summary>
+    /// <param name="root">The prefix of the host's paths; empty except in tests.</param>
+    public static string? FindUnmounted(string path, string root = "") => MountPointOf(path, root) is { } share
+        && !AncestorsOf(path).TakeWhile(each => each.Length >= share.Length).Any(IsMounted)
+            ? share
+            : null;
+
     /// <summary>A sandbox binds a writable directory onto itself, so only another device shows a real mount.</summary>
     public static bool IsMounted(string mountPoint) => HostPlatform.UsesPortableIo || (Directory.Exists(mountPoint)
         && Libc.Describe($"{mountPoint}/.").Device != Libc.Describe($"{mountPoint}/..").Device);

@@ -46,6 +46,10 @@ public sealed class DirectoryStoreTests : StoreConformance, IDisposable
         Assert.Equal(!writes, (await store.ListAsync("", null, Token)).Status == StoreStatus.Unavailable);
         Assert.Equal(writes, Directory.Exists($"{share}/prod"));
         Assert.True(MountTable.IsMounted("/proc"));
+
+        // The error's remedy works without a restart.
+        Directory.Delete($"{_root}/etc", recursive: true);
+        (await store.PutAsync("k", Bytes(1), Token)).ThrowIfFailed();
     }
 
     [Fact]
