@@ -22,7 +22,9 @@ internal static class HostCheck
         }
     }
 
-    public static bool AreLoopback(IPAddress[] addresses) => addresses is not [] && addresses.All(IPAddress.IsLoopback);
+    /// <summary>Only the first counts: for this machine's own name, .NET appends the interfaces' addresses.</summary>
+    public static bool AreLoopback(IPAddress[] addresses) =>
+        addresses is [var first, ..] && IPAddress.IsLoopback(first);
 
     /// <param name="name">The host that the bundle advertises. Its other names may be shared, as by a proxy.</param>
     /// <exception cref="UsageException">It is another machine.</exception>

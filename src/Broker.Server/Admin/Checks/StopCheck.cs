@@ -1,4 +1,5 @@
 using Broker.Model;
+using Broker.Model.Acls;
 using Broker.Protocol;
 using Broker.Protocol.Admin.Health;
 using Broker.Server.Configuration;
