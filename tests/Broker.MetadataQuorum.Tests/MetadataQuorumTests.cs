@@ -119,7 +119,7 @@ public sealed class MetadataQuorumTests
         Assert.Equal(ProposeStatus.Committed, outcome.Status);
         Assert.Equal(outcome.Index, leader.Quorum.Image.Index);
         Assert.Equal(20, leader.Quorum.Image.NextProducerId);
-        outcome = await leader.Quorum.ProposeAsync(term, [Records.Numbered(6), Records.Block(7)], quorum.Token);
+        outcome = await leader.Quorum.ProposeAsync(term, [Records.Numbered(6), Records.Block(1)], quorum.Token);
         Assert.Equal(ProposeStatus.Conflict, outcome.Status);
         Assert.Equal(5, Records.Number(leader.Quorum.Image));
     }

@@ -40,7 +40,7 @@ public sealed class DeclaredSettingsTests
         ];
         Assert.All(expected, each => Assert.Contains(each, differences));
         Assert.EndsWith(
-            "'broker queue create missing --partitions 2 --replication-factor 3 --config share.ordering=key'",
+            "`broker queue create missing --partitions 2 --replication-factor 3 --config share.ordering=key`",
             await VerifyAsync(
                 cluster.ClientOptions, "missing",
                 new() { Partitions = 2, ReplicationFactor = 3, Ordering = QueueOrdering.Key }));
