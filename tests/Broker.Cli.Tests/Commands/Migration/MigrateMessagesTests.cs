@@ -117,8 +117,14 @@ public sealed class MigrateMessagesTests(CliFixture cli) : IAsyncLifetime
         await using IConnection connection = await ConnectAsync(cluster);
         await using IChannel channel = await connection.CreateChannelAsync(null, Token);
         List<string> messages = [];
-        while (await channel.BasicGetAsync(queue, autoAck: true, Token) is { } got)
-            messages.Add($"{got.BasicProperties.MessageId} {Encoding.UTF8.GetString(got.Body.Span)}");
+
+        // A get waits only briefly for a delivery, so on a busy machine it can return nothing from a full queue.
+        while (await channel.MessageCountAsync(queue, Token) > 0)
+        {
+            if (await channel.BasicGetAsync(queue, autoAck: true, Token) is { } got)
+                messages.Add($"{got.BasicProperties.MessageId} {Encoding.UTF8.GetString(got.Body.Span)}");
+        }
+
         return messages;
     }
 

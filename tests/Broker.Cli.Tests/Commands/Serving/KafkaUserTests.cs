@@ -51,7 +51,7 @@ public sealed class KafkaUserTests(CliFixture cli) : IDisposable
     }
 
     [Theory]
-    [InlineData("ssl.truststore.location=t.jks", "t.jks' -srcstoretype JKS -destkeystore")]
+    [InlineData("ssl.truststore.location=t.jks", "t.jks -srcstoretype JKS -destkeystore")]
     [InlineData("ssl.truststore.certificates=-----BEGIN CERTIFICATE-----\nMIIB", "with a backslash")]
     public async Task An_unusable_store_is_reported_with_its_remedy(string line, string remedy)
     {
