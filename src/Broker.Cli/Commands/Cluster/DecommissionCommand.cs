@@ -69,7 +69,8 @@ internal sealed class DecommissionCommand : ClientCommand
         await client.Draining.CancelAsync(broker, token);
         format.Print(new(
             new JsonObject { ["broker"] = broker.Value, ["draining"] = false },
-            $"broker {broker} is no longer draining and accepts new replicas") { IsLine = true });
+            $"broker {broker} is no longer draining and accepts new replicas")
+        { IsLine = true });
     }
 
     private static async Task DrainAsync(
@@ -107,7 +108,8 @@ internal sealed class DecommissionCommand : ClientCommand
     {
         format.Print(new(
             new JsonObject { ["broker"] = leaving.Value, ["replicasLeft"] = left },
-            $"broker {leaving} has {CountText.Of(left, "replica")} left") { IsLine = true });
+            $"broker {leaving} has {CountText.Of(left, "replica")} left")
+        { IsLine = true });
     }
 
     private static void PrintEnd(BrokerId leaving, bool votes, OutputFormat format)
@@ -123,6 +125,7 @@ internal sealed class DecommissionCommand : ClientCommand
             votes
                 ? $"broker {leaving} has no replicas left, but is a metadata voter: replace it before you shut it down "
                     + $"(broker cluster voters replace {leaving} ID)"
-                : $"broker {leaving} has no replicas left and can be shut down permanently") { IsLine = true });
+                : $"broker {leaving} has no replicas left and can be shut down permanently")
+        { IsLine = true });
     }
 }

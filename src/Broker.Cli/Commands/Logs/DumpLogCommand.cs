@@ -38,7 +38,8 @@ internal sealed class DumpLogCommand : Command
             };
             format.Print(new(
                 json,
-                entry is null ? $"{partition} {problem}" : $"{partition} {Text(entry)}") { IsLine = true });
+                entry is null ? $"{partition} {problem}" : $"{partition} {Text(entry)}")
+            { IsLine = true });
         }
     }
 

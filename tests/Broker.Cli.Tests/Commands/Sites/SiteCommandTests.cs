@@ -120,7 +120,8 @@ public sealed class SiteCommandTests(CliFixture cli)
         await east.KillAsync();
         using IObjectStore store = ObjectStores.OpenPlain(new() { Url = $"file://{east.Store}" });
         SiteRecord closing = (await new SiteLog(store).LatestAsync(null, Token))!
-            .Next(SitePhase.Closing, DateTimeOffset.UtcNow) with { Target = "west", Vote = ClosingVote.Prepared };
+            .Next(SitePhase.Closing, DateTimeOffset.UtcNow) with
+        { Target = "west", Vote = ClosingVote.Prepared };
         using var files = new PosixFileSystem();
         new RecoveryFiles(files, east.DataDirectory, RecoveryFiles.SiteFolder).Write("record", closing.Encode());
         Directory.Delete(Path.Combine(east.Store, "sites"), recursive: true);

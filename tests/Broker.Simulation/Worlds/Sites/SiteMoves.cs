@@ -93,7 +93,7 @@ internal sealed class SiteMoves(SiteWorld world)
         if (!_operator.Finish(_operator.Switch(world.East)))
             world.Findings.Add($"Refused: a switch without faults ends with: {_operator.Error}");
         world.Await("the old site to be a standby", () => world.West.Hosts.All(host => host.Node is
-            { IsStandby: true, IsCaughtUp: true }));
+        { IsStandby: true, IsCaughtUp: true }));
         Settle();
     }
 
