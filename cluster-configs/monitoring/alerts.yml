@@ -186,7 +186,7 @@ groups:
           description: See data_rolled_back and duplicate_broker in docs/operate/runbooks.md.
 
       - alert: RecentCrash
-        expr: broker_health_condition{condition=~"recent_crash|recent_replica_failure"} == 1
+        expr: broker_health_condition{condition="recent_crash"} == 1
         for: 1m
         labels: {severity: warning}
         annotations:

@@ -75,7 +75,7 @@ internal sealed class AmqpListener(IClientListener listener, ExtensionHost host)
         host.Meter.Gauges(
             "broker.amqp.memory.limit", "By", "Size of each AMQP budget.",
             () => host.Meter.By("budget", budgets.Select(each => (each.Name, each.Budget.Capacity))));
-        host.Health.AddOwn("amqp_memory_full", Severity.Warning, () => services.State.Used < services.State.Capacity
+        host.Health.AddOwn("budget_nearly_used", Severity.Warning, () => services.State.Used < services.State.Capacity
             ? null
             : "new AMQP connections, links and transactions are refused; close unused ones or add memory");
     }

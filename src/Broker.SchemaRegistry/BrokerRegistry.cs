@@ -81,7 +81,7 @@ internal sealed class BrokerRegistry : IBrokerExtension, ISchemaRegistry, ISchem
         Subjects = new SubjectRestorer(view, writer, _worker, access, _time);
         Observe(host.Meter, view, validator, maxBytes);
         host.Health.Add(
-            "schema_registry_full", Severity.Warning,
+            "budget_nearly_used", Severity.Note,
             () => view.State.Bytes < maxBytes() / 10 * 9
                 ? null
                 : $"the schema registry uses {view.State.Bytes} of {maxBytes()} bytes. Permanently delete unused "
@@ -91,7 +91,7 @@ internal sealed class BrokerRegistry : IBrokerExtension, ISchemaRegistry, ISchem
         host.Health.AddOwn("schema_registry_unavailable", Severity.Warning, () => view.Problem is { } problem
             ? $"the schema registry cannot read its log, so new schemas cannot be registered or validated: {problem}"
             : null);
-        host.Health.AddOwn("schema_import_idle", Severity.Warning, () => view.HasIdleImport
+        host.Health.AddOwn("schema_import_idle", Severity.Note, () => view.HasIdleImport
             ? "the schema registry refuses registrations, because it is in IMPORT mode, but nothing is being imported. "
                 + "Finish the import, and run `broker schema configure --mode readwrite`"
             : null);

@@ -55,7 +55,9 @@ public sealed class HealthTests
         // Without a metadata majority, the last replica serves reads but is no leader.
         await cluster.Cluster[2].KillAsync();
         await cluster.Admin.UntilAsync("GET health", reply => reply.Text.Contains("metadata quorum lost")
-            && Column(reply.Json["problems"], "cause").Count(cause => cause.Contains("has no leader")) == 4);
+            && Column(reply.Json["problems"], "cause").Count(cause => cause.Contains("has no leader")) == 4
+            && Column(reply.Json["problems"], "condition").ToHashSet()
+                .IsSupersetOf(["broker_down", "quorum_lost", "partition_offline"]));
         await cluster.Admin.UntilAsync("GET topics", reply => reply.Text.Contains("\"leaderless\":3"));
         Assert.Equal("ready\n", (await cluster.Api.SendAsync("GET /health/ready")).Text);
 

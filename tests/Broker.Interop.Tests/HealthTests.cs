@@ -48,7 +48,7 @@ public sealed class HealthTests
         Assert.Contains("see the warning", warned.Message, StringComparison.Ordinal);
         warned = await Assert.ThrowsAsync<StockClientException>(
             () => cluster.RunAsync("cluster", "health", "--format", "json"));
-        JsonNode told = JsonNode.Parse(warned.Message[warned.Message.IndexOf('{', StringComparison.Ordinal)..])!;
+        JsonNode told = JsonNode.Parse(JsonIn(warned))!;
         Assert.False(told["healthy"]!.GetValue<bool>());
         Assert.Empty(told["down"]!.AsArray());
         Assert.Equal(3, Assert.Single(told["votersDown"]!.AsArray())!.GetValue<int>());
@@ -76,8 +76,11 @@ public sealed class HealthTests
         catch (StockClientException ended)
         {
             Assert.Contains("ended with 1\n", ended.Message);
-            int at = ended.Message.IndexOf('\n', StringComparison.Ordinal);
-            return ended.Message[at..];
+            return JsonIn(ended);
         }
     }
+
+    // The message ends with standard error.
+    private static string JsonIn(StockClientException ended) =>
+        ended.Message[ended.Message.IndexOf('{', StringComparison.Ordinal)..(ended.Message.LastIndexOf('}') + 1)];
 }

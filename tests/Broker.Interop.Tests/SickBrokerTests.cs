@@ -52,9 +52,10 @@ public sealed class SickBrokerTests
             await cluster.RunAsync("cluster", "health", "--watch");
         }
 
-        // Exit code 1 is an unhealthy cluster.
-        Task<string> HealthAsync() =>
-            ShellAsync("\"$1\" cluster health --format json -b $2 || [ $? = 1 ]", Tree.Executable, cluster.Bootstrap);
+        // The exit codes 1 and 3 are a failure and a warning.
+        Task<string> HealthAsync() => ShellAsync(
+            "\"$1\" cluster health --format json -b $2 || case $? in 1|3) ;; *) false;; esac",
+            Tree.Executable, cluster.Bootstrap);
 
         Task UntilProgressAsync()
         {

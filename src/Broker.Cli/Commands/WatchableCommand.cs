@@ -21,6 +21,8 @@ internal abstract class WatchableCommand : ClientCommand
         Options.Add(_format);
     }
 
+    protected bool IsWatched(ParseResult parsed) => _watch.IsOn(parsed);
+
     /// <summary>True: what was watched for has come.</summary>
     protected abstract Task<bool> ShowAsync(
         BrokerClient client, ParseResult parsed, OutputFormat format, CancellationToken token);

@@ -19,12 +19,14 @@ internal sealed class Watching(string description)
 
     public void AddTo(Command command) => command.Options.AddAll(_watch, _failFast);
 
+    public bool IsOn(ParseResult parsed) => parsed.GetValue(_watch);
+
     public bool FailsFast(ParseResult parsed) => parsed.GetValue(_failFast);
 
     /// <param name="show">Prints the current state, and returns true if the watch is finished.</param>
     public async Task ShowAsync(Func<Task<bool>> show, ParseResult parsed, CancellationToken token)
     {
-        bool isWatched = parsed.GetValue(_watch);
+        bool isWatched = IsOn(parsed);
         for (string? reported = null; ; await Task.Delay(Pause, token))
         {
             try

@@ -14,12 +14,15 @@ internal sealed class ClusterHealthReport
     /// <summary>The partitions that have a problem.</summary>
     public IReadOnlyList<PartitionHealth> Partitions { get; internal init; } = [];
 
-    /// <summary>Failures that brokers report about themselves, or about topics that the caller cannot see.</summary>
-    public IReadOnlyList<HealthProblem> Failures { get; internal init; } = [];
+    /// <summary>Everything that the check found.</summary>
+    public IEnumerable<HealthProblem> Findings => ServiceFindings.Concat(Warnings);
 
-    /// <summary>
-    /// Risks, such as a nearly full disk. They affect neither <see cref="Severity"/> nor <see cref="ClusterProblems"/>.
-    /// </summary>
+    /// <summary>The findings about brokers, the metadata quorum and partitions, for which a restart waits.</summary>
+    public IEnumerable<HealthProblem> ServiceFindings => Problems.Concat(Partitions.Select(each => each.ToProblem()));
+
+    public IEnumerable<HealthProblem> Failures => Findings.Where(each => each.Severity == Error);
+
+    /// <summary>The warnings and notes that are not among the <see cref="ServiceFindings"/>.</summary>
     public IReadOnlyList<HealthProblem> Warnings { get; internal init; } = [];
 
     /// <summary>The links between brokers, ordered by their ids. A link is missing if neither end responded.</summary>
@@ -57,11 +60,13 @@ internal sealed class ClusterHealthReport
         && Features.Brokers.All(broker => broker.Newest is not null) ? newest : null;
 
     /// <summary>The highest severity found; <see cref="HealthSeverity.Note"/> for a healthy cluster.</summary>
-    public HealthSeverity Severity =>
-        Partitions.Count > 0 ? Error : ClusterProblems().Select(problem => problem.Severity).Append(Note).Max();
+    public HealthSeverity Severity => Highest(Findings);
 
     internal IReadOnlyList<HealthProblem> Problems { get; init; } = [];
 
     /// <summary>The findings about brokers and the metadata quorum.</summary>
     public IEnumerable<HealthProblem> ClusterProblems() => Problems;
+
+    public static HealthSeverity Highest(IEnumerable<HealthProblem> findings) =>
+        findings.Select(each => each.Severity).Append(Note).Max();
 }

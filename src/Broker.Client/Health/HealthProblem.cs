@@ -34,6 +34,6 @@ internal sealed record HealthProblem(HealthSeverity Severity, string Cause, stri
 
     /// <summary>The line that <c>broker cluster health</c> prints.</summary>
     public override string ToString() =>
-        (Severity == HealthSeverity.Warning ? "warning: " : "")
+        Severity switch { HealthSeverity.Warning => "warning: ", HealthSeverity.Note => "note: ", _ => "" }
         + (Separator is null ? Cause : Cause + Separator + Remedy);
 }

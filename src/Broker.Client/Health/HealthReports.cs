@@ -12,8 +12,10 @@ internal static class HealthReports
     {
         Problems = [.. response.Problems.Select(Of)],
         Partitions = [.. response.Partitions.Select(Of)],
-        Failures = [.. response.Failures.Select(Of)],
-        Warnings = [.. response.Warnings.Select(Of)],
+
+        // The broker decides: one of 1.4.0 is healthy in spite of its warnings.
+        Warnings = [.. response.Warnings.Select(each =>
+            Of(each.Severity > response.Severity ? each with { Severity = response.Severity } : each))],
         Links = [.. response.Links.Select(Of)],
         Down = response.Down,
         VotersDown = response.Quorum.VotersDown,

@@ -6,7 +6,7 @@ internal enum HealthSeverity
     /// <summary>Informational: the cluster is healthy.</summary>
     Note,
 
-    /// <summary>Everything works, but the next failure may cause an outage.</summary>
+    /// <summary>The brokers serve, but something is lost, exposed or stalled. The cluster is not healthy.</summary>
     Warning,
 
     /// <summary>A broker, a partition or the metadata quorum is degraded or unavailable.</summary>

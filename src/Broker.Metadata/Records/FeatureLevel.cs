@@ -36,6 +36,9 @@ internal static class FeatureLevel
     /// <summary>A copied topic has a <see cref="TopicOrigin"/>, and lists the offset gaps of its source.</summary>
     public const int TopicOrigins = 14;
 
+    /// <summary>A broker that supports this level tells its notes from the warnings that are not healthy.</summary>
+    public const int HealthNotes = 14;
+
     // The levels up to the floor select no behavior. They decide how an old metadata log or backup point is replayed,
     // and which defaults its cluster was created with.
     public const int Reassignments = 2;

@@ -40,7 +40,7 @@ internal sealed partial class PolicyEnforcer(
     }
 
     public void Register(HealthConditions health) => health.Add(
-        "policy_author_denied", Severity.Warning,
+        "policy_author_denied", Severity.Note,
         () => decisions.Leads && StillKept().Count() is > 0 and int count
             ? $"{count} queue(s) or exchange(s) keep a policy whose author is denied access to them, because they "
                 + "would lose messages without it. Give them another policy"

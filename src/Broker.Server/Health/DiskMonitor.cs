@@ -63,7 +63,7 @@ internal sealed partial class DiskMonitor(
     public void Register(HealthConditions health)
     {
         health.AddOwn("disk_hung", Severity.Failure, () => State == DiskState.Hung ? _problem : null);
-        health.AddOwn("disk_slow", Severity.Warning, () => State == DiskState.Slow ? _problem : null);
+        health.AddOwn("disk_slow", Severity.Note, () => State == DiskState.Slow ? _problem : null);
     }
 
     /// <summary>Monitors the disk while the broker runs.</summary>

@@ -41,7 +41,7 @@ internal sealed class DiskUsage : IDisposable
 
     public long LogCapacity => Logs.TotalBytes;
 
-    public void Register(HealthConditions health) => health.AddOwn("disk_usage_high", Severity.Warning, () =>
+    public void Register(HealthConditions health) => health.AddOwn("disk_usage_high", Severity.Note, () =>
         Fullest is { Used: > WarningThreshold } volume
             ? $"the disk of {volume.Directory} is {(int)Math.Round(100 * volume.Used)}% full. "
                 + "Lower retention, grow the disk or reassign partitions"

@@ -3,16 +3,17 @@ using Broker.Model;
 
 namespace Broker.Server.Health;
 
+/// <summary>The numbers are part of the peer protocol.</summary>
 internal enum Severity
 {
-    /// <summary>Needs attention, but leaves the cluster healthy and changes no exit code.</summary>
-    Warning,
+    /// <summary>A loss, an exposure or a stall. The cluster is not healthy, but a broker may be restarted.</summary>
+    Warning = 0,
 
-    /// <summary>Makes the cluster unhealthy.</summary>
-    Failure,
+    /// <summary>The broker does not serve as it should, so no other one may be stopped.</summary>
+    Failure = 1,
 
-    /// <summary>Makes the cluster unhealthy, but does not hold up the rolling restart that ends it.</summary>
-    Exposure,
+    /// <summary>Needs attention, but nothing is lost, exposed or stalled. The cluster stays healthy.</summary>
+    Note = 2,
 }
 
 /// <summary>A condition as its broker reports it. A caller gets only the result of <see cref="For"/>.</summary>

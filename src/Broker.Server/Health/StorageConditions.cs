@@ -21,7 +21,7 @@ internal static class StorageConditions
             ? $"The disk reserve is used up, so consumers cannot join, commit or acknowledge. {FreeSpace}"
             : null);
         health.Add(
-            "compaction_backlog", Severity.Warning, () => DescribeBacklog(host.CompactionBacklogAge),
+            "compaction_backlog", Severity.Note, () => DescribeBacklog(host.CompactionBacklogAge),
             (image, _) => Affected.Partitions(image, host.DueForCompaction(MaxCompactionDelay)));
         health.Add(
             "state_lost", Severity.Failure,

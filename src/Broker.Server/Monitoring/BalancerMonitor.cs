@@ -36,13 +36,13 @@ internal static class BalancerMonitor
             () => cluster.Image.IsInMaintenance(cluster.Self) ? 1 : 0);
 
         health.Add(
-            "balancer_stuck", Severity.Warning,
+            "balancer_stuck", Severity.Note,
             () => balancer.Current is { State: BalancerActivity.Stuck } stuck
                 ? $"the balancer is stuck. {stuck.Message}"
                 : null,
             (image, _) => balancer.Current?.Blocker is { } broker ? Affected.Brokers(broker) : Moving(image));
         health.Add(
-            LeaderRackCondition.Kind, Severity.Warning,
+            LeaderRackCondition.Kind, Severity.Note,
             () => balancer.Current is null ? null : LeaderRackCondition.Describe(cluster.Image),
             (image, _) => LeaderRackCondition.FindTopics(image));
         health.Add("reassignment_blocked", Severity.Warning, blocked.Describe, (image, _) =>
@@ -50,7 +50,7 @@ internal static class BalancerMonitor
 
         // The metadata leader reports it, because a broker in maintenance may be down.
         health.Add(
-            "maintenance", Severity.Warning, () => balancer.Current is null ? null : Maintenance(cluster.Image),
+            "maintenance", Severity.Note, () => balancer.Current is null ? null : Maintenance(cluster.Image),
             (image, _) => Affected.Brokers(image.Brokers.Keys.Where(image.IsInMaintenance)));
     }
 

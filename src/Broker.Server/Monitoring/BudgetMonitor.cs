@@ -74,7 +74,7 @@ internal sealed partial class BudgetMonitor : IDisposable
             "broker.state.refusals", null, "Operations refused because a state budget was full.",
             () => meter.By("budget", _budgets.All.Select(budget => (budget.Name, budget.Refusals))));
         foreach (StateBudget budget in _budgets.All)
-            health.Add("budget_nearly_used", Severity.Warning, () => Check(budget), (_, _) => OwnersOf(budget));
+            health.Add("budget_nearly_used", Severity.Note, () => Check(budget), (_, _) => OwnersOf(budget));
     }
 
     /// <summary>Measuring changed ACLs reads all of them, so a burst of changes is measured once.</summary>

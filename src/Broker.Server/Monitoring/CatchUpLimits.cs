@@ -12,9 +12,9 @@ internal static class CatchUpLimits
 
     public static void Register(HealthConditions health, ReplicaHost host)
     {
-        health.AddOwn("catch_up_throttled", Severity.Warning, () => Describe(
+        health.AddOwn("catching_up", Severity.Note, () => Describe(
             Settings.CatchUpBytes.Key, host.CatchUpLimitedFor));
-        health.AddOwn("catch_up_throttled", Severity.Warning, () => Describe(
+        health.AddOwn("catching_up", Severity.Note, () => Describe(
             $"{ReplicationThrottles.LeaderRate} or {ReplicationThrottles.FollowerRate}", host.Quota.LimitedFor));
     }
 

@@ -14,7 +14,7 @@ internal sealed partial class ClockMonitor
     public ClockMonitor(HealthConditions health, BrokerMeter meter, ILogger logger)
     {
         _logger = logger;
-        health.AddOwn("clock_skew", Severity.Warning, () => _status.Problem);
+        health.AddOwn("clock_skew", Severity.Note, () => _status.Problem);
         meter.Gauge(
             "broker.clock.skew", "s", "How far the system clock is ahead of the cluster time; negative if behind.",
             () => (long)_status.Skew.TotalSeconds);

@@ -88,8 +88,8 @@ internal sealed partial class CrashReports(IFileSystem files, BrokerOptions opti
     public void Register(HealthConditions health)
     {
         health.AddOwn(
-            "recent_crash", Severity.Warning, () => Describe("The broker crashed or was killed", Fatal, Killed));
-        health.AddOwn("recent_replica_failure", Severity.Warning, () => Describe("A replica failed", Replica));
+            "recent_crash", Severity.Note, () => Describe("The broker crashed or was killed", Fatal, Killed));
+        health.AddOwn("recent_crash", Severity.Note, () => Describe("A replica failed", Replica));
     }
 
     private static DateTimeOffset? TimeOf(string name) => DateTimeOffset.TryParseExact(

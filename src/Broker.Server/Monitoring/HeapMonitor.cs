@@ -19,7 +19,7 @@ internal sealed partial class HeapMonitor(HeapPressure pressure, StoredState sta
         meter.Gauge(
             "broker.memory.pressure", null, "How many times traffic budgets are halved; 4 if the heap is exhausted.",
             () => pressure.Level + (pressure.IsExhausted ? 1 : 0));
-        health.AddOwn("memory_pressure", Severity.Warning, Describe);
+        health.AddOwn("memory_pressure", Severity.Note, Describe);
     }
 
     public async Task RunAsync(CancellationToken stop)

@@ -45,7 +45,7 @@ internal sealed partial class LinkMonitor(
             "link_down", Severity.Failure, DescribeBroken,
             (_, _) => Affected.Brokers(Broken.Select(link => link.Peer).Prepend(cluster.Self)));
         health.Add(
-            "link_slow", Severity.Warning, DescribeSlow, (_, _) => Affected.Brokers(Slowest?.Peer ?? BrokerId.None));
+            "link_slow", Severity.Note, DescribeSlow, (_, _) => Affected.Brokers(Slowest?.Peer ?? BrokerId.None));
         meter.Gauges(
             "broker.peer.link.up", null, "1 if the connection with a peer that was dialled in this direction works.",
             () => Links.SelectMany(link => (Measurement<long>[])

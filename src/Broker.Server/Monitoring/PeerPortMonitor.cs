@@ -24,7 +24,7 @@ internal static partial class PeerPortMonitor
         BrokerOptions options, PeerAdmission? admission, HealthConditions health, BrokerMeter meter, ILogger logger)
     {
         bool isOpen = IsReported(options);
-        Severity severity = AddressDefaults.IsLoopback(options.PeerBind.Host) ? Severity.Warning : Severity.Exposure;
+        Severity severity = AddressDefaults.IsLoopback(options.PeerBind.Host) ? Severity.Note : Severity.Warning;
         health.AddOwn("peer_port_open", severity, () => isOpen ? Open : null);
         meter.Gauge(
             "broker.peer.port.open", null, "1 if a secured broker still admits known peers without credentials.",

@@ -32,7 +32,7 @@ internal sealed partial class ReturnedBroker(
         if (stored is not null)
             Observe(stored);
         watch.Changed += () => Observe(watch.Image);
-        health.AddOwn("broker_returned", Severity.Warning, () =>
+        health.AddOwn("broker_returned", Severity.Note, () =>
         {
             lock (_gate)
                 return _returnedAt is { } at && time.GetElapsedTime(at) < WarningTime ? Warning : null;

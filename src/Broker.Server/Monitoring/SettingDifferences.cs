@@ -21,9 +21,9 @@ internal sealed class SettingDifferences(IClusterView cluster, LiveOptions optio
     public void Register(HealthConditions health)
     {
         health.Add(
-            Condition, Severity.Warning, () => IsReporter ? Describe() : null,
+            Condition, Severity.Note, () => IsReporter ? Describe() : null,
             (image, _) => Affected.Brokers(options.ValuesByBroker(image).Keys));
-        health.Add(Condition, Severity.Warning, DescribeMissingLogin, (_, _) => Affected.Brokers(cluster.Self));
+        health.Add(Condition, Severity.Note, DescribeMissingLogin, (_, _) => Affected.Brokers(cluster.Self));
     }
 
     public string? Describe()

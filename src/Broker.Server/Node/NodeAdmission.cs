@@ -35,7 +35,7 @@ internal sealed partial class NodeAdmission
     {
         (_parts, _control, _options, _time, _logger) = (parts, control, options, time, logger);
         parts.Peers.Statuses.Own = OwnStatus;
-        parts.Health.AddOwn("metadata_stale", Severity.Warning, DescribeStaleness);
+        parts.Health.AddOwn("quorum_lost", Severity.Warning, DescribeStaleness);
         control.Images.RoundCompleted += Review;
     }
 

@@ -49,7 +49,7 @@ internal static class NodeDisk
                 replicas.Host.ReplaceLeaders(slow);
             },
         };
-        parts.Health.AddOwn("broker_slow", Severity.Warning, () => speed.Problem);
+        parts.Health.AddOwn("broker_slow", Severity.Note, () => speed.Problem);
         parts.Metrics.Meter.Gauge(
             "broker.demoted", null, "1 while the network or CPU makes this broker too slow to lead.",
             () => speed.IsDemoted ? 1 : 0);

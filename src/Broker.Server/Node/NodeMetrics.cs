@@ -58,7 +58,7 @@ internal sealed class NodeMetrics(BrokerOptions options, BrokerEnvironment envir
             return health.Kinds.Select(each => _meter.Measure(
                 active.Contains(each) ? 1 : 0,
                 new("condition", each.Kind),
-                new("severity", each.Severity == Severity.Failure ? "failure" : "warning")));
+                new("severity", each.Severity.ToString().ToLowerInvariant())));
         });
 
     public ClockMonitor ObserveClock(HealthConditions health, ILogger logger) => new(health, _meter, logger);

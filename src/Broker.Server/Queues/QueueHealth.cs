@@ -33,7 +33,8 @@ internal static class QueueHealth
             "queue_waits_for_retries",
             () => Shares(share => share.Has(static machine => machine.WaitsForRetries)),
             "keep later jobs from their only receiver while failing ones back off; to let them pass, run "
-                + "`broker queue configure NAME -c share.retry.overtaking.enable=true`");
+                + "`broker queue configure NAME -c share.retry.overtaking.enable=true`",
+            Severity.Note);
         Add(
             "queue_saturated",
             () => Shares(share => share.IsSaturated),
@@ -41,11 +42,13 @@ internal static class QueueHealth
         Add(
             "queue_index_full",
             () => Shares(share => share.Indexer.IsFull),
-            "lack the memory to order their whole backlog, so later jobs wait; add workers or memory");
+            "lack the memory to order their whole backlog, so later jobs wait; add workers or memory",
+            Severity.Note);
         Add(
             "queue_deduplication_short",
             () => Shares(share => share.HasShortWindow),
-            "lack the memory for the message ids of their whole deduplication window; shorten it, or add memory");
+            "lack the memory for the message ids of their whole deduplication window; shorten it, or add memory",
+            Severity.Note);
         Add(
             "queue_cleanup_failed",
             () => Partitions(replicas.InUse().Where(replica =>
@@ -59,16 +62,18 @@ internal static class QueueHealth
         Add(
             "queue_kept_by_reader",
             () => FindReaders(replicas),
-            "keep finished jobs that another group has not read; start or delete it, or run `broker queue trim`");
+            "keep finished jobs that another group has not read; start or delete it, or run `broker queue trim`",
+            Severity.Note);
 
         IEnumerable<Found> Shares(Func<SharePartition, bool> holds) =>
             replicas.Led().Where(holds).Select(share => new Found(share.Store.Id, share.Group));
 
         static IEnumerable<Found> Partitions(IEnumerable<ShareReplica> all) => all.Select(each => new Found(each.Id));
 
-        void Add(string kind, Func<IEnumerable<Found>> find, string message) => health.Add(
-            kind, Severity.Warning, () => find().Count() is > 0 and int n ? $"{n} partition(s) {message}" : null,
-            (image, _) => find().SelectMany(each => ResourcesOf(image, each.Partition, each.Group)));
+        void Add(string kind, Func<IEnumerable<Found>> find, string message, Severity severity = Severity.Warning) =>
+            health.Add(
+                kind, severity, () => find().Count() is > 0 and int n ? $"{n} partition(s) {message}" : null,
+                (image, _) => find().SelectMany(each => ResourcesOf(image, each.Partition, each.Group)));
     }
 
     /// <summary>A queue's own group has the queue's name. A queue in memory has no topic.</summary>

@@ -40,7 +40,7 @@ internal sealed class RetentionKeeper(
     /// <param name="effectiveExtension">Returns <c>log.retention.extension.ms</c>.</param>
     public static void Register(HealthConditions health, Func<TimeSpan> effectiveExtension) => health.AddOwn(
         "retention_extended",
-        Severity.Warning,
+        Severity.Note,
         () => effectiveExtension() is { Ticks: > 0 } extension
             ? $"Records and group offsets stay {extension.TotalHours:F1} hours longer than their retention, as after a "
                 + "restore. Raise the retention of what you need, and then remove log.retention.extension.ms."

@@ -39,7 +39,7 @@ internal sealed partial class BackupMonitor(
                 : $"No backup point for {(long)Age.TotalSeconds} s. "
                     + (_failure ?? "The upload is slow. Check the store, or raise backup.interval.ms."),
             Affected.MentionedTopics);
-        health.AddOwn("backup_cleanup_failing", Severity.Warning, () => isLeader() && _sweepFailure is { } failure
+        health.AddOwn("backup_cleanup_failing", Severity.Note, () => isLeader() && _sweepFailure is { } failure
             ? $"Old backup points cannot be deleted, so the bucket grows. {failure}"
             : null);
         meter.Gauges(

@@ -25,7 +25,7 @@ internal static class StoreMonitor
             ? $"remote storage is failing, so uploads, backups and reads of tiered records may stop: {error}. "
                 + "Test access with `broker config check --remote-storage`"
             : null);
-        health.AddOwn("remote_storage_slow", Severity.Warning, () => statistics.Slow is { } operation
+        health.AddOwn("remote_storage_slow", Severity.Note, () => statistics.Slow is { } operation
             ? $"remote storage is slow: a {operation.Name()} request took more than a sixth of its timeout. "
                 + "Check the store and the network to it"
             : null);

@@ -36,7 +36,7 @@ internal sealed record UploadStatus(long LagBytes, TimeSpan LongestWait, long Re
             + "log has the offsets. Delete the records below them to clear this warning.");
         Warn("remote_copy_dependent", now => now.Dependent, now =>
             $"tiered partitions of this copy still read from {shared.Origin}. Keep the backup point pinned there until "
-            + $"this warning ends. Copying: {now.CopyProblem ?? "in progress"}");
+            + $"this warning ends. Copying: {now.CopyProblem ?? "in progress"}", Severity.Note);
         Warn("remote_eviction_blocked", now => now.Blocked, now =>
             $"tiered replicas keep segments whose upload they cannot confirm, so the disk will fill. {now.BlockedBy}");
         meter.Gauge(
@@ -57,9 +57,11 @@ internal sealed record UploadStatus(long LagBytes, TimeSpan LongestWait, long Re
             "broker.remote.deleted.objects", "Unused objects of tiered topics that were deleted.",
             () => shared.Collector.Deleted);
 
-        void Warn(string kind, Func<UploadStatus, ImmutableList<PartitionId>> find, Func<UploadStatus, string> text) =>
+        void Warn(
+            string kind, Func<UploadStatus, ImmutableList<PartitionId>> find, Func<UploadStatus, string> text,
+            Severity severity = Severity.Warning) =>
             health.Add(
-                kind, Severity.Warning,
+                kind, severity,
                 () => status() is var now && find(now).Count is > 0 and int count ? $"{count} {text(now)}" : null,
                 (image, message) =>
                     [.. Affected.MentionedTopics(image, message), .. Affected.Partitions(image, find(status()))]);

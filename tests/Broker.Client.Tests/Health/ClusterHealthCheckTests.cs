@@ -21,10 +21,15 @@ public sealed class ClusterHealthCheckTests
 
         await cluster[3].KillAsync();
         await UntilReportedAsync(report => report is { Down: [{ Value: 3 }], Partitions.Count: 2 }, blockers: 3);
+        await UntilAsync(client, each => ConditionsOf(each) == "broker_down partition_degraded");
 
         await cluster[2].KillAsync();
         await UntilAsync(client, each => each is { QuorumLost: not null, Partitions: [{ State: "leaderless" }, _] });
+        await UntilAsync(client, each => ConditionsOf(each) == "broker_down quorum_lost partition_offline");
         Assert.NotEmpty(await ClusterHealthCheck.FindStopBlockersAsync(client, [new(1)], Token));
+
+        static string ConditionsOf(ClusterHealthReport report) =>
+            string.Join(' ', report.Failures.Select(each => each.Condition).Distinct());
 
         Task UntilReportedAsync(Func<ClusterHealthReport, bool> holds, int blockers) => RetryAsync(async () =>
         {

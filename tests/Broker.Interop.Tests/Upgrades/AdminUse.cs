@@ -54,8 +54,11 @@ internal sealed class AdminUse(string oldExecutable) : IFeatureUse
         await WorkAsync(round, "web", accepts: true);
         await SendAsync("DELETE", "queues/web", HttpStatusCode.NoContent);
         await SendAsync("GET", "queues/web", HttpStatusCode.NotFound);
-        await round.UntilAsync("a healthy report over HTTP", async () =>
-            (string?)JsonNode.Parse(await http.GetStringAsync("health", round.Token))!["status"] == "healthy");
+
+        // The other uses discard jobs and leave queues unattended on purpose, which health warns of.
+        await round.UntilAsync("a report without problems over HTTP", async () =>
+            JsonNode.Parse(await http.GetStringAsync("health", round.Token))!["problems"]!.AsArray()
+                .All(problem => (string?)problem!["severity"] == "note"));
 
         async Task SendAsync(string method, string path, HttpStatusCode expected, string? body = null)
         {

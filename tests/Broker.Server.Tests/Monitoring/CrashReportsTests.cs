@@ -38,7 +38,7 @@ public sealed class CrashReportsTests : IDisposable
         reports.Register(health);
 
         Assert.Contains(cause, Assert.Single(reports.All).Value);
-        Assert.True(health.Current() is [{ Kind: "recent_crash", Severity: Severity.Warning }]);
+        Assert.True(health.Current() is [{ Kind: "recent_crash", Severity: Severity.Note }]);
         _time.Advance(TimeSpan.FromHours(24));
         Assert.Empty(health.Current());
     }

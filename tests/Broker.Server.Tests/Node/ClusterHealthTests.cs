@@ -121,9 +121,7 @@ public sealed class ClusterHealthTests
             if (holds(report))
                 return report;
 
-            IEnumerable<HealthProblem> found =
-                [.. report.ClusterProblems(), .. report.Warnings, .. report.Partitions.Select(p => p.ToProblem())];
-            Assert.False(limit.IsCancellationRequested, string.Join('\n', found));
+            Assert.False(limit.IsCancellationRequested, string.Join('\n', report.Findings));
             await Task.Delay(50, Token);
         }
     }

@@ -39,7 +39,7 @@ public sealed class QuorumLossTests
         await Task.WhenAll(cluster[4].Node.Ready, cluster[5].Node.Ready).WaitAsync(Options.Timeout, Token);
 
         Assert.Equal(["orders"], cluster[5].Node.Cluster!.Image.Topics.Keys);
-        Assert.Contains(cluster[5].Node.Services!.Health.Current(), each => each.Kind == "metadata_stale");
+        Assert.Contains(cluster[5].Node.Services!.Health.Current(), each => each.Kind == "quorum_lost");
         Assert.Equal(0, await SendAsync(cluster, "orders"));
 
         // Broker 5 votes again, with an image that is ahead of its own log.

@@ -54,7 +54,7 @@ public sealed class ReplicaFailureTests : IAsyncDisposable
         await Eventually.HoldsAsync(() => ReplicaOf(failed) is { HighWatermark.Value: 2, Status.Abstains: false });
         ClusterHealthReport health = await ClusterHealthCheck.RunAsync(_client, Token);
         Assert.DoesNotContain(health.Failures, IsQuarantine);
-        Assert.Contains(health.Warnings, each => each.Condition == "recent_replica_failure");
+        Assert.Contains(health.Warnings, each => each.Condition == "recent_crash" && each.Cause.Contains("replica"));
     }
 
     [Fact]

@@ -181,7 +181,7 @@ public sealed class ReplicationDefaultTests
     private static Task SetAsync(BrokerClient client, string key, string value) =>
         client.BrokerConfigs.AlterAsync(null, new Dictionary<string, string?> { [key] = value }, [], Token);
 
-    /// <summary>Waits until the cluster is healthy with one warning that contains the text, or none if null.</summary>
+    /// <summary>Waits until the only warning contains the text, or until the cluster is healthy if that is null.</summary>
     private static async Task UntilWarnedAsync(BrokerClient client, string? text)
     {
         using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(60));
@@ -191,7 +191,7 @@ public sealed class ReplicationDefaultTests
             string[] found =
                 [.. report.Warnings.Where(each => each.Condition == "unreplicated_topics").Select(each => $"{each}")];
             bool matches = text is null ? found is [] : found is [var only] && only.Contains(text);
-            if (matches && report.Severity == HealthSeverity.Note)
+            if (matches && report.Severity == (text is null ? HealthSeverity.Note : HealthSeverity.Warning))
                 return;
 
             Assert.False(limit.IsCancellationRequested, $"{report.Severity}: {string.Join('\n', found)}");

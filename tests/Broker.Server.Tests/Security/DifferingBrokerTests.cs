@@ -89,7 +89,7 @@ public sealed class DifferingBrokerTests
         await Assert.ThrowsAsync<ConfigurationException>(
             () => RestartAsync(broker, new() { ["allow.insecure.listeners"] = "false", ["peer.secret"] = "" }));
 
-        async Task<HealthProblem?> FindAsync() => (await ClusterHealthCheck.RunAsync(client, Token)).ClusterProblems()
+        async Task<HealthProblem?> FindAsync() => (await ClusterHealthCheck.RunAsync(client, Token)).Findings
             .SingleOrDefault(each => each.Condition == "peer_port_open");
     }
 

@@ -14,7 +14,7 @@ namespace Broker.Simulation.Tests.Transcripts;
 internal sealed class ScriptedCluster(int seed) : IDisposable
 {
     private static readonly string[] ShownConditions =
-        ["broker_isolated", "data_rolled_back", "history_diverged", "link_down", "metadata_stale"];
+        ["broker_isolated", "data_rolled_back", "history_diverged", "link_down", "quorum_lost"];
 
     private readonly Dictionary<BrokerId, SimulatedFileSystem> _snapshots = [];
     private ClusterWorld _world = null!;

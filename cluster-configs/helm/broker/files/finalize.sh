@@ -5,5 +5,5 @@ until fetch "$STATEFULSET" && [ "$(member observedGeneration)" = "$(member gener
     sleep 5
 done
 connect
-broker cluster health --watch --ignore peer_port_open
+broker cluster health --watch
 broker cluster finalize

@@ -147,11 +147,13 @@ internal sealed class Probes : IAsyncDisposable
         }
     }
 
+    // An unrelated warning must not excuse a health check that misses an outage.
     private async Task<OperationValue> CheckHealthAsync()
     {
         HealthSeverity severity = default;
         await AttemptAsync(
-            async (client, token) => severity = (await ClusterHealthCheck.RunAsync(client, token)).Severity,
+            async (client, token) => severity =
+                ClusterHealthReport.Highest((await ClusterHealthCheck.RunAsync(client, token)).ServiceFindings),
             running: null,
             isLong: false);
         return new Told(severity switch

@@ -6,39 +6,24 @@ using Broker.Model;
 
 namespace Broker.Cli.Commands.Cluster;
 
-// Three levels, each with an exit code of its own, for scripts:
-//   0 healthy
-//   1 something is wrong: a broker that has replicas is down or silent, a partition lacks something, or nobody leads
-//     the metadata group. Much of it passes by itself, and --watch waits for that
-//   3 nothing is wrong with any partition, but a voter of the metadata group is down, and has no replicas that could be
-//     waited for, or has not rejoined after losing its disk: the next one may be one too many. That needs an operator,
-//     so --watch ends. (2 is a command line that makes no sense.)
-
-/// <summary>Prints a health report.</summary>
+/// <summary>Prints a health report. Its exit code is 1 for a failure, and 3 for a warning.</summary>
 /// <param name="ignored">Conditions that do not affect the exit code.</param>
 internal sealed class ClusterHealth(ClusterHealthReport report, string[] ignored)
 {
     private const int Healthy = 0;
-    private const int Wrong = 1;
+    private const int Failed = 1;
     private const int Warned = 3;
 
     private static readonly string[] Columns = ["PARTITION", "LEADER", "NOT IN SYNC", "DOWN", ""];
     private static readonly string[] LinkColumns = ["FROM", "TO", "STATE", "ROUND TRIP", "RELAY"];
 
     /// <summary>Only an operator can change what is left.</summary>
-    public bool IsSettled => ExitCode != Wrong || report.MetadataMismatch.Count > 0;
+    public bool IsSettled => ExitCode != Failed || report.MetadataMismatch.Count > 0;
 
-    public int ExitCode => Severity switch
-    {
-        HealthSeverity.Error => Wrong,
-        HealthSeverity.Warning => Warned,
-        _ => Healthy,
-    };
+    public int ExitCode => ExitCodeOf(report.Findings);
 
-    private HealthSeverity Severity => report.Partitions.Count > 0
-        ? report.Severity
-        : report.ClusterProblems().Where(problem => !ignored.Contains(problem.Condition ?? ""))
-            .Select(problem => problem.Severity).Append(HealthSeverity.Note).Max();
+    /// <summary>A watch is a step of a restart or restore, which a stalled queue must not hold up.</summary>
+    public int WatchExitCode => ExitCodeOf(report.ServiceFindings);
 
     /// <param name="withLinks">Adds the table of links to the text. JSON always has them.</param>
     /// <param name="listsAll">Lists each partition in the text, however many there are.</param>
@@ -46,6 +31,14 @@ internal sealed class ClusterHealth(ClusterHealthReport report, string[] ignored
         ForMachines(),
         new Block(() => PrintText(listsAll)),
         withLinks ? new TextTable(LinkColumns, report.Links.Select(Row)) : null);
+
+    private int ExitCodeOf(IEnumerable<HealthProblem> findings) =>
+        ClusterHealthReport.Highest(findings.Where(each => !ignored.Contains(each.Condition ?? ""))) switch
+        {
+            HealthSeverity.Error => Failed,
+            HealthSeverity.Warning => Warned,
+            _ => Healthy,
+        };
 
     private JsonObject ForMachines() => new()
     {
@@ -64,7 +57,8 @@ internal sealed class ClusterHealth(ClusterHealthReport report, string[] ignored
         ["level"] = report.Features?.Level,
         ["levelToFinalize"] = report.LevelToFinalize,
         ["failures"] = report.Failures.Select(ForMachines).ToJson(),
-        ["warnings"] = report.Warnings.Select(ForMachines).ToJson(),
+        ["warnings"] = report.Findings.Where(each => each is { Severity: not HealthSeverity.Error, Condition: not null })
+            .Select(ForMachines).ToJson(),
         ["links"] = report.Links.Select(ForMachines).ToJson(),
     };
 
@@ -80,7 +74,10 @@ internal sealed class ClusterHealth(ClusterHealthReport report, string[] ignored
     private static JsonObject ForMachines(HealthProblem problem) => new()
     {
         ["condition"] = problem.Condition,
+        ["severity"] = problem.Severity.ToString().ToLowerInvariant(),
         ["broker"] = problem.Broker?.Value,
+        ["topic"] = problem.Partition?.Topic,
+        ["partition"] = problem.Partition?.Partition,
         ["cause"] = problem.Cause,
         ["remedy"] = problem.Remedy,
         ["resources"] = problem.Resources.Select(ForMachines).ToJson(),
@@ -131,16 +128,20 @@ internal sealed class ClusterHealth(ClusterHealthReport report, string[] ignored
     {
         foreach (HealthProblem problem in report.ClusterProblems())
             Console.WriteLine(problem);
-        if (ExitCode == Healthy)
-            Console.WriteLine("healthy: every partition has a leader, all replicas are in sync");
-        else if (ExitCode == Warned)
-            Console.WriteLine("every partition has a leader, all replicas are in sync; see the warning");
-        else if (report.Partitions.Count > PartitionSummary.MaxRows && !listsAll)
+        if (report.Partitions.Count > PartitionSummary.MaxRows && !listsAll)
             PartitionSummary.Print(report.Partitions);
         else if (report.Partitions.Count > 0)
             TextTable.Print(Columns, report.Partitions.Select(Row));
-        if (report.Partitions.Any(each => each.Partition.Leader == BrokerId.None))
-            Console.WriteLine("For partitions without a leader, see `broker runbook offline-partitions`");
+        else if (ExitCode == Healthy)
+            Console.WriteLine("healthy: every partition has a leader, all replicas are in sync");
+        else if (ExitCode == Warned)
+            Console.WriteLine("not healthy: every partition has a leader and is in sync, but see the warnings");
+        foreach (string condition in report.Partitions.Select(each => each.ToProblem().Condition).OfType<string>()
+            .Distinct())
+        {
+            Console.WriteLine($"See `broker runbook {condition}`");
+        }
+
         foreach (HealthProblem warning in report.Warnings)
             Console.WriteLine(warning);
     }

@@ -2,6 +2,7 @@ using System.CommandLine;
 using Broker.Cli.Output;
 using Broker.Client;
 using Broker.Client.Health;
+using Broker.HttpApi.Runbooks;
 
 namespace Broker.Cli.Commands.Cluster;
 
@@ -20,28 +21,29 @@ internal sealed class ClusterHealthCommand : WatchableCommand
 
     private readonly Option<string[]> _ignore = new("--ignore")
     {
-        Description = "A network condition that is reported, but does not affect the exit code; may be repeated",
+        Description = "A condition that is reported, but does not affect the exit code; may be repeated",
     };
 
     public ClusterHealthCommand()
         : base(
             "health",
-            "Report brokers and links that are down, leaderless and under-replicated partitions, and replicas that are "
-            + "quarantined or block retention",
-            "until the cluster is healthy or needs an operator")
+            "Report failures, such as a broker that is down, and warnings of a loss, an exposure or a stall",
+            "until no failure is left that can end by itself; the only warning that then counts is a missing voter")
     {
         Options.Add(_links);
         Options.Add(_all);
-        _ignore.AcceptOnlyFromAmong("link_down", "broker_isolated", "peer_port_open");
         Options.Add(_ignore);
     }
 
     protected override async Task<bool> ShowAsync(
         BrokerClient client, ParseResult parsed, OutputFormat format, CancellationToken token)
     {
-        ClusterHealth health = new(await ClusterHealthCheck.RunAsync(client, token), parsed.GetValue(_ignore) ?? []);
+        string[] ignored = parsed.GetValue(_ignore) ?? [];
+        if (Array.Find(ignored, name => !Runbook.Conditions.ContainsKey(name)) is { } unknown)
+            throw new UsageException($"--ignore {unknown}: no such condition; 'broker runbook' lists them");
+        ClusterHealth health = new(await ClusterHealthCheck.RunAsync(client, token), ignored);
         format.Print(health.ToResult(parsed.GetValue(_links), parsed.GetValue(_all)));
-        ExitCode = health.ExitCode;
+        ExitCode = IsWatched(parsed) ? health.WatchExitCode : health.ExitCode;
         return health.IsSettled;
     }
 }

@@ -4,7 +4,7 @@ namespace Broker.Protocol.Admin.Health;
 
 /// <summary>One result of a health check.</summary>
 /// <param name="Separator">Joins the cause and the remedy in one line; null if the line omits the remedy.</param>
-/// <param name="Condition">Its stable name in the runbooks, if it has one.</param>
+/// <param name="Condition">Its stable name in the runbooks. Null for a note that only reports progress.</param>
 internal sealed record Finding(
     FindingSeverity Severity,
     string Cause,

@@ -5,18 +5,18 @@ namespace Broker.Protocol.Admin.Health;
 /// <summary>The health of the whole cluster. It names only the topics that the caller may describe.</summary>
 internal sealed class HealthResponse
 {
-    /// <summary>The highest among the problems and partitions. Note means healthy.</summary>
+    /// <summary>The highest among all findings. Note means healthy.</summary>
     public required FindingSeverity Severity { get; init; }
 
-    /// <summary>About the brokers and the metadata quorum, including the failures.</summary>
+    /// <summary>Whether the brokers and the metadata quorum serve. A rolling restart waits for these.</summary>
     public required IReadOnlyList<Finding> Problems { get; init; }
 
     public required IReadOnlyList<PartitionFinding> Partitions { get; init; }
 
-    /// <summary>Conditions that brokers report, and counts for hidden topics.</summary>
+    /// <summary>The errors among the problems.</summary>
     public required IReadOnlyList<Finding> Failures { get; init; }
 
-    /// <summary>Risks that do not affect the severity.</summary>
+    /// <summary>The other warnings and notes, for which no restart waits.</summary>
     public required IReadOnlyList<Finding> Warnings { get; init; }
 
     public required IReadOnlyList<LinkStatus> Links { get; init; }

@@ -38,13 +38,8 @@ internal sealed class BrokerSurvey(
         from condition in report.Value.Conditions
         where condition.Severity == severity
         let shown = condition.For(resource => authorizer.CanSee(call, resource))
-        select new Finding(
-            severity == Severity.Failure ? FindingSeverity.Error : FindingSeverity.Warning,
-            $"broker {report.Key}: {shown.Text.TrimEnd('.')}",
-            $"See `broker runbook {condition.Kind}`",
-            ". ",
-            report.Key,
-            condition.Kind)
+        let cause = $"broker {report.Key}: {shown.Text.TrimEnd('.')}"
+        select ClusterFindings.Of(Convert(severity), condition.Kind, cause, null, report.Key) with
         {
             Resources = shown.Resources,
         };
@@ -70,6 +65,13 @@ internal sealed class BrokerSurvey(
             broker => inspector.DescribeReplicasAsync(call, broker, new([.. hosted[broker]], abnormalOnly)));
         return reports.Values.SelectMany(each => each).ToLookup(each => each.Partition);
     }
+
+    private static FindingSeverity Convert(Severity severity) => severity switch
+    {
+        Severity.Failure => FindingSeverity.Error,
+        Severity.Warning => FindingSeverity.Warning,
+        Severity.Note => FindingSeverity.Note,
+    };
 
     private async Task<SortedDictionary<BrokerId, T>> QueryAsync<T>(
         IEnumerable<BrokerId> brokers, Func<BrokerId, Task<T>> query)

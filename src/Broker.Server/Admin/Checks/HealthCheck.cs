@@ -43,27 +43,31 @@ internal sealed class HealthCheck(
         [
             .. failures.Where(ClusterFindings.IsRootCause),
             .. ClusterFindings.OfMembers(down, quorum, failures),
-            .. silent.Select(each => ClusterFindings.Silent(each.Key, each.Value)),
+            .. silent.Select(each => ClusterFindings.Unreachable(each.Key, $"is not responding: {each.Value}")),
             .. failures.Where(each => !ClusterFindings.IsRootCause(each)),
             .. draining.Select(id => ClusterFindings.Draining(id, replicas.GetValueOrDefault(id))),
-            .. survey.Conditions(Severity.Exposure),
         ];
         if (levels.Min(each => (int?)each.Newest) is { } supported && supported > image.Level)
             problems.Add(ClusterFindings.NotFinalized(image.Level, supported));
 
+        // A broker of 1.4.0 has no notes, and reports even a past crash as a warning.
         Finding[] warnings =
         [
-            .. survey.Conditions(Severity.Warning),
-            .. CheckTwoReplicas(call, image),
+            .. survey.Conditions(Severity.Warning).Select(each =>
+                levels.Any(range => range.Broker == each.Broker && range.Newest < FeatureLevel.HealthNotes)
+                    ? each with { Severity = FindingSeverity.Note }
+                    : each),
             .. new DeadLetterDependencies(call, image, authorizer).Warnings(),
+            .. survey.Conditions(Severity.Note),
+            .. CheckTwoReplicas(call, image),
         ];
         return new HealthResponse
         {
-            Severity = problems.Concat(partitions.Select(each => each.Problem))
+            Severity = problems.Concat(partitions.Select(each => each.Problem)).Concat(warnings)
                 .Select(each => each.Severity).DefaultIfEmpty(FindingSeverity.Note).Max(),
             Problems = problems,
             Partitions = partitions,
-            Failures = failures,
+            Failures = [.. problems.Where(each => each.Severity == FindingSeverity.Error)],
             Warnings = warnings,
             Links = [.. survey.Links],
             Down = down,

@@ -69,7 +69,8 @@ internal sealed class PartitionDiagnosis
             Name = _partition.Name,
             State = state,
             Problem = new(
-                FindingSeverity.Error, string.Join("; ", details.Prepend($"{_partition.Name} {cause}")), remedy),
+                FindingSeverity.Error, string.Join("; ", details.Prepend($"{_partition.Name} {cause}")), remedy,
+                Condition: IsLeaderless ? ClusterFindings.OfflineCondition : ClusterFindings.DegradedCondition),
             Details = details,
             Leader = _leader,
             LeaderEpoch = _epoch.Value,

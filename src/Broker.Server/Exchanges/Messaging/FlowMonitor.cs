@@ -60,7 +60,7 @@ internal sealed partial class FlowMonitor(ExchangeTraffic traffic, DiscardLog di
                       orderby messages descending
                       select Queue(queue.Store.Topic, $"{messages} messages"));
         health.Add(
-            "transient_queue_backlog", Severity.Warning,
+            "transient_queue_backlog", Severity.Note,
             () => Backlogs().Count() is > 0 and int count
                 ? $"{count} transient queue(s) have a backlog that was moved to disk; resume or close their consumers"
                 : null,

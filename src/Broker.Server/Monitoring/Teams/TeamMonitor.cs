@@ -33,7 +33,7 @@ internal sealed class TeamMonitor(IClusterView cluster, TeamUsage usage)
             () => Find(team => team.TopicsBelowMinReplicationFactor is > 0 and var n ? $"{n} of {team.Topics}" : null));
 
         void Add(string kind, string message, Func<IEnumerable<Affected>> find) => health.Add(
-            kind, Severity.Warning, () => find().Count() is > 0 and int count ? $"{count} {message}" : null,
+            kind, Severity.Note, () => find().Count() is > 0 and int count ? $"{count} {message}" : null,
             (_, _) => find());
 
         void Gauge(string name, string? unit, string description, Func<TeamStatus, long?> read) => meter.Gauges(

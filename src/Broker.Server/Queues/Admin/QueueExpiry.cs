@@ -43,7 +43,7 @@ internal sealed partial class QueueExpiry(
 
     /// <summary>A postponed expiry is tried again within <see cref="GraceMs"/>, which renews the warning.</summary>
     public void Register(HealthConditions health) => health.Add(
-        "queue_expiry_waiting", Severity.Warning,
+        "queue_deletion_stuck", Severity.Note,
         () => Postponed() is [] ? null : "unused queues cannot expire; the broker's log has the cause",
         (_, _) => Postponed().Select(name => new Affected(Affected.Queue, name)));
 

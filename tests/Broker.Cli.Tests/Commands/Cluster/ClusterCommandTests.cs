@@ -129,6 +129,32 @@ public sealed class ClusterCommandTests(CliFixture cli)
     }
 
     [Fact]
+    public async Task A_warning_is_not_healthy_but_holds_up_no_restart_and_a_note_is_healthy()
+    {
+        await using TestCluster cluster = await TestCluster.StartAsync(3, Token);
+        HealthConditions health = cluster[2].Node.Services!.Health;
+        health.AddOwn("clock_skew", Severity.Note, () => "The clock is off.");
+        Assert.Contains("note: broker 2: The clock is off", (await RunAsync("health", "--watch")).Success());
+        Assert.True((bool)(await RunAsync("health", "--format=json")).Json()["healthy"]!);
+
+        health.AddOwn("backup_overdue", Severity.Warning, () => "No backup point.");
+        CliResult warned = await RunAsync("health", "--format=json");
+        JsonNode json = JsonNode.Parse(warned.Output)!;
+
+        Assert.Equal((3, false), (warned.Code, (bool)json["healthy"]!));
+        Assert.Empty(json["failures"]!.AsArray());
+        Assert.Superset(
+            new HashSet<string> { "backup_overdue warning", "clock_skew note" },
+            json["warnings"]!.AsArray().Select(each => $"{each!["condition"]} {each["severity"]}").ToHashSet());
+        Assert.StartsWith("not healthy", (await RunAsync("health", "--watch")).Success());
+        Assert.StartsWith("healthy", (await RunAsync("health", "--ignore", "backup_overdue")).Success());
+        (await RunAsync("can-stop", "1")).Success();
+
+        Task<CliResult> RunAsync(params string[] words) =>
+            cli.RunAsync(["cluster", .. words, "-b", cluster.BootstrapServers]);
+    }
+
+    [Fact]
     public async Task A_health_watch_waits_through_refused_connections()
     {
         await using TestCluster cluster = await TestCluster.StartAsync(1, Token);
@@ -209,7 +235,12 @@ public sealed class ClusterCommandTests(CliFixture cli)
         Assert.StartsWith("broker 3 is down", text);
         Assert.Matches("^24 +1 +t/0 +down on broker 3; no other broker", Assert.Single(RowsOf(text)));
         Assert.Equal(24, RowsOf(await RunAsync("health", "--all")).Length);
-        Assert.Equal(24, JsonNode.Parse(await RunAsync("health", "--format", "json"))!["partitions"]!.AsArray().Count);
+        JsonNode json = JsonNode.Parse(await RunAsync("health", "--format", "json"))!;
+        Assert.Equal(24, json["partitions"]!.AsArray().Count);
+        ILookup<string, JsonNode?> failures = json["failures"]!.AsArray().ToLookup(each => $"{each!["condition"]}");
+        Assert.Equal(3, (int)Assert.Single(failures["broker_down"])!["broker"]!);
+        Assert.Equal(24, failures["partition_degraded"].Count(each => $"{each!["topic"]}" == "t"));
+        Assert.Contains("See `broker runbook partition_degraded`", text);
         Assert.Contains("such partitions)", await RunAsync("can-stop", "1"));
 
         static string[] RowsOf(string text) => [.. text.Split('\n').Where(line => line.Contains("t/"))];

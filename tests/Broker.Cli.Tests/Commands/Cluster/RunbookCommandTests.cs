@@ -11,12 +11,11 @@ public sealed class RunbookCommandTests(CliFixture cli)
 {
     /// <summary>These concern a whole broker or the object store. Any other condition must list resources.</summary>
     private const string WithoutResources =
-        "amqp_memory_full backup_cleanup_failing backup_history_incomplete backup_unverified broker_isolated "
-        + "broker_returned broker_slow catch_up_throttled certificate_problem clock_skew data_rolled_back "
-        + "deletion_paused disk_hung disk_reserve_exhausted disk_slow disk_usage_high duplicate_broker "
-        + "memory_pressure metadata_stale peer_port_open recent_crash recent_replica_failure remote_storage_not_owned "
-        + "remote_storage_slow remote_storage_unavailable retention_extended schema_import_idle "
-        + "schema_registry_unavailable";
+        "backup_cleanup_failing backup_history_incomplete backup_unverified broker_isolated broker_returned "
+        + "broker_slow budget_nearly_used catching_up certificate_problem clock_skew data_rolled_back deletion_paused "
+        + "disk_hung disk_reserve_exhausted disk_slow disk_usage_high duplicate_broker memory_pressure peer_port_open "
+        + "quorum_lost recent_crash remote_storage_not_owned remote_storage_slow remote_storage_unavailable "
+        + "retention_extended schema_import_idle schema_registry_unavailable";
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
@@ -32,7 +31,7 @@ public sealed class RunbookCommandTests(CliFixture cli)
         string[] conditions =
         [
             .. health.Kinds.Select(each => each.Kind)
-                .Union(Find(@"(?:Condition(?: =|:)|Hidden\(|ealth\.Add(?:Own)?\()\s*""([a-z]+_\w+)""", source)),
+                .Union(Find(@"(?:Condition(?: =|:)|ealth\.Add(?:Own)?\()\s*""([a-z]+_\w+)""", source)),
         ];
         string[] listed = [.. Find(@"(?m)^([a-z][\w-]+) ", (await cli.RunAsync("runbook")).Success())];
 

@@ -151,7 +151,7 @@ public sealed class QueueExpiryTests : IDisposable
         Assert.False(Warns());
 
         bool Warns() => _world.World.Seats.SelectMany(seat => seat.Node!.Host!.Health.Current())
-            .Any(each => each.Kind == "queue_expiry_waiting");
+            .Any(each => each.Kind == "queue_deletion_stuck");
     }
 
     [Fact]

@@ -69,7 +69,7 @@ export const healthView = ({ status, problems, problemCount, warnings }) => h("s
         h("h2", {}, "Health"),
         badge(sentence(status), TONES[status]),
         status === "healthy" && warnings.length > 0
-            && badge(`${count(warnings.length)} warning${warnings.length > 1 ? "s" : ""}`, "warn"),
+            && badge(`${count(warnings.length)} note${warnings.length > 1 ? "s" : ""}`, "plain"),
         problemCount + warnings.length === 0 && muted("No problems found.")),
     listView(problems, problemCount, "Problems"),
     listView(warnings, warnings.length, "Warnings"));
