@@ -375,6 +375,7 @@ internal sealed class AdminClient : IAdminClient
                 return response;
             }
 
+            _options.ReportWait("the metadata leader", codeOf(response));
             await Task.Delay(backoff.Next(), _options.Clock, token).ConfigureAwait(false);
             await _metadata.RefreshThroughOutageAsync(giveUp, token).ConfigureAwait(false);
         }

@@ -113,6 +113,9 @@ public sealed record ClientOptions
     /// <summary>The ignored settings of a credentials file, which is read before there is a logger.</summary>
     internal IReadOnlyList<string>? FileWarnings { get; init; }
 
+    /// <summary>See <see cref="Waits"/>. Called on any thread, possibly under a lock, so it must not block.</summary>
+    internal Action<string>? OnWait { get; init; }
+
     internal ILogger CreateLogger() => GuardedLogger.Create(LoggerFactory, ClientTelemetry.Name);
 
     /// <summary>Options for a comma-separated list of <c>host:port</c>.</summary>

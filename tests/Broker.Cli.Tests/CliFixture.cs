@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Text;
 using System.Text.Json.Nodes;
 using Broker.Cli.Tests;
+using Broker.Cli.Output;
 using Broker.Testing;
 using Xunit;
 
@@ -55,8 +56,12 @@ public sealed class CliFixture : IAsyncLifetime
         Task<string> error = process.StandardError.ReadToEndAsync(Token);
         await process.StandardInput.BaseStream.WriteAsync(Encoding.Latin1.GetBytes(input), Token);
         process.StandardInput.Close();
-        return new CliResult(await WaitForExitAsync(process), await output, await error);
+        return new CliResult(await WaitForExitAsync(process), await output, WithoutWaits(await error));
     }
+
+    /// <summary>On a busy machine, any command may report a wait.</summary>
+    public static string WithoutWaits(string error) => string.Join(
+        '\n', error.Split('\n').Where(line => !line.StartsWith(WaitNotices.Prefix, StringComparison.Ordinal)));
 
     public Process Start(params string[] arguments) => Process.Start(
         new ProcessStartInfo(Path.Combine(AppContext.BaseDirectory, "broker"), arguments)

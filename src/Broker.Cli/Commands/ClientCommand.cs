@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Broker.Cli.Input;
+using Broker.Cli.Output;
 using Broker.Client;
 using Broker.Client.Security;
 using Broker.Protocol;
@@ -55,8 +56,6 @@ internal abstract class ClientCommand : Command
 
     /// <summary>The client connects on first use: validate all options before calling it.</summary>
     protected abstract Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token);
-
-    protected virtual ClientOptions Adjust(ClientOptions options) => options;
 
     /// <summary>The profile to use if neither the command line nor the environment has one.</summary>
     protected virtual string? DefaultProfile(ParseResult parsed) => null;
@@ -130,8 +129,11 @@ internal abstract class ClientCommand : Command
 
     protected virtual async Task<int> ConnectAndRunAsync(ParseResult parsed, CancellationToken token)
     {
-        ClientOptions options = _connection =
-            Adjust(ConnectionOf(parsed)) with { WaitThroughOutage = _watching?.FailsFast(parsed) != true };
+        ClientOptions options = _connection = ConnectionOf(parsed) with
+        {
+            WaitThroughOutage = _watching?.FailsFast(parsed) != true,
+            OnWait = new WaitNotices(Console.Error, TimeProvider.System).Report,
+        };
         await using BrokerClient client = BrokerClient.Create(options);
         _run = (client, parsed, token);
         try

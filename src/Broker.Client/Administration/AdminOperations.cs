@@ -46,6 +46,7 @@ internal sealed class AdminOperations(ClientOptions options, MetadataCache metad
             {
                 if (e is UnreachableException or RequestException { Code: ErrorCode.RequestTimedOut })
                     request = operation.AsRetry(request);
+                options.ReportWait("the cluster", e.Message);
                 await Task.Delay(backoff.Next(), options.Clock, token).ConfigureAwait(false);
                 await metadata.RefreshThroughOutageAsync(deadline, token).ConfigureAwait(false);
             }

@@ -162,6 +162,7 @@ internal sealed class AdminRequests(ClientOptions options, ConnectionPool pool, 
             }
             catch (Exception e) when (Retriable.Is(e) && !Deadlines.HasPassed(options, deadline))
             {
+                options.ReportWait("the cluster", e.Message);
                 await Task.Delay(backoff.Next(), options.Clock, token).ConfigureAwait(false);
                 await metadata.RefreshThroughOutageAsync(deadline, token).ConfigureAwait(false);
             }

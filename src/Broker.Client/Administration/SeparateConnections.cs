@@ -49,6 +49,7 @@ internal sealed class SeparateConnections(ClientOptions options, MetadataCache m
                 }
                 catch (Exception e) when (IsTransient(e) && !Deadlines.HasPassed(options, deadline))
                 {
+                    options.ReportWait("the cluster", e.Message);
                     await Task.Delay(backoff.Next(), options.Clock, token).ConfigureAwait(false);
                 }
             }

@@ -247,6 +247,15 @@ internal sealed class BrokerConnection : IAsyncDisposable
         }
 
         Task<ResponseFrame> answer = await WriteAsync(request, version, timeout, token).ConfigureAwait(false);
+
+        // A fetch waits for records by design, and the pool reports the wait for a new connection.
+        if (_options.OnWait is not null
+            && request.ApiKey is not (ApiKey.Fetch or ApiKey.ShareFetch or ApiKey.ApiVersions))
+        {
+            string name = (request as AdminRequest)?.Operation ?? $"{request.ApiKey}";
+            _ = _options.ReportWhileAsync(answer, $"{Address} to respond to {name}", token);
+        }
+
         ResponseFrame frame;
         try
         {

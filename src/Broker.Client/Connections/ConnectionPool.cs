@@ -127,8 +127,12 @@ internal sealed class ConnectionPool(ClientOptions options, IdentityCheck? ident
     {
         while (true)
         {
+            Task<BrokerConnection> opening = Acquire(address, isSpare, anyBroker);
+            if (options.OnWait is not null && !opening.IsCompleted)
+                _ = options.ReportWhileAsync(opening, $"a connection to {address}", token);
+
             // A new connection is unchecked, and another caller's check may have covered only the cluster.
-            var connection = await Acquire(address, isSpare, anyBroker).WaitAsync(token).ConfigureAwait(false);
+            BrokerConnection connection = await opening.WaitAsync(token).ConfigureAwait(false);
             if (identity?.IsNeeded(connection, anyBroker) != true)
                 return connection;
             if (connection.IsBroken)

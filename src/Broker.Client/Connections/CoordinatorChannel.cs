@@ -73,6 +73,7 @@ internal sealed class CoordinatorChannel(ClientOptions options, MetadataCache me
                 // The first few retries are routine: an election, or the creation of the internal topic.
                 if (attempt == 10)
                     _log.CoordinatorRetrying(Subject, e.Message);
+                options.ReportWait($"the coordinator of {Subject}", e.Message);
             }
 
             await Task.Delay(backoff.Next(), options.Clock, token).ConfigureAwait(false);

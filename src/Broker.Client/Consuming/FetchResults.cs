@@ -213,6 +213,7 @@ internal sealed class FetchResults(
     {
         if (cursor.Backoff is null)
             _log.FetchRetrying(cursor.Partition, cause);
+        options.ReportWait($"topic '{cursor.Partition.Topic}'", cause);
         cursor.Failures = FailedFetches.After(cursor.Failures, options.Clock, cause);
         Backoff backoff = cursor.Backoff ?? new Backoff(options);
         cursor.NotBefore = Deadlines.After(options, backoff.Next());

@@ -70,6 +70,7 @@ internal sealed class OffsetLookup(
                 throw new RequestException(code, $"{partition}: offset lookup failed");
             }
 
+            options.ReportWait($"topic '{partition.Topic}'", code);
             await Task.Delay(backoff.Next(), options.Clock, token).ConfigureAwait(false);
             await metadata.RefreshThroughOutageAsync(giveUp, token).ConfigureAwait(false);
         }

@@ -41,6 +41,7 @@ internal sealed class RecordDeletion(ClientOptions options, ConnectionPool pool,
                     : refused);
             }
 
+            options.ReportWait($"partition {partition}", code);
             await Task.Delay(backoff.Next(), options.Clock, token).ConfigureAwait(false);
             await metadata.RefreshThroughOutageAsync(giveUp, token).ConfigureAwait(false);
         }

@@ -32,6 +32,7 @@ internal sealed class CoordinatorCalls(ClientOptions options, ConnectionPool poo
                 return answer with { IsUncertain = uncertain };
             }
 
+            options.ReportWait($"the coordinator of group '{group}'", answer.Error);
             await Task.Delay(backoff.Next(), options.Clock, token).ConfigureAwait(false);
         }
     }

@@ -49,6 +49,7 @@ internal sealed class GroupSurveyor(ClientOptions options, ConnectionPool pool)
                 return response;
             }
 
+            options.ReportWait($"the groups of broker {broker.Id}", response.ErrorCode);
             await Task.Delay(backoff.Next(), options.Clock, token).ConfigureAwait(false);
         }
     }

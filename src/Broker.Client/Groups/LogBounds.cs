@@ -55,6 +55,7 @@ internal sealed class LogBounds(ClientOptions options, ConnectionPool pool, Admi
                 break;
             }
 
+            options.ReportWait("the offsets of partitions whose leaders do not respond");
             await Task.Delay(backoff.Next(), options.Clock, token).ConfigureAwait(false);
         }
 

@@ -175,6 +175,7 @@ internal sealed class GroupMember(
     /// <summary>A member rides out an outage. One that has never joined is more likely misconfigured.</summary>
     private void ReportRetry(Exception cause)
     {
+        options.ReportWait($"group '{GroupId}'", cause.Message);
         if (offsets.Generation is null && !Deadlines.HasPassed(options, _quietUntil))
             return;
         _quietUntil = Deadlines.After(options, settings.SessionTimeout / 4);

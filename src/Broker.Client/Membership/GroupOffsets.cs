@@ -263,6 +263,7 @@ internal sealed class GroupOffsets(
                 throw Failure(code, null);
             }
 
+            options.ReportWait($"the coordinator of group '{GroupId}'", code);
             await Task.Delay(backoff.Next(), options.Clock, token).ConfigureAwait(false);
         }
     }

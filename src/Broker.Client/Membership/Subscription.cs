@@ -49,6 +49,7 @@ internal sealed class Subscription(
                     throw new RequestException(code, $"topic '{topic}' can't be read");
                 if (_reportedMissing.Add(topic))
                     _log.WaitingForTopic(topic, ErrorText.MessageFor(code));
+                options.ReportWait($"topic '{topic}'", code);
             }
 
             initial?.Observe(Topics, cluster, isNewSubscription: filter != _resolved);

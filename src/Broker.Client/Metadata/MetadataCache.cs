@@ -212,9 +212,10 @@ internal sealed class MetadataCache
             {
                 return await step(token).ConfigureAwait(false);
             }
-            catch (UnreachableException) when (
+            catch (UnreachableException e) when (
                 _options.WaitThroughOutage && Current.Brokers.Count > 0 && !Deadlines.HasPassed(_options, end))
             {
+                _options.ReportWait("the cluster", e.Message);
                 await Task.Delay(backoff.Next(), _options.Clock, token).ConfigureAwait(false);
             }
         }

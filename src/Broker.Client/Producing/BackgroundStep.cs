@@ -41,6 +41,7 @@ internal sealed class BackgroundStep(ClientOptions options, BatchQueues queues, 
         }
         catch (Exception e)
         {
+            options.ReportWait("the cluster", e.Message);
             queues.Blocked(e, isFinal: !Retriable.Is(e));
         }
 

@@ -58,6 +58,8 @@ internal sealed class BatchSender(
                 if (plan.Leaderless > 0)
                     relocate();
                 queues.LogFailures();
+                if (plan.Leaderless > 0 || plan.NeedsIdentity)
+                    options.ReportWait(plan.NeedsIdentity ? "a producer id" : "a partition that has no leader");
                 bool isStale = options.Clock.GetUtcNow() - snapshot.TakenAt > options.MetadataMaxAge;
                 long retry = Math.Min(
                     identify.Poll(plan.NeedsIdentity ? 1 : 0, token),
@@ -314,6 +316,7 @@ internal sealed class BatchSender(
             _log.SendRetrying(queue.Partition, cause.Message);
         }
 
+        options.ReportWait($"topic '{queue.Partition.Topic}'", cause.Message);
         queue.LastError = cause;
         ClientMetrics.Retried(queue.Partition, cause);
         queues.Requeue(queue, atOnce);

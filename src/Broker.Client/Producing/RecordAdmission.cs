@@ -454,6 +454,7 @@ internal sealed class RecordAdmission(
 
             if (attempt == 8)
                 _log.WaitingForTopic(topic, cause);
+            options.ReportWait($"topic '{topic}'", cause);
             await Task.Delay(backoff.Next(), options.Clock, waiting.Token).ConfigureAwait(false);
         }
 

@@ -54,6 +54,7 @@ internal sealed class RecordDeserializer<TKey, TValue>(ISerde<TKey> keys, ISerde
                 }
                 catch (Exception e) when (SerdeUnavailableException.IsCauseOf(e))
                 {
+                    options.ReportWait($"the serde of topic '{raw.Partition.Topic}'", e.Message);
                     _outage = $"{raw.Partition} offset {raw.Offset} waits for its serde: {e.Message}";
                     if (warnedAt is not { } last || options.Clock.GetElapsedTime(last) >= WarningInterval)
                     {

@@ -73,6 +73,7 @@ internal sealed class MaintenanceCommand : ResultCommand
             fewest = Math.Min(fewest, led.Length);
             if (!led.Any(each => each.HasSuccessor) || sinceProgress.Elapsed > StallTimeout)
                 return [.. led.Select(each => each.Name)];
+            client.Options.ReportWait($"broker {broker} to transfer its leaderships");
         }
     }
 }

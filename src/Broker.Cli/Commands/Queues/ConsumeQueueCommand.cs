@@ -69,9 +69,6 @@ internal sealed class ConsumeQueueCommand : ClientCommand
         Latest,
     }
 
-    protected override ClientOptions Adjust(ClientOptions options) =>
-        options with { LoggerFactory = new RetryWarnings() };
-
     protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
     {
         string name = parsed.GetRequiredValue(_topic);

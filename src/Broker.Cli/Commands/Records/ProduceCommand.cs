@@ -7,7 +7,6 @@ using Broker.Cli.Output;
 using Broker.Client;
 using Broker.Model;
 using Broker.Model.Acls;
-using Broker.Protocol;
 using Broker.Protocol.Compression;
 
 namespace Broker.Cli.Commands.Records;
@@ -15,9 +14,6 @@ namespace Broker.Cli.Commands.Records;
 /// <summary><c>broker produce</c>: writes records from standard input or files.</summary>
 internal sealed class ProduceCommand : ClientCommand
 {
-    /// <summary>Long enough for a broker to create the topic automatically.</summary>
-    private static readonly TimeSpan MissingTopicDelay = TimeSpan.FromSeconds(2);
-
     private readonly Argument<string> _topic = QueueArgument.TopicOrName();
     private readonly Option<string?> _host = QueueArgument.VirtualHost();
     private readonly Option<OutputFormat> _format = CommonOptions.Format();
@@ -133,8 +129,6 @@ internal sealed class ProduceCommand : ClientCommand
             CloseTimeout = TimeSpan.Zero,
         });
         ProduceRun run = new(producer, input, position => Report(position, format));
-        using var ended = CancellationTokenSource.CreateLinkedTokenSource(token);
-        Task notice = ReportMissingTopicAsync(client, topic, run, ended.Token);
         try
         {
             await run.RunAsync(token);
@@ -147,11 +141,6 @@ internal sealed class ProduceCommand : ClientCommand
             await Console.Error.WriteLineAsync(
                 $"Interrupted: {CountText.Of(run.Acknowledged, "record")} acknowledged.{later}");
             throw;
-        }
-        finally
-        {
-            await ended.CancelAsync();
-            await notice;
         }
 
         await Console.Error.WriteLineAsync($"{CountText.Of(run.Acknowledged, "record")} acknowledged");
@@ -170,28 +159,6 @@ internal sealed class ProduceCommand : ClientCommand
         catch (FormatException e)
         {
             throw new UsageException($"{input.Position}: {e.Message}");
-        }
-    }
-
-    // The producer waits up to a minute for a topic, because another program may be about to create it.
-    private static async Task ReportMissingTopicAsync(
-        BrokerClient client, string topic, ProduceRun run, CancellationToken token)
-    {
-        try
-        {
-            await run.Started.WaitAsync(token);
-            await Task.Delay(MissingTopicDelay, token);
-            if (run.Acknowledged == 0)
-                await client.Admin.DescribeTopicAsync(topic, token);
-        }
-        catch (RequestException e) when (e.Code == ErrorCode.UnknownTopicOrPartition)
-        {
-            await Console.Error.WriteLineAsync(
-                $"broker: waiting for topic '{topic}', which does not exist. Check the name, or create it.");
-        }
-        catch (Exception e) when (e is RequestException or UnreachableException or OperationCanceledException)
-        {
-            // The run reports whatever else keeps it from writing.
         }
     }
 

@@ -15,14 +15,10 @@ internal sealed class ProduceRun(Producer producer, RecordInput input, Action<Re
     private readonly Channel<(InputPosition, Task<RecordPosition>)> _inFlight =
         Channel.CreateBounded<(InputPosition, Task<RecordPosition>)>(10_000);
 
-    private readonly TaskCompletionSource _started = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private (InputPosition Position, Exception Cause, long Before)? _firstError;
 
     /// <summary>How long to wait for the records in flight after an interruption.</summary>
     public TimeSpan InterruptTimeout { get; init; } = TimeSpan.FromSeconds(2);
-
-    /// <summary>Completes when the first record has been read.</summary>
-    public Task Started => _started.Task;
 
     public long Acknowledged { get; private set; }
 
@@ -95,7 +91,6 @@ internal sealed class ProduceRun(Producer producer, RecordInput input, Action<Re
             await foreach (ProducerRecord record in input.ReadAsync(reading))
             {
                 reading.ThrowIfCancellationRequested();
-                _started.TrySetResult();
                 Task<RecordPosition> result = await producer.EnqueueAsync(record, token);
                 await _inFlight.Writer.WriteAsync((input.Position, result), waiting);
             }

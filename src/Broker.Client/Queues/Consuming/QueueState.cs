@@ -100,6 +100,7 @@ internal sealed class QueueState(ClientOptions options, QueueConsumerOptions set
     /// <summary>Logs each step's failure at most every 10 s.</summary>
     public void Warn(string step, string cause)
     {
+        options.ReportWait($"the {step} of group '{GroupId}'", cause);
         if (!Deadlines.HasPassed(options, _quietUntil.GetValueOrDefault(step)))
             return;
         _quietUntil[step] = Deadlines.After(options, WarningInterval);

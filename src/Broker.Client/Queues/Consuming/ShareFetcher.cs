@@ -244,6 +244,8 @@ internal sealed class ShareFetcher(
     private void Maintain(long now)
     {
         _nextTick = now + Deadlines.Ticks(options, Tick);
+        if (_hasUnrouted)
+            options.ReportWait("a partition that has no leader");
         _unrouted = _hasUnrouted ? FailedFetches.After(_unrouted, options.Clock, "it has no leader") : null;
         foreach (ShareSession session in _sessions.Values)
             session.Partitions.Maintain(now, session.LastFetchAt);

@@ -142,7 +142,8 @@ public sealed class ProduceCommandTests(CliFixture cli)
         await cluster.CreateTopicAsync("late", 1, token);
 
         Assert.Equal(0, await CliFixture.WaitForExitAsync(produce));
-        Assert.Equal("1 record acknowledged\n", await produce.StandardError.ReadToEndAsync(token));
+        Assert.Equal(
+            "1 record acknowledged\n", CliFixture.WithoutWaits(await produce.StandardError.ReadToEndAsync(token)));
     }
 
     [Fact]
