@@ -9,6 +9,8 @@ namespace Broker.Cli.Commands.Topics;
 /// <summary>A partition's offsets and its size on the leader. Null values are unavailable or not authorized.</summary>
 internal readonly record struct PartitionLog(long? Start, long? End, long? Bytes)
 {
+    public const string SizesDenied = "broker: sizes are omitted, because they need Describe on the cluster.";
+
     // A topic must still be described while one of its leaders hangs.
     private static readonly TimeSpan LeaderTimeout = TimeSpan.FromSeconds(5);
 
@@ -26,7 +28,7 @@ internal readonly record struct PartitionLog(long? Start, long? End, long? Bytes
         bool areSizesDenied = false;
         await Task.WhenAll(cluster.Brokers.Select(broker => QueryAsync(broker, timeout.Token)));
         if (areSizesDenied)
-            await Console.Error.WriteLineAsync("broker: sizes are omitted, because they need Describe on the cluster.");
+            await Console.Error.WriteLineAsync(SizesDenied);
         return logs;
 
         async Task QueryAsync(BrokerDescription broker, CancellationToken limit)
