@@ -120,7 +120,12 @@ internal sealed class AdminClient : IAdminClient
 
     public Task<Offset> DeleteRecordsAsync(
         TopicPartition partition, Offset? before, CancellationToken token = default) =>
-        _deletion.DeleteAsync(partition, before, token);
+        DeleteRecordsAsync(partition, before, overridesProtection: false, token);
+
+    /// <param name="overridesProtection">Needs the permission to lift the topic's protections.</param>
+    internal Task<Offset> DeleteRecordsAsync(
+        TopicPartition partition, Offset? before, bool overridesProtection, CancellationToken token) =>
+        _deletion.DeleteAsync(partition, before, overridesProtection, token);
 
     public async Task<IReadOnlyList<TopicDescription>> ListTopicsAsync(CancellationToken token = default)
     {

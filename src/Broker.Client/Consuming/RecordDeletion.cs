@@ -13,7 +13,8 @@ internal sealed class RecordDeletion(ClientOptions options, ConnectionPool pool,
 
     private readonly LeaderWatch _leaders = new(options, pool, metadata);
 
-    public async Task<Offset> DeleteAsync(TopicPartition partition, Offset? before, CancellationToken token)
+    public async Task<Offset> DeleteAsync(
+        TopicPartition partition, Offset? before, bool overridesProtection, CancellationToken token)
     {
         string refused = $"records of {partition} were not deleted";
         Backoff backoff = new(options);
@@ -28,7 +29,8 @@ internal sealed class RecordDeletion(ClientOptions options, ConnectionPool pool,
                 throw new RequestException(ErrorCode.UnknownTopicOrPartition, refused);
             }
 
-            (ErrorCode code, Offset start) = await TryAsync(snapshot, partition, before, token).ConfigureAwait(false);
+            (ErrorCode code, Offset start) =
+                await TryAsync(snapshot, partition, before, overridesProtection, token).ConfigureAwait(false);
             if (code == ErrorCode.None)
             {
                 return start;
@@ -52,14 +54,19 @@ internal sealed class RecordDeletion(ClientOptions options, ConnectionPool pool,
         Retriable.Is(code) && (before is not null || code != ErrorCode.RequestTimedOut);
 
     private async Task<(ErrorCode Code, Offset Start)> TryAsync(
-        ClusterSnapshot snapshot, TopicPartition partition, Offset? before, CancellationToken token)
+        ClusterSnapshot snapshot, TopicPartition partition, Offset? before, bool overridesProtection,
+        CancellationToken token)
     {
         if (snapshot.AddressOfLeader(partition) is not { } address)
         {
             return (ErrorCode.LeaderNotAvailable, default);
         }
 
-        DeleteRecordsRequest request = new() { TimeoutMs = (int)(options.RequestTimeout.TotalMilliseconds * 0.8) };
+        DeleteRecordsRequest request = new()
+        {
+            TimeoutMs = (int)(options.RequestTimeout.TotalMilliseconds * 0.8),
+            OverridesProtection = overridesProtection,
+        };
         DeleteRecordsRequest.DeleteRecordsTopic topic = request.Topics.Add();
         topic.Name = partition.Topic;
         DeleteRecordsRequest.DeleteRecordsPartition asked = topic.Partitions.Add();

@@ -46,6 +46,9 @@ internal sealed class ProtectionGuard(IClusterView cluster, ImageLease? lease, A
                 : refusal;
     }
 
+    /// <inheritdoc cref="ProtectionRights.MayOverride"/>
+    public bool MayOverride(CallContext call, string topic) => authorizer.MayOverride(call, cluster.Image, topic);
+
     /// <summary>Reviews a deletion before its first step, as a command and not as an expiry.</summary>
     public async ValueTask<Refusal?> CheckDeletionAsync(CallContext call, string action, TopicImage topic) =>
         await RefreshAsync(call) is var image && image.FindTopic(topic.Id) is not null

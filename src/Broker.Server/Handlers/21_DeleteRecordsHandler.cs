@@ -33,7 +33,7 @@ internal sealed class DeleteRecordsHandler(PartitionService partitions)
             {
                 DeleteRecordsResponse.DeleteRecordsPartitionResult result = results.Partitions.Add();
                 (result.PartitionIndex, result.LowWatermark) = (part.PartitionIndex, NoLowWatermark);
-                deletions.Add(DeleteAsync(call, wish.Name, part.Offset, result));
+                deletions.Add(DeleteAsync(call, wish.Name, part.Offset, exchange.Request.OverridesProtection, result));
             }
         }
 
@@ -42,10 +42,12 @@ internal sealed class DeleteRecordsHandler(PartitionService partitions)
     }
 
     private async Task DeleteAsync(
-        CallContext call, string topic, long offset, DeleteRecordsResponse.DeleteRecordsPartitionResult result)
+        CallContext call, string topic, long offset, bool overridesProtection,
+        DeleteRecordsResponse.DeleteRecordsPartitionResult result)
     {
         (result.ErrorCode, Offset start) = await partitions.DeleteRecordsAsync(
-            call, new(topic, result.PartitionIndex), offset == ToHighWatermark ? null : new Offset(offset));
+            call, new(topic, result.PartitionIndex), offset == ToHighWatermark ? null : new Offset(offset),
+            overridesProtection);
         if (result.ErrorCode == ErrorCode.None)
             result.LowWatermark = start.Value;
     }

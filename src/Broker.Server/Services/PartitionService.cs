@@ -43,7 +43,7 @@ internal sealed class PartitionService(
 
     /// <param name="before">Null for the high watermark.</param>
     public async Task<(ErrorCode Error, Offset LogStart)> DeleteRecordsAsync(
-        CallContext call, TopicPartition wanted, Offset? before)
+        CallContext call, TopicPartition wanted, Offset? before, bool overridesProtection)
     {
         ErrorCode error = finder.Find(call, AclOperation.Delete, wanted, out IPartition? partition);
         if (error != ErrorCode.TopicAuthorizationFailed && InternalTopics.IsInternal(wanted.Topic))
@@ -52,12 +52,15 @@ internal sealed class PartitionService(
             return (error, default);
 
         // The broker itself deletes only dead letters that a redrive has copied.
-        if (!call.IsAuthorized && await protection.FindAsync(call, wanted.Topic, Removal.DeleteRecords) is { } refusal)
+        Refusal? refusal =
+            call.IsAuthorized ? null : await protection.FindAsync(call, wanted.Topic, Removal.DeleteRecords);
+        if (refusal is not null && !(overridesProtection && protection.MayOverride(call, wanted.Topic)))
             return (RefusalCode.Of(protection.Deny(call, "DeleteRecords", wanted.Topic, refusal).Reason), default);
 
         DeleteOutcome outcome = await partition.DeleteRecordsAsync(before, call.Timeout, AuditLog.Uncancelled);
         error = FaultCode.OfDelete(outcome.Fault);
-        string detail = $"partition={wanted.Partition} before={before?.ToString() ?? "end"}";
+        string detail = $"partition={wanted.Partition} before={before?.ToString() ?? "end"}"
+            + (refusal is null ? "" : " protection=overridden");
         audit.Changed(call, "DeleteRecords", Resource.Topic(wanted.Topic), error, detail);
         return (error, outcome.LogStart);
     }

@@ -124,7 +124,7 @@ public sealed class CommandPageTests : Procedure
 
     [Fact]
     [Runs("docs/operate/setup-files.md", "Setup files")]
-    [Runs("docs/operate/protection.md", "Protecting data", "Dry runs")]
+    [Runs("docs/operate/protection.md", "Protecting data", "Trim a protected topic", "Dry runs")]
     public async Task Plans_and_dry_runs_discard_nothing()
     {
         await RunAsync("dev; broker topic create orders.old; broker topic create billing.invoices");
@@ -141,6 +141,10 @@ public sealed class CommandPageTests : Procedure
             @"^billing\.invoices +exact", "DISCARDS DATA", "^refused: 'orders.placed' is protected");
         Expect(await RunAsync("refused broker topic delete billing.invoices"), "protect");
         await RunAsync("broker topic delete orders.old");
+
+        await RunAsync("broker protection add orders.placed");
+        Expect(await ExampleAsync("Trim a protected topic"), "now starts at offset 0");
+        await RunAsync("broker protection remove orders.placed");
 
         Expect(await ExampleAsync("Dry runs"), @"retention\.ms");
         await ExpectAsync("json '.configs[\"retention.ms\"]' topic describe orders.placed", "2592000000");

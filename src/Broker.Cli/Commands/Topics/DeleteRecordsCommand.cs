@@ -20,12 +20,16 @@ internal sealed class DeleteRecordsCommand : ResultCommand
         Required = true,
     };
 
+    private readonly Option<bool> _override = new("--override-protection")
+    {
+        Description = "Delete them even if the topic is protected; needs the permission to lift its protections",
+    };
+
     public DeleteRecordsCommand()
         : base("delete-records", "Permanently delete a partition's records before an offset or time")
     {
         Arguments.Add(_partition);
-        Options.Add(_before);
-        Options.Add(DryRun.Option());
+        Options.AddAll(_before, _override, DryRun.Option());
     }
 
     protected override async Task<Result?> ExecuteAsync(
@@ -34,6 +38,7 @@ internal sealed class DeleteRecordsCommand : ResultCommand
         (string topic, int index) = PartitionName.Parse(parsed.GetRequiredValue(_partition));
         StartPosition position = PositionText.Parse("--before", parsed.GetRequiredValue(_before));
         var partition = new TopicPartition(topic, index);
+        bool overrides = parsed.GetValue(_override);
         Offset? before = position == StartPosition.Latest
             ? null
             : (await client.Partitions.ListOffsetsAsync([partition], position, token: token))[partition];
@@ -41,32 +46,41 @@ internal sealed class DeleteRecordsCommand : ResultCommand
             $"delete the records of {topic}/{index} before {(before is null ? "its end" : $"offset {before}")}",
             check => ValidateAsync(check, client, partition, before, token))
         {
-            Change = new(ProposedChange.Purge, ProposedChange.Topic, topic),
+            Change = PurgeOf(topic, overrides),
         };
         if (await StopsAtAsync(intent))
             return null;
 
-        Offset start = await DeleteAsync(client, partition, before, token);
+        Offset start = await DeleteAsync(client, partition, before, overrides, token);
         return new(
             new JsonObject { ["topic"] = topic, ["partition"] = index, ["logStart"] = start.Value },
             $"{topic}/{index} now starts at offset {start}");
     }
 
+    private static ProposedChange PurgeOf(string topic, bool overrides) =>
+        new(overrides ? ProposedChange.PurgeProtected : ProposedChange.Purge, ProposedChange.Topic, topic);
+
     private static async Task<Offset> DeleteAsync(
-        BrokerClient client, TopicPartition partition, Offset? before, CancellationToken token)
+        BrokerClient client, TopicPartition partition, Offset? before, bool overrides, CancellationToken token)
     {
         try
         {
-            return await client.Admin.DeleteRecordsAsync(partition, before, token);
+            return await client.AdminClient.DeleteRecordsAsync(partition, before, overrides, token);
         }
         catch (RequestException e) when (e.Code == ErrorCode.PolicyViolation)
         {
             // The response has no message. Apache Kafka gives this code for a compacted topic.
-            ProposedChange purge = new(ProposedChange.Purge, ProposedChange.Topic, partition.Topic);
-            if (await ChangeReviews.TryReviewAsync(client, [purge], token) is [{ Refusal: { } refusal }])
-                throw new RequestException(e.Code, "cannot delete records", refusal);
-            throw;
+            if (await ReviewAsync(overrides) is not { Refusal: { } refusal })
+                throw;
+            if (!overrides && await ReviewAsync(withOverride: true) is { Refusal: null })
+                refusal += " To delete only these records and keep the protection, add --override-protection.";
+            throw new RequestException(e.Code, "cannot delete records", refusal);
         }
+
+        // A broker of 1.4.0 knows no override.
+        async Task<ChangeReview?> ReviewAsync(bool withOverride) =>
+            (await ChangeReviews.TryReviewAsync(client, [PurgeOf(partition.Topic, withOverride)], token)
+                .OrNullAsync(ErrorCode.InvalidRequest))?[0];
     }
 
     private static async Task ValidateAsync(

@@ -28,6 +28,9 @@ public sealed record ProposedChange(
     /// <summary>Changes nothing. It is refused unless the caller has <see cref="Operation"/>.</summary>
     public const string Authorize = "authorize";
 
+    /// <summary>A <see cref="Purge"/> of a topic that overrides its protections.</summary>
+    internal const string PurgeProtected = "purge-protected";
+
     public const string Topic = "topic";
     public const string Queue = "queue";
     public const string Group = "group";

@@ -83,8 +83,8 @@ internal sealed class ChangeReviewer(
             {
                 case (Authorize, _):
                     return new([], []);
-                case (Purge, _):
-                    return ReviewPurge(image, change);
+                case (Purge or PurgeProtected, _):
+                    return ReviewPurge(call, image, change);
                 case (Configure, ProposedChange.Broker):
                     DiscardedData[] losses = [.. LossesOfDefaults(image, draft.Image, change)];
                     return new(losses, [], losses is [] ? null : refusal);
@@ -158,17 +158,25 @@ internal sealed class ChangeReviewer(
         .Concat(Loss.Summarize(losses.Where(each => each.Config is null), access.Sees)
             .Select(each => new DiscardedData(each)));
 
-    private static ChangeReview ReviewPurge(ClusterImage image, ProposedChange change)
+    private ChangeReview ReviewPurge(CallContext call, ClusterImage image, ProposedChange change)
     {
         (string loss, Removal removal) = change.Kind == Topic
             ? (DataLoss.OfTopic, Removal.DeleteRecords)
             : ("its waiting and delayed jobs are discarded", Removal.PurgeJobs);
         bool isCopy = change.Kind == Topic && image.FindTopic(change.Name) is { } topic
             && image.RunningCopyOf(topic.Id) is not null;
+        string? refusal = ProtectionGuard.Refuse(image, change.Name, removal)?.Message;
+        if (refusal is not null && change.Action == PurgeProtected)
+        {
+            refusal = authorizer.MayOverride(call, image, change.Name)
+                ? null
+                : $"'{change.Name}' is protected. To override that, you need Alter on the cluster, or on all the names "
+                    + "that its protections cover.";
+        }
+
         return new(
             [new(loss)], [],
-            ProtectionGuard.Refuse(image, change.Name, removal)?.Message
-                ?? (isCopy ? "it is being copied from another cluster; delete its records there" : null));
+            refusal ?? (isCopy ? "it is being copied from another cluster; delete its records there" : null));
     }
 
     private static object SubjectOf(ProposedChange change) => change.Kind == AclEntry

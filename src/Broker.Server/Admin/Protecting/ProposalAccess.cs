@@ -43,7 +43,8 @@ internal sealed class ProposalAccess(CallContext call, Authorizer authorizer)
                 Action: Authorize, Kind: Subject,
                 Operation: AclOperation.Write or AclOperation.Delete or AclOperation.AlterConfigs,
             } => (change.Operation.Value, [Resource.Subject(change.Name)]),
-            { Action: Delete or Purge, Kind: Topic or Queue } => (AclOperation.Describe, [Resource.Topic(change.Name)]),
+            { Action: Delete or Purge, Kind: Topic or Queue } or { Action: PurgeProtected, Kind: Topic } =>
+                (AclOperation.Describe, [Resource.Topic(change.Name)]),
             { Action: Configure, Kind: Topic or Queue or Group, Configs: { } configs } => (
                 AclOperation.DescribeConfigs,
                 configs.Keys.Select(key => GroupConfigTable.Find(key) is not null

@@ -49,7 +49,7 @@ internal sealed class ProtectionAdmin(
         if (!isAdministrator)
             AdminException.ThrowIfFailed(authorizer.Denial(call, AclOperation.Alter, Resource.Topic(name)));
         await cluster.CatchUpAsync(call);
-        if (!isAdministrator && isPrefix && !OwnsAll(call, name))
+        if (!isAdministrator && isPrefix && !authorizer.OwnsPrefix(call, cluster.Image, name))
             AdminException.ThrowIfFailed(authorizer.Denial(call, AclOperation.Alter, Resource.Cluster));
 
         (ClusterImage image, ProtectionChanged protection) = (cluster.Image, new(name, isPrefix));
@@ -85,22 +85,6 @@ internal sealed class ProtectionAdmin(
             .FirstOrDefault(each => each is not null) is var (code, message)
                 ? (code, $"A queue's protection also covers its dead-letter topic. {message}")
                 : null;
-
-    /// <summary>A longer prefix or a topic within the prefix may belong to another team.</summary>
-    private bool OwnsAll(CallContext call, string prefix)
-    {
-        ClusterImage image = cluster.Image;
-        IEnumerable<string> prefixes = NameOwner.AllOf(image).Select(owner => owner.Prefix).Append(prefix).Concat(
-            from acl in image.Access.Acls
-            where acl is { ResourceType: AclResourceType.Topic, PatternType: AclPatternType.Prefixed }
-            select acl.ResourceName);
-        return prefixes.Where(IsWithin)
-                .All(each => authorizer.AllowsAll(call, AclOperation.Alter, Resource.Topic(each)))
-            && image.Topics.Keys.Where(IsWithin)
-                .All(topic => authorizer.Allows(call, AclOperation.Alter, Resource.Topic(topic)));
-
-        bool IsWithin(string name) => name.StartsWith(prefix, StringComparison.Ordinal);
-    }
 
     private async Task CommitAsync(CallContext call, ChangeProtection change)
     {

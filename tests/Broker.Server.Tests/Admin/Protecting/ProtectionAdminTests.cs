@@ -2,6 +2,7 @@ using System.Text.Json;
 using Broker.Client;
 using Broker.Client.Administration;
 using Broker.Client.Health;
+using Broker.Model;
 using Broker.Model.Acls;
 using Broker.Protocol;
 using Broker.Protocol.Admin;
@@ -10,6 +11,7 @@ using Broker.Protocol.Messages;
 using Broker.Server.Security;
 using Broker.Server.Services;
 using Broker.Server.Tests.Budgets;
+using Broker.Server.Tests.Security;
 using Broker.Testing;
 using Xunit;
 
@@ -79,6 +81,29 @@ public sealed class ProtectionAdminTests
 
         async Task ResetAsync(StartPosition to) => await client.Queues.ResetAsync(
             "red.jobs", await client.Queues.PlanResetAsync("red.jobs", "red.jobs", to, Token), Token);
+    }
+
+    [Fact]
+    public async Task An_override_needs_no_metadata_quorum_and_is_audited()
+    {
+        using var audit = new AuditLines();
+        await using TestCluster cluster =
+            await TestCluster.StartAsync(new TestClusterOptions { Brokers = 3, Loggers = audit }, Token);
+        await using BrokerClient client = await cluster.ConnectAsync(Token);
+        await cluster.CreateTopicAsync("red.log", new TopicSettings { Partitions = 1, ReplicationFactor = 1 }, Token);
+        await client.Protections.AddAsync(new("red.", IsPrefix: true), token: Token);
+        await WriteAsync(client, "red.log", "red.log");
+        foreach (TestBroker other in cluster.Brokers.Except([await cluster.WaitForLeaderAsync("red.log", 0, Token)]))
+            await other.KillAsync();
+
+        Assert.Equal(1, (await DeleteAsync(1, overridesProtection: true)).Value);
+        var refusal = await Assert.ThrowsAsync<RequestException>(() => DeleteAsync(2, overridesProtection: false));
+
+        Assert.Equal(ErrorCode.PolicyViolation, refusal.Code);
+        Assert.Single(audit.Lines, line => line.Contains("before=1 protection=overridden"));
+
+        Task<Offset> DeleteAsync(long before, bool overridesProtection) =>
+            client.AdminClient.DeleteRecordsAsync(new("red.log", 0), new Offset(before), overridesProtection, Token);
     }
 
     [Fact]
