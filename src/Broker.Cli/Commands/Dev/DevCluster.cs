@@ -47,7 +47,6 @@ internal sealed class DevCluster(int port, int? httpPort, string? directory, ILo
             {
                 ["auto.create.topics.enable"] = "true",
                 ["num.partitions"] = "3",
-                ["min.insync.replicas"] = "2",
                 ["disk.reserve.bytes"] = "33554432",
             },
         };
