@@ -97,6 +97,7 @@ namespace Broker.HttpApi;
 [JsonSerializable(typeof(QueueChange))]
 [JsonSerializable(typeof(JobPage))]
 [JsonSerializable(typeof(Protocol.Admin.Tracing.TracePage))]
+[JsonSerializable(typeof(WaitingLetters))]
 [JsonSerializable(typeof(QueuePurge))]
 [JsonSerializable(typeof(PurgeJobsResponse))]
 [JsonSerializable(typeof(QueueRelease))]

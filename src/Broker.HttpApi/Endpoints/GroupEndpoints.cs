@@ -3,6 +3,7 @@ using System.Text.Json.Serialization;
 using Broker.HttpApi.Errors;
 using Broker.HttpApi.Pipeline;
 using Broker.HttpApi.Queues;
+using Broker.HttpApi.Records;
 using Broker.Metadata;
 using Broker.Model;
 using Broker.Model.Acls;
@@ -82,8 +83,14 @@ internal static class GroupEndpoints
         AclOperation operation = request.DryRun ? AclOperation.Describe : AclOperation.Read;
         call.Require(operation, Resource.Group(group));
         TopicImage topic = await call.RequireTopicAsync(request.Topic, operation);
-        int[]? only = request.Partitions?.Select(index => Inputs.Partition(topic, index)).ToArray();
-        OffsetResetSpec spec = new(group, topic, only, offset, timestamp)
+        var offsets = request.Offsets is { } listed ? RecordPosition.ByPartition("offsets", listed, topic) : null;
+        int[] partitions =
+        [
+            .. offsets?.Keys ?? request.Partitions?.Select(index => Inputs.Partition(topic, index)).Distinct()
+                ?? Enumerable.Range(0, topic.Partitions.Count),
+        ];
+        offsets ??= offset is { } same ? partitions.ToDictionary(index => index, _ => same) : null;
+        OffsetResetSpec spec = new(group, topic, partitions, offsets, timestamp)
         {
             IsShare = isShare,
             IsDryRun = request.DryRun,
@@ -97,8 +104,9 @@ internal sealed record GroupPage(
     IReadOnlyList<GroupSummary> Items, int Total, string? Next,
     [property: Description("Brokers that did not respond. Their groups are missing.")] int[] Unavailable)
 {
-    public static GroupPage Of(Page<GroupSummary> page, BrokerId[] unavailable) =>
-        new(page.Items, page.Total, page.Next, ClusterEndpoints.IdsOf(unavailable));
+    public static GroupPage Of(ApiCall call, Page<GroupSummary> page, BrokerId[] silent) => new(
+        page.Items, page.Total, page.Next,
+        ClusterEndpoints.IdsOf(silent.Union(call.Admin.Groups.FindLostCoordinators()).Order()));
 }
 
 internal sealed record GroupSummary(string Id, string Type, string State, string ProtocolType, int Coordinator)
@@ -147,10 +155,15 @@ internal sealed record DeletedOffsets(bool Applied, IReadOnlyList<GroupOffset> O
 
 internal sealed record ResetRequest(
     string Topic, [property: Description("earliest or latest. Pass one of to, offset and time.")] string? To = null,
-    long? Offset = null, long? Time = null, int[]? Partitions = null, bool DryRun = false)
+    long? Offset = null, long? Time = null, int[]? Partitions = null, bool DryRun = false,
+    [property: Description("Instead of a target and partitions: exactly these, such as the result of a dry run.")]
+    IReadOnlyList<RecordPosition>? Offsets = null)
 {
     public (long? Offset, long Timestamp) Target() => (To, Offset, Time) switch
     {
+        (null, null, null) when Offsets is not null && Partitions is null => (null, 0),
+        _ when Offsets is not null => throw ProblemException.Invalid(
+            "The target is ambiguous.", "Send offsets without to, offset, time and partitions."),
         ("earliest", null, null) => (null, ReadPosition.Earliest),
         ("latest", null, null) => (null, ReadPosition.Latest),
         (null, { } offset, null) => (Inputs.InRange("offset", offset, 0, long.MaxValue), 0),

@@ -27,6 +27,7 @@ internal static class GroupListing
             members = await CountMembersAsync(call, page.Items);
 
         return GroupPage.Of(
+            call,
             page.Select(each =>
                 GroupSummary.Of(each) with { Usage = withUsage ? new(MembersOf(each), lagOf(each)) : null }),
             unavailable);

@@ -2,6 +2,7 @@ using System.ComponentModel;
 using System.Text.Json;
 using Broker.HttpApi.Errors;
 using Broker.HttpApi.Pipeline;
+using Broker.HttpApi.Queues;
 using Broker.Metadata;
 using Broker.Protocol;
 using Broker.Protocol.Admin.Exchanges;
@@ -90,8 +91,7 @@ internal static class ProtectionEndpoints
         DryRunRequest request = await JsonBody.ReadAsync(call, ApiJson.Default.DryRunRequest);
         IEnumerable<ProposedChange> changes = Inputs.Items("changes", request.Changes, MaxChanges)
             .Select(each => new ProposedChange(
-                each.Action, each.Kind, each.Name, each.Configs is null ? null : ConfigEndpoints.ValuesOf(each.Configs),
-                each.Acl?.ToBinding())
+                each.Action, each.Kind, each.Name, each.ToConfigs(), each.Acl?.ToBinding())
             {
                 Host = each.Host,
                 ExchangeDefinition = each.ExchangeDefinition,
@@ -138,4 +138,14 @@ internal sealed record DryRunChange(
     [property: Description("The declared queue to create.")] QueueDefinition? QueueDefinition = null,
     [property: Description("The binding to create or delete.")] BindingDefinition? BindingDefinition = null,
     [property: Description("The policy to create or replace.")] PolicyDefinition? PolicyDefinition = null,
-    [property: Description("For a deletion: do not look up its readers and consumers.")] bool SkipsUsage = false);
+    [property: Description("For a deletion: do not look up its readers and consumers.")] bool SkipsUsage = false,
+    [property: Description("For configure, instead of configs: the body that would change a queue.")]
+    QueueChange? QueueChange = null)
+{
+    public IReadOnlyDictionary<string, string?>? ToConfigs() => (Configs, QueueChange) switch
+    {
+        (null, _) => QueueChange?.ToConfigs(),
+        (_, null) => ConfigEndpoints.ValuesOf(Configs),
+        _ => throw ProblemException.Invalid("A change has both configs and queueChange.", "Send only one."),
+    };
+}

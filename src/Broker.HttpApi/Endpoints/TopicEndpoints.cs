@@ -49,15 +49,18 @@ internal static class TopicEndpoints
             .Select(each => Describe(call, each.Topic) with { Usage = each.Usage });
     }
 
-    internal static async Task<Created<CreatedTopic>> CreateAsync(ApiCall call)
+    internal static async Task<Results<Created<CreatedTopic>, NoContent>> CreateAsync(ApiCall call, bool? dryRun)
     {
         NewTopic topic = await JsonBody.ReadAsync(call, ApiJson.Default.NewTopic);
         int factor =
             topic.ReplicationFactor is { } given ? Inputs.InRange("replicationFactor", given, 1, short.MaxValue) : -1;
-        var spec = new TopicWish(
-            topic.Name, TopicId.Empty, topic.Partitions ?? -1, factor, [],
-            [.. ConfigEndpoints.ValuesOf(topic.Configs ?? [])]);
-        TopicId id = await call.RunAsync(caller => call.Admin.Topics.CreateAsync(caller, spec));
+        Dictionary<string, string?> configs = ConfigEndpoints.ValuesOf(topic.Configs ?? []);
+        if (factor > 0)
+            call.Admin.Topics.RequireWritable(factor, configs);
+        var spec = new TopicWish(topic.Name, TopicId.Empty, topic.Partitions ?? -1, factor, [], [.. configs]);
+        TopicId id = await call.RunAsync(caller => call.Admin.Topics.CreateAsync(caller, spec, dryRun == true));
+        if (dryRun == true)
+            return TypedResults.NoContent();
         await call.CatchUpAsync();
         return TypedResults.Created($"{ApiRoutes.Prefix}/topics/{topic.Name}", new CreatedTopic(topic.Name, $"{id}"));
     }
@@ -68,10 +71,11 @@ internal static class TopicEndpoints
         return Describe(call, await call.RunAsync(caller => call.Admin.Topics.DescribeAsync(caller, topic)));
     }
 
-    internal static async Task<NoContent> ExpandAsync(ApiCall call, string topic)
+    internal static async Task<NoContent> ExpandAsync(ApiCall call, string topic, bool? dryRun)
     {
         TopicChange change = await JsonBody.ReadAsync(call, ApiJson.Default.TopicChange);
-        return await call.ChangeAsync(caller => call.Admin.Topics.AddPartitionsAsync(caller, topic, change.Partitions));
+        return await call.ChangeAsync(
+            caller => call.Admin.Topics.AddPartitionsAsync(caller, topic, change.Partitions, dryRun == true));
     }
 
     internal static async Task<NoContent> DeleteAsync(ApiCall call, string topic, bool? force) =>
@@ -115,6 +119,7 @@ internal static class TopicEndpoints
             partitions.Count(each => each.Leader == BrokerId.None),
             partitions.Count(each => each.InSync.Count < each.Replicas.Count))
         {
+            MinInSyncReplicas = call.Admin.Topics.MinInSyncOf(topic),
             Operations = call.OperationsOn(Resource.Topic(topic.Name)),
             Protections = CoveringProtection.Of(call, topic.Name),
         };
@@ -153,6 +158,9 @@ internal sealed record TopicInfo(
     string Name, string Id, bool Internal, int PartitionCount, int ReplicationFactor, int Leaderless,
     int UnderReplicated)
 {
+    [Description("If it exceeds the replication factor, every write with acks=all is refused.")]
+    public required int MinInSyncReplicas { get; init; }
+
     public required IReadOnlyList<string> Operations { get; init; }
 
     [Description("The protections that cover it. Empty if it is not protected.")]

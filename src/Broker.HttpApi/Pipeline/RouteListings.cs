@@ -21,7 +21,7 @@ internal static class RouteListings
         "getTopicConfigs", "alterTopicConfigs", "getGroupConfigs", "alterGroupConfigs", "getBrokerConfigs",
         "alterBrokerConfigs", "deleteGroup", "resetGroupOffsets", "deleteGroupOffsets", "getLagHistory",
         "createQueue", "getQueue", "configureQueue", "deleteQueue", "resetQueueOffsets", "purgeJobs", "trimQueue",
-        "releaseJobs", "redrive", "getBacklogHistory",
+        "releaseJobs", "redrive", "findWaitingDeadLetters", "getBacklogHistory",
         "createVirtualHost", "deleteVirtualHost", "createExchange", "deleteExchange", "declareQueue",
         "deleteDeclaredQueue", "bind", "unbind", "setPolicy", "deletePolicy", "registerVersion",
         "changeBalancer", "unpinTopic", "startMaintenance", "endMaintenance", "startDrain", "cancelDrain",

@@ -4,16 +4,20 @@ using System.Text;
 using Broker.HttpApi.Pipeline;
 using Broker.HttpApi.Records;
 using Broker.Metadata;
+using Broker.Model.Acls;
 using Broker.Model.Quotas;
 using Broker.Protocol;
 using Broker.Protocol.Admin;
 using Broker.Server.Routing;
+using Broker.Server.Security;
 
 namespace Broker.HttpApi.Queues;
 
 /// <summary>The routes with which an operator looks at, discards and releases a queue's jobs.</summary>
 internal static class JobEndpoints
 {
+    private const int MaxLetters = 100;
+
     internal static async Task<JobPage> PeekAsync(
         ApiCall call, string group, int? limit, string? after, string? topic, string? encoding, bool? original)
     {
@@ -31,6 +35,22 @@ internal static class JobEndpoints
     {
         QueuePurge request = await JsonBody.ReadAsync(call, ApiJson.Default.QueuePurge);
         return await call.RunAsync(QueueOperations.Purge, new(group, request.Topic, request.BeforeTimestamp));
+    }
+
+    internal static async Task<WaitingLetters> FindWaitingLettersAsync(ApiCall call, string group, string? offsets)
+    {
+        call.Require(AclOperation.Describe, Resource.Group(group));
+        IReadOnlyList<RecordPosition> positions =
+            offsets is null ? [] : Inputs.Items("offsets", RecordPosition.ParseAll("offsets", offsets), MaxLetters);
+        List<RecordPosition> waiting = [];
+        foreach (IGrouping<int, long> partition in positions.GroupBy(each => each.Partition, each => each.Offset))
+        {
+            long[] found = await call.RunAsync(
+                caller => call.Admin.WaitingLetters.FindAsync(caller, group, partition.Key, [.. partition]));
+            waiting.AddRange(found.Select(offset => new RecordPosition(partition.Key, offset)));
+        }
+
+        return new(waiting);
     }
 
     internal static Task<TrimQueueResponse> TrimAsync(ApiCall call, string group) =>
@@ -73,6 +93,9 @@ internal static class JobEndpoints
         }
     }
 }
+
+internal sealed record WaitingLetters(
+    [property: Description("Those that were neither redriven nor handled.")] IReadOnlyList<RecordPosition> Waiting);
 
 internal sealed record QueuePurge(
     [property: Description("Default: a queue's own topic, or all topics of another group.")] string? Topic = null,

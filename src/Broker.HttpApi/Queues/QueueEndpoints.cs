@@ -52,6 +52,9 @@ internal static class QueueEndpoints
             .WithName("trimQueue").WithSummary("Delete the finished jobs that other groups have not read yet");
         queues.MapPost("/queues/{group}/release", JobEndpoints.ReleaseAsync).Accepts<QueueRelease>(JsonBody.MediaType)
             .WithName("releaseJobs").WithSummary("Detach stalled consumers, so that other workers get their jobs");
+        queues.MapGet("/queues/{group}/dead-letters/waiting", JobEndpoints.FindWaitingLettersAsync)
+            .WithName("findWaitingDeadLetters")
+            .WithSummary("Select the dead letters that still wait, among offsets such as 0:15,2:7");
         queues.MapPost("/queues/{group}/redrive", RedriveAsync).Accepts<RedriveRequest>(JsonBody.MediaType)
             .WithName("redrive").WithSummary("Send dead letters back to their topics");
     }
@@ -68,6 +71,8 @@ internal static class QueueEndpoints
             queue.MaxBytes,
             queue.ToConfigs(),
             queue.ConvertTopic);
+        if (request.ReplicationFactor is { } replicas)
+            call.Admin.Topics.RequireWritable(replicas, queue.ToConfigs());
         CreatedQueue result = new(queue.Name, (await call.RunAsync(QueueOperations.Create, request)).Created);
         return result.Created
             ? TypedResults.Created($"{ApiRoutes.Prefix}/queues/{queue.Name}", result)
@@ -86,7 +91,7 @@ internal static class QueueEndpoints
             return QueueInfo.Of(group, row.Queue, row.Group.State, allowed, row.Depth, new([], null)) with
             {
                 DeclaredAs = DeclaredName.Of(row.Queue),
-                ConsumerCount = row.Consumers ?? 0,
+                ConsumerCount = row.Consumers,
             };
         }
 
@@ -232,8 +237,8 @@ internal sealed record QueueInfo(
     [Description("The AMQP and HTTP consumers, which are not members.")]
     public required IReadOnlyList<QueueReceiver> Consumers { get; init; }
 
-    [Description("The consumers of all protocols.")]
-    public int ConsumerCount { get; init; }
+    [Description("The consumers of all protocols. Null if unknown.")]
+    public int? ConsumerCount { get; init; }
 
     [Description("The part of the backlog that consumers or transactions hold. Null if unknown.")]
     public required long? InFlight { get; init; }

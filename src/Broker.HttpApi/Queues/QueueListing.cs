@@ -53,6 +53,7 @@ internal static class QueueListing
             await counter.ReadAllAsync(counting, page.Items);
 
         return GroupPage.Of(
+            call,
             page.Select(each => GroupSummary.Of(each.Group) with
             {
                 DeclaredAs = each.Name.Name is null ? null : DeclaredName.Of(each.Queue),

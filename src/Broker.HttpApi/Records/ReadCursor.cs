@@ -9,6 +9,12 @@ namespace Broker.HttpApi.Records;
 /// <param name="offsets">The next offset of that partition, or of each.</param>
 internal sealed class ReadCursor(TopicId topic, int? only, List<long> offsets)
 {
+    /// <summary>Instead of an offset: the partition was unavailable at the start, and is not read.</summary>
+    public const long Skipped = -1;
+
+    /// <summary>Instead of an offset: the request has excluded the partition.</summary>
+    public const long Excluded = -2;
+
     private const byte Version = 1;
     private const int MaxLength = HttpApiServer.MaxHeadBytes - 2048;
 
@@ -20,8 +26,14 @@ internal sealed class ReadCursor(TopicId topic, int? only, List<long> offsets)
     public int? Only => only;
 
     /// <summary>In the order in which to read them.</summary>
-    public IEnumerable<int> Partitions =>
-        Enumerable.Range(_first, offsets.Count).Select(index => only ?? (index % offsets.Count));
+    public IEnumerable<int> Partitions => Enumerable.Range(_first, offsets.Count)
+        .Select(index => only ?? (index % offsets.Count)).Where(partition => this[partition] >= 0);
+
+    public IEnumerable<int> SkippedPartitions =>
+        Enumerable.Range(0, offsets.Count).Where(index => offsets[index] == Skipped);
+
+    /// <summary>For a new cursor at the last records: its start in each partition that has earlier ones.</summary>
+    public IReadOnlyList<RecordPosition>? Earlier { get; init; }
 
     public long this[int partition]
     {

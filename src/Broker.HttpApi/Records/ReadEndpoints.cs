@@ -23,7 +23,8 @@ internal static class ReadEndpoints
     public static void Map(IEndpointRouteBuilder api)
     {
         RouteGroupBuilder topic = api.MapGroup("/topics/{topic}").WithTags("Records");
-        topic.MapGet("/records", ReadAsync).WithName("read").WithSummary("Read records, optionally waiting for them");
+        topic.MapGet("/records", ReadAsync).WithName("read").WithSummary("Read records, optionally waiting for them")
+            .WithDescription("`before=0:15,2:7` reads only these partitions, up to these offsets, also with a cursor.");
         topic.MapGet("/tail", TailAsync).Produces<string>(contentType: EventStream).WithName("tail")
             .WithSummary("Stream records as server-sent events")
             .WithDescription("Each `records` event holds a RecordPage. A `problem` event ends the stream.");
@@ -31,23 +32,30 @@ internal static class ReadEndpoints
 
     internal static async Task<RecordPage> ReadAsync(
         ApiCall call, string topic, int? partition, string? from, string? time, string? cursor, int? limit,
-        int? waitMs, string? encoding, string? isolation, bool? original)
+        int? waitMs, string? encoding, string? isolation, bool? original, bool? skipUnavailable, string? before)
     {
         int count = Inputs.InRange("limit", limit ?? 100, 1, ProduceEndpoint.MaxRecords);
         TimeSpan wait = TimeSpan.FromMilliseconds(Inputs.InRange("waitMs", waitMs ?? 0, 0, MaxWaitMs));
-        var start = new ReadStart(partition, from, time, cursor);
+        var start = new ReadStart(partition, from, time, cursor)
+        {
+            SkipsUnavailable = skipUnavailable == true,
+            Ends = before is null ? null : RecordPosition.ParseAll("before", before)
+                .DistinctBy(each => each.Partition).ToDictionary(each => each.Partition, each => each.Offset),
+        };
+        if (before is not null && wait > TimeSpan.Zero)
+            throw ProblemException.Invalid("A read that ends before an offset cannot wait.", "Remove waitMs.");
         TopicReader reader = await OpenAsync(call, topic, start, "earliest", encoding, isolation, original);
         return await reader.ReadAsync(count, wait);
     }
 
     internal static async Task TailAsync(
         ApiCall call, string topic, int? partition, string? from, string? time, string? cursor, string? encoding,
-        string? isolation, bool? original)
+        string? isolation, bool? original, bool? skipUnavailable)
     {
         // An EventSource reconnects with its original URL.
         ReadStart start = call.Http.Request.Headers["Last-Event-ID"].ToString() is { Length: > 0 } last
             ? new(null, null, null, last)
-            : new(partition, from, time, cursor);
+            : new(partition, from, time, cursor) { SkipsUnavailable = skipUnavailable == true };
         TopicReader reader = await OpenAsync(call, topic, start, "latest", encoding, isolation, original);
         reader.BeginWait();
         await SendPageAsync(call, reader, isFirst: true);
@@ -89,7 +97,10 @@ internal static class ReadEndpoints
         Destination found = await call.ResolveAsync(topic, AclOperation.Read);
         call.RequireQuota(ClientQuota.ConsumerByteRate);
         ReadCursor cursor = await (start with { Isolation = level }).ResolveAsync(call, found, defaultFrom);
-        return new TopicReader(call, topic, cursor, new(call, topic, format, original == true), level);
+        return new TopicReader(call, topic, cursor, new(call, topic, format, original == true), level)
+        {
+            Ends = start.Ends,
+        };
     }
 
     private static async Task WriteEventAsync<T>(ApiCall call, string fields, T data)

@@ -1,4 +1,6 @@
+using System.ComponentModel;
 using System.Diagnostics;
+using System.Text.Json.Serialization;
 using Broker.HttpApi.Errors;
 using Broker.HttpApi.Pipeline;
 using Broker.Model.Acls;
@@ -13,6 +15,9 @@ internal sealed class TopicReader(
 {
     /// <summary>After each such wait, the cursor is extended by the partitions that were added.</summary>
     private static readonly TimeSpan MaxPoll = TimeSpan.FromSeconds(5);
+
+    /// <summary>The only partitions to read, each with the offset that counts as its end. Null for no limit.</summary>
+    public Dictionary<int, long>? Ends { get; init; }
 
     public void BeginWait() => call.BeginWait(cursor.Partitions.Count());
 
@@ -32,10 +37,19 @@ internal sealed class TopicReader(
                 continue;
 
             call.Accept(result);
-            return new RecordPage(
-                await formatter.FormatAsync(result.Records), cursor.Encode(), result.IsCaughtUp, result.Unavailable);
+            IReadOnlyList<IncomingRecord> records = Ends is null
+                ? result.Records
+                : [.. result.Records.Where(record => IsBeforeEnd(record.Partition, record.Offset))];
+            bool isCaughtUp = result.IsCaughtUp || !cursor.Partitions.Any(index => IsBeforeEnd(index, cursor[index]));
+            return new RecordPage(await formatter.FormatAsync(records), cursor.Encode(), isCaughtUp, result.Unavailable)
+            {
+                Skipped = cursor.SkippedPartitions.ToArray() is [_, ..] skipped ? skipped : null,
+                Earlier = cursor.Earlier,
+            };
         }
     }
+
+    private bool IsBeforeEnd(int partition, long offset) => Ends is null || offset < Ends.GetValueOrDefault(partition);
 
     private async Task<FetchResult> PollAsync(int limit, TimeSpan wait, CancellationToken stop)
     {
@@ -52,7 +66,13 @@ internal sealed class TopicReader(
         }
 
         cursor.Extend(found.Partitions);
-        ReadPosition[] positions = [.. cursor.Partitions.Select(index => new ReadPosition(index, cursor[index]))];
+        ReadPosition[] positions =
+        [
+            .. cursor.Partitions.Where(index => IsBeforeEnd(index, cursor[index]))
+                .Select(index => new ReadPosition(index, cursor[index])),
+        ];
+        if (positions is [])
+            return new([]) { IsCaughtUp = true };
         var options = new FetchOptions(limit, wait)
         {
             ReadCommitted = isolation == ReadIsolation.ReadCommitted,
@@ -70,4 +90,13 @@ internal sealed class TopicReader(
 /// <param name="CaughtUp">Whether the cursor is at the end of every partition.</param>
 /// <param name="Unavailable">Partitions without a reachable leader. The cursor keeps their positions.</param>
 internal sealed record RecordPage(
-    IReadOnlyList<RecordInfo> Records, string Cursor, bool CaughtUp, IReadOnlyList<int> Unavailable);
+    IReadOnlyList<RecordInfo> Records, string Cursor, bool CaughtUp, IReadOnlyList<int> Unavailable)
+{
+    [Description("With skipUnavailable: the partitions that this cursor leaves out.")]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<int>? Skipped { get; init; }
+
+    [Description("With from=-N: its start in each partition that has earlier records. Pass them as before.")]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<RecordPosition>? Earlier { get; init; }
+}

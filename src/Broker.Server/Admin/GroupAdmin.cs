@@ -47,6 +47,18 @@ internal sealed class GroupAdmin(
             [.. brokers.Where((_, i) => lists[i].Result is null)]);
     }
 
+    /// <summary>
+    /// The brokers that are down and whose groups no other broker has taken over, so that a list lacks them.
+    /// </summary>
+    public IEnumerable<BrokerId> FindLostCoordinators()
+    {
+        if (cluster.Image.FindTopic(InternalTopics.ConsumerOffsets) is not { } offsets)
+            return [];
+        return Enumerable.Range(0, offsets.Partitions.Count).Where(index => cluster.IsOffline(offsets, index))
+            .SelectMany(index => offsets.Partitions[index].Target).Distinct()
+            .Where(broker => !cluster.IsAlive(broker) || cluster.IsUnreachable(broker));
+    }
+
     /// <summary>Omits the groups that the caller may not describe, or whose coordinator does not respond.</summary>
     public async Task<Dictionary<string, int>> CountMembersAsync(CallContext call, IEnumerable<CoordinatedGroup> listed)
     {
@@ -168,15 +180,18 @@ internal sealed class GroupAdmin(
     private async Task<ReadPosition[]> FindTargetsAsync(CallContext call, OffsetResetSpec reset)
     {
         AdminException.ThrowIfFailed(authorizer.Denial(call, AclOperation.Describe, Resource.Topic(reset.Topic.Name)));
-        int[] partitions =
-            [.. reset.Partitions?.Distinct().Order() ?? Enumerable.Range(0, reset.Topic.Partitions.Count)];
+        int[] partitions = [.. reset.Partitions.Order()];
 
         // The ends come first, so that a record written in between is not skipped.
         long[] ends = await FindAsync(ReadPosition.Latest);
-        long[] found = await FindAsync(reset.Offset is null ? reset.Timestamp : ReadPosition.Earliest);
-        IEnumerable<long> targets = found.Zip(ends, (at, end) =>
-            reset.Offset is { } offset ? Math.Max(at, Math.Min(offset, end)) : at < 0 ? end : at);
-        return [.. partitions.Zip(targets, (partition, offset) => new ReadPosition(partition, offset))];
+        long[] found = await FindAsync(reset.Offsets is null ? reset.Timestamp : ReadPosition.Earliest);
+        return
+        [
+            .. from each in partitions.Zip(found, ends)
+               let offset = reset.Offsets?[each.First] ?? (each.Second < 0 ? each.Third : each.Second)
+               select new ReadPosition(
+                   each.First, reset.Offsets is null ? offset : Math.Max(each.Second, Math.Min(offset, each.Third))),
+        ];
 
         Task<long[]> FindAsync(long time) => logs.RequireOffsetsAsync(call, reset.Topic.Name, partitions, time);
     }
@@ -201,10 +216,11 @@ internal sealed record ConsumedPartition(
         (Committed, End) is ({ } committed, { } end) ? Gaps.Distance(Math.Max(committed, Start ?? 0), end) : null;
 }
 
-/// <param name="Partitions">Null for all.</param>
-/// <param name="Offset">Clamped to each partition's range. Null uses the timestamp.</param>
+/// <param name="Partitions">Without duplicates.</param>
+/// <param name="Offsets">For each of them, clamped to its range. Null uses the timestamp.</param>
 /// <param name="Timestamp">Or earliest or latest. A time after the last record selects the end of the log.</param>
-internal sealed record OffsetResetSpec(string Group, TopicImage Topic, int[]? Partitions, long? Offset, long Timestamp)
+internal sealed record OffsetResetSpec(
+    string Group, TopicImage Topic, int[] Partitions, Dictionary<int, long>? Offsets, long Timestamp)
 {
     public bool IsShare { get; init; }
 

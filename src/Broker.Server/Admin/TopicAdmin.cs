@@ -1,6 +1,8 @@
+using System.Globalization;
 using Broker.Metadata;
 using Broker.Model;
 using Broker.Protocol;
+using Broker.Server.Configuration.Live;
 using Broker.Server.Controller;
 using Broker.Server.Routing;
 using Broker.Server.Routing.Requests;
@@ -11,7 +13,8 @@ namespace Broker.Server.Admin;
 
 /// <summary>Administers one topic at a time, including the state on its partitions' leaders. Thread-safe.</summary>
 internal sealed class TopicAdmin(
-    IClusterView cluster, MetadataService metadata, TopicService topics, LogRequests logs, Authorizer authorizer)
+    IClusterView cluster, MetadataService metadata, TopicService topics, LogRequests logs, LiveOptions options,
+    Authorizer authorizer)
 {
     /// <summary>Covers a failover of the metadata leader and the first elections of new partitions.</summary>
     public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(24);
@@ -48,17 +51,42 @@ internal sealed class TopicAdmin(
             (long?, long?) (each) => (each.Value, ends.TryGetValue(each.Key, out long end) ? end : null));
     }
 
-    public async Task<TopicId> CreateAsync(CallContext call, TopicWish topic)
+    /// <summary>The replicas that a write with acks=all needs, apart from a majority.</summary>
+    public int MinInSyncOf(TopicImage topic) => InternalTopics
+        .Writable(topic, options.At(cluster.Image).Topics.Configs.SettingsOf(topic)).MinInSyncReplicas;
+
+    /// <summary>
+    /// Refuses a new topic or queue that would refuse every write with acks=all. Kafka's own request allows one.
+    /// </summary>
+    public void RequireWritable(int replicas, IReadOnlyDictionary<string, string?> configs)
     {
-        ChangeResult result = (await topics.CreateAsync(ToMutate(call), [topic], validateOnly: false))[0];
-        AdminException.ThrowIfFailed(result);
-        return result.Decision!.Id;
+        const string Config = TopicConfigTable.MinInSyncReplicas;
+        if (configs.GetValueOrDefault(Config) is not { } own
+            || !int.TryParse(own, CultureInfo.InvariantCulture, out int required))
+        {
+            required = options.At(cluster.Image).Topics.MinInSyncReplicas;
+        }
+
+        if (replicas < required)
+        {
+            throw new AdminException(
+                ErrorCode.InvalidReplicationFactor,
+                $"With {CountText.Of(replicas, "replica")}, it would refuse every write, because {Config} is "
+                + $"{required}. Use more replicas, or add the config {Config}={replicas}.");
+        }
     }
 
-    public async Task AddPartitionsAsync(CallContext call, string topic, int total)
+    public async Task<TopicId> CreateAsync(CallContext call, TopicWish topic, bool isDryRun)
+    {
+        ChangeResult result = (await topics.CreateAsync(ToMutate(call), [topic], validateOnly: isDryRun))[0];
+        AdminException.ThrowIfFailed(result);
+        return isDryRun ? TopicId.Empty : result.Decision!.Id;
+    }
+
+    public async Task AddPartitionsAsync(CallContext call, string topic, int total, bool isDryRun)
     {
         ChangeResult result = (await topics.CreatePartitionsAsync(
-            ToMutate(call), [new(topic, total, [])], validateOnly: false))[0];
+            ToMutate(call), [new(topic, total, [])], validateOnly: isDryRun))[0];
         AdminException.ThrowIfFailed(result);
     }
 
@@ -68,28 +96,38 @@ internal sealed class TopicAdmin(
         AdminException.ThrowIfFailed($"Topic '{topic}'", result);
     }
 
-    /// <summary>Deletes records, and returns the number of their offsets.</summary>
-    /// <param name="partition">Null for all.</param>
-    /// <param name="before">The first offset to keep; null for the end of the log.</param>
-    public async Task<long> PurgeAsync(CallContext call, string name, int? partition, long? before)
+    /// <summary>The records that a purge would delete. Omits the partitions that would lose none.</summary>
+    /// <param name="ends">The first offset to keep, by partition; null for the end of the log.</param>
+    public async Task<PurgedRange[]> PlanPurgeAsync(CallContext call, string name, Dictionary<int, long?> ends)
     {
         TopicImage topic = await DescribeAsync(call, name);
-        int[] partitions = partition is { } only ? [only] : [.. Enumerable.Range(0, topic.Partitions.Count)];
-
-        // All bounds come first: without a leader nothing is deleted, and later records are kept.
+        int[] partitions = [.. ends.Keys.Order()];
         long[] starts = await logs.RequireOffsetsAsync(call, name, partitions, ReadPosition.Earliest);
-        long[] ends = await logs.RequireOffsetsAsync(call, name, partitions, ReadPosition.Latest);
-        if (before < 0 || before > ends.Min())
+        long[] latest = await logs.RequireOffsetsAsync(call, name, partitions, ReadPosition.Latest);
+        List<PurgedRange> ranges = [];
+        foreach ((int index, long start, long last) in partitions.Zip(starts, latest))
         {
-            throw new AdminException(
-                ErrorCode.InvalidRequest, $"'{before}' is not valid for before. Use 0 to {ends.Min()}.");
+            long end = ends[index] ?? last;
+            if (end < 0 || end > last)
+                throw AdminException.Invalid($"'{end}' is not valid for before. Use 0 to {last}.");
+            PartitionId id = new(topic.Id, index);
+            if (end > start)
+                ranges.Add(new(index, start, end, cluster.Image.GapsOf(id).Distance(start, end)));
         }
 
+        return [.. ranges];
+    }
+
+    /// <summary>Deletes records, and returns the number of their offsets.</summary>
+    /// <param name="ends">As for <see cref="PlanPurgeAsync"/>.</param>
+    public async Task<long> PurgeAsync(CallContext call, string name, Dictionary<int, long?> ends)
+    {
+        TopicImage topic = await DescribeAsync(call, name);
+
+        // All bounds come first: without a leader nothing is deleted, and later records are kept.
         long deleted = 0;
-        foreach ((int index, long start, long end) in partitions.Zip(starts, ends.Select(each => before ?? each)))
+        foreach ((int index, _, long end, long offsets) in await PlanPurgeAsync(call, name, ends))
         {
-            if (end <= start)
-                continue;
             string done = deleted > 0 ? $"Only the partitions before {name}-{index} were purged. " : "";
             ErrorCode error = await logs.DeleteRecordsAsync(call, topic, index, end);
             Refusal? denial = error == ErrorCode.PolicyViolation
@@ -97,7 +135,7 @@ internal sealed class TopicAdmin(
                     ? authorizer.Redact(call, refusal)
                     : null;
             AdminException.ThrowIfFailed($"{done}Purging {name}-{index} failed", denial is null ? error : denial);
-            deleted += cluster.Image.GapsOf(new PartitionId(topic.Id, index)).Distance(start, end);
+            deleted += offsets;
         }
 
         return deleted;
@@ -106,6 +144,10 @@ internal sealed class TopicAdmin(
     private static CallContext ToMutate(in CallContext call) =>
         call with { Timeout = Timeout, RefusesOverQuota = true };
 }
+
+/// <param name="Before">The first offset that stays.</param>
+/// <param name="Offsets">Their number, without those that a recovery has skipped.</param>
+internal sealed record PurgedRange(int Partition, long From, long Before, long Offsets);
 
 /// <param name="Leader">None while the partition is offline.</param>
 internal sealed record PartitionReplicas(

@@ -17,7 +17,8 @@ internal static class NodeAdmin
     {
         var logs = new LogRequests(router.Requests, router.Leaders);
         var topics = new TopicAdmin(
-            services.Cluster, services.MetadataService, services.TopicService, logs, services.Authorizer);
+            services.Cluster, services.MetadataService, services.TopicService, logs, services.LiveOptions,
+            services.Authorizer);
         var groups = new GroupAdmin(
             services.Cluster, new GroupRequests(router.Requests, router.Leaders),
             new ShareGroupRequests(router.Requests), logs, services.Authorizer, services.Audit);
@@ -33,6 +34,9 @@ internal static class NodeAdmin
             new ShareGroupRequests(router.Requests), consumers, services.Admin, services.Authorizer, services.Time);
         var names = new QueueNames(services.Cluster, router.Subscriptions, services.Authorizer);
         var queues = new QueueCatalog(services.Cluster, names, groups, counter, services.Authorizer);
-        return new ResourceAdmins(topics, groups, configs, placement, queues);
+        var contents = new QueueContents(
+            replicas.Queues.States, new GroupRequests(router.Requests, router.Leaders), router);
+        var letters = new WaitingLetterFinder(services.Cluster, contents, services.Authorizer);
+        return new ResourceAdmins(topics, groups, configs, placement, queues, letters);
     }
 }

@@ -3,6 +3,7 @@ using Broker.Metadata.Exchanges;
 using Broker.Model;
 using Broker.Protocol;
 using Broker.Server.Queues.DeadLetters;
+using Broker.Server.Queues.State;
 using Broker.Server.Routing;
 using Broker.Server.Routing.Requests;
 using Broker.Server.Security;
@@ -38,6 +39,30 @@ internal sealed class QueueContents(ShareStates states, GroupRequests groups, IR
         }
 
         return waiting;
+    }
+
+    /// <summary>Those of the offsets that <see cref="CountDeadLettersAsync"/> counts, if they are in the log.</summary>
+    public async Task<long[]> FindWaitingAsync(
+        CallContext call, string group, TopicImage topic, int partition, long[] offsets)
+    {
+        var redriven = await groups.FetchOffsetsAsync(call, Redriver.IdOf(group));
+        long position = redriven.GetValueOrDefault(new(topic.Name, partition)).Offset;
+        long[] ahead = [.. offsets.Where(offset => offset >= position).Distinct().Order()];
+        if (ahead is [])
+            return [];
+
+        Destination log = DestinationOf(topic);
+        if (await FindReceiversAsync(call, log, partition) is not null)
+        {
+            return await states.RunAsync(call, topic.Name, [new(topic.Id, partition)], new DescribeJobs(ahead))
+                is [{ Details: { } jobs }]
+                ? [.. ahead.Where((_, index) => new RecordState(jobs[index].State).Status != RecordStatus.Finished)]
+                : throw NoLeader(topic.Name, partition);
+        }
+
+        LetterRange[] ranges = Array.ConvertAll(ahead, offset => new LetterRange(offset, offset + 1));
+        LetterReport report = await SendAsync(call, log, partition, new(LetterAction.List, ranges));
+        return Array.FindAll(ahead, offset => !report.IsSettled(offset));
     }
 
     /// <summary>The records of a range that a redrive would examine.</summary>
