@@ -35,6 +35,7 @@ public sealed class BrokerTests(ConsoleFixture fixture) : ConsoleTest(fixture)
         await Button("Save").ClickAsync();
         await Expect(Dialog.GetByRole(AriaRole.Alert)).ToContainTextAsync("broker.id");
         await Field("Name").FillAsync(Name);
+        await Discard.CheckAsync();
         await Button("Save").ClickAsync();
         await Expect(row).ToContainTextAsync("5 GB");
         await ScreenshotAsync("brokers");

@@ -40,6 +40,12 @@ public abstract class ConsoleTest(ConsoleFixture fixture) : IAsyncLifetime
 
     protected ILocator Rows => Main.Locator("tbody tr");
 
+    /// <summary>Accepts a loss in a dialog that does not ask for a name.</summary>
+    protected ILocator Discard => Field("Discard this data");
+
+    /// <summary>Where the test prepares and checks its data: by default, the development cluster.</summary>
+    protected virtual (HttpClient Client, string Address) Api => (Http, fixture.Address);
+
     protected ILocator Records => Page.GetByTitle("Open record");
 
     public async ValueTask InitializeAsync()
@@ -49,6 +55,9 @@ public abstract class ConsoleTest(ConsoleFixture fixture) : IAsyncLifetime
             ViewportSize = new() { Width = 1440, Height = 900 },
             TimezoneId = "Asia/Tokyo",
             ReducedMotion = ReducedMotion.Reduce,
+
+            // The secure cluster has a CA of its own.
+            IgnoreHTTPSErrors = true,
         });
         Page.PageError += (_, error) => Violations.Enqueue(error);
         Page.Request += (_, request) =>
@@ -68,8 +77,9 @@ public abstract class ConsoleTest(ConsoleFixture fixture) : IAsyncLifetime
         GC.SuppressFinalize(this);
         TestContext.Current.TestOutputHelper?.WriteLine(await Page.Locator("body").InnerTextAsync());
         await Page.CloseAsync();
-        await UntilAsync(async () => (await PostAsync("dev/heal"))["brokers"]!.AsArray()
-            .All(broker => (string?)broker!["state"] == "running"));
+        await UntilAsync(async () =>
+            (await SendAsync((Http, fixture.Address), HttpMethod.Post, "dev/heal", null))["brokers"]!.AsArray()
+                .All(broker => (string?)broker!["state"] == "running"));
         Assert.True(Violations.IsEmpty, string.Join('\n', Violations));
     }
 
@@ -117,16 +127,8 @@ public abstract class ConsoleTest(ConsoleFixture fixture) : IAsyncLifetime
 
     protected Task<JsonNode> PostAsync(string route, object? body = null) => SendAsync(HttpMethod.Post, route, body);
 
-    /// <summary>Calls the development cluster's API.</summary>
-    protected async Task<JsonNode> SendAsync(HttpMethod method, string route, object? body = null)
-    {
-        using var request = new HttpRequestMessage(method, $"{fixture.Address}api/v1/{route}");
-        request.Content = body is null ? null : JsonContent.Create(body);
-        using HttpResponseMessage response = await Http.SendAsync(request, Token);
-        string text = await response.Content.ReadAsStringAsync(Token);
-        Assert.True(response.IsSuccessStatusCode, text);
-        return text.Length == 0 ? new JsonObject() : JsonNode.Parse(text)!;
-    }
+    protected Task<JsonNode> SendAsync(HttpMethod method, string route, object? body = null) =>
+        SendAsync(Api, method, route, body);
 
     /// <summary>Saves the page in both themes and narrow, if <c>BROKER_SCREENSHOTS</c> names a directory.</summary>
     protected async Task ScreenshotAsync(string name)
@@ -145,5 +147,16 @@ public abstract class ConsoleTest(ConsoleFixture fixture) : IAsyncLifetime
         await Page.SetViewportSizeAsync(420, 900);
         await Page.ScreenshotAsync(new() { Path = Path.Combine(directory, $"{name}-Narrow.png") });
         await Page.SetViewportSizeAsync(size.Width, size.Height);
+    }
+
+    private static async Task<JsonNode> SendAsync(
+        (HttpClient Client, string Address) api, HttpMethod method, string route, object? body)
+    {
+        using var request = new HttpRequestMessage(method, $"{api.Address}api/v1/{route}");
+        request.Content = body is null ? null : JsonContent.Create(body);
+        using HttpResponseMessage response = await api.Client.SendAsync(request, Token);
+        string text = await response.Content.ReadAsStringAsync(Token);
+        Assert.True(response.IsSuccessStatusCode, text);
+        return text.Length == 0 ? new JsonObject() : JsonNode.Parse(text)!;
     }
 }

@@ -17,10 +17,8 @@ internal sealed class DevProcess : IDisposable
 
     public DevProcess()
     {
-        string executable = Environment.GetEnvironmentVariable("BROKER_EXECUTABLE")
-            ?? Path.Combine(AppContext.BaseDirectory, "broker");
         string[] arguments = ["dev", "--port", $"{Port}", "--http-port", "0", "--data", _data.FullName];
-        _process = Process.Start(new ProcessStartInfo(executable, arguments)
+        _process = Process.Start(new ProcessStartInfo(Executable, arguments)
         {
             RedirectStandardOutput = true,
             RedirectStandardError = true,
@@ -37,6 +35,9 @@ internal sealed class DevProcess : IDisposable
         _process.BeginOutputReadLine();
         _process.BeginErrorReadLine();
     }
+
+    public static string Executable =>
+        Environment.GetEnvironmentVariable("BROKER_EXECUTABLE") ?? Path.Combine(AppContext.BaseDirectory, "broker");
 
     public int Port { get; } = FreePorts();
 

@@ -25,15 +25,13 @@ public sealed class EverydayTaskTests(ConsoleFixture fixture) : ConsoleTest(fixt
         await Expect(Rows.First.Locator("td.number").First).ToHaveTextAsync(new Regex("^[1-9]"));
         await ScreenshotAsync("exchange-rates");
         await Button($"Publish to {Exchange}").ClickAsync();
-        await Button("Show route").ClickAsync();
         await Expect(Dialog).ToContainTextAsync("would be dropped");
         await Field("Routing key").FillAsync("order.test");
         await Field("Message id").FillAsync("test-1");
-        await Button("Show route").ClickAsync();
         await Expect(Dialog.Locator("tbody tr")).ToContainTextAsync([Queue]);
         await ScreenshotAsync("publish");
         await Button("Publish").ClickAsync();
-        await Expect(Dialog).ToContainTextAsync("Published to 1 destination");
+        await Expect(Page.GetByText("Published to 1 destination")).ToBeVisibleAsync();
 
         await OpenAsync("/trace?value=test-1");
         await Expect(Main).ToContainTextAsync("Waiting");
@@ -45,10 +43,8 @@ public sealed class EverydayTaskTests(ConsoleFixture fixture) : ConsoleTest(fixt
         await OpenAsync("/topics/single/partitions");
         await Button("Replication factor").ClickAsync();
         await Field("Replicas of each partition").FillAsync("4");
-        await Button("Preview").ClickAsync();
         await Expect(Dialog.GetByRole(AriaRole.Alert)).ToContainTextAsync("only 3 can take replicas");
         await Field("Replicas of each partition").FillAsync("3");
-        await Button("Preview").ClickAsync();
         await Expect(Dialog).ToContainTextAsync("This changes 2 partitions");
         await ScreenshotAsync("replication-plan");
         await Button("Start").ClickAsync();
@@ -69,6 +65,7 @@ public sealed class EverydayTaskTests(ConsoleFixture fixture) : ConsoleTest(fixt
         await Expect(Dialog).ToContainTextAsync("its 1 exclusive queue will be deleted");
         await ScreenshotAsync("close-connection");
         Assert.True(app.IsOpen);
+        await Discard.CheckAsync();
         await Button("Close connection").ClickAsync();
         await Expect(Main).ToContainTextAsync("No connections");
         await UntilAsync(() => Task.FromResult(app.CloseReason?.ReplyCode == 320));
@@ -88,7 +85,6 @@ public sealed class EverydayTaskTests(ConsoleFixture fixture) : ConsoleTest(fixt
         await Expect(Button("Replication factor")).ToBeDisabledAsync();
         await OpenAsync("/exchanges");
         await Button($"Publish to {Exchange}").ClickAsync();
-        await Button("Show route").ClickAsync();
         await Expect(Dialog.GetByRole(AriaRole.Alert)).ToContainTextAsync("refused for user 'viewer'");
         await ScreenshotAsync("publish-denied");
         await Button("Cancel").ClickAsync();
@@ -97,7 +93,6 @@ public sealed class EverydayTaskTests(ConsoleFixture fixture) : ConsoleTest(fixt
         await SignInAsync("app", Password);
         await Button($"Publish to {Exchange}").ClickAsync();
         await Field("Routing key").FillAsync("order.test");
-        await Button("Show route").ClickAsync();
         await Expect(Dialog).ToContainTextAsync("You may not describe 1 of them");
         await Expect(Dialog).Not.ToContainTextAsync("billing");
         await Expect(Link("Connections").Or(Link("Setup"))).ToHaveCountAsync(0);

@@ -39,7 +39,7 @@ public sealed class ExchangeTests(ConsoleFixture fixture) : ConsoleTest(fixture)
     }
 
     [Fact]
-    public async Task A_policy_that_discards_messages_needs_a_second_click_and_shows_on_its_queue()
+    public async Task A_policy_that_discards_messages_needs_consent_and_shows_on_its_queue()
     {
         await OpenAsync("/exchanges/declared-queues");
         await SaveAsync("Declare queue", "", ("Name", "limited"));
@@ -48,10 +48,10 @@ public sealed class ExchangeTests(ConsoleFixture fixture) : ConsoleTest(fixture)
         await Field("Name").FillAsync("short");
         await Field("Pattern").FillAsync("^limited$");
         await Field("Settings, one name=value per line").FillAsync("max-length=5");
-        await Button("Save").ClickAsync();
         await Expect(Dialog).ToContainTextAsync("the oldest messages beyond 5 are dropped");
         await ScreenshotAsync("set-policy");
-        await Button("Save anyway").ClickAsync();
+        await Discard.CheckAsync();
+        await Button("Save").ClickAsync();
         await Expect(Rows).ToContainTextAsync("max-length=5");
 
         await Link("Declared queues").ClickAsync();

@@ -35,10 +35,10 @@ public sealed class GroupTests(ConsoleFixture fixture) : ConsoleTest(fixture)
         await Expect(Main).ToContainTextAsync("No members");
         await Button("Reset offsets").ClickAsync();
         await Field("Reset to").SelectOptionAsync("latest");
-        await Button("Preview").ClickAsync();
         await Expect(Dialog.Locator("td")).ToHaveTextAsync(["0", "1", "6"]);
         Assert.Equal(1, (await client.Groups.ListOffsetsAsync(Group, Token)).Single().Value.Value);
         await ScreenshotAsync("reset");
+        await Discard.CheckAsync();
         await Button("Apply").ClickAsync();
         await Expect(Figure("Total lag")).ToHaveTextAsync("0");
 
@@ -90,11 +90,10 @@ public sealed class GroupTests(ConsoleFixture fixture) : ConsoleTest(fixture)
         await Button("Redrive").ClickAsync();
         await Expect(Figure("Backlog")).ToHaveTextAsync("1");
 
-        foreach ((string button, string topic) in ((string, string)[])
-            [("Purge jobs", "renders"), ("Purge records", "renders.dlq")])
+        foreach (string button in (string[])["Purge jobs", "Purge records"])
         {
             await Button(button).ClickAsync();
-            await Field("Type its name to confirm").FillAsync(topic);
+            await Field("Type its name to confirm").FillAsync("renders");
             await Button("Purge").ClickAsync();
         }
 
@@ -159,7 +158,6 @@ public sealed class GroupTests(ConsoleFixture fixture) : ConsoleTest(fixture)
         await Button("Redrive").ClickAsync();
         await Expect(Page.GetByText("1 record redriven, 0 skipped")).ToBeVisibleAsync();
         await Button("Reset offsets").ClickAsync();
-        await Button("Preview").ClickAsync();
         await Button("Apply").ClickAsync();
         await Expect(Page.GetByText("Reset 1 partition")).ToBeVisibleAsync();
         await OpenAsync("/topics/mail");

@@ -224,13 +224,12 @@ public sealed class ListTests(ConsoleFixture fixture) : ConsoleTest(fixture)
         await OpenAsync($"/groups/{Uri.EscapeDataString(Group)}");
         await Button("Delete offsets").ClickAsync();
         await Field("Topic").FillAsync("followed");
-        await Button("Preview").ClickAsync();
         await Expect(Dialog.GetByRole(AriaRole.Alert)).ToContainTextAsync("subscribed to 'followed'");
         await Field("Topic").FillAsync("abandoned");
-        await Button("Preview").ClickAsync();
         await Expect(Dialog.Locator("td")).ToHaveTextAsync(["0", "2", "3"]);
         Assert.Equal(2, (await client.Groups.ListOffsetsAsync(Group, Token)).Count);
         await ScreenshotsAsync("delete-offsets");
+        await Discard.CheckAsync();
         await Button("Delete").ClickAsync();
         await Expect(Names).ToHaveTextAsync(["followed"]);
 

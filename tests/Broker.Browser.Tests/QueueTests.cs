@@ -55,7 +55,7 @@ public sealed class QueueTests(ConsoleFixture fixture) : ConsoleTest(fixture)
         await Button("Previous").ClickAsync();
 
         await Button("Purge jobs").ClickAsync();
-        await Expect(Dialog).ToContainTextAsync("jobs of prints: 59 jobs");
+        await Expect(Dialog).ToContainTextAsync("This discards data: 59 jobs");
         await Expect(Button("Purge")).ToBeDisabledAsync();
         await Field("Type its name to confirm").FillAsync("prints");
         await ScreenshotAsync("purge-queue");
@@ -192,8 +192,8 @@ public sealed class QueueTests(ConsoleFixture fixture) : ConsoleTest(fixture)
         await GrantAsync(AclOperation.All, AclResourceType.Group);
         await Button("Purge jobs").ClickAsync();
         await Field("Type its name to confirm").FillAsync("wages");
-        await Button("Purge").ClickAsync();
-        await Expect(Alert).ToContainTextAsync("Read permission on Topic:wages");
+        await Expect(Alert).ToContainTextAsync("Describe permission on Topic:wages");
+        await Expect(Button("Purge")).ToBeDisabledAsync();
         await ScreenshotAsync("purge-denied");
 
         Task GrantAsync(AclOperation operation, AclResourceType type) =>

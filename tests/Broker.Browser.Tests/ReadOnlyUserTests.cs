@@ -30,14 +30,14 @@ public sealed class ReadOnlyUserTests(ConsoleFixture fixture) : ConsoleTest(fixt
         await Expect(Page.GetByRole(AriaRole.Alert)).ToBeVisibleAsync();
         await ScreenshotAsync("sign-in");
         await SignInAsync("viewer", Password);
-        await ExpectRefusalAsync("Create topic", "Name", "mine");
+        await ExpectRefusedDryRunAsync("Create topic", "Name", "mine", "Create");
         await Expect(Page.GetByText("Development cluster")).ToHaveCountAsync(0);
 
         await OpenAsync("/topics/ledger/configuration");
-        await ExpectRefusalAsync("Edit retention.ms", "Value", "1000");
+        await ExpectRefusalAsync("Edit retention.ms", "Value", "-1");
         await OpenAsync("/topics/ledger");
         await ExpectRefusalAsync("Produce record", "Value", "second");
-        await ExpectRefusalAsync("Add partitions", "New total", "2");
+        await ExpectRefusedDryRunAsync("Add partitions", "New total", "2", "Alter");
         await ExpectRefusalAsync("Delete topic", "Type its name to confirm", "ledger");
 
         await Field("Start from").SelectOptionAsync("oldest");
@@ -63,13 +63,26 @@ public sealed class ReadOnlyUserTests(ConsoleFixture fixture) : ConsoleTest(fixt
     }
 
     // The button is disabled, and the broker refuses the change even if it is enabled.
-    private async Task ExpectRefusalAsync(string button, string field, string value)
+    private async Task ForceOpenAsync(string button, string field, string value)
     {
         await Expect(Button(button)).ToBeDisabledAsync();
         await Button(button).EvaluateAsync("button => { button.disabled = false; button.click(); }");
         await Field(field).FillAsync(value);
+    }
 
-        // A deletion's button is disabled until its dry run returns, and a key press does not wait for that.
+    private async Task ExpectRefusedDryRunAsync(string button, string field, string value, string operation)
+    {
+        await ForceOpenAsync(button, field, value);
+        await Expect(Dialog.GetByRole(AriaRole.Alert)).ToContainTextAsync($"{operation} permission");
+        await Expect(Dialog.Locator("button.primary")).ToBeDisabledAsync();
+        await Page.Keyboard.PressAsync("Escape");
+    }
+
+    private async Task ExpectRefusalAsync(string button, string field, string value)
+    {
+        await ForceOpenAsync(button, field, value);
+
+        // The button is disabled until its dry run returns, and a key press does not wait for that.
         await Expect(Dialog.Locator("button.primary")).ToBeEnabledAsync();
         IResponse response = await Page.RunAndWaitForResponseAsync(
             () => Dialog.Locator("button.primary").PressAsync("Enter"),

@@ -25,13 +25,12 @@ public sealed class RestoreTests(ConsoleFixture fixture) : ConsoleTest(fixture)
         await Field("Topic or queue").FillAsync("orders");
         await UntilAsync(async () =>
         {
-            await Button("Preview").ClickAsync();
+            await Button("Check again").ClickAsync();
             return (await Dialog.GetByRole(AriaRole.Alert).InnerTextAsync()).Contains("never overwrites");
         });
 
         await Field("New name").FillAsync("orders-old");
         await Field("Leave out missing or corrupt records").CheckAsync();
-        await Button("Preview").ClickAsync();
         await Expect(Dialog).ToContainTextAsync("Backup point");
         await ScreenshotAsync("plan");
         IRequest sent = await Page.RunAndWaitForRequestAsync(

@@ -84,22 +84,17 @@ public sealed class SchemaTests(ConsoleFixture fixture) : ConsoleTest(fixture)
         await Button("Register schema").ClickAsync();
         await Field("Subject").FillAsync("trips/all");
         await Field("Definition").FillAsync("""["null","Trip"]""");
-        await Button("Check").ClickAsync();
         await Expect(Dialog.GetByRole(AriaRole.Alert)).ToContainTextAsync("unknown type");
         await Field("References, one per line").FillAsync("Trip=trips-value");
-        await Button("Check").ClickAsync();
         await Button("Register").ClickAsync();
 
         await Button("New version").ClickAsync();
-        await Button("Check").ClickAsync();
         await Expect(verdict).ToContainTextAsync("Version 1 already has this schema");
         await Field("Definition").FillAsync("""["null","Trip","int"]""");
-        await Button("Check").ClickAsync();
         await Expect(verdict).ToContainTextAsync("Valid and compatible");
         await Field("Definition").FillAsync("""["Trip"]""");
-        await Button("Check").ClickAsync();
         await Expect(verdict).ToContainTextAsync("no branch for the writer's null");
-        await Expect(Button("Register")).ToHaveCountAsync(0);
+        await Expect(Button("Register")).ToBeDisabledAsync();
         await ScreenshotAsync("register");
     }
 

@@ -20,6 +20,7 @@ public sealed class TopicTests(ConsoleFixture fixture) : ConsoleTest(fixture)
         await Expect(Dialog.GetByRole(AriaRole.Alert)).ToContainTextAsync("soon");
         await ScreenshotAsync("invalid");
         await Field("Value").FillAsync("3600000");
+        await Discard.CheckAsync();
         await Button("Save").ClickAsync();
         await Expect(retention).ToContainTextAsync("3600000 (1 h)");
         await Expect(Rows.GetByText("Overridden")).ToHaveCountAsync(1);

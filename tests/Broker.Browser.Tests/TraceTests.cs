@@ -103,7 +103,11 @@ public sealed class TraceTests(ConsoleFixture fixture) : ConsoleTest(fixture)
         await using BrokerClient root = await cluster.ConnectAsync(Token);
         await using var producer = root.CreateProducer<string, string>();
         foreach (string topic in new[] { "orders", "salaries" })
+        {
+            await cluster.CreateTopicAsync(topic, 1, Token);
             await producer.SendAsync(new(topic, null, "a") { Headers = [new("tenant", "7"u8.ToArray())] }, Token);
+        }
+
         await root.Users.SetPasswordAsync("reader", "secret", token: Token);
         await root.Acls.CreateAsync([new("User:reader", AclOperation.Read, AclResourceType.Topic, "orders")], Token);
         await OpenAsync("/trace");

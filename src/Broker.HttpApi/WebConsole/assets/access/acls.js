@@ -3,9 +3,10 @@ import { send, statusOf, withQuery } from "../core/api.js";
 import { h } from "../core/dom.js";
 import { plural } from "../core/format.js";
 import { clusterOperations } from "../shell/session.js";
-import { openForm } from "../ui/dialog.js";
+import { confirmChange } from "../ui/confirm.js";
 import { input, option, select } from "../ui/forms.js";
 import { PagedList } from "../ui/paging.js";
+import { review } from "../ui/review.js";
 import { empty } from "../ui/states.js";
 import { badge, button, muted, needs, toast } from "../ui/widgets.js";
 import { dependencyNotices, pollDependencies } from "./dependencies.js";
@@ -58,21 +59,21 @@ function describe(acl) {
 
 /** @param {Values} values */
 function aclsOf({ type, name = "kafka-cluster", patternType, permission, host, ...values }) {
-    const principal = values.principal.includes(":") ? values.principal.trim() : `User:${values.principal.trim()}`;
+    const principal = values.principal.includes(":") ? values.principal : `User:${values.principal}`;
     if (type === "Role") {
-        const resourceName = `Role:${values.role.trim().replace(/^Role:/, "")}`;
+        const resourceName = `Role:${values.role.replace(/^Role:/, "")}`;
         return [{ principal, operation: "All", resourceType: "User", resourceName }];
     }
     const operations = OPERATIONS[type].filter(operation => operation in values);
     if (operations.length === 0) throw new Error("Select at least one operation.");
-    const [resourceType, resourceName] = [type in PREFIXES ? "Topic" : type, (PREFIXES[type] ?? "") + name.trim()];
+    const [resourceType, resourceName] = [type in PREFIXES ? "Topic" : type, (PREFIXES[type] ?? "") + name];
     return operations.map(operation => ({
-        principal, operation, resourceType, resourceName, patternType, permission, host: host.trim() || "*",
+        principal, operation, resourceType, resourceName, patternType, permission, host: host || "*",
     }));
 }
 
 /** @param {() => Promise<void>} refresh */
-const addAcls = refresh => openForm({
+const addAcls = refresh => confirmChange({
     title: "Add ACLs",
     fields: ({ type = "Topic" }) => [
         input("Principal", "principal", { required: true, placeholder: "User:alice, Role:billing or User:*" }),
@@ -88,6 +89,7 @@ const addAcls = refresh => openForm({
             input("Client address", "host", { placeholder: "Any" })),
     ],
     action: "Add",
+    dryRun: (values, signal) => review(signal, ...aclsOf(values).map(acl => ({ action: "create", kind: "acl", acl }))),
     submit: async values => {
         const acls = aclsOf(values);
         await send("POST", "/acls", { acls });
@@ -97,11 +99,11 @@ const addAcls = refresh => openForm({
 });
 
 /** @param {() => Promise<void>} refresh @param {Acl} acl */
-const removeAcl = (refresh, acl) => openForm({
+const removeAcl = (refresh, acl) => confirmChange({
     title: "Remove ACL",
     fields: () => [h("p", {}, describe(acl)), muted("The change applies at once, on open connections too.")],
     action: "Remove",
-    confirmed: () => true,
+    isDestructive: true,
     submit: () => send("DELETE", withQuery("/acls", acl)).then(refresh),
 });
 

@@ -1,7 +1,7 @@
 import { path, send, withQuery } from "../core/api.js";
 import { h } from "../core/dom.js";
 import { count, plural } from "../core/format.js";
-import { openForm } from "../ui/dialog.js";
+import { confirmChange } from "../ui/confirm.js";
 import { input, select } from "../ui/forms.js";
 import { PagedList } from "../ui/paging.js";
 import { empty } from "../ui/states.js";
@@ -13,7 +13,7 @@ import { button, muted, toast } from "../ui/widgets.js";
 const routeOf = (name, prefixed) => withQuery(path`/protections/${name}`, { prefixed });
 
 /** @param {() => Promise<void>} refresh */
-const add = refresh => openForm({
+const add = refresh => confirmChange({
     title: "Add protection",
     fields: () => [
         h("div.pair", {},
@@ -23,17 +23,17 @@ const add = refresh => openForm({
     ],
     action: "Add",
     submit: async ({ name, match }) => {
-        toast(`Protected ${plural((await send("PUT", routeOf(name.trim(), match === "prefix"))).topics, "topic")}`);
+        toast(`Protected ${plural((await send("PUT", routeOf(name, match === "prefix"))).topics, "topic")}`);
         await refresh();
     },
 });
 
 /** @param {() => Promise<void>} refresh @param {Protection} protection */
-const lift = (refresh, { name, prefixed }) => openForm({
+const lift = (refresh, { name, prefixed }) => confirmChange({
     title: `Lift the protection of ${name}`,
-    fields: () => [h("p", {}, "Its data can then be deleted again."), input("Type its name to confirm", "name")],
+    fields: () => h("p", {}, "Its data can then be deleted again."),
     action: "Lift",
-    confirmed: values => values.name === name,
+    typedName: name,
     submit: () => send("DELETE", routeOf(name, prefixed)).then(refresh),
 });
 

@@ -3,7 +3,7 @@ import { send } from "../core/api.js";
 import { h } from "../core/dom.js";
 import { bytes, count } from "../core/format.js";
 import { clusterOperations } from "../shell/session.js";
-import { openForm } from "../ui/dialog.js";
+import { confirmChange } from "../ui/confirm.js";
 import { input, numberInput, optionalNumber, select } from "../ui/forms.js";
 import { PagedList } from "../ui/paging.js";
 import { empty } from "../ui/states.js";
@@ -34,7 +34,7 @@ const nameOf = ({ user, clientId, ip }) => Object.entries({ user, client: client
     .filter(([, name]) => name !== null).map(pair => pair.join(" ")).join(", ");
 
 /** @param {string | undefined} text */
-const parseName = text => text?.trim() === "*" ? DEFAULT : text?.trim() || null;
+const parseName = text => text === "*" ? DEFAULT : text || null;
 
 /** @param {?string} name */
 const nameCell = name => name === DEFAULT ? badge("Default") : name ?? muted("–");
@@ -51,7 +51,7 @@ const entityFields = isIp => [
 ];
 
 /** @param {() => Promise<void>} refresh @param {Quota} [quota] By default, a new one. */
-const editQuota = (refresh, quota) => openForm({
+const editQuota = (refresh, quota) => confirmChange({
     title: quota ? `Quotas of ${nameOf(quota)}` : "Add quota",
     fields: ({ kind }) => {
         const isIp = quota ? quota.ip !== null : kind === "ip";
@@ -77,11 +77,11 @@ const editQuota = (refresh, quota) => openForm({
 });
 
 /** @param {() => Promise<void>} refresh @param {Quota} quota */
-const removeQuota = (refresh, quota) => openForm({
+const removeQuota = (refresh, quota) => confirmChange({
     title: "Remove quota",
     fields: () => h("p", {}, `Lifts the limits of ${nameOf(quota)}. A less specific quota may apply instead.`),
     action: "Remove",
-    confirmed: () => true,
+    isDestructive: true,
     submit: () => {
         const limits = Object.fromEntries(Object.keys(quota.limits).map(key => [key, null]));
         return send("PATCH", "/quotas", { ...quota, limits }).then(refresh);

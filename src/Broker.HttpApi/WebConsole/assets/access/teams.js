@@ -4,9 +4,10 @@ import { h } from "../core/dom.js";
 import { bytes, count, plural } from "../core/format.js";
 import { Poll } from "../core/poll.js";
 import { clusterOperations } from "../shell/session.js";
-import { openForm } from "../ui/dialog.js";
+import { confirmChange } from "../ui/confirm.js";
 import { input, numberInput, optionalNumber, select } from "../ui/forms.js";
 import { PagedList } from "../ui/paging.js";
+import { review } from "../ui/review.js";
 import { sortedTable } from "../ui/sorting.js";
 import { empty } from "../ui/states.js";
 import { badge, button, card, meter, muted, needs, toast } from "../ui/widgets.js";
@@ -44,7 +45,7 @@ const limitInput = (label, name, value) =>
     numberInput(label, name, { value: value ?? undefined, placeholder: "No limit" });
 
 /** @param {() => Promise<void>} refresh @param {Team} [team] By default, a new one. */
-const editTeam = (refresh, team) => openForm({
+const editTeam = (refresh, team) => confirmChange({
     title: team ? `Limits of ${team.prefix}` : "Add team",
     fields: () => [
         !team && input("Topic name prefix", "prefix", { required: true, placeholder: "billing." }),
@@ -55,8 +56,9 @@ const editTeam = (refresh, team) => openForm({
         muted("A limit below the usage stops growth, and deletes nothing."),
     ],
     action: "Save",
+    dryRun: team ? undefined : ({ prefix }, signal) => review(signal, { action: "create", kind: "team", name: prefix }),
     submit: async values => {
-        const prefix = team?.prefix ?? values.prefix.trim();
+        const prefix = team?.prefix ?? values.prefix;
         // Adding must not lift limits that the prefix already has.
         /** @type {Team[]} */
         const others = team ? [] : (await get("/teams?limit=1000", new AbortController().signal)).items;
@@ -73,11 +75,11 @@ const editTeam = (refresh, team) => openForm({
 });
 
 /** @param {() => Promise<void>} refresh @param {Team} team */
-const removeTeam = (refresh, team) => openForm({
+const removeTeam = (refresh, team) => confirmChange({
     title: "Remove team",
     fields: () => h("p", {}, `Lifts the limits of "${team.prefix}" and keeps its topics.`),
     action: "Remove",
-    confirmed: () => true,
+    isDestructive: true,
     submit: () => send("DELETE", routeOf(team.prefix)).then(refresh),
 });
 

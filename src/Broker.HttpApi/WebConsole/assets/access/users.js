@@ -1,7 +1,7 @@
 import { path, send } from "../core/api.js";
 import { h } from "../core/dom.js";
 import { clusterOperations } from "../shell/session.js";
-import { confirmDeletion, openForm } from "../ui/dialog.js";
+import { confirmChange, confirmDeletion } from "../ui/confirm.js";
 import { input } from "../ui/forms.js";
 import { PagedList } from "../ui/paging.js";
 import { empty } from "../ui/states.js";
@@ -11,7 +11,7 @@ import { dependencyNotices, pollDependencies } from "./dependencies.js";
 const PASSWORD = { type: "password", required: true, autocomplete: "new-password" };
 
 /** @param {() => Promise<void>} refresh @param {string} [user] By default, a new user. */
-const setPassword = (refresh, user) => openForm({
+const setPassword = (refresh, user) => confirmChange({
     title: user ? `Change the password of ${user}` : "Create user",
     fields: () => [
         !user && h("p", {}, "If the user exists, its password is replaced. ACLs decide what a user may do."),
@@ -22,8 +22,8 @@ const setPassword = (refresh, user) => openForm({
     action: "Save",
     submit: async ({ name, password, repeated }) => {
         if (password !== repeated) throw new Error("The passwords differ.");
-        await send("PUT", path`/users/${user ?? name.trim()}`, { password });
-        toast(`Saved ${user ?? name.trim()}`);
+        await send("PUT", path`/users/${user ?? name}`, { password });
+        toast(`Saved ${user ?? name}`);
         await refresh();
     },
 });
@@ -31,7 +31,7 @@ const setPassword = (refresh, user) => openForm({
 /** @param {() => Promise<void>} refresh @param {string} user */
 const deleteUser = (refresh, user) => confirmDeletion("user", user,
     "Its password stops working. Its ACLs and quotas stay, and apply to a later user of this name.",
-    () => send("DELETE", path`/users/${user}`).then(refresh));
+    { submit: () => send("DELETE", path`/users/${user}`).then(refresh) });
 
 /** @param {AbortSignal} lifetime */
 export function userList(lifetime) {

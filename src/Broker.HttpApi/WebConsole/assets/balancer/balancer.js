@@ -4,7 +4,8 @@ import { h, redraw } from "../core/dom.js";
 import { bytes, count, plural, sentence } from "../core/format.js";
 import { Poll } from "../core/poll.js";
 import { clusterOperations } from "../shell/session.js";
-import { openDialog, openForm } from "../ui/dialog.js";
+import { confirmChange } from "../ui/confirm.js";
+import { openDialog } from "../ui/dialog.js";
 import { input } from "../ui/forms.js";
 import { sortedTable } from "../ui/sorting.js";
 import { failure, loaded, loading } from "../ui/states.js";
@@ -33,7 +34,7 @@ const CHANGES = {
 
 /** @param {string} title @param {string} effect @param {string} action @param {() => Promise<void>} submit */
 const confirm = (title, effect, action, submit) =>
-    openForm({ title, fields: () => h("p", {}, effect), action, submit });
+    confirmChange({ title, fields: () => h("p", {}, effect), action, submit });
 
 /** Shows the text between backticks as code. @param {string} text */
 const withCommands = text => sentence(text).split("`").map((part, index) => index % 2 ? h("code", {}, part) : part);
@@ -69,14 +70,14 @@ function preview(lifetime) {
 }
 
 /** @param {Refresh} refresh */
-const unpin = refresh => openForm({
+const unpin = refresh => confirmChange({
     title: "Unpin a topic",
     fields: () => [
         h("p", {}, "The balancer leaves manually placed partitions alone. This lets it move those of one topic."),
         input("Topic", "topic", { required: true }),
     ],
     action: "Unpin",
-    submit: ({ topic }) => send("DELETE", path`/balancer/pins/${topic.trim()}`).then(refresh),
+    submit: ({ topic }) => send("DELETE", path`/balancer/pins/${topic}`).then(refresh),
 });
 
 /** @param {Load} broker @param {Refresh} refresh */
@@ -101,8 +102,9 @@ const loadTable = (brokers, refresh) => sortedTable("brokers", brokers, broker =
     ["Rack", ({ rack }) => rack || muted("–")],
     numeric("Leaders", broker => broker.leaders),
     numeric("Replicas", broker => broker.replicas),
-    numeric("Size", broker => broker.bytes, bytes),
-    numeric("Traffic", broker => broker.bytesPerSecond, rate => `${bytes(rate)}/s`),
+    numeric("Size", broker => broker.alive ? broker.bytes : null, bytes),
+    numeric("Traffic", broker => broker.alive ? broker.bytesPerSecond : null,
+        rate => rate === null ? bytes(rate) : `${bytes(rate)}/s`),
     ["Disk used", ({ diskUsed }) => h("div.row", {},
         meter(diskUsed, "Disk used"), muted(diskUsed ? `${Math.round(diskUsed * 100)} %` : "–"))],
     ["Actions", broker => maintenanceButton(broker, refresh), "number"],

@@ -1,8 +1,8 @@
-import { path, send, withQuery } from "../core/api.js";
+import { path, send, sendOrTry, withQuery } from "../core/api.js";
 import { h } from "../core/dom.js";
 import { duration, plural } from "../core/format.js";
 import { clusterOperations } from "../shell/session.js";
-import { openForm } from "../ui/dialog.js";
+import { confirmChange } from "../ui/confirm.js";
 import { PagedList } from "../ui/paging.js";
 import { empty } from "../ui/states.js";
 import { numeric } from "../ui/table.js";
@@ -25,24 +25,25 @@ const SORTS = {
 };
 
 /** @param {Connection} connection @param {() => Promise<void>} refresh */
-async function close({ id, clientId, principal, address }, refresh) {
+function close({ id, clientId, principal, address }, refresh) {
     const route = path`/connections/${id}`;
-    const review = await send("DELETE", withQuery(route, { dryRun: true })).catch(error => toast(error.message));
-    if (!review) return refresh();
-    return openForm({
+    confirmChange({
         title: "Close connection",
-        fields: () => [
-            h("p", {}, [clientId, principal, address].filter(Boolean).join(" · ")),
-            h("p", {}, review.effect),
-            review.exclusiveQueues > 0 && h("p.warn", {},
-                `This discards data: its ${plural(review.exclusiveQueues, "exclusive queue")} will be deleted.`),
-        ],
+        fields: () => h("p", {}, [clientId, principal, address].filter(Boolean).join(" · ")),
         action: "Close connection",
-        confirmed: () => true,
-        submit: async () => {
-            await send("DELETE", withQuery(route, { force: review.exclusiveQueues > 0 }));
+        isDestructive: true,
+        dryRun: async (_, signal) => {
+            const { effect, exclusiveQueues: queues } = await sendOrTry("DELETE", route, undefined, signal);
+            return {
+                view: () => h("p", {}, effect),
+                discards: queues > 0 ? [`its ${plural(queues, "exclusive queue")} will be deleted.`] : [],
+                result: queues > 0,
+            };
+        },
+        submit: async (_, force) => {
+            await send("DELETE", withQuery(route, { force }));
             toast("Closed the connection");
-            return refresh();
+            await refresh();
         },
     });
 }

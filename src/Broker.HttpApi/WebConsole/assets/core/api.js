@@ -106,15 +106,28 @@ export function onWarning(show) {
 /**
  * @param {"POST" | "PUT" | "PATCH" | "DELETE"} method @param {string} route
  * @param {object | string} [body] A string or a file is sent as it is.
+ * @param {AbortSignal} [signal] Only for a dry run, which then has a timeout too.
  * @returns {Promise<any>}
  */
-export async function send(method, route, body) {
+export async function send(method, route, body, signal) {
     const isEncoded = typeof body === "string" || body instanceof Blob;
-    const response = await request(route, { method, body: isEncoded ? body : JSON.stringify(body) });
+    const response = await request(route, {
+        method,
+        body: isEncoded ? body : JSON.stringify(body),
+        signal: signal && AbortSignal.any([signal, AbortSignal.timeout(TIMEOUT_MS)]),
+    });
     const warning = response.headers.get("X-Warning");
     if (warning) warn(warning);
     return JSON.parse(await response.text() || "null");
 }
+
+/**
+ * A request on a route that takes dryRun. With a signal, it is the dry run.
+ * @param {"POST" | "PUT" | "PATCH" | "DELETE"} method @param {string} route @param {object} [body]
+ * @param {AbortSignal} [signal]
+ */
+export const sendOrTry = (method, route, body, signal) =>
+    send(method, withQuery(route, { dryRun: signal && true }), body, signal);
 
 /** Throws unless the broker accepts the credentials. @param {string} authorization */
 export async function checkCredentials(authorization) {

@@ -4,8 +4,9 @@ import { h } from "../core/dom.js";
 import { parseExact } from "../core/exact.js";
 import { compact } from "../core/format.js";
 import { clusterOperations } from "../shell/session.js";
-import { confirmDeletion, openForm } from "../ui/dialog.js";
+import { confirmChange, confirmDeletion } from "../ui/confirm.js";
 import { PagedList } from "../ui/paging.js";
+import { review } from "../ui/review.js";
 import { empty } from "../ui/states.js";
 import { numeric } from "../ui/table.js";
 import { badge, brokerName, button, heading, link, muted, needs, tabs } from "../ui/widgets.js";
@@ -124,21 +125,23 @@ const labelOf = item => item.name ?? `binding of ${item.source} to ${item.destin
 function remove(route, item, refresh) {
     const { kind, noun, effect } = KINDS[route];
     if (route === "bindings") {
-        return openForm({
+        return confirmChange({
             title: `Delete ${labelOf(item)}`,
             fields: () => h("p", {}, effect),
             action: "Delete",
-            confirmed: () => true,
-            change: () => ({ action: "delete", kind, bindingDefinition: item }),
+            isDestructive: true,
+            dryRun: (_, signal) => review(signal, { action: "delete", kind, bindingDefinition: item }),
             submit: () => send("POST", "/bindings/delete", item).then(refresh),
         });
     }
     const force = route === "vhosts" || route === "policies" ? null : true;
     const query = { virtualHost: item.virtualHost, force, isOperator: item.isOperator };
     const { name } = item;
-    return confirmDeletion(noun, name, effect,
-        () => send("DELETE", withQuery(path`/${route}/${name}`, query)).then(refresh),
-        { action: "delete", kind: item.isOperator ? "operator-policy" : kind, name, host: item.virtualHost });
+    const change = { action: "delete", kind: item.isOperator ? "operator-policy" : kind, name, host: item.virtualHost };
+    return confirmDeletion(noun, name, effect, {
+        dryRun: (_, signal) => review(signal, change),
+        submit: () => send("DELETE", withQuery(path`/${route}/${name}`, query)).then(refresh),
+    });
 }
 
 const SORTS = {

@@ -1,20 +1,18 @@
 /** @import { Content } from "../core/dom.js" */
 /** @import { Values } from "../ui/forms.js" */
-/** @import { Change } from "../ui/review.js" */
-import { send, statusOf } from "../core/api.js";
+/** @import { ProposedChange } from "../ui/review.js" */
+import { send } from "../core/api.js";
 import { h } from "../core/dom.js";
 import { parseExact } from "../core/exact.js";
-import { openForm } from "../ui/dialog.js";
-import { input, option, parsePairs, select, textArea } from "../ui/forms.js";
-import { linesOf, reviewLines, reviewOf } from "../ui/review.js";
+import { confirmChange } from "../ui/confirm.js";
+import { EXACT, input, option, parsePairs, select, textArea } from "../ui/forms.js";
+import { review } from "../ui/review.js";
 import { muted, toast } from "../ui/widgets.js";
 
 /**
  * @typedef {{ title: string, fields: () => Content, body: (values: Values) => object,
- *     change?: (body: any) => Omit<Change, "action"> }} Declaration
+ *     change: (body: any) => Omit<ProposedChange, "action"> }} Declaration
  */
-
-const WARNING_MS = 20_000;
 
 /** @param {string} text */
 function typed(text) {
@@ -41,7 +39,7 @@ const argumentsInput = placeholder => textArea("Arguments, one name=value per li
 
 /** @param {Values} values */
 const common = values => ({
-    name: values.name.trim(), virtualHost: values.virtualHost, durable: !("Not durable" in values),
+    name: values.name, virtualHost: values.virtualHost, durable: !("Not durable" in values),
     autoDelete: "Auto-delete" in values, arguments: tableOf(values.arguments),
 });
 
@@ -90,7 +88,7 @@ export const FORMS = {
         title: "Set policy",
         fields: () => [
             inHost("Name", "name"),
-            input("Pattern", "pattern", { required: true, placeholder: "^orders\\." }),
+            input("Pattern", "pattern", { ...EXACT, required: true, placeholder: "^orders\\." }),
             h("div.pair", {},
                 select("Applies to", "applyTo", {
                     all: "Queues and exchanges", queues: "Queues", classic_queues: "Classic queues",
@@ -102,7 +100,7 @@ export const FORMS = {
             option("Operator policy"),
         ],
         body: values => ({
-            name: values.name.trim(), virtualHost: values.virtualHost, pattern: values.pattern, applyTo: values.applyTo,
+            name: values.name, virtualHost: values.virtualHost, pattern: values.pattern, applyTo: values.applyTo,
             priority: Number(values.priority), definition: tableOf(values.definition),
             isOperator: "Operator policy" in values,
         }),
@@ -111,45 +109,25 @@ export const FORMS = {
     vhosts: {
         title: "Create virtual host",
         fields: () => input("Name", "name", { required: true }),
-        body: values => ({ name: values.name.trim() }),
+        body: values => ({ name: values.name }),
+        change: ({ name }) => ({ kind: "vhost", name }),
     },
 };
 
-/**
- * A change that discards messages is saved only at the second try, after the broker's dry run has been shown.
- * @param {string} route @param {() => Promise<void>} refresh
- */
+/** @param {string} route @param {() => Promise<void>} refresh */
 export function declare(route, refresh) {
     const { title, fields, body, change } = FORMS[route];
-    let reviewed = "";
-    /** @type {string[]} */
-    let lines = [];
-    let discards = false;
-    const isReviewed = (/** @type {Values} */ values) => JSON.stringify(values) === reviewed;
-    return openForm({
+    confirmChange({
         title,
-        fields: values => [fields(), isReviewed(values) && reviewLines(lines)].flat(),
-        action: values => isReviewed(values) && discards ? "Save anyway" : "Save",
+        fields,
+        action: "Save",
+        dryRun: (values, signal) => review(signal, { action: "create", ...change(body(values)) }),
         submit: async values => {
-            const definition = body(values);
-            if (change && !(isReviewed(values) && discards)) {
-                const review = await reviewOf({ action: "create", ...change(definition) }).catch(ignoreMistake);
-                [reviewed, lines] = [JSON.stringify(values), review ? linesOf(review) : []];
-                discards = review !== null && !review.refusal && review.discards.length > 0;
-                if (discards || review?.refusal) return "keep open";
-            }
-            const result = await send("POST", `/${route}`, definition);
+            const result = await send("POST", `/${route}`, body(values));
             toast(route === "policies"
                 ? `Saved. It affects ${result.queues} queue(s) and ${result.exchanges} exchange(s).`
                 : result.created ? "Created" : "It already exists");
-            if (lines.length > 0 && !discards) toast(`Warning: ${lines.join("; ")}`, "lasting", WARNING_MS);
-            return refresh();
+            await refresh();
         },
     });
-}
-
-/** The request itself reports an invalid definition or a missing permission. @param {unknown} error */
-function ignoreMistake(error) {
-    if ([400, 403, 404].some(status => status === statusOf(error))) return null;
-    throw error;
 }

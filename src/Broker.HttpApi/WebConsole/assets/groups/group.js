@@ -4,11 +4,11 @@
 /** @import { Streams } from "./streams.js" */
 import { get, path, send } from "../core/api.js";
 import { h } from "../core/dom.js";
-import { count } from "../core/format.js";
+import { count, plural } from "../core/format.js";
 import { remember } from "../core/history.js";
 import { Poll } from "../core/poll.js";
 import { configEditor } from "../ui/configs.js";
-import { confirmDeletion } from "../ui/dialog.js";
+import { confirmDeletion } from "../ui/confirm.js";
 import { PagedList } from "../ui/paging.js";
 import { empty, failure, loaded } from "../ui/states.js";
 import { numeric } from "../ui/table.js";
@@ -87,9 +87,15 @@ export function groupPage(lifetime, id, tab = "overview") {
     };
     const reset = () => resetOffsets(route, id, topics(), changed);
     const forget = () => deleteOffsets(id, topics(), changed);
-    const remove = () => confirmDeletion("group", id, "Its committed offsets are deleted.", async () => {
-        await send("DELETE", route);
-        location.hash = "/groups";
+    const remove = () => confirmDeletion("group", id, "Its committed offsets are deleted.", {
+        dryRun: async (_, signal) => {
+            const { total } = await get(`${route}/offsets?limit=1`, signal);
+            return { discards: total > 0 ? [`its position in ${plural(total, "partition")}`] : [] };
+        },
+        submit: async () => {
+            await send("DELETE", route);
+            location.hash = "/groups";
+        },
     });
 
     return () => [

@@ -6,17 +6,20 @@ import { h } from "../core/dom.js";
 import { parseExact } from "../core/exact.js";
 import { dateTime, duration } from "../core/format.js";
 import { Poll } from "../core/poll.js";
+import { readQuery } from "../core/query.js";
 import { preview, showMessage } from "../messages/detail.js";
 import { exportMessage } from "../messages/export.js";
 import { DECODED, decode } from "../messages/record.js";
 import { select, valuesOf } from "../ui/forms.js";
 import { PAGE_SIZE, pageButtons } from "../ui/paging.js";
 import { sortedTable } from "../ui/sorting.js";
-import { empty, loaded } from "../ui/states.js";
+import { empty, failure, loaded } from "../ui/states.js";
 import { numeric } from "../ui/table.js";
 import { badge, button, muted } from "../ui/widgets.js";
 
 /** @typedef {Message & { deliveryCount: number, delayedUntil: ?number, isLocked: boolean }} Job */
+
+const MAX_SEARCHED_PAGES = 20;
 
 /** @param {Job} job @param {string} name */
 const headerOf = ({ headers }, name) => headers.findLast(({ key }) => key === name)?.value ?? null;
@@ -59,17 +62,37 @@ const jobOf = record => ({
 function openPages(lifetime, id, topic) {
     /** @type {string[]} The cursor of each page after the first, up to the current one. */
     let cursors = [];
-    /** @type {Poll<{ page: number, jobs: Job[], next: ?string }>} */
-    const poll = new Poll(lifetime, 5000, async signal => {
-        const page = cursors.length;
-        const query = { topic, ...DECODED, limit: PAGE_SIZE, after: cursors.at(-1) };
-        const { records, next } = await get(withQuery(path`/queues/${id}/jobs`, query), signal, parseExact);
-        return { page, jobs: records.map(jobOf), next };
-    });
+    /** The offset of the job to open, from a link. */
+    let wanted = readQuery("offset");
+    /** @type {?string} */
+    let notice = null;
 
     /** @param {Job} job */
     const open = job => showMessage(job, () => button("Export record", () => exportMessage(topic, job)));
+
+    /** @param {AbortSignal} signal @returns {Promise<{ page: number, jobs: Job[], next: ?string }>} */
+    async function load(signal) {
+        const page = cursors.length;
+        const query = { topic, ...DECODED, limit: PAGE_SIZE, after: cursors.at(-1) };
+        const { records, next } = await get(withQuery(path`/queues/${id}/jobs`, query), signal, parseExact);
+        /** @type {Job[]} */
+        const jobs = records.map(jobOf);
+        if (wanted === null) return { page, jobs, next };
+
+        const found = jobs.find(job => `${job.offset}` === wanted);
+        if (!found && next && page + 1 < MAX_SEARCHED_PAGES) {
+            cursors.push(next);
+            return load(signal);
+        }
+        if (found) open(found);
+        else notice = `The job at offset ${wanted} is ${next ? "on a later page, or " : ""}finished.`;
+        wanted = null;
+        return { page, jobs, next };
+    }
+
+    const poll = new Poll(lifetime, 5000, load);
     const view = () => loaded(poll, ({ page, jobs, next }) => [
+        failure(notice),
         jobs.length > 0 ? jobTable(jobs, open)
             : next ? empty("No jobs on this page", "The next page may have some.")
             : empty(page > 0 ? "No more jobs" : "No jobs"),

@@ -3,11 +3,13 @@
 import { path, send } from "../core/api.js";
 import { h } from "../core/dom.js";
 import { count } from "../core/format.js";
-import { openForm } from "../ui/dialog.js";
+import { confirmChange } from "../ui/confirm.js";
 import { durationInput, durationText, numberInput, optionalDuration, select } from "../ui/forms.js";
+import { review } from "../ui/review.js";
 import { empty } from "../ui/states.js";
 import { table } from "../ui/table.js";
 import { button, muted, needs, toast } from "../ui/widgets.js";
+import { nameOf } from "./names.js";
 
 /**
  * @typedef {Record<string, any>} Policies By the field names of the HTTP API. A number is null while it is off.
@@ -93,7 +95,7 @@ const policiesOf = ownsTopic => POLICIES.filter(each => ownsTopic || !each.isOfT
 export const policyFields = (values, current = {}, ownsTopic = true) => [
     h("div.pair", {},
         policiesOf(ownsTopic).map(({ name, label, kind }) => kind.field(label, name, kind.text(current[name])))),
-    !!values.unusedExpiryMs?.trim()
+    !!values.unusedExpiryMs
         && h("p.warn", {}, "A queue that has no consumer for that long is deleted, even if it still has jobs."),
 ];
 
@@ -103,31 +105,36 @@ export const policyFields = (values, current = {}, ownsTopic = true) => [
  * @param {Values} values @param {Policies} current @returns {Policies}
  */
 export const changedPolicies = (values, current = {}) => Object.fromEntries(POLICIES
-    .filter(({ name, kind }) => name in values && values[name].trim() !== kind.text(current[name]))
-    .map(({ name, label, kind }) => [name, kind.parse(values[name].trim(), label)]));
+    .filter(({ name, kind }) => name in values && values[name] !== kind.text(current[name]))
+    .map(({ name, label, kind }) => [name, kind.parse(values[name], label)]));
 
-/** @param {string} id @param {Policies} current @param {boolean} ownsTopic @param {() => unknown} saved */
-const edit = (id, current, ownsTopic, saved) => openForm({
-    title: `Edit the policies of ${id}`,
+/** @param {Queue} queue @param {Policies} current @param {() => unknown} saved */
+const edit = (queue, current, saved) => confirmChange({
+    title: `Edit the policies of ${nameOf(queue)}`,
     fields: values => [
         h("p", {}, "Changes apply immediately, also to the jobs that are already waiting."),
-        ...policyFields(values, current, ownsTopic),
+        ...policyFields(values, current, queue.ownsTopic),
     ],
     action: "Save",
+    dryRun: async (values, signal) => {
+        const queueChange = changedPolicies(values, current);
+        return Object.keys(queueChange).length === 0
+            ? { isBlocked: true }
+            : review(signal, { action: "configure", kind: "queue", name: queue.id, queueChange });
+    },
     submit: async values => {
-        const changes = changedPolicies(values, current);
-        if (Object.keys(changes).length === 0) return;
-        await send("PATCH", path`/queues/${id}`, changes);
+        await send("PATCH", path`/queues/${queue.id}`, changedPolicies(values, current));
         toast("Updated the policies");
         await saved();
     },
 });
 
-/** @param {string} id @param {Queue} queue @param {() => unknown} saved */
-export function policyList(id, { policies, ownsTopic, operations }, saved) {
+/** @param {Queue} queue @param {() => unknown} saved */
+export function policyList(queue, saved) {
+    const { policies, ownsTopic, operations } = queue;
     if (!policies) return empty("Requires the DescribeConfigs permission");
     return [
-        h("div.toolbar", {}, button("Edit policies", () => edit(id, policies, ownsTopic, saved),
+        h("div.toolbar", {}, button("Edit policies", () => edit(queue, policies, saved),
             { class: "primary", ...needs(operations, "AlterConfigs") })),
         table(policiesOf(ownsTopic), each => each.name, [
             ["Policy", each => each.label, "words"],

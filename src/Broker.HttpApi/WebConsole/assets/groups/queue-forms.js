@@ -1,15 +1,17 @@
 /** @import { Queue } from "./queue.js" */
-import { path, send } from "../core/api.js";
+import { get, path, send, withQuery } from "../core/api.js";
 import { h } from "../core/dom.js";
 import { plural } from "../core/format.js";
-import { confirmDeletion, openForm } from "../ui/dialog.js";
+import { confirmChange, confirmDeletion } from "../ui/confirm.js";
 import {
-    checkbox, durationInput, input, numberInput, optionalDuration, optionalNumber, parsePairs, textArea,
+    durationInput, input, numberInput, option, optionalDuration, optionalNumber, parsePairs, textArea,
 } from "../ui/forms.js";
+import { review } from "../ui/review.js";
 import { toast } from "../ui/widgets.js";
+import { nameOf } from "./names.js";
 import { changedPolicies, policyFields } from "./policies.js";
 
-export const createQueue = () => openForm({
+export const createQueue = () => confirmChange({
     title: "Create queue",
     fields: values => [
         h("p", {}, "A queue keeps each job until a worker finishes it or it moves to the queue's dead-letter topic."),
@@ -23,7 +25,7 @@ export const createQueue = () => openForm({
     ],
     action: "Create",
     submit: async values => {
-        const name = values.name.trim();
+        const name = values.name;
         const { created } = await send("POST", "/queues", {
             name,
             partitions: optionalNumber(values.partitions),
@@ -37,41 +39,48 @@ export const createQueue = () => openForm({
     },
 });
 
-/** @param {Queue | undefined} queue */
-const waitingJobs = queue => queue?.backlog == null
-    ? "an unknown number"
-    : plural(Math.max(0, queue.backlog - (queue.inFlight ?? 0) - (queue.pendingDeadLetters ?? 0)), "job");
+/** @param {Queue} queue @param {AbortSignal} signal @returns {Promise<Queue>} */
+const reload = ({ id }, signal) => get(path`/queues/${id}`, signal);
 
-/** @param {string} id @param {() => Queue | undefined} current @param {() => unknown} purged */
-export const purgeQueue = (id, current, purged) => openForm({
-    title: `Purge queue ${id}`,
-    fields: () => [
-        h("p", {}, "Discards the waiting and delayed jobs of ", h("strong", {}, id), ": ",
-            h("strong", {}, waitingJobs(current())), " at the moment."),
-        h("p", {}, "They do not become dead letters. Jobs in flight stay. This cannot be undone."),
-        input("Type its name to confirm", "name"),
-    ],
+/** @param {Queue} queue */
+const waitingJobs = ({ backlog, inFlight, pendingDeadLetters }) => backlog === null
+    ? "an unknown number of jobs"
+    : plural(Math.max(0, backlog - (inFlight ?? 0) - (pendingDeadLetters ?? 0)), "job");
+
+/** @param {Queue} queue @param {() => unknown} purged */
+export const purgeQueue = (queue, purged) => confirmChange({
+    title: `Purge queue ${nameOf(queue)}`,
+    fields: () => h("p", {}, "Discards the waiting and delayed jobs, also those that arrive until you confirm. ",
+        "They do not become dead letters. Jobs in flight stay. This cannot be undone."),
     action: "Purge",
-    confirmed: values => values.name === id,
-    change: () => ({ action: "purge", kind: "queue", name: id }),
+    typedName: nameOf(queue),
+    dryRun: async (_, signal) => ({
+        // A review needs a permission on the topic of that name, which only a queue's own topic has.
+        ...queue.ownsTopic ? await review(signal, { action: "purge", kind: "queue", name: queue.id }) : {},
+        discards: [`${waitingJobs(await reload(queue, signal))} at the moment`],
+    }),
     submit: async () => {
-        toast(`Purged ${plural((await send("POST", path`/queues/${id}/purge`, {})).purged, "job")}`);
+        toast(`Purged ${plural((await send("POST", path`/queues/${queue.id}/purge`, {})).purged, "job")}`);
         purged();
     },
 });
 
-/** @param {string} id */
-export const trimQueue = id => openForm({
-    title: `Trim queue ${id}`,
+/** @param {Queue} queue */
+export const trimQueue = queue => confirmChange({
+    title: `Trim queue ${nameOf(queue)}`,
     fields: () => h("p", {}, "Deletes the finished jobs, which other groups then cannot read. Unfinished jobs stay."),
     action: "Trim",
-    confirmed: () => true,
-    submit: async () => toast(`Deleted ${plural((await send("POST", path`/queues/${id}/trim`)).deleted, "job")}`),
+    isDestructive: true,
+    dryRun: async (_, signal) => ({
+        discards: (await reload(queue, signal)).readers.map(({ group, jobs }) =>
+            `${plural(jobs, "finished job")} that ${group ? `group ${group}` : "another group"} has not read`),
+    }),
+    submit: async () => toast(`Deleted ${plural((await send("POST", path`/queues/${queue.id}/trim`)).deleted, "job")}`),
 });
 
-/** @param {string} id @param {() => unknown} released */
-export const releaseJobs = (id, released) => openForm({
-    title: `Release the stalled jobs of ${id}`,
+/** @param {Queue} queue @param {() => unknown} released */
+export const releaseJobs = (queue, released) => confirmChange({
+    title: `Release the stalled jobs of ${nameOf(queue)}`,
     fields: () => [
         h("p", {}, "Takes all jobs from each AMQP receiver that has left its oldest job unsettled for this long, ",
             "and delivers them again. A receiver that was only slow may process them too."),
@@ -80,7 +89,7 @@ export const releaseJobs = (id, released) => openForm({
     action: "Release",
     submit: async ({ held }) => {
         const heldMs = optionalDuration(held, "Stalled for at least");
-        const { consumers, jobs } = await send("POST", path`/queues/${id}/release`, { heldMs });
+        const { consumers, jobs } = await send("POST", path`/queues/${queue.id}/release`, { heldMs });
         toast(consumers === 0
             ? "No consumer has stalled for that long"
             : `Released ${plural(jobs, "job")} of ${plural(consumers, "consumer")}`);
@@ -88,25 +97,18 @@ export const releaseJobs = (id, released) => openForm({
     },
 });
 
-/** @param {string} id */
-export function deleteQueue(id, ownsTopic = false) {
-    let force = false;
-    const submit = async () => {
-        await send("DELETE", path`/queues/${id}` + (force ? "?force=true" : ""));
-        location.hash = "/queues";
-    };
-    if (!ownsTopic) return confirmDeletion("queue", id, "Its delivery state is deleted.", submit);
-
-    openForm({
-        title: `Delete queue ${id}`,
-        fields: () => [
-            h("p", {}, `The topics ${id} and ${id}.dlq are deleted too. This cannot be undone.`),
-            checkbox("Force: discard unfinished jobs, dead letters and unread records", checked => force = checked),
-            input("Type its name to confirm", "name"),
-        ],
-        action: "Delete",
-        confirmed: values => values.name === id,
-        change: () => ({ action: "delete", kind: "queue", name: id }),
-        submit,
+/** @param {Queue} queue */
+export function deleteQueue(queue) {
+    const { id, ownsTopic } = queue;
+    const consequence = ownsTopic ? "Its topic and dead letters are deleted too." : "Its delivery state is deleted.";
+    confirmDeletion("queue", nameOf(queue), consequence, {
+        option: ownsTopic && option("force", "Force: discard unfinished jobs, dead letters and unread records"),
+        dryRun: async (_, signal) => ownsTopic
+            ? review(signal, { action: "delete", kind: "queue", name: id })
+            : { discards: [`the delivery state of ${waitingJobs(await reload(queue, signal))}`] },
+        submit: async ({ force }) => {
+            await send("DELETE", withQuery(path`/queues/${id}`, { force: force && true }));
+            location.hash = "/queues";
+        },
     });
 }

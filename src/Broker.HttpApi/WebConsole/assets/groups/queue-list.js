@@ -7,6 +7,7 @@ import { PagedList } from "../ui/paging.js";
 import { empty } from "../ui/states.js";
 import { numeric } from "../ui/table.js";
 import { button, heading, link, muted, needs } from "../ui/widgets.js";
+import { nameOf } from "./names.js";
 import { createQueue } from "./queue-forms.js";
 
 /**
@@ -27,7 +28,7 @@ export function queueList(lifetime, whenEmpty, name) {
     /** @type {PagedList<Summary>} */
     const list = new PagedList(lifetime, "/queues", { sort: "name", usage: true }, { name, sorts: SORTS });
     const view = () => list.view(queues => list.table(queues, queue => queue.id, [
-        ["Name", ({ id, declaredAs }) => link(path`/queues/${id}`, declaredAs?.name ?? id), "name"],
+        ["Name", queue => link(path`/queues/${queue.id}`, nameOf(queue)), "name"],
         ["Virtual host", ({ declaredAs }) => declaredAs
             ? [declaredAs.virtualHost, declaredAs.owner !== undefined && muted(" (transient)")]
             : muted("–")],

@@ -20,6 +20,7 @@ import { deadLetters, redrive } from "./dead-letters.js";
 import { historyCharts } from "./history-charts.js";
 import { jobList } from "./jobs.js";
 import { memberList, stateBadge } from "./members.js";
+import { nameOf } from "./names.js";
 import { policyList } from "./policies.js";
 import { deleteQueue, purgeQueue, releaseJobs, trimQueue } from "./queue-forms.js";
 import { resetOffsets } from "./reset.js";
@@ -29,7 +30,7 @@ import { resetOffsets } from "./reset.js";
  *     ownsTopic: boolean, deadLetters: ?number, policies: ?Policies, protections: Covering[],
  *     id: string, readers: { group: ?string, jobs: number }[],
  *     activeConsumer: ?{ clientId: string, host: string, isExclusive: boolean },
- *     consumerCount: number, declaredAs: ?{ name: string, virtualHost: string, owner?: number },
+ *     consumerCount: ?number, declaredAs: ?{ name: string, virtualHost: string, owner?: number },
  *     inFlight: ?number, delayed: ?number, pendingDeadLetters: ?number,
  *     consumers: { protocol: string, clientId: string, host: string, broker: number, receivers: number }[],
  *     partitions: { topic: string, partition: number, startOffset: ?number, backlog: ?number, inFlight: ?number,
@@ -67,7 +68,7 @@ const transientQueue = (queue, jobs) => [
 /** @param {Queue} queue */
 const readers = queue => queue.readers.map(({ group, jobs }) => h("div.row", {},
     `${group ? `Group ${group}` : "Another group"} keeps ${plural(jobs, "finished job")} on disk until it reads them.`,
-    button("Trim", () => trimQueue(queue.id))));
+    button("Trim", () => trimQueue(queue))));
 
 /** @param {Queue} queue */
 const activeConsumer = ({ activeConsumer: active }) => active && h("div.row", {},
@@ -85,7 +86,7 @@ function backlog(lifetime, id, changed) {
         h("div.columns", {}, charts.lag("Backlog over time"), charts.rates()),
         h("div.heading", {},
             h("h2", {}, "Consumers"),
-            button("Release stalled jobs", () => releaseJobs(id, changed), needs(queue.operations, "Read"))),
+            button("Release stalled jobs", () => releaseJobs(queue, changed), needs(queue.operations, "Read"))),
         ...readers(queue),
         activeConsumer(queue),
         (queue.members.length > 0 || queue.consumers.length === 0) && members(queue.members),
@@ -107,7 +108,7 @@ function backlog(lifetime, id, changed) {
                 numeric("Backlog", each => each.backlog),
                 numeric("In flight", each => each.inFlight),
                 numeric("Delayed", each => each.delayed),
-                numeric("Pending dead letters", each => each.pendingDeadLetters),
+                numeric("Pending dead letters", each => each.backlog === null ? null : each.pendingDeadLetters),
                 numeric("Oldest", each => each.oldestAgeMs, duration),
             ]),
     ];
@@ -121,9 +122,9 @@ function openTab(lifetime, id, tab, changed) {
     switch (tab) {
         case "backlog": return { view: backlog(lifetime, id, changed) };
         case "jobs": return jobList(lifetime, id);
-        case "dead-letters": return { view: deadLetters(lifetime, path`/queues/${id}`) };
+        case "dead-letters": return deadLetters(lifetime, changed);
         case "bindings": return { view: queueBindings(lifetime, id) };
-        case "policies": return { view: queue => policyList(id, queue, changed) };
+        case "policies": return { view: queue => policyList(queue, changed) };
         case "configuration":
             return {
                 view: configEditor(
@@ -137,13 +138,13 @@ function openTab(lifetime, id, tab, changed) {
 function sendButton(lifetime, id) {
     /** @type {Poll<Topic> | undefined} */
     let poll;
-    return (/** @type {() => unknown} */ sent) => {
+    return (/** @type {string} */ name, /** @type {() => unknown} */ sent) => {
         poll ??= new Poll(lifetime, 10_000, signal => get(path`/topics/${id}`, signal));
         const { data: topic, error } = poll;
         const state = topic || statusOf(error) === 403
             ? needs(topic?.operations ?? [], "Write")
             : { disabled: true, title: error instanceof Error && error.message };
-        return button("Send job", () => topic && produce(topic, sent, true), { class: "primary", ...state });
+        return button("Send job", () => topic && produce(topic, sent, name), { class: "primary", ...state });
     };
 }
 
@@ -161,22 +162,23 @@ export function queuePage(lifetime, id, tab = "backlog") {
     /** @type {ReturnType<typeof openTab>} */
     const content = openTab(lifetime, id, tab, changed);
     const sendJob = sendButton(lifetime, id);
-    const reset = () => resetOffsets(route, id, poll.data?.partitions.map(each => each.topic) ?? [], changed);
-    const purge = () => purgeQueue(id, () => poll.data, changed);
-    const remove = () => deleteQueue(id, poll.data?.ownsTopic);
 
     /** @param {Queue} queue */
-    const purgeButton = queue => button("Purge jobs", purge, { class: "danger", ...needs(queue.operations, "Read") });
+    function actions(queue) {
+        const mayRead = needs(queue.operations, "Read");
+        const purge = button("Purge jobs", () => purgeQueue(queue, changed), { class: "danger", ...mayRead });
+        const topics = queue.partitions.map(each => each.topic);
+        return isTransient(queue) ? purge : [
+            queue.ownsTopic && sendJob(nameOf(queue), changed),
+            queue.deadLetterTopic && button("Redrive dead letters", () => redrive(queue, changed), mayRead),
+            button("Reset offsets", () => resetOffsets(route, nameOf(queue), topics, changed), mayRead),
+            purge,
+            button("Delete queue", () => deleteQueue(queue), { class: "danger", ...needs(queue.operations, "Delete") }),
+        ];
+    }
 
     return () => [
-        heading(poll.data?.declaredAs?.name ?? id, poll.data && (isTransient(poll.data) ? purgeButton(poll.data) : [
-            poll.data.ownsTopic && sendJob(changed),
-            poll.data.deadLetterTopic
-                && button("Redrive dead letters", () => redrive(route), needs(poll.data.operations, "Read")),
-            button("Reset offsets", reset, needs(poll.data.operations, "Read")),
-            purgeButton(poll.data),
-            button("Delete queue", remove, { class: "danger", ...needs(poll.data.operations, "Delete") }),
-        ]), link("/queues", "Queues")),
+        heading(poll.data ? nameOf(poll.data) : id, poll.data && actions(poll.data), link("/queues", "Queues")),
         loaded(poll, queue => isTransient(queue) ? transientQueue(queue, jobs.view(queue)) : [
             failure(queue.partitions.find(each => each.error)?.error),
             queue.declaredAs && h("p.muted", {},
@@ -185,7 +187,7 @@ export function queuePage(lifetime, id, tab = "backlog") {
                     && [" Other protocols and ACLs know it as ", h("code", {}, id), "."]),
             protectionStatus(queue.protections),
             figures({
-                State: stateBadge(queue.state, queue.consumerCount),
+                State: stateBadge(queue.state, queue.consumerCount ?? undefined),
                 Backlog: count(queue.backlog),
                 ...waiting(queue),
                 Consumers: count(queue.consumerCount),

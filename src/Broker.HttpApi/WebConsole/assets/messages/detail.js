@@ -14,11 +14,12 @@ import { excerpt, isBinary, lossyText } from "./record.js";
 const MAX_SHOWN_BYTES = 100_000;
 
 /** @param {?Payload} payload */
-export function preview(payload, length = 200) {
+export function preview(payload, length = 200, keepsLines = false) {
     if (!payload?.bytes.length) return badge(payload ? "empty" : "null");
-    if (payload.error) return [badge("not decoded", "warn"), " ", excerpt(payload, length)];
+    const text = keepsLines ? excerpt(payload, length) : excerpt(payload, length).replace(/[\r\n]\s*/g, " ");
+    if (payload.error) return [badge("not decoded", "warn"), " ", text];
     const isHex = !payload.schema && isBinary(payload);
-    return isHex ? [badge("hex"), " ", excerpt(payload, length)] : excerpt(payload, length);
+    return isHex ? [badge("hex"), " ", text] : text;
 }
 
 /** @param {string} title @param {?Payload} payload @param {string} fileName */
@@ -65,7 +66,7 @@ export function showMessage({ partition, offset, timestamp, key, value, headers 
         valueViewer(),
         headers.length > 0 && pages.view(headers, page => table(page, header => page.indexOf(header), [
             ["Header", header => header.key, "mono"],
-            ["Value", header => preview(header.value, 4000), "mono"],
+            ["Value", header => preview(header.value, 4000, true), "mono"],
         ])),
         h("div.row.end", {}, actions(close), button("Close", close)),
     ], "wide");

@@ -7,6 +7,7 @@ import { bytes, count, plural } from "../core/format.js";
 import { openForm } from "../ui/dialog.js";
 import { numberInput, select } from "../ui/forms.js";
 import { download, muted, toast } from "../ui/widgets.js";
+import { createFilter } from "./filter.js";
 import { DECODED, decode, encode } from "./record.js";
 
 /** The browser holds the whole file in memory. */
@@ -25,7 +26,8 @@ export const exportMessage = (topic, message) =>
  * @param {string} topic @param {Search} search Its partition and filter apply. @param {number} limit
  * @param {AbortSignal} signal @param {(scanned: number) => void} progress
  */
-async function readAll(topic, { criteria, isFiltered, matches }, limit, signal, progress) {
+async function readAll(topic, { criteria, isFiltered }, limit, signal, progress) {
+    const matches = createFilter(criteria.filter, criteria.fields);
     const file = { parts: /** @type {Blob[]} */ ([]), records: 0, isComplete: false };
     /** @type {import("../core/api.js").Query} */
     let position = { partition: criteria.partition, from: "earliest" };
@@ -49,12 +51,18 @@ async function readAll(topic, { criteria, isFiltered, matches }, limit, signal, 
     return file;
 }
 
+/** @param {Search} search */
+function takeShown({ messages, error, skipped }) {
+    if (error && messages.length === 0) throw error;
+    return { parts: [jsonLines(messages)], records: messages.length, isComplete: !error && skipped.length === 0 };
+}
+
 /** @param {string} topic @param {Search} search */
-export function exportRecords(topic, search) {
+export function exportRecords(topic, search, label = topic) {
     const open = new AbortController();
     let scanned = 0;
     const dialog = openForm({
-        title: `Export ${topic}`,
+        title: `Export ${label}`,
         fields: ({ scope }) => [
             h("p", {}, `Saves one JSON object per line, up to ${bytes(MAX_BYTES)}. Binary data is in base64.`),
             select("Records", "scope", SCOPES),
@@ -64,13 +72,18 @@ export function exportRecords(topic, search) {
         action: "Save file",
         submit: async ({ scope, limit }) => {
             const { parts, records, isComplete } = scope === "shown"
-                ? { parts: [jsonLines(search.messages)], records: search.messages.length, isComplete: true }
+                ? takeShown(search)
                 : await readAll(topic, search, Number(limit), open.signal, total => {
                     scanned = total;
                     redraw();
+                }).catch(error => {
+                    if (!open.signal.aborted) throw error;
+                    return { parts: [], records: 0, isComplete: false };
                 });
+            if (open.signal.aborted) return;
             download(parts, `${topic}${isComplete ? "" : "-partial"}.jsonl`);
-            toast(`Exported ${plural(records, "record")}${isComplete ? "" : ", then stopped at the limit"}`);
+            const reason = scope === "shown" ? ", but some could not be read" : ", then stopped at the limit";
+            toast(`Exported ${plural(records, "record")}${isComplete ? "" : reason}`);
         },
     });
     dialog.addEventListener("close", () => open.abort());

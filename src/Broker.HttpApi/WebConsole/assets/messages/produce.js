@@ -4,9 +4,9 @@ import { path, send } from "../core/api.js";
 import { fromHex, toBase64 } from "../core/bytes.js";
 import { h } from "../core/dom.js";
 import { hasSchemas } from "../shell/session.js";
-import { openForm } from "../ui/dialog.js";
+import { confirmChange } from "../ui/confirm.js";
 import {
-    durationInput, input, numberInput, optionalDuration, optionalNumber, parsePairs, select, textArea,
+    EXACT, durationInput, input, numberInput, optionalDuration, optionalNumber, parsePairs, select, textArea,
 } from "../ui/forms.js";
 import { toast } from "../ui/widgets.js";
 
@@ -16,8 +16,8 @@ const WITH_SCHEMA = { schema: "JSON with a schema" };
 /** @param {"key" | "value"} name @param {Values} values */
 const withSchema = (name, values) => ({
     [`${name}Encoding`]: "schema",
-    [`${name}Subject`]: values[`${name}Subject`].trim() || undefined,
-    [`${name}Message`]: values[`${name}Message`].trim() || undefined,
+    [`${name}Subject`]: values[`${name}Subject`] || undefined,
+    [`${name}Message`]: values[`${name}Message`] || undefined,
 });
 
 /**
@@ -59,11 +59,11 @@ const jobOptions = ({ groupId, priority, delay, ttl }) => ({
     ttlMs: optionalDuration(ttl, "TTL"),
 });
 
-/** @param {Topic} topic @param {() => void} produced @param {boolean} isJob Whether the topic is a queue's. */
-export const produce = (topic, produced, isJob = false) => openForm({
-    title: isJob ? `Send a job to ${topic.name}` : `Produce to ${topic.name}`,
+/** @param {Topic} topic @param {() => void} produced @param {string} [queue] The name of the topic's queue. */
+export const produce = (topic, produced, queue) => confirmChange({
+    title: queue ? `Send a job to ${queue}` : `Produce to ${topic.name}`,
     fields: ({ format, keyFormat }) => [
-        input("Key", "key", { placeholder: "None" }),
+        input("Key", "key", { ...EXACT, placeholder: "None" }),
         hasSchemas() && select("Key format", "keyFormat", { text: "Text", ...WITH_SCHEMA }),
         keyFormat === "schema" && schemaFields(topic.name, "key", "Key"),
         textArea("Value", "value", { rows: 6, disabled: format === "tombstone" }),
@@ -71,10 +71,10 @@ export const produce = (topic, produced, isJob = false) => openForm({
             select("Format", "format", { ...FORMATS, ...hasSchemas() ? WITH_SCHEMA : {} }),
             numberInput("Partition", "partition", { max: topic.partitionCount - 1, placeholder: "Automatic" })),
         format === "schema" && schemaFields(topic.name, "value", "Value"),
-        isJob && jobFields(),
+        queue && jobFields(),
         textArea("Headers, one per line", "headers", { rows: 2, placeholder: "name=value" }),
     ],
-    action: isJob ? "Send" : "Produce",
+    action: queue ? "Send" : "Produce",
     submit: async values => {
         const { key, keyFormat, value, format, partition, headers } = values;
         const record = {
@@ -82,7 +82,7 @@ export const produce = (topic, produced, isJob = false) => openForm({
             ...format === "schema" ? withSchema("value", values) : encode(format, value),
             partition: optionalNumber(partition),
             headers: parsePairs(headers),
-            ...isJob ? jobOptions(values) : {},
+            ...queue ? jobOptions(values) : {},
         };
         const body = `{"records":[${withTypedJson(record, values)}]}`;
         const { offsets: [written] } = await send("POST", path`/topics/${topic.name}/records`, body);

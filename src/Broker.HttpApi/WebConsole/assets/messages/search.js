@@ -27,8 +27,12 @@ export class Search {
     /** @type {unknown} */
     error;
     scanned = 0;
+    /** @type {number[]} The partitions that were unavailable at the start, and are left out. */
+    skipped = [];
     /** @type {(message: Message) => boolean} */
-    matches = () => false;
+    #matches = () => false;
+    /** @type {Map<number, number>} From Newest: by partition, the offset before which records are not shown. */
+    #earlier = new Map();
     /** @type {Message[]} Matches that were read beyond the current page. */
     #ahead = [];
     /** @type {Query} */
@@ -36,18 +40,34 @@ export class Search {
     #running = new AbortController();
     #lifetime;
     #route;
+    #before;
 
-    /** @param {AbortSignal} lifetime @param {string} topic @param {Values} criteria */
-    constructor(lifetime, topic, criteria) {
+    /**
+     * @param {AbortSignal} lifetime @param {string} topic @param {Values} criteria
+     * @param {string} [before] From Newest: the older page of another search.
+     */
+    constructor(lifetime, topic, criteria, before) {
+        this.#before = before;
         this.#lifetime = lifetime;
         this.#route = path`/topics/${topic}`;
         this.criteria = criteria;
         this.isFiltered = Boolean(criteria.filter || criteria.fields?.trim());
-        this.resume();
+        /** Resolves once it has read its first page, or has stopped. */
+        this.started = this.resume();
+    }
+
+    /** Identifies the page of earlier records. Empty if there are none. */
+    get olderPage() {
+        return [...this.#earlier].map(position => position.join(":")).join();
     }
 
     get isNewestFirst() {
         return ["newest", "live"].includes(this.criteria.start);
+    }
+
+    /** Whether resuming would turn the page. */
+    get isFull() {
+        return !this.isNewestFirst && this.messages.length >= PAGE_RECORDS;
     }
 
     pause() {
@@ -65,8 +85,8 @@ export class Search {
         this.error = undefined;
         redraw();
         try {
-            this.matches = createFilter(this.criteria.filter, this.criteria.fields);
-            if (!this.#position.cursor) this.#position = await this.#start(signal);
+            this.#matches = createFilter(this.criteria.filter, this.criteria.fields);
+            if (!this.#position.cursor) this.#position = { ...await this.#start(signal), skipUnavailable: true };
             await (isLive ? this.#tail(signal) : this.#read(signal));
         } catch (error) {
             if (signal.aborted) return;
@@ -88,12 +108,12 @@ export class Search {
 
     /** @param {AbortSignal} signal */
     async #read(signal) {
-        const isFull = () => !this.isNewestFirst && this.messages.length >= PAGE_RECORDS;
         const limit = this.isFiltered || this.isNewestFirst ? SCAN_BATCH : PAGE_RECORDS;
-        if (isFull()) this.messages = this.#ahead.splice(0, PAGE_RECORDS);
+        if (this.isFull) this.messages = this.#ahead.splice(0, PAGE_RECORDS);
+        const query = { ...DECODED, limit, before: this.#before };
         let caughtUp = false;
-        for (const end = this.scanned + SCAN_LIMIT; !caughtUp && !isFull() && this.scanned < end;) {
-            const route = withQuery(`${this.#route}/records`, { ...this.#position, ...DECODED, limit });
+        for (const end = this.scanned + SCAN_LIMIT; !caughtUp && !this.isFull && this.scanned < end;) {
+            const route = withQuery(`${this.#route}/records`, { ...this.#position, ...query });
             const batch = await get(route, signal, parseExact);
             this.#accept(batch);
 
@@ -137,27 +157,49 @@ export class Search {
         }
     }
 
-    /** @param {{ records: ApiRecord[], cursor: string, unavailable: number[] }} batch */
-    #accept({ records, cursor, unavailable }) {
+    /**
+     * @param {{ records: ApiRecord[], cursor: string, unavailable: number[], skipped?: number[],
+     *     earlier?: { partition: number, offset: number }[] }} batch
+     */
+    #accept({ records, cursor, unavailable, skipped = [], earlier = [] }) {
         this.#position = { cursor };
+        this.skipped = skipped;
+        for (const { partition, offset } of earlier) this.#earlier.set(partition, offset);
         if (records.length === 0 && unavailable.length > 0) {
             throw new Error(`Records may be missing: ${plural(unavailable.length, "partition")} cannot be read now.`);
         }
 
         this.scanned += records.length;
-        const found = records.map(decode).filter(this.matches);
+        const found = records.map(decode).filter(this.#matches);
         if (!this.isNewestFirst) {
             this.messages.push(...found.splice(0, PAGE_RECORDS - this.messages.length));
             this.#ahead = found;
             return;
         }
 
-        // Producers choose timestamps, so they only order the records of different partitions.
-        const all = [...found.reverse(), ...this.messages];
-        const isMerged = this.criteria.start === "newest" && all.some(each => each.partition !== all[0].partition);
-        if (isMerged) all.sort((a, b) => b.timestamp - a.timestamp);
+        const isLive = this.criteria.start === "live";
+        const unsorted = [...found.reverse(), ...this.messages];
+        const all = isLive ? unsorted : merge(unsorted);
         let bytes = 0;
         this.messages = all.slice(0, PAGE_RECORDS)
             .filter((each, index) => !index || (bytes += sizeOf(each)) < MAX_BYTES);
+        for (const { partition, offset } of isLive ? [] : all.slice(this.messages.length)) {
+            this.#earlier.set(partition, Math.max(offset + 1, this.#earlier.get(partition) ?? 0));
+        }
     }
+}
+
+/**
+ * Producers choose timestamps, so they only order the records of different partitions. A page then ends at one offset
+ * in each partition.
+ * @param {Message[]} messages Those of each partition have descending offsets.
+ */
+function merge(messages) {
+    /** @type {Map<number, number>} */
+    const times = new Map();
+    return messages.map(message => {
+        const time = Math.min(message.timestamp, times.get(message.partition) ?? Infinity);
+        times.set(message.partition, time);
+        return { message, time };
+    }).sort((a, b) => b.time - a.time).map(each => each.message);
 }

@@ -14,6 +14,9 @@ import { badge, muted } from "../ui/widgets.js";
 /** @type {Record<string, Tone>} */
 const TONES = { create: "good", update: "plain", delete: "bad" };
 
+/** A name of several parts, such as a binding's, has only the quotes between them. @param {Change} change */
+const nameOf = ({ section, name }) => section === "bindings" || name.includes("' in vhost '") ? `'${name}'` : name;
+
 /** @param {Change} change */
 const details = ({ action, values, discards, warnings, blocked }) => [
     ...values.map(({ key, from = "(default)", to = "(default)" }) =>
@@ -33,7 +36,7 @@ export function planView() {
             changes.length > 0 && pages.table("changes", changes, each => `${each.section} ${each.name}`, [
                 ["Change", ({ action }) => badge(sentence(action), TONES[action])],
                 ["Section", each => each.section, "nowrap"],
-                ["Name", each => each.name, "name"],
+                ["Name", nameOf, "name"],
                 ["Details", details, "name"],
                 numeric("Line", each => each.line),
             ]));

@@ -17,12 +17,22 @@ const scopeFields = () => h("div.pair", {},
     input("Sections", "only", { placeholder: "All; or topics, queues" }));
 
 /** @param {Values} values */
-const scopeOf = ({ prefix, only }) => ({ prefix: prefix.trim(), only: only.trim() });
+const scopeOf = ({ prefix, only }) => ({ prefix, only });
 
 /** @param {unknown} error @returns {never} */
 function explain(error) {
     if (statusOf(error) !== 404) throw error;
     throw new Error("Setup files need the broker executable. With an embedded broker, run broker export or apply.");
+}
+
+/** A browser refuses to read a file that changed after it was chosen. @param {File} file @param {Element} form */
+async function contentOf(file, form) {
+    try {
+        return new Blob([await file.arrayBuffer()]);
+    } catch {
+        Object.assign(form.querySelector("[type=file]") ?? {}, { value: "" });
+        throw new Error(`The file ${file.name} has changed or moved since you chose it. Choose it again.`);
+    }
 }
 
 /** @param {AbortSignal} lifetime */
@@ -63,12 +73,13 @@ function planTab() {
             muted("A plan changes nothing. To apply the file, run broker apply --yes."),
         ],
         action: "Show plan",
-        submit: async values => {
+        changed: () => plan = null,
+        submit: async (values, element) => {
             plan = null;
             const file = /** @type {File} */ (/** @type {unknown} */ (values.file));
             if (!file.name === !values.text.trim()) throw new Error("Either choose a file or paste one.");
             const route = withQuery("/setup/plan", { ...scopeOf(values), prune: PRUNE in values || null });
-            plan = await send("POST", route, file.name ? file : values.text).catch(explain);
+            plan = await send("POST", route, file.name ? await contentOf(file, element) : values.text).catch(explain);
         },
     });
     return () => [card("Compare a file with the cluster", form()), plan && view(plan)];

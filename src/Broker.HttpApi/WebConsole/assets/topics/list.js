@@ -1,16 +1,18 @@
 /** @import { Content } from "../core/dom.js" */
+/** @import { Values } from "../ui/forms.js" */
 /** @import { Topic } from "./topic.js" */
 import { ownTeams } from "../access/teams.js";
-import { path, send } from "../core/api.js";
+import { path, sendOrTry } from "../core/api.js";
 import { h } from "../core/dom.js";
 import { bytes, compact, count } from "../core/format.js";
 import { session } from "../shell/session.js";
-import { openForm } from "../ui/dialog.js";
+import { confirmChange } from "../ui/confirm.js";
 import { input, numberInput, optionalNumber, parsePairs, textArea } from "../ui/forms.js";
 import { PagedList } from "../ui/paging.js";
 import { empty } from "../ui/states.js";
 import { numeric } from "../ui/table.js";
 import { badge, button, heading, link, needs } from "../ui/widgets.js";
+import { REPLICATION_RISKS } from "./replication.js";
 import { restoreList, restoreTopic } from "./restore.js";
 import { topicStatus } from "./topic.js";
 
@@ -19,7 +21,15 @@ import { topicStatus } from "./topic.js";
  *     consumers: number }} Usage
  */
 
-const createTopic = () => openForm({
+/** @param {Values} values @param {AbortSignal} [signal] */
+const create = ({ name, partitions, replicas, configs }, signal) => sendOrTry("POST", "/topics", {
+    name,
+    partitions: optionalNumber(partitions),
+    replicationFactor: optionalNumber(replicas),
+    configs: Object.fromEntries(parsePairs(configs).map(({ key, value }) => [key, value.trim()])),
+}, signal);
+
+const createTopic = () => confirmChange({
     title: "Create topic",
     fields: () => [
         input("Name", "name", { required: true }),
@@ -29,15 +39,13 @@ const createTopic = () => openForm({
         textArea("Configuration, one setting per line", "configs", { placeholder: "name=value" }),
     ],
     action: "Create",
+    dryRun: async (values, signal) => {
+        await create(values, signal);
+        return { warnings: values.replicas in REPLICATION_RISKS ? [REPLICATION_RISKS[values.replicas]] : [] };
+    },
     submit: async values => {
-        const name = values.name.trim();
-        await send("POST", "/topics", {
-            name,
-            partitions: optionalNumber(values.partitions),
-            replicationFactor: optionalNumber(values.replicas),
-            configs: Object.fromEntries(parsePairs(values.configs).map(({ key, value }) => [key, value.trim()])),
-        });
-        location.hash = path`/topics/${name}`;
+        await create(values);
+        location.hash = path`/topics/${values.name}`;
     },
 });
 
@@ -66,7 +74,8 @@ export function topicList(lifetime, whenEmpty, listName) {
         numeric("Bytes in/s", ({ usage }) => usage.bytesInPerSecond, bytes),
         numeric("Bytes out/s", ({ usage }) => usage.bytesOutPerSecond, bytes),
         ["Consumers", ({ name, usage }) =>
-            usage.consumers ? link(path`/topics/${name}/consumers`, count(usage.consumers)) : 0, "number"],
+            usage.consumers ? link(path`/topics/${name}/consumers`, count(usage.consumers))
+                : count(list.poll.data?.unavailable?.length ? null : 0), "number"],
     ]), whenEmpty);
     return { list, view };
 }

@@ -1,11 +1,11 @@
 /** @import { Column } from "../ui/table.js" */
 /** @import { Topic } from "./topic.js" */
 import { replicas } from "../balancer/moves.js";
-import { get, path, send, withQuery } from "../core/api.js";
+import { get, path, sendOrTry } from "../core/api.js";
 import { h } from "../core/dom.js";
 import { bytes, plural } from "../core/format.js";
 import { Poll } from "../core/poll.js";
-import { openForm } from "../ui/dialog.js";
+import { confirmChange } from "../ui/confirm.js";
 import { numberInput } from "../ui/forms.js";
 import { LocalPages } from "../ui/paging.js";
 import { numeric, table } from "../ui/table.js";
@@ -22,7 +22,7 @@ const COLUMNS = [
 ];
 
 /** @type {Record<string, string>} By replication factor. */
-const RISKS = {
+export const REPLICATION_RISKS = {
     1: "With one replica, the loss of a disk loses records, and the topic is unavailable while its broker is stopped.",
     2: "With two replicas, writes fail while either broker is stopped.",
 };
@@ -35,36 +35,35 @@ const summaryOf = moves => moves.length === 0
     ? "No partition needs a change."
     : `This changes ${plural(moves.length, "partition")}, and copies ${bytes(bytesLeft(moves))}.`;
 
-/**
- * Changes the factor only after the broker's dry run has listed the moves.
- * @param {Topic} topic @param {() => void} started
- */
+/** @param {Topic} topic @param {() => void} started */
 export function changeReplication({ name, replicationFactor }, started) {
-    /** @type {?{ factor: string, moves: Move[], refusal: ?string }} */
-    let plan = null;
     const pages = new LocalPages();
 
-    /** @param {string} factor */
-    const canStart = factor => plan !== null && plan.factor === factor && plan.moves.length > 0 && !plan.refusal;
+    /** @param {string} factor @param {AbortSignal} [signal] @returns {Promise<{ moves: Move[], refusal: ?string }>} */
+    const change = (factor, signal) =>
+        sendOrTry("PUT", path`/topics/${name}/replication`, { replicationFactor: Number(factor) }, signal);
 
-    openForm({
+    confirmChange({
         title: `Replication factor of ${name}`,
-        fields: ({ factor }) => [
+        fields: () =>
             numberInput("Replicas of each partition", "factor", { min: 1, value: replicationFactor, required: true }),
-            ...plan && plan.factor === factor ? [
-                h("p", { class: plan.refusal && "bad" }, plan.refusal ?? summaryOf(plan.moves)),
-                canStart(factor) && RISKS[factor] && h("p.warn", {}, RISKS[factor]),
-                canStart(factor) && pages.view(plan.moves, page => table(page, move => move.partition, COLUMNS)),
-            ] : [],
-        ],
-        action: ({ factor }) => canStart(factor) ? "Start" : "Preview",
+        action: "Start",
+        dryRun: async ({ factor }, signal) => {
+            const { moves, refusal } = await change(factor, signal);
+            return {
+                refusal,
+                isBlocked: moves.length === 0,
+                warnings: moves.length > 0 && factor in REPLICATION_RISKS ? [REPLICATION_RISKS[factor]] : [],
+                view: () => [
+                    h("p", {}, summaryOf(moves)),
+                    moves.length > 0 && pages.view(moves, page => table(page, move => move.partition, COLUMNS)),
+                ],
+            };
+        },
         submit: async ({ factor }) => {
-            const dryRun = !canStart(factor);
-            const route = withQuery(path`/topics/${name}/replication`, { dryRun });
-            plan = { factor, ...await send("PUT", route, { replicationFactor: Number(factor) }) };
-            if (dryRun) return "keep open";
+            await change(factor);
             toast(`Changing the replication factor to ${factor}`);
-            return started();
+            started();
         },
     });
 }

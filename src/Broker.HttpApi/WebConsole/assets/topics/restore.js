@@ -1,9 +1,9 @@
 /** @import { Values } from "../ui/forms.js" */
-import { get, send } from "../core/api.js";
+import { get, sendOrTry } from "../core/api.js";
 import { h } from "../core/dom.js";
 import { bytes, dateTime } from "../core/format.js";
 import { Poll } from "../core/poll.js";
-import { openForm } from "../ui/dialog.js";
+import { confirmChange } from "../ui/confirm.js";
 import { input, option } from "../ui/forms.js";
 import { sortedTable } from "../ui/sorting.js";
 import { numeric, table } from "../ui/table.js";
@@ -30,42 +30,32 @@ const planView = plan => h("div.stack", {},
         ["Groups", topic => topic.groups.join(", ")],
     ]));
 
-/** Shows the plan first, and then restores exactly that point. */
-export function restoreTopic() {
-    /** @type {{ input: string, plan: Plan } | undefined} */
-    let preview;
-    /** @param {Values} values */
-    const planFor = values => preview?.input === JSON.stringify(values) ? preview.plan : undefined;
+/** @param {Values} values @param {object} when @param {AbortSignal} [signal] @returns {Promise<Plan>} */
+const restore = (values, when, signal) => sendOrTry("POST", "/restores", {
+    topic: values.topic,
+    newName: values.newName || undefined,
+    withGroups: WITH_GROUPS in values,
+    acceptDataLoss: ACCEPT_LOSS in values,
+    ...when,
+}, signal);
 
-    openForm({
-        title: "Restore from backup",
-        fields: values => {
-            const plan = planFor(values);
-            return [
-                input("Topic or queue", "topic", { required: true }),
-                input("Local time, or empty for its last backup", "time", { type: "datetime-local", step: 1 }),
-                input("New name", "newName", { placeholder: "The original name" }),
-                option(WITH_GROUPS),
-                option(ACCEPT_LOSS),
-                plan ? planView(plan) : null,
-            ];
-        },
-        action: values => planFor(values) ? "Restore" : "Preview",
-        submit: async values => {
-            const planned = planFor(values);
-            const plan = await send("POST", `/restores?dryRun=${!planned}`, {
-                topic: values.topic.trim(),
-                newName: values.newName.trim() || undefined,
-                withGroups: WITH_GROUPS in values,
-                acceptDataLoss: ACCEPT_LOSS in values,
-                point: planned?.point,
-                time: !planned && values.time ? new Date(values.time).toISOString() : undefined,
-            });
-            preview = { input: JSON.stringify(values), plan };
-            return planned ? undefined : "keep open";
-        },
-    });
-}
+/** Restores exactly the point of the dry run. */
+export const restoreTopic = () => confirmChange({
+    title: "Restore from backup",
+    fields: () => [
+        input("Topic or queue", "topic", { required: true }),
+        input("Local time, or empty for its last backup", "time", { type: "datetime-local", step: 1 }),
+        input("New name", "newName", { placeholder: "The original name" }),
+        option(WITH_GROUPS),
+        option(ACCEPT_LOSS),
+    ],
+    action: "Restore",
+    dryRun: async (values, signal) => {
+        const plan = await restore(values, values.time ? { time: new Date(values.time).toISOString() } : {}, signal);
+        return { view: () => planView(plan), result: plan.point };
+    },
+    submit: (values, point) => restore(values, { point }),
+});
 
 /** Shows nothing unless a restore is in progress. @param {AbortSignal} lifetime */
 export function restoreList(lifetime) {

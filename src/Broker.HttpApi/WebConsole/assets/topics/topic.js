@@ -1,7 +1,7 @@
 /** @import { Content } from "../core/dom.js" */
 /** @import { Covering } from "../access/protected.js" */
 import { protectionStatus } from "../access/protected.js";
-import { get, path, send } from "../core/api.js";
+import { get, path, send, sendOrTry, withQuery } from "../core/api.js";
 import { h } from "../core/dom.js";
 import { count, plural } from "../core/format.js";
 import { Poll } from "../core/poll.js";
@@ -9,9 +9,10 @@ import { messageBrowser } from "../messages/browser.js";
 import { partitionGroups } from "../raft/list.js";
 import { clusterOperations } from "../shell/session.js";
 import { configEditor } from "../ui/configs.js";
-import { confirmDeletion, openForm } from "../ui/dialog.js";
-import { checkbox, numberInput } from "../ui/forms.js";
+import { confirmChange, confirmDeletion } from "../ui/confirm.js";
+import { numberInput, option } from "../ui/forms.js";
 import { PagedList } from "../ui/paging.js";
+import { review } from "../ui/review.js";
 import { empty, loaded } from "../ui/states.js";
 import { numeric } from "../ui/table.js";
 import { badge, brokerName, button, heading, link, muted, needs, tabs, toast } from "../ui/widgets.js";
@@ -20,7 +21,7 @@ import { changeReplication, replicationProgress } from "./replication.js";
 
 /**
  * @typedef {{ name: string, internal: boolean, partitionCount: number, replicationFactor: number, leaderless: number,
- *     underReplicated: number, operations: string[], protections: Covering[] }} Topic
+ *     underReplicated: number, minInSyncReplicas: number, operations: string[], protections: Covering[] }} Topic
  * @typedef {{ partition: number, leader: ?number, replicas: number[], inSync: number[], startOffset: ?number,
  *     endOffset: ?number }} Partition
  */
@@ -36,33 +37,38 @@ const visibleTabs = () => ({
 });
 
 /** @param {Topic} topic */
-export function topicStatus({ leaderless, underReplicated }) {
+export function topicStatus({ leaderless, underReplicated, replicationFactor, minInSyncReplicas }) {
     if (leaderless) return badge(`${count(leaderless)} without a leader`, "bad");
+    if (replicationFactor < minInSyncReplicas) return badge("Refuses writes: below min.insync.replicas", "bad");
     return underReplicated ? badge(`${count(underReplicated)} under-replicated`, "warn") : badge("Healthy", "good");
 }
 
 /** @param {string} name */
-function deleteTopic(name) {
-    let force = false;
-    const submit = async () => {
-        await send("DELETE", path`/topics/${name}` + (force ? "?force=true" : ""));
+const deleteTopic = name => confirmDeletion("topic", name, "Deletes the topic with its configuration.", {
+    option: option("force", "Force: if it is a queue, discard unfinished jobs"),
+    dryRun: (_, signal) => review(signal, { action: "delete", kind: "topic", name }),
+    submit: async ({ force }) => {
+        await send("DELETE", withQuery(path`/topics/${name}`, { force: force && true }));
         toast(`Deleted ${name}`);
         location.hash = "/topics";
-    };
-    confirmDeletion("topic", name, "All its records are deleted.", submit, { action: "delete", kind: "topic", name },
-        () => checkbox("Force: if it is a queue, discard unfinished jobs", checked => force = checked));
-}
+    },
+});
 
 /** @param {Topic} topic @param {() => Promise<void>} refresh */
-const addPartitions = ({ name, partitionCount }, refresh) => openForm({
-    title: "Add partitions",
-    fields: () => [
-        h("p", {}, "Existing keys may map to other partitions afterwards. Partitions cannot be removed."),
-        numberInput("New total", "total", { min: partitionCount + 1, value: partitionCount + 1, required: true }),
-    ],
-    action: "Add",
-    submit: ({ total }) => send("PATCH", path`/topics/${name}`, { partitions: Number(total) }).then(refresh),
-});
+function addPartitions({ name, partitionCount }, refresh) {
+    /** @param {string} total @param {AbortSignal} [signal] */
+    const add = (total, signal) => sendOrTry("PATCH", path`/topics/${name}`, { partitions: Number(total) }, signal);
+    confirmChange({
+        title: "Add partitions",
+        fields: () => [
+            h("p", {}, "Existing keys may map to other partitions afterwards. Partitions cannot be removed."),
+            numberInput("New total", "total", { min: partitionCount + 1, value: partitionCount + 1, required: true }),
+        ],
+        action: "Add",
+        dryRun: ({ total }, signal) => add(total, signal).then(() => ({})),
+        submit: ({ total }) => add(total).then(refresh),
+    });
+}
 
 const SORTS = {
     Partition: "partition", Leader: "leader", Replicas: "in_sync", "Start offset": "start_offset",
@@ -87,7 +93,7 @@ function partitionList(lifetime, name) {
 /** @param {AbortSignal} lifetime @param {string} name @param {string} tab @returns {(topic: Topic) => Content} */
 function openTab(lifetime, name, tab) {
     switch (tab) {
-        case "messages": return messageBrowser(lifetime, name);
+        case "messages": return messageBrowser(lifetime, name).view;
         case "partitions": return partitionList(lifetime, name);
         case "consumers": return consumerList(lifetime, name);
         case "raft": return partitionGroups(lifetime, name);

@@ -1,6 +1,6 @@
 /** @import { Tone } from "../ui/widgets.js" */
 /** @import { Fate, Letter, Match } from "./search.js" */
-import { path } from "../core/api.js";
+import { path, withQuery } from "../core/api.js";
 import { h } from "../core/dom.js";
 import { count, dateTime } from "../core/format.js";
 import { table } from "../ui/table.js";
@@ -52,7 +52,12 @@ const originOf = letter => h("p", {},
 const identifiers = match => Object.entries({
     "Key": match.key, "Message id": match.messageId, "Correlation id": match.correlationId,
     "Exchange": match.exchange, "Routing key": match.routingKey,
-}).filter(([, value]) => value !== null).map(([label, value]) => h("span", {}, muted(`${label} `), value));
+}).filter(([, value]) => value !== null).map(([label, value]) => h("span.verbatim", {}, muted(`${label} `), value));
+
+/** Opens the record. @param {Match} match */
+const routeOf = ({ topic, partition, offset, isTransient }) => isTransient
+    ? withQuery(path`/queues/${topic}`, { offset })
+    : withQuery(path`/topics/${topic}`, { start: "offset", partition, offset, open: true });
 
 /** One stored copy of the message. @param {Match} match @param {Match[]} all */
 export function matchCard(match, all) {
@@ -61,7 +66,7 @@ export function matchCard(match, all) {
     const [label, tone] = LETTERS[deadLetter?.state ?? ""] ?? LETTERS.unknown;
     return h("section.card", { key: position, "aria-label": position },
         h("header", {},
-            h("h2", {}, link(path`/${match.isTransient ? "queues" : "topics"}/${topic}`, match.queue ?? topic),
+            h("h2", {}, link(routeOf(match), match.queue ?? topic),
                 muted(`${match.queue === null ? "" : ` in ${match.virtualHost}`}`
                     + ` · partition ${partition} · offset ${offset}`)),
             h("div.row", {}, deadLetter && badge(label, tone), muted(dateTime(match.timestamp)))),

@@ -1,10 +1,13 @@
+/** @import { Content } from "../core/dom.js" */
+/** @import { Values } from "./forms.js" */
 import { get, send } from "../core/api.js";
 import { h } from "../core/dom.js";
 import { bytes, duration } from "../core/format.js";
 import { Poll } from "../core/poll.js";
 import { readQuery, writeQuery } from "../core/query.js";
-import { openForm } from "./dialog.js";
+import { confirmChange } from "./confirm.js";
 import { input, searchBox } from "./forms.js";
+import { review } from "./review.js";
 import { sortedTable } from "./sorting.js";
 import { empty, loaded } from "./states.js";
 import { badge, button, muted, needs, toast } from "./widgets.js";
@@ -32,43 +35,35 @@ export function configEditor(lifetime, route, { kind, name: resource, names = /.
     const poll = new Poll(lifetime, 3000, signal => get(route, signal));
     const initialSearch = readQuery("search") ?? "";
 
-    /** @param {string} name @param {string | null} value */
-    async function save(name, value) {
-        await send("PATCH", route, { configs: { [name]: value } });
-        toast(`Updated ${name}`);
-        await poll.refresh();
-    }
-
-    /** @param {string | undefined} name @param {string | null | undefined} value */
-    const changeOf = (name, value) => name && value !== undefined
-        ? { action: "configure", kind, name: resource, configs: { [name]: value } }
-        : undefined;
-
-    /** @param {Config} config */
-    const edit = ({ name, value }) => openForm({
-        title: `Edit ${name}`,
-        fields: () => input("Value", "value", { value }),
-        action: "Save",
-        change: values => changeOf(name, values.value),
-        submit: values => save(name, values.value),
-    });
-
-    const add = () => openForm({
-        title: "Add setting",
-        fields: () => [input("Name", "name", { required: true }), input("Value", "value")],
-        action: "Save",
-        change: ({ name, value }) => changeOf(name?.trim(), value),
-        submit: ({ name, value }) => save(name.trim(), value),
+    /**
+     * @param {string} title @param {string} action @param {() => Content} fields
+     * @param {(values: Values) => Record<string, ?string>} configsOf
+     */
+    const change = (title, action, fields, configsOf) => confirmChange({
+        title,
+        fields,
+        action,
+        dryRun: (values, signal) =>
+            review(signal, { action: "configure", kind, name: resource, configs: configsOf(values) }),
+        submit: async values => {
+            const configs = configsOf(values);
+            await send("PATCH", route, { configs });
+            toast(`Updated ${Object.keys(configs)}`);
+            await poll.refresh();
+        },
     });
 
     /** @param {Config} config */
-    const reset = ({ name }) => openForm({
-        title: `Reset ${name}`,
-        fields: () => h("p", {}, "The default applies immediately."),
-        action: "Reset",
-        change: () => changeOf(name, null),
-        submit: () => save(name, null),
-    });
+    const edit = ({ name, value }) =>
+        change(`Edit ${name}`, "Save", () => input("Value", "value", { value }), values => ({ [name]: values.value }));
+
+    const add = () => change("Add setting", "Save",
+        () => [input("Name", "name", { required: true }), input("Value", "value")],
+        ({ name, value }) => ({ [name]: value }));
+
+    /** @param {Config} config */
+    const reset = ({ name }) => change(`Reset ${name}`, "Reset",
+        () => h("p", {}, "The default applies immediately."), () => ({ [name]: null }));
 
     /** @param {Config[]} configs @param {object} permission */
     const list = (configs, permission) => sortedTable("", configs, each => each.name, [

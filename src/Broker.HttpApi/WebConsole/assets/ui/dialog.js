@@ -1,11 +1,9 @@
 /** @import { Content } from "../core/dom.js" */
 /** @import { Values } from "./forms.js" */
-/** @import { Change } from "./review.js" */
 import { h, mount, redraw } from "../core/dom.js";
-import { input, valuesOf } from "./forms.js";
-import { dryRun } from "./review.js";
+import { readValues } from "./forms.js";
 import { failure } from "./states.js";
-import { button } from "./widgets.js";
+import { button, toast } from "./widgets.js";
 
 /**
  * Opens a modal dialog. The browser traps the focus, closes on Escape and restores the focus.
@@ -21,81 +19,81 @@ export function openDialog(title, createView, className = "") {
 }
 
 /**
- * @typedef {object} Form
+ * @typedef {object} Form A change to the cluster uses confirmChange instead.
  * @property {string} title
  * @property {(values: Values) => Content} fields
- * @property {string | ((values: Values) => string)} action The label of the submit button.
- * @property {(values: Values) => Promise<"keep open" | void>} submit
- * @property {(values: Values) => boolean} [confirmed] Marks a destructive action, and enables it.
- * @property {(values: Values) => Change | undefined} [change] Shows the broker's dry run of this change. A
- *     destructive action waits for it.
+ * @property {string} action The label of the submit button.
+ * @property {(values: Values, form: HTMLFormElement) => Promise<void>} submit
+ * @property {(values: Values, form: HTMLFormElement) => void} [changed] Also called just before a submission.
+ * @property {() => boolean} [isEnabled]
+ * @property {() => boolean} [isDestructive]
  */
+
+const LATE_ERROR_MS = 20_000;
 
 /**
  * A form that keeps its input when the request fails.
  * @param {Omit<Form, "title">} form @param {() => void} [close]
  */
-export function formView({ fields, action, submit, confirmed, change }, close) {
-    const review = dryRun();
+export function formView({ fields, action, submit, changed, isEnabled = () => true, isDestructive }, close) {
     /** @type {Values} */
     let values = {};
     /** @type {unknown} */
     let error;
     let isBusy = false;
 
-    /** @param {Event} event */
-    function oninput(event) {
-        values = valuesOf(event);
+    /** @param {HTMLFormElement} form */
+    function read(form) {
+        values = readValues(form);
+        changed?.(values, form);
         redraw();
     }
 
-    /** @param {Event} event */
+    /** @param {Event & { currentTarget: HTMLFormElement }} event */
+    function oninput({ currentTarget: form }) {
+        error = undefined;
+        read(form);
+
+        // The redraw may add or remove fields.
+        queueMicrotask(() => read(form));
+    }
+
+    /** @param {Event & { currentTarget: HTMLFormElement }} event */
     async function onsubmit(event) {
         event.preventDefault();
+        const form = event.currentTarget;
         if (isBusy) return;
+        read(form);
+        if (!isEnabled()) return;
         isBusy = true;
         error = undefined;
-        oninput(event);
         try {
-            if (await submit(values) !== "keep open") close?.();
+            await submit(values, form);
+            close?.();
         } catch (caught) {
             error = caught;
+            if (close && !form.isConnected && caught instanceof Error) toast(caught.message, "lasting", LATE_ERROR_MS);
         }
         isBusy = false;
         redraw();
     }
 
-    /** @param {Change} [proposed] */
-    const reviewed = proposed => proposed && !error && review.view(proposed);
-
-    const isDisabled = () => confirmed !== undefined && (!confirmed(values) || review.isPending());
+    /** The second click of a double click was not aimed at what the first one has shown. @param {MouseEvent} event */
+    const onclick = event => event.detail < 2;
 
     return () => h("form.stack", { oninput, onsubmit },
         h("div.stack", {}, fields(values)),
-        reviewed(change?.(values)),
         failure(error),
         h("div.row.end", {},
             close && button("Cancel", close),
             h("button.primary",
-                { class: confirmed && "danger", disabled: isDisabled(), "aria-disabled": `${isBusy}` },
-                typeof action === "string" ? action : action(values))));
+                { class: isDestructive?.() && "danger", disabled: !isEnabled(), "aria-disabled": `${isBusy}`, onclick },
+                action)));
 }
 
 /** @param {Form} form */
-export const openForm = form => openDialog(form.title, close => formView(form, close));
-
-/**
- * @param {string} kind @param {string} name @param {string} consequence @param {() => Promise<void>} submit
- * @param {Change} [change]
- * @param {() => import("../core/dom.js").Child} [option] A further field.
- */
-export const confirmDeletion = (kind, name, consequence, submit, change, option) => openForm({
-    title: `Delete ${kind} ${name}`,
-    fields: () => [
-        h("p", {}, consequence, " This cannot be undone."), option?.(), input("Type its name to confirm", "name"),
-    ],
-    action: "Delete",
-    confirmed: values => values.name === name,
-    change: () => change,
-    submit,
-});
+export function openForm(form) {
+    const dialog = openDialog(form.title, close => formView(form, close));
+    dialog.querySelector("form")?.dispatchEvent(new Event("input"));
+    return dialog;
+}

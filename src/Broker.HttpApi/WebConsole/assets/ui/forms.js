@@ -8,9 +8,25 @@ import { h } from "../core/dom.js";
 /** @type {Record<string, number>} */
 const UNITS = { d: 86_400_000, h: 3_600_000, m: 60_000, s: 1000, ms: 1 };
 
+/** Props of a text field whose spaces are data. */
+export const EXACT = { "data-exact": true };
+
+/**
+ * Removes the spaces around what was typed or pasted into a text field. An initial value stays as it is.
+ * @param {HTMLFormElement} form
+ */
+export function readValues(form) {
+    const values = /** @type {Values} */ (Object.fromEntries(new FormData(form)));
+    for (const { type, name, value, defaultValue, dataset } of form.querySelectorAll("input")) {
+        if (type === "text" && name in values && value !== defaultValue && !("exact" in dataset)) {
+            values[name] = value.trim();
+        }
+    }
+    return values;
+}
+
 /** @param {Event} event An event handled by a form. */
-export const valuesOf = event =>
-    /** @type {Values} */ (Object.fromEntries(new FormData(/** @type {HTMLFormElement} */ (event.currentTarget))));
+export const valuesOf = event => readValues(/** @type {HTMLFormElement} */ (event.currentTarget));
 
 /** @param {Event} event */
 const inputOf = event => /** @type {HTMLInputElement} */ (event.target);
@@ -53,7 +69,8 @@ export const checkbox = (label, changed, checked = false) => h("label.check", {}
 }), label);
 
 /** A checkbox whose name is among the form's values while it is checked. @param {string} name */
-export const option = name => h("label.check", { key: name }, h("input", { type: "checkbox", name }), name);
+export const option = (name, label = name) =>
+    h("label.check", { key: name }, h("input", { type: "checkbox", name }), label);
 
 /** @param {string} label @param {(text: string) => void} changed */
 export const searchBox = (label, changed, value = "") => h("input", {

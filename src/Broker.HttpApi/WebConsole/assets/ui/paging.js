@@ -125,7 +125,9 @@ export class PagedList {
 
     /** @param {(items: T[]) => Content} view @param {Content} whenEmpty */
     view(view, whenEmpty) {
-        const nothing = this.#query.search ? empty("No matches", "Try a shorter search.") : whenEmpty;
+        const nothing = this.poll.data?.unavailable?.length ? empty("None known", "The missing brokers may have some.")
+            : this.#query.search ? empty("No matches", "Try a shorter search.")
+            : whenEmpty;
         return loaded(this.poll, ({ items, total, next, page, unavailable = [] }) => [
             unavailable.length > 0
                 && failure(`This list may be incomplete: no full report from broker ${unavailable.join(", ")}.`),
