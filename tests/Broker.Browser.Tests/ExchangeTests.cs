@@ -26,6 +26,7 @@ public sealed class ExchangeTests(ConsoleFixture fixture) : ConsoleTest(fixture)
         await ScreenshotAsync("bindings");
 
         await Button($"Delete binding of {Markup} to Shop:Order").ClickAsync();
+        await Discard.CheckAsync();
         await Button("Delete").ClickAsync();
         await Expect(Rows).ToHaveCountAsync(0);
         foreach ((string tab, string name) in new[] { ("exchanges", Markup), ("declared-queues", "Shop:Order") })

@@ -159,6 +159,12 @@ public sealed class SecureClusterTests(ConsoleFixture fixture, SecureCluster clu
         await FillAsync();
         await CreateAndProduceAsync();
 
+        // Other tests kill the brokers of this cluster, and expect leaders for all of its partitions.
+        await Button("Delete topic").ClickAsync();
+        await Field("Type its name to confirm").FillAsync("shop.single");
+        await Button("Delete").ClickAsync();
+        await Expect(Button("Create topic")).ToBeVisibleAsync();
+
         async Task FillAsync()
         {
             await OpenAsync("/topics");
