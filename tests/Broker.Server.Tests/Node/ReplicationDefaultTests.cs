@@ -181,7 +181,7 @@ public sealed class ReplicationDefaultTests
     private static Task SetAsync(BrokerClient client, string key, string value) =>
         client.BrokerConfigs.AlterAsync(null, new Dictionary<string, string?> { [key] = value }, [], Token);
 
-    /// <summary>Waits until the only warning contains the text, or until the cluster is healthy if that is null.</summary>
+    /// <summary>Waits until the only warning contains the text, or for a healthy cluster if it is null.</summary>
     private static async Task UntilWarnedAsync(BrokerClient client, string? text)
     {
         using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(60));

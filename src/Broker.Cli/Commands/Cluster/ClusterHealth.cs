@@ -57,7 +57,8 @@ internal sealed class ClusterHealth(ClusterHealthReport report, string[] ignored
         ["level"] = report.Features?.Level,
         ["levelToFinalize"] = report.LevelToFinalize,
         ["failures"] = report.Failures.Select(ForMachines).ToJson(),
-        ["warnings"] = report.Findings.Where(each => each is { Severity: not HealthSeverity.Error, Condition: not null })
+        ["warnings"] = report.Findings
+            .Where(each => each is { Severity: not HealthSeverity.Error, Condition: not null })
             .Select(ForMachines).ToJson(),
         ["links"] = report.Links.Select(ForMachines).ToJson(),
     };
