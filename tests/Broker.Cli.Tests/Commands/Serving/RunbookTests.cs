@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using System.Text.Json.Nodes;
 using Broker.Metadata;
 using Broker.Model;
@@ -80,7 +81,11 @@ public sealed class RunbookTests(CliFixture cli)
         IMetadataStore store =
             BrokerEnvironment.Real(TimeProvider.System, new Random(1), NullLoggerFactory.Instance).MetadataStore!;
         StoredMetadata stored = store.Read(directory);
-        ClusterImage altered = stored.Image with { NextProducerId = 7 };
+
+        // A later record must not overwrite the change, as a broker's block of producer ids would the next id.
+        ImmutableSortedDictionary<string, string> configs =
+            stored.Image.ConfigsOf(broker).Add("consumer.session.timeout.ms", "50000");
+        ClusterImage altered = stored.Image with { GroupConfigs = stored.Image.GroupConfigs.Add("unused", configs) };
         store.Replace(directory, broker, altered.Brokers[broker].Incarnation, stored with { Image = altered });
     }
 
