@@ -112,6 +112,9 @@ internal sealed class CopyAdmin(
                 "it was deleted and created again in the source; delete it in the target, and copy it again",
             (CopyAction.Claim or CopyAction.CutOver, { Owner: NoOwner }) =>
                 "its copy is being cancelled; finish that with 'broker migrate cancel'",
+            (CopyAction.CutOver or CopyAction.Release, { CutoverEnd: null })
+                when image.Level < FeatureLevel.TopicOrigins =>
+                "the target's upgrade is not finalized, so clients can miss records; run 'broker cluster finalize'",
             (CopyAction.CutOver, { NeedsKeyCheck: true }) =>
                 "the copy has yet to check that compaction removed no tombstone before it was copied",
             (CopyAction.CutOver, _) => wanted.CutoverEnd is null ? "the request has no end offsets" : null,

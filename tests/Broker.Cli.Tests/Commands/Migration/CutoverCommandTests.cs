@@ -1,5 +1,5 @@
 using System.Text.Json.Nodes;
-using Broker.Cli.Migration.Copying;
+using Broker.Workflows.Migration.Copying;
 using Broker.Cli.Tests.Setup;
 using Broker.Client.Administration;
 using Broker.Model.Acls;
@@ -106,6 +106,7 @@ public sealed class CutoverCommandTests(CliFixture cli) : IDisposable
         Assert.Contains("broker cluster finalize", (await run.CopyAsync()).Error);
 
         Expect(await run.CutOverAsync(), "broker cluster finalize", "Nothing was changed");
+        Expect(await run.OnTargetAsync("migrate", "cancel", "--keep-data", "--yes"), "finalize", "Opened 0 topics");
 
         await run.Target.Features.RaiseAsync(Metadata.FeatureLevel.Newest, Token);
         (await run.CutOverAsync()).Success();
