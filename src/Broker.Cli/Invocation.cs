@@ -12,6 +12,7 @@ using Broker.Server;
 using Broker.Server.Configuration;
 using Broker.Server.Network;
 using Broker.Tiering.Backups;
+using Broker.Workflows.Deployment.Restarting;
 
 namespace Broker.Cli;
 
@@ -24,12 +25,6 @@ internal static class Invocation
     private const int Failed = 1;
     private const int Misused = 2;
     private const int Interrupted = 130;
-
-    /// <summary>
-    /// An orderly stop of a broker hands over what it leads and flushes: it gets the time for that, with many thousands
-    /// of partitions too.
-    /// </summary>
-    public static readonly TimeSpan StopLimit = TimeSpan.FromMinutes(2);
 
     public static async Task<int> RunAsync(RootCommand root, string[] args)
     {
@@ -46,7 +41,7 @@ internal static class Invocation
             // A move may hold a message that its source would drop.
             ProcessTerminationTimeout = ChaosCommand.Includes(parsed) ? null
                 : parsed.CommandResult.Command is MigrateMessagesCommand ? Timeout.InfiniteTimeSpan
-                : StopLimit,
+                : RollingRestart.StopLimit,
             Output = Console.Out,
             Error = Console.Error,
         };

@@ -9,7 +9,7 @@ internal struct Backoff(ClientOptions options)
 
     public TimeSpan Next()
     {
-        TimeSpan pause = _next * (0.8 + (0.4 * Random.Shared.NextDouble()));
+        TimeSpan pause = _next * (0.8 + (0.4 * options.Random.NextDouble()));
         _next = _next * 2 < options.RetryBackoffMax ? _next * 2 : options.RetryBackoffMax;
         return pause;
     }

@@ -107,6 +107,9 @@ public sealed record ClientOptions
     /// </summary>
     public Func<HostAndPort, CancellationToken, Task<Stream>>? OpenTunnel { get; init; }
 
+    /// <summary>For jitter and other choices. The simulator seeds it.</summary>
+    internal Random Random { get; init; } = Random.Shared;
+
     /// <summary>Set by a test cluster, which waits for these workers before it skips time.</summary>
     internal Workers? Workers { get; init; }
 

@@ -71,6 +71,10 @@ internal static class Shell
         static string Octal(byte code) => $@"\{code >> 6}{(code >> 3) & 7}{code & 7}";
     }
 
+    /// <summary>Whether a host name is safe even where a command forwards it to a shell, as ssh does.</summary>
+    public static bool IsPlainHost(string host) =>
+        host is [not ('.' or '%' or '-'), ..] && host.All(c => char.IsAsciiLetterOrDigit(c) || "_.:%-".Contains(c));
+
     private static bool IsInvisible(Rune character) => Rune.GetUnicodeCategory(character) is UnicodeCategory.Control
         or UnicodeCategory.Format or UnicodeCategory.LineSeparator or UnicodeCategory.ParagraphSeparator;
 

@@ -1,5 +1,5 @@
 using System.Text.Json.Nodes;
-using Broker.Cli.Setup.Files;
+using Broker.Workflows.Setup.Files;
 using Broker.Interop.Tests.Clients;
 using Xunit;
 

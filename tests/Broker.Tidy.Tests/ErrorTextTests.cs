@@ -20,7 +20,7 @@ public sealed partial class ErrorTextTests
         ["src/Broker.Model/UntypedErrors.cs"] = "release 1.4.0 and Apache Kafka",
         ["src/Broker.Cli/Commands/Records/ProduceRun.cs"] = "the ArgumentException of .NET",
         ["src/Broker.Cli/Input/JsonRecord.cs"] = "System.Text.Json",
-        ["src/Broker.Cli/Migration/RabbitMq/SourceQueue.cs"] = "RabbitMQ",
+        ["src/Broker.Workflows/Migration/RabbitMq/SourceQueue.cs"] = "RabbitMQ",
         ["src/Broker.HttpApi/Errors/JsonErrors.cs"] = "System.Text.Json",
         ["src/Broker.Schemas/Input/JsonInput.cs"] = "System.Text.Json",
         ["src/Broker.Server/Handlers/Groups/13_LeaveGroupHandler.cs"] = "Kafka's admin client",

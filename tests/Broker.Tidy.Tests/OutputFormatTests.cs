@@ -12,31 +12,21 @@ public sealed class OutputFormatTests
 
     private static readonly string[] Renderer = [Cli + "Output/", Cli + "Commands/CommonOptions.cs"];
 
-    /// <summary>The commands that still print for themselves.</summary>
-    private static readonly string[] Exempt =
-        [Cli + "Commands/Deploy/", Cli + "Commands/Migration/", Cli + "Commands/Cluster/CanStopCommand.cs"];
-
     private static readonly SourceFile[] Commands =
         [.. Repository.Sources.Where(file => IsIn(file, Cli) && !IsIn(file, Renderer))];
 
     [Fact]
     public void No_command_branches_on_the_output_format() => Report.None(
         from file in Commands
-        where !IsIn(file, Exempt)
         from use in UsesIn(file.Unit)
         select $"{file.At(use)}: {use}",
         "return a Result with both the JSON and the text, or pass one to the renderer");
-
-    [Fact]
-    public void Each_exemption_is_needed() => Report.None(
-        Exempt.Where(path => !Commands.Any(file => IsIn(file, path) && UsesIn(file.Unit).Any())),
-        "remove these from the list");
 
     [Theory]
     [InlineData("format == OutputFormat.Json", true)]
     [InlineData("format is not Output.OutputFormat.Text", true)]
     [InlineData("format switch { OutputFormat.Text => 1, _ => 0 }", true)]
-    [InlineData("Json.Print(result)", true)]
+    [InlineData("Json.Document(result)", true)]
     [InlineData("format.Print(result)", false)]
     [InlineData("input == InputFormat.Json", false)]
     public void The_check_recognizes_a_branch(string code, bool isUse) =>
@@ -47,5 +37,5 @@ public sealed class OutputFormatTests
 
     private static IEnumerable<SyntaxNode> UsesIn(SyntaxNode root) => root.DescendantNodesAndSelf().Where(node =>
         node is MemberAccessExpressionSyntax or QualifiedNameSyntax
-        && $"{node}".Split('.') is [.., "OutputFormat", "Json" or "Text"] or [.., "Json", "Print"]);
+        && $"{node}".Split('.') is [.., "OutputFormat", "Json" or "Text"] or [.., "Json", "Document"]);
 }

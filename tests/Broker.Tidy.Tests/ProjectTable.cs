@@ -64,12 +64,17 @@ internal static class ProjectTable
         ["Broker.Client.SchemaRegistry.Protobuf"] = ["Broker.Client", "Broker.Client.SchemaRegistry", "Broker.Schemas"],
         ["Broker.Yaml"] = [],
         ["Broker.Streams"] = ["Broker.Client", "Broker.Model"],
+        ["Broker.Workflows"] =
+        [
+            "Broker.Amqp", "Broker.Client", "Broker.Client.SchemaRegistry", "Broker.Metadata", "Broker.Model",
+            "Broker.Protocol", "Broker.Schemas", "Broker.Server", "Broker.Tiering", "Broker.Yaml",
+        ],
         ["Broker.Cli"] =
         [
             "Broker.Tiering", "Broker.SchemaRegistry",
             "Broker.Server", "Broker.Client", "Broker.Model", "Broker.Protocol", "Broker.Storage", "Broker.Testing",
             "Broker.HttpApi", "Broker.Amqp", "Broker.Chaos", "Broker.Metadata", "Broker.Schemas",
-            "Broker.Client.SchemaRegistry", "Broker.Yaml",
+            "Broker.Client.SchemaRegistry", "Broker.Workflows", "Broker.Yaml",
         ],
 
         // It knows a cluster only from outside.
@@ -115,6 +120,7 @@ internal static class ProjectTable
         ["Broker.Client.SchemaRegistry.Protobuf"] = ["Google.Protobuf"],
         ["Broker.Streams"] = [],
         ["Broker.Yaml"] = ["YamlDotNet"],
+        ["Broker.Workflows"] = [],
         ["Broker.Cli"] =
         [
             "System.CommandLine", "Spectre.Console", "HdrHistogram", "Microsoft.Extensions.Hosting",

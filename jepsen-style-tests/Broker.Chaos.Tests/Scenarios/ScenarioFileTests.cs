@@ -184,7 +184,7 @@ public sealed class ScenarioFileTests : IDisposable
     [InlineData("-v", false)]
     [InlineData("a b", false)]
     public void A_host_name_cannot_be_an_option_or_several_words(string host, bool isPlain) =>
-        Assert.Equal(isPlain, FaultCommand.IsPlainHost(host));
+        Assert.Equal(isPlain, Shell.IsPlainHost(host));
 
     [Theory]
     [InlineData("local.yaml", false, "kill isolate")]

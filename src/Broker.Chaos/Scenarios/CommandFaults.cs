@@ -5,6 +5,7 @@ using Broker.Chaos.Histories;
 using Broker.Chaos.Reports;
 using Broker.Chaos.Runs;
 using Broker.Client;
+using Broker.Model;
 
 namespace Broker.Chaos.Scenarios;
 
@@ -121,7 +122,7 @@ internal sealed class CommandFaults(
         try
         {
             (BrokerDescription[] Brokers, string) targets = await cluster.FindAsync(step, _dice, until);
-            if (Array.Find(targets.Brokers, broker => !FaultCommand.IsPlainHost(broker.Address.Host)) is not { } odd)
+            if (Array.Find(targets.Brokers, broker => !Shell.IsPlainHost(broker.Address.Host)) is not { } odd)
                 return targets;
             Fail($"{step.Name} was not injected: broker {odd.Id.Value} advertises an invalid host name");
         }

@@ -24,13 +24,6 @@ internal sealed partial record FaultCommand(IReadOnlyList<string> Words, bool Is
         [Prefix + "BROKER_RACK"] = broker?.Rack ?? "",
     };
 
-    /// <summary>Whether a host name is safe even where a command passes it on, such as to ssh.</summary>
-    public static bool IsPlainHost(string host) => Host().IsMatch(host);
-
-    /// <summary>Quotes a word for a POSIX shell, if it needs that.</summary>
-    public static string Quote(string word) =>
-        PlainWord().IsMatch(word) ? word : $"'{word.Replace("'", @"'\''", StringComparison.Ordinal)}'";
-
     public bool UsesBroker => Words.Any(word => word.Contains(Prefix + "BROKER_", StringComparison.Ordinal));
 
     public string[] ToArguments(Dictionary<string, string?> variables) => IsScript
@@ -69,10 +62,4 @@ internal sealed partial record FaultCommand(IReadOnlyList<string> Words, bool Is
 
     [GeneratedRegex(@"\$(?:\{(?<name>[A-Za-z_]\w*)\}|(?<name>[A-Za-z_]\w*))")]
     private static partial Regex Variable();
-
-    [GeneratedRegex(@"\A[A-Za-z0-9_:][A-Za-z0-9_.:%-]*\z")]
-    private static partial Regex Host();
-
-    [GeneratedRegex(@"\A[A-Za-z0-9_./:,=@+-]+\z")]
-    private static partial Regex PlainWord();
 }

@@ -1,7 +1,5 @@
 using System.CommandLine;
 using Broker.Cli.Output;
-using Broker.Client;
-using Broker.Protocol;
 
 namespace Broker.Cli.Commands;
 
@@ -35,18 +33,12 @@ internal sealed class Watching(string description)
                     return;
                 reported = null;
             }
-            catch (Exception e) when (isWatched && !FailsFast(parsed) && IsOutage(e) && !StandardOutput.IsClosed)
+            catch (Exception e) when (isWatched && !FailsFast(parsed) && Waiting.IsOutage(e)
+                && !StandardOutput.IsClosed)
             {
                 if (e.Message != reported)
                     Console.Error.WriteLine($"waiting for the cluster: {reported = e.Message} (--fail-fast exits)");
             }
         }
     }
-
-    /// <summary>Whether the error may end without a change to the command.</summary>
-    public static bool IsOutage(Exception e) => e is UnreachableException or RequestException
-    {
-        Code: ErrorCode.RequestTimedOut or ErrorCode.NotController or ErrorCode.NetworkException
-            or ErrorCode.CoordinatorNotAvailable or ErrorCode.CoordinatorLoadInProgress or ErrorCode.NotCoordinator,
-    };
 }

@@ -1,4 +1,3 @@
-using System.Text.Json;
 using System.Text.Json.Serialization;
 using Broker.Cli.Commands.Cluster;
 using Broker.Protocol.Admin;
@@ -12,8 +11,6 @@ namespace Broker.Cli.Output;
     PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase,
     DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull,
     GenerationMode = JsonSourceGenerationMode.Metadata)]
-[JsonSerializable(typeof(IReadOnlyDictionary<string, string>))]
-[JsonSerializable(typeof(IReadOnlyDictionary<string, JsonElement>))]
 [JsonSerializable(typeof(IReadOnlyList<QueueReader>))]
 [JsonSerializable(typeof(IReadOnlyList<QueueReceiver>))]
 [JsonSerializable(typeof(ActiveConsumer))]

@@ -16,7 +16,7 @@ internal static class Renderer
         else if (result is { Value: { } line, IsLine: true })
             Console.WriteLine(Json.Line(line));
         else if (result.Value is { } document)
-            Json.Print(document);
+            LineWriter.PrintDocument(Json.Document(document));
 
         foreach (string warning in result.Warnings.OfType<string>())
             Console.Error.WriteLine(warning);

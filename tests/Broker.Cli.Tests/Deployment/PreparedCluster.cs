@@ -1,5 +1,5 @@
-using Broker.Cli.Deployment;
-using Broker.Cli.Deployment.Preparing;
+using Broker.Workflows.Deployment;
+using Broker.Workflows.Deployment.Preparing;
 
 namespace Broker.Cli.Tests.Deployment;
 

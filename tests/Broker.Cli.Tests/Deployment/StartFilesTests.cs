@@ -1,4 +1,4 @@
-using Broker.Cli.Deployment;
+using Broker.Workflows.Deployment;
 using Broker.Server.Configuration;
 using Xunit;
 using static Broker.Cli.Tests.Deployment.PreparedCluster;

@@ -1,5 +1,5 @@
-using Broker.Cli.Migration;
-using Broker.Cli.Setup;
+using Broker.Workflows.Migration;
+using Broker.Workflows.Setup;
 using Xunit;
 
 namespace Broker.Cli.Tests.Migration;

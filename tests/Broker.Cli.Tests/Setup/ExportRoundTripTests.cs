@@ -1,6 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using Broker.Cli.Setup;
+using Broker.Workflows.Setup;
 using Broker.Client;
 using Broker.Testing;
 using Broker.Yaml;

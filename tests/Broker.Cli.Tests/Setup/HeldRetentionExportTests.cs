@@ -1,4 +1,4 @@
-using Broker.Cli.Setup;
+using Broker.Workflows.Setup;
 using Broker.Client;
 using Broker.Testing;
 using Xunit;

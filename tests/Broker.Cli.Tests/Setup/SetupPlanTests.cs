@@ -1,5 +1,5 @@
 using Broker.Cli.Commands.Dev;
-using Broker.Cli.Setup;
+using Broker.Workflows.Setup;
 using Broker.Cli.Tests.Contracts;
 using Broker.Cli.Tests.Setup.Files;
 using Broker.Client;

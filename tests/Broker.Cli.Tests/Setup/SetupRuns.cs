@@ -1,5 +1,5 @@
-using Broker.Cli.Setup;
-using Broker.Cli.Setup.Files;
+using Broker.Workflows.Setup;
+using Broker.Workflows.Setup.Files;
 using Broker.Client;
 using Broker.Yaml;
 using Xunit;

@@ -15,16 +15,18 @@ internal static class JobCatalog
     private const string Consensus = "src/Broker.Raft/ src/Broker.Replication/ src/Broker.Metadata src/Broker.Storage/";
     private const string Protocol = "src/Broker.Protocol/ src/Broker.Generators/";
     private const string Server = $"src/Broker.Server/ src/Broker.Model/ {Protocol} {Consensus}";
+    private const string Cli = "src/Broker.Cli/ src/Broker.Workflows/";
     private const string Aspire = "src/Broker.Aspire.Hosting/ src/Broker.Client.Aspire/";
 
     /// <summary>What the suites test that are not named after a project.</summary>
     private static readonly Dictionary<string, string> Subjects = new()
     {
-        [Suite.Interop] = $"{Server} src/Broker.Cli/ src/Broker.Tiering/ src/Broker.Templates/ scripts/package",
+        [Suite.Interop] = $"{Server} {Cli} src/Broker.Tiering/ src/Broker.Templates/ scripts/package",
         ["Chaos"] = $"src/Broker.Chaos/ jepsen-style-tests/ {Consensus}",
+        ["Cli"] = Cli,
         ["Browser"] = "src/Broker.HttpApi/",
         ["Aspire"] = Aspire,
-        ["Simulation"] = $"{Server} src/Broker.Tiering/ tests/Broker.Simulation/",
+        ["Simulation"] = $"{Server} src/Broker.Tiering/ src/Broker.Workflows/ tests/Broker.Simulation/",
         [Suite.Mutants] = $"{Server} src/Broker.Tiering/",
         ["Samples"] = "docs/samples/",
         ["Documented"] = "src/ CHANGELOG.md docs/reference/",
@@ -74,7 +76,7 @@ internal static class JobCatalog
         new("distant", "Links.DistantClusterTests."),
         new("amqp", "AmqpTests. Rabbit.") { GateOn = "src/Broker.Amqp/" },
         new("rabbit-management", "Rabbit.Management."),
-        new("rabbit-move", "Rabbit.Moving.") { SearchSeconds = 150, GateOn = "src/Broker.Cli/Migration/RabbitMq/" },
+        new("rabbit-move", "Rabbit.Moving.") { SearchSeconds = 150, GateOn = "src/Broker.Workflows/Migration/RabbitMq/" },
         new("schemas", "SchemaRegistryTests.")
         {
             GateOn = "src/Broker.Schema src/Broker.Client.SchemaRegistry",
@@ -91,7 +93,7 @@ internal static class JobCatalog
         Deploy("guide", "Hosts.Deploying.DeploymentTests."),
         Deploy("rotation", "Hosts.Deploying.RotationTests.") with
         {
-            GateOn = "src/Broker.Cli/ src/Broker.Client/ src/Broker.Server/ src/Broker.Protocol/Security/",
+            GateOn = $"{Cli} src/Broker.Client/ src/Broker.Server/ src/Broker.Protocol/Security/",
         },
         Deploy("faults", "Hosts.Deploying."),
         // The virtual machine is emulated, and needs both cores.
@@ -155,7 +157,7 @@ internal static class JobCatalog
             },
             Default("default", "") with
             {
-                GateOn = "src/Broker.Cli/ src/Broker.Client/ src/Broker.Server/Admin/ cluster-configs/setup/ "
+                GateOn = $"{Cli} src/Broker.Client/ src/Broker.Server/Admin/ cluster-configs/setup/ "
                     + "src/Broker.Server/Queues/Admin/ src/Broker.Server/Exchanges/Admin/ "
                     + "docs/operate/setup-files.md docs/migrate/",
             },
@@ -179,6 +181,7 @@ internal static class JobCatalog
             new("replicas", "Worlds.Replicas.") { SearchSeconds = 3 },
             new("rules", "Worlds.Clusters.RuleWorldTests.") { SearchSeconds = 120 },
             new("sites", "Worlds.SiteWorldTests.") { SearchSeconds = 120 },
+            new("workflows", "Workflows.") { SearchSeconds = 30 },
             new("") { Parts = 3, SearchSeconds = 5 },
         ],
         ["Server"] =

@@ -23,9 +23,6 @@ internal sealed class AclResources
 
     public Option[] Options => [_topics, _groups, _transactionalIds, _subjects, _exchanges, _hosts, _cluster];
 
-    public static bool IsVirtualHost(AclResourceType type, string name) =>
-        type == AclResourceType.Topic && name.StartsWith(AclBinding.VirtualHostPrefix, StringComparison.Ordinal);
-
     public List<(AclResourceType Type, string Name)> Read(ParseResult parsed)
     {
         List<(AclResourceType, string)> resources =

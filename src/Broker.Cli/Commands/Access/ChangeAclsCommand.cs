@@ -3,6 +3,7 @@ using Broker.Client;
 using Broker.Model.Acls;
 using Broker.Protocol;
 using Broker.Protocol.Admin.Protecting;
+using Broker.Workflows.Setup.Kinds;
 
 namespace Broker.Cli.Commands.Access;
 
@@ -65,7 +66,7 @@ internal sealed class ChangeAclsCommand : ClientCommand
         }
 
         if (changed.Count > 0)
-            await DependencyWarnings.PrintDeniedAsync(client, token);
+            await DependencyWarnings.ReportDeniedAsync(client, Console.Error.WriteLine, token);
     }
 
     /// <summary>Kafka's API would create the valid ACLs of a request, even without a DENY that it refuses.</summary>
@@ -108,7 +109,7 @@ internal sealed class ChangeAclsCommand : ClientCommand
         foreach ((AclResourceType type, string name) in _resources.Read(parsed))
         {
             bool isPrefix = parsed.GetValue(_prefixed) && type != AclResourceType.Cluster
-                && !AclResources.IsVirtualHost(type, name);
+                && !AclKind.IsVirtualHost(type, name);
             acls.AddRange(OperationsOn(type, parsed).Select(each => new AclBinding(principal, each, type, name)
             {
                 PatternType = isPrefix ? AclPatternType.Prefixed : AclPatternType.Literal,

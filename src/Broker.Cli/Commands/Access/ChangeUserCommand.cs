@@ -39,7 +39,8 @@ internal sealed class ChangeUserCommand : ClientCommand
             throw new UsageException("write the user name without User:");
 
         // Before the deletion, because a user may delete itself.
-        var dependencies = _sets ? [] : await DependencyWarnings.FindAsync(client, $"User:{user}", token);
+        var dependencies =
+            _sets ? [] : await DependencyWarnings.FindAsync(client, $"User:{user}", Console.Error.WriteLine, token);
         if (await StopsAtAsync(
             _sets ? $"set the password of '{user}'" : $"delete user '{user}'",
             check => ValidateAsync(check, client, user, parsed, token)))
@@ -55,7 +56,7 @@ internal sealed class ChangeUserCommand : ClientCommand
         parsed.PrintResult(
             new() { ["user"] = user, ["deleted"] = !_sets },
             _sets ? $"Set the password of '{user}'." : $"Deleted user '{user}'.");
-        DependencyWarnings.Print(dependencies);
+        DependencyWarnings.Report(dependencies, Console.Error.WriteLine);
         ExitCode = revocation.Report();
         if (_sets && Profile is { } profile && Connection.Sasl is { Mechanism: not SaslMechanism.OAuthBearer } login
             && login.Username == user && login.Password != password)

@@ -5,6 +5,7 @@ using Broker.Cli.Output;
 using Broker.Client;
 using Broker.Model;
 using Broker.Model.Acls;
+using Broker.Workflows.Setup;
 
 namespace Broker.Cli.Commands.Apps;
 

@@ -1,6 +1,6 @@
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
-using Broker.Cli.Deployment;
+using Broker.Workflows.Deployment;
 using Broker.Client;
 using Broker.Client.Security;
 using Broker.Protocol;

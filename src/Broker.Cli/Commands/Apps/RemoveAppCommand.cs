@@ -40,7 +40,8 @@ internal sealed class RemoveAppCommand : ResultCommand
         if (!exists && acls == 0)
             throw new RequestException(ErrorCode.ResourceNotFound, $"cannot remove '{user}'", "there is no such user");
 
-        DependencyWarnings.Print(await DependencyWarnings.FindAsync(client, allows.Principal, token));
+        Action<string> warn = Console.Error.WriteLine;
+        DependencyWarnings.Report(await DependencyWarnings.FindAsync(client, allows.Principal, warn, token), warn);
         string subject = exists ? $"the user '{user}' and its {acls} ACL(s)" : $"the {acls} ACL(s) of '{user}'";
         if (await StopsAtAsync($"delete {subject}", check => check.RequireClusterAsync(AclOperation.Alter)))
             return null;

@@ -30,9 +30,9 @@ internal sealed class CreateBackupCommand : ResultCommand
             return null;
         }
 
-        await Deployment.Waiting.UntilAsync(
+        await Waiting.UntilAsync(
             async () => (progress = await StepAsync(progress.First)).Problem is { } problem ? [problem] : [],
-            timeout, Console.Error, token);
+            timeout, Console.Error.WriteLine, TimeProvider.System, token);
         BackupSummary point = progress.Point ?? throw new IOException(
             $"{Failed} in time: {progress.Problem!.TrimEnd('.')}. See 'broker cluster health', or raise --timeout.");
         return new(

@@ -33,9 +33,10 @@ internal sealed class CanStopCommand : WatchableCommand
         IReadOnlyList<StopBlocker> blockers = await CheckAsync(client, [.. ids.Select(id => new BrokerId(id))], token);
         bool canStop = blockers.Count == 0;
         ExitCode = canStop ? 0 : 1;
-        if (format == OutputFormat.Json)
-        {
-            Json.Print(new JsonObject
+        string subject = $"{(ids.Length == 1 ? "broker" : "brokers")} {string.Join(", ", ids)}";
+        string[] lines = [.. blockers.Count > MaxLines ? Summarize(blockers) : blockers.Select(each => each.Reason)];
+        format.Print(new(
+            new JsonObject
             {
                 ["brokers"] = ids.ToJson(),
                 ["canStop"] = canStop,
@@ -45,17 +46,12 @@ internal sealed class CanStopCommand : WatchableCommand
                     ["partition"] = blocker.Partition?.Partition,
                     ["reason"] = blocker.Reason,
                 }).ToJson(),
-            });
-            return canStop;
-        }
-
-        string subject = $"{(ids.Length == 1 ? "broker" : "brokers")} {string.Join(", ", ids)}";
-        Console.WriteLine(canStop ? $"{subject} can be stopped" : $"{subject} cannot be stopped without an outage:");
-        string[] lines = [.. blockers.Count > MaxLines ? Summarize(blockers) : blockers.Select(each => each.Reason)];
-        foreach (string line in lines.Take(MaxLines))
-            Console.WriteLine($"  {line}");
-        if (blockers.Count > MaxLines)
-            Console.WriteLine($"  --format json lists all {blockers.Count}");
+            },
+            [
+                canStop ? $"{subject} can be stopped" : $"{subject} cannot be stopped without an outage:",
+                .. lines.Take(MaxLines).Select(line => $"  {line}"),
+                blockers.Count > MaxLines ? $"  --format json lists all {blockers.Count}" : null,
+            ]));
         return canStop;
     }
 

@@ -35,7 +35,7 @@ internal sealed class ConfigCommand : ResultCommand
         Arguments.Add(_broker);
         Options.Add(_configs);
         Options.Add(_deleted);
-        Options.AddAll(DryRun.Option(), LossConsent.Option());
+        Options.AddAll(DryRun.Option(), LossConsent.AcceptOption());
     }
 
     protected override async Task<Result?> ExecuteAsync(

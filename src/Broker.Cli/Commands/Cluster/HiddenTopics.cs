@@ -1,5 +1,5 @@
-using Broker.Cli.Setup;
-using Broker.Cli.Setup.Exporting;
+using Broker.Workflows.Setup;
+using Broker.Workflows.Setup.Exporting;
 using Broker.Client;
 using Broker.Protocol.Admin.Access;
 

@@ -1,6 +1,6 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
-using Broker.Cli.Deployment.Status;
+using Broker.Workflows.Deployment.Status;
 using Broker.Cli.Input;
 using Broker.Cli.Output;
 using Broker.Client;

@@ -2,8 +2,8 @@ using System.CommandLine;
 using System.Security.Cryptography;
 using System.Text.Json.Nodes;
 using Broker.Cli.Commands.Access;
-using Broker.Cli.Deployment.Installing;
-using Broker.Cli.Deployment.Preparing;
+using Broker.Workflows.Deployment.Installing;
+using Broker.Workflows.Deployment.Preparing;
 using Broker.Cli.Output;
 using Broker.Model;
 using Broker.Server.Configuration;
@@ -60,19 +60,17 @@ internal sealed class PrepareCommand : Command
         Description = "The name of the admin's connection profile; by default, that of the directory",
     };
 
-    private readonly Option<OutputFormat> _format = CommonOptions.Format();
-
     public PrepareCommand()
         : base("prepare", "Write a cluster's CA, admin profile and one bundle per host; add, replace or renew hosts")
     {
         Arguments.Add(_directory);
         Arguments.Add(_hosts);
         Options.AddAll(_racks, _amqp, _registry, _store, _set, _replace, _renew, _changeAuthority, _days, _profile);
-        Options.AddAll(_format, DryRun.Option());
+        Options.AddAll(CommonOptions.Format(), DryRun.Option());
         SetAction(RunAsync);
     }
 
-    private static void Print(ClusterDirectory cluster) => TextTable.Print(
+    private static TextTable TableOf(ClusterDirectory cluster) => new(
         ["BROKER", "HOST", "RACK", "ROLE", "CERTIFICATE EXPIRES", "BUNDLE", ""],
         cluster.Hosts.Select(host => new[]
         {
@@ -210,7 +208,7 @@ internal sealed class PrepareCommand : Command
             {
                 ClusterDirectory planned = new(path);
                 planned.Plan(change);
-                await AuthorityGuide.VerifyInstalledAsync(planned, token);
+                await AuthorityGuide.VerifyInstalledAsync(planned, Console.Error.WriteLine, token);
             }
 
             if (parsed.IsDryRun())
@@ -225,12 +223,8 @@ internal sealed class PrepareCommand : Command
             profile.Write();
             bool hasNewScrapeConfig = ScrapeConfig.Write(path, name, cluster);
 
-            OutputFormat format = parsed.GetValue(_format);
-            if (format == OutputFormat.Json)
-                Json.Print(ToJson(cluster, name, profile.Location));
-            else
-                Print(cluster);
-            TextWriter output = format.ProgressWriter();
+            parsed.PrintResult(ToJson(cluster, name, profile.Location), TableOf(cluster));
+            TextWriter output = parsed.GetFormat().ProgressWriter();
             output.WriteLine($"The admin's profile is {profile.Location}. Use it with --profile {name}.");
             if (hasNewScrapeConfig)
                 output.WriteLine($"Prometheus can scrape the brokers with {Path.Combine(path, ScrapeConfig.Config)}.");

@@ -1,6 +1,6 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
-using Broker.Cli.Deployment.Restarting;
+using Broker.Workflows.Deployment.Restarting;
 using Broker.Cli.Output;
 using Broker.Client;
 using Broker.Client.Health;
@@ -9,7 +9,7 @@ using Broker.Model;
 namespace Broker.Cli.Commands.Deploy;
 
 /// <summary><c>broker deploy restart</c></summary>
-internal sealed class RollingRestartCommand : ClientCommand
+internal sealed class RollingRestartCommand : ResultCommand
 {
     private readonly Argument<string[]> _command = new("command")
     {
@@ -33,21 +33,19 @@ internal sealed class RollingRestartCommand : ClientCommand
         Description = "Print the commands, and exit with 1 if a broker cannot be stopped now",
     };
 
-    private readonly Option<OutputFormat> _format = CommonOptions.Format();
-
     public RollingRestartCommand()
         : base("restart", "Restart or upgrade the brokers one at a time with your command, without an outage")
     {
         Arguments.Add(_command);
-        Options.AddAll(_brokers, _timeout, _dryRun, _format);
+        Options.AddAll(_brokers, _timeout, _dryRun);
     }
 
-    protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
+    protected override async Task<Result?> ExecuteAsync(
+        BrokerClient client, ParseResult parsed, CancellationToken token)
     {
-        OutputFormat format = parsed.GetValue(_format);
-        TextWriter progress = format.ProgressWriter();
-        HostCommand command = new(parsed.GetValue(_command) ?? []) { RedirectsOutput = format == OutputFormat.Json };
-        RollingRestart restart = new(client, command, parsed.GetDuration(_timeout)!.Value, progress);
+        TextWriter progress = parsed.GetFormat().ProgressWriter();
+        HostCommand command = new(parsed.GetValue(_command) ?? []) { RedirectsOutput = progress != Console.Out };
+        RollingRestart restart = new(client, command, parsed.GetDuration(_timeout)!.Value, progress.WriteLine);
         BrokerId[]? selected =
             parsed.GetValue(_brokers) is { } ids ? CommonOptions.BrokerIds(ids, _brokers.Name) : null;
         await restart.PlanAsync(selected, token);
@@ -61,19 +59,14 @@ internal sealed class RollingRestartCommand : ClientCommand
             level = (await ClusterHealthCheck.RunAsync(client, token)).LevelToFinalize;
         }
 
-        if (format == OutputFormat.Json)
-        {
-            Json.Print(new JsonObject
+        return new(
+            new JsonObject
             {
                 ["dryRun"] = isDryRun,
                 ["brokers"] = results.Select(ToJson).ToJson(),
                 ["levelToFinalize"] = level,
-            });
-        }
-        else if (level is not null)
-        {
-            Console.WriteLine($"All brokers support feature level {level}; 'broker cluster finalize' raises it.");
-        }
+            },
+            level is null ? null : $"All brokers support feature level {level}; 'broker cluster finalize' raises it.");
     }
 
     private static JsonObject ToJson(BrokerRestart result) => new()

@@ -67,7 +67,7 @@ internal sealed class DevCommand : Command
         Options.Add(_bind);
         Options.Add(_advertise);
         Options.Add(_data);
-        Options.AddAll(_setup, LossConsent.Option());
+        Options.AddAll(_setup, LossConsent.AcceptOption());
         Options.Add(_verbose);
         SetAction((parsed, stop) => RunAsync(parsed, stop));
     }

@@ -1,9 +1,10 @@
-using Broker.Cli.Setup;
-using Broker.Cli.Setup.Files;
-using Broker.Cli.Setup.Kinds;
+using Broker.Cli.Commands.Setup;
 using Broker.Client;
 using Broker.Metadata;
 using Broker.Testing;
+using Broker.Workflows.Setup;
+using Broker.Workflows.Setup.Files;
+using Broker.Workflows.Setup.Kinds;
 
 namespace Broker.Cli.Commands.Dev;
 
@@ -22,7 +23,7 @@ internal sealed class DevSetup(string path)
     private static readonly string[] CleanupKeys = ["cleanup.policy", "retention.ms", "retention.bytes"];
 
     // Read at once, so that a mistake is reported before any broker starts.
-    private readonly SetupFile _file = SetupFile.Load(path);
+    private readonly SetupFile _file = SetupInput.Load(path);
 
     /// <summary>How the notes refer to the cluster.</summary>
     public string ClusterName { get; init; } = "the development cluster";
@@ -66,7 +67,7 @@ internal sealed class DevSetup(string path)
             }
         }
 
-        PlanOptions options = new() { AcceptsOmissions = true, Consent = Consent };
+        PlanOptions options = new() { AcceptsOmissions = true, Consent = Consent, Progress = print };
         SetupPlan plan = await SetupPlan.CreateAsync(client, _file, options, token);
         plan.Notes.AddRange(notes.Distinct());
         foreach (string line in PlanOutput.Lines(plan))

@@ -29,7 +29,7 @@ internal sealed class BindCommand : ClientCommand
         Arguments.Add(_name);
         Options.AddAll([.. _destinations, _key, _arguments, _host, CommonOptions.Format(), DryRun.Option()]);
         if (!binds)
-            Options.Add(LossConsent.Option());
+            Options.Add(LossConsent.AcceptOption());
     }
 
     protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)

@@ -34,7 +34,7 @@ internal sealed class ChangePolicyCommand : ClientCommand
         Arguments.Add(_name);
         if (sets)
             Options.AddAll(_pattern, _definition, _applyTo, _priority);
-        Options.AddAll(_host, _operator, _yes, CommonOptions.Format(), DryRun.Option(), LossConsent.Option());
+        Options.AddAll(_host, _operator, _yes, CommonOptions.Format(), DryRun.Option(), LossConsent.AcceptOption());
     }
 
     protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)

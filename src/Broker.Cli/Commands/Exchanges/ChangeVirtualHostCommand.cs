@@ -44,7 +44,7 @@ internal sealed class ChangeVirtualHostCommand : ClientCommand
         if (_creates && changed)
         {
             ProposedChange created = new(ProposedChange.Create, ProposedChange.VirtualHost, name);
-            await ChangeReviews.WarnAsync(client, [created], token);
+            await ChangeReviews.WarnAsync(client, [created], Console.Error.WriteLine, token);
         }
     }
 

@@ -1,6 +1,6 @@
 using System.CommandLine;
 using System.Text.Json;
-using Broker.Cli.Setup.Files;
+using Broker.Workflows.Setup.Files;
 using Broker.Protocol.Admin.Exchanges;
 
 namespace Broker.Cli.Commands.Exchanges;

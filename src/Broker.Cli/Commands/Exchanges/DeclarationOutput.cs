@@ -3,7 +3,7 @@ using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Broker.Cli.Output;
-using Broker.Cli.Setup.Files;
+using Broker.Workflows.Setup.Files;
 using Broker.Protocol.Admin.Exchanges;
 
 namespace Broker.Cli.Commands.Exchanges;

@@ -1,6 +1,6 @@
 using System.CommandLine;
 using Broker.Cli.Output;
-using Broker.Cli.Setup.Files;
+using Broker.Workflows.Setup.Files;
 using Broker.Client;
 using Broker.Metadata.Exchanges;
 using Broker.Protocol.Admin.Exchanges;

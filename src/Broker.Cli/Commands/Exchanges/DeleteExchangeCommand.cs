@@ -18,7 +18,7 @@ internal sealed class DeleteExchangeCommand : ClientCommand
         : base("delete", "Delete an exchange that is not the source of a binding")
     {
         Arguments.Add(_name);
-        Options.AddAll(_host, _force, CommonOptions.Format(), DryRun.Option(), LossConsent.Option());
+        Options.AddAll(_host, _force, CommonOptions.Format(), DryRun.Option(), LossConsent.AcceptOption());
     }
 
     protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)

@@ -40,7 +40,7 @@ internal sealed class ResetGroupCommand : ResultCommand
         Options.Add(_topic);
         Options.Add(_to);
         Options.Add(_plan);
-        Options.AddAll(DryRun.Option(), LossConsent.Option());
+        Options.AddAll(DryRun.Option(), LossConsent.AcceptOption());
         if (isQueue)
             Options.Add(_host);
     }

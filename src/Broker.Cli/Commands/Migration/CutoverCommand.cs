@@ -1,7 +1,7 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
-using Broker.Cli.Migration;
-using Broker.Cli.Migration.Copying;
+using Broker.Workflows.Migration;
+using Broker.Workflows.Migration.Copying;
 using Broker.Cli.Output;
 using Broker.Model;
 
@@ -48,30 +48,23 @@ internal sealed class CutoverCommand : MigrateCommand
         : base("cutover", "Check that the clients have stopped, move the groups, and open the copied topics") =>
         Options.AddAll(_plan, _quiet, _timeout, _skipped, _inexact, _rewind, _keepConfigs);
 
-    protected override async Task RunAsync(ClusterPair clusters, ParseResult parsed)
+    protected override async Task<Result?> ExecuteAsync(ClusterPair clusters, ParseResult parsed)
     {
-        string[] skipped = parsed.GetValue(_skipped) ?? [];
-        Cutover run = new(clusters, part => new(part)
-        {
-            IsDryRun = true,
-            Skipped = skipped,
-            AllowsInexact = parsed.GetValue(_inexact),
-            Rewinds = parsed.GetValue(_rewind),
-        })
+        Cutover run = new(clusters)
         {
             QuietTime = parsed.GetDuration(_quiet, allowsZero: true)!.Value,
             Timeout = parsed.GetDuration(_timeout, allowsZero: true)!.Value,
             IsDryRun = parsed.GetValue(_plan),
             KeepsTargetConfigs = parsed.GetValue(_keepConfigs),
-            Skipped = skipped,
+            Skipped = parsed.GetValue(_skipped) ?? [],
+            AllowsInexact = parsed.GetValue(_inexact),
+            Rewinds = parsed.GetValue(_rewind),
         };
-        await clusters.CheckAsync();
         await run.RunAsync();
         HasChangedRules = !run.IsDryRun && run.Opened is not [];
         ExitCode = run.Findings.Problems is [] ? 0 : FoundProblems;
-        if (IsJson(parsed))
-        {
-            Json.Print(new JsonObject
+        return new(
+            new JsonObject
             {
                 ["dryRun"] = run.IsDryRun,
                 ["opened"] = run.Opened.ToJson(),
@@ -79,17 +72,14 @@ internal sealed class CutoverCommand : MigrateCommand
                 ["groups"] = run.Groups.Select(each => each.Listing.Id).ToJson(),
                 ["problems"] = run.Findings.Problems.ToJson(),
                 ["notes"] = run.Findings.Notes.ToJson(),
-            });
-            return;
-        }
-
-        Print("note", run.Findings.Notes);
-        Print("problem", run.Findings.Problems);
-        if (run.OpenedEarlier is not [])
-            Console.WriteLine($"{CountText.Of(run.OpenedEarlier.Count, "topic was", "topics were")} cut over earlier.");
-        Console.WriteLine(run is { Opened: [], Groups: [] } ? "Nothing was changed."
-            : $"{(run.IsDryRun ? "Would move" : "Moved")} {CountText.Of(run.Groups.Count, "group")}, and "
-                + $"{(run.IsDryRun ? "open" : "opened")} {CountText.Of(run.Opened.Count, "topic")}."
-                + (run.IsDryRun || ExitCode != 0 ? "" : " Start the clients on the target."));
+            },
+            Block.Of("note", run.Findings.Notes),
+            Block.Of("problem", run.Findings.Problems),
+            run.OpenedEarlier is [] ? null
+                : $"{CountText.Of(run.OpenedEarlier.Count, "topic was", "topics were")} cut over earlier.",
+            run is { Opened: [], Groups: [] } ? "Nothing was changed."
+                : $"{(run.IsDryRun ? "Would move" : "Moved")} {CountText.Of(run.Groups.Count, "group")}, and "
+                    + $"{(run.IsDryRun ? "open" : "opened")} {CountText.Of(run.Opened.Count, "topic")}."
+                    + (run.IsDryRun || ExitCode != 0 ? "" : " Start the clients on the target."));
     }
 }

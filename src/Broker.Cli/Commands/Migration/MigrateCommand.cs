@@ -1,13 +1,13 @@
 using System.CommandLine;
 using Broker.Cli.Input;
-using Broker.Cli.Migration;
+using Broker.Workflows.Migration;
 using Broker.Cli.Output;
 using Broker.Client;
 
 namespace Broker.Cli.Commands.Migration;
 
 /// <summary>A command of <c>broker migrate</c>. The usual connection options name the target.</summary>
-internal abstract class MigrateCommand : ClientCommand
+internal abstract class MigrateCommand : ResultCommand
 {
     public const int FoundProblems = 3;
 
@@ -26,11 +26,10 @@ internal abstract class MigrateCommand : ClientCommand
 
     private readonly Option<string[]> _prefixes = PrefixOption();
     private readonly Option<string[]> _excluded = ExcludeOption();
-    private readonly Option<OutputFormat> _format = CommonOptions.Format();
 
     protected MigrateCommand(string name, string description)
         : base(name, description) =>
-        Options.AddAll(_from, _fromProfile, _registry, _fromRegistry, _prefixes, _excluded, _format);
+        Options.AddAll(_from, _fromProfile, _registry, _fromRegistry, _prefixes, _excluded);
 
     protected ConnectionProfile? SourceProfile { get; private set; }
 
@@ -59,12 +58,6 @@ internal abstract class MigrateCommand : ClientCommand
         Arity = ArgumentArity.OneOrMore,
     };
 
-    public static void Print(string label, IEnumerable<string> lines)
-    {
-        foreach (string line in lines)
-            Console.WriteLine($"{label}: {line}");
-    }
-
     protected static Task Warn(Preflight check, Findings findings)
     {
         foreach (string line in findings.Problems.Concat(findings.Notes))
@@ -72,12 +65,11 @@ internal abstract class MigrateCommand : ClientCommand
         return Task.CompletedTask;
     }
 
-    protected bool IsJson(ParseResult parsed) => parsed.GetValue(_format) == OutputFormat.Json;
-
     /// <summary>Validate all options, and then call <see cref="ClusterPair.CheckAsync"/>.</summary>
-    protected abstract Task RunAsync(ClusterPair clusters, ParseResult parsed);
+    protected abstract Task<Result?> ExecuteAsync(ClusterPair clusters, ParseResult parsed);
 
-    protected sealed override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
+    protected sealed override async Task<Result?> ExecuteAsync(
+        BrokerClient client, ParseResult parsed, CancellationToken token)
     {
         TopicSelection selection = new(parsed.GetValue(_prefixes) ?? [], parsed.GetValue(_excluded) ?? []);
 
@@ -100,6 +92,6 @@ internal abstract class MigrateCommand : ClientCommand
             Caller = Connection.Sasl?.Username is { } user ? $"User:{user}" : null,
             Progress = line => Console.Error.WriteLine(line),
         };
-        await RunAsync(clusters, parsed);
+        return await ExecuteAsync(clusters, parsed);
     }
 }

@@ -1,17 +1,14 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
-using Broker.Cli.Migration.RabbitMq;
+using Broker.Workflows.Migration.RabbitMq;
 using Broker.Cli.Output;
 using Broker.Client;
 
 namespace Broker.Cli.Commands.Migration;
 
 /// <summary><c>broker migrate messages</c></summary>
-internal sealed class MigrateMessagesCommand : ClientCommand
+internal sealed class MigrateMessagesCommand : ResultCommand
 {
-    private const int FoundProblems = 3;
-
-    private readonly Option<OutputFormat> _format = CommonOptions.Format();
     private readonly Option<string> _from = new("--from")
     {
         Description = $"The source, amqp[s]://user@host:port/vhost; password: {SourceAddress.PasswordVariable}",
@@ -36,13 +33,14 @@ internal sealed class MigrateMessagesCommand : ClientCommand
     public MigrateMessagesCommand()
         : base("messages", "Move the messages of queues in RabbitMQ or another cluster to those of the same names")
     {
-        Options.AddAll(_from, _api, _host, _queues, _follow, _dryRun, LossConsent.Option(), _format);
+        Options.AddAll(_from, _api, _host, _queues, _follow, _dryRun, LossConsent.AcceptOption());
         Options.Add(LossConsent.NoLossOption());
     }
 
-    protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
+    protected override async Task<Result?> ExecuteAsync(
+        BrokerClient client, ParseResult parsed, CancellationToken token)
     {
-        await using RabbitSource source = new(parsed.GetRequiredValue(_from));
+        await using RabbitSource source = new(parsed.GetRequiredValue(_from), TimeProvider.System);
         using SourceListing? listing = parsed.GetValue(_api) is { } api ? new(api, source.Address) : null;
         string host = parsed.GetValue(_host) ?? source.Address.VirtualHost;
         TargetQueues queues = new(client, host);
@@ -65,37 +63,32 @@ internal sealed class MigrateMessagesCommand : ClientCommand
             Progress = line => Console.Error.WriteLine(line),
         };
         IReadOnlyList<QueueMove> results = await move.RunAsync(parsed.GetValue(_dryRun), token);
-        Print(results, parsed.GetValue(_format));
         bool mayOmitQueues = named is [] && listing is null;
-        if (mayOmitQueues)
-        {
-            Console.Error.WriteLine(
-                "problem: AMQP does not list the source's queues, so any that this cluster lacks are left behind; "
-                + "add --from-api to check all of them, or name the queues with --queue");
-        }
-
         bool isComplete = parsed.GetValue(_dryRun) || results.All(each => each.Remaining == 0);
-        ExitCode = isComplete && !mayOmitQueues && results.All(each => each.Problem is null) ? 0 : FoundProblems;
+        ExitCode = isComplete && !mayOmitQueues && results.All(each => each.Problem is null)
+            ? 0
+            : MigrateCommand.FoundProblems;
+        return ResultOf(results) with
+        {
+            Warnings = !mayOmitQueues ? [] :
+            [
+                "problem: AMQP does not list the source's queues, so any that this cluster lacks are left behind; "
+                + "add --from-api to check all of them, or name the queues with --queue",
+            ],
+        };
     }
 
-    private static void Print(IReadOnlyList<QueueMove> results, OutputFormat format)
-    {
-        if (format == OutputFormat.Json)
+    private static Result ResultOf(IReadOnlyList<QueueMove> results) => new(
+        results.Select(each => new JsonObject
         {
-            Json.Print(results.Select(each => new JsonObject
-            {
-                ["queue"] = each.Name,
-                ["moved"] = each.Moved,
-                ["redelivered"] = each.Redelivered,
-                ["remaining"] = each.Remaining,
-                ["problem"] = each.Problem,
-            }));
-            return;
-        }
-
-        TextTable.Print(
+            ["queue"] = each.Name,
+            ["moved"] = each.Moved,
+            ["redelivered"] = each.Redelivered,
+            ["remaining"] = each.Remaining,
+            ["problem"] = each.Problem,
+        }).ToJson(),
+        new TextTable(
             ["QUEUE", "MOVED", "REDELIVERED", "REMAINING", "PROBLEM"],
             results.Select(string[] (each) =>
-                [each.Name, $"{each.Moved}", $"{each.Redelivered}", $"{each.Remaining}", each.Problem ?? "-"]));
-    }
+                [each.Name, $"{each.Moved}", $"{each.Redelivered}", $"{each.Remaining}", each.Problem ?? "-"])));
 }

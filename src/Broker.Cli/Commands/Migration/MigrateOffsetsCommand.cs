@@ -1,7 +1,7 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
-using Broker.Cli.Migration;
-using Broker.Cli.Migration.Groups;
+using Broker.Workflows.Migration;
+using Broker.Workflows.Migration.Groups;
 using Broker.Cli.Output;
 
 namespace Broker.Cli.Commands.Migration;
@@ -30,7 +30,7 @@ internal sealed class MigrateOffsetsCommand : MigrateCommand
         : base("offsets", "Set each stopped group in the target to the record at which it stopped in the source") =>
         Options.AddAll(_groups, _plan, _inexact, _rewind);
 
-    protected override async Task RunAsync(ClusterPair clusters, ParseResult parsed)
+    protected override async Task<Result?> ExecuteAsync(ClusterPair clusters, ParseResult parsed)
     {
         OffsetMigration run = new(clusters)
         {
@@ -39,21 +39,12 @@ internal sealed class MigrateOffsetsCommand : MigrateCommand
             AllowsInexact = parsed.GetValue(_inexact),
             Rewinds = parsed.GetValue(_rewind),
         };
-        await clusters.CheckAsync();
-        List<string> hidden = await (run.Names is []
-            ? SourceVisibility.CheckAsync(clusters)
-            : SourceVisibility.CheckNamesAsync(clusters));
         await run.RunAsync();
-        ExitCode = hidden is [] && run.Groups.TrueForAll(run.Accepts) ? 0 : FoundProblems;
-        if (IsJson(parsed))
-        {
-            Json.Print(
-                new JsonObject { ["groups"] = run.Groups.Select(ToJson).ToJson(), ["problems"] = hidden.ToJson() });
-            return;
-        }
-
-        Print("problem", hidden);
-        PrintText(run);
+        ExitCode = run.IsComplete ? 0 : FoundProblems;
+        return new(
+            new JsonObject { ["groups"] = run.Groups.Select(ToJson).ToJson(), ["problems"] = run.Problems.ToJson() },
+            Block.Of("problem", run.Problems),
+            new Block(() => PrintText(run)));
     }
 
     private static void PrintText(OffsetMigration run)
@@ -71,8 +62,9 @@ internal sealed class MigrateOffsetsCommand : MigrateCommand
         foreach (GroupMove group in run.Groups)
         {
             string name = $"group '{group.Listing.Id}'";
-            Print($"note: {name}", run.Accepts(group) ? group.Notes : []);
-            Print($"{(run.Accepts(group) ? "inexact" : "not set")}: {name}", group.Errors.Concat(group.Inexact));
+            Block.Of($"note: {name}", run.Accepts(group) ? group.Notes : []).Write();
+            Block.Of($"{(run.Accepts(group) ? "inexact" : "not set")}: {name}", group.Errors.Concat(group.Inexact))
+                .Write();
         }
 
         Console.WriteLine($"{(run.IsDryRun ? "Would set" : "Set")} {accepted.Length} of {run.Groups.Count} groups, "

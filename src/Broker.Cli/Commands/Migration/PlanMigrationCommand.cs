@@ -1,9 +1,9 @@
 using System.CommandLine;
 using System.Text;
 using System.Text.Json.Nodes;
-using Broker.Cli.Deployment;
-using Broker.Cli.Migration;
-using Broker.Cli.Migration.Planning;
+using Broker.Workflows.Deployment;
+using Broker.Workflows.Migration;
+using Broker.Workflows.Migration.Planning;
 using Broker.Cli.Output;
 using Broker.Model;
 
@@ -38,7 +38,7 @@ internal sealed class PlanMigrationCommand : MigrateCommand
         Options.AddAll(_output, _overwrite, _scan, _recordBytes, DryRun.Option());
     }
 
-    protected override async Task RunAsync(ClusterPair clusters, ParseResult parsed)
+    protected override async Task<Result?> ExecuteAsync(ClusterPair clusters, ParseResult parsed)
     {
         string folder = parsed.GetRequiredValue(_output);
         if (folder == "" || File.Exists(folder))
@@ -63,7 +63,7 @@ internal sealed class PlanMigrationCommand : MigrateCommand
         if (await StopsAtAsync($"write {string.Join(", ", paths)}", check => Warn(check, plan.Findings)))
         {
             ExitCode = plan.Findings.Problems is [] ? 0 : FoundProblems;
-            return;
+            return null;
         }
 
         // A standby may need the earlier files at any moment, so each is replaced whole.
@@ -85,29 +85,25 @@ internal sealed class PlanMigrationCommand : MigrateCommand
 
         int topics = (await clusters.TopicsAsync()).Length;
         ExitCode = plan.Findings.Problems is [] ? 0 : FoundProblems;
-        if (IsJson(parsed))
-        {
-            Json.Print(new JsonObject
+        return new(
+            new JsonObject
             {
                 ["topics"] = topics,
                 ["files"] = paths.ToJson(),
                 ["problems"] = plan.Findings.Problems.ToJson(),
                 ["notes"] = plan.Findings.Notes.ToJson(),
-            });
-            return;
-        }
-
-        Print("note", plan.Findings.Notes);
-        Print("problem", plan.Findings.Problems);
-        Console.WriteLine($"Planned {CountText.Of(topics, "topic")}; problems: {plan.Findings.Problems.Count}. Next:");
-        Console.WriteLine($"  1. {Shell.Command($"broker apply {paths[2]} --yes")}");
-        Console.WriteLine("  2. broker migrate copy, with the same options");
-        Console.WriteLine("  3. Stop the clients, and run `broker migrate cutover`.");
-        Console.WriteLine("Or with MirrorMaker, which changes the offsets:");
-        Console.WriteLine($"  1. {Shell.Command($"broker apply {paths[0]} --yes")}");
-        Console.WriteLine($"  2. connect-mirror-maker.sh {paths[1]}");
-        Console.WriteLine("  3. Stop the clients, and repeat `broker migrate verify` until the copy is complete.");
-        Console.WriteLine("  4. Stop MirrorMaker, and run `broker migrate offsets`.");
-        Console.WriteLine($"  5. {Shell.Command($"broker apply {paths[2]} --yes")}");
+            },
+            Block.Of("note", plan.Findings.Notes),
+            Block.Of("problem", plan.Findings.Problems),
+            $"Planned {CountText.Of(topics, "topic")}; problems: {plan.Findings.Problems.Count}. Next:",
+            $"  1. {Shell.Command($"broker apply {paths[2]} --yes")}",
+            "  2. broker migrate copy, with the same options",
+            "  3. Stop the clients, and run `broker migrate cutover`.",
+            "Or with MirrorMaker, which changes the offsets:",
+            $"  1. {Shell.Command($"broker apply {paths[0]} --yes")}",
+            $"  2. connect-mirror-maker.sh {paths[1]}",
+            "  3. Stop the clients, and repeat `broker migrate verify` until the copy is complete.",
+            "  4. Stop MirrorMaker, and run `broker migrate offsets`.",
+            $"  5. {Shell.Command($"broker apply {paths[2]} --yes")}");
     }
 }

@@ -1,6 +1,6 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
-using Broker.Cli.Migration;
+using Broker.Workflows.Migration;
 using Broker.Cli.Output;
 using Broker.Model;
 
@@ -27,7 +27,7 @@ internal sealed class VerifyMigrationCommand : MigrateCommand
         : base("verify", $"Compare records, configs, ACLs and schemas; exits with {FoundProblems} on a difference") =>
         Options.AddAll(_only, _maxLag, _since);
 
-    protected override async Task RunAsync(ClusterPair clusters, ParseResult parsed)
+    protected override async Task<Result?> ExecuteAsync(ClusterPair clusters, ParseResult parsed)
     {
         Verification run = new(clusters)
         {
@@ -38,19 +38,15 @@ internal sealed class VerifyMigrationCommand : MigrateCommand
         if (run.Parts.Except(Verification.AllParts).FirstOrDefault() is { } unknown)
             throw new UsageException($"--only {unknown}: use {Parts}");
 
-        await clusters.CheckAsync();
         await run.RunAsync();
         ExitCode = run.Differences == 0 ? 0 : FoundProblems;
-        if (IsJson(parsed))
-            PrintJson(run);
-        else
-            PrintText(run);
+        return new(
+            ToJson(run), Block.Of("note", run.Findings.Notes), Block.Of("difference", run.Findings.Problems),
+            new Block(() => PrintRecords(run)));
     }
 
-    private static void PrintText(Verification run)
+    private static void PrintRecords(Verification run)
     {
-        Print("note", run.Findings.Notes);
-        Print("difference", run.Findings.Problems);
         foreach (var (partition, result) in run.Partitions)
         {
             if (result.Mismatch is { } first)
@@ -69,7 +65,7 @@ internal sealed class VerifyMigrationCommand : MigrateCommand
             : "No difference in the part that was compared.");
     }
 
-    private static void PrintJson(Verification run) => Json.Print(new JsonObject
+    private static JsonObject ToJson(Verification run) => new()
     {
         ["complete"] = run.IsComplete,
         ["differences"] = run.Differences,
@@ -90,5 +86,5 @@ internal sealed class VerifyMigrationCommand : MigrateCommand
                 ["targetOffset"] = first.Target?.Offset,
             },
         }).ToJson(),
-    });
+    };
 }

@@ -29,7 +29,7 @@ internal sealed class ConfigureQueueCommand : ResultCommand
     {
         Aliases.Add("alter");
         Arguments.Add(_group);
-        Options.AddAll(_host, _configs, _deleted, DryRun.Option(), LossConsent.Option());
+        Options.AddAll(_host, _configs, _deleted, DryRun.Option(), LossConsent.AcceptOption());
         Options.AddAll(_policies.All);
     }
 

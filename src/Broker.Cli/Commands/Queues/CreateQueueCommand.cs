@@ -44,7 +44,7 @@ internal sealed class CreateQueueCommand : ResultCommand
     {
         Arguments.Add(_name);
         Options.AddAll(_partitions, _replication, _maxBytes, _configs, _convert);
-        Options.AddAll([DryRun.Option(), LossConsent.Option(), .. _policies.All]);
+        Options.AddAll([DryRun.Option(), LossConsent.AcceptOption(), .. _policies.All]);
     }
 
     protected override async Task<Result?> ExecuteAsync(

@@ -31,7 +31,7 @@ internal sealed class DeleteQueueCommand : ClientCommand
         : base("delete", "Delete an empty queue with its topics, or another share group's state; stop workers first")
     {
         Arguments.Add(_group);
-        Options.AddAll(_topic, _force, _host, CommonOptions.Format(), DryRun.Option(), LossConsent.Option());
+        Options.AddAll(_topic, _force, _host, CommonOptions.Format(), DryRun.Option(), LossConsent.AcceptOption());
     }
 
     protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)

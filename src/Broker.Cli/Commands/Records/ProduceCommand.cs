@@ -79,7 +79,7 @@ internal sealed class ProduceCommand : ClientCommand
         [
             _files, _input, _separator, _tombstones, _nullMarker, _headers, _partition, _repartition, _acks,
             _compression, _format, .. _job.Options, .. _valueSchema.Options, .. _keySchema.Options, _registry, _host,
-            LossConsent.Option(), DryRun.Option(),
+            LossConsent.AcceptOption(), DryRun.Option(),
         ];
         Options.AddAll(options);
     }

@@ -1,13 +1,14 @@
 using System.CommandLine;
 using System.Runtime.ExceptionServices;
 using Broker.Amqp;
-using Broker.Cli.Deployment;
 using Broker.Cli.Output;
 using Broker.SchemaRegistry;
 using Broker.Server;
 using Broker.Server.Configuration;
 using Broker.Server.Configuration.Live;
 using Broker.Tiering;
+using Broker.Workflows.Deployment;
+using Broker.Workflows.Deployment.Restarting;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
@@ -54,7 +55,7 @@ internal sealed partial class ServeCommand : Command
     {
         HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(null);
         ConsoleLogs.Add(builder.Logging, LogLevel.Trace, options.LogFormat); // LoggerLevels filters at run time.
-        builder.Services.Configure<HostOptions>(host => host.ShutdownTimeout = Invocation.StopLimit);
+        builder.Services.Configure<HostOptions>(host => host.ShutdownTimeout = RollingRestart.StopLimit);
         builder.Services.AddSingleton(options);
         builder.Services.AddSingleton(
             services => NewEnvironment(services.GetRequiredService<ILoggerFactory>(), clusterFile, files));

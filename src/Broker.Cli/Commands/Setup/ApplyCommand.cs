@@ -1,6 +1,6 @@
 using System.CommandLine;
-using Broker.Cli.Setup;
-using Broker.Cli.Setup.Files;
+using Broker.Workflows.Setup;
+using Broker.Workflows.Setup.Files;
 using Broker.Client;
 using Broker.Client.Security;
 using Broker.Model;
@@ -51,7 +51,7 @@ internal sealed class ApplyCommand : ClientCommand
         : base("apply", "Make the cluster match a setup file, such as one from `broker export`; safe to repeat")
     {
         Arguments.Add(_file);
-        Options.AddAll([_yes, DryRun.Option(), _check, .. PlanningOptions, _noLoss, LossConsent.Option()]);
+        Options.AddAll([_yes, DryRun.Option(), _check, .. PlanningOptions, _noLoss, LossConsent.AcceptOption()]);
         Options.AddAll(_save, CommonOptions.Format());
     }
 
@@ -94,6 +94,7 @@ internal sealed class ApplyCommand : ClientCommand
             ConvertsTopics = parsed.GetValue(_convert),
             Rotate = parsed.GetValue(_rotate) ?? [],
             Consent = LossConsent.Of(parsed),
+            Progress = Console.Error.WriteLine,
             Caller = Connection switch
             {
                 { Sasl: { Mechanism: not SaslMechanism.OAuthBearer } sasl } => sasl.Username,
@@ -129,7 +130,8 @@ internal sealed class ApplyCommand : ClientCommand
         if (parsed.IsDryRun() || (failsPreview && plan.RefusedLosses.Any()))
             plan.RequireApplicable();
 
-        ExitCode = plan.Revocation.Report(failed ? 1 : checks && plan.Changes.Length > 0 ? Drifted : 0);
+        bool differs = (checks && plan.Changes is not []) || ((checks || applies) && plan.Unobserved is not []);
+        ExitCode = plan.Revocation.Report(failed ? 1 : differs ? Drifted : 0);
     }
 
     /// <summary>No broker has older rules for a new topic or queue.</summary>
@@ -144,7 +146,7 @@ internal sealed class ApplyCommand : ClientCommand
     {
         // A read of standard input cannot be cancelled, so it is abandoned instead.
         string path = parsed.GetRequiredValue(_file), name = SetupFile.NameOf(path);
-        string text = await Task.Run(() => SetupFile.ReadText(path), token).WaitAsync(token);
+        string text = await Task.Run(() => SetupInput.ReadText(path), token).WaitAsync(token);
         if (SavedPlan.Parse(name, text) is { } saved)
         {
             if (PlanningOptions.Append(_save).FirstOrDefault(IsGiven) is { } extra)

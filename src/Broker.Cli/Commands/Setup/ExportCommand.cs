@@ -1,8 +1,8 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
 using Broker.Cli.Output;
-using Broker.Cli.Setup;
-using Broker.Cli.Setup.Files;
+using Broker.Workflows.Setup;
+using Broker.Workflows.Setup.Files;
 using Broker.Client;
 using Broker.Yaml;
 

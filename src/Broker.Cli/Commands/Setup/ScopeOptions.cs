@@ -1,5 +1,5 @@
 using System.CommandLine;
-using Broker.Cli.Setup;
+using Broker.Workflows.Setup;
 
 namespace Broker.Cli.Commands.Setup;
 

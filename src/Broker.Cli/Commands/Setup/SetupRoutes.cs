@@ -1,7 +1,7 @@
 using System.Text;
 using Broker.Cli.Output;
-using Broker.Cli.Setup;
-using Broker.Cli.Setup.Files;
+using Broker.Workflows.Setup;
+using Broker.Workflows.Setup.Files;
 using Broker.HttpApi;
 using Broker.HttpApi.Errors;
 using Broker.HttpApi.Pipeline;

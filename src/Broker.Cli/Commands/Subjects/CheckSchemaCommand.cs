@@ -4,6 +4,7 @@ using System.Text.Json.Nodes;
 using Broker.Cli.Input;
 using Broker.Cli.Output;
 using Broker.Client.SchemaRegistry;
+using Broker.Workflows.Migration.Schemas;
 
 namespace Broker.Cli.Commands.Subjects;
 

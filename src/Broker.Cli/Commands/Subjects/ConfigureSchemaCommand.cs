@@ -1,5 +1,4 @@
 using System.CommandLine;
-using System.Text.Json;
 using System.Text.Json.Nodes;
 using Broker.Cli.Input;
 using Broker.Cli.Output;
@@ -32,8 +31,6 @@ internal sealed class ConfigureSchemaCommand : SchemaCommand
         Options.AddAll(_mode, DryRun.Option());
     }
 
-    public static string NameOf(CompatibilityLevel? level) => JsonNamingPolicy.SnakeCaseUpper.ConvertName($"{level}");
-
     public static string NameOf(RegistryMode? mode) =>
         mode == RegistryMode.ReadOnlyOverride ? "READONLY_OVERRIDE" : $"{mode}".ToUpperInvariant();
 
@@ -59,7 +56,7 @@ internal sealed class ConfigureSchemaCommand : SchemaCommand
         if (locks)
             await registry.SetModeAsync(subject, mode, token: token);
 
-        string levelName = NameOf(await registry.GetCompatibilityAsync(subject, token: token));
+        string levelName = SchemaDefinitions.NameOf(await registry.GetCompatibilityAsync(subject, token: token));
         string modeName = NameOf(await registry.GetModeAsync(subject, token: token));
         return new(
             new JsonObject { ["subject"] = subject, ["compatibility"] = levelName, ["mode"] = modeName },

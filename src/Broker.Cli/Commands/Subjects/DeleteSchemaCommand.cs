@@ -5,6 +5,7 @@ using Broker.Cli.Output;
 using Broker.Client.SchemaRegistry;
 using Broker.Model.Acls;
 using Broker.Protocol;
+using Broker.Workflows.Migration.Schemas;
 
 namespace Broker.Cli.Commands.Subjects;
 

@@ -4,6 +4,7 @@ using Broker.Cli.Input;
 using Broker.Cli.Output;
 using Broker.Client.SchemaRegistry;
 using Broker.Model;
+using Broker.Workflows.Migration.Schemas;
 
 namespace Broker.Cli.Commands.Subjects;
 
@@ -138,7 +139,7 @@ internal sealed class ImportSchemasCommand : SchemaCommand
             ["levels"] = plan.Levels.Select(each => new JsonObject
             {
                 ["subject"] = each.Subject,
-                ["compatibility"] = ConfigureSchemaCommand.NameOf(each.Level),
+                ["compatibility"] = SchemaDefinitions.NameOf(each.Level),
             }).ToJson(),
             ["settings"] = plan.Settings.Select(each =>
                 new JsonObject { ["subject"] = each.Subject, ["name"] = each.Name, ["value"] = each.Value }).ToJson(),

@@ -53,8 +53,9 @@ internal sealed class SetTeamCommand : ClientCommand
 
         TeamStatus team = await client.Teams.SetAsync(limits, token);
         parsed.PrintResult(ListTeamsCommand.JsonOf(team), ListTeamsCommand.TableOf([team]));
+        ProposedChange created = new(ProposedChange.Create, ProposedChange.Team, prefix);
         if (existing is null)
-            await ChangeReviews.WarnAsync(client, [new(ProposedChange.Create, ProposedChange.Team, prefix)], token);
+            await ChangeReviews.WarnAsync(client, [created], Console.Error.WriteLine, token);
 
         bool IsGiven(Option<string?> option) => parsed.GetValue(option) is not null;
 

@@ -27,7 +27,7 @@ internal sealed class AlterTopicCommand : ResultCommand
         Arguments.Add(_topic);
         Options.Add(_configs);
         Options.Add(_deleted);
-        Options.AddAll(DryRun.Option(), LossConsent.Option());
+        Options.AddAll(DryRun.Option(), LossConsent.AcceptOption());
     }
 
     protected override async Task<Result?> ExecuteAsync(

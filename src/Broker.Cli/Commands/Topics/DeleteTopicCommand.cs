@@ -24,7 +24,7 @@ internal sealed class DeleteTopicCommand : ResultCommand
         : base("delete", "Delete a topic with all its records")
     {
         Arguments.Add(_topic);
-        Options.AddAll(_ifExists, _force, DryRun.Option(), LossConsent.Option());
+        Options.AddAll(_ifExists, _force, DryRun.Option(), LossConsent.AcceptOption());
     }
 
     protected override async Task<Result?> ExecuteAsync(

@@ -47,7 +47,8 @@ internal sealed class SetReplicationFactorCommand : ResultCommand
         parsed.PrintResult(null,
             [.. moves.Select(move => $"{name}/{move.Partition} {verb} reassigned to {string.Join(',', move.To)}")]);
 
-        if (waits && await ReassignmentWait.ForFactorAsync(client, name, factor, token) is { } failure)
+        Action<string> progress = Console.Error.WriteLine;
+        if (waits && await ReassignmentWait.ForFactorAsync(client, name, factor, progress, token) is { } failure)
             throw new IOException(failure);
         return new(
             ToJson(name, factor, moves),

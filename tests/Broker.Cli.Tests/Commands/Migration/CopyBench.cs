@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using System.Text;
-using Broker.Cli.Migration.Copying;
-using Broker.Cli.Migration.Records;
+using Broker.Workflows.Migration.Copying;
+using Broker.Workflows.Migration.Records;
 using Broker.Client;
 using Broker.Client.Administration;
 using Broker.Model;

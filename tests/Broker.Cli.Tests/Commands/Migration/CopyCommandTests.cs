@@ -1,5 +1,5 @@
 using System.Diagnostics;
-using Broker.Cli.Migration.Copying;
+using Broker.Workflows.Migration.Copying;
 using Broker.Cli.Tests.Setup;
 using Broker.Client;
 using Broker.Protocol;

@@ -1,10 +1,10 @@
 using System.Text;
 using System.Text.Json.Nodes;
 using Broker.Cli.Input;
-using Broker.Cli.Migration;
-using Broker.Cli.Migration.Groups;
-using Broker.Cli.Migration.Planning;
-using Broker.Cli.Migration.Records;
+using Broker.Workflows.Migration;
+using Broker.Workflows.Migration.Groups;
+using Broker.Workflows.Migration.Planning;
+using Broker.Workflows.Migration.Records;
 using Broker.Cli.Tests.Setup;
 using Broker.Client;
 using Broker.Client.Administration;

@@ -1,6 +1,6 @@
 using System.Security.Cryptography;
 using System.Text;
-using Broker.Cli.Migration.RabbitMq;
+using Broker.Workflows.Migration.RabbitMq;
 using Broker.Client;
 using Broker.Client.Access;
 using Broker.Client.Administration;
@@ -140,7 +140,7 @@ public sealed class MigrateMessagesSafetyTests(CliFixture cli) : IAsyncLifetime
         await LimitAsync(_source, "1000");
         await LimitAsync(_target, "1000");
         await using BrokerClient client = await _target.ConnectAsync(Token);
-        await using RabbitSource source = new($"{_source[1].AmqpUrl}");
+        await using RabbitSource source = new($"{_source[1].AmqpUrl}", TimeProvider.System);
         using CancellationTokenSource stop = new();
         TaskCompletionSource retrying = new(TaskCreationOptions.RunContinuationsAsynchronously);
         BacklogMove move = new(source, null, client, new(client, "/"), []) { Progress = Observe, Consent = new(Queue) };
@@ -179,7 +179,7 @@ public sealed class MigrateMessagesSafetyTests(CliFixture cli) : IAsyncLifetime
         await admin.Acls.CreateAsync([new("User:mover", AclOperation.Describe, AclResourceType.Topic, Queue)], Token);
         await using BrokerClient mover = await BrokerClient.ConnectAsync(
             secure.ClientOptions with { Sasl = new() { Username = "mover", Password = "a-long-password" } }, Token);
-        await using RabbitSource source = new($"{_source[1].AmqpUrl}");
+        await using RabbitSource source = new($"{_source[1].AmqpUrl}", TimeProvider.System);
         BacklogMove move = new(source, null, mover, new(mover, "/"), []) { Progress = _ => { }, Consent = new(Queue) };
 
         Assert.Contains("may not write", Assert.Single(await move.RunAsync(onlyCounts: false, Token)).Problem);

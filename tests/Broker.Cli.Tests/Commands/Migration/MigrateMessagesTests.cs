@@ -1,6 +1,6 @@
 using System.Text;
 using System.Text.Json.Nodes;
-using Broker.Cli.Migration.RabbitMq;
+using Broker.Workflows.Migration.RabbitMq;
 using Broker.Client;
 using Broker.Testing;
 using RabbitMQ.Client;
@@ -88,7 +88,7 @@ public sealed class MigrateMessagesTests(CliFixture cli) : IAsyncLifetime
         // The check must not overtake the opening of its own connection.
         for (int attempt = 0; attempt < 30; attempt++)
         {
-            await using RabbitSource source = new($"{_source[1 + (attempt % 3)].AmqpUrl}");
+            await using RabbitSource source = new($"{_source[1 + (attempt % 3)].AmqpUrl}", TimeProvider.System);
             await Assert.ThrowsAsync<UsageException>(() => source.ConnectAsync(target.ClientConnections, Token));
         }
 
@@ -102,7 +102,7 @@ public sealed class MigrateMessagesTests(CliFixture cli) : IAsyncLifetime
     public async Task An_unknown_virtual_host_of_the_source_fails_the_connection()
     {
         await using BrokerClient target = await _source.ConnectAsync(Token);
-        await using RabbitSource source = new($"{new Uri(_source[1].AmqpUrl, "shopp")}");
+        await using RabbitSource source = new($"{new Uri(_source[1].AmqpUrl, "shopp")}", TimeProvider.System);
 
         var failure = await Assert.ThrowsAsync<IOException>(() => source.ConnectAsync(target.ClientConnections, Token));
 

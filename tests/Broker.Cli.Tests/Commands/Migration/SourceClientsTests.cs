@@ -1,4 +1,4 @@
-using Broker.Cli.Migration.Copying;
+using Broker.Workflows.Migration.Copying;
 using Broker.Cli.Tests.Setup;
 using Broker.Client;
 using Broker.Client.Administration;

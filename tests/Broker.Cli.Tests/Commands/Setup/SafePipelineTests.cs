@@ -1,6 +1,6 @@
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
-using Broker.Cli.Setup;
+using Broker.Workflows.Setup;
 using Broker.Cli.Tests.Setup;
 using Broker.Client;
 using Broker.Testing;

@@ -1,7 +1,7 @@
 using System.Text;
-using Broker.Cli.Deployment;
-using Broker.Cli.Deployment.Installing;
-using Broker.Cli.Deployment.Preparing;
+using Broker.Workflows.Deployment;
+using Broker.Workflows.Deployment.Installing;
+using Broker.Workflows.Deployment.Preparing;
 using Xunit;
 using static Broker.Cli.Tests.Deployment.PreparedCluster;
 

@@ -1,5 +1,5 @@
 using System.Net;
-using Broker.Cli.Deployment.Installing;
+using Broker.Workflows.Deployment.Installing;
 using Broker.Server.Http;
 using Xunit;
 

@@ -1,4 +1,4 @@
-using Broker.Cli.Deployment.Installing;
+using Broker.Workflows.Deployment.Installing;
 using Xunit;
 
 namespace Broker.Cli.Tests.Deployment.Installing;

@@ -1,12 +1,12 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
-using Broker.Cli.Deployment;
-using Broker.Cli.Deployment.Preparing;
+using Broker.Workflows.Deployment;
+using Broker.Workflows.Deployment.Preparing;
 using Broker.Cli.Input;
 using Broker.Protocol.Security;
 using Broker.Server.Security.Tls;
 using Xunit;
-using static Broker.Cli.Deployment.Preparing.AuthorityStep;
+using static Broker.Workflows.Deployment.Preparing.AuthorityStep;
 using static Broker.Cli.Tests.Deployment.PreparedCluster;
 
 namespace Broker.Cli.Tests.Deployment.Preparing;

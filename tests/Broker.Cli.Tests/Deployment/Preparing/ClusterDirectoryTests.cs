@@ -1,7 +1,7 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
-using Broker.Cli.Deployment;
-using Broker.Cli.Deployment.Preparing;
+using Broker.Workflows.Deployment;
+using Broker.Workflows.Deployment.Preparing;
 using Broker.Cli.Input;
 using Broker.Protocol.Security;
 using Broker.Server.Configuration;

@@ -1,4 +1,4 @@
-using Broker.Cli.Deployment.Preparing;
+using Broker.Workflows.Deployment.Preparing;
 using Xunit;
 using static Broker.Cli.Tests.Deployment.PreparedCluster;
 

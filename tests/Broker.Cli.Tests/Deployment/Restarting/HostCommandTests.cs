@@ -1,4 +1,4 @@
-using Broker.Cli.Deployment.Restarting;
+using Broker.Workflows.Deployment.Restarting;
 using Broker.Client;
 using Broker.Model;
 using Xunit;

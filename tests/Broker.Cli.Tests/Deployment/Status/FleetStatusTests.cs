@@ -1,4 +1,4 @@
-using Broker.Cli.Deployment.Status;
+using Broker.Workflows.Deployment.Status;
 using Broker.Client.Health;
 using Broker.Protocol.Admin.Health;
 using Xunit;

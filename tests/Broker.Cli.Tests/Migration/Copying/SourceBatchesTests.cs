@@ -1,4 +1,4 @@
-using Broker.Cli.Migration.Copying;
+using Broker.Workflows.Migration.Copying;
 using Broker.Model;
 using Broker.Protocol.Messages;
 using Broker.Protocol.Records;

@@ -1,4 +1,4 @@
-using Broker.Cli.Migration.Groups;
+using Broker.Workflows.Migration.Groups;
 using Broker.Client.Queues;
 using Broker.Model;
 using Xunit;

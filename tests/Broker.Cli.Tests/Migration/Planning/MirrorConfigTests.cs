@@ -1,7 +1,7 @@
 using System.Text.RegularExpressions;
 using Broker.Cli.Input;
-using Broker.Cli.Migration.Planning;
-using Broker.Cli.Setup;
+using Broker.Workflows.Migration.Planning;
+using Broker.Workflows.Setup;
 using Broker.Cli.Tests.Contracts;
 using Broker.Server.Configuration;
 using Xunit;

@@ -1,7 +1,7 @@
 using System.Buffers;
 using System.Globalization;
 using System.Text;
-using Broker.Cli.Migration.Records;
+using Broker.Workflows.Migration.Records;
 using Broker.Client;
 
 namespace Broker.Cli.Tests.Migration.Records;

@@ -1,4 +1,4 @@
-using Broker.Cli.Migration.Records;
+using Broker.Workflows.Migration.Records;
 using Xunit;
 
 namespace Broker.Cli.Tests.Migration.Records;

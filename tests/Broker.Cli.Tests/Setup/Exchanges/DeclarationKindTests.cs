@@ -1,4 +1,4 @@
-using Broker.Cli.Setup;
+using Broker.Workflows.Setup;
 using Broker.Cli.Tests.Setup.Files;
 using Broker.Cli.Tests.Setup.RabbitMq;
 using Broker.Client;

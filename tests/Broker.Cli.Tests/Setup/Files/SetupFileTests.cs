@@ -1,7 +1,7 @@
 using System.Text;
 using System.Text.Json.Nodes;
-using Broker.Cli.Setup;
-using Broker.Cli.Setup.Files;
+using Broker.Workflows.Setup;
+using Broker.Workflows.Setup.Files;
 using Broker.Protocol.Input;
 using Broker.Yaml;
 using Xunit;

@@ -1,6 +1,6 @@
 using System.Text;
-using Broker.Cli.Setup;
-using Broker.Cli.Setup.Files;
+using Broker.Workflows.Setup;
+using Broker.Workflows.Setup.Files;
 using Broker.Cli.Tests.Contracts;
 using Broker.Schemas;
 using Xunit;

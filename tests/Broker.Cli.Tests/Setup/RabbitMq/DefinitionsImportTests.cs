@@ -1,6 +1,6 @@
-using Broker.Cli.Setup;
-using Broker.Cli.Setup.Files;
-using Broker.Cli.Setup.RabbitMq;
+using Broker.Workflows.Setup;
+using Broker.Workflows.Setup.Files;
+using Broker.Workflows.Setup.RabbitMq;
 using Broker.Cli.Tests.Contracts;
 using Xunit;
 

@@ -1,6 +1,6 @@
 using System.Text.Json.Nodes;
 using Broker.Cli.Commands.Exchanges;
-using Broker.Cli.Setup.Files;
+using Broker.Workflows.Setup.Files;
 using Broker.Client;
 using Broker.Protocol.Admin.Exchanges;
 using Broker.Testing;
