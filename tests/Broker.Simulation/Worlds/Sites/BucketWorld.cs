@@ -20,6 +20,9 @@ internal abstract class BucketWorld : World
 
     public TimeSpan StoreTimeout { get; protected init; } = TimeSpan.FromSeconds(5);
 
+    /// <summary>Whether every broker describes the metadata quorum, as <c>can-stop</c> needs.</summary>
+    public bool DescribesQuorum { get; protected init; }
+
     public SiteHistory History { get; }
 
     public SiteBucket Bucket { get; }

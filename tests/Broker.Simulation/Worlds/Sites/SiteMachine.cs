@@ -141,7 +141,7 @@ internal sealed class SiteMachine(BucketWorld world, Site site, BrokerOptions op
         while ((group = site.GroupOf(cluster)) is null);
 
         long index = quorum.Cluster.IsEmpty ? 0 : group.Origin.Index;
-        MetadataMember member = group.Voters.SequenceEqual(quorum.Voters)
+        MetadataMember member = !world.DescribesQuorum && group.Voters.SequenceEqual(quorum.Voters)
             ? new MetadataMember(Queue, group, life, Id, index)
             : new VotingMember(Queue, group, life, Id, index);
         _metadata.Join(group, member);
