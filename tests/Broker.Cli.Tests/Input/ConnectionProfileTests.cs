@@ -1,3 +1,4 @@
+using Broker.Cli.Commands;
 using Broker.Cli.Input;
 using Xunit;
 

@@ -1,9 +1,10 @@
 using Broker.Cli.Commands.Dev;
-using Broker.Workflows.Setup;
+using Broker.Cli.Commands.Setup;
 using Broker.Cli.Tests.Contracts;
 using Broker.Cli.Tests.Setup.Files;
 using Broker.Client;
 using Broker.Testing;
+using Broker.Workflows.Setup;
 using Xunit;
 using static Broker.Cli.Tests.Setup.SetupRuns;
 

@@ -1,6 +1,7 @@
+using Broker.Cli.Commands.Setup;
+using Broker.Client;
 using Broker.Workflows.Setup;
 using Broker.Workflows.Setup.Files;
-using Broker.Client;
 using Broker.Yaml;
 using Xunit;
 

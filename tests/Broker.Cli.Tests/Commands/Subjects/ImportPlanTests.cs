@@ -1,5 +1,6 @@
 using Broker.Cli.Commands.Subjects;
 using Broker.Client.SchemaRegistry;
+using Broker.Workflows.Migration.Schemas;
 using Xunit;
 
 namespace Broker.Cli.Tests.Commands.Subjects;

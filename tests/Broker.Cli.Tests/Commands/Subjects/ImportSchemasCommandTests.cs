@@ -1,6 +1,7 @@
 using Broker.Cli.Commands.Subjects;
 using Broker.Client.SchemaRegistry;
 using Broker.Testing;
+using Broker.Workflows.Migration.Schemas;
 using Xunit;
 
 namespace Broker.Cli.Tests.Commands.Subjects;

@@ -2,6 +2,7 @@ using System.Net;
 using System.Web;
 using Broker.Cli.Commands.Subjects;
 using Broker.Client.SchemaRegistry;
+using Broker.Workflows.Migration.Schemas;
 using Xunit;
 
 namespace Broker.Cli.Tests.Commands.Subjects;

@@ -1,6 +1,7 @@
-using Broker.Workflows.Deployment.Restarting;
+using Broker.Cli.Commands.Deploy;
 using Broker.Client;
 using Broker.Model;
+using Broker.Workflows.Deployment.Restarting;
 using Xunit;
 
 namespace Broker.Cli.Tests.Deployment.Restarting;

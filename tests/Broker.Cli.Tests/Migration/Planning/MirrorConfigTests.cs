@@ -1,9 +1,10 @@
 using System.Text.RegularExpressions;
+using Broker.Cli.Commands;
 using Broker.Cli.Input;
-using Broker.Workflows.Migration.Planning;
-using Broker.Workflows.Setup;
 using Broker.Cli.Tests.Contracts;
 using Broker.Server.Configuration;
+using Broker.Workflows.Migration.Planning;
+using Broker.Workflows.Setup;
 using Xunit;
 
 namespace Broker.Cli.Tests.Migration.Planning;

@@ -82,7 +82,7 @@ public sealed class EvictionTests : IDisposable
         Bucket.DeleteDelay = TimeSpan.FromSeconds(8);
         Restart();
         (ErrorCode error, _) = _world.Run(_world.LeaderOf(_topic), () => ServicesOf(_world.LeaderOf(_topic))
-            .PartitionService.DeleteRecordsAsync(Caller, new TopicPartition(_topic.Name, 0), new Offset(100)));
+            .PartitionService.DeleteRecordsAsync(Caller, new TopicPartition(_topic.Name, 0), new Offset(100), false));
         Assert.Equal(ErrorCode.None, error);
         RestartUntil(() => !Bucket.Contains(TokenOf(0)));
         Assert.True(Bucket.Contains(TokenOf(100)));

@@ -91,7 +91,7 @@ public sealed class FullDiskRecoveryTests
             case "delete records":
                 // Less than half of the first segment, whose remainder exceeds the free space.
                 Assert.Equal(ErrorCode.None, run.Routed.Run(leader, () => run.World.Seat(leader).Node!.Services!
-                    .PartitionService.DeleteRecordsAsync(Caller, new(Name, 0), new Offset(30))).Error);
+                    .PartitionService.DeleteRecordsAsync(Caller, new(Name, 0), new Offset(30), false)).Error);
                 break;
             case "delete the topic":
                 run.Routed.Run(run.Entry, () => run.Services.TopicService.DeleteAsync(Caller, [Name]));
