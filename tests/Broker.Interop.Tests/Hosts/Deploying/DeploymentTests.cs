@@ -39,7 +39,7 @@ public sealed class DeploymentTests
         string[] before = await Task.WhenAll(hosts.Select(site.ProcessOfAsync));
         Assert.Contains("Restarted 3 brokers.", await site.RunAsync(CodeBlock.Under(Guide, "Restart or upgrade")[0]));
         Assert.Empty(before.Append("0").Intersect(await Task.WhenAll(hosts.Select(site.ProcessOfAsync))));
-        await site.RunAsync("broker cluster health --profile prod");
+        await site.ExpectServingAsync();
         await load.VerifyAsync();
 
         // The new host's copy counts: the record survives the loss of another one.

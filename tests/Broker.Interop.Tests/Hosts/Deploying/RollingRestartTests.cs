@@ -46,7 +46,7 @@ public sealed class RollingRestartTests
         const string Detached = "-- ssh {host} '(sleep 5; systemctl restart broker) >/dev/null 2>&1 &'";
         await site.ExpectAsync(0, $"{Restart} --brokers 2,3 {Detached}", "old process of broker 2", "Restarted 2");
         Assert.Equal(["broker-2", "broker-3"], await RestartedAsync());
-        await site.RunAsync("broker cluster health --profile prod");
+        await site.ExpectServingAsync();
 
         // A stopped broker without replicas or a vote would stay on the old release.
         await site.AddAsync("broker-4");

@@ -113,6 +113,13 @@ internal sealed class Site(HostNetwork network) : IAsyncDisposable
         return output;
     }
 
+    /// <summary>No failure and no missing voter, without waiting. A restart does not wait for other warnings.</summary>
+    public async Task ExpectServingAsync()
+    {
+        string health = await RunAsync("broker cluster health --profile prod || [ $? = 3 ]");
+        Assert.DoesNotMatch("warning: metadata voter|peer_port_open", health);
+    }
+
     /// <summary>Starts a script as the operator. The caller ends and disposes it.</summary>
     public Process Start(string script) => network.Client.Start(Bash(script));
 
