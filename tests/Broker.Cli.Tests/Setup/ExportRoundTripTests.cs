@@ -51,7 +51,7 @@ public sealed class ExportRoundTripTests
         JsonObject export = read.ToDocument();
         string[] omissions = [.. read.Notes.Where(note => note.Contains("not exported", StringComparison.Ordinal))];
         Assert.True(omissions.Length == expected.Count(OddResources.Omitted), string.Join('\n', omissions));
-        foreach (string file in (string[])[YamlOutput.Of(export), Cli.Json.Line(export)])
+        foreach (string file in (string[])[YamlOutput.Of(export), Json.Line(export)])
         {
             SetupPlan same = await client.PlanAsync(file, Pruning);
             Assert.True(same.Changes is [], same.Text());
