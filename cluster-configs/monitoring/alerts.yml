@@ -337,6 +337,36 @@ groups:
           summary: "Group {{ $labels.group }} lags by {{ $value }} on {{ $labels.topic }}"
           description: Run broker group describe. Restart or add consumers.
 
+      - alert: ConsumerGroupStalled
+        expr: max by (job, group, topic) (broker_group_stalled_seconds) > 600
+        labels: {severity: warning}
+        annotations:
+          summary: "Group {{ $labels.group }} has made no progress in {{ $labels.topic }} for 10 minutes"
+          description: Restart or fix its consumers. See group_stalled in docs/operate/runbooks.md.
+
+      - alert: ConsumerGroupFallingBehind
+        expr: broker_group_oldest_age_seconds * broker_group_lag_trend > 900
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "Group {{ $labels.group }} is over 15 minutes late in {{ $labels.topic }}, and falling behind"
+          description: Run broker group describe. Add consumers, or make them faster.
+
+      - alert: GroupLosingRecords
+        expr: broker_health_condition{condition="group_losing_records"} == 1
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "A group has lost records that it had not processed, or is about to"
+          description: Run broker cluster health to find it. See group_losing_records in docs/operate/runbooks.md.
+
+      - alert: TransactionHanging
+        expr: broker_health_condition{condition="transaction_hanging"} == 1
+        labels: {severity: warning}
+        annotations:
+          summary: "A transaction that no coordinator ends blocks a partition of broker {{ $labels.broker }}"
+          description: Abort it. See transaction_hanging in docs/operate/runbooks.md.
+
       - alert: FrequentRebalances
         expr: sum by (job) (increase(broker_group_rebalances_total[10m])) > 50
         for: 15m
@@ -512,6 +542,14 @@ groups:
         annotations:
           summary: "Broker {{ $labels.broker }} cannot write dead letters"
           description: See dead_letters_blocked in docs/operate/runbooks.md.
+
+      - alert: DeadLettersWaiting
+        expr: max by (job, group, topic) (broker_queue_dead_letters_waiting) > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value }} dead letters of {{ $labels.group }} wait in {{ $labels.topic }}"
+          description: Fix the cause and redrive them. See DeadLettersWaiting in docs/operate/runbooks.md.
 
       - alert: NewDeadLetters
         expr: increase(broker_queue_dead_letters_total[10m]) > 0

@@ -117,6 +117,9 @@ public sealed partial record BrokerEnvironment
     /// <summary>Off in simulations, where the summary's timer would make a traced run differ from its seed.</summary>
     internal bool SummarizesLogs { get; init; }
 
+    /// <summary>If false, lag is measured only when a caller requests it, so health finds no stall.</summary>
+    internal bool SamplesLag { get; init; } = true;
+
     /// <summary>Adds an extension, or replaces the one with this id.</summary>
     internal BrokerEnvironment WithExtension(ExtensionId id, ExtensionFactory create) =>
         this with { Extensions = Extensions.SetItem(id, create) };

@@ -613,7 +613,7 @@ public sealed class BrokerNode
             services, _shutdown, parts.Peers.Mesh, _environment.NewMeter("Broker.Server"), Clients);
         services.ShareRegistrar.Serve(parts.Peers.Mesh);
         new ForwardedRequests(handlers, logger).Serve(parts.Peers.Mesh);
-        parts.Metrics.ObserveReplicas(parts.Peers, control, replicas);
+        parts.Metrics.ObserveReplicas(control, replicas);
         Reports = parts.Metrics.ServeReports(parts, control, replicas.Partitions);
         parts.Metrics.ObserveClients(parts, services, handlers);
         parts.Listeners.Serve(
@@ -633,10 +633,12 @@ public sealed class BrokerNode
         Lazy<MessageFlow> flow =
             NodeFlow.Prepare(services, parts, replicas.Queues, router, consumers, topology, _environment);
         AdminTable.AddMessages(services, router, resources.Queues, parts.Peers.Mesh, replicas.Queues, flow);
+        var activity = NodeLag.Start(
+            services, parts, control, replicas, router, _environment.SamplesLag ? work.Add : _ => { });
         AdminTable.Open(services, topology, flow, consumers);
         (Services, Timeouts) = (services, new(services, replicas, consumers.Stalls));
         Host = new NodeHosts(parts, control, replicas, work)
-            .ForClients(services, router, consumers, tunnels, Reports, topology, flow, resources);
+            .ForClients(services, router, consumers, tunnels, Reports, topology, flow, resources, activity);
         parts.Extensions.Start(Host);
     }
 

@@ -41,6 +41,8 @@ public sealed class ActivityTests(ApiCluster cluster)
         Reply reply = await Api.UntilAsync(
             "GET topics/spread/consumers", each => Column(each.Json["items"], "lag") is ["6", "6"]);
         Assert.Equal(["false", "true"], Column(reply.Json["items"], "isShare"));
+        foreach (string path in (string[])["groups/spread-group", "queues/spread-share"])
+            await Api.UntilAsync($"GET {path}", each => (long?)each.Json["lagStatus"]?["ageMs"] > 0);
     }
 
     [Fact]

@@ -7,6 +7,7 @@ using Broker.HttpApi.Records;
 using Broker.Metadata;
 using Broker.Model;
 using Broker.Model.Acls;
+using Broker.Protocol.Admin.Lag;
 using Broker.Server.Admin;
 using Broker.Server.Routing;
 using Broker.Server.Routing.Requests;
@@ -44,6 +45,7 @@ internal static class GroupEndpoints
             isLagKnown ? partitions.Sum(each => each.Lag) : null, [.. found.Members.Select(GroupMemberInfo.Of)])
         {
             Operations = call.OperationsOn(Resource.Group(group)),
+            LagStatus = (await GroupListing.StatusesAsync(call))(group),
             Streams = await call.RunAsync(caller => call.Admin.Groups.DescribeStreamsAsync(caller, group, found)),
         };
     }
@@ -132,6 +134,9 @@ internal sealed record GroupInfo(
     IReadOnlyList<GroupMemberInfo> Members)
 {
     public required IReadOnlyList<string> Operations { get; init; }
+
+    [Description("Null if it is unknown.")]
+    public LagStatus? LagStatus { get; init; }
 
     [Description("The topology and tasks of a Kafka Streams application. Null for other groups.")]
     public StreamsDetails? Streams { get; init; }

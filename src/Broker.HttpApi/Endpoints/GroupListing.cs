@@ -2,6 +2,8 @@ using System.ComponentModel;
 using Broker.HttpApi.Statistics;
 using Broker.Model;
 using Broker.Model.Acls;
+using Broker.Protocol.Admin.Lag;
+using Broker.Server.Monitoring.Lag;
 using Broker.Server.Routing.Requests;
 using Broker.Server.Security;
 
@@ -15,21 +17,24 @@ internal static class GroupListing
     {
         var (all, unavailable) = await call.RunAsync(caller => call.Admin.Groups.ListAsync(caller));
         CoordinatedGroup[] groups = Array.FindAll(all, each => !each.IsShare && Paging.Matches(each.Id, search));
-        bool withUsage = usage == true || sort is "members" or "lag";
-        Func<CoordinatedGroup, long?> lagOf = withUsage ? await LagsAsync(call) : _ => null;
+        bool withUsage = usage == true || sort is "members" or "lag" or "age";
+        Func<CoordinatedGroup, TotalLag?> lagOf = withUsage ? await LagsAsync(call) : _ => null;
         Dictionary<string, int> members = sort == "members" ? await CountMembersAsync(call, groups) : [];
         Page<CoordinatedGroup> page = new Sorting<CoordinatedGroup>(sort, descending)
             .Text("name", each => each.Id).Text("state", each => each.State).Text("type", each => each.Type)
             .Number("coordinator", each => each.Coordinator.Value)
-            .Number("members", each => MembersOf(each)).Number("lag", each => lagOf(each))
+            .Number("members", each => MembersOf(each)).Number("lag", each => lagOf(each)?.Lag)
+            .Number("age", each => lagOf(each)?.Status?.AgeMs)
             .PageOf(groups, each => each.Id, after, limit);
         if (withUsage && sort != "members")
             members = await CountMembersAsync(call, page.Items);
 
         return GroupPage.Of(
             call,
-            page.Select(each =>
-                GroupSummary.Of(each) with { Usage = withUsage ? new(MembersOf(each), lagOf(each)) : null }),
+            page.Select(each => GroupSummary.Of(each) with
+            {
+                Usage = withUsage ? new(MembersOf(each), lagOf(each)?.Lag, lagOf(each)?.Status) : null,
+            }),
             unavailable);
 
         int? MembersOf(CoordinatedGroup group) => members.TryGetValue(group.Id, out int count) ? count : null;
@@ -44,19 +49,23 @@ internal static class GroupListing
         call.RunAsync(caller => call.Admin.Groups.CountMembersAsync(caller, groups));
 
     /// <summary>Like a group's description, a lag leaves out the topics that are hidden from the caller.</summary>
-    private static async Task<Func<CoordinatedGroup, long?>> LagsAsync(ApiCall call)
+    private static async Task<Func<CoordinatedGroup, TotalLag?>> LagsAsync(ApiCall call)
     {
         LagSurvey survey = await call.Resolve<ClusterActivity>().LagsAsync(call.Services, call.Token);
-        Dictionary<string, long?> lags = survey.ByTopic
-            .Where(topic => call.Services.Authorizer.CanSeeTopic(call.Context, topic.Key))
-            .SelectMany(topic => topic).Where(each => !each.IsShare)
-            .AggregateBy(each => each.Group, (long?)0, (sum, each) => sum + each.Lag).ToDictionary();
-        HashSet<BrokerId> silent = [.. survey.Unavailable];
-        return group => CanDescribe(call, group) && !silent.Contains(group.Coordinator)
-            ? lags.GetValueOrDefault(group.Id, 0)
+        var lags = survey.ByGroup(topic => call.Services.Authorizer.CanSeeTopic(call.Context, topic));
+        return group => CanDescribe(call, group) && !survey.Unavailable.Contains(group.Coordinator)
+            ? lags.GetValueOrDefault(group.Id) ?? new(group.Id, 0, LagStatus.None)
             : null;
     }
+
+    /// <summary>For a description, which must not wait for a broker that does not respond.</summary>
+    public static async Task<Func<string, LagStatus?>> StatusesAsync(ApiCall call) =>
+        await call.Resolve<ClusterActivity>().TryLagsAsync(call.Services, call.Token) is { } survey
+        && survey.ByGroup(topic => call.Services.Authorizer.CanSeeTopic(call.Context, topic)) is var lags
+            ? group => lags.GetValueOrDefault(group)?.Status
+            : _ => null;
 }
 
 internal sealed record GroupUsageInfo(
-    [property: Description("Null if it is unknown or hidden, as is the lag.")] int? Members, long? Lag);
+    [property: Description("Null if it is unknown or hidden, as is the lag.")] int? Members, long? Lag,
+    LagStatus? LagStatus);

@@ -3,6 +3,7 @@ using Broker.HttpApi.Statistics;
 using Broker.Metadata;
 using Broker.Model;
 using Broker.Server.Monitoring;
+using Broker.Server.Monitoring.Lag;
 
 namespace Broker.HttpApi.Endpoints;
 
@@ -49,4 +50,4 @@ internal sealed record TopicUsageInfo(
     double? RecordsInPerSecond,
     double? BytesInPerSecond,
     double? BytesOutPerSecond,
-    [property: Description("Consumer groups with committed offsets, and share groups.")] int Consumers);
+    [property: Description("Consumer groups with committed offsets or members, and share groups.")] int Consumers);

@@ -8,6 +8,7 @@ using Broker.Model.Acls;
 using Broker.Model.Quotas;
 using Broker.Protocol;
 using Broker.Protocol.Admin;
+using Broker.Protocol.Admin.Lag;
 using Broker.Server.Exchanges.Services;
 using Broker.Server.Monitoring;
 using Broker.Server.Queues.Services;
@@ -106,6 +107,7 @@ internal static class QueueEndpoints
                 : null,
             Members = [.. found.Members.Select(GroupMemberInfo.Of)],
             Partitions = partitions,
+            LagStatus = (await GroupListing.StatusesAsync(call))(group),
             Protections = queue.Protections.Any() ? CoveringProtection.Of(call, group) : [],
             DeclaredAs = call.Services.Authorizer.CanSeeTopic(call.Context, group) ? DeclaredName.Of(queue) : null,
             ConsumerCount = QueueReceiver.Count(found.Members.Length, usage.Consumers),
@@ -227,6 +229,9 @@ internal sealed record QueueInfo(
 {
     [Description("Whether the topic of this name is a queue, which is deleted with the group.")]
     public required bool OwnsTopic { get; init; }
+
+    [Description("Null if it is unknown, and for a transient queue.")]
+    public LagStatus? LagStatus { get; init; }
 
     [Description("Null unless it was declared in a virtual host.")]
     public DeclaredName? DeclaredAs { get; init; }

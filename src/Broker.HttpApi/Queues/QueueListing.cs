@@ -3,6 +3,8 @@ using System.Text.Json.Serialization;
 using Broker.HttpApi.Endpoints;
 using Broker.HttpApi.Statistics;
 using Broker.Metadata;
+using Broker.Protocol.Admin.Lag;
+using Broker.Server.Monitoring.Lag;
 using Broker.Server.Queues.Admin;
 using Broker.Server.Security;
 
@@ -49,8 +51,12 @@ internal static class QueueListing
             .Number("delivered", each => RateOf(each, JobStep.Delivered))
             .Number("acknowledged", each => RateOf(each, JobStep.Accepted))
             .PageOf(rows, each => each.Id, after, limit);
+        Func<string, LagStatus?> statusOf = _ => null;
         if (usage == true)
+        {
             await counter.ReadAllAsync(counting, page.Items);
+            statusOf = await GroupListing.StatusesAsync(call);
+        }
 
         return GroupPage.Of(
             call,
@@ -70,7 +76,7 @@ internal static class QueueListing
         QueueUsageInfo UsageOf(QueueRow row) => new(
             row.Depth?.Ready, row.Depth?.Unacknowledged, row.DeadLetters, row.Consumers, RateOf(row, JobStep.Published),
             RateOf(row, JobStep.Delivered), RateOf(row, JobStep.Accepted), row.Depth?.Delayed,
-            row.Depth?.PendingDeadLetters);
+            row.Depth?.PendingDeadLetters, row.IsDescribable ? statusOf(row.Id) : null);
     }
 
     private static Dictionary<(string, JobStep), double>? RatesOf(ApiCall call) => call.Resolve<LagSampler>().Rates
@@ -110,4 +116,5 @@ internal sealed record QueueUsageInfo(
     double? DeliveredPerSecond,
     double? AcknowledgedPerSecond,
     [property: Description("The part of ready that waits for a time or for its delayed exchange.")] long? Delayed,
-    [property: Description("They wait for their destination, and are not ready.")] long? PendingDeadLetters);
+    [property: Description("They wait for their destination, and are not ready.")] long? PendingDeadLetters,
+    LagStatus? LagStatus);

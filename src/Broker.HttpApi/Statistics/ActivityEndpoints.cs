@@ -8,6 +8,7 @@ using Broker.Model.Acls;
 using Broker.Protocol;
 using Broker.Server.Monitoring;
 using Broker.Server.Monitoring.Connections;
+using Broker.Server.Monitoring.Lag;
 using Broker.Server.Security;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;

@@ -1,12 +1,12 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using Broker.HttpApi.Errors;
-using Broker.Metadata;
 using Broker.Model;
 using Broker.Protocol;
 using Broker.Server.Controller;
 using Broker.Server.Extensions;
 using Broker.Server.Monitoring;
+using Broker.Server.Monitoring.Lag;
 
 namespace Broker.HttpApi.Statistics;
 
@@ -18,15 +18,25 @@ internal sealed class ClusterActivity
 {
     private const int ConcurrentCalls = 8;
     private static readonly TimeSpan MaxAge = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan ShortWait = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
 
     private readonly Recent<UsageSurvey> _usage = new(SurveyUsageAsync);
-    private readonly Recent<LagSurvey> _lags = new(SurveyLagsAsync);
+    private readonly Recent<LagSurvey> _lags =
+        new(node => LagSurvey.TakeAsync(node.Cluster, node.Activity, CancellationToken.None));
 
     public Task<UsageSurvey> UsageAsync(ExtensionHost node, CancellationToken token) =>
         _usage.Get(node).WaitAsync(token);
 
     public Task<LagSurvey> LagsAsync(ExtensionHost node, CancellationToken token) => _lags.Get(node).WaitAsync(token);
+
+    /// <summary>Null if the survey takes long.</summary>
+    public async Task<LagSurvey?> TryLagsAsync(ExtensionHost node, CancellationToken token)
+    {
+        Task<LagSurvey> survey = _lags.Get(node);
+        await Task.WhenAny(survey, Task.Delay(ShortWait, token));
+        return survey.IsCompletedSuccessfully ? await survey : null;
+    }
 
     /// <summary>Never cached, because rates are derived from consecutive results.</summary>
     public static async Task<CounterSurvey> QueueCountersAsync(ExtensionHost node, CancellationToken token)
@@ -67,29 +77,6 @@ internal sealed class ClusterActivity
             (left.Rate, right.Rate) is ({ } a, { } b)
                 ? new TopicRate(a.Records + b.Records, a.BytesIn + b.BytesIn, a.BytesOut + b.BytesOut)
                 : null);
-    }
-
-    private static async Task<LagSurvey> SurveyLagsAsync(ExtensionHost node)
-    {
-        // Each leader reports a part of a backlog. A consumer group has one coordinator, or two during a failover.
-        Dictionary<GroupLag, long?> lags = [];
-        BrokerId[] unavailable = await CollectAsync<GroupLag>(node, node.Activity.LagsAsync, each =>
-        {
-            GroupLag key = each with { Lag = null };
-            lags[key] = each.IsShare ? lags.GetValueOrDefault(key, 0) + each.Lag : each.Lag;
-        });
-
-        IClusterView cluster = node.Cluster;
-        IEnumerable<GroupLag> all =
-            from each in lags
-            let topic = cluster.Image.FindTopic(each.Key.Topic)
-            where topic is not null
-            select each.Key with { Lag = !each.Key.IsShare || AllLeadersReported(topic) ? each.Value : null };
-        return new LagSurvey(all.ToLookup(each => each.Topic), unavailable);
-
-        bool AllLeadersReported(TopicImage topic) => Enumerable.Range(0, topic.Partitions.Count)
-            .Select(index => cluster.LeaderOf(topic, index).Leader)
-            .All(leader => leader != BrokerId.None && !unavailable.Contains(leader));
     }
 
     /// <summary>Passes each item of each report to <paramref name="add"/>, one at a time.</summary>
@@ -151,5 +138,3 @@ internal sealed record UsageSurvey(IReadOnlyDictionary<Guid, TopicUsage> Topics,
 
 /// <param name="IsComplete">Whether all live brokers reported.</param>
 internal sealed record CounterSurvey(IReadOnlyList<CounterReport> Reports, bool IsComplete);
-
-internal sealed record LagSurvey(ILookup<string, GroupLag> ByTopic, BrokerId[] Unavailable);

@@ -1,6 +1,7 @@
 using Broker.HttpApi.Pipeline;
 using Broker.Metadata;
 using Broker.Server.Configuration;
+using Broker.Server.Monitoring.Lag;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 

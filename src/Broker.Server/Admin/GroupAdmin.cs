@@ -96,7 +96,7 @@ internal sealed class GroupAdmin(
         call = call with { Timeout = LogRequests.ElectionTimeout };
         var ends = await logs.FindOffsetsAsync(call, partitions, ReadPosition.Latest);
         var starts = await logs.FindOffsetsAsync(
-            call, partitions.Where(each => Find(ends, each) > Find(committed, each)), ReadPosition.Earliest);
+            call, partitions.Where(each => Find(ends, each) > (Find(committed, each) ?? 0)), ReadPosition.Earliest);
         return (found, Array.ConvertAll(partitions, each => new ConsumedPartition(
             each, Find(committed, each), Find(starts, each), Find(ends, each), owners.GetValueOrDefault(each))
         {
@@ -211,9 +211,8 @@ internal sealed record ConsumedPartition(
 {
     public OffsetGaps Gaps { get; init; } = OffsetGaps.None;
 
-    /// <summary>Deleted records and skipped offsets do not count.</summary>
-    public long? Lag =>
-        (Committed, End) is ({ } committed, { } end) ? Gaps.Distance(Math.Max(committed, Start ?? 0), end) : null;
+    /// <summary>Deleted records and skipped offsets do not count. Without a commit, all others do.</summary>
+    public long? Lag => End is { } end ? Gaps.Distance(Math.Max(Committed ?? 0, Start ?? 0), end) : null;
 }
 
 /// <param name="Partitions">Without duplicates.</param>

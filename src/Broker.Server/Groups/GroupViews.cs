@@ -38,6 +38,26 @@ internal readonly struct GroupViews(GroupTable table, LiveGroups live)
     public List<(string Group, TopicPartition Partition, long Offset)> Commits() =>
         [.. table.Ids.SelectMany(table.OffsetsOf, (group, commit) => (group, commit.Key, commit.Value.Offset))];
 
+    /// <summary>The stored groups of all types.</summary>
+    public List<string> Ids() => [.. table.Ids];
+
+    /// <summary>A copy of the groups that are not share groups.</summary>
+    public List<GroupReads> Reads()
+    {
+        List<GroupReads> all = [];
+        foreach (string id in table.Ids)
+        {
+            if (table.ShareOf(id) is null)
+            {
+                all.Add(new(
+                    id, [.. table.OffsetsOf(id).Select(each => (each.Key, each.Value.Offset))],
+                    table.MetadataOf(id)?.Metadata, table.ConsumerOf(id)));
+            }
+        }
+
+        return all;
+    }
+
     public List<ShareGroup> ShareGroups() => [.. table.ShareGroups];
 
     /// <summary>Every topic that a share group reads.</summary>

@@ -7,8 +7,6 @@ namespace Broker.Server.Monitoring;
 /// <summary>Share group metrics by group and topic, over the partitions that this broker leads.</summary>
 internal sealed class QueueMetrics(ShareReplicas replicas, QueueTraffic traffic, BrokerMeter meter, int maxSeries)
 {
-    private Task _refresh = Task.CompletedTask;
-
     public void Register()
     {
         Sum("broker.queue.backlog", "Unfinished records.", state => state.Backlog);
@@ -52,23 +50,10 @@ internal sealed class QueueMetrics(ShareReplicas replicas, QueueTraffic traffic,
         maxSeries,
         (BrokerMeter.Other, BrokerMeter.Other)).Select(each => Measure(each.Key, each.Value));
 
-    // A collection never waits for the disk: a timestamp or gap that is not in memory appears in the next one.
-    private IEnumerable<Measurement<long>> OldestAges()
-    {
-        if (_refresh.IsCompleted)
-            _refresh = RefreshAsync();
-        return Read(state => state.OldestAgeMs / 1000).OrderByDescending(each => each.Value)
+    // The lag monitor reads the timestamps.
+    private IEnumerable<Measurement<long>> OldestAges() =>
+        Read(state => state.OldestAgeMs / 1000).OrderByDescending(each => each.Value)
             .DistinctBy(each => each.Key).Take(maxSeries).Select(each => Measure(each.Key, each.Value));
-    }
-
-    private async Task RefreshAsync()
-    {
-        foreach (SharePartition share in replicas.Led())
-        {
-            await BacklogCounter.FindGapsAsync(share);
-            await share.Reader.FindOldestAsync();
-        }
-    }
 
     private IEnumerable<((string, string) Key, long Value)> Read(Func<ShareStateResult, long> figure) =>
         from share in replicas.Led()

@@ -1,7 +1,9 @@
+using System.Text.Json.Serialization;
+using Broker.Protocol.Admin.Lag;
 using Broker.Server.Controller;
 using Broker.Server.Groups;
+using Broker.Server.Monitoring.Lag;
 using Broker.Server.Partitions;
-using Broker.Server.Queues;
 
 namespace Broker.Server.Monitoring;
 
@@ -10,15 +12,14 @@ internal sealed class TopicActivity(
     IClusterView cluster,
     HostedPartitions partitions,
     TopicRates rates,
-    ConsumerLag consumers,
-    GroupCoordinators groups,
-    ShareReplicas shares)
+    LagMonitor lags,
+    GroupCoordinators groups)
 {
     private const int MaxTopics = 20_000;
 
     /// <summary>Bounds a report of lags, whose group ids can be long.</summary>
-    private const int MaxLagCharacters = 2 << 20;
-    private const int CharactersPerLag = 64;
+    private const int MaxLagCharacters = 4 << 20;
+    private const int CharactersPerLag = 160;
 
     /// <summary>The largest topics that have a replica here.</summary>
     public TopicUsage[] Usage()
@@ -43,11 +44,11 @@ internal sealed class TopicActivity(
     {
         // Lags are sampled regularly, which keeps the interval of the rates short.
         rates.Read();
-        IEnumerable<GroupLag> committed = (await consumers.MeasureAsync())
-            .Select(each => new GroupLag(each.Key.Group, each.Key.Topic, IsShare: false, each.Value));
+        IEnumerable<GroupLag> measured =
+            (await lags.MeasureAsync(CancellationToken.None)).Select(each => each.ToReport());
         List<GroupLag> report = [];
         long characters = 0;
-        foreach (IGrouping<string, GroupLag> group in committed.Concat(Backlogs())
+        foreach (IGrouping<string, GroupLag> group in measured.Concat(SharedTopics())
             .GroupBy(each => each.Group).OrderByDescending(group => group.Sum(each => each.Lag)))
         {
             characters += group.Sum(each => (long)CharactersPerLag + each.Group.Length + each.Topic.Length);
@@ -60,16 +61,21 @@ internal sealed class TopicActivity(
     }
 
     // The coordinator lists a share group's topics even before any of their partitions has state.
-    private IEnumerable<GroupLag> Backlogs() => groups.All()
+    private IEnumerable<GroupLag> SharedTopics() => groups.All()
         .SelectMany(coordinator => coordinator.Look(views => views.SharedTopics()).Found ?? [])
-        .Select(each => (Key: each, Backlog: 0L))
-        .Concat(shares.Led().Select(share => (Key: (share.Group, share.Topic), share.Describe().Backlog)))
-        .AggregateBy(each => each.Key, 0L, (sum, each) => sum + Math.Max(0, each.Backlog))
-        .Select(each => new GroupLag(each.Key.Group, each.Key.Topic, IsShare: true, each.Value));
+        .Select(each => new GroupLag(each.Group, each.Topic, IsShare: true, 0) { Status = LagStatus.None });
 }
 
 /// <param name="Rate">Null if the broker does not count this topic's traffic separately.</param>
 internal sealed record TopicUsage(Guid Topic, long Bytes, TopicRate? Rate);
 
 /// <param name="Lag">Null if a partition's end offset is unknown.</param>
-internal sealed record GroupLag(string Group, string Topic, bool IsShare, long? Lag);
+internal sealed record GroupLag(string Group, string Topic, bool IsShare, long? Lag)
+{
+    /// <summary>Null if the lag is unknown, and from release 1.4.0.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public LagStatus? Status { get; init; }
+
+    public GroupLag Plus(GroupLag other) =>
+        this with { Lag = Lag + other.Lag, Status = LagStatus.Combine(Status, other.Status) };
+}

@@ -30,7 +30,7 @@ internal static class NodeAdmin
             services.Cluster, mesh, replicas.Queues.Replicas, replicas.Queues.Transient, services.Time);
         depths.Serve();
         var counter = new QueueRowCounter(
-            services.Cluster, depths, new OffsetRanges(mesh, replicas.Partitions), groups, router.Subscriptions,
+            services.Cluster, depths, new(mesh, replicas.Partitions, services.Time), groups, router.Subscriptions,
             new ShareGroupRequests(router.Requests), consumers, services.Admin, services.Authorizer, services.Time);
         var names = new QueueNames(services.Cluster, router.Subscriptions, services.Authorizer);
         var queues = new QueueCatalog(services.Cluster, names, groups, counter, services.Authorizer);

@@ -37,7 +37,8 @@ internal sealed class NodeHosts(NodeParts parts, NodeControl control, NodeReplic
 
     public ExtensionHost ForClients(
         NodeServices services, Router router, ConsumerRegistry consumers, ClientTunnels tunnels,
-        BrokerReports reports, TopologyService topology, Lazy<MessageFlow> flow, ResourceAdmins resources) => new()
+        BrokerReports reports, TopologyService topology, Lazy<MessageFlow> flow, ResourceAdmins resources,
+        ActivityReports activity) => new()
         {
             Context = parts.Extensions.Context,
             Cluster = control.View,
@@ -66,7 +67,7 @@ internal sealed class NodeHosts(NodeParts parts, NodeControl control, NodeReplic
             ClusterService = services.ClusterService,
             ShareGroupService = services.ShareGroupService,
             Reports = reports,
-            Activity = parts.Metrics.ServeActivity(parts, control, replicas),
+            Activity = activity,
             Tunnels = tunnels,
         };
 }

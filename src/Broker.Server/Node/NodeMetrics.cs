@@ -5,6 +5,7 @@ using Broker.Server.Configuration;
 using Broker.Server.Handlers.Dispatch;
 using Broker.Server.Health;
 using Broker.Server.Monitoring;
+using Broker.Server.Monitoring.Lag;
 using Broker.Server.Partitions;
 using Broker.Server.Transactions;
 using Broker.Storage;
@@ -17,7 +18,6 @@ internal sealed class NodeMetrics(BrokerOptions options, BrokerEnvironment envir
 {
     private readonly BrokerMeter _meter = new(environment.NewMeter("Broker.Node"), options.Id);
     private readonly TrafficHistory _history = new(environment.Time);
-    private ConsumerLag? _lag;
     private TopicTraffic? _traffic;
 
     public BrokerMeter Meter => _meter;
@@ -66,15 +66,11 @@ internal sealed class NodeMetrics(BrokerOptions options, BrokerEnvironment envir
     public void ObservePeerPort(NodePeers peers, HealthConditions health, ILogger logger) =>
         PeerPortMonitor.Register(options, peers.Admission, health, _meter, logger);
 
-    public void ObserveReplicas(NodePeers peers, NodeControl control, NodeReplicas replicas)
+    public void ObserveReplicas(NodeControl control, NodeReplicas replicas)
     {
-        var ranges = new OffsetRanges(peers.Mesh, replicas.Partitions);
-        ranges.Serve();
         new QueueMetrics(replicas.Queues.Replicas, replicas.Queues.Resources.Traffic, _meter, options.Metrics.MaxSeries)
             .Register();
         new PartitionMetrics(control.View, replicas.Partitions, options.Metrics.MaxSeries).Register(_meter);
-        _lag = new ConsumerLag(control.View, replicas.Groups, ranges, options.Metrics.MaxSeries);
-        _lag.Register(_meter);
         _meter.Counter("broker.group.rebalances", "Group rebalances started.", () => replicas.Groups.Events.Rebalances);
         _meter.Counter(
             "broker.group.members.expired", "Group members removed after a timeout.",
@@ -139,11 +135,10 @@ internal sealed class NodeMetrics(BrokerOptions options, BrokerEnvironment envir
     }
 
     /// <summary>Call it once replicas and clients are observed, and clients are served.</summary>
-    public ActivityReports ServeActivity(NodeParts parts, NodeControl control, NodeReplicas replicas)
+    public ActivityReports ServeActivity(NodeParts parts, NodeControl control, NodeReplicas replicas, LagMonitor lags)
     {
         var topics = new TopicActivity(
-            control.View, replicas.Partitions, new TopicRates(_traffic!, environment.Time), _lag!, replicas.Groups,
-            replicas.Queues.Replicas);
+            control.View, replicas.Partitions, new TopicRates(_traffic!, environment.Time), lags, replicas.Groups);
         var queues = new QueueActivity(_traffic!, replicas.Queues.Resources.Traffic, environment.Time);
         var reports = new ActivityReports(parts.Peers.Mesh, topics, queues, parts.Listeners.Clients!.Open.ListKafka);
         reports.Serve();

@@ -78,7 +78,7 @@ public sealed class MonitoringTests : IDisposable
         await prometheus.UntilFiringAsync("BrokerDown");
         await prometheus.UntilFiringAsync("UnderReplicatedPartitions");
         await prometheus.UntilFiringAsync("UnderMinIsrPartitions");
-        await prometheus.UntilAsync("sum(broker_partitions_under_replicated) == 5");
+        await prometheus.UntilAsync("sum(broker_partitions_under_replicated) == 6");
         await prometheus.UntilAsync("sum(broker_partitions_under_min_isr) == 3");
         await cluster.Broker(2).KillAsync();
         await prometheus.UntilFiringAsync("LeaderlessPartitions");
@@ -87,6 +87,43 @@ public sealed class MonitoringTests : IDisposable
         // A loaded machine may cause warnings about slow peers, but never about clients or with a stack trace.
         MatchCollection noise = Regex.Matches(healthyLogs, @"(?m)^.*(fail:|warn: (Broker\.Network|DotNext)|   at ).*");
         Assert.True(noise.Count == 0, string.Join('\n', noise));
+    }
+
+    [Fact]
+    public async Task Alerts_fire_for_a_stuck_group_and_waiting_dead_letters_until_they_are_handled()
+    {
+        await using ProcessCluster cluster = await ProcessCluster.StartAsync(configure: config =>
+        {
+            config["offsets.topic.num.partitions"] = 1;
+            config["transaction.state.log.num.partitions"] = 1;
+            config["group.initial.rebalance.delay.ms"] = 0;
+        });
+        using var prometheus = new Prometheus(cluster.Brokers.Select(broker => broker.Http));
+        await cluster.RunAsync("topic", "create", "orders", "--partitions", "1");
+        await cluster.RunAsync("queue", "create", "jobs", "--partitions", "1");
+        using var producer = new ProducerBuilder<Null, string>(
+            new ProducerConfig(ConfigOf(cluster)) { EnableIdempotence = true }).Build();
+        await Task.WhenAll(Enumerable.Range(0, 6).Select(
+            index => producer.ProduceAsync(index < 3 ? "orders" : "jobs", new() { Value = "v" }, Token)));
+        await cluster.RunAsync("queue", "consume", "jobs", "--count", "3", "--ack", "reject");
+        using var stuck = new ConsumerBuilder<Null, string>(new ConsumerConfig(ConfigOf(cluster))
+        {
+            GroupId = "billing",
+            AutoOffsetReset = AutoOffsetReset.Earliest,
+            EnableAutoCommit = false,
+        }).Build();
+        stuck.Subscribe("orders");
+        Assert.NotNull(stuck.Consume(Limit));
+
+        await prometheus.UntilAsync("broker_group_lag{group='billing'} == 3 and broker_group_oldest_age_seconds > 0");
+        await prometheus.UntilAsync("ALERTS{alertname='ConsumerGroupStalled', alertstate='firing', group='billing'}");
+        await prometheus.UntilAsync("broker_queue_dead_letters_waiting{group='jobs', topic='jobs.dlq'} == 3");
+        await prometheus.UntilFiringAsync("DeadLettersWaiting");
+
+        stuck.Commit([new TopicPartitionOffset("orders", 0, 3)]);
+        await cluster.RunAsync("queue", "redrive", "jobs");
+        await prometheus.UntilAsync("broker_queue_dead_letters_waiting == 0");
+        await prometheus.UntilAsync("absent(ALERTS{alertname=~'ConsumerGroupStalled|DeadLettersWaiting'})");
     }
 
     [Fact]
@@ -209,6 +246,10 @@ public sealed class MonitoringTests : IDisposable
         await prometheus.UntilAsync("sum(broker_queue_accepted_total{group='workers',topic='orders'}) == 1");
         await prometheus.UntilAsync("broker_queue_backlog >= broker_queue_in_flight > 0");
         await prometheus.UntilAsync("broker_queue_oldest_age_seconds > 0");
+
+        // A group counts the letters in the topic that has the default name.
+        await cluster.RunAsync("topic", "create", "workers.dlq", "--partitions", "1");
+        await prometheus.UntilAsync("broker_queue_dead_letters_waiting{group='workers'} == 0");
     }
 
     private static async Task CheckQueriesAsync(Prometheus prometheus)

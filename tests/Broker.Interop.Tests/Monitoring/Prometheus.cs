@@ -27,7 +27,8 @@ internal sealed class Prometheus : IDisposable
         _folder = Directory.CreateTempSubdirectory("prometheus-");
         foreach (string file in Directory.GetFiles(source))
             File.Copy(file, Path.Combine(_folder.FullName, Path.GetFileName(file)));
-        Edit("alerts.yml", text => Regex.Replace(text, @"for: \w+", "for: 1s"));
+        Edit("alerts.yml", text =>
+            Regex.Replace(text, @"for: \w+", "for: 1s").Replace("stalled_seconds) > 600", "stalled_seconds) > 6"));
         Edit("prometheus.yml", text => edit(text.Replace("15s", "1s")));
         string address = $"127.0.0.1:{FreePorts.Take(1)[0]}";
         _api = new HttpClient { BaseAddress = new Uri($"http://{address}/api/v1/") };

@@ -69,6 +69,8 @@ public sealed class AdminAuthorizationTests
             [OnTopic(Write), OnTopic(Alter), OnTopic(Delete)]),
         new("DescribeQueueUsage", "{'Group':'orders'}", [OnGroup(Describe)]),
         new("ListQueues", "{}", []),
+        new("ListLags", "{}", []),
+        new("ListLags", "{'Group':'orders'}", [OnGroup(Describe)]),
         new("DescribeQueueName", "{'Name':'orders'}", []),
         new("ReleaseJobs", "{'Group':'orders','HeldMs':1000}", [OnGroup(Read)], Audits: "ReleaseJobs"),
         new("ListAccessDependencies", "{}", [OnCluster(Describe)]),

@@ -184,6 +184,9 @@ public sealed record WorldOptions
     /// <summary>Brokers enforce ACLs, and allow everything that has none.</summary>
     public bool HasAcls { get; init; }
 
+    /// <summary>Brokers measure lag periodically. Their timers and calls give a seed another schedule.</summary>
+    public bool SamplesLag { get; init; }
+
     /// <summary>Further settings of whole brokers, each as <c>key=value</c>.</summary>
     public IReadOnlyList<string> Settings { get; init; } = [];
 

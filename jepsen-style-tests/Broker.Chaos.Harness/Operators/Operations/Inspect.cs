@@ -1,6 +1,7 @@
 using Broker.Protocol.Admin;
 using Broker.Protocol.Admin.Access;
 using Broker.Protocol.Admin.Health;
+using Broker.Protocol.Admin.Lag;
 
 namespace Broker.Chaos.Harness.Operators.Operations;
 
@@ -23,6 +24,7 @@ internal sealed class Inspect() : OperatorAction("inspect", weight: 2)
         await calls.RunAsync(QueueOperations.DescribeUsage, new(step.Name));
         await calls.RunAsync(QueueOperations.DescribeName, new(step.Name));
         await calls.RunAsync(QueueOperations.List, new());
+        await calls.RunAsync(LagOperations.List, new());
 
         // The operator has no AMQP receivers, so there is nothing to release.
         await calls.RunAsync(QueueOperations.Release, new(step.Name, 1000));

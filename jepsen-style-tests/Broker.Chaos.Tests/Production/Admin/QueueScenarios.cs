@@ -3,6 +3,7 @@ using Broker.Chaos.Harness.Production;
 using Broker.Client;
 using Broker.Client.Administration;
 using Broker.Protocol.Admin;
+using Broker.Protocol.Admin.Lag;
 using Xunit;
 using static Broker.Chaos.Harness.Production.Grant;
 using static Broker.Chaos.Tests.Production.Admin.AdminScenario;
@@ -70,6 +71,8 @@ internal static class QueueScenarios
         QueueUsage usage = await run.RunAsync(
             QueueOperations.DescribeUsage, new(name), Group(name, Describe), Topic($"{name}.dlq", Describe));
         Assert.Equal(Records, usage.DeadLetters);
+        LagList lags = await run.RunAsync(LagOperations.List, new(name), Group(name, Describe), Topic(name, Describe));
+        Assert.All(lags.Groups, each => Assert.Equal(name, each.Group));
         Assert.Equal(new(0, 0), await run.RunAsync(QueueOperations.Release, new(name, 1000), Group(name, Read)));
         await run.RunAsync(
             QueueOperations.RedriveRecord, new(name, 0, 0), Group(name, Read, DescribeConfigs),

@@ -32,6 +32,7 @@ internal sealed class DescribeGroupCommand : ResultCommand
 
         GroupDescription group = await describing;
         long? deadLetters = (await client.Queues.DescribeUsageAsync(id, token))?.DeadLetters;
+        GroupLags lags = await GroupLags.ReadAsync(client, id, token);
         TextTable members = new(["MEMBER", "INSTANCE", "CLIENT", "HOST", "ASSIGNED"], group.Members.Select(Row));
         TextTable progress =
             new(["TOPIC", "PARTITION", "COMMITTED", "LOG END", "LAG", "OWNER"], group.Progress.Select(Row));
@@ -47,15 +48,19 @@ internal sealed class DescribeGroupCommand : ResultCommand
             ["deadLetters"] = deadLetters,
             ["streams"] = group.Streams is null ? null : StreamsGroupOutput.ForMachines(group.Streams),
         };
-        return new(json,
+        return new(lags.AddTo(json, id),
         [
             $"group {group.Id}  state {group.State}  coordinator {group.Coordinator}",
             $"protocol {OrUnknown(group.Protocol)}  type {OrUnknown(group.ProtocolType)}",
+            lags.Line(id),
             deadLetters is null ? null : $"dead letters {deadLetters}",
             group.Streams is null ? null : new Block(() => StreamsGroupOutput.Print(group.Streams)),
             .. group.Members.Count > 0 ? (Block[])["", members] : [],
             .. group.Progress.Count > 0 ? (Block[])["", progress] : [],
-        ]);
+        ])
+        {
+            Warnings = [lags.Warning],
+        };
     }
 
     public static JsonObject ForMachines(MemberDescription member) => new()

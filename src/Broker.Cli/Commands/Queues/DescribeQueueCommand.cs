@@ -51,7 +51,11 @@ internal sealed class DescribeQueueCommand : WatchableCommand
             ["readers"] = JsonValue.Create(usage?.Readers ?? [], JsonTypes.Default.IReadOnlyListQueueReader),
             ["partitions"] = queue.Partitions.Select(ToJson).ToJson(),
         });
-        return new(json, () => Print(name, queue, usage, configs ?? []));
+        GroupLags lags = await GroupLags.ReadAsync(client, group, token);
+        return new(lags.AddTo(json, group), () => Print(name, queue, usage, configs ?? [], lags.Line(group)))
+        {
+            Warnings = [lags.Warning],
+        };
     }
 
     protected override async Task<bool> ShowAsync(
@@ -97,7 +101,7 @@ internal sealed class DescribeQueueCommand : WatchableCommand
     }
 
     private static void Print(
-        QueueName name, QueueDescription queue, QueueUsage? usage, IReadOnlyList<ConfigEntry> configs)
+        QueueName name, QueueDescription queue, QueueUsage? usage, IReadOnlyList<ConfigEntry> configs, string? lag)
     {
         int consumers = QueueReceiver.Count(queue.Members.Count, usage?.Consumers ?? []);
         string state = QueueFigures.StateOf(queue.State, consumers);
@@ -109,6 +113,8 @@ internal sealed class DescribeQueueCommand : WatchableCommand
         PolicyOptions.Print(usage?.Policies);
         if (usage?.ActiveConsumer is (var clientId, var host, var isExclusive))
             Console.WriteLine($"{(isExclusive ? "exclusive" : "active")} consumer '{clientId}' at {host}");
+        if (lag is not null)
+            Console.WriteLine(lag);
         if (usage?.DeadLetters is { } count)
         {
             string? topic = configs.FirstOrDefault(each => each.Name == DeadLetterConfigs.GroupConfig)?.Value;

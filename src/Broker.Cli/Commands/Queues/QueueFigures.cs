@@ -28,7 +28,7 @@ internal sealed record QueueFigures(long? Backlog, long? InFlight, long? Delayed
     /// <summary>A coordinator's state covers only Kafka members.</summary>
     public static string StateOf(string state, int? consumers) => state == "Empty" && consumers > 0 ? "Stable" : state;
 
-    public string[] Cells() => [Text(Backlog), Text(InFlight), Text(Delayed), Age()];
+    public string[] Cells() => [Text(Backlog), Text(InFlight), Text(Delayed), Duration(Oldest)];
 
     public JsonObject AddTo(JsonObject json)
     {
@@ -40,7 +40,7 @@ internal sealed record QueueFigures(long? Backlog, long? InFlight, long? Delayed
         return json;
     }
 
-    private string Age() => Oldest switch
+    public static string Duration(TimeSpan? time) => time switch
     {
         null => "-",
         { Days: > 0 } age => $"{age.Days}d{age.Hours}h",

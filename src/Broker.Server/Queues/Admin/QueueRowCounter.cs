@@ -141,19 +141,9 @@ internal sealed class QueueRowCounter(
     }
 
     /// <summary>The number of records in each partition whose leader responds.</summary>
-    private async Task<Dictionary<PartitionId, long>> SizesAsync(IEnumerable<PartitionId> partitions)
-    {
-        Task<Dictionary<PartitionId, OffsetRanges.Bounds>>[] reports =
-        [
-            .. from id in partitions
-               group id by depths.LeaderOf(id.Topic, id.Index) into led
-               where cluster.IsAlive(led.Key)
-               select ranges.ReadAsync(led.Key, led),
-        ];
-        await Waiting.AllAsync(reports);
-        return reports.SelectMany(each => each.Result)
+    private async Task<Dictionary<PartitionId, long>> SizesAsync(IEnumerable<PartitionId> partitions) =>
+        (await ranges.ReadLeadersAsync(cluster, partitions))
             .ToDictionary(each => each.Key, each => each.Value.LagOf(0, cluster.Image.GapsOf(each.Key)));
-    }
 
     /// <summary>A failed or late read leaves its row as it is. Describing the queue shows the cause.</summary>
     private Task ForEachAsync<T>(

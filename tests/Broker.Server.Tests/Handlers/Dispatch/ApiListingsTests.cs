@@ -25,8 +25,8 @@ public sealed class ApiListingsTests : IDisposable
     [
         "CanStop", "CheckHealth", "DescribeDiagnostics", "DescribeDrain", "DescribePasswords", "DescribeReplicas",
         "DescribeReplication", "DescribeVisibility", "ListAccessDependencies", "ListBackups", "ListConnections",
-        "ListDefinitions", "ListProtections", "ListQueues", "ListTeams", "ListTopicCopies", "ListTopicRestores",
-        "PeekJobs", "PlanTopicRestore", "ReviewChanges",
+        "ListDefinitions", "ListLags", "ListProtections", "ListQueues", "ListTeams", "ListTopicCopies",
+        "ListTopicRestores", "PeekJobs", "PlanTopicRestore", "ReviewChanges",
     ];
 
     private readonly HandlerBench _bench = new();

@@ -161,6 +161,7 @@ internal sealed class BrokerSeat : Machine
             Loggers = loggers,
             Limits = new(_world.Options.HeapBytes, int.MaxValue),
             Replicas = _world.HostOptions,
+            SamplesLag = _world.Options.SamplesLag,
             QuarantinesFailedReplicas = _world.ReplicaFailures is not null,
             Mesh = _world.MeshOptionsOf(Id.Value),
         };

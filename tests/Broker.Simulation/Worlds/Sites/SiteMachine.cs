@@ -54,6 +54,7 @@ internal sealed class SiteMachine(BucketWorld world, Site site, BrokerOptions op
             Loggers = new TraceLoggers(Queue, Name),
             Limits = new(long.MaxValue, int.MaxValue),
             Replicas = world.HostOptions,
+            SamplesLag = false,
         }.WithTiering(_ => world.Bucket.Open(Store, time));
     }
 

@@ -1,0 +1,4 @@
+namespace Broker.Protocol.Admin.Lag;
+
+/// <param name="Group">Null for all groups and queues that the caller may describe.</param>
+internal sealed record ListLagsRequest(string? Group = null);
