@@ -5,6 +5,7 @@ using Broker.Client;
 using Broker.Client.Security;
 using Broker.Protocol;
 using Broker.Protocol.Admin.Protecting;
+using Microsoft.Extensions.Logging;
 
 namespace Broker.Cli.Commands;
 
@@ -47,6 +48,9 @@ internal abstract class ClientCommand : Command
     /// <see cref="ConfirmationWarning"/>, even if a later step fails.
     /// </summary>
     protected bool HasChangedRules { get; set; }
+
+    /// <summary>Gets the log of the client, if the command prints any of it.</summary>
+    protected ILoggerFactory? Loggers { get; init; }
 
     /// <summary>The options of the client that <see cref="RunAsync"/> got.</summary>
     protected ClientOptions Connection => _connection!;
@@ -132,6 +136,7 @@ internal abstract class ClientCommand : Command
         ClientOptions options = _connection = ConnectionOf(parsed) with
         {
             WaitThroughOutage = _watching?.FailsFast(parsed) != true,
+            LoggerFactory = Loggers,
             OnWait = new WaitNotices(Console.Error, TimeProvider.System).Report,
         };
         await using BrokerClient client = BrokerClient.Create(options);

@@ -27,8 +27,8 @@ internal sealed class ConsumeCommand : ClientCommand
 
     private readonly Option<string> _isolation = new("--isolation", "--isolation-level")
     {
-        Description = "read_committed hides aborted and open transactions",
-        DefaultValueFactory = _ => "read_uncommitted",
+        Description = "read_uncommitted also prints the records of aborted and open transactions",
+        DefaultValueFactory = _ => "read_committed",
     };
 
     private readonly Option<long?> _last = new("--last")
@@ -48,6 +48,7 @@ internal sealed class ConsumeCommand : ClientCommand
     public ConsumeCommand()
         : base("consume", "Print the records of a topic")
     {
+        Loggers = new SkipWarnings();
         Arguments.Add(_topic);
         Options.AddAll(_from, _last, _count, _untilEnd, _partition, _group, _isolation);
         Options.AddAll([.. _printing.All, _host, DryRun.Option()]);
@@ -56,7 +57,8 @@ internal sealed class ConsumeCommand : ClientCommand
     protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
     {
         ConsumeRange range = RangeOf(parsed);
-        ConsumerOptions options = OptionsOf(parsed, range);
+        Isolation isolation = IsolationOf(parsed.GetRequiredValue(_isolation));
+        ConsumerOptions options = OptionsOf(parsed, range, isolation);
         using RegistryConnection registry = RegistryOf(client, parsed.GetValue(_printing.Registry));
         QueueName found = await QueueArgument.FindTopicOrQueueAsync(client, range.Topic, parsed.GetValue(_host), token);
         range = range with { Topic = QueueArgument.TopicOf(found) };
@@ -77,9 +79,9 @@ internal sealed class ConsumeCommand : ClientCommand
         if (range.Count == 0)
             return;
 
-        Dictionary<TopicPartition, Offset> ends = [];
-        foreach (TopicPartition partition in range.StopsAtEnd || range.Last is not null ? partitions : [])
-            ends[partition] = await consumer.ResolveAsync(partition, StartPosition.Latest, token);
+        Dictionary<TopicPartition, Offset> ends = range.StopsAtEnd || range.Last is not null
+            ? await ReadEnds.FindAsync(client, consumer, partitions, isolation, token)
+            : [];
         var gaps = await client.AdminClient.FindGapsAsync(range.Last is null ? [] : [range.Topic], token);
         await StandardOutput.WhileOpenAsync(
             open => options.GroupId is null
@@ -87,6 +89,13 @@ internal sealed class ConsumeCommand : ClientCommand
                 : new GroupRead(consumer, range, ends).PrintAsync(printer, open),
             token);
     }
+
+    private static Isolation IsolationOf(string level) => string.Concat(level.Split('_', '-')).ToLowerInvariant() switch
+    {
+        "readcommitted" or "committed" => Isolation.ReadCommitted,
+        "readuncommitted" or "uncommitted" => Isolation.ReadUncommitted,
+        _ => throw new UsageException($"--isolation {level}: use read_committed or read_uncommitted"),
+    };
 
     private ConsumeRange RangeOf(ParseResult parsed)
     {
@@ -106,15 +115,8 @@ internal sealed class ConsumeCommand : ClientCommand
             parsed.GetValue(_untilEnd) || last is not null);
     }
 
-    private ConsumerOptions OptionsOf(ParseResult parsed, ConsumeRange range)
+    private ConsumerOptions OptionsOf(ParseResult parsed, ConsumeRange range, Isolation isolation)
     {
-        string level = parsed.GetRequiredValue(_isolation);
-        Isolation isolation = string.Concat(level.Split('_', '-')).ToLowerInvariant() switch
-        {
-            "readcommitted" or "committed" => Isolation.ReadCommitted,
-            "readuncommitted" or "uncommitted" => Isolation.ReadUncommitted,
-            _ => throw new UsageException($"--isolation {level}: use read_committed or read_uncommitted"),
-        };
         if (parsed.GetValue(_group) is not { } group)
             return new() { Isolation = isolation, OffsetReset = OffsetResetPolicy.Error };
 

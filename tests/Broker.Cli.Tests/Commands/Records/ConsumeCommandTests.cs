@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using Broker.Client;
 using Broker.Model;
+using Broker.Testing;
 using Xunit;
 
 namespace Broker.Cli.Tests.Commands.Records;
@@ -10,9 +11,9 @@ public sealed class ConsumeCommandTests(CliFixture cli)
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
     [Theory]
-    [InlineData("--from earliest -e -n 4", "a\nb\nc\naborted\n")]
-    [InlineData("--from beginning -e --isolation read_committed", "a\nb\nc\n")]
-    [InlineData("--last 1", "aborted\n")]
+    [InlineData("--from earliest -e -n 4 --isolation read_uncommitted", "a\nb\nc\naborted\n")]
+    [InlineData("--from beginning -e", "a\nb\nc\n")]
+    [InlineData("--last 1 --isolation read_uncommitted", "aborted\n")]
     [InlineData("--last 2 --isolation read_committed", "b\nc\n")]
     [InlineData("--from -9 -e --isolation read_committed", "a\nb\nc\n")]
     [InlineData("--group markers -e --isolation read_committed", "a\nb\nc\n")]
@@ -33,6 +34,46 @@ public sealed class ConsumeCommandTests(CliFixture cli)
             await Task.Delay(10, Token);
 
         Assert.Equal(expected, (await cli.RunAsync(["consume", topic, .. options.Split(' ')])).Success());
+    }
+
+    [Fact]
+    public async Task It_reports_the_records_that_an_open_transaction_hides()
+    {
+        string topic = await cli.NewTopicAsync();
+        (await cli.PipeAsync("a\n", "produce", topic)).Success();
+        await using BrokerClient client = await cli.Cluster.ConnectAsync(Token);
+        await using var producer = client.CreateProducer<string, string>(
+            new() { TransactionalId = topic, TransactionTimeout = TimeSpan.FromMinutes(5) });
+        await using IBrokerTransaction transaction = await producer.BeginTransactionAsync(Token);
+        await producer.SendAsync(topic, null, "open", Token);
+
+        CliResult result = await cli.RunAsync("consume", topic, "--from", "earliest", "-e");
+
+        Assert.Equal((0, "a\n"), (result.Code, result.Output));
+        Assert.Contains("an open transaction hides the records from offset 1 on", result.Error);
+    }
+
+    [Fact]
+    public async Task A_group_reports_records_that_were_deleted_before_it_read_them()
+    {
+        // The loss would make the shared cluster unhealthy.
+        await using TestCluster cluster = await TestCluster.StartAsync(1, Token);
+        await cluster.CreateTopicAsync("orders", 1, Token);
+        (await cli.PipeAsync("a\nb\nc\nd\n", "produce", "orders", "-b", cluster.BootstrapServers)).Success();
+        Assert.Equal("a\n", (await RunAsync("consume orders -g billing -n 1")).Success());
+        await using BrokerClient client = await cluster.ConnectAsync(Token);
+        await client.Admin.DeleteRecordsAsync(new("orders", 0), new Offset(3), Token);
+
+        Assert.Matches(@"lag 1  oldest .*  skipped 2\n", (await RunAsync("group describe billing")).Success());
+        Assert.Matches(@"(?m)^billing +Empty +\w+ +consumer +1 +1 ", (await RunAsync("group list")).Success());
+        CliResult result = await RunAsync("consume orders -g billing -n 1");
+
+        Assert.Equal((0, "d\n"), (result.Code, result.Output));
+        Assert.Contains("offset 1 is not in the log. Unread records may have been lost.", result.Error);
+        Assert.Contains("skipped 2", (await RunAsync("group describe billing")).Success());
+        Assert.Contains("group 'billing' (2 records were deleted", (await RunAsync("cluster health")).Output);
+
+        Task<CliResult> RunAsync(string line) => cli.RunAsync([.. line.Split(' '), "-b", cluster.BootstrapServers]);
     }
 
     [Fact]
