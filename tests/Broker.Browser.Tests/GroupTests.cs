@@ -25,6 +25,7 @@ public sealed class GroupTests(ConsoleFixture fixture) : ConsoleTest(fixture)
             await ScreenshotAsync("groups");
             await Link(Group).ClickAsync();
             await Expect(Figure("Total lag")).ToHaveTextAsync("4");
+            await Expect(Figure("Retention left")).ToHaveTextAsync("7 d");
             await Expect(Rows.Locator("td").First).ToHaveTextAsync(Markup);
             await Expect(Page.Locator("b, img[src=x]")).ToHaveCountAsync(0);
             await ProduceAsync("charges", new { value = 5 });
@@ -41,6 +42,7 @@ public sealed class GroupTests(ConsoleFixture fixture) : ConsoleTest(fixture)
         await Discard.CheckAsync();
         await Button("Apply").ClickAsync();
         await Expect(Figure("Total lag")).ToHaveTextAsync("0");
+        await Expect(Figure("Trend")).ToHaveTextAsync("Caught up");
 
         await Button("Delete group").ClickAsync();
         await Field("Type its name to confirm").FillAsync(Group);

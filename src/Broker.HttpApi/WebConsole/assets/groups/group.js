@@ -1,5 +1,6 @@
 /** @import { Content } from "../core/dom.js" */
 /** @import { Column } from "../ui/table.js" */
+/** @import { LagStatus } from "./lag.js" */
 /** @import { Member } from "./members.js" */
 /** @import { Streams } from "./streams.js" */
 import { get, path, send } from "../core/api.js";
@@ -15,13 +16,14 @@ import { numeric } from "../ui/table.js";
 import { brokerName, button, figures, heading, link, muted, needs, tabs } from "../ui/widgets.js";
 import { deleteOffsets } from "./delete-offsets.js";
 import { historyCharts } from "./history-charts.js";
+import { lagFigures } from "./lag.js";
 import { memberList, stateBadge } from "./members.js";
 import { resetOffsets } from "./reset.js";
 import { streamsSections } from "./streams.js";
 
 /**
  * @typedef {{ state: string, coordinator: number, lag: ?number, operations: string[], members: Member[],
- *     streams: ?Streams }} Group
+ *     streams: ?Streams, lagStatus: ?LagStatus }} Group
  * @typedef {{ topic: string, partition: number, committed: ?number, endOffset: ?number, lag: ?number }} Position
  */
 
@@ -109,6 +111,7 @@ export function groupPage(lifetime, id, tab = "overview") {
             figures({
                 State: stateBadge(group.state),
                 "Total lag": count(group.lag),
+                ...lagFigures(group.lagStatus),
                 Members: count(group.members.length),
                 Coordinator: brokerName(group.coordinator),
             }),

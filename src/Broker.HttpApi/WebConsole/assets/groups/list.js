@@ -1,19 +1,22 @@
 /** @import { Content } from "../core/dom.js" */
+/** @import { LagStatus } from "./lag.js" */
 import { path } from "../core/api.js";
 import { h } from "../core/dom.js";
 import { PagedList } from "../ui/paging.js";
 import { empty } from "../ui/states.js";
 import { numeric } from "../ui/table.js";
 import { brokerName, heading, link } from "../ui/widgets.js";
+import { oldestText, trendBadge } from "./lag.js";
 import { stateBadge } from "./members.js";
 
 /**
  * @typedef {{ id: string, type: string, state: string, coordinator: number,
- *     usage: { members: ?number, lag: ?number } }} Summary
+ *     usage: { members: ?number, lag: ?number, lagStatus: ?LagStatus } }} Summary
  */
 
 const SORTS = {
     Name: "name", State: "state", Type: "type", Coordinator: "coordinator", Members: "members", Lag: "lag",
+    Oldest: "age",
 };
 
 /** @param {AbortSignal} lifetime @param {Content} whenEmpty @param {string} [name] */
@@ -27,6 +30,8 @@ export function groupList(lifetime, whenEmpty, name) {
         ["Coordinator", group => brokerName(group.coordinator)],
         numeric("Members", ({ usage }) => usage.members),
         numeric("Lag", ({ usage }) => usage.lag),
+        ["Oldest", ({ usage }) => oldestText(usage.lagStatus), "nowrap"],
+        ["Trend", ({ usage }) => trendBadge(usage.lagStatus)],
     ]), whenEmpty);
     return { list, view };
 }

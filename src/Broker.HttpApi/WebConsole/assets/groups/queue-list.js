@@ -1,4 +1,5 @@
 /** @import { Content } from "../core/dom.js" */
+/** @import { LagStatus } from "./lag.js" */
 import { path } from "../core/api.js";
 import { h } from "../core/dom.js";
 import { compact, count } from "../core/format.js";
@@ -7,13 +8,14 @@ import { PagedList } from "../ui/paging.js";
 import { empty } from "../ui/states.js";
 import { numeric } from "../ui/table.js";
 import { button, heading, link, muted, needs } from "../ui/widgets.js";
+import { trendBadge } from "./lag.js";
 import { nameOf } from "./names.js";
 import { createQueue } from "./queue-forms.js";
 
 /**
  * @typedef {{ id: string, declaredAs?: { name: string, virtualHost: string, owner?: number },
  *     queueUsage: { ready: ?number, inFlight: ?number, deadLetters: ?number, consumers: ?number,
- *         delayed: ?number, pendingDeadLetters: ?number,
+ *         delayed: ?number, pendingDeadLetters: ?number, lagStatus: ?LagStatus,
  *         publishedPerSecond: ?number, deliveredPerSecond: ?number, acknowledgedPerSecond: ?number } }} Summary
  */
 
@@ -42,6 +44,7 @@ export function queueList(lifetime, whenEmpty, name) {
         numeric("Published/s", ({ queueUsage }) => queueUsage.publishedPerSecond, compact),
         numeric("Delivered/s", ({ queueUsage }) => queueUsage.deliveredPerSecond, compact),
         numeric("Acknowledged/s", ({ queueUsage }) => queueUsage.acknowledgedPerSecond, compact),
+        ["Trend", ({ queueUsage }) => trendBadge(queueUsage.lagStatus)],
     ]), whenEmpty);
     return { list, view };
 }

@@ -1,6 +1,7 @@
 /** @import { Covering } from "../access/protected.js" */
 /** @import { Content } from "../core/dom.js" */
 /** @import { Topic } from "../topics/topic.js" */
+/** @import { LagStatus } from "./lag.js" */
 /** @import { Member } from "./members.js" */
 /** @import { Policies } from "./policies.js" */
 import { protectionStatus } from "../access/protected.js";
@@ -19,6 +20,7 @@ import { queueBindings } from "./bindings.js";
 import { deadLetters, redrive } from "./dead-letters.js";
 import { historyCharts } from "./history-charts.js";
 import { jobList } from "./jobs.js";
+import { lagFigures } from "./lag.js";
 import { memberList, stateBadge } from "./members.js";
 import { nameOf } from "./names.js";
 import { policyList } from "./policies.js";
@@ -28,6 +30,7 @@ import { resetOffsets } from "./reset.js";
 /**
  * @typedef {{ state: string, backlog: ?number, deadLetterTopic: ?string, operations: string[], members: Member[],
  *     ownsTopic: boolean, deadLetters: ?number, policies: ?Policies, protections: Covering[],
+ *     lagStatus: ?LagStatus,
  *     id: string, readers: { group: ?string, jobs: number }[],
  *     activeConsumer: ?{ clientId: string, host: string, isExclusive: boolean },
  *     consumerCount: ?number, declaredAs: ?{ name: string, virtualHost: string, owner?: number },
@@ -191,6 +194,7 @@ export function queuePage(lifetime, id, tab = "backlog") {
                 Backlog: count(queue.backlog),
                 ...waiting(queue),
                 Consumers: count(queue.consumerCount),
+                ...lagFigures(queue.lagStatus),
                 "Dead letters": count(queue.deadLetters),
                 "Dead-letter topic": queue.deadLetterTopic
                     ? link(path`/topics/${queue.deadLetterTopic}`, queue.deadLetterTopic)

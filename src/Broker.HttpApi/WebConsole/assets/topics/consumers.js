@@ -14,5 +14,5 @@ export function consumerList(lifetime, topic) {
         ["Group", ({ group, isShare }) => link(path`/${isShare ? "queues" : "groups"}/${group}`, group)],
         ["Type", each => each.isShare ? "Queue" : "Consumer group"],
         numeric("Lag or backlog", each => each.lag),
-    ]), empty("No consumers", "A consumer group appears once it commits an offset."));
+    ]), empty("No consumers", "A consumer group appears once it subscribes or commits an offset."));
 }
