@@ -48,16 +48,18 @@ public sealed class BrokerTests(ConsoleFixture fixture) : ConsoleTest(fixture)
         await Button("Save").ClickAsync();
         await Expect(row).ToContainTextAsync("Overridden");
         await ScreenshotAsync("broker-configuration");
-        await ResetAsync();
+        await ResetAsync(keepsLess: true);
         await Expect(row).ToContainTextAsync("5 GB");
 
         await OpenAsync("/brokers");
-        await ResetAsync();
+        await ResetAsync(keepsLess: false);
         await Expect(row).ToHaveCountAsync(0);
 
-        async Task ResetAsync()
+        async Task ResetAsync(bool keepsLess)
         {
             await Button($"Reset {Name}").ClickAsync();
+            if (keepsLess)
+                await Discard.CheckAsync();
             await Button("Reset").ClickAsync();
         }
     }
