@@ -51,11 +51,13 @@ internal abstract class Trial(WorkflowWorld world, string prefix)
     }
 
     /// <summary>Pauses a run at a step, and changes the clusters meanwhile. Step 0 is before its start.</summary>
-    /// <returns>Whether the workflow had to notice it, because it has started or acted afterwards.</returns>
-    public bool RunDisturbed(string name, int step)
+    /// <param name="name">Null for no change.</param>
+    /// <returns>False if the change was too late to count, because the workflow has not acted afterwards.</returns>
+    public bool RunDisturbed(string? name, int step)
     {
+        Func<Task> change = name is null ? () => Task.CompletedTask : Disturbances[name];
         if (step == 0)
-            world.Do(Disturbances[name]);
+            world.Do(change);
         (ClientProcess process, Task<bool> run) = Start();
         if (step > 0 && !Reaches(process, run, step))
         {
@@ -66,15 +68,16 @@ internal abstract class Trial(WorkflowWorld world, string prefix)
         string? before = step == 0 ? null : WhilePaused(process, () =>
         {
             world.Note($"{name} at step {step}");
-            world.Do(Disturbances[name]);
+            world.Do(change);
             world.RunFor(TimeSpan.FromMilliseconds(200));
             return Progress();
         });
-        bool succeeded = Finish(process, run);
-        bool counts = before is null || before != Progress();
-        if (succeeded && counts)
-            RequireDone($"after '{name}' at step {step}");
-        return counts;
+        if (!Finish(process, run))
+            return true;
+        if (before == Progress())
+            return false;
+        RequireDone($"after '{name}' at step {step}");
+        return true;
     }
 
     /// <summary>Returns whether the command would exit with 0.</summary>

@@ -41,20 +41,28 @@ public sealed class WorkflowSearchTests
         WorkflowWorld.Run(1, world => Prepare(world, "cutover", 0).RunUndisturbed()));
 
     /// <summary>
-    /// The latest step at which a change must be noticed is the hardest, so each change starts near the end, and moves
-    /// to earlier steps until it counts.
+    /// A change is hardest to notice just before the workflow's last act. Odd seeds make it there, and even seeds at
+    /// any earlier step.
     /// </summary>
     private static void Disturb(WorkflowWorld world, string workflow)
     {
         int round = 0;
         Trial first = Prepare(world, workflow, round++);
-        int steps = first.RunUndisturbed();
+        (int last, int tooLate) = (0, first.RunUndisturbed());
+        while (tooLate - last > 2)
+        {
+            int middle = (last + tooLate) / 2;
+            (last, tooLate) = Run(null, middle) ? (middle, tooLate) : (last, middle);
+        }
+
         foreach (string name in first.Disturbances.Keys)
         {
-            int step = workflow == "verify" ? 0 : (int)world.Queue.Draw(steps / 3, steps);
-            while (!Prepare(world, workflow, round++).RunDisturbed(name, step))
-                step = Math.Max(0, step - (int)world.Queue.Draw(1, 1 + (steps / 4)));
+            int step = world.Seed % 2 == 1 ? last : (int)world.Queue.Draw(0, last);
+            for (int back = 1; !Run(name, step); back *= 2)
+                step = Math.Max(0, step - back);
         }
+
+        bool Run(string? name, int step) => Prepare(world, workflow, round++).RunDisturbed(name, step);
     }
 
     private static Trial Prepare(WorkflowWorld world, string workflow, int round)

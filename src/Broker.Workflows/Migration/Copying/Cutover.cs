@@ -11,9 +11,9 @@ using Broker.Workflows.Setup;
 namespace Broker.Workflows.Migration.Copying;
 
 /// <summary>
-/// Checks that the source is no longer in use and that the copy is complete, moves the groups, and opens the topics. It
-/// reads one batch per partition. Nothing changes until two observations, before and after the wait, have found no
-/// problem. A last one finds the clients that have used the source meanwhile.
+/// Checks that the source is no longer in use and that the copy is complete, moves the groups, and opens the topics.
+/// Nothing changes until two observations, before and after the wait, have found no problem.
+/// A last one finds what has changed meanwhile.
 /// </summary>
 internal sealed class Cutover(ClusterPair clusters)
 {
@@ -21,9 +21,7 @@ internal sealed class Cutover(ClusterPair clusters)
         "the source no longer lists it; delete it in the target, or keep it with 'broker migrate cancel --keep-data'";
 
     private readonly CopyRequests _requests = new(clusters.Target.Client, clusters.Token);
-
-    /// <summary>The partitions whose copy is complete.</summary>
-    private readonly ConcurrentDictionary<TopicPartition, LogEnds> _complete = new();
+    private readonly CopyCompletion _copy = new(clusters);
 
     /// <summary>When the source's ends and offsets were read. The other checks count towards the quiet time.</summary>
     private long _readAt;
@@ -74,7 +72,8 @@ internal sealed class Cutover(ClusterPair clusters)
             CheckQuiet(ends, await ReadEndsAsync(topics.Closed));
         }
 
-        await AwaitCopyAsync(topics.Closed, Findings.Problems is [] ? Timeout : TimeSpan.Zero);
+        TimeSpan timeout = Findings.Problems is [] ? Timeout : TimeSpan.Zero;
+        Findings.Problems.AddRange(await _copy.AwaitAsync(topics.Closed, timeout));
         if (Findings.Problems is not [])
             return;
 
@@ -100,7 +99,7 @@ internal sealed class Cutover(ClusterPair clusters)
 
     private async Task OpenAsync(CutoverTopics topics, OffsetMigration groups, Dictionary<TopicPartition, long> ends)
     {
-        await MoveLogStartsAsync();
+        await _copy.MoveLogStartsAsync();
         await groups.CommitAsync();
 
         // While the topics are closed, the copy can still take a late record along.
@@ -108,7 +107,7 @@ internal sealed class Cutover(ClusterPair clusters)
         if (Findings.Problems is not [])
             return;
         ILookup<string, long> byTopic = ends.ToLookup(each => each.Key.Topic, each => each.Value);
-        ILookup<string, int> epochs = _complete.ToLookup(each => each.Key.Topic, each => each.Value.Source.Epoch);
+        ILookup<string, int> epochs = _copy.SourceEpochs;
         CopyState[] copies =
         [
             .. topics.Closed.Select(each => each with
@@ -121,21 +120,40 @@ internal sealed class Cutover(ClusterPair clusters)
         Findings.Problems.AddRange(refusals.Select(each => $"topic '{each.Key}': {each.Value}"));
         Opened.AddRange(copies.Select(each => each.Topic).Except(refusals.Keys));
 
-        await CheckReturnedAsync(clusters.Reread(), Array.FindAll(copies, each => !refusals.ContainsKey(each.Topic)));
-        Findings.Problems.AddRange(
-            (await ClusterRoutes.ReadAsync(clusters.Source.Client, "source", clusters.Token)).Topics.Keys
-            .Where(clusters.Selection.Includes).Except(copies.Concat(topics.Opened).Select(each => each.Topic))
-            .Select(name => $"topic '{name}': {CutoverTopics.NotCopied}"));
+        await ObserveOpenedAsync(Array.FindAll(copies, each => !refusals.ContainsKey(each.Topic)), ends);
     }
+
+    /// <summary>Finds what has changed between the last check and the opening.</summary>
+    private async Task ObserveOpenedAsync(CopyState[] opened, Dictionary<TopicPartition, long> ends)
+    {
+        ClusterPair now = clusters.Reread();
+        CutoverTopics topics = await PlanAsync(now);
+        Findings.Problems.AddRange([.. await SourceVisibility.CheckAsync(now), .. topics.Problems]);
+        opened = [.. opened.IntersectBy(topics.Opened.Select(each => each.Topic), each => each.Topic)];
+        if (opened is [])
+            return;
+
+        Dictionary<TopicPartition, long> later = await CheckReturnedAsync(now, opened);
+        Findings.Problems.AddRange(later.Keys.Except(ends.Keys).Select(added =>
+            $"{added} was added in the source during the cutover; add it in the target"));
+        if (KeepsTargetConfigs)
+            return;
+
+        TopicSelection part = now.Selection.Only(opened.Select(each => each.Topic));
+        Findings found = await CompareSetupAsync(now with { Selection = part }, Groups);
+        Findings.Problems.AddRange(found.Problems.Select(each => $"changed during the cutover: {each}"));
+    }
+
+    private async Task<CutoverTopics> PlanAsync(ClusterPair now) => CutoverTopics.Plan(
+        now.Selection, await now.Source.IdAsync(), await now.Source.TopicsAsync(), await now.Target.TopicsAsync(),
+        await _requests.ListAsync());
 
     /// <summary>Replaces the findings with those of one reading of both clusters.</summary>
     /// <returns>No groups if no topic is left to open.</returns>
     private async Task<(CutoverTopics Topics, Dictionary<TopicPartition, long> Ends, OffsetMigration? Groups)>
         ObserveAsync(ClusterPair now, bool isFinal)
     {
-        CutoverTopics topics = CutoverTopics.Plan(
-            now.Selection, await now.Source.IdAsync(), await now.Source.TopicsAsync(), await now.Target.TopicsAsync(),
-            await _requests.ListAsync());
+        CutoverTopics topics = await PlanAsync(now);
         Findings = new();
         Findings.Notes.AddRange(await now.DescribeExcludedAsync());
         Findings.Problems.AddRange([.. await SourceVisibility.CheckAsync(now), .. topics.Problems]);
@@ -146,15 +164,20 @@ internal sealed class Cutover(ClusterPair clusters)
         ClusterPair part = now with { Selection = now.Selection.Only(topics.Closed.Select(each => each.Topic)) };
         Dictionary<TopicPartition, long>? first = isFinal ? null : await ReadEndsAsync(topics.Closed);
         OffsetMigration groups = await ReadGroupsAsync(part, topics, isFinal);
-        await CompareSetupAsync(
-            part with { Selection = part.Selection.WithReaders(groups.Groups.Select(each => each.Listing.Id)) });
+        Findings setup = await CompareSetupAsync(part, groups.Groups);
+        Findings.Notes.AddRange(setup.Notes);
+        if (KeepsTargetConfigs)
+            Findings.Notes.AddRange(setup.Problems);
+        else
+            Findings.Problems.AddRange(setup.Problems.Select(each => $"{each}, or add --keep-target-configs"));
         return (topics, first ?? await ReadEndsAsync(topics.Closed), groups);
     }
 
     // An opened topic applies its retention and its ACLs at once, so a difference could delete what the source keeps,
     // or grant what the source has revoked.
-    private async Task CompareSetupAsync(ClusterPair part)
+    private async Task<Findings> CompareSetupAsync(ClusterPair part, List<GroupMove> groups)
     {
+        part = part with { Selection = part.Selection.WithReaders(groups.Select(each => each.Listing.Id)) };
         Findings found = new();
         SetupComparison rules = new(part, found)
         {
@@ -170,11 +193,7 @@ internal sealed class Cutover(ClusterPair clusters)
             ResourceKinds.Exchanges, ResourceKinds.Bindings, ResourceKinds.Policies, ResourceKinds.Protections,
             ResourceKinds.Users, ResourceKinds.Acls, ResourceKinds.Quotas,
         ]);
-        Findings.Notes.AddRange(found.Notes);
-        if (KeepsTargetConfigs)
-            Findings.Notes.AddRange(found.Problems);
-        else
-            Findings.Problems.AddRange(found.Problems.Select(each => $"{each}, or add --keep-target-configs"));
+        return found;
 
         // A topic that was deleted and copied again has lost its bindings.
         bool ConcernsCopy(ResourceKind kind, Resource each) => kind != ResourceKinds.Bindings
@@ -212,7 +231,8 @@ internal sealed class Cutover(ClusterPair clusters)
     {
         ClusterRoutes source = await ClusterRoutes.ReadAsync(clusters.Source.Client, "source", clusters.Token);
         Dictionary<TopicPartition, long> ends = [];
-        foreach (TopicPartition[] chunk in PartitionsOf(source, copies).Chunk(ClusterState.BatchSize))
+        foreach (TopicPartition[] chunk in
+            CopyCompletion.PartitionsOf(source, copies).Chunk(ClusterState.BatchSize))
         {
             var found = await clusters.Source.Client.Partitions.ListOffsetsAsync(
                 chunk, StartPosition.Latest, token: clusters.Token);
@@ -223,100 +243,18 @@ internal sealed class Cutover(ClusterPair clusters)
         return ends;
     }
 
-    private static IEnumerable<TopicPartition> PartitionsOf(ClusterRoutes source, IEnumerable<CopyState> copies) =>
-        copies.SelectMany(copy => source.Topics.TryGetValue(copy.Topic, out var topic)
-            && topic.Id.Value == copy.SourceTopic
-                ? topic.Partitions.Select(each => new TopicPartition(copy.Topic, each.PartitionIndex))
-                : throw new IOException($"topic '{copy.Topic}' has just been deleted in the source; try again"));
-
     private void CheckQuiet(Dictionary<TopicPartition, long> before, Dictionary<TopicPartition, long> after) =>
         Findings.Problems.AddRange(after.Except(before).Select(each => each.Key.Topic).Distinct()
             .Select(topic => $"topic '{topic}' is still being written to in the source; stop its producers"));
 
-    private async Task CheckReturnedAsync(ClusterPair now, CopyState[] opened)
+    /// <summary>Returns the source's high watermarks.</summary>
+    private async Task<Dictionary<TopicPartition, long>> CheckReturnedAsync(ClusterPair now, CopyState[] opened)
     {
         if (opened is [])
-            return;
+            return [];
         Findings.Problems.AddRange(await ReturnedClients.FindConsumersAsync(now, opened, Skipped));
-        Findings.Problems.AddRange(await ReturnedClients.FindProducersAsync(now, opened, await ReadEndsAsync(opened)));
-    }
-
-    // Records that the source has deleted since the copy last ran must not return.
-    private async Task MoveLogStartsAsync()
-    {
-        Dictionary<string, CopyState> copies = await _requests.ListAsync();
-        foreach (var led in _complete.Values.Where(each => each.LogStart > 0)
-            .GroupBy(each => (each.Target.Leader, copies.GetValueOrDefault(each.Target.Partition.Topic)?.Owner)))
-        {
-            CopyRecordsRequest request = new() { Owner = led.Key.Owner ?? 0, TimeoutMs = 20_000 };
-            foreach (LogEnds ends in led)
-                ends.Target.AddTo(request, ends.LogStart, RecordBytes.Empty);
-            var response = await clusters.Target.Client.SendToBrokerAsync(led.Key.Leader, request, clusters.Token);
-            if (response.Partitions.FirstOrDefault(each => each.ErrorCode != ErrorCode.None) is { } failed)
-                throw new RequestException(failed.ErrorCode, "no topic was opened, so try again", failed.ErrorMessage);
-        }
-    }
-
-    private async Task AwaitCopyAsync(CopyState[] copies, TimeSpan timeout)
-    {
-        CopyObstacle[] obstacles = [];
-        await Waiting.UntilAsync(FindTransientAsync, timeout, Report, clusters.Clock, clusters.Token);
-        Findings.Problems.AddRange(obstacles.Select(each => each.Message).Order(StringComparer.Ordinal));
-
-        void Report(string line)
-        {
-            if (timeout > TimeSpan.Zero)
-                clusters.Progress(line);
-        }
-
-        async Task<IEnumerable<string>> FindTransientAsync()
-        {
-            try
-            {
-                obstacles = await FindObstaclesAsync(copies);
-            }
-            catch (Exception e) when (CopyObstacle.Of(e) is { IsProblem: false } obstacle)
-            {
-                obstacles = [obstacle];
-            }
-
-            return obstacles.Any(each => each.IsProblem) ? [] : obstacles.Select(each => each.Message);
-        }
-    }
-
-    private async Task<CopyObstacle[]> FindObstaclesAsync(CopyState[] copies)
-    {
-        const string Remedy = "see the output of 'broker migrate copy', which must be running";
-        ClusterRoutes source = await ClusterRoutes.ReadAsync(clusters.Source.Client, "source", clusters.Token);
-        ClusterRoutes target = await ClusterRoutes.ReadAsync(clusters.Target.Client, "target", clusters.Token);
-        ConcurrentDictionary<TopicPartition, CopyObstacle> found = new();
-        await clusters.ForEachAsync(
-            PartitionsOf(source, copies).Except(_complete.Keys),
-            async partition =>
-            {
-                try
-                {
-                    LogEnds ends = await TailCheck.RunAsync(source, target, partition);
-                    if (ends.LastStable < ends.HighWatermark)
-                        throw new IOException("the source has an open transaction; wait until it ends");
-                    if (ends.Copied < ends.HighWatermark)
-                        throw new IOException($"copied up to offset {ends.Copied} of {ends.HighWatermark}; {Remedy}");
-                    _complete[partition] = ends;
-                }
-                catch (Exception e) when (CopyObstacle.Of(e) is { } obstacle)
-                {
-                    found[partition] = obstacle with { Message = $"{partition}: {obstacle.Message}" };
-                }
-            });
-
-        // After the logs, because a copy sets the flag before it passes a gap.
-        Dictionary<string, CopyState> states = await _requests.ListAsync();
-        return
-        [
-            .. found.Values,
-            .. from copy in copies
-               where states.GetValueOrDefault(copy.Topic) is { NeedsKeyCheck: true }
-               select new CopyObstacle($"topic '{copy.Topic}': its key check has not passed; {Remedy}", false),
-        ];
+        Dictionary<TopicPartition, long> ends = await ReadEndsAsync(opened);
+        Findings.Problems.AddRange(await ReturnedClients.FindProducersAsync(now, opened, ends));
+        return ends;
     }
 }
