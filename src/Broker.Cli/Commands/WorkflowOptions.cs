@@ -27,7 +27,8 @@ internal static class WorkflowOptions
     {
         public static Option<string?> Option() => new("--schema-registry", "--schema-registry-url")
         {
-            Description = $"The schema registry, URL,… (or set {RegistryConnection.Variable}); default: the cluster's own",
+            Description =
+                $"The schema registry, URL,… (or set {RegistryConnection.Variable}); default: the cluster's own",
         };
     }
 

@@ -1,3 +1,4 @@
+using Broker.Protocol.Admin.Access;
 using Broker.Workflows.Setup.Exporting;
 
 namespace Broker.Workflows.Setup;
@@ -24,10 +25,13 @@ internal static class PruneVisibility
             return [];
 
         ClusterState cluster = plan.Cluster;
-        HashSet<ResourceKind> partial = await ExportVisibility.FindPartialAsync(
-            cluster, scope, await ExportVisibility.DescribeAsync(cluster.Client, scope, cluster.Token));
+        Visibility? reported = await ExportVisibility.DescribeAsync(cluster.Client, scope, cluster.Token);
+        HashSet<ResourceKind> partial = await ExportVisibility.FindPartialAsync(cluster, scope, reported);
+
+        // Apache Kafka does not report what it hides, so only its ACLs show that.
+        string grant = reported is null ? "on the cluster and on all of them" : "on all of them";
         return kinds.Where(partial.Contains).Select(kind =>
             $"section '{kind.Section}' may have resources that this user cannot see, which are not pruned; select the "
-            + "user's own with --prefix, or grant it Describe and DescribeConfigs on all of them");
+            + $"user's own with --prefix, or grant it Describe and DescribeConfigs {grant}");
     }
 }

@@ -211,7 +211,11 @@ internal sealed class SetupPlan
         foreach (Resource extra in existing.Values.OrderBy(each => each.Name, StringComparer.Ordinal))
         {
             string? name = kind.ScopeName(extra);
-            if (extra.IsImplicit || !Options.Scope.Includes(name) || !pruned.Includes(name))
+            if (!Options.Scope.Includes(name) || !pruned.Includes(name))
+                continue;
+            if (kind == ResourceKinds.Groups && extra.Denial is { } unread)
+                Unobserved.Add($"{kind.Label(extra.Name)} is not pruned: {unread}");
+            if (extra.IsImplicit)
                 continue;
             File.Limits.Heap?.Require();
             if (extra is { Denial: { } denial, IsPrunable: false })
@@ -237,9 +241,16 @@ internal sealed class SetupPlan
             else if (isNeeded)
                 _problems.Add(File.Sections[kind].Line, $"{e.Message}. To skip this section, use --only.");
             else if (e.Code == ErrorCode.ClusterAuthorizationFailed)
-                Unobserved.Add($"section '{kind.Section}' is not pruned: {e.Message}");
+                SkipPruning(kind, e.Message.TrimEnd('.'));
             return null;
         }
+    }
+
+    // A team's prefix selects its topics and groups, and not the sections that only an admin can read.
+    private void SkipPruning(ResourceKind kind, string cause)
+    {
+        bool isMeant = Options.Scope.Prefixes is [] && File.Rules.Prefixes is [] && !File.Sections[kind].IsPartial;
+        (isMeant ? Unobserved : Notes).Add($"section '{kind.Section}' is not pruned: {cause}; --only skips it");
     }
 
     private void Complete()

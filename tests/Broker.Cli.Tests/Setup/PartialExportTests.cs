@@ -103,6 +103,45 @@ public sealed class PartialExportTests
         }
     }
 
+    [Fact]
+    public async Task Pruning_is_complete_only_where_its_user_sees_everything()
+    {
+        await using TestCluster cluster = await TestCluster.StartSecureAsync(new() { Brokers = 1 }, Token);
+        await using BrokerClient admin = await cluster.ConnectAsync(Token);
+        await SetUpAsync(admin);
+        string file = await admin.ExportAsync(new(["a."], [ResourceKinds.Topics]));
+        file = file.Replace("prefixes: [a.]", "") + "\nacls: []";
+        foreach ((string user, string prefix, bool isComplete) in
+            new[] { ("own-prefix", "a.", true), ("team", "", false) })
+        {
+            await using BrokerClient client = LogIn(cluster, user);
+            SetupScope scope = new(prefix == "" ? [] : [prefix], []);
+            SetupPlan plan = await client.PlanAsync(file, Pruning with { Scope = scope });
+            Assert.True(isComplete == plan.Unobserved is [], plan.Text());
+        }
+    }
+
+    [Fact]
+    public async Task An_import_by_a_user_who_may_not_change_policies_leaves_nothing_to_do()
+    {
+        await using TestCluster cluster = await TestCluster.StartSecureAsync(new() { Brokers = 1 }, Token);
+        await using BrokerClient admin = await cluster.ConnectAsync(Token);
+        await admin.ApplyAsync("""
+            users: [{name: app, passwordEnv: A}]
+            acls: [{principal: 'User:app', topic: '*', group: '*', exchange: '*', operations: All}]
+            """);
+        await using BrokerClient client = LogIn(cluster, "app");
+
+        await client.ApplyAsync("""
+            { "rabbit_version": "4.1.0",
+              "queues": [{ "name": "jobs", "vhost": "/", "durable": true }],
+              "policies": [{ "name": "p", "vhost": "/", "pattern": "^jobs", "definition": { "max-length": 9 } }] }
+            """);
+
+        Assert.Contains("max-length", await admin.ExportAsync());
+        Assert.DoesNotContain("^jobs", await admin.ExportAsync());
+    }
+
     private static async Task SetUpAsync(BrokerClient admin)
     {
         var users = Partial.Concat(Complete).ToArray();

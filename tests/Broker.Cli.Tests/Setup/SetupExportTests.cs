@@ -105,7 +105,8 @@ public sealed class SetupExportTests
     [Fact]
     public async Task Thousands_of_topics_take_few_requests()
     {
-        await using ScriptedBroker kafka = Kafka([.. Enumerable.Range(0, 3000).Select(i => $"old{i}")]);
+        List<string> topics = [.. Enumerable.Range(0, 3000).Select(i => $"old{i}")];
+        await using ScriptedBroker kafka = Kafka(topics);
         List<bool> dryRuns = [];
         kafka.On<CreateTopicsRequest>(ApiKey.CreateTopics, request =>
         {
@@ -113,6 +114,7 @@ public sealed class SetupExportTests
             CreateTopicsResponse response = new();
             foreach (var topic in request.Topics)
                 response.Topics.Add().Name = topic.Name;
+            topics.AddRange(request.ValidateOnly ? [] : request.Topics.Select(topic => topic.Name));
             return response;
         });
         await using BrokerClient client = await kafka.ConnectAsync(Token);
@@ -124,7 +126,7 @@ public sealed class SetupExportTests
         Assert.Equal(dryRuns.OrderDescending(), dryRuns);
     }
 
-    private static MetadataResponse Metadata(ScriptedBroker kafka, string[] topics)
+    private static MetadataResponse Metadata(ScriptedBroker kafka, List<string> topics)
     {
         MetadataResponse response = new() { ControllerId = ScriptedBroker.Id };
         response.Brokers.Add(
@@ -158,7 +160,7 @@ public sealed class SetupExportTests
         return response;
     }
 
-    private ScriptedBroker Kafka(string[] topics)
+    private ScriptedBroker Kafka(List<string> topics)
     {
         ScriptedBroker kafka = new() { MaxVersions = { [ApiKey.ListConfigResources] = 0 } };
         kafka.On<MetadataRequest>(ApiKey.Metadata, request => Metadata(kafka, request.Topics is null ? topics : []));

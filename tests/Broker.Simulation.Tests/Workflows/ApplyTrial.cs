@@ -16,6 +16,7 @@ internal sealed class ApplyTrial(WorkflowWorld world, string prefix) : Trial(wor
         ["delete a declared topic"] = () => Target.DeleteAsync(Kept),
         ["change a config"] = () => Target.SetAsync(Kept, Limit, "7000"),
         ["create an undeclared topic"] = () => Target.CreateAsync($"{Prefix}late"),
+        ["grant an undeclared ACL"] = () => Target.Admin.Acls.CreateAsync([Acl with { Principal = "User:eve" }]),
         ["hide an undeclared topic"] = async () =>
         {
             await Target.HideAsync(AclResourceType.Topic, $"{Prefix}hidden");
@@ -69,6 +70,6 @@ internal sealed class ApplyTrial(WorkflowWorld world, string prefix) : Trial(wor
     protected override IEnumerable<(string Expected, string Actual)> Observe() =>
     [
         ($"{Prefix}changed 2 [{Limit}=5000]; {Prefix}created 3 []; {Kept} 1 []", Target.Describe(Prefix)),
-        ($"{Acl}", string.Concat(World.Do(() => Target.Admin.Acls.ListAsync(AclFilter.Of(Acl))))),
+        ($"{Acl}", string.Concat(World.Do(() => Target.Admin.Acls.ListAsync()).Where(at => at.ResourceName == Kept))),
     ];
 }

@@ -72,7 +72,9 @@ internal abstract class Trial(WorkflowWorld world, string prefix)
             world.RunFor(TimeSpan.FromMilliseconds(200));
             return Progress();
         });
-        if (!Finish(process, run))
+        if (name is null)
+            RequireSuccess(process, run, $"after a pause at step {step}");
+        else if (!Finish(process, run))
             return true;
         if (before == Progress())
             return false;

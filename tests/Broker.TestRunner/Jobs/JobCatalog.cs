@@ -76,7 +76,11 @@ internal static class JobCatalog
         new("distant", "Links.DistantClusterTests."),
         new("amqp", "AmqpTests. Rabbit.") { GateOn = "src/Broker.Amqp/" },
         new("rabbit-management", "Rabbit.Management."),
-        new("rabbit-move", "Rabbit.Moving.") { SearchSeconds = 150, GateOn = "src/Broker.Workflows/Migration/RabbitMq/" },
+        new("rabbit-move", "Rabbit.Moving.")
+        {
+            SearchSeconds = 150,
+            GateOn = "src/Broker.Workflows/Migration/RabbitMq/",
+        },
         new("schemas", "SchemaRegistryTests.")
         {
             GateOn = "src/Broker.Schema src/Broker.Client.SchemaRegistry",

@@ -231,7 +231,6 @@ internal sealed class RollingRestart(
             select partition.ToProblem();
         return health.ClusterProblems()
             .Where(problem => problem.Severity != HealthSeverity.Note && (problem.Broker ?? id) == id)
-            .Where(problem => problem.Condition != "peer_port_open") // Only further restarts end it.
             .Concat(partitions).Select(problem => problem.Cause);
     }
 }

@@ -33,9 +33,12 @@ internal sealed class CopyCancellation(BrokerClient client, TopicSelection selec
         string[] hidden = visible?.Hidden.HasFlag(ListedKinds.Topics) == true
             ? ["the target has topics that this user cannot see; grant it Describe on them, or pass --prefix"]
             : [];
+        string[] refused = IsDryRun && KeepsData && copies is not []
+            ? await CutoverForecast.CheckLevelAsync(new(client, null, token))
+            : [];
         return (
             [.. copies.Select(each => each.Topic).Except(refusals.Keys)],
-            [.. refusals.Select(each => $"topic '{each.Key}': {each.Value}"), .. hidden]);
+            [.. refusals.Select(each => $"topic '{each.Key}': {each.Value}"), .. hidden, .. refused]);
     }
 
     private async Task<CopyState[]> ListAsync() =>

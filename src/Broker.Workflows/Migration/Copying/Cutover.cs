@@ -160,7 +160,7 @@ internal sealed class Cutover(ClusterPair clusters)
         if (topics.Closed is [])
             return (topics, [], null);
 
-        Findings.Problems.AddRange(await CutoverForecast.CheckLevelAsync(now));
+        Findings.Problems.AddRange(await CutoverForecast.CheckLevelAsync(now.Target));
         ClusterPair part = now with { Selection = now.Selection.Only(topics.Closed.Select(each => each.Topic)) };
         Dictionary<TopicPartition, long>? first = isFinal ? null : await ReadEndsAsync(topics.Closed);
         OffsetMigration groups = await ReadGroupsAsync(part, topics, isFinal);

@@ -1,6 +1,7 @@
 using Broker.Client;
 using Broker.Metadata;
 using Broker.Workflows.Migration.Groups;
+using Broker.Workflows.Setup;
 
 namespace Broker.Workflows.Migration.Copying;
 
@@ -12,7 +13,7 @@ internal static class CutoverForecast
     public static async Task<List<string>> FindProblemsAsync(ClusterPair clusters)
     {
         List<string> problems =
-            [.. await SourceVisibility.CheckClusterAsync(clusters), .. await CheckLevelAsync(clusters)];
+            [.. await SourceVisibility.CheckClusterAsync(clusters), .. await CheckLevelAsync(clusters.Target)];
         try
         {
             GroupMove[] groups = await GroupPositions.SurveyAsync(clusters.Source, clusters.Selection.Includes, []);
@@ -28,11 +29,11 @@ internal static class CutoverForecast
     }
 
     /// <summary>Below this level, the target cannot keep the source's leader epochs, or hold its retention.</summary>
-    public static async Task<string[]> CheckLevelAsync(ClusterPair clusters)
+    public static async Task<string[]> CheckLevelAsync(ClusterState target)
     {
         try
         {
-            int? level = (await clusters.Target.Client.Features.DescribeAsync(clusters.Token)).Level;
+            int? level = (await target.Client.Features.DescribeAsync(target.Token)).Level;
             return level < FeatureLevel.TopicOrigins
                 ? ["the target's upgrade is not finalized, so clients can miss records; run 'broker cluster finalize'"]
                 : [];

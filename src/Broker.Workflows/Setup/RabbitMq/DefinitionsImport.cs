@@ -131,7 +131,9 @@ internal sealed class DefinitionsImport(SetupFile file, Problems problems)
             QuorumHosts = DeclaredQueueKind.QuorumHostsOf(topology),
             HasFixedTypes = !await cluster.AllowsAsync(AclOperation.Alter),
             Imported = imported,
-            CopiesPolicies = !await MayChangePoliciesAsync(cluster),
+
+            // After the first translation, such a file has no policies left to try.
+            CopiesPolicies = _target.CopiesPolicies || !await MayChangePoliciesAsync(cluster),
             NativeQueues = hasPermissions ? FindNativeQueues(topology, await cluster.TopicsAsync()) : null,
             Acls = hasPermissions ? await ListAclsAsync(cluster) : [],
         };

@@ -106,6 +106,7 @@ public sealed class CutoverCommandTests(CliFixture cli) : IDisposable
         Assert.Contains("broker cluster finalize", (await run.CopyAsync()).Error);
 
         Expect(await run.CutOverAsync(), "broker cluster finalize", "Nothing was changed");
+        Expect(await run.OnTargetAsync("migrate", "cancel", "--keep-data"), "finalize");
         Expect(await run.OnTargetAsync("migrate", "cancel", "--keep-data", "--yes"), "finalize", "Opened 0 topics");
 
         await run.Target.Features.RaiseAsync(Metadata.FeatureLevel.Newest, Token);
