@@ -21,6 +21,9 @@ public sealed class DryRunTests(ApiCluster cluster)
         const string Unwritable = "{'name':'lone','replicationFactor':1,'configs':{'min.insync.replicas':2}}";
         foreach (string line in (string[])["POST topics", "POST topics?dryRun=true", "POST queues"])
             (await Api.SendAsync(line, Unwritable)).Problem(400, "it would refuse every write");
+        (await Api.SendAsync("POST topics", "{'name':'lone','configs':{'min.insync.replicas':4}}"))
+            .Problem(400, "it would refuse every write");
+        (await Api.SendAsync("POST topics", Unwritable.Replace("lone", "tried"))).Problem(409);
     }
 
     [Fact]

@@ -162,6 +162,20 @@ public sealed class HiddenNameTests : IAsyncLifetime
     private BrokerClient Connect() => BrokerClient.Create(
         _cluster.Cluster.ClientOptions with { Sasl = new() { Username = "alice", Password = "secret" } });
 
+    [Fact]
+    public async Task The_state_of_dead_letters_needs_their_group_and_their_topic()
+    {
+        const string Waiting = "GET queues/jobs/dead-letters/waiting?offsets=0:0";
+        await _cluster.Admin.OkAsync("POST queues", "{'name':'jobs'}");
+
+        (await Alice.SendAsync(Waiting)).Problem(403);
+        await AllowAsync(Describe, Group, "jobs");
+        (await Alice.SendAsync(Waiting)).Problem(404);
+        await AllowAsync(Describe, Topic, "jobs.dlq");
+        await Alice.UntilAsync(Waiting, reply => reply.Status == 200);
+        (await Alice.SendAsync(Waiting + string.Concat(Enumerable.Range(1, 100).Select(i => $",0:{i}")))).Problem(400);
+    }
+
     private Task AllowAsync(AclOperation operation, AclResourceType type, string name) =>
         _cluster.Sdk.Acls.CreateAsync([new("User:alice", operation, type, name)], Token);
 }

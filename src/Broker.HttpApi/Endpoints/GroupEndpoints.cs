@@ -39,7 +39,7 @@ internal static class GroupEndpoints
     internal static async Task<GroupInfo> DescribeAsync(ApiCall call, string group)
     {
         var (found, partitions) = await call.RunAsync(caller => call.Admin.Groups.DescribeAsync(caller, group));
-        bool isLagKnown = partitions.All(each => each.Committed is null || each.Lag is not null);
+        bool isLagKnown = partitions.All(each => each.Lag is not null);
         return new GroupInfo(
             group, found.State, found.ProtocolType, found.Protocol, found.Coordinator.Value,
             isLagKnown ? partitions.Sum(each => each.Lag) : null, [.. found.Members.Select(GroupMemberInfo.Of)])

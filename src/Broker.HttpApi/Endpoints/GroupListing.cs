@@ -62,7 +62,9 @@ internal static class GroupListing
     public static async Task<Func<string, LagStatus?>> StatusesAsync(ApiCall call) =>
         await call.Resolve<ClusterActivity>().TryLagsAsync(call.Services, call.Token) is { } survey
         && survey.ByGroup(topic => call.Services.Authorizer.CanSeeTopic(call.Context, topic)) is var lags
-            ? group => lags.GetValueOrDefault(group)?.Status
+            // A broker that has not responded may lead a partition in which records wait.
+            ? group => lags.GetValueOrDefault(group)?.Status is var status
+                && !(status?.Trend == LagStatus.CaughtUp && survey.Unavailable.Any()) ? status : null
             : _ => null;
 }
 

@@ -55,8 +55,7 @@ internal static class TopicEndpoints
         int factor =
             topic.ReplicationFactor is { } given ? Inputs.InRange("replicationFactor", given, 1, short.MaxValue) : -1;
         Dictionary<string, string?> configs = ConfigEndpoints.ValuesOf(topic.Configs ?? []);
-        if (factor > 0)
-            call.Admin.Topics.RequireWritable(factor, configs);
+        call.Admin.Topics.RequireWritable(call.Context, topic.Name, topic.ReplicationFactor, configs);
         var spec = new TopicWish(topic.Name, TopicId.Empty, topic.Partitions ?? -1, factor, [], [.. configs]);
         TopicId id = await call.RunAsync(caller => call.Admin.Topics.CreateAsync(caller, spec, dryRun == true));
         if (dryRun == true)

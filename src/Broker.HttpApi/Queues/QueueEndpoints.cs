@@ -72,8 +72,7 @@ internal static class QueueEndpoints
             queue.MaxBytes,
             queue.ToConfigs(),
             queue.ConvertTopic);
-        if (request.ReplicationFactor is { } replicas)
-            call.Admin.Topics.RequireWritable(replicas, queue.ToConfigs());
+        call.Admin.Topics.RequireWritable(call.Context, queue.Name, request.ReplicationFactor, queue.ToConfigs());
         CreatedQueue result = new(queue.Name, (await call.RunAsync(QueueOperations.Create, request)).Created);
         return result.Created
             ? TypedResults.Created($"{ApiRoutes.Prefix}/queues/{queue.Name}", result)

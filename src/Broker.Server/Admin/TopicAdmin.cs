@@ -58,8 +58,18 @@ internal sealed class TopicAdmin(
     /// <summary>
     /// Refuses a new topic or queue that would refuse every write with acks=all. Kafka's own request allows one.
     /// </summary>
-    public void RequireWritable(int replicas, IReadOnlyDictionary<string, string?> configs)
+    /// <param name="factor">Null for the default.</param>
+    public void RequireWritable(
+        CallContext call, string name, int? factor, IReadOnlyDictionary<string, string?> configs)
     {
+        // The creation itself reports these.
+        if (cluster.Image.FindTopic(name) is not null
+            || topics.CheckCreation(call, new(name, default, -1, -1, [], []), isNamedTwice: false) is not null)
+        {
+            return;
+        }
+
+        int replicas = factor ?? options.At(cluster.Image).Topics.ReplicationFactorFor(DefaultReplication.SafeFactor);
         const string Config = TopicConfigTable.MinInSyncReplicas;
         if (configs.GetValueOrDefault(Config) is not { } own
             || !int.TryParse(own, CultureInfo.InvariantCulture, out int required))

@@ -67,7 +67,7 @@ export const FORMS = {
                 input("Destination", "destination", { required: true }),
                 select("Destination type", "destinationType",
                     { queue: "Queue", exchange: "Exchange", topic: "Kafka topic" })),
-            input("Routing key", "routingKey"),
+            input("Routing key", "routingKey", EXACT),
             argumentsInput("x-match=any"),
         ],
         body: values => ({ ...values, arguments: tableOf(values.arguments) }),

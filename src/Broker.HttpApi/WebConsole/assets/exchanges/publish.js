@@ -3,7 +3,7 @@ import { path, sendOrTry } from "../core/api.js";
 import { h } from "../core/dom.js";
 import { plural } from "../core/format.js";
 import { confirmChange } from "../ui/confirm.js";
-import { input, textArea } from "../ui/forms.js";
+import { EXACT, input, textArea } from "../ui/forms.js";
 import { LocalPages } from "../ui/paging.js";
 import { table } from "../ui/table.js";
 import { badge, link, muted, toast } from "../ui/widgets.js";
@@ -50,8 +50,9 @@ export function publish({ name = "", virtualHost = "/" }) {
             h("div.pair", {},
                 input("Exchange", "exchange", { value: name, placeholder: "The default exchange" }),
                 input("Virtual host", "virtualHost", { required: true, value: virtualHost })),
-            h("div.pair", {}, input("Routing key", "routingKey"), input("Content type", "contentType")),
-            h("div.pair", {}, input("Message id", "messageId"), input("Correlation id", "correlationId")),
+            h("div.pair", {}, input("Routing key", "routingKey", EXACT), input("Content type", "contentType")),
+            h("div.pair", {},
+                input("Message id", "messageId", EXACT), input("Correlation id", "correlationId", EXACT)),
             textArea("Headers, one name=value per line", "headers", { rows: 2 }),
             textArea("Body", "body"),
         ],

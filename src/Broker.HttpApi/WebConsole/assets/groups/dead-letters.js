@@ -112,7 +112,8 @@ function openBrowser(lifetime, queue, topic, changed) {
     const states = letterStates(lifetime, queue.id, () => browser?.messages() ?? []);
     const { view, reload } = browser = messageBrowser(lifetime, topic, {
         columns: [...COLUMNS, states.column],
-        deadLettersOf: nameOf(queue),
+        // Any other topic may have further records, so its dialogs name the topic.
+        deadLettersOf: topic === `${queue.id}.dlq` ? nameOf(queue) : undefined,
         actions: (message, close) => button("Redrive this record", () => {
             close();
             redriveOne(queue, topic, message, changed);

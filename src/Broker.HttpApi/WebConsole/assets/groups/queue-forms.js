@@ -72,8 +72,12 @@ export const trimQueue = queue => confirmChange({
     action: "Trim",
     isDestructive: true,
     dryRun: async (_, signal) => ({
-        discards: (await reload(queue, signal)).readers.map(({ group, jobs }) =>
-            `${plural(jobs, "finished job")} that ${group ? `group ${group}` : "another group"} has not read`),
+        // The readers are only the slowest of each partition, as last measured.
+        discards: [
+            "all finished jobs that another group has not read, also those that finish until you confirm",
+            ...(await reload(queue, signal)).readers.map(({ group, jobs }) =>
+                `at least ${plural(jobs, "such job")} of ${group ? `group ${group}` : "another group"}`),
+        ],
     }),
     submit: async () => toast(`Deleted ${plural((await send("POST", path`/queues/${queue.id}/trim`)).deleted, "job")}`),
 });

@@ -95,7 +95,7 @@ export function messageBrowser(lifetime, name, { columns = [], actions, deadLett
     function restart(criteria = search.criteria, older = []) {
         search.pause();
         [pages, notice] = [older, null];
-        search = new Search(lifetime, name, criteria, pages.at(-1));
+        search = new Search(lifetime, name, criteria, pages.at(-1), older.length > 0 ? search.skipped : []);
         writeForm(CRITERIA, ["time"], criteria);
     }
 

@@ -31,6 +31,7 @@ export const purge = (topic, queue, purged, last) => confirmChange({
     title: `Purge ${queue ? `the dead letters of ${queue}` : topic}`,
     fields: () => [
         h("p", {}, "Deletes records for every group, processed or not. A search filter does not apply. ",
+            queue ? "That includes the dead letters that any other queue has sent here. " : "",
             "This cannot be undone."),
         !last && numberInput("Partition", "partition", { placeholder: "All" }),
     ],

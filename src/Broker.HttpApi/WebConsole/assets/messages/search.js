@@ -45,9 +45,11 @@ export class Search {
     /**
      * @param {AbortSignal} lifetime @param {string} topic @param {Values} criteria
      * @param {string} [before] From Newest: the older page of another search.
+     * @param {number[]} [skipped] The partitions that this page lacks because that search has skipped them.
      */
-    constructor(lifetime, topic, criteria, before) {
+    constructor(lifetime, topic, criteria, before, skipped = []) {
         this.#before = before;
+        this.skipped = skipped;
         this.#lifetime = lifetime;
         this.#route = path`/topics/${topic}`;
         this.criteria = criteria;
@@ -163,7 +165,7 @@ export class Search {
      */
     #accept({ records, cursor, unavailable, skipped = [], earlier = [] }) {
         this.#position = { cursor };
-        this.skipped = skipped;
+        this.skipped = [...new Set([...this.skipped, ...skipped])];
         for (const { partition, offset } of earlier) this.#earlier.set(partition, offset);
         if (records.length === 0 && unavailable.length > 0) {
             throw new Error(`Records may be missing: ${plural(unavailable.length, "partition")} cannot be read now.`);
