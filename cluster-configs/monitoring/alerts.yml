@@ -342,7 +342,9 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Group {{ $labels.group }} has made no progress in {{ $labels.topic }} for 10 minutes"
-          description: Restart or fix its consumers. See group_stalled in docs/operate/runbooks.md.
+          description: >-
+            Restart or fix its consumers. This also fires for a group that has never committed, or that polls less
+            often. See group_stalled in docs/operate/runbooks.md.
 
       - alert: ConsumerGroupFallingBehind
         expr: broker_group_oldest_age_seconds * broker_group_lag_trend > 900

@@ -28,7 +28,7 @@ public sealed class HealthTests
 
         cluster.Broker(3).Start();
         await cluster.WaitUntilReadyAsync();
-        Assert.Contains("healthy", await WatchAsync(cluster));
+        Assert.Matches("(?m)^healthy", await WatchAsync(cluster));
     }
 
     [Fact]
@@ -54,7 +54,7 @@ public sealed class HealthTests
         Assert.Equal(3, Assert.Single(told["votersDown"]!.AsArray())!.GetValue<int>());
 
         await cluster.RunAsync("cluster", "voters", "remove", "3");
-        Assert.Contains("healthy", await WatchAsync(cluster), StringComparison.Ordinal);
+        Assert.Matches("(?m)^healthy", await WatchAsync(cluster));
     }
 
     // Others lead, say that it is not in sync, and know that it is down: each is known at a moment of its own.

@@ -26,7 +26,7 @@ public sealed class RebuildTests
         await cluster.Broker(4).KillAsync();
         await Deadline.UntilAsync("nothing to be left on broker 4", Limit, async () =>
             (await load.DescribeAsync()).All(partition => !partition.Replicas.Contains(4)));
-        Assert.Contains("healthy", await load.HealthyAsync(), StringComparison.Ordinal);
+        Assert.Matches("(?m)^healthy", await load.HealthyAsync());
         await load.FindAllAsync();
         await Verdict.AgreeAsync(cluster, cluster.Brokers.Take(3));
     }

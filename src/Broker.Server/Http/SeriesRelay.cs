@@ -14,7 +14,11 @@ internal sealed class SeriesRelay : IDisposable
     private const int MinCapacity = 2_000;
     private const int MaxStaleLabelLength = 256 << 10;
 
-    private static readonly string[] Prefixes = ["broker.topic.", "broker.group.lag", "broker.queue."];
+    private static readonly string[] Prefixes =
+    [
+        "broker.topic.", "broker.queue.", "broker.group.lag", "broker.group.oldest.", "broker.group.stalled",
+        "broker.group.retention.",
+    ];
 
     private readonly Lock _gate = new();
     private readonly MeterListener _listener = new();

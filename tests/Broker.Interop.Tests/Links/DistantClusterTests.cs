@@ -112,7 +112,7 @@ public sealed class DistantClusterTests
         await filter.HealAsync();
         await Outcome.UntilAsync("the cluster is healthy again", async () =>
             await ClusterHealthCheck.RunAsync(client, Token) is { Severity: not HealthSeverity.Note } report
-                ? string.Join("; ", report.ClusterProblems().Concat(report.Partitions.Select(p => p.ToProblem())))
+                ? string.Join("; ", report.Findings)
                 : null);
     }
 

@@ -28,7 +28,7 @@ public sealed class SitePageTests : Procedure
                 west-1.json >drill.json
             """);
         await StartExampleAsync("drill", "Run a drill", "s3://backups/production", "file://$PWD/store");
-        Expect(await ExampleAsync("Run a drill#2"), "healthy", "^one$", "billing");
+        Expect(await ExampleAsync("Run a drill#2"), "^healthy", "^one$", "billing");
         await ExpectAsync("BROKER_BOOTSTRAP=west-1:19092 dump orders", records);
         await ExpectAsync("json '[.partitions[].committed] | add' group describe billing -b west-1:19092", "4");
     }

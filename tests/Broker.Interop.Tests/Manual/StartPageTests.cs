@@ -62,7 +62,7 @@ public sealed class StartPageTests : Procedure
                 jq -e "[.data.result[].value[1]] | sort == [\"0\", \"1\", \"1\"]"'
             """);
 
-        Expect(await ExampleAsync("4. Kill a broker#2", "start 1", "start $LEADER"), "healthy");
+        Expect(await ExampleAsync("4. Kill a broker#2", "start 1", "start $LEADER"), "^healthy");
         await RunAsync("refused k -L -m 1; grep -r before .build/cluster");
     }
 

@@ -27,7 +27,7 @@ internal static class LagConditions
             "have lost unprocessed records, or are about to; raise the topic's retention, and add consumers");
         Add(
             Losing, Severity.Note, each => IsLosing(each) && !IsUnintended(each), LossOf,
-            "are stopped and lose unprocessed records, or had some deleted on request; start, reset or delete them");
+            "are stopped and about to lose records, or had some deleted on request; start, reset or delete them");
 
         void Add(
             string kind, Severity severity, Func<MeasuredLag, bool> holds, Func<MeasuredLag, string> note, string text)
@@ -46,7 +46,7 @@ internal static class LagConditions
     private static bool IsLosing(MeasuredLag lag) => (lag.IsAtRisk || lag.Status.Skipped > 0)
         && !lag.Group.EndsWith(OffsetExpiry.RedriveSuffix, StringComparison.Ordinal);
 
-    private static bool IsUnintended(MeasuredLag lag) => lag.IsRunning && (lag.IsAtRisk || lag.HasExpired);
+    private static bool IsUnintended(MeasuredLag lag) => lag.HasExpired || (lag.IsRunning && lag.IsAtRisk);
 
     private static string StallOf(MeasuredLag lag) => $"lag {lag.Lag}, no progress for {Format(lag.StalledMs)}"
         + (lag.WaitsForTransaction ? ", behind an open transaction" : "");

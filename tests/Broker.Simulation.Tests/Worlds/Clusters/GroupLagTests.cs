@@ -70,6 +70,7 @@ public sealed class GroupLagTests : IDisposable
         Assert.InRange(Lags()[0].Status!.RetentionLeftMs!.Value, 20_000, 40_000);
 
         _world.World.RunFor(TimeSpan.FromSeconds(100));
+        Assert.Equal([("billing", Severity.Warning)], Groups("group_losing_records"));
         Commit("billing", orders, 3);
         Assert.Equal((0, 2), (Lags()[0].Lag, Lags()[0].Status!.Skipped));
         Assert.Equal([("billing", Severity.Warning)], Groups("group_losing_records"));
