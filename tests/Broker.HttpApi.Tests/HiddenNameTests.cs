@@ -173,7 +173,7 @@ public sealed class HiddenNameTests : IAsyncLifetime
         (await Alice.SendAsync(Waiting)).Problem(404);
         await AllowAsync(Describe, Topic, "jobs.dlq");
         await Alice.UntilAsync(Waiting, reply => reply.Status == 200);
-        (await Alice.SendAsync(Waiting + string.Concat(Enumerable.Range(1, 100).Select(i => $",0:{i}")))).Problem(400);
+        (await Alice.SendAsync(Waiting + string.Concat(Enumerable.Range(1, 100).Select(i => $",0:{i}")))).Problem(413);
     }
 
     private Task AllowAsync(AclOperation operation, AclResourceType type, string name) =>

@@ -128,7 +128,7 @@ public sealed class PartialExportTests
         await using BrokerClient admin = await cluster.ConnectAsync(Token);
         await admin.ApplyAsync("""
             users: [{name: app, passwordEnv: A}]
-            acls: [{principal: 'User:app', topic: '*', group: '*', exchange: '*', operations: All}]
+            acls: [{principal: 'User:app', topic: jobs, group: jobs, prefixed: true, operations: All}]
             """);
         await using BrokerClient client = LogIn(cluster, "app");
 
