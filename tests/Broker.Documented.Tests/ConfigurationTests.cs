@@ -1,6 +1,6 @@
 using System.Text.Json.Nodes;
-using Broker.Workflows.Setup.Files;
 using Broker.Interop.Tests.Clients;
+using Broker.Workflows.Setup.Files;
 using Xunit;
 
 namespace Broker.Documented.Tests;

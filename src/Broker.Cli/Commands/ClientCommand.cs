@@ -1,5 +1,4 @@
 using System.CommandLine;
-using Broker.Cli.Input;
 using Broker.Cli.Output;
 using Broker.Client;
 using Broker.Client.Security;

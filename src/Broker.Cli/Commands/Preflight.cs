@@ -1,4 +1,3 @@
-using Broker.Workflows.Setup;
 using Broker.Client;
 using Broker.Client.Administration;
 using Broker.Client.Features;
@@ -8,6 +7,7 @@ using Broker.Model.Quotas;
 using Broker.Protocol;
 using Broker.Protocol.Admin.Protecting;
 using Broker.Protocol.Messages;
+using Broker.Workflows.Setup;
 
 namespace Broker.Cli.Commands;
 

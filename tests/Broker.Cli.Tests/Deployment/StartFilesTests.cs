@@ -1,5 +1,5 @@
-using Broker.Workflows.Deployment;
 using Broker.Server.Configuration;
+using Broker.Workflows.Deployment;
 using Xunit;
 using static Broker.Cli.Tests.Deployment.PreparedCluster;
 

@@ -1,7 +1,7 @@
-using Broker.Workflows.Setup;
-using Broker.Workflows.Setup.Files;
 using Broker.Metadata;
 using Broker.Server.Configuration.Live;
+using Broker.Workflows.Setup;
+using Broker.Workflows.Setup.Files;
 using Xunit;
 
 namespace Broker.Cli.Tests.Setup;

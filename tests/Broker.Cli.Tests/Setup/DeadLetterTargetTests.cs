@@ -1,8 +1,8 @@
-using Broker.Workflows.Setup;
 using Broker.Client;
 using Broker.Protocol;
 using Broker.Protocol.Admin.Protecting;
 using Broker.Testing;
+using Broker.Workflows.Setup;
 using Xunit;
 using static Broker.Cli.Tests.Setup.SetupRuns;
 

@@ -1,8 +1,8 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using Broker.Workflows.Setup;
 using Broker.Client;
 using Broker.Testing;
+using Broker.Workflows.Setup;
 using Broker.Yaml;
 using Xunit;
 using static Broker.Cli.Tests.Setup.SetupRuns;

@@ -1,6 +1,6 @@
-using Broker.Workflows.Setup;
 using Broker.Client;
 using Broker.Testing;
+using Broker.Workflows.Setup;
 using Xunit;
 using static Broker.Cli.Tests.Setup.SetupRuns;
 

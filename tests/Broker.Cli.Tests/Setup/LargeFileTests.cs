@@ -1,10 +1,10 @@
-using Broker.Workflows.Setup;
-using Broker.Workflows.Setup.Files;
 using Broker.Client;
 using Broker.Protocol;
 using Broker.Protocol.Admin.Exchanges;
 using Broker.Protocol.Admin.Protecting;
 using Broker.Testing;
+using Broker.Workflows.Setup;
+using Broker.Workflows.Setup.Files;
 using Xunit;
 using static Broker.Cli.Tests.Setup.SetupRuns;
 

@@ -1,8 +1,8 @@
-using Broker.Workflows.Setup;
-using Broker.Workflows.Setup.Exporting;
 using Broker.Client;
 using Broker.Protocol.Admin.Access;
 using Broker.Testing;
+using Broker.Workflows.Setup;
+using Broker.Workflows.Setup.Exporting;
 using Xunit;
 using static Broker.Cli.Tests.Setup.SetupRuns;
 

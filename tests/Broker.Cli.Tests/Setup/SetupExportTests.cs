@@ -1,9 +1,9 @@
-using Broker.Workflows.Setup;
-using Broker.Workflows.Setup.Files;
 using Broker.Client;
 using Broker.Client.Tests;
 using Broker.Protocol;
 using Broker.Protocol.Messages;
+using Broker.Workflows.Setup;
+using Broker.Workflows.Setup.Files;
 using Broker.Yaml;
 using Xunit;
 using static Broker.Cli.Tests.Setup.SetupRuns;

@@ -1,12 +1,12 @@
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
-using Broker.Workflows.Deployment;
 using Broker.Client;
 using Broker.Client.Security;
 using Broker.Protocol;
 using Broker.Protocol.Input;
 using Broker.Protocol.Security;
 using Broker.Tiering.Stores.External;
+using Broker.Workflows.Deployment;
 
 namespace Broker.Cli.Commands.Apps;
 

@@ -1,6 +1,5 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
-using Broker.Cli.Commands.Access;
 using Broker.Cli.Output;
 using Broker.Client;
 using Broker.Model.Acls;

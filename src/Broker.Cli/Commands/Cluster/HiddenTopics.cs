@@ -1,7 +1,7 @@
-using Broker.Workflows.Setup;
-using Broker.Workflows.Setup.Exporting;
 using Broker.Client;
 using Broker.Protocol.Admin.Access;
+using Broker.Workflows.Setup;
+using Broker.Workflows.Setup.Exporting;
 
 namespace Broker.Cli.Commands.Cluster;
 

@@ -1,10 +1,9 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
-using Broker.Workflows.Deployment.Status;
-using Broker.Cli.Input;
 using Broker.Cli.Output;
 using Broker.Client;
 using Broker.Model;
+using Broker.Workflows.Deployment.Status;
 
 namespace Broker.Cli.Commands.Deploy;
 

@@ -1,16 +1,10 @@
 using System.CommandLine;
-using System.Net.Security;
-using System.Security.Cryptography.X509Certificates;
 using System.Text.Json.Nodes;
 using Broker.Chaos.Clusters;
 using Broker.Cli.Output;
-using Broker.Protocol.Security;
-using Broker.Server;
 using Broker.Server.Configuration;
-using Broker.Server.Node;
 using Broker.Workflows.Deployment;
 using Broker.Workflows.Deployment.Installing;
-using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Broker.Cli.Commands.Deploy;
 

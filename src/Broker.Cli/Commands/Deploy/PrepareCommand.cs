@@ -2,11 +2,11 @@ using System.CommandLine;
 using System.Security.Cryptography;
 using System.Text.Json.Nodes;
 using Broker.Cli.Commands.Access;
-using Broker.Workflows.Deployment.Installing;
-using Broker.Workflows.Deployment.Preparing;
 using Broker.Cli.Output;
 using Broker.Model;
 using Broker.Server.Configuration;
+using Broker.Workflows.Deployment.Installing;
+using Broker.Workflows.Deployment.Preparing;
 
 namespace Broker.Cli.Commands.Deploy;
 

@@ -1,10 +1,10 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
-using Broker.Workflows.Deployment.Restarting;
 using Broker.Cli.Output;
 using Broker.Client;
 using Broker.Client.Health;
 using Broker.Model;
+using Broker.Workflows.Deployment.Restarting;
 
 namespace Broker.Cli.Commands.Deploy;
 

@@ -1,7 +1,7 @@
 using System.CommandLine;
 using System.Text.Json;
-using Broker.Workflows.Setup.Files;
 using Broker.Protocol.Admin.Exchanges;
+using Broker.Workflows.Setup.Files;
 
 namespace Broker.Cli.Commands.Exchanges;
 

@@ -3,8 +3,8 @@ using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Broker.Cli.Output;
-using Broker.Workflows.Setup.Files;
 using Broker.Protocol.Admin.Exchanges;
+using Broker.Workflows.Setup.Files;
 
 namespace Broker.Cli.Commands.Exchanges;
 

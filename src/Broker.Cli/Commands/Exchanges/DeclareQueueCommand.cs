@@ -1,10 +1,10 @@
 using System.CommandLine;
 using Broker.Cli.Output;
-using Broker.Workflows.Setup.Files;
 using Broker.Client;
 using Broker.Metadata.Exchanges;
 using Broker.Protocol.Admin.Exchanges;
 using Broker.Protocol.Admin.Protecting;
+using Broker.Workflows.Setup.Files;
 
 namespace Broker.Cli.Commands.Exchanges;
 

@@ -1,9 +1,9 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
 using Broker.Cli.Output;
-using Broker.Workflows.Setup.Files;
 using Broker.Client;
 using Broker.Protocol.Admin.Exchanges;
+using Broker.Workflows.Setup.Files;
 
 namespace Broker.Cli.Commands.Exchanges;
 

@@ -1,7 +1,6 @@
 using System.Text.Json.Nodes;
 using Broker.Cli.Commands.Queues;
 using Broker.Client;
-using Broker.Model;
 using Broker.Protocol;
 using Broker.Protocol.Admin.Lag;
 

@@ -3,7 +3,6 @@ using System.Text.Json.Nodes;
 using Broker.Cli.Output;
 using Broker.Client;
 using Broker.Client.Groups;
-using Broker.Model;
 
 namespace Broker.Cli.Commands.Groups;
 

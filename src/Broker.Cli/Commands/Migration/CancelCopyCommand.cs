@@ -1,15 +1,11 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
-using Broker.Workflows.Migration;
-using Broker.Workflows.Migration.Copying;
 using Broker.Cli.Output;
-using Broker.Workflows.Setup;
 using Broker.Client;
-using Broker.Client.Administration;
 using Broker.Model;
 using Broker.Protocol;
-using Broker.Protocol.Admin.Copying;
-using Broker.Protocol.Messages;
+using Broker.Workflows.Migration;
+using Broker.Workflows.Migration.Copying;
 
 namespace Broker.Cli.Commands.Migration;
 

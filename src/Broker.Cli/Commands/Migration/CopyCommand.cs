@@ -1,10 +1,9 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
+using Broker.Cli.Output;
+using Broker.Model;
 using Broker.Workflows.Migration;
 using Broker.Workflows.Migration.Copying;
-using Broker.Cli.Output;
-using Broker.Client;
-using Broker.Model;
 
 namespace Broker.Cli.Commands.Migration;
 

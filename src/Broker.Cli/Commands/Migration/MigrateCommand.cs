@@ -1,8 +1,7 @@
 using System.CommandLine;
-using Broker.Cli.Input;
-using Broker.Workflows.Migration;
 using Broker.Cli.Output;
 using Broker.Client;
+using Broker.Workflows.Migration;
 
 namespace Broker.Cli.Commands.Migration;
 

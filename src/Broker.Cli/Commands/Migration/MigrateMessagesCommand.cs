@@ -1,8 +1,8 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
-using Broker.Workflows.Migration.RabbitMq;
 using Broker.Cli.Output;
 using Broker.Client;
+using Broker.Workflows.Migration.RabbitMq;
 
 namespace Broker.Cli.Commands.Migration;
 

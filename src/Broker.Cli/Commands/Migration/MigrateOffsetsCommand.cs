@@ -1,8 +1,8 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
+using Broker.Cli.Output;
 using Broker.Workflows.Migration;
 using Broker.Workflows.Migration.Groups;
-using Broker.Cli.Output;
 
 namespace Broker.Cli.Commands.Migration;
 

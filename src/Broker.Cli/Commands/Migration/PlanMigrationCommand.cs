@@ -1,11 +1,11 @@
 using System.CommandLine;
 using System.Text;
 using System.Text.Json.Nodes;
+using Broker.Cli.Output;
+using Broker.Model;
 using Broker.Workflows.Deployment;
 using Broker.Workflows.Migration;
 using Broker.Workflows.Migration.Planning;
-using Broker.Cli.Output;
-using Broker.Model;
 
 namespace Broker.Cli.Commands.Migration;
 

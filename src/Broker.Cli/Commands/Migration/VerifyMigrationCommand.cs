@@ -1,8 +1,8 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
-using Broker.Workflows.Migration;
 using Broker.Cli.Output;
 using Broker.Model;
+using Broker.Workflows.Migration;
 
 namespace Broker.Cli.Commands.Migration;
 

@@ -1,6 +1,5 @@
 using System.CommandLine;
 using Broker.Cli.Commands.Queues;
-using Broker.Cli.Input;
 using Broker.Cli.Output;
 using Broker.Client;
 using Broker.Model;

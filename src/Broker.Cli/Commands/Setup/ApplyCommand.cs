@@ -1,9 +1,9 @@
 using System.CommandLine;
-using Broker.Workflows.Setup;
-using Broker.Workflows.Setup.Files;
 using Broker.Client;
 using Broker.Client.Security;
 using Broker.Model;
+using Broker.Workflows.Setup;
+using Broker.Workflows.Setup.Files;
 
 namespace Broker.Cli.Commands.Setup;
 

@@ -1,9 +1,9 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
 using Broker.Cli.Output;
+using Broker.Client;
 using Broker.Workflows.Setup;
 using Broker.Workflows.Setup.Files;
-using Broker.Client;
 using Broker.Yaml;
 
 namespace Broker.Cli.Commands.Setup;

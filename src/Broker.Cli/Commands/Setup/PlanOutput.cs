@@ -1,5 +1,4 @@
 using System.Text.Json.Nodes;
-using Broker.Cli.Output;
 using Broker.Workflows.Setup;
 using Broker.Workflows.Setup.Files;
 

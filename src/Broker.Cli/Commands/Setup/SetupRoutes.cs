@@ -1,12 +1,12 @@
 using System.Text;
 using Broker.Cli.Output;
-using Broker.Workflows.Setup;
-using Broker.Workflows.Setup.Files;
 using Broker.HttpApi;
 using Broker.HttpApi.Errors;
 using Broker.HttpApi.Pipeline;
 using Broker.Model.Acls;
 using Broker.Protocol.Input;
+using Broker.Workflows.Setup;
+using Broker.Workflows.Setup.Files;
 using Broker.Yaml;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;

@@ -1,9 +1,7 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
-using Broker.Cli.Commands.Cluster;
 using Broker.Cli.Output;
 using Broker.Client;
-using Broker.Model;
 using Broker.Protocol;
 using Broker.Protocol.Admin.Replicas;
 

@@ -1,10 +1,7 @@
-using System.Collections.Concurrent;
 using Broker.Client;
-using Broker.Client.Administration;
 using Broker.Model;
 using Broker.Protocol;
 using Broker.Protocol.Admin.Copying;
-using Broker.Protocol.Messages;
 using Broker.Workflows.Migration.Groups;
 using Broker.Workflows.Setup;
 

@@ -4,7 +4,6 @@ using Broker.Metadata;
 using Broker.Model;
 using Broker.Protocol;
 using Broker.Protocol.Messages;
-using Broker.Workflows.Setup.Files;
 
 namespace Broker.Workflows.Setup.Configs;
 

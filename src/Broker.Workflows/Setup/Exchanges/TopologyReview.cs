@@ -1,8 +1,8 @@
 using Broker.Client;
 using Broker.Protocol;
 using Broker.Protocol.Admin.Protecting;
-using static Broker.Workflows.Setup.Exchanges.DeclarationKind;
 using static Broker.Protocol.Admin.Protecting.ProposedChange;
+using static Broker.Workflows.Setup.Exchanges.DeclarationKind;
 
 namespace Broker.Workflows.Setup.Exchanges;
 

@@ -1,6 +1,5 @@
 using System.Text.RegularExpressions;
 using Broker.Model;
-using Broker.Protocol.Input;
 using Broker.Workflows.Setup.Kinds;
 using Broker.Workflows.Setup.RabbitMq;
 using Broker.Yaml;

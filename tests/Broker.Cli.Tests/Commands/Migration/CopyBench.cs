@@ -1,7 +1,5 @@
 using System.Diagnostics;
 using System.Text;
-using Broker.Workflows.Migration.Copying;
-using Broker.Workflows.Migration.Records;
 using Broker.Client;
 using Broker.Client.Administration;
 using Broker.Model;
@@ -9,6 +7,8 @@ using Broker.Protocol;
 using Broker.Protocol.Messages;
 using Broker.Protocol.Records;
 using Broker.Testing;
+using Broker.Workflows.Migration.Copying;
+using Broker.Workflows.Migration.Records;
 using Xunit;
 using static Broker.Cli.Tests.Setup.SetupRuns;
 

@@ -1,11 +1,11 @@
 using System.Diagnostics;
-using Broker.Workflows.Migration.Copying;
 using Broker.Cli.Tests.Setup;
 using Broker.Client;
 using Broker.Protocol;
 using Broker.Protocol.Admin.Copying;
 using Broker.Protocol.Records;
 using Broker.Testing;
+using Broker.Workflows.Migration.Copying;
 using Xunit;
 using static Broker.Cli.Tests.Commands.Migration.CopyBench;
 using static Broker.Cli.Tests.Setup.SetupRuns;

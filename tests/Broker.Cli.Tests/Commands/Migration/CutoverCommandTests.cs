@@ -1,5 +1,4 @@
 using System.Text.Json.Nodes;
-using Broker.Workflows.Migration.Copying;
 using Broker.Cli.Tests.Setup;
 using Broker.Client.Administration;
 using Broker.Model.Acls;
@@ -7,6 +6,7 @@ using Broker.Protocol.Admin.Copying;
 using Broker.Protocol.Messages;
 using Broker.Protocol.Records;
 using Broker.Testing;
+using Broker.Workflows.Migration.Copying;
 using Xunit;
 using static Broker.Cli.Tests.Commands.Migration.CopyBench;
 using static Broker.Cli.Tests.Setup.SetupRuns;

@@ -1,10 +1,6 @@
 using System.Text;
 using System.Text.Json.Nodes;
 using Broker.Cli.Input;
-using Broker.Workflows.Migration;
-using Broker.Workflows.Migration.Groups;
-using Broker.Workflows.Migration.Planning;
-using Broker.Workflows.Migration.Records;
 using Broker.Cli.Tests.Setup;
 using Broker.Client;
 using Broker.Client.Administration;
@@ -14,6 +10,10 @@ using Broker.Protocol;
 using Broker.Protocol.Compression;
 using Broker.Protocol.Messages;
 using Broker.Testing;
+using Broker.Workflows.Migration;
+using Broker.Workflows.Migration.Groups;
+using Broker.Workflows.Migration.Planning;
+using Broker.Workflows.Migration.Records;
 using Xunit;
 using static Broker.Cli.Tests.Setup.SetupRuns;
 

@@ -1,11 +1,11 @@
 using System.Security.Cryptography;
 using System.Text;
-using Broker.Workflows.Migration.RabbitMq;
 using Broker.Client;
 using Broker.Client.Access;
 using Broker.Client.Administration;
 using Broker.Model.Acls;
 using Broker.Testing;
+using Broker.Workflows.Migration.RabbitMq;
 using RabbitMQ.Client;
 using Xunit;
 using static Broker.Cli.Tests.Setup.SetupRuns;

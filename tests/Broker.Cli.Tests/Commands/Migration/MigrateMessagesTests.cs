@@ -1,8 +1,8 @@
 using System.Text;
 using System.Text.Json.Nodes;
-using Broker.Workflows.Migration.RabbitMq;
 using Broker.Client;
 using Broker.Testing;
+using Broker.Workflows.Migration.RabbitMq;
 using RabbitMQ.Client;
 using Xunit;
 using static Broker.Cli.Tests.Setup.SetupRuns;

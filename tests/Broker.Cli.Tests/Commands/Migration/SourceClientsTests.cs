@@ -1,4 +1,3 @@
-using Broker.Workflows.Migration.Copying;
 using Broker.Cli.Tests.Setup;
 using Broker.Client;
 using Broker.Client.Administration;
@@ -9,6 +8,7 @@ using Broker.Protocol.Admin.Copying;
 using Broker.Protocol.Messages;
 using Broker.Protocol.Records;
 using Broker.Testing;
+using Broker.Workflows.Migration.Copying;
 using Xunit;
 using static Broker.Cli.Tests.Commands.Migration.CopyBench;
 using static Broker.Cli.Tests.Setup.SetupRuns;

@@ -1,9 +1,9 @@
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
-using Broker.Workflows.Setup;
 using Broker.Cli.Tests.Setup;
 using Broker.Client;
 using Broker.Testing;
+using Broker.Workflows.Setup;
 using Xunit;
 
 namespace Broker.Cli.Tests.Commands.Setup;

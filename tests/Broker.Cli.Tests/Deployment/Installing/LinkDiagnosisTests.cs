@@ -1,6 +1,6 @@
 using System.Net;
-using Broker.Workflows.Deployment.Installing;
 using Broker.Server.Http;
+using Broker.Workflows.Deployment.Installing;
 using Xunit;
 
 namespace Broker.Cli.Tests.Deployment.Installing;

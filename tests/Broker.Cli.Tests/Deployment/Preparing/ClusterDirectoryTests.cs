@@ -1,10 +1,10 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
-using Broker.Workflows.Deployment;
-using Broker.Workflows.Deployment.Preparing;
 using Broker.Cli.Input;
 using Broker.Protocol.Security;
 using Broker.Server.Configuration;
+using Broker.Workflows.Deployment;
+using Broker.Workflows.Deployment.Preparing;
 using Xunit;
 using static Broker.Cli.Tests.Deployment.PreparedCluster;
 

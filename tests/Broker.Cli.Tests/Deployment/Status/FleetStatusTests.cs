@@ -1,6 +1,6 @@
-using Broker.Workflows.Deployment.Status;
 using Broker.Client.Health;
 using Broker.Protocol.Admin.Health;
+using Broker.Workflows.Deployment.Status;
 using Xunit;
 using static Broker.Cli.Tests.Deployment.PreparedCluster;
 

@@ -1,7 +1,7 @@
-using Broker.Workflows.Migration.Copying;
 using Broker.Model;
 using Broker.Protocol.Messages;
 using Broker.Protocol.Records;
+using Broker.Workflows.Migration.Copying;
 using Xunit;
 
 namespace Broker.Cli.Tests.Migration.Copying;

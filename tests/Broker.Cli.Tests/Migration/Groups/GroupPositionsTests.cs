@@ -1,6 +1,6 @@
-using Broker.Workflows.Migration.Groups;
 using Broker.Client.Queues;
 using Broker.Model;
+using Broker.Workflows.Migration.Groups;
 using Xunit;
 
 namespace Broker.Cli.Tests.Migration.Groups;

@@ -1,8 +1,8 @@
 using System.Buffers;
 using System.Globalization;
 using System.Text;
-using Broker.Workflows.Migration.Records;
 using Broker.Client;
+using Broker.Workflows.Migration.Records;
 
 namespace Broker.Cli.Tests.Migration.Records;
 

@@ -1,5 +1,5 @@
-using Broker.Workflows.Migration.Records;
 using Broker.Model;
+using Broker.Workflows.Migration.Records;
 using Xunit;
 
 namespace Broker.Cli.Tests.Migration.Records;

@@ -1,8 +1,8 @@
-using Broker.Workflows.Setup;
 using Broker.Cli.Tests.Setup.Files;
 using Broker.Cli.Tests.Setup.RabbitMq;
 using Broker.Client;
 using Broker.Testing;
+using Broker.Workflows.Setup;
 using Xunit;
 using static Broker.Cli.Tests.Setup.SetupRuns;
 

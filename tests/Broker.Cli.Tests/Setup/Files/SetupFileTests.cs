@@ -1,8 +1,8 @@
 using System.Text;
 using System.Text.Json.Nodes;
+using Broker.Protocol.Input;
 using Broker.Workflows.Setup;
 using Broker.Workflows.Setup.Files;
-using Broker.Protocol.Input;
 using Broker.Yaml;
 using Xunit;
 

@@ -1,8 +1,8 @@
 using System.Text;
-using Broker.Workflows.Setup;
-using Broker.Workflows.Setup.Files;
 using Broker.Cli.Tests.Contracts;
 using Broker.Schemas;
+using Broker.Workflows.Setup;
+using Broker.Workflows.Setup.Files;
 using Xunit;
 
 namespace Broker.Cli.Tests.Setup.Files;

@@ -1,7 +1,7 @@
+using Broker.Cli.Tests.Contracts;
 using Broker.Workflows.Setup;
 using Broker.Workflows.Setup.Files;
 using Broker.Workflows.Setup.RabbitMq;
-using Broker.Cli.Tests.Contracts;
 using Xunit;
 
 namespace Broker.Cli.Tests.Setup.RabbitMq;

@@ -1,8 +1,8 @@
-using Broker.Workflows.Setup;
-using Broker.Workflows.Setup.Files;
 using Broker.Client;
 using Broker.Protocol.Admin.Exchanges;
 using Broker.Testing;
+using Broker.Workflows.Setup;
+using Broker.Workflows.Setup.Files;
 using Xunit;
 using static Broker.Cli.Tests.Setup.SetupRuns;
 

@@ -1,9 +1,9 @@
 using System.Text.Json.Nodes;
 using Broker.Cli.Commands.Exchanges;
-using Broker.Workflows.Setup.Files;
 using Broker.Client;
 using Broker.Protocol.Admin.Exchanges;
 using Broker.Testing;
+using Broker.Workflows.Setup.Files;
 using Xunit;
 using static Broker.Cli.Tests.Setup.SetupRuns;
 
