@@ -1,8 +1,8 @@
 using System.Diagnostics;
 using System.Text;
 using System.Text.Json.Nodes;
-using Broker.Cli.Tests;
 using Broker.Cli.Output;
+using Broker.Cli.Tests;
 using Broker.Testing;
 using Xunit;
 

@@ -6,8 +6,8 @@ using Broker.Server.Security.Tls;
 using Broker.Workflows.Deployment;
 using Broker.Workflows.Deployment.Preparing;
 using Xunit;
-using static Broker.Workflows.Deployment.Preparing.AuthorityStep;
 using static Broker.Cli.Tests.Deployment.PreparedCluster;
+using static Broker.Workflows.Deployment.Preparing.AuthorityStep;
 
 namespace Broker.Cli.Tests.Deployment.Preparing;
 
