@@ -55,9 +55,10 @@ internal sealed class CoordinatorCalls(ClientOptions options, ConnectionPool poo
         BrokerId node = coordinator.NodeId;
         if (coordinator.ErrorCode != ErrorCode.None)
         {
-            string? why = coordinator is { ErrorCode: not ErrorCode.GroupAuthorizationFailed, ErrorMessage: { } text }
-                ? $"the group coordinator is not available: {text}"
-                : coordinator.ErrorMessage;
+            // Apache Kafka sends an empty message, which must not replace the text of the code.
+            string? why = coordinator.ErrorMessage is not [_, ..] text ? null
+                : coordinator.ErrorCode == ErrorCode.GroupAuthorizationFailed ? text
+                : $"the group coordinator is not available: {text}";
             return new CoordinatorAnswer<TResponse>(coordinator.ErrorCode, why, node, null);
         }
 
