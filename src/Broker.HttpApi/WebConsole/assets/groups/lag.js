@@ -1,9 +1,10 @@
+/** @import { Tone } from "../ui/widgets.js" */
 import { count, duration } from "../core/format.js";
 import { badge, muted } from "../ui/widgets.js";
 
 /** @typedef {{ ageMs: ?number, trend: ?string, retentionLeftMs: ?number, skipped: number }} LagStatus */
 
-/** @type {Record<string, [string, string]>} */
+/** @type {Record<string, [string, Tone]>} */
 const TRENDS = {
     caught_up: ["Caught up", "good"],
     steady: ["Steady", "good"],
