@@ -40,7 +40,6 @@ internal sealed class Verification(ClusterPair clusters)
 
     public async Task RunAsync()
     {
-        await clusters.CheckAsync();
         Findings.Notes.AddRange(await clusters.DescribeExcludedAsync());
         Findings.Problems.AddRange(await SourceVisibility.CheckAsync(clusters));
         await new SetupComparison(clusters, Findings).RunAsync([.. TargetSetupKinds()]);

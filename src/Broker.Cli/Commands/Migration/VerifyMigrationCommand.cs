@@ -38,6 +38,7 @@ internal sealed class VerifyMigrationCommand : MigrateCommand
         if (run.Parts.Except(Verification.AllParts).FirstOrDefault() is { } unknown)
             throw new UsageException($"--only {unknown}: use {Parts}");
 
+        await clusters.CheckAsync();
         await run.RunAsync();
         ExitCode = run.Differences == 0 ? 0 : FoundProblems;
         return new(
