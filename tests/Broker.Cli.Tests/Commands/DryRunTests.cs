@@ -285,6 +285,16 @@ public sealed class DryRunTests(CliFixture cli) : IDisposable
             ])
         {
             string output = (await RunAsync(cluster, line)).Success();
+
+            // The age and the trend of a lag change with time alone.
+            if (line.StartsWith("group", StringComparison.Ordinal))
+            {
+                int age = output.IndexOf("OLDEST", StringComparison.Ordinal);
+                output = string.Join('\n', output.Split('\n')
+                    .Select(row => line == "group list" && age >= 0 ? row[..Math.Min(age, row.Length)] : row)
+                    .Select(row => row.Split("  oldest ")[0]));
+            }
+
             parts.Add(line.Contains("voters") ? $"{JsonNode.Parse(output)!["voters"]!.AsArray().Count}" : output);
         }
 
