@@ -161,6 +161,7 @@ internal static class JobCatalog
             },
             Default("default", "") with
             {
+                Parts = 3,
                 GateOn = $"{Cli} src/Broker.Client/ src/Broker.Server/Admin/ cluster-configs/setup/ "
                     + "src/Broker.Server/Queues/Admin/ src/Broker.Server/Exchanges/Admin/ "
                     + "docs/operate/setup-files.md docs/migrate/",
