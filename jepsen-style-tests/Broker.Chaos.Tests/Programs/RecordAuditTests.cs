@@ -160,11 +160,11 @@ public sealed class RecordAuditTests
     {
         long[] ids = [.. Enumerable.Range(0, 2).Select(at => _ledger.Send(at, 30 * Second, isWarmUp: false))];
         Array.ForEach(ids, _ledger.Acknowledge);
-        _ledger.DeadLetter(ids[0]);
+        _ledger.DeadLetter(ids[0], 0);
         if (succeeds)
             Receive(31, ids[1]);
         else
-            _ledger.DeadLetter(ids[1]);
+            _ledger.DeadLetter(ids[1], 0);
 
         Assert.Equal(Enumerable.Repeat("record-unprocessed", failures), Failures().Select(each => each.Split(':')[0]));
     }
@@ -175,7 +175,7 @@ public sealed class RecordAuditTests
         long id = _ledger.Send(0, 30 * Second, isWarmUp: false);
         _ledger.Acknowledge(id);
         Receive(31, id);
-        _ledger.DeadLetter(id);
+        _ledger.DeadLetter(id, 0);
 
         Assert.Contains("record-unprocessed", Failures().Select(each => each.Split(':')[0]));
     }

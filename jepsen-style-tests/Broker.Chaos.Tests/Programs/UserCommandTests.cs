@@ -129,7 +129,7 @@ public sealed class UserCommandTests : IDisposable
         Feed(3);
 
         _ledger.Recount([1, 3], Tick());
-        _ledger.DeadLetter(2);
+        _ledger.DeadLetter(2, 0);
 
         Assert.Equal(("", 0), (Findings, _ledger.Missing));
     }

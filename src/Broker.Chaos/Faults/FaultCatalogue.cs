@@ -37,7 +37,7 @@ internal static class FaultCatalogue
 
     private static readonly ImmutableArray<Func<Fault>> ForProgram =
     [
-        () => new ProgramKill(), () => new ProgramRestart(), () => new ProgramPause(),
+        () => new ProgramKill(), () => new ProgramRestart(), () => new ProgramPause(), () => new DependencyOutage(),
         () => new CrashBeforeFirstCommit(), () => new RejectedWrite(), () => new RejectedTransaction(),
         () => new CrashAfterCommit(), () => new SlowShutdown(), () => new LongOutage(), () => new Rebalance(),
         () => new CrashInRebalance(), CrashAt.InTransaction, CrashAt.BeforeCommit, CrashAt.BeforeResponse,
@@ -47,6 +47,10 @@ internal static class FaultCatalogue
     /// <summary>In the order of a default run. A loss takes the longest to confirm, so its causes come first.</summary>
     public static ImmutableArray<AimedFault> Aimed { get; } =
         [.. ForProgram.Select(make => make()).OfType<AimedFault>()];
+
+    /// <summary>The faults during which a program may exit; see <see cref="ProgramFault.BlocksWrites"/>.</summary>
+    public static ImmutableArray<string> Blocking { get; } =
+        [.. ForProgram.Select(make => (ProgramFault)make()).Where(fault => fault.BlocksWrites).Select(at => at.Name)];
 
     /// <summary>The faults that only <c>broker chaos exec</c> has.</summary>
     public static ImmutableArray<(string Name, string Description)> ProgramDescriptions { get; } =

@@ -64,7 +64,8 @@ internal sealed class Nemesis(Rig rig, Sights sights, IRecorder recorder)
     {
         foreach (Round round in rounds.Where(round => !round.Strikes[0].Fault.IsSkipped(rig)))
         {
-            if (!await Deadline.SleepAsync(round.Quiet, until))
+            bool waitsItself = round.Strikes[0].Fault is ProgramFault && rig.Program!.IsPaced;
+            if (!await Deadline.SleepAsync(waitsItself ? TimeSpan.Zero : round.Quiet, until))
             {
                 return;
             }

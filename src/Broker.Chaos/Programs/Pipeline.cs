@@ -24,8 +24,11 @@ internal sealed record Pipeline(string? Input, string? Output, RecordIds Ids)
     /// <summary>A shell command that prints the ids that the program has processed.</summary>
     public string? Results { get; init; }
 
-    /// <summary>A shell command that prints the ids that a program without input must publish.</summary>
+    /// <summary>A shell command that prints the ids that the program has saved, and so must publish.</summary>
     public string? Expected { get; init; }
+
+    /// <summary>The shell commands that stop and start a dependency, such as the database; or null.</summary>
+    public (string Stop, string Start)? Dependency { get; init; }
 
     public bool FeedsEachRecord => UserCommand.IdPlaceholder().IsMatch(Feed ?? "");
 

@@ -39,11 +39,16 @@ internal sealed class ProgramChecks(ProgramOptions options, ProgramTraffic traff
                 _ when options.Pipeline is null && traffic.Work is { Received: 0, Written: 0 }
                     && (WasStopped || traffic.Consumes) =>
                     ["the program neither received nor wrote a record; feed it with --input and --results or --output"],
+                _ when options is { Pipeline: null, MustExit: false } && WasStopped =>
+                [
+                    "the program was stopped, so neither its exit code nor its records were checked; let it exit, or "
+                    + "feed it with --input and --results or --output",
+                ],
                 _ when Ledger?.Records.Any(IsUnderFault) == false =>
                     ["the input had no new record during the faults; check --feed or --expected, or raise --rate"],
                 _ => [],
             };
-            return new("program-untested", "The program did no work during a fault", reason.Length, reason)
+            return new("program-untested", "No work of the program was checked under a fault", reason.Length, reason)
             {
                 IsError = true,
             };
@@ -70,7 +75,7 @@ internal sealed class ProgramChecks(ProgramOptions options, ProgramTraffic traff
     }
 
     public static RunCheck Unchecked(string failure) =>
-        new("records-unchecked", "The input or the results of the program were unavailable", 1, [failure])
+        new("records-unchecked", "A command or the proxy failed, so records were not checked", 1, [failure])
         {
             IsError = true,
         };
@@ -101,7 +106,7 @@ internal sealed class ProgramChecks(ProgramOptions options, ProgramTraffic traff
     {
         bool isService = options.Pipeline is not null;
         ILookup<bool, ProgramExit> gaveUp = exits.Where(exit => isService || exit.Code != 0).ToLookup(exit =>
-            isService && FaultCatalogue.Aimed.Any(fault => fault.BlocksWrites && fault.Name == FaultAt(exit)));
+            isService && FaultCatalogue.Blocking.Contains(FaultAt(exit) ?? ""));
         RunCheck crashes = Check("program-exited", "The program failed or crashed", [.. gaveUp[false]]);
         yield return crashes.Count <= limits.MaxCrashes ? crashes with { Allowed = "on request" }
             : isService ? crashes with { Details = [.. crashes.Details, "if this is intended, pass --allow crashes"] }

@@ -15,6 +15,9 @@ internal abstract class ProgramFault : Fault
 
     public override string? Effect => _effect;
 
+    /// <summary>Whether writes fail for seconds, after which exiting without a commit is a correct reaction.</summary>
+    public virtual bool BlocksWrites => false;
+
     /// <summary>Whether the fault must know how often the program commits.</summary>
     protected virtual bool NeedsCommit => false;
 
@@ -25,7 +28,7 @@ internal abstract class ProgramFault : Fault
     public async Task WaitUntilReadyAsync(UserProgram program, CancellationToken until)
     {
         program.TimeUp = until;
-        if (program is not { Options.HasAimedFaults: true, Waits: { } waits })
+        if (program is not { IsPaced: true, Waits: { } waits })
             return;
         await waits.UntilResumedAsync(until);
         if (NeedsCommit && !until.IsCancellationRequested)

@@ -26,6 +26,7 @@ internal sealed class ProgramTest(ProgramOptions options, Objectives limits, Pro
     private Task _reading = Task.CompletedTask;
     private Task _supervising = Task.CompletedTask;
     private string[] _topics = [];
+    private string[] _redrivable = [];
     private bool _wasStopped;
 
     public UserProgram Program { get; } = new(options);
@@ -38,7 +39,7 @@ internal sealed class ProgramTest(ProgramOptions options, Objectives limits, Pro
         options.HasDefaultFaults ? [.. FaultCatalogue.Aimed.Select(fault => fault.Name)] : [];
 
     /// <summary>An error of the test itself, after which it cannot pass; or null.</summary>
-    private string? Failure => Feed?.Failure ?? Program.Traffic.Failure;
+    private string? Failure => Program.Dependency?.Failure ?? Feed?.Failure ?? Program.Traffic.Failure;
 
     private bool HasExited => Program.Exits.Count >= options.Instances;
 
@@ -63,6 +64,8 @@ internal sealed class ProgramTest(ProgramOptions options, Objectives limits, Pro
         }
 
         Observe(Feed, monitor);
+        if (options.Pipeline!.Dependency is { } commands)
+            Program.Dependency = new(commands, folder, options.IdleTimeout);
         WarmUp warmUp = new(Program, Feed, () => monitor.Now, progress.Say) { Supervise = Supervise };
         if (options.CrashesAtStart)
             await new CrashBeforeFirstCommit().InjectAtStartAsync(Program, Start, warmUp, Feed, monitor, token);
@@ -112,6 +115,7 @@ internal sealed class ProgramTest(ProgramOptions options, Objectives limits, Pro
         {
             await Feed!.SendLastAsync(token);
             await waits.UntilDrainedAsync(limits, token);
+            await RedriveAsync(waits, token);
             token.ThrowIfCancellationRequested();
         }
 
@@ -121,10 +125,10 @@ internal sealed class ProgramTest(ProgramOptions options, Objectives limits, Pro
         await Program.StopAllAsync();
 
         // Before the last query, whose new ids are not required either.
-        FedRecord[] early = [.. Feed?.Ledger.Records.Where(each => each.IsWarmUp && each.IsAcknowledged) ?? []];
+        FedRecord[] early = [.. Feed?.Ledger.Records.Where(each => each.IsOptional && each.IsAcknowledged) ?? []];
         await (Feed?.FinishAsync(token) ?? Task.CompletedTask);
         if (early.Count(each => each is { Copies: 0, IsDeadLettered: false }) is > 0 and int skipped)
-            progress.Say($"not checked: {Text.Of(skipped)} record(s) from the program's start have no result");
+            progress.Say($"not checked: {Text.Of(skipped)} record(s) from before the program's start have no result");
     }
 
     public RunFacts AddResults(RunFacts facts, History history, string folder)
@@ -137,6 +141,8 @@ internal sealed class ProgramTest(ProgramOptions options, Objectives limits, Pro
             checks.AddRange(results.Stalled(Program.Waits!.StalledAt), results.Abandoned);
         if (Feed is not null)
             checks.Add(ProgramChecks.TooSlow(Program.Waits!.Omitted));
+        if (Feed?.Requests is { } requests && Failure is null && Program.Waits!.StalledAt is null)
+            checks.Insert(0, requests.Check);
         if (options.MustExit)
             checks.Add(new("program-stuck", "The program did not exit in time", _wasStopped ? 1 : 0, []));
         string name = Path.GetFileName(options.Command[0]);
@@ -153,7 +159,9 @@ internal sealed class ProgramTest(ProgramOptions options, Objectives limits, Pro
             return facts with { Checks = [.. checks, .. facts.Checks ?? []] };
 
         long? readAt = Feed.Results is { HasFailed: true } lost ? lost.ReadAt : null;
-        long? cutoff = Failure is null ? Program.Waits!.LossCutoff : Program.Waits!.CutoffAfterFailure(limits, readAt);
+        long? cutoff = Failure is null ? Program.Waits!.LossCutoff
+            : Program.Dependency?.Failure is null ? Program.Waits!.CutoffAfterFailure(limits, readAt)
+            : -1;
         RecordAudit audit = new(Feed.Ledger, faults, limits, cutoff)
         {
             IsOrdered = Feed is { IsOrdered: true, Results: null },
@@ -197,7 +205,7 @@ internal sealed class ProgramTest(ProgramOptions options, Objectives limits, Pro
 
             // Throws now if the template does not match the schema.
             pipeline.Ids.ValueOf(1);
-            Feed = new(options, input, cluster, Path.Combine(folder, ReportFolder.Brokers), clock);
+            Feed = new(options, limits, input, cluster, Path.Combine(folder, ReportFolder.Brokers), clock);
             if ((pipeline.Feed ?? pipeline.Results ?? pipeline.Expected) is not null)
                 ExemptCommands(Feed);
             await Feed.OpenAsync(stage, destinations, output, token);
@@ -220,9 +228,35 @@ internal sealed class ProgramTest(ProgramOptions options, Objectives limits, Pro
         foreach (string queue in await destinations.ListQueuesAsync(token))
         {
             _topics = [.. _topics, queue];
-            if (await destinations.DeadLettersOfAsync(queue, token) is { } topic)
-                _reading = Task.WhenAll(_reading, feed.ReadDeadLettersAsync(topic, _end.Token));
+            if (await destinations.DeadLettersOfAsync(queue, token) is not { } topic)
+                continue;
+            _redrivable = [.. _redrivable, queue];
+            _reading = Task.WhenAll(_reading, feed.ReadDeadLettersAsync(topic, _end.Token));
         }
+    }
+
+    /// <summary>
+    /// Faults can use up the deliveries of a correct worker, so its dead letters get another attempt, as an operator
+    /// would give them. In an input topic, the brokers' checkers would take the copies for duplicates.
+    /// </summary>
+    private async Task RedriveAsync(ProgramWaits waits, CancellationToken token)
+    {
+        if (limits.AllowsDeadLetters || Feed!.IsOrdered || Failure is not null || Feed.Ledger.Redrive() is 0)
+            return;
+        progress.Say("redriving the dead letters");
+        await using BrokerClient client = BrokerClient.Create(Program.Connection);
+        try
+        {
+            foreach (string queue in _redrivable)
+                await client.Queues.RedriveAsync(queue, token: token);
+        }
+        catch (RequestException refused)
+        {
+            progress.Say($"the dead letters stay without a result: {refused.Message}");
+            return;
+        }
+
+        await waits.UntilRedrivenAsync(token);
     }
 
     /// <summary>Kafka clients must use the proxy's addresses, but those of a command are not the program's.</summary>

@@ -56,6 +56,9 @@ internal sealed class ProgramWaits(ProgramOptions options, RecordLedger ledger, 
     /// <summary>Set if the run ended while the program was working: only records overtaken by then are lost.</summary>
     public long? LossCutoff { get; private set; }
 
+    /// <inheritdoc cref="RecordLedger.Delivered"/>
+    public int Delivered => ledger.Delivered;
+
     private TimeSpan CatchUpTimeout => 3 * options.IdleTimeout;
 
     /// <inheritdoc cref="RecordLedger.SetBlocked"/>
@@ -130,6 +133,10 @@ internal sealed class ProgramWaits(ProgramOptions options, RecordLedger ledger, 
         LossCutoff = IsOrdered ? Cutoff() : -1;
         Omitted = $"{Text.Of(ledger.Missing)} records had not come out {Text.Of(limit)} after the input ended";
     }
+
+    /// <summary>Waits until the redriven jobs have results, or one of them has failed again.</summary>
+    public Task UntilRedrivenAsync(CancellationToken token) =>
+        WaitAsync(_ => !ledger.AwaitsRedriven, CatchUpTimeout, TimeSpan.Zero, token);
 
     private TimeSpan Since(long time) => TimeSpan.FromTicks((clock() - time) / TimeSpan.NanosecondsPerTick);
 

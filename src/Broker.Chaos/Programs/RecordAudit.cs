@@ -14,6 +14,7 @@ internal sealed class RecordAudit
     private const string Reordered = "record-reordered";
     private const string Delayed = "record-delayed";
     private const string DeadLettered = "record-dead-lettered";
+    private const string Redriven = "record-redriven";
     private const string LostWithSite = "record-lost-with-site";
     private const int MaxDetails = 12;
     private const int MaxRanges = 8;
@@ -48,8 +49,8 @@ internal sealed class RecordAudit
                 _found.Add((LostWithSite, record, LossAfter(record.SentAt)));
             if (record.Copies - record.LostCopies > 1)
                 _found.Add((Duplicated, record, When(record.FirstSeenAt, record.SecondSeenAt)));
-            if (record.IsDeadLettered)
-                _found.Add((DeadLettered, record, When(record.SentAt, record.SentAt)));
+            if (record.DeadLetteredAt is { } time)
+                _found.Add((IsExplained(record, time) ? Redriven : DeadLettered, record, When(record.SentAt, time)));
             if (DelayOf(record) > limits.MaxDelay)
                 _found.Add((Delayed, record, When(record.SentAt, record.FirstSeenAt)));
         }
@@ -76,11 +77,8 @@ internal sealed class RecordAudit
         },
         new("record-unexpected", "An output record has no id that was fed", _ledger.Unexpected,
             _ledger.UnexpectedExamples),
-        Check(DeadLettered, "A job went to the dead-letter topic", Objectives.Any) with
-        {
-            Allowed = "it can be redriven",
-            NoEvidence = "no job was dead-lettered",
-        },
+        Check(DeadLettered, "The program rejected a job, or failed on it until it was dead-lettered", MaxDeadLetters),
+        .. _found.Exists(each => each.Kind == Redriven) ? [RedrivenCheck] : (RunCheck[])[],
         .. _faults.Any(fault => fault.Name == SiteLoss.FaultName) ? [SiteLossCheck] : (RunCheck[])[],
     ];
 
@@ -114,6 +112,15 @@ internal sealed class RecordAudit
             .Select(DelayOf).DefaultIfEmpty().Max()),
     ];
 
+    private int MaxDeadLetters =>
+        _limits is { AllowsDeadLetters: true } or { MaxLost: Objectives.Any } ? Objectives.Any : 0;
+
+    private RunCheck RedrivenCheck =>
+        Check(Redriven, "A fault used up the deliveries of a job", Objectives.Any) with
+        {
+            Allowed = "each has a result, at the latest after the run redrove it",
+        };
+
     private RunCheck SiteLossCheck =>
         Check(LostWithSite, "A record has no result, because a failover lost it or its result", Objectives.Any) with
         {
@@ -132,9 +139,12 @@ internal sealed class RecordAudit
             .Prepend("id,anomaly,input_partition,copies,when"));
     }
 
-    private static TimeSpan DelayOf(FedRecord record) => record is { Copies: > 0, IsWarmUp: false }
+    private static TimeSpan DelayOf(FedRecord record) => record is { Copies: > 0, IsWarmUp: false, IsRedriven: false }
         ? TimeSpan.FromTicks((record.FirstSeenAt - record.SentAt) / TimeSpan.NanosecondsPerTick)
         : TimeSpan.Zero;
+
+    private bool IsExplained(FedRecord job, long deadLetteredAt) => job is { Copies: > 0, IsRefused: false }
+        && _faults.Any(fault => fault.From <= deadLetteredAt && fault.To >= job.SentAt);
 
     // A record was lost after the one before it came out, and before the one after it did.
     private void FindMissing(IEnumerable<FedRecord> partition)
@@ -185,8 +195,17 @@ internal sealed class RecordAudit
                 .Select(ids => $"{Text.Of(ids.Count())} {ids.Key}: {Ranges([.. ids])}"),
         ];
         string? allowed = found.Count > limit ? null : limit == Objectives.Any ? "on request" : $"the limit is {limit}";
-        if (allowed is null && kind is Duplicated or Reordered)
-            details.Add($"if this is intended, pass --allow {(kind == Duplicated ? "duplicates" : "reordering")}");
+        string? remedy = kind switch
+        {
+            Duplicated => "if this is intended, pass --allow duplicates",
+            Reordered => "if this is intended, pass --allow reordering",
+            DeadLettered => "if this is intended, pass --allow dead-letters",
+            Lost when found.Exists(each => each.Record.IsWarmUp) =>
+                "if the program may skip the records that are sent while it starts, pass --allow late-start",
+            _ => null,
+        };
+        if (allowed is null && remedy is not null)
+            details.Add(remedy);
         return new RunCheck(kind, meaning, found.Count, details) { Allowed = allowed };
     }
 

@@ -3,6 +3,7 @@ using Broker.Chaos.Histories;
 using Broker.Chaos.Programs.Inputs;
 using Broker.Chaos.Programs.Outputs;
 using Broker.Chaos.Programs.Traces;
+using Broker.Chaos.Scenarios;
 using Broker.Chaos.Workloads;
 using Broker.Chaos.Workloads.Liveness;
 using Broker.Client;
@@ -18,8 +19,8 @@ namespace Broker.Chaos.Programs;
 /// <param name="input">Null unless the input is a topic or queue.</param>
 /// <param name="folder">For the files of the user's commands.</param>
 internal sealed class RecordFeed(
-    ProgramOptions options, Destination? input, ProgramEnvironment cluster, string folder, Func<long> clock)
-    : IWorkload, IDisposable
+    ProgramOptions options, Objectives limits, Destination? input, ProgramEnvironment cluster, string folder,
+    Func<long> clock) : IWorkload, IDisposable
 {
     public const string BrokerCheckTopic = "chaos-broker-check";
 
@@ -34,13 +35,17 @@ internal sealed class RecordFeed(
     private readonly List<UserCommand> _commands = [];
     private readonly List<IRecordSource> _sources = [];
     private Destination? _output;
-    private UserCommand? _inputCommand;
+    private UserCommand? _feedCommand;
+    private UserCommand? _expectedCommand;
     private string? _publishError;
     private string? _publishFailure;
 
     public string Name => "the input feed";
 
-    public RecordLedger Ledger { get; } = new(options.Pipeline!.Feed is null ? input?.Partitions ?? 1 : 1);
+    public RecordLedger Ledger { get; } = new(options.Pipeline!.Feed is null ? input?.Partitions ?? 1 : 1)
+    {
+        AllowsLateStart = limits.AllowsLateStart,
+    };
 
     /// <summary>Whether the run itself writes to a topic, so that the order of the input is known.</summary>
     public bool IsOrdered => input is { IsQueue: false } && _pipeline.Feed is null;
@@ -55,7 +60,10 @@ internal sealed class RecordFeed(
     /// <summary>A current error of the input or of a command, or null.</summary>
     public string? LastError => _commands.Find(command => command.LastError is not null)?.LastError ?? _publishError;
 
-    public ExpectedRecords? Expected => Source as ExpectedRecords;
+    public ExpectedRecords? Expected { get; private set; }
+
+    /// <summary>Set if the run has both <c>--feed</c> and <c>--expected</c>.</summary>
+    public FedRequests? Requests => Source as FedRequests;
 
     private IRecordSource Source => _sources[0];
 
@@ -105,6 +113,8 @@ internal sealed class RecordFeed(
         if (Expected is not null)
         {
             await AwaitNewRecordAsync(token);
+            if (Failure is null && Requests is { } requests)
+                await requests.UntilSavedAsync(options.IdleTimeout, token);
             return;
         }
 
@@ -144,9 +154,10 @@ internal sealed class RecordFeed(
         if (fed is null || Ledger.LastAcknowledged > fed || (Expected is not null && Ledger.Missing > 0))
             return;
         _publishFailure ??= _publishError;
-        _inputCommand?.GiveUp(Expected is null
-            ? "sent no record within --idle-timeout"
-            : "printed no new id within --idle-timeout; the program must keep creating records");
+        if (_expectedCommand is null || _feedCommand is { LastError: not null })
+            _feedCommand?.GiveUp("sent no record within --idle-timeout");
+        else
+            _expectedCommand.GiveUp("printed no new id within --idle-timeout; the program must keep creating records");
     }
 
     /// <inheritdoc cref="IResultReader.FinishAsync"/>
@@ -172,8 +183,8 @@ internal sealed class RecordFeed(
 
     public void Dispose()
     {
-        foreach (IDisposable part in _sources.Concat<object>(_readers).OfType<IDisposable>())
-            part.Dispose();
+        Expected?.Dispose();
+        Results?.Dispose();
     }
 
     // The program creates its own records, so only a new one shows that it has survived the last fault.
@@ -194,22 +205,28 @@ internal sealed class RecordFeed(
     private async Task<IRecordSource> OpenSourceAsync(Stage stage, Destinations destinations, CancellationToken token)
     {
         if (_pipeline.Expected is { } expected)
-            return new ExpectedRecords(Ledger, clock, _inputCommand = AddCommand("--expected", expected));
+        {
+            Expected = new(Ledger, clock, _expectedCommand = AddCommand("--expected", expected));
+            await Expected.ListEarlierAsync(token);
+            if (_pipeline.Feed is null)
+                return Expected;
+        }
 
         double pause = stage.Pause.TotalMilliseconds * Ledger.Partitions / options.Partitions;
         stage = stage with { Pause = TimeSpan.FromMilliseconds(Math.Max(1, pause)) };
         if (_pipeline.Feed is { } feed)
         {
-            UserCommand command = _inputCommand = AddCommand("--feed", feed);
-            return _pipeline.FeedsEachRecord
-                ? From(() => new CommandSender(command))
-                : new PipedSource(Ledger, clock, command, _pipeline.Ids, stage.Pause, options.IsAccelerated);
+            _feedCommand = AddCommand("--feed", feed);
+            return Expected is null ? OpenFeed(Ledger, 0) : new FedRequests(Expected, _pipeline.Ids, OpenFeed);
         }
 
         if (input is null)
         {
             string host = await destinations.VirtualHostOfAsync(_pipeline.Input!, token);
-            return From(() => new ExchangeSender(_pipeline, host, cluster, error => _publishError = error));
+            return From(() => new ExchangeSender(_pipeline, host, cluster, error => _publishError = error)
+            {
+                HasRouted = () => Ledger.LastAcknowledged > 0,
+            });
         }
 
         // A queue deletes finished jobs, which the history's checkers would report as lost writes.
@@ -219,6 +236,14 @@ internal sealed class RecordFeed(
             : From(() => new TopicSender(stage, input.Topic, _known));
 
         SenderSource From(Func<IRecordSender> open) => new(Ledger, clock, stage, options.IsAccelerated, open);
+
+        IRecordSource OpenFeed(RecordLedger ledger, long offset) => _pipeline.FeedsEachRecord
+            ? new SenderSource(
+                ledger, clock, stage, options.IsAccelerated, () => new CommandSender(_feedCommand, offset))
+            : new PipedSource(ledger, clock, _feedCommand, _pipeline.Ids, stage.Pause, options.IsAccelerated)
+            {
+                Offset = offset,
+            };
     }
 
     private UserCommand AddCommand(string option, string script)
@@ -249,10 +274,11 @@ internal sealed class RecordFeed(
 
     private Task ReceiveDeadLetterAsync(ConsumedRecord record, CancellationToken token)
     {
-        // Faults can exhaust the deliveries of a correct worker, but it has no reason to reject a valid job.
+        // With --expected, the ledger holds the program's rows, and not its jobs.
         DeliveredRecord letter = RecordIds.PartsOf(record);
-        if (letter.Header(QueueHeaders.DeadLetterReason) != "rejected")
-            Ledger.DeadLetter(_pipeline.Ids.FindInInput(letter));
+        bool isRejected = letter.Header(QueueHeaders.DeadLetterReason) == "rejected";
+        if (Expected is null)
+            Ledger.DeadLetter(_pipeline.Ids.FindInInput(letter), clock(), isRejected);
         return Task.CompletedTask;
     }
 }

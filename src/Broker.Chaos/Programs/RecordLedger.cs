@@ -1,39 +1,5 @@
 namespace Broker.Chaos.Programs;
 
-/// <summary>What happened to one numbered record. Times are on the history's clock.</summary>
-internal sealed class FedRecord(long id, int partition, long sentAt, bool isWarmUp)
-{
-    public long Id => id;
-
-    public int Partition => partition;
-
-    public long SentAt => sentAt;
-
-    /// <summary>Sent before the program was known to be reading, so it may skip the record.</summary>
-    public bool IsWarmUp => isWarmUp;
-
-    /// <summary>The id that the program gave the record, if it created it.</summary>
-    public string? Name { get; init; }
-
-    public bool IsDeadLettered { get; set; }
-
-    public bool IsAcknowledged { get; set; }
-
-    public int Copies { get; set; }
-
-    public long FirstSeenAt { get; set; }
-
-    public long SecondSeenAt { get; set; }
-
-    /// <summary>A failover has lost the input record, or a result.</summary>
-    public bool IsLostWithSite { get; set; }
-
-    /// <summary>The results that a failover has lost. <see cref="Copies"/> may include them.</summary>
-    public int LostCopies { get; set; }
-
-    public bool IsMissing => IsAcknowledged && !IsWarmUp && !IsDeadLettered && !IsLostWithSite && Copies == 0;
-}
-
 /// <summary>Matches a program's output records with its input records. Thread-safe.</summary>
 internal sealed class RecordLedger(int partitions)
 {
@@ -63,7 +29,23 @@ internal sealed class RecordLedger(int partitions)
     /// <summary>Whether a record of each input partition has come out.</summary>
     public bool IsWarm => HasPassed(0);
 
+    /// <inheritdoc cref="Scenarios.Objectives.AllowsLateStart"/>
+    public bool AllowsLateStart { get; init; }
+
     public bool IsBlocked { get; private set; }
+
+    /// <summary>Whether a redriven job is still without a result, and none has been dead-lettered again.</summary>
+    public bool AwaitsRedriven
+    {
+        get
+        {
+            lock (_gate)
+            {
+                return _records.Exists(each => each is { IsRedriven: true, Copies: 0 })
+                    && !_records.Exists(each => each is { IsRedriven: true, IsRefused: true });
+            }
+        }
+    }
 
     public int Partitions => partitions;
 
@@ -180,11 +162,15 @@ internal sealed class RecordLedger(int partitions)
     }
 
     /// <summary>Returns the next id. Ids start at 1, because many serializers omit a zero.</summary>
-    public long Send(int partition, long now, bool isWarmUp, string? name = null)
+    public long Send(int partition, long now, bool isWarmUp, string? name = null, bool isOptional = false)
     {
         lock (_gate)
         {
-            _records.Add(_lastSent[partition] = new(_records.Count + 1, partition, now, isWarmUp) { Name = name });
+            _records.Add(_lastSent[partition] = new(_records.Count + 1, partition, now, isWarmUp)
+            {
+                Name = name,
+                IsOptional = isOptional || (isWarmUp && AllowsLateStart),
+            });
             _warmUpRecords += isWarmUp ? 1 : 0;
             return _records.Count;
         }
@@ -202,7 +188,7 @@ internal sealed class RecordLedger(int partitions)
     }
 
     /// <summary>The job is in its queue's dead-letter topic, so it is not lost.</summary>
-    public void DeadLetter(long? id)
+    public void DeadLetter(long? id, long now, bool isRejected = false)
     {
         lock (_gate)
         {
@@ -210,7 +196,20 @@ internal sealed class RecordLedger(int partitions)
                 return;
             FedRecord record = _records[(int)id - 1];
             Missing -= record.IsMissing ? 1 : 0;
-            record.IsDeadLettered = true;
+            record.DeadLetteredAt ??= now;
+            record.IsRefused |= isRejected || record.IsRedriven;
+        }
+    }
+
+    /// <summary>Marks the jobs that ran out of deliveries and have no result. Returns their number.</summary>
+    public int Redrive()
+    {
+        lock (_gate)
+        {
+            List<FedRecord> jobs =
+                _records.FindAll(each => each is { IsDeadLettered: true, IsRefused: false, Copies: 0 });
+            jobs.ForEach(job => job.IsRedriven = true);
+            return jobs.Count;
         }
     }
 

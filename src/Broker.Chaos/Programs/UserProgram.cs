@@ -53,6 +53,12 @@ internal sealed class UserProgram : IDisposable
     /// <summary>Null unless the program is fed records.</summary>
     public ProgramWaits? Waits { get; set; }
 
+    /// <summary>Whether each fault waits until the program has recovered, and not for a fixed time.</summary>
+    public bool IsPaced => Options.HasAimedFaults && Waits is not null;
+
+    /// <summary>Null unless the user has given commands that stop and start a dependency.</summary>
+    public Dependency? Dependency { get; set; }
+
     public IReadOnlyList<ProgramExit> Exits
     {
         get

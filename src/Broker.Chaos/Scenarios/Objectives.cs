@@ -27,4 +27,10 @@ internal sealed record Objectives
     public int MaxReordered { get; init; }
 
     public int MaxCrashes { get; init; }
+
+    /// <summary>Whether a job may end in its dead-letter topic.</summary>
+    public bool AllowsDeadLetters { get; init; }
+
+    /// <summary>Whether the program may skip the records that are sent while it starts.</summary>
+    public bool AllowsLateStart { get; init; }
 }

@@ -14,9 +14,6 @@ internal abstract class AimedFault : ProgramFault
     /// <summary>What the program must do for the fault to apply, such as "commit transactions".</summary>
     public abstract string Requirement { get; }
 
-    /// <summary>Whether writes fail for seconds, after which exiting without a commit is a correct reaction.</summary>
-    public virtual bool BlocksWrites => false;
-
     /// <summary>The fault applies to a program that has reached any of these.</summary>
     protected abstract Moment Moments { get; }
 

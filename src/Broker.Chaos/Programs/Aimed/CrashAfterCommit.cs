@@ -41,6 +41,10 @@ internal sealed class CrashAfterCommit : AimedFault
     {
         using Trap output = program.Traffic.Hold(Moment.Output);
         await Deadline.SleepAsync(Lead, program.Ended);
+
+        // A producer commits to its database, so this kill falls between its two writes.
+        if (program.Traffic is { Consumes: false, Work.Received: 0 })
+            return await KillAsync(program, await WaitForAsync(output, program));
         using Trap commit = program.Traffic.Hold(Moment.CommitStored | Moment.TransactionStored);
         TimeSpan interval = new[] { AutoCommitInterval, CommitIntervalOf(program) }.Max();
         Exchange? held = await commit.WaitAsync(interval + Lead, program.TimeUp);

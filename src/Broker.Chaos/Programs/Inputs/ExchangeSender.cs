@@ -18,6 +18,12 @@ internal sealed class ExchangeSender(
     private IChannel? _channel;
     private int _connections;
 
+    /// <summary>
+    /// False until a message has reached a queue. The program may still have to bind one, so an unroutable message
+    /// counts as not sent. Later, it shows that the program has lost its queue.
+    /// </summary>
+    public Func<bool> HasRouted { get; init; } = () => true;
+
     public async Task<bool> SendAsync(int partition, long id, CancellationToken token)
     {
         using CancellationTokenSource limit = CancellationTokenSource.CreateLinkedTokenSource(token);
@@ -29,10 +35,15 @@ internal sealed class ExchangeSender(
             // After a cancellation, the library takes seconds to give up on a paused broker.
             _channel ??= await _connection.OpenAsync(confirms: true, limit.Token).WaitAsync(limit.Token);
             await _channel.BasicPublishAsync(
-                pipeline.Input!, pipeline.RoutingKey, mandatory: false, PropertiesOf(record, id), record.Value!.Value,
-                limit.Token);
+                pipeline.Input!, pipeline.RoutingKey, mandatory: !HasRouted(), PropertiesOf(record, id),
+                record.Value!.Value, limit.Token);
             onError(null);
             return true;
+        }
+        catch (PublishException unroutable) when (unroutable.IsReturn)
+        {
+            onError(null);
+            return false;
         }
         catch (Exception failure) when (SingleChannel.IsFailure(failure))
         {

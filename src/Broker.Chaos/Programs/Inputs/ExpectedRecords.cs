@@ -14,7 +14,7 @@ internal sealed class ExpectedRecords : IRecordSource, IDisposable
     private readonly Dictionary<string, List<long>> _unlisted = [];
 
     private long _listedAt;
-    private bool _isRequired;
+    private Phase _phase;
 
     public ExpectedRecords(RecordLedger ledger, Func<long> clock, UserCommand command)
     {
@@ -22,7 +22,18 @@ internal sealed class ExpectedRecords : IRecordSource, IDisposable
         Query = new(command, clock, List);
     }
 
+    private enum Phase
+    {
+        /// <summary>Before the program starts or after it has stopped. New ids need no result.</summary>
+        Stopped,
+        WarmUp,
+        Running,
+    }
+
     public IdQuery Query { get; }
+
+    /// <summary>The ids of the command's last output.</summary>
+    public IReadOnlySet<string> Latest { get; private set; } = new HashSet<string>();
 
     /// <summary>An example from each side, for a run in which they do not match.</summary>
     public string Examples
@@ -40,15 +51,21 @@ internal sealed class ExpectedRecords : IRecordSource, IDisposable
         }
     }
 
+    /// <summary>
+    /// Before the program starts: lists the rows of earlier runs, which may be published already. The command may fail
+    /// now, for example because the program has not created its table yet.
+    /// </summary>
+    public Task ListEarlierAsync(CancellationToken token) => Query.TryAsync(token);
+
     public Task RunAsync(CancellationToken until)
     {
-        _isRequired = true;
+        _phase = Phase.Running;
         return Query.PollAsync(until);
     }
 
     public Task SendToAllAsync(bool isWarmUp, int each, CancellationToken token)
     {
-        _isRequired = !isWarmUp;
+        _phase = isWarmUp ? Phase.WarmUp : Phase.Running;
         return isWarmUp ? Query.TryAsync(token) : Query.RequireAsync(token);
     }
 
@@ -64,20 +81,23 @@ internal sealed class ExpectedRecords : IRecordSource, IDisposable
     }
 
     /// <summary>
-    /// After the program has stopped: reports the records that it published but never stored. It has had no time to
+    /// After the program has stopped: reports the records that it published but has not stored. It has had no time to
     /// publish the ids that are new now.
     /// </summary>
     public async Task FinishAsync(CancellationToken token)
     {
-        await SendToAllAsync(isWarmUp: true, 1, token);
+        _phase = Phase.Stopped;
+        await Query.TryAsync(token);
         lock (_gate)
         {
             foreach ((string id, List<long> times) in _unlisted.Where(each => each.Value[0] < _listedAt))
-            {
-                _ledger.Receive(
-                    null, 0, times[0], () => $"{RecordIds.Quote(id)} was published, but --expected never printed it");
-            }
+                Report(id, times[0], "never printed it");
+            foreach (FedRecord record in _ledger.Records.Where(each => each.Copies > 0 && !Latest.Contains(each.Name!)))
+                Report(record.Name!, record.FirstSeenAt, "no longer prints it");
         }
+
+        void Report(string id, long time, string absence) =>
+            _ledger.Receive(null, 0, time, () => $"{RecordIds.Quote(id)} was published, but --expected {absence}");
     }
 
     public void Dispose() => Query.Dispose();
@@ -86,11 +106,12 @@ internal sealed class ExpectedRecords : IRecordSource, IDisposable
     {
         lock (_gate)
         {
-            _listedAt = started;
+            (_listedAt, Latest) = (started, ids.ToHashSet());
             foreach (string id in ids.Where(id => !_listed.ContainsKey(id)))
             {
                 _unlisted.Remove(id, out List<long>? times);
-                _listed[id] = _ledger.Send(0, Math.Min(started, times?[0] ?? started), !_isRequired, id);
+                long savedAt = Math.Min(started, times?[0] ?? started);
+                _listed[id] = _ledger.Send(0, savedAt, _phase != Phase.Running, id, _phase == Phase.Stopped);
                 _ledger.Acknowledge(_listed[id]);
                 times?.ForEach(time => Receive(id, time));
             }

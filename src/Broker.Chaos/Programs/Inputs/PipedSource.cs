@@ -16,6 +16,9 @@ internal sealed class PipedSource(
     private static readonly TimeSpan BatchTime = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(1);
 
+    /// <summary>Added to each id.</summary>
+    public long Offset { get; init; }
+
     public async Task RunAsync(CancellationToken until)
     {
         while (await Deadline.SleepAsync(command.LastError is null ? TimeSpan.Zero : RetryDelay, until)
@@ -64,7 +67,7 @@ internal sealed class PipedSource(
                 if (count is null && throttles && ledger.IsThrottled(0, clock()))
                     continue;
                 sent.Add(ledger.Send(0, clock(), isWarmUp));
-                await pipe.WriteAsync(Encoding.UTF8.GetBytes($"{ids.LineOf(sent[^1])}\n"), exit.Token);
+                await pipe.WriteAsync(Encoding.UTF8.GetBytes($"{ids.LineOf(Offset + sent[^1])}\n"), exit.Token);
             }
 
             await pipe.DisposeAsync();

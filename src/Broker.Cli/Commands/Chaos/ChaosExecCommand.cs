@@ -14,12 +14,10 @@ namespace Broker.Cli.Commands.Chaos;
 internal sealed class ChaosExecCommand : LocalChaosCommand
 {
     private const int MaxCount = 100;
+    private const string Allowances = "duplicates, reordering, loss, crashes, dead-letters or late-start";
 
     /// <summary>The default rate if each record takes a process.</summary>
     private const int CommandRate = 10;
-
-    /// <summary>The default faults without these, as 1.1.0 listed them, still count as the default.</summary>
-    private static readonly string[] LaterDefaults = [CrashBeforeFirstCommit.FaultName, LongOutage.FaultName];
 
     private static readonly TimeSpan ExitTimeout = TimeSpan.FromMinutes(10);
 
@@ -49,7 +47,7 @@ internal sealed class ChaosExecCommand : LocalChaosCommand
 
     private readonly Option<string[]> _allow = new("--allow")
     {
-        Description = "What does not fail the run, separated by commas: duplicates, reordering, loss, crashes",
+        Description = $"What does not fail the run, separated by commas: {Allowances}",
     };
 
     private readonly Option<string[]> _topics = new("--topic")
@@ -88,6 +86,12 @@ internal sealed class ChaosExecCommand : LocalChaosCommand
         bool crashesAtStart = options.Faults.Contains(CrashBeforeFirstCommit.FaultName);
         if (pipeline is null && crashesAtStart)
             throw new UsageException($"the fault {CrashBeforeFirstCommit.FaultName} needs --input or --feed");
+        if (options.Faults.Contains(DependencyOutage.FaultName) != pipeline?.Dependency is not null)
+        {
+            throw new UsageException(pipeline?.Dependency is null
+                ? $"the fault {DependencyOutage.FaultName} needs --stop-dependency and --start-dependency"
+                : $"--stop-dependency has no effect unless the faults include {DependencyOutage.FaultName}");
+        }
 
         DevSetup? setup = parsed.GetValue(_setup) is { } path
             ? new(path) { ClusterName = "the run", Retained = [pipeline?.Input, pipeline?.Output] }
@@ -100,8 +104,7 @@ internal sealed class ChaosExecCommand : LocalChaosCommand
                 ? null
                 : (client, print, token) => setup.ApplyAsync(client, options.Nodes, print, token),
             MustExit = pipeline is null && options is { Time: null, Scenario: null },
-            HasDefaultFaults = options.Scenario is null
-                && options.Faults.Except(LaterDefaults).SequenceEqual(defaults.Faults.Except(LaterDefaults)),
+            HasDefaultFaults = options.Scenario is null && options.Faults.SequenceEqual(defaults.Faults),
             CrashesAtStart = crashesAtStart,
             HasAimedFaults = options.HasAimedFaults,
             IsAccelerated = options is { HasAimedFaults: true, Objectives.MaxDelay: null },
@@ -128,8 +131,13 @@ internal sealed class ChaosExecCommand : LocalChaosCommand
 
     private static RunOptions DefaultsFor(Pipeline? pipeline) => Defaults with
     {
-        // slow-shutdown needs output that passes through the proxy.
-        Faults = pipeline?.Results is null ? Defaults.Faults : ["program-restart", .. Defaults.Faults],
+        Faults =
+        [
+            .. pipeline?.Dependency is null ? [] : (string[])[DependencyOutage.FaultName],
+            // slow-shutdown needs output that passes through the proxy.
+            .. pipeline?.Results is null ? [] : (string[])["program-restart"],
+            .. Defaults.Faults,
+        ],
         Rate = pipeline is { FeedsEachRecord: true } ? CommandRate : Defaults.Rate,
     };
 
@@ -139,7 +147,9 @@ internal sealed class ChaosExecCommand : LocalChaosCommand
         "reordering" => objectives with { MaxReordered = Objectives.Any },
         "loss" => objectives with { MaxLost = Objectives.Any },
         "crashes" => objectives with { MaxCrashes = Objectives.Any },
-        _ => throw new UsageException($"--allow {anomaly}: use duplicates, reordering, loss or crashes"),
+        "dead-letters" => objectives with { AllowsDeadLetters = true },
+        "late-start" => objectives with { AllowsLateStart = true },
+        _ => throw new UsageException($"--allow {anomaly}: use {Allowances}"),
     };
 
     private static int? ReadCount(ParseResult parsed, Option<int?> option) =>

@@ -33,8 +33,8 @@ internal sealed class PipelineFlags
 
     private readonly Option<string> _expected = new("--expected")
     {
-        Description = "For a program without input, such as an outbox: a shell command that prints all ids that it "
-            + "must publish to --output, one per line",
+        Description = "For a program that saves and publishes, such as an API with an outbox: a shell command that "
+            + "prints all ids that it has saved, one per line. They must match those in --output",
         HelpName = "command",
     };
 
@@ -72,6 +72,19 @@ internal sealed class PipelineFlags
         HelpName = "file",
     };
 
+    private readonly Option<string> _stop = new("--stop-dependency")
+    {
+        Description = "A shell command that stops a service that the program needs, such as its database. Adds the "
+            + $"fault {DependencyOutage.FaultName}",
+        HelpName = "command",
+    };
+
+    private readonly Option<string> _start = new("--start-dependency")
+    {
+        Description = "A shell command that starts that service again, and then exits",
+        HelpName = "command",
+    };
+
     public PipelineFlags()
     {
         _inputType.AcceptOnlyFromAmong("topic", "queue", "exchange");
@@ -79,7 +92,10 @@ internal sealed class PipelineFlags
     }
 
     public Option[] All =>
-        [_input, _inputType, _routingKey, _feed, _expected, _output, _outputType, _results, _id, _template, _schemas];
+    [
+        _input, _inputType, _routingKey, _feed, _expected, _output, _outputType, _results, _id, _template, _schemas,
+        _stop, _start,
+    ];
 
     /// <summary>Null if none of the options is given.</summary>
     public Pipeline? Read(ParseResult parsed)
@@ -101,6 +117,7 @@ internal sealed class PipelineFlags
             Feed = ReadScript(parsed, _feed),
             Results = ReadScript(parsed, _results),
             Expected = ReadScript(parsed, _expected),
+            Dependency = ReadScript(parsed, _stop) is { } stop ? (stop, ReadScript(parsed, _start)!) : null,
         };
     }
 
@@ -123,19 +140,20 @@ internal sealed class PipelineFlags
 
     private void Validate(ParseResult parsed)
     {
-        (Option, Option)[] conflicts =
-        [
-            (_output, _results), (_expected, _input), (_expected, _feed), (_expected, _results), (_expected, _template),
-        ];
-        foreach ((Option one, Option other) in conflicts)
-            Refuse(Has(one) && Has(other), $"{one.Name} conflicts with {other.Name}; remove one");
+        Refuse(
+            Has(_results) && Has(_output, _expected),
+            $"{(Has(_output) ? _output : _expected).Name} conflicts with --results; to compare a table with a topic, "
+            + "use --expected and --output");
+        foreach (Option option in new[] { _input, _template })
+            Refuse(Has(_expected) && Has(option) && !Has(_feed), $"--expected with {option.Name} needs --feed");
         Refuse(
             !Has(_input, _feed, _expected) || !Has(_output, _results),
             "checking records needs --input and --output; --feed or --expected can replace the first, and --results "
             + "the second");
-        foreach (Option<string> option in new[] { _input, _output, _feed, _results, _expected })
+        foreach (Option<string> option in new[] { _input, _output, _feed, _results, _expected, _stop, _start })
             Refuse(parsed.GetValue(option)?.Trim() == "", $"{option.Name} is empty");
 
+        Refuse(Has(_stop) != Has(_start), "give both --stop-dependency and --start-dependency");
         bool isExchange = parsed.GetValue(_inputType) == "exchange";
         Refuse(Has(_inputType) && !Has(_input), "--input-type needs --input");
         Refuse(Has(_outputType) && !Has(_output), "--output-type needs --output");
