@@ -64,13 +64,16 @@ internal sealed class Nemesis(Rig rig, Sights sights, IRecorder recorder)
     {
         foreach (Round round in rounds.Where(round => !round.Strikes[0].Fault.IsSkipped(rig)))
         {
-            bool waitsItself = round.Strikes[0].Fault is ProgramFault && rig.Program!.IsPaced;
-            if (!await Deadline.SleepAsync(waitsItself ? TimeSpan.Zero : round.Quiet, until))
+            if (!await Deadline.SleepAsync(rig.Program is { IsPaced: true } ? TimeSpan.Zero : round.Quiet, until))
             {
                 return;
             }
 
             await Task.WhenAll(round.Strikes.Select(strike => StrikeAsync(strike, until)));
+
+            // A fault of the program waits for its recovery itself.
+            if (rig.Program is { IsPaced: true, Waits: { } waits } && round.Strikes[0].Fault is not ProgramFault)
+                await Task.WhenAll(WaitForProbes(until), waits.UntilResumedAsync(until));
         }
     }
 

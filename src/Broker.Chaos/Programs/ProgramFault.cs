@@ -6,6 +6,9 @@ namespace Broker.Chaos.Programs;
 /// <summary>A fault of the program under test. It ends when the program works again.</summary>
 internal abstract class ProgramFault : Fault
 {
+    /// <summary>How long a supervisor takes to restart an instance.</summary>
+    public static readonly TimeSpan RestartDelay = TimeSpan.FromSeconds(1);
+
     private string? _effect;
     private int? _stopped;
 
@@ -77,6 +80,8 @@ internal sealed class ProgramKill : ProgramFault
 
     public override string Description => "SIGKILL to the program, then a restart";
 
+    public override TimeSpan? UsualDuration => RestartDelay;
+
     protected override Task<string?> InjectAsync(UserProgram program, Random dice) =>
         StopAsync(program, program.Choose(dice), kills: true);
 }
@@ -86,6 +91,8 @@ internal sealed class ProgramRestart : ProgramFault
     public override string Name => "program-restart";
 
     public override string Description => "SIGTERM to the program, then a restart";
+
+    public override TimeSpan? UsualDuration => RestartDelay;
 
     protected override Task<string?> InjectAsync(UserProgram program, Random dice) =>
         StopAsync(program, program.Choose(dice), kills: false);

@@ -20,7 +20,6 @@ namespace Broker.Chaos.Programs;
 internal sealed class ProgramTest(ProgramOptions options, Objectives limits, Progress progress) : IAsyncDisposable
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(100);
-    private static readonly TimeSpan RestartDelay = TimeSpan.FromSeconds(1);
 
     private readonly CancellationTokenSource _end = new();
     private Task _reading = Task.CompletedTask;
@@ -300,7 +299,7 @@ internal sealed class ProgramTest(ProgramOptions options, Objectives limits, Pro
             handled += exits.Length;
             Array.ForEach(exits, exit => progress.Say($"program {exit}; restarting it"));
             await Task.WhenAll(exits.Select(exit => Program.CleanUpAsync(exit.Instance)));
-            if (exits.Length > 0 && await Deadline.SleepAsync(RestartDelay, _end.Token))
+            if (exits.Length > 0 && await Deadline.SleepAsync(ProgramFault.RestartDelay, _end.Token))
                 Array.ForEach(exits, exit => Program.Start(exit.Instance));
         }
     }

@@ -7,6 +7,9 @@ namespace Broker.Chaos.Programs.Aimed;
 /// <summary>Has the effect of a pause beyond the session timeout: an instance commits after it was replaced.</summary>
 internal sealed class SessionExpiry : AimedFault
 {
+    /// <summary>Longer than Kafka's default heartbeat interval, so that another instance takes over.</summary>
+    private static readonly TimeSpan Takeover = TimeSpan.FromSeconds(4);
+
     private Trap? _commit;
     private LaunchedProcess? _paused;
 
@@ -15,9 +18,6 @@ internal sealed class SessionExpiry : AimedFault
     public override string Description => "the program is paused just before a commit, and removed from its group";
 
     public override string Requirement => "commit offsets in a consumer group";
-
-    /// <summary>Longer than Kafka's default heartbeat interval, so that another instance takes over.</summary>
-    public override TimeSpan? UsualDuration => TimeSpan.FromSeconds(4);
 
     protected override Moment Moments => Moment.Commit | Moment.TransactionOffsets;
 
@@ -32,9 +32,11 @@ internal sealed class SessionExpiry : AimedFault
         _paused = program.Find(held.Instance);
         _paused?.Pause();
         await using BrokerClient client = BrokerClient.Create(program.Connection);
-        return await program.Traffic.Sessions.ExpireMembersAsync(held.Instance, client, program.Ended)
-            ? $"instance {held.Instance} lost its partitions with its {held.Name} in flight"
-            : null;
+        if (!await program.Traffic.Sessions.ExpireMembersAsync(held.Instance, client, program.Ended))
+            return null;
+        if (program.Options.Instances > 1)
+            await Deadline.SleepAsync(Takeover, program.Ended);
+        return $"instance {held.Instance} lost its partitions with its {held.Name} in flight";
     }
 
     protected override Task HealAsync(UserProgram program)
