@@ -23,6 +23,12 @@ public sealed class LocalCommandTests
     [InlineData("run --scenario none.yaml", "none.yaml does not exist")]
     [InlineData("exec --input a -- true", "needs --input and --output")]
     [InlineData("exec --input a --output b --results true -- true", "--output conflicts with --results")]
+    [InlineData("exec --input a --expected true --output b -- true", "--expected with --input needs --feed")]
+    [InlineData("exec --input a --output b --stop-dependency true -- true", "give both --stop-dependency and")]
+    [InlineData("exec --input a --output b --faults dependency-outage -- true", "needs --stop-dependency")]
+    [InlineData(
+        "exec --input a --output b --stop-dependency true --start-dependency true --faults kill -- true",
+        "has no effect unless the faults include dependency-outage")]
     [InlineData("exec --input a --results ( -- true", "syntax error")]
     [InlineData("exec --input a --output b --schema none.avsc -- true", "none.avsc does not exist")]
     [InlineData("exec -- no-such-program", "not an executable")]

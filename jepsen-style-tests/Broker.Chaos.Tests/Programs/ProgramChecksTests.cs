@@ -9,7 +9,10 @@ namespace Broker.Chaos.Tests.Programs;
 public sealed class ProgramChecksTests
 {
     private static readonly FaultWindow[] Faults =
-        [new("rejected-write", "", "", 10, 15, default), new("rebalance", "", "", 20, 25, default)];
+    [
+        new("rejected-write", "", "", 10, 15, default), new("rebalance", "", "", 20, 25, default),
+        new("dependency-outage", "", "", 31, 35, default),
+    ];
 
     [Theory]
     [InlineData(1)]
@@ -36,6 +39,22 @@ public sealed class ProgramChecksTests
     }
 
     [Theory]
+    [InlineData(true, 1)]
+    [InlineData(false, 0)]
+    public async Task A_working_program_without_input_is_unchecked_if_the_run_stopped_it(bool wasStopped, int findings)
+    {
+        ProgramTraffic traffic = new(_ => Task.FromResult(1), () => 12);
+        traffic.NoteRequest();
+        await traffic.PassAsync(
+            new KafkaExchange(1, default, new ProduceRequest()), TestContext.Current.CancellationToken);
+
+        RunCheck check = new ProgramChecks(new(["app"]), traffic, Faults) { WasStopped = wasStopped }.Untested;
+
+        Assert.Equal(findings, check.Details.Count(line => line.Contains("neither its exit code nor its records")));
+    }
+
+    [Theory]
+    [InlineData(true, 32, "program-gave-up", false)]
     [InlineData(true, 12, "program-gave-up", false)]
     [InlineData(true, 17, "program-exited", true)]
     [InlineData(true, 22, "program-exited", true)]

@@ -131,14 +131,28 @@ public sealed class RecordAuditTests
         Assert.Equal(["record-reordered: 1 before any fault: id 3"], Failures());
     }
 
-    [Fact]
-    public void Warm_up_records_and_unacknowledged_ones_may_be_missing_or_late()
+    [Theory]
+    [InlineData(false, 1)]
+    [InlineData(true, 0)]
+    public void A_record_from_the_programs_start_is_required_unless_a_late_start_is_allowed(bool isAllowed, int lost)
     {
-        _ledger.Acknowledge(_ledger.Send(0, 0, isWarmUp: true));
+        RecordLedger ledger = new(partitions: 1) { AllowsLateStart = isAllowed };
+        ledger.Acknowledge(ledger.Send(0, 0, isWarmUp: true));
+        ledger.Acknowledge(ledger.Send(0, 0, isWarmUp: true));
+        ledger.Receive(2, 0, Second, () => "");
+
+        RunCheck check = new RecordAudit(ledger, Faults, new()).Checks.Single(each => each.Name == "record-lost");
+
+        Assert.Equal((lost, lost), (check.Count, check.Details.Count(line => line.Contains("--allow late-start"))));
+    }
+
+    [Fact]
+    public void Unacknowledged_records_may_be_missing_or_late()
+    {
         _ledger.Send(0, 0, isWarmUp: false);
         _ledger.Send(0, 0, isWarmUp: false);
         Send(0);
-        Receive(1, 4, 3);
+        Receive(1, 3, 2);
 
         Assert.Empty(Failures());
         Assert.Equal(0, _ledger.Missing);
@@ -156,7 +170,7 @@ public sealed class RecordAuditTests
     [Theory]
     [InlineData(true, 0)]
     [InlineData(false, 1)]
-    public void Dead_letters_are_allowed_only_if_a_job_succeeds_after_the_last_fault(bool succeeds, int failures)
+    public void Allowed_dead_letters_still_need_a_job_that_succeeds_after_the_last_fault(bool succeeds, int failures)
     {
         long[] ids = [.. Enumerable.Range(0, 2).Select(at => _ledger.Send(at, 30 * Second, isWarmUp: false))];
         Array.ForEach(ids, _ledger.Acknowledge);
@@ -166,7 +180,33 @@ public sealed class RecordAuditTests
         else
             _ledger.DeadLetter(ids[1], 0);
 
-        Assert.Equal(Enumerable.Repeat("record-unprocessed", failures), Failures().Select(each => each.Split(':')[0]));
+        Assert.Equal(
+            Enumerable.Repeat("record-unprocessed", failures),
+            Failures(new() { AllowsDeadLetters = true }).Select(each => each.Split(':')[0]));
+    }
+
+    [Theory]
+    [InlineData(12, false, "succeeds", false)]
+    [InlineData(12, false, "fails", true)]
+    [InlineData(12, false, "vanishes", true)]
+    [InlineData(12, true, "succeeds", true)]
+    [InlineData(5, false, "succeeds", true)]
+    public void A_dead_letter_fails_the_run_unless_a_fault_caused_it_and_its_redrive_succeeds(
+        int second, bool isRejected, string redrive, bool fails)
+    {
+        Send(0, 0);
+        Receive(1, 2);
+        _ledger.DeadLetter(1, second * Second, isRejected);
+        Assert.Equal((isRejected ? 0 : 1, !isRejected), (_ledger.Redrive(), _ledger.AwaitsRedriven));
+
+        if (redrive == "succeeds")
+            _ledger.Receive(1, RecordLedger.Unordered, 40 * Second, () => "");
+        else if (redrive == "fails")
+            _ledger.DeadLetter(1, 40 * Second);
+
+        Assert.Equal(redrive == "vanishes", _ledger.AwaitsRedriven);
+        Assert.Equal(fails ? ["record-dead-lettered"] : [], Failures().Select(each => each.Split(':')[0]));
+        Assert.Empty(Failures(new() { AllowsDeadLetters = true }));
     }
 
     [Fact]

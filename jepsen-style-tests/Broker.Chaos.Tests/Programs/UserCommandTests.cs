@@ -124,6 +124,67 @@ public sealed class UserCommandTests : IDisposable
     }
 
     [Fact]
+    public async Task Only_the_rows_from_before_the_programs_start_need_no_result()
+    {
+        using ExpectedRecords expected = new(_ledger, Tick, Command(Print));
+        await File.WriteAllTextAsync(IdFile, "old\n", Token);
+        await expected.ListEarlierAsync(Token);
+        await File.AppendAllTextAsync(IdFile, "first\nsecond\n", Token);
+        await expected.SendToAllAsync(isWarmUp: true, 1, Token);
+
+        expected.Receive("second", Tick());
+
+        Assert.Equal("1 record-lost", Findings);
+    }
+
+    [Fact]
+    public async Task A_published_row_must_still_exist_at_the_end()
+    {
+        using ExpectedRecords expected = new(_ledger, Tick, Command(Print));
+        await QueryAsync(expected.Query, "a-1\nb-1\n");
+        expected.Receive("a-1", Tick());
+        await File.WriteAllTextAsync(IdFile, "b-1\n", Token);
+
+        await expected.FinishAsync(Token);
+
+        Assert.Equal(["'a-1' was published, but --expected no longer prints it"], _ledger.UnexpectedExamples);
+    }
+
+    [Theory]
+    [InlineData("", "echo order-{id}", 0, "")]
+    [InlineData("", "test {id} = 1000002 || echo order-{id}", 1, "for 1000002, which")]
+    [InlineData("", "test {id} != 1000002; echo order-{id}", 0, "")]
+    [InlineData("1000002\n", "test {id} = 3000002 || echo {id}", 1, "for 3000002, which")]
+    [InlineData("7\n", "echo $(({id} - 2000000))", 0, "")]
+    [InlineData("7\n", "test {id} = 2000002 || echo $(({id} - 2000000))", 1, "prints only 2 new ids")]
+    public async Task Each_confirmed_request_needs_a_row(string earlier, string save, int lost, string detail)
+    {
+        using ExpectedRecords rows = new(_ledger, Tick, Command(Print));
+        await File.WriteAllTextAsync(IdFile, earlier, Token);
+        await rows.ListEarlierAsync(Token);
+        UserCommand feed = Command($"exec >>\"$IDS\"; {save}");
+        FedRequests requests = new(rows, _ids, (ledger, offset) =>
+            new SenderSource(ledger, Tick, null!, throttles: false, () => new CommandSender(feed, offset)));
+
+        await requests.SendToAllAsync(isWarmUp: false, 3, Token);
+
+        Assert.Equal(lost, requests.Check.Count);
+        Assert.Contains(detail, string.Concat(requests.Check.Details), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("true", 600, null)]
+    [InlineData("echo no such unit; exit 5", 600, "(?s)code 5, so the dependency may still be stopped.*no such unit")]
+    [InlineData("sleep 600", 0, "did not exit within")]
+    public async Task A_dependency_that_does_not_start_is_a_failure_of_the_run(string start, int timeout, string? error)
+    {
+        Dependency dependency = new(("true", start), _folder, TimeSpan.FromSeconds(timeout));
+
+        Assert.Equal(error is null, await dependency.StartAsync());
+        Assert.Matches(error ?? "^$", dependency.Failure ?? "");
+    }
+
+    [Fact]
     public void A_dead_letter_is_no_loss()
     {
         Feed(3);
@@ -131,7 +192,7 @@ public sealed class UserCommandTests : IDisposable
         _ledger.Recount([1, 3], Tick());
         _ledger.DeadLetter(2, 0);
 
-        Assert.Equal(("", 0), (Findings, _ledger.Missing));
+        Assert.Equal(("1 record-dead-lettered", 0), (Findings, _ledger.Missing));
     }
 
     private long Tick() => Interlocked.Increment(ref _now);
