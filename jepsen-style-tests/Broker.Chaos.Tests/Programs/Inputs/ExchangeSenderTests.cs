@@ -27,7 +27,7 @@ public sealed class ExchangeSenderTests : IDisposable
         Pipeline pipeline = new("events", "done", new("header:ref", """{"order":{id}}""")) { RoutingKey = "new" };
         string? error = null;
         await using ExchangeSender sender =
-            new(pipeline, "/", ProgramEnvironment.Direct(cluster), cause => error = cause);
+            new(pipeline, "/", ProgramEnvironment.Direct(cluster), cause => error = cause) { HasRouted = () => false };
 
         Assert.False(await sender.SendAsync(0, 1, Token));
         Assert.Equal("cannot publish to events: Connection refused", error);
@@ -39,6 +39,8 @@ public sealed class ExchangeSenderTests : IDisposable
         await using SingleChannel connection = new(cluster[1].Addresses.Amqp, cluster.Connection);
         IChannel channel = await connection.OpenAsync(confirms: false, Token);
         await channel.ExchangeDeclareAsync("events", ExchangeType.Direct, durable: true, cancellationToken: Token);
+        Assert.Equal((false, null), (await sender.SendAsync(0, 9, Token), error));
+
         await channel.QueueDeclareAsync("jobs", true, false, false, cancellationToken: Token);
         await channel.QueueBindAsync("jobs", "events", "new", cancellationToken: Token);
         Assert.True(await sender.SendAsync(0, 3, Token), error);
