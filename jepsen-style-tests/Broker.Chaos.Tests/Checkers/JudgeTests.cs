@@ -64,8 +64,8 @@ public sealed class JudgeTests
     }
 
     [Fact]
-    public void An_empty_history_fails() =>
-        Assert.Equal(["no-progress: no operation succeeded"], FailuresOf(new Story().ToHistory()));
+    public void An_empty_history_is_inconclusive() =>
+        Assert.Equal(Outcome.Inconclusive, Judge.Check(new Story().ToHistory(), Promises.Default).Outcome);
 
     [Fact]
     public async Task A_record_that_cannot_be_parsed_fails_the_run()

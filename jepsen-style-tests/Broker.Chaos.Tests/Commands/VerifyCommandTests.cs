@@ -118,6 +118,26 @@ public sealed class VerifyCommandTests : IAsyncDisposable
         }
     }
 
+    [Theory]
+    [InlineData(3, 1)]
+    [InlineData(2, 0)]
+    [Trait("Tier", "Full")]
+    public async Task A_kill_just_before_Ctrl_C_fails_only_a_cluster_whose_writes_do_not_resume(int minInSync, int code)
+    {
+        _settings["min.insync.replicas"] = $"{minInSync}";
+        string verify = await StartAsync(3);
+        using ChaosProcess workload = new($"{verify} --time 10m --rate 50");
+        using ChaosProcess canary = new($"{verify} --canary --listen 127.0.0.1:0");
+        await workload.UntilPrintedAsync("inject your faults now");
+        await canary.UntilPrintedAsync("partitions of");
+
+        await _cluster![1].KillAsync();
+        await Task.WhenAll(workload.SignalAsync("INT"), canary.SignalAsync("INT"));
+
+        await Task.WhenAll(workload.ExpectAsync(code), canary.ExpectAsync(code));
+        Assert.Equal(code == 1, workload.Failures.ContainsKey("writes-stopped"));
+    }
+
     [Fact]
     public async Task The_canary_exports_an_outage_and_its_end()
     {

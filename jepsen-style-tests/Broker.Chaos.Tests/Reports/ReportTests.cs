@@ -201,7 +201,7 @@ public sealed class ReportTests : IDisposable
         [
             "lost-write", "unseen", "duplicate", "inconsistent-offsets", "garbage-read", "corrupt-record", "poll-skip",
             "nonmonotonic-poll", "nonmonotonic-send", "int-poll-skip", "int-nonmonotonic-poll", "G0-realtime",
-            "consumer-stuck", "no-progress",
+            "consumer-stuck", "no-progress", "writes-stopped",
         ];
         Assert.Equal(passed, report.Verdict.Checked);
         XElement[] cases = [.. XElement.Parse(Read(ReportFolder.JUnitName)).Descendants("testcase")];

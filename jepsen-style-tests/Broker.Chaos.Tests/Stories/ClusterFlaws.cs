@@ -56,10 +56,34 @@ internal static class ClusterFlaws
             Good: story => story.Tells(Functions.Start + "kill", new Told("broker 2"))),
         new("no-progress",
             Bad: story => story.Assigns(1, 0).Polls(1, 0).Does(0, OperationType.Fail, Functions.Send, To(0, 1)),
-            Good: story => story.Does(0, OperationType.Fail, Functions.Send, To(0, 1)).Sends(0, 0, 2, 0)),
+            Good: story => story.Does(0, OperationType.Fail, Functions.Send, To(0, 1)).Sends(0, 0, 2, 0)
+                .Polls(1, 0, At(0, 2))),
         new("no-progress",
             Bad: story => Unknown(story, 1).Reads(1, 0, null),
-            Good: story => Unknown(story, 1).Writes(1, 0, 2)),
+            Good: story => Unknown(story, 1).Writes(1, 0, 2).Reads(1, 0, 2)),
+        new("no-progress",
+            Bad: story => story.Writes(0, 0, 1),
+            Good: story => story.Writes(0, 0, 1).Reads(1, 0, 1)),
+        new("no-progress",
+            Bad: story => story.Assigns(1, 0).Polls(1, 0),
+            Good: story => story.Assigns(1, 0).Sends(0, 0, 2, 0).Polls(1, 0, At(0, 2))),
+
+        // Another partition does not end the outage, and a missing majority does not excuse it.
+        new("writes-stopped",
+            Bad: story => SendsFail(story.Tells(Functions.MajorityLost, new Told("")), 31).Sends(1, 1, 20, 0),
+            Good: story => SendsFail(story, 300).Sends(1, 0, 20, 1)),
+        new("writes-stopped",
+            Bad: story => SendsFail(story, 31),
+            Good: story => SendsFail(story, 29).Wait(60).Sends(1, 1, 20, 0)),
+        new("writes-stopped",
+            Bad: story => SendsFail(story, 31).Deletes(OperationType.Ok, 1),
+            Good: story => SendsFail(story, 31).Deletes(OperationType.Info, 0)),
+        new("consumer-stuck",
+            Bad: story => FinalReadFails(story),
+            Good: story => FinalReadFails(story).ReadsAll(3, 0, At(0, 10))),
+        new("consumer-stuck",
+            Bad: story => Group(story).Tells(Functions.GroupStuck, new Told("its lag is 2")),
+            Good: story => Group(story).CommitsOffset(1, 0, 2)),
         new("fault-not-fired",
             Bad: story => story.Tells(Functions.FaultNotFired, new Told("kill")),
             Good: story => story.Tells(Functions.Start + "kill", new Told("broker 2"))),
@@ -91,6 +115,14 @@ internal static class ClusterFlaws
         .Record(0, OperationType.Invoke, Functions.Send, new Steps([To(0, 10)])).Wait(beforeReady)
         .Tells(Functions.ClientsReady, new Told("")).Wait(afterReady)
         .Record(0, OperationType.Ok, Functions.Send, new Steps([To(0, 10, 0)]));
+
+    private static Story SendsFail(Story story, int seconds) => story.Sends(0, 0, 10, 0)
+        .Does(0, OperationType.Fail, Functions.Send, To(0, 11)).Wait(seconds)
+        .Does(0, OperationType.Fail, Functions.Send, To(0, 12));
+
+    private static Story FinalReadFails(Story story) => story.Sends(0, 0, 10, 0).Polls(1, 0, At(0, 10))
+        .Record(2, OperationType.Invoke, Functions.Assign, new Keys([0], FromBeginning: true))
+        .Record(2, OperationType.Info, Functions.Assign, new Keys([0], FromBeginning: true));
 
     private static Story Group(Story story) =>
         story.Sends(0, 0, 10, 0).Sends(0, 0, 11, 1).Subscribes(1, 0).Subscribes(2, 0);

@@ -5,6 +5,7 @@ using Broker.Chaos.Clusters;
 using Broker.Chaos.Deployments;
 using Broker.Chaos.Reports;
 using Broker.Chaos.Runs;
+using Broker.Chaos.Scenarios;
 using Broker.Chaos.Workloads;
 using Broker.Client;
 using Broker.Model;
@@ -17,6 +18,7 @@ namespace Broker.Chaos.Canary;
 internal sealed class CanaryRun(VerifyOptions options, ClientOptions connection, Progress progress)
 {
     private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan DrainTimeout = TimeSpan.FromSeconds(10);
 
     private IReadOnlyList<PartitionTracker> _partitions = [];
@@ -24,10 +26,12 @@ internal sealed class CanaryRun(VerifyOptions options, ClientOptions connection,
     private CanaryCounts Counts => _partitions.Aggregate(default(CanaryCounts), (sum, each) => sum + each.Counts);
 
     /// <summary>Runs until the time is over or the token is cancelled, and deletes its topic.</summary>
-    public async Task<(CanaryCounts Counts, RunCheck Cleanup)> RunAsync(CancellationToken stop)
+    /// <param name="abort">Shortens the wait for stalled writes, because the process may soon be killed.</param>
+    public async Task<CanaryResult> RunAsync(CancellationToken stop, CancellationToken abort)
     {
         OwnedNames names = OwnedNames.Unique(options.Prefix);
         RunCheck cleanup;
+        TimeSpan? stalled;
         try
         {
             await using BrokerClient client = await BrokerClient.ConnectAsync(connection, stop);
@@ -39,39 +43,64 @@ internal sealed class CanaryRun(VerifyOptions options, ClientOptions connection,
             await client.Admin.CreateTopicAsync(
                 topic, options.Topics with { Partitions = count, Configs = configs }, stop);
             progress.Say($"writing {options.Rate} records per second to the {count} partitions of {topic}");
-            await WatchAsync(client, topic, count, stop);
+            stalled = await WatchAsync(client, topic, count, stop, abort);
         }
         finally
         {
             cleanup = await Cleanup.RunAsync(connection, names, progress);
         }
 
-        return (Counts, cleanup);
+        return new(Counts, stalled, options.Objectives.MaxWritePause) { IsCleanedUp = cleanup.Count == 0 };
     }
 
-    private async Task WatchAsync(BrokerClient client, string topic, int count, CancellationToken stop)
+    /// <inheritdoc cref="AwaitWritesAsync"/>
+    private async Task<TimeSpan?> WatchAsync(
+        BrokerClient client, string topic, int count, CancellationToken stop, CancellationToken abort)
     {
         TimeSpan threshold = options.Objectives.MaxWritePause ?? TimeSpan.FromSeconds(1);
         using CanaryMetrics metrics = new(count, threshold);
         _partitions = metrics.Partitions;
         TopicPartition[] partitions = [.. Enumerable.Range(0, count).Select(index => new TopicPartition(topic, index))];
 
-        using CancellationTokenSource writing = CancellationTokenSource.CreateLinkedTokenSource(stop);
-        using CancellationTokenSource reading = new();
-        writing.CancelAfter(options.Time ?? Timeout.InfiniteTimeSpan);
+        using CancellationTokenSource writing = new(), reading = new();
         Task[] readers = [.. partitions.Select(each => ReadAsync(client, each, reading.Token))];
         Task[] writers = [.. partitions.Select(each => WriteAsync(client, each, metrics, writing.Token))];
         Task showing = progress.RunAsync(() => Describe(Counts), reading.Token);
 
         // A task ends early only by an unexpected exception. The canary must not go on half blind.
-        await Task.WhenAny([.. readers, .. writers]);
+        Task over = Deadline.SleepAsync(options.Time ?? Timeout.InfiniteTimeSpan, stop);
+        bool isOver = await Task.WhenAny([over, .. readers, .. writers]) == over;
+        TimeSpan? stalled = isOver ? await AwaitWritesAsync(abort) : null;
         await writing.CancelAsync();
         await Task.WhenAny(Task.WhenAll(writers));
         reading.CancelAfter(DrainTimeout);
         while (Counts.Pending > 0 && !reading.IsCancellationRequested)
-            await Deadline.SleepAsync(TimeSpan.FromMilliseconds(50), reading.Token);
+            await Deadline.SleepAsync(PollInterval, reading.Token);
         await reading.CancelAsync();
         await Task.WhenAll([.. readers, .. writers, showing]);
+        return stalled;
+    }
+
+    /// <summary>Waits for the end of each current write pause, which may be a failover in progress.</summary>
+    /// <returns>The longest write pause that has not ended, or null.</returns>
+    private async Task<TimeSpan?> AwaitWritesAsync(CancellationToken abort)
+    {
+        using CancellationTokenSource end = new(Objectives.PromisedRecovery);
+        await using CancellationTokenRegistration hurry = abort.Register(() => end.CancelAfter(DrainTimeout));
+        long[] before = [.. _partitions.Select(each => each.Counts.Acknowledged)];
+        TimeSpan Longest() => _partitions.Select(each => each.Counts)
+            .Where((counts, index) => counts.Acknowledged == before[index])
+            .Select(counts => counts.Pause).DefaultIfEmpty().Max();
+
+        if (Longest() > RetryInterval)
+            progress.Say("waiting for writes to resume");
+        for (TimeSpan pause; (pause = Longest()) > TimeSpan.Zero; await Deadline.SleepAsync(PollInterval, end.Token))
+        {
+            if (end.IsCancellationRequested)
+                return pause;
+        }
+
+        return null;
     }
 
     public static string Describe(CanaryCounts counts) =>

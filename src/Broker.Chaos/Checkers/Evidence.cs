@@ -1,3 +1,4 @@
+using Broker.Chaos.Checkers.Cluster;
 using Broker.Chaos.Histories;
 
 namespace Broker.Chaos.Checkers;
@@ -62,6 +63,7 @@ internal sealed class Evidence(History history, Promises promises)
         "different-replicas" or "broker-ended" => LocalBrokers,
         "unhealed" or Functions.FaultNotFired => Faults,
         "no-progress" => Require(kind => kind.IsCompletion, "no operation was attempted"),
+        "writes-stopped" => Require(Outages.IsWrite, "no write was attempted"),
         "unavailable" => promises.Unavailability is null ? "no limit was set for write pauses" : null,
         "stalled-operation" => promises.Recovery is null ? "no limit was set for recovery" : null,
         "false-health" => Probes ?? Succeeded(Functions.Health, "no health check completed"),

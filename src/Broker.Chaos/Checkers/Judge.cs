@@ -28,7 +28,7 @@ internal static class Judge
         new UnfinishedJob(), new ReturnedJob(), new DoubleLock(), new EarlyJob(), new UnorderedJob(), new TornJob(),
         new Nonlinearizable(), new LostTopic(), new UndeadTopic(),
         new DifferentReplicas(), new BrokerEnded(), new Unhealed(), new NoProgress(), new FaultNotFired(),
-        new Unavailable(promises.Unavailability),
+        new Unavailable(promises.Unavailability), new WritesStopped(promises.Recovery),
         new StalledOperation(promises.Recovery), new FalseHealth(),
     ];
 
@@ -70,7 +70,10 @@ internal static class Judge
             }
         }
 
-        return new Finding(checker.Name, count, examples.ToImmutable(), Allowance(checker, promises));
+        return new Finding(checker.Name, count, examples.ToImmutable(), Allowance(checker, promises))
+        {
+            IsError = checker is NoProgress,
+        };
     }
 
     private static string? Allowance(IChecker checker, Promises promises) => checker switch

@@ -1,12 +1,13 @@
 namespace Broker.Chaos.Checkers;
 
+/// <summary>The values are the exit codes of the commands.</summary>
 internal enum Outcome
 {
-    Passed,
+    Passed = 0,
 
     /// <summary>An anomaly was found. This outranks a part of the test that was not carried out.</summary>
-    Failed,
+    Failed = 1,
 
     /// <summary>Nothing was found, but the run did not test what it was meant to.</summary>
-    Inconclusive,
+    Inconclusive = 2,
 }

@@ -59,7 +59,7 @@ internal sealed class Verification
 
     public static IEnumerable<string> Workloads => Proofs.Keys;
 
-    /// <param name="stop">Ends the load early. The run still reaches a verdict.</param>
+    /// <param name="stop">Ends the faults early. The run still reaches a verdict.</param>
     /// <param name="abort">Skips the verdict. Faults are still healed and topics deleted.</param>
     /// <returns>The report, and the folder that it was written to.</returns>
     public async Task<(Report Report, string Folder)> RunAsync(CancellationToken stop, CancellationToken abort)
@@ -134,12 +134,12 @@ internal sealed class Verification
             ? "stopping"
             : "stopping; press Ctrl-C again to skip the final reads and the verdict")))
         {
-            await Load.RunAsync(_workload, _stage, _options.Clients, until => DirectAsync(commands, until), null, stop);
+            await Load.RunAsync(
+                _workload, _stage, _options.Clients, DirectUntilStoppedAsync, others: null, abort,
+                until => _monitor.Writes.WaitAsync(_options.Recovery, _options.Pause, _progress.Say, until));
         }
 
         abort.ThrowIfCancellationRequested();
-        if (!_monitor.HasSucceeded(Proofs[_workload.Name]))
-            stop.ThrowIfCancellationRequested();
         if (_options.Scenario is { HasCommands: true } scenario)
         {
             _checks.Add(commands.Check);
@@ -149,6 +149,20 @@ internal sealed class Verification
 
         _progress.Say("running the final reads");
         await _workload.ReadBackAsync(_stage, abort);
+
+        // Ctrl-C ends only the faults, because the verdict depends on whether writes resume.
+        async Task DirectUntilStoppedAsync(CancellationToken until)
+        {
+            using CancellationTokenSource end = CancellationTokenSource.CreateLinkedTokenSource(until, stop);
+            try
+            {
+                await DirectAsync(commands, end.Token);
+            }
+            catch (OperationCanceledException) when (_monitor.HasSucceeded(Proofs[_workload.Name]))
+            {
+                until.ThrowIfCancellationRequested();
+            }
+        }
     }
 
     private async Task WaitForClientsAsync(CancellationToken until)

@@ -42,12 +42,7 @@ internal sealed class Report
     /// <summary>What the run exercised, and what it did not.</summary>
     public ImmutableArray<Exercise> Exercises => _exercises.Value;
 
-    public int ExitCode => Verdict.Outcome switch
-    {
-        Outcome.Passed => 0,
-        Outcome.Failed => 1,
-        _ => 2,
-    };
+    public int ExitCode => (int)Verdict.Outcome;
 
     /// <summary>Checks the history, and adds the results of the run's own checks.</summary>
     /// <exception cref="InvalidDataException">The history is malformed.</exception>

@@ -10,14 +10,16 @@ internal static class Load
     private static readonly TimeSpan Tail = TimeSpan.FromSeconds(2);
 
     /// <summary>Runs one workload's clients, and <paramref name="others"/> beside them.</summary>
+    /// <param name="recover">Waits for the cluster after the last fault, while the clients keep working.</param>
     public static Task RunAsync(
         IWorkload workload,
         Stage stage,
         int clients,
         Func<CancellationToken, Task> direct,
         Func<CancellationToken, Task>? others,
-        CancellationToken token) =>
-        RunAsync([.. ClientsOf(workload, stage, clients), others ?? (_ => Task.CompletedTask)], direct, token);
+        CancellationToken token,
+        Func<CancellationToken, Task>? recover = null) =>
+        RunAsync([.. ClientsOf(workload, stage, clients), others ?? (_ => Task.CompletedTask)], direct, token, recover);
 
     public static IEnumerable<Func<CancellationToken, Task>> ClientsOf(IWorkload workload, Stage stage, int count) =>
         Enumerable.Range(0, count)
@@ -28,7 +30,8 @@ internal static class Load
     public static async Task RunAsync(
         IEnumerable<Func<CancellationToken, Task>> clients,
         Func<CancellationToken, Task> direct,
-        CancellationToken token)
+        CancellationToken token,
+        Func<CancellationToken, Task>? recover = null)
     {
         using CancellationTokenSource end = CancellationTokenSource.CreateLinkedTokenSource(token);
         await Task.WhenAll(
@@ -38,6 +41,7 @@ internal static class Load
             {
                 await direct(until);
                 await Deadline.SleepAsync(Tail, until);
+                await (recover?.Invoke(until) ?? Task.CompletedTask);
                 await end.CancelAsync();
             }),
         ]);

@@ -204,7 +204,8 @@ internal sealed class Run(
         }
 
         await Load.RunAsync(
-            workload, stage, options.Clients, DirectAsync, probes is null ? null : probes.RunAsync, token);
+            workload, stage, options.Clients, DirectAsync, probes is null ? null : probes.RunAsync, token,
+            until => _monitor.Writes.WaitAsync(options.Objectives.MaxRecovery, stage.Pause, progress.Say, until));
         token.ThrowIfCancellationRequested();
         _monitor.ReportUnfired(names.Concat(options.Throughout).Where(FaultPlan.IsScheduled)
             .Except([.. nemesis.Fired, .. commands.Attempted, .. program?.OptionalFaults ?? []]));

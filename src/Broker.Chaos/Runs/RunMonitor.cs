@@ -21,6 +21,8 @@ internal sealed class RunMonitor(Progress progress) : IRecorder
     /// <summary>The current time on the history's clock, in nanoseconds.</summary>
     public long Now => Stopwatch.GetElapsedTime(_started).Ticks * TimeSpan.NanosecondsPerTick;
 
+    public WriteRecovery Writes { get; } = new(TimeProvider.System);
+
     public string? LastError { get; private set; }
 
     /// <summary>Whether a client's first write is in flight, which includes its connection setup.</summary>
@@ -39,6 +41,8 @@ internal sealed class RunMonitor(Progress progress) : IRecorder
         bool isCorrupt = false)
     {
         Operation operation = _recorder.Record(process, type, function, value, error, isCorrupt);
+        if (process != Operation.Nemesis)
+            Writes.Note(operation);
         if (process == Operation.Nemesis)
             Announce(operation);
         else if (type != OperationType.Invoke)

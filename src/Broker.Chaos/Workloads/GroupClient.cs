@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.Diagnostics;
 using Broker.Chaos.Clients;
 using Broker.Chaos.Histories;
 using Broker.Model;
@@ -12,7 +11,6 @@ internal sealed class GroupClient(Stage stage, IReadOnlyList<string> topics, Kno
     private const string Name = "readers";
 
     private static readonly TimeSpan PollWait = TimeSpan.FromMilliseconds(200);
-    private static readonly TimeSpan FinishLimit = TimeSpan.FromMinutes(2);
 
     private readonly ClientProcess _process = stage.NewProcess();
     private IGroupMember? _member;
@@ -57,20 +55,8 @@ internal sealed class GroupClient(Stage stage, IReadOnlyList<string> topics, Kno
         ToOffsets(await _member!.CommittedAsync(stage.Keys.All.Select(key => stage.Keys[key]))));
 
     /// <summary>Reads and commits until the group is behind the highest offset of each key.</summary>
-    public async Task FinishAsync(IReadOnlyDictionary<int, long> highest, CancellationToken token)
-    {
-        long started = Stopwatch.GetTimestamp();
-        while (Stopwatch.GetElapsedTime(started) < FinishLimit
-               && !(_member is not null && await _member.IsBehindAsync(highest, stage.Keys)))
-        {
-            token.ThrowIfCancellationRequested();
-            await (!IsSubscribed ? SubscribeAsync() : PollAsync());
-            if (HasUncommitted)
-            {
-                await CommitAsync();
-            }
-        }
-    }
+    public Task FinishAsync(IReadOnlyDictionary<int, long> highest, CancellationToken token) =>
+        GroupProgress.FinishAsync(stage, highest, () => _member, ReadAndCommitAsync, token);
 
     public async ValueTask DisposeAsync()
     {
@@ -79,6 +65,13 @@ internal sealed class GroupClient(Stage stage, IReadOnlyList<string> topics, Kno
             await _member.DisposeAsync();
             _member = null;
         }
+    }
+
+    private async Task ReadAndCommitAsync()
+    {
+        await (IsSubscribed ? PollAsync() : SubscribeAsync());
+        if (HasUncommitted)
+            await CommitAsync();
     }
 
     private Offsets ToOffsets(IReadOnlyDictionary<TopicPartition, long> offsets) =>

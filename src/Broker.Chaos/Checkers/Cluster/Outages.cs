@@ -88,8 +88,12 @@ internal static class Outages
     public static bool IsWrite(OperationKind kind) => kind.Function == Functions.Write || kind.HasAll(Contents.Sends);
 
     /// <summary>The partitions that an operation sends to, or the key of all registers.</summary>
-    private static List<int> KeysWrittenBy(Operation operation) =>
+    public static List<int> KeysWrittenBy(Operation operation) =>
         operation.Function == Functions.Write ? [AllRegisters] : operation.Sends().ConvertAll(send => send.Key);
+
+    /// <summary>The partitions that an operation tries to delete, after which no client writes to them.</summary>
+    public static IEnumerable<int> KeysDeletedBy(Operation operation) =>
+        operation is { Function: Functions.Delete, Value: Keys keys } ? keys.All : [];
 
     /// <summary>What is known of one key at the moment.</summary>
     private sealed class Trying(TimeSpan? maxIdle)

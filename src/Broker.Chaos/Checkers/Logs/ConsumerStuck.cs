@@ -5,18 +5,22 @@ namespace Broker.Chaos.Checkers.Logs;
 
 /// <summary>
 /// In the final reads, with all faults healed and new clients, no reader of a key came to the end of what is known to
-/// be in its log.
+/// be in its log, or a group did not commit up to there.
 /// </summary>
 internal sealed class ConsumerStuck : IChecker
 {
     public string Name => "consumer-stuck";
 
-    public IEnumerable<Anomaly> Check(History history)
+    public IEnumerable<Anomaly> Check(History history) => CheckReaders(history).Concat(
+        from operation in history.With(name => name == Functions.GroupStuck)
+        select new Anomaly(Name, (operation.Value as Told)?.Text ?? Name, [operation]));
+
+    private IEnumerable<Anomaly> CheckReaders(History history)
     {
         HashSet<int> readers = [];
         Dictionary<int, (long Offset, int By)> reached = [];
         foreach (Operation operation in history.CompletionsOf(kind =>
-            kind.Type == OperationType.Ok && (kind.Function == Functions.Assign || kind.HasAll(Contents.Polls))))
+            kind.Function == Functions.Assign || (kind.Type == OperationType.Ok && kind.HasAll(Contents.Polls))))
         {
             if (operation is { Function: Functions.Assign, Value: Keys keys })
             {
@@ -46,13 +50,14 @@ internal sealed class ConsumerStuck : IChecker
         HashSet<int> readers,
         Dictionary<int, (long Offset, int By)> reached)
     {
-        readers.Remove(operation.Process);
+        if (operation.Type == OperationType.Ok)
+            _ = keys.FromBeginning ? readers.Add(operation.Process) : readers.Remove(operation.Process);
         if (!keys.FromBeginning)
         {
             return;
         }
 
-        readers.Add(operation.Process);
+        // A final read that cannot even begin has reached nothing.
         foreach (int key in keys.All)
         {
             reached.TryAdd(key, (Entry.Nowhere, (int)operation.Index));

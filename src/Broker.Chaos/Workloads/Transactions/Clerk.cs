@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.Diagnostics;
 using Broker.Chaos.Clients;
 using Broker.Chaos.Histories;
 
@@ -14,7 +13,6 @@ internal sealed class Clerk(Stage stage, string name, string requests, Ledger le
     private const string Group = "clerks";
 
     private static readonly TimeSpan PollWait = TimeSpan.FromMilliseconds(200);
-    private static readonly TimeSpan FinishLimit = TimeSpan.FromMinutes(2);
 
     private readonly ClientProcess _process = stage.NewProcess();
     private readonly ITransactor _transactor = stage.Library.CreateTransactor($"{stage.Names.Prefix}clerk-{name}");
@@ -67,16 +65,9 @@ internal sealed class Clerk(Stage stage, string name, string requests, Ledger le
     }
 
     /// <summary>Carries out whatever is left, until the group is behind the highest offset of each key.</summary>
-    public async Task FinishAsync(IReadOnlyDictionary<int, long> highest, CancellationToken token)
-    {
-        long started = Stopwatch.GetTimestamp();
-        while (Stopwatch.GetElapsedTime(started) < FinishLimit
-               && !(_member is not null && await _member.IsBehindAsync(highest, stage.Keys)))
-        {
-            token.ThrowIfCancellationRequested();
-            await (IsSubscribed ? CarryOutAsync(commit: true) : SubscribeAsync());
-        }
-    }
+    public Task FinishAsync(IReadOnlyDictionary<int, long> highest, CancellationToken token) =>
+        GroupProgress.FinishAsync(
+            stage, highest, () => _member, () => IsSubscribed ? CarryOutAsync(commit: true) : SubscribeAsync(), token);
 
     public async ValueTask DisposeAsync()
     {

@@ -79,7 +79,7 @@ internal sealed class ChaosVerifyCommand : ClientCommand
         using Interruption interruption = new();
         if (verification is null)
         {
-            ExitCode = await RunCanaryAsync(parsed, options, connection, interruption.Stop);
+            ExitCode = await RunCanaryAsync(parsed, options, connection, interruption);
             return;
         }
 
@@ -120,34 +120,30 @@ internal sealed class ChaosVerifyCommand : ClientCommand
     }
 
     private async Task<int> RunCanaryAsync(
-        ParseResult parsed, VerifyOptions options, ClientOptions connection, CancellationToken stop)
+        ParseResult parsed, VerifyOptions options, ClientOptions connection, Interruption interruption)
     {
         Progress progress = new(Console.Error, !Console.IsErrorRedirected) { LogInterval = TimeSpan.FromMinutes(1) };
         await using CanaryEndpoint endpoint =
-            await CanaryEndpoint.StartAsync(parsed.GetValue(_listen) ?? DefaultListen, stop);
+            await CanaryEndpoint.StartAsync(parsed.GetValue(_listen) ?? DefaultListen, interruption.Stop);
         progress.Say($"metrics: {endpoint.Url}");
-        (CanaryCounts counts, RunCheck cleanup) = await new CanaryRun(options, connection, progress).RunAsync(stop);
-        long unread = counts.Unverified + counts.Pending;
-        string? failure = counts.Lost + counts.Duplicated > 0 ? "records were lost or duplicated"
-            : unread > 0 ? $"{unread} acknowledged records were never read"
-            : counts.Acknowledged == 0 ? "no write succeeded"
-            : counts.LongestPause > options.Objectives.MaxWritePause ? "a write pause exceeded the limit"
-            : null;
+        CanaryResult result =
+            await new CanaryRun(options, connection, progress).RunAsync(interruption.Stop, interruption.Abort);
+        (CanaryCounts counts, string? failure) = (result.Counts, result.Reason);
         JsonObject json = new()
         {
             ["valid"] = failure is null,
+            ["verdict"] = Text.Of(result.Outcome),
             ["failure"] = failure,
             ["acknowledged"] = counts.Acknowledged,
             ["failed"] = counts.Failed,
             ["verified"] = counts.Verified,
             ["lost"] = counts.Lost,
             ["duplicated"] = counts.Duplicated,
-            ["unverified"] = unread,
+            ["unverified"] = result.Unread,
             ["longestWritePauseMs"] = counts.LongestPause.TotalMilliseconds,
         };
-        string verdict = failure is null ? "No anomaly" : $"Failed, {failure}";
+        string verdict = failure is null ? "No anomaly" : $"{result.Outcome}, {failure}";
         parsed.PrintResult(json, $"{verdict}: {CanaryRun.Describe(counts)}");
-
-        return failure is not null ? 1 : cleanup.Count > 0 ? 2 : 0;
+        return (int)result.Outcome;
     }
 }
