@@ -195,6 +195,17 @@ public sealed class UserCommandTests : IDisposable
         Assert.Equal(("1 record-dead-lettered", 0), (Findings, _ledger.Missing));
     }
 
+    [Fact]
+    public async Task Failed_runs_are_remembered_after_a_recovery()
+    {
+        UserCommand command = Command("test {id} = 3 || { echo refused {id} >&2; exit 7; }");
+
+        foreach (long id in (long[])[1, 2, 3])
+            await command.RunAsync(Token, id);
+
+        Assert.Matches("^--results failed in 2 of 3 runs; .* code 7; .* refused 2$", command.Runs.Describe());
+    }
+
     private long Tick() => Interlocked.Increment(ref _now);
 
     private void Feed(int count)

@@ -22,7 +22,9 @@ public sealed class RecordTraceTests : IDisposable
             Steps = [new(1_020_000_000, "delivered", "from <7>"), new(null, "never written", "")],
             Cause = "Early commit.",
             Fix = "Commit later.",
+            Log = new([new("program.log", 3, "dropped <7>")], 1, IsPartial: false),
         },
+        FailedCommands = [new("--feed", 9, 2, "printed <7>\e[2J")],
     };
 
     private readonly string _folder = Directory.CreateTempSubdirectory("trace-").FullName;
@@ -45,6 +47,40 @@ public sealed class RecordTraceTests : IDisposable
         Assert.Matches("(?s)</header>\\s*<section id=\"record\">.*Early commit.*class=\"marker\"", page);
         Assert.DoesNotContain("<7>", page, StringComparison.Ordinal);
         Assert.Equal(1020, (int)JsonNode.Parse(verdict)!["record"]!["history"]![0]!["timeMs"]!);
+    }
+
+    [Theory]
+    [InlineData(ReportFolder.PageName, "dropped &lt;7&gt;", "2 of 9 runs")]
+    [InlineData(ReportFolder.JUnitName, "program.log:3: dropped &lt;7&gt;", "2 of 9 runs")]
+    [InlineData(ReportFolder.VerdictName, "dropped <7>", "\"failed\": 2")]
+    public void Every_format_quotes_the_log_and_the_failed_feeds_as_text(string file, string line, string feeds)
+    {
+        ReportFolder.Write(_folder, Report.Of(Facts, Run));
+
+        Assert.Contains(line, Read(file), StringComparison.Ordinal);
+        Assert.Contains(feeds, Read(file), StringComparison.Ordinal);
+        Assert.DoesNotContain('\e', Read(file));
+    }
+
+    [Theory]
+    [InlineData("service", false)]
+    [InlineData(null, true)]
+    public void The_counters_of_the_brokers_stay_in_the_details_of_a_programs_report(string? program, bool leads)
+    {
+        History history = new Story()
+            .Commits(0, Story.To(0, 10, 0), Story.To(0, 11, 2)).Sends(1, 0, 15, 1)
+            .Polls(1, 0, Story.At(0, 10), Story.At(1, 15), Story.At(2, 11)).ToHistory();
+        Report report = Report.Of(new() { Program = program }, history);
+        using StringWriter text = new();
+
+        Summary.Write(text, report);
+        ReportFolder.Write(_folder, report);
+
+        string[] page = Read(ReportFolder.PageName).Split("<h2>Checkers");
+        Assert.All([text.ToString(), page[0]], top => Assert.Equal(leads, Mentions(top)));
+        Assert.All([page[1], Read(ReportFolder.VerdictName)], details => Assert.True(Mentions(details)));
+
+        static bool Mentions(string text) => text.Contains("int-send-skip", StringComparison.Ordinal);
     }
 
     [Fact]

@@ -42,6 +42,19 @@ internal sealed class Destinations(BrokerClient client, Stage stage, ProgramOpti
             ? await FindAsync(topic, prefersQueue: false, token)
             : null;
 
+    /// <summary>The names of the dead-letter topics of all of the program's share groups.</summary>
+    public static async Task<string[]> ListDeadLetterTopicsAsync(BrokerClient client, CancellationToken token)
+    {
+        List<string> topics = [];
+        foreach (var group in (await client.Queues.ListAsync(token)).Groups.Where(each => !Probes.Owns(each.Id)))
+        {
+            topics.AddRange((await client.Queues.DescribeConfigsAsync(group.Id, token))
+                .Where(config => config is { Name: DeadLetterConfig, Value.Length: > 0 }).Select(each => each.Value!));
+        }
+
+        return [.. topics.Distinct()];
+    }
+
     /// <summary>The default virtual host, unless only another one has the exchange.</summary>
     public async Task<string> VirtualHostOfAsync(string exchange, CancellationToken token) =>
         (await client.Exchanges.ListAsync(token: token)).Exchanges.Where(each => each.Name == exchange)

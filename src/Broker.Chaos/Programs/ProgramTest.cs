@@ -150,6 +150,7 @@ internal sealed class ProgramTest(ProgramOptions options, Objectives limits, Pro
             Workload = name,
             Program = name,
             OptionalFaults = OptionalFaults,
+            FailedCommands = [.. Feed?.Commands.Select(command => command.Runs).Where(runs => runs.Failed > 0) ?? []],
             Exercises = [.. results.Exercises(facts.Faults), .. facts.Exercises ?? []],
         };
         if (Failure is { } failure)
@@ -166,13 +167,16 @@ internal sealed class ProgramTest(ProgramOptions options, Objectives limits, Pro
             IsOrdered = Feed is { IsOrdered: true, Results: null },
         };
         Suspect[] suspects = [.. audit.Suspects.Select(each => each with { IsPolled = Feed.Results is not null })];
+        Suspect[] unsaved = Failure is null ? Feed.Expected?.FindUnsaved() ?? [] : [];
         audit.WriteCsv(Path.Combine(folder, ReportFolder.RecordsName));
         return facts with
         {
             Checks = [.. Failure is null ? audit.Checks : audit.Proven, .. checks, .. facts.Checks ?? []],
             Fed = Feed.Ledger.Fed,
             Delays = audit.Delays,
-            Trace = RecordTracer.Of(suspects, Program.Traffic.Trail, faults),
+            Trace = LogSearch.Quote(
+                RecordTracer.Of([.. suspects, .. unsaved], Program.Traffic.Trail, faults),
+                [.. Enumerable.Range(1, options.Instances).Select(Program.LogOf)]),
         };
     }
 

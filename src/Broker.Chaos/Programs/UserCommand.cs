@@ -34,6 +34,9 @@ internal sealed partial class UserCommand(string option, string script, string f
     /// <summary>The error that makes the test inconclusive. The command does not run again.</summary>
     public string? Failure { get; private set; }
 
+    /// <summary>How often it has run and failed, also if it has recovered since.</summary>
+    public CommandRuns Runs { get; private set; } = new(option, 0, 0, null);
+
     public IEnumerable<int> Processes => _process is { IsRunning: true } process ? process.Group : [];
 
     private string OutputFile => Path.Combine(folder, $"{option.TrimStart('-')}.out");
@@ -46,7 +49,11 @@ internal sealed partial class UserCommand(string option, string script, string f
 
     /// <summary>Marks the last run as failed.</summary>
     /// <param name="error">Continues the sentence "the command ...".</param>
-    public void Reject(string error) => LastError = $"the {option} command {error}";
+    public void Reject(string error)
+    {
+        LastError = $"the {option} command {error}";
+        Runs = Runs with { Failed = Math.Min(Runs.Failed + 1, Runs.Count), LastError = error };
+    }
 
     /// <summary>Makes the last error final, or else this one.</summary>
     public void GiveUp(string error = "failed") => Failure ??= LastError ?? $"the {option} command {error}";
@@ -59,6 +66,7 @@ internal sealed partial class UserCommand(string option, string script, string f
     {
         if (Failure is not null)
             return null;
+        Runs = Runs with { Count = Runs.Count + 1 };
         File.WriteAllText(ErrorFile, "");
         File.WriteAllText(OutputFile, "");
         string text = id is null ? script : IdPlaceholder().Replace(script, $"{id}");

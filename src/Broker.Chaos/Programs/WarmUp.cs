@@ -1,11 +1,11 @@
 using System.Diagnostics;
 using Broker.Chaos.Clusters;
 using Broker.Chaos.Reports;
-using Broker.Model;
+using Broker.Client;
 
 namespace Broker.Chaos.Programs;
 
-/// <summary>Feeds a starting program records that it may skip, and explains why if none comes out.</summary>
+/// <summary>Feeds a starting program records that it may skip, until results come out.</summary>
 internal sealed class WarmUp(UserProgram program, RecordFeed feed, Func<long> clock, Action<string> report)
 {
     private const int MaxUnexpected = 5;
@@ -16,7 +16,7 @@ internal sealed class WarmUp(UserProgram program, RecordFeed feed, Func<long> cl
     /// <summary>A command may fail for this long without a notice, because the program is starting.</summary>
     private static readonly TimeSpan NoticeDelay = TimeSpan.FromSeconds(5);
 
-    private readonly Pipeline _pipeline = program.Options.Pipeline!;
+    private readonly MissingOutput _missing = new(program.Options.Pipeline!, program.Traffic, feed.IsOrdered);
     private bool _hasReportedError;
     private long? _killedAt;
 
@@ -55,7 +55,9 @@ internal sealed class WarmUp(UserProgram program, RecordFeed feed, Func<long> cl
         {
             throw new ClusterException(
                 $"the program exited with code {exit.Code} while it was starting; {exit.Output}\n"
-                + "If its input or output is a queue, pass --input-type queue or --output-type queue.");
+                + (_missing.HasReceived
+                    ? $"It had received its input, so it may reject the input's form. {_missing.InputAdvice}."
+                    : "If its input or output is a queue, pass --input-type queue or --output-type queue."));
         }
 
         feed.Results?.ThrowIfStale();
@@ -71,7 +73,7 @@ internal sealed class WarmUp(UserProgram program, RecordFeed feed, Func<long> cl
         bool hasWorked = feed.Ledger.Delivered > 0 || program.Exits.Count > 0;
         if (isOver && _killedAt is not null && hasWorked && (feed.Failure ?? feed.LastError) is null)
             program.Waits!.StalledAt = _killedAt;
-        else if ((feed.Failure ?? (isOver ? feed.LastError ?? ExplainSilence() : null)) is { } failure)
+        else if ((feed.Failure ?? (isOver ? feed.LastError ?? await ExplainAsync(token) : null)) is { } failure)
             throw new ClusterException(failure);
         if (!_hasReportedError && elapsed > NoticeDelay && feed.LastError is { } error)
         {
@@ -80,20 +82,15 @@ internal sealed class WarmUp(UserProgram program, RecordFeed feed, Func<long> cl
         }
     }
 
-    private string ExplainSilence()
+    private async Task<string> ExplainAsync(CancellationToken token)
     {
-        string remedy = feed.Expected?.Examples ?? _pipeline switch
-        {
-            { FeedsEachRecord: true } => "--feed contains {id}, so it must send that record; it gets no standard input",
-            { Feed: not null } => "The program must process what --feed sends",
-            { InputType: DestinationType.Exchange } => "The program must connect to $BROKER_AMQP_URL, and a binding "
-                + $"must match {Shell.Command($"--routing-key {_pipeline.RoutingKey ?? ""}")}",
-            _ when feed.IsOrdered => "The program must connect to $BROKER_BOOTSTRAP and read every partition of "
-                + $"{_pipeline.Input}; for a queue, pass --input-type queue",
-            _ => $"The program must connect to the run's brokers and take the jobs of {_pipeline.Input}",
-        };
+        await using BrokerClient client = BrokerClient.Create(program.Connection);
+        string[] deadLetters =
+            program.Traffic.Trail.HasRefusedJobs ? await Destinations.ListDeadLetterTopicsAsync(client, token) : [];
+        string remedy = feed.Expected?.Examples ?? _missing.Explain(feed.Ledger.Delivered, deadLetters);
         return $"after {Text.Of(program.Options.IdleTimeout)}, only {feed.Ledger.Delivered} of {feed.Ledger.Fed} "
-            + $"records have reached {_pipeline.OutputName}. {remedy}. If it starts slowly, raise --idle-timeout. "
+            + $"records have reached {program.Options.Pipeline!.OutputName}. {remedy}. "
+            + "If it starts slowly, raise --idle-timeout. "
             + (_killedAt is null ? "" : "It was killed once before its first commit. ")
             + $"Its log: {LaunchedProcess.Tail(program.LogOf(1))}";
     }

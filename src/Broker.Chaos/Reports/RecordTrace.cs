@@ -25,6 +25,9 @@ internal sealed record RecordTrace
     /// <summary>What the steps leave out, or null.</summary>
     public string? Note { get; init; }
 
+    /// <summary>Null if the program's logs were not searched.</summary>
+    public LogExcerpt? Log { get; init; }
+
     /// <summary>Null unless the steps show a cause.</summary>
     public string? Cause { get; init; }
 

@@ -35,6 +35,11 @@ internal sealed class Report
 
     public Verdict Verdict { get; }
 
+    /// <summary>A program's author needs no counts of what the brokers are allowed to do.</summary>
+    public IEnumerable<Finding> MainFindings => Verdict.Findings.Where(finding => Facts.Program is null
+        || finding is { Allowed: null } or { Name: Functions.FaultNotFired }
+        || _checks.Any(check => check.Name == finding.Name));
+
     public ImmutableArray<FaultWindow> Faults { get; }
 
     public ImmutableArray<FailoverRow> Failovers => _failovers.Value;

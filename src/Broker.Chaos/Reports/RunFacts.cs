@@ -53,6 +53,9 @@ internal sealed record RunFacts
     /// <summary>The number of records fed to the program under test.</summary>
     public int? Fed { get; init; }
 
+    /// <summary>The user's commands of which a run has failed.</summary>
+    public IReadOnlyList<CommandRuns>? FailedCommands { get; init; }
+
     /// <summary>For each injected fault, the longest time that a record took through the program under test.</summary>
     public IReadOnlyList<TimeSpan>? Delays { get; init; }
 

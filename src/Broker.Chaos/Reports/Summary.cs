@@ -1,5 +1,6 @@
 using Broker.Chaos.Checkers;
 using Broker.Chaos.Histories;
+using Broker.Model;
 
 namespace Broker.Chaos.Reports;
 
@@ -14,7 +15,7 @@ internal static class Summary
     {
         if (report.Facts.Trace is { } trace)
             WriteTrace(to, trace);
-        foreach (Finding finding in report.Verdict.Findings)
+        foreach (Finding finding in report.MainFindings)
         {
             string allowed = finding.Allowed is { } why ? $" (allowed: {why})" : "";
             to.WriteLine($"{finding.Name}: {Text.Count(finding)}{allowed}");
@@ -28,14 +29,9 @@ internal static class Summary
 
         WriteFailovers(to, withFailovers ? report.Failovers : []);
         WriteCoverage(to, report);
-        if (report.Facts.Fed is { } fed)
-        {
-            to.WriteLine($"records fed to the program: {Text.Of(fed)}");
-        }
-
-        to.WriteLine(
-            $"{Text.Verdict(report.Verdict)}: {Text.Of(report.History.Completions.Count())} operations, " +
-            $"{report.Verdict.Checked.Length} checkers ({report.Verdict.Skipped.Length} had nothing to check)");
+        foreach (CommandRuns runs in report.Facts.FailedCommands ?? [])
+            to.WriteLine(runs.Describe());
+        to.WriteLine($"{Text.Verdict(report.Verdict)}: {DescribeScope(report)}");
         if (Coverage.CaveatOf(report) is { } caveat)
         {
             to.WriteLine(caveat);
@@ -47,11 +43,19 @@ internal static class Summary
         }
     }
 
+    private static string DescribeScope(Report report) => report.Facts.Program is null
+        ? $"{Text.Of(report.History.Completions.Count())} operations, {report.Verdict.Checked.Length} checkers "
+            + $"({report.Verdict.Skipped.Length} had nothing to check)"
+        : (report.Facts.Fed is { } fed ? $"{Text.Of(fed)} records fed to the program, " : "")
+            + CountText.Of(report.Faults.Count(fault => !fault.Effects.IsEmpty), "fault") + " took effect";
+
     private static void WriteTrace(TextWriter to, RecordTrace trace)
     {
         to.WriteLine($"{trace.Title}:");
         foreach (TraceStep step in trace.Steps)
             to.WriteLine($"  {step.Clock,9}  {step.Event,-13}  {step.Detail}");
+        if (trace.Log is { } log)
+            to.WriteLine(string.Join("\n  ", [log.Introduce(), .. log.Lines.Select(line => $"{line}")]));
         foreach ((string label, string sentence) in trace.Conclusions())
             to.WriteLine($"{label}: {sentence}");
         to.WriteLine();

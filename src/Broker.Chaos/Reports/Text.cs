@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Net;
+using System.Text;
 using Broker.Chaos.Checkers;
 
 namespace Broker.Chaos.Reports;
@@ -8,6 +9,13 @@ namespace Broker.Chaos.Reports;
 internal static class Text
 {
     public static string Html(string text) => WebUtility.HtmlEncode(text);
+
+    /// <summary>Escapes what a terminal would interpret, what reorders text, and what XML cannot hold.</summary>
+    public static string Printable(string text) => string.Concat(text.EnumerateRunes().Select(rune =>
+        rune.Value == '\t' ? " "
+        : Rune.GetUnicodeCategory(rune) is UnicodeCategory.Control or UnicodeCategory.Format
+            or UnicodeCategory.LineSeparator or UnicodeCategory.ParagraphSeparator ? $"\\u{rune.Value:x4}"
+        : rune.ToString()));
 
     public static string Of(int count) => count.ToString("N0", CultureInfo.InvariantCulture);
 

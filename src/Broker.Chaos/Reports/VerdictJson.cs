@@ -25,6 +25,13 @@ internal static class VerdictJson
         ["report"] = Path.Combine(folder, ReportFolder.PageName),
         ["operations"] = report.History.Completions.Count(),
         ["recordsFed"] = report.Facts.Fed,
+        ["failedCommands"] = Array(report.Facts.FailedCommands ?? [], runs => new JsonObject
+        {
+            ["option"] = runs.Option,
+            ["runs"] = runs.Count,
+            ["failed"] = runs.Failed,
+            ["lastError"] = runs.LastError,
+        }),
         ["failover"] = Array(report.Failovers, Write),
         ["findings"] = Array(report.Verdict.Findings, Write),
         ["checked"] = Array(report.Verdict.Checked, name => name),
@@ -53,6 +60,12 @@ internal static class VerdictJson
             ["timeMs"] = step.Time / 1_000_000,
             ["event"] = step.Event,
             ["detail"] = step.Detail,
+        }),
+        ["log"] = Array(trace.Log?.Lines ?? [], line => new JsonObject
+        {
+            ["file"] = line.File,
+            ["line"] = line.Number,
+            ["text"] = line.Text,
         }),
         ["note"] = trace.Note,
         ["likelyCause"] = trace.Cause,

@@ -16,19 +16,19 @@ public sealed class RecordTracerTests
     }
 
     [Theory]
-    [InlineData(0, "Delivered Committed Exited", "enable.auto.commit")]
-    [InlineData(0, "Delivered WriteSent Committed", "enable.auto.commit")]
-    [InlineData(0, "Delivered Acknowledged Exited", "task_acks_late")]
-    [InlineData(0, "Delivered Acknowledged WriteSent WriteFailed", "task_acks_late")]
+    [InlineData(0, "Delivered Committed Exited", "also in a rebalance")]
+    [InlineData(0, "Delivered WriteSent Committed", "also in a rebalance")]
+    [InlineData(0, "Delivered Acknowledged Exited", "its confirmation first.")]
+    [InlineData(0, "Delivered Acknowledged WriteSent WriteFailed", "its confirmation first.")]
     [InlineData(0, "DeliveredSettled Exited", "auto-ack")]
     [InlineData(0, "DeliveredSettled WriteUnconfirmed WriteFailed", "auto-ack")]
-    [InlineData(0, "Delivered Exited Skipped", "auto.offset.reset")]
+    [InlineData(0, "Delivered Exited Skipped", "earliest offset")]
     [InlineData(0, "Delivered WriteSent WriteFailed Committed", "result of every write")]
-    [InlineData(0, "Delivered WriteUnconfirmed WriteFailed Acknowledged", "publisher confirms")]
+    [InlineData(0, "Delivered WriteUnconfirmed WriteFailed Acknowledged", "Request a confirmation")]
     [InlineData(0, "Delivered WriteSent Aborted Committed", "After an abort")]
     [InlineData(0, "Delivered Discarded", "release the message")]
     [InlineData(2, "Delivered WriteSent WriteStored Exited Delivered WriteSent WriteStored", "unique key")]
-    [InlineData(2, "Delivered WriteSent WriteStored ResponseLost WriteSent WriteStored", "enable.idempotence")]
+    [InlineData(2, "Delivered WriteSent WriteStored ResponseLost WriteSent WriteStored", "idempotent producer")]
     public void The_fix_follows_from_the_events(int copies, string steps, string fix) =>
         Assert.Contains(fix, Trace(Play(1, steps, copies)).Fix, StringComparison.Ordinal);
 
@@ -43,6 +43,46 @@ public sealed class RecordTracerTests
     [InlineData(2, "Delivered WriteSent WriteSent WriteStored WriteStored Committed")]
     public void No_cause_is_named_without_evidence(int copies, string steps) =>
         Assert.Null(Trace(Play(1, steps, copies)).Cause);
+
+    [Theory]
+    [InlineData("Sdk", false, "Delivered Committed Exited", "AutoStoreOffsets = false")]
+    [InlineData("Sdk", true, "Delivered Committed Exited", "AcceptAsync")]
+    [InlineData("Librdkafka", false, "Delivered Committed Exited", "enable.auto.offset.store=false")]
+    [InlineData("Java", false, "Delivered Committed Exited", "commitSync")]
+    [InlineData("Java", true, "Delivered Committed Exited", "at shutdown.$")]
+    [InlineData("Unknown", false, "Delivered Committed Exited", "at shutdown.$")]
+    [InlineData("Celery", false, "Delivered Acknowledged Exited", "task_acks_late")]
+    [InlineData("Amqp091", false, "Delivered Acknowledged Exited", "basic.ack afterwards.$")]
+    [InlineData("Sarama", false, "Delivered Exited Skipped", "OffsetOldest")]
+    [InlineData("Sarama", false, "Delivered WriteSent WriteFailed Committed", "status 200")]
+    public void The_fix_names_the_settings_of_the_client_at_fault(string reader, bool isShare, string steps, string fix)
+    {
+        _trail.Clients = new(Enum.Parse<ClientLibrary>(reader), ClientLibrary.Http, isShare);
+
+        Assert.Matches(fix, Trace(Play(1, steps)).Fix);
+    }
+
+    [Fact]
+    public void A_row_without_a_record_and_a_record_without_a_row_need_an_outbox()
+    {
+        _trail.Clients = new(ClientLibrary.Unknown, ClientLibrary.Sdk);
+        Suspect published = Play(1, "WriteSent WriteStored Exited", copies: 1) with { IsProduced = true };
+
+        RecordTrace unsaved = Trace(published with { IsUnsaved = true });
+        RecordTrace unpublished = Trace(Play(2, "") with { IsProduced = true });
+
+        Assert.Equal((Cause.NeverSaved.Text, "never saved"), (unsaved.Cause, unsaved.Steps[^1].Event));
+        Assert.Equal(Cause.NeverPublished.Text, unpublished.Cause);
+        Assert.All([unsaved.Fix, unpublished.Fix], fix => Assert.Matches("Use an outbox.*AddOutbox", fix));
+    }
+
+    [Fact]
+    public void A_record_from_before_the_first_delivery_was_skipped_by_a_late_start()
+    {
+        Suspect skipped = Play(1, ""), dropped = Play(2, "Delivered Committed");
+
+        Assert.Equal((Cause.LateStart.Text, null), (Trace(skipped).Cause, Trace(dropped).Cause));
+    }
 
     [Fact]
     public void An_outbox_must_resend_an_unconfirmed_write() =>

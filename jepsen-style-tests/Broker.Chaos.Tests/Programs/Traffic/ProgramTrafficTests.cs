@@ -1,5 +1,6 @@
 using Broker.Chaos.Clusters;
 using Broker.Chaos.Programs.Aimed;
+using Broker.Chaos.Programs.Traces;
 using Broker.Chaos.Programs.Traffic;
 using Broker.Protocol;
 using Broker.Protocol.Messages;
@@ -98,6 +99,26 @@ public sealed class ProgramTrafficTests : ProxyFixture
 
         Assert.False(first.IsCompleted);
         Assert.Equal(["first"], caught);
+    }
+
+    [Theory]
+    [InlineData("broker-dotnet", "rdkafka", "Sdk")]
+    [InlineData("confluent-kafka-python", "billing", "Librdkafka")]
+    [InlineData("other", "rdkafka", "Unknown")]
+    [InlineData("", "aiokafka-producer-1", "Aiokafka")]
+    [InlineData("", "billing", "Unknown")]
+    public async Task A_client_is_known_by_its_software_name_or_else_its_id(string software, string id, string library)
+    {
+        ClientLibrary? seen = null;
+        Traffic.OnOutput = write => seen = write.Library;
+
+        await PassAsync(Client, Frames.Of(
+            RequestHeader.For(ApiKey.ApiVersions, 3, 1, id), new ApiVersionsRequest { ClientSoftwareName = software }));
+        await PassAsync(Server, [0, 0, 0, 6, 0, 0, 0, 1, 0, 35]);
+        await PassAsync(Client, Write(2, id));
+
+        Assert.Equal((library, library), ($"{seen}", $"{Traffic.Usage.Identify(id, software: null)}"));
+        Assert.Equal(["out"], Traffic.Usage.Targets);
     }
 
     private static byte[] Write(int correlationId, string clientId = "service") => Frames.Of(

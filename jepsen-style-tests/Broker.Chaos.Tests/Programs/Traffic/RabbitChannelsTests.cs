@@ -119,6 +119,26 @@ public sealed class RabbitChannelsTests : ProxyFixture
     public Task Heartbeats_and_malformed_frames_reach_the_broker() =>
         PassAsync(Client, [.. Frame(8), .. Frame(1), .. Call(60, Ack), .. Call(60, 40), .. Frame(3, 1, 2)]);
 
+    [Theory]
+    [InlineData("py-amqp", true, "Celery")]
+    [InlineData("py-amqp", false, "Amqp091")]
+    [InlineData("Pika Python Client Library", true, "Pika")]
+    public async Task A_client_is_known_by_its_product_and_its_messages(string product, bool isTask, string library)
+    {
+        await PassAsync(Client, Call(10, 11, [0, 0, 0, 0, .. Field("product", product)]));
+        await ConsumeAsync(isAutoAck: false);
+        byte[] deliver = Call(60, 60, [.. Name("tag"), .. Long(1), 0, .. Name(""), .. Name("jobs")]);
+        byte[] headers = [.. Field("chaos-id", "1"), .. isTask ? Field("task", "bill") : []];
+
+        await PassAsync(Server, [.. deliver, .. Frame(2, [0, 60, 0, 0, .. Long(0), 0x20, 0, 0, 0, 0, 0, .. headers])]);
+        await PassAsync(Client, Publish(1));
+
+        Assert.Equal((library, library), ($"{Traffic.Trail.Clients.Reader}", $"{Traffic.Trail.Clients.Writer}"));
+        Assert.Equal(["done"], Traffic.Usage.Targets);
+
+        static byte[] Field(string name, string value) => [.. Name(name), (byte)'S', 0, 0, 0, .. Name(value)];
+    }
+
     private static byte[] Frame(byte type, params byte[] payload) =>
         [type, 0, 1, 0, 0, 0, (byte)payload.Length, .. payload, 0xce];
 

@@ -1,3 +1,5 @@
+using Broker.Chaos.Programs.Traces;
+
 namespace Broker.Chaos.Programs.Inputs;
 
 /// <summary>
@@ -67,6 +69,21 @@ internal sealed class ExpectedRecords : IRecordSource, IDisposable
     {
         _phase = isWarmUp ? Phase.WarmUp : Phase.Running;
         return isWarmUp ? Query.TryAsync(token) : Query.RequireAsync(token);
+    }
+
+    /// <summary>After <see cref="FinishAsync"/>: the records that came out, but were never listed.</summary>
+    public Suspect[] FindUnsaved()
+    {
+        lock (_gate)
+            return [.. _unlisted.Where(each => each.Value[0] < _listedAt).Select(ToSuspect)];
+
+        static Suspect ToSuspect(KeyValuePair<string, List<long>> record) =>
+            new(RecordIds.HashOf(record.Key), "record-unexpected", record.Value[0], 1, record.Value[0])
+            {
+                Name = record.Key,
+                IsProduced = true,
+                IsUnsaved = true,
+            };
     }
 
     public void Receive(string id, long now)

@@ -3,7 +3,7 @@ using Broker.Chaos.Reports;
 
 namespace Broker.Chaos.Programs.Traces;
 
-/// <summary>A lost, unprocessed or duplicated record. Times are on the history's clock.</summary>
+/// <summary>A lost, unprocessed, duplicated or unsaved record. Times are on the history's clock.</summary>
 internal sealed record Suspect(
     long Id, string Anomaly, long SentAt, int Copies, long? FirstSeenAt = null, long? SecondSeenAt = null)
 {
@@ -15,6 +15,9 @@ internal sealed record Suspect(
 
     /// <summary>Whether the program is the record's source, as an outbox is.</summary>
     public bool IsProduced { get; init; }
+
+    /// <summary>Whether the program published it without saving its row.</summary>
+    public bool IsUnsaved { get; init; }
 
     /// <summary>Whether later records came out instead.</summary>
     public bool IsOvertaken => Anomaly == "record-lost";
@@ -31,11 +34,8 @@ internal static class RecordTracer
     /// <returns>Null if there is no suspect.</returns>
     public static RecordTrace? Of(IEnumerable<Suspect> suspects, RecordTrail trail, IReadOnlyList<FaultWindow> faults)
     {
-        if (suspects.GroupBy(each => each.IsOvertaken ? 0 : each.Copies > 1 ? 1 : 2).MinBy(kind => kind.Key)
-            is not { } worst)
-        {
+        if (suspects.GroupBy(RankOf).MinBy(kind => kind.Key) is not { } worst)
             return null;
-        }
 
         FaultWindow[] outages =
             [.. faults.Where(each => FaultCatalogue.Aimed.Any(fault => fault.BlocksWrites && fault.Name == each.Name))];
@@ -45,11 +45,13 @@ internal static class RecordTracer
         // most common one, which may be none.
         RecordEvent[] instances = trail.InstanceEvents;
         IGrouping<Cause?, Suspect>? typical = worst.Where(each => trail.Find(each.Id, each.SentAt) is not null)
-            .GroupBy(each => Cause.Of(each, EventsOf(each, trail, instances, outages), BlocksWrites))
+            .GroupBy(each => Cause.Of(each, EventsOf(each, trail, instances, outages), trail, BlocksWrites))
             .MaxBy(group => (group.Count(), group.Key is not null));
         Suspect record = (typical ?? worst.AsEnumerable()).MinBy(each => each.Id)!;
         RecordEvent[] events = EventsOf(record, trail, instances, outages);
-        string outcome = record.Copies > 1 ? $"came out {Text.Times(record.Copies)}"
+        string outcome = record.IsUnsaved ? "was published, but never saved"
+            : record.Copies > 1 ? $"came out {Text.Times(record.Copies)}"
+            : record is { IsOvertaken: true, IsProduced: true } ? "was saved, but never published"
             : record.IsOvertaken ? "was lost"
             : "was never processed";
         string id = record.Name ?? $"{record.Id}";
@@ -57,10 +59,10 @@ internal static class RecordTracer
         {
             Id = id,
             Anomaly = record.Anomaly,
-            Title = $"Record {id} {outcome}",
+            Title = $"Record {Text.Printable(id)} {outcome}",
             Steps = [.. StepsOf(record, events, faults).OrderBy(step => step.Time ?? long.MaxValue)],
             Cause = typical?.Key?.Text,
-            Fix = typical?.Key?.Fix,
+            Fix = typical?.Key?.FixFor(trail.Clients),
             Note = trail.Find(record.Id, record.SentAt) switch
             {
                 null => "The run was too long to keep this record's deliveries and commits.",
@@ -75,6 +77,9 @@ internal static class RecordTracer
         };
     }
 
+    private static int RankOf(Suspect record) =>
+        record.IsOvertaken ? 0 : record.IsUnsaved ? 1 : record.Copies > 1 ? 2 : 3;
+
     private static RecordEvent[] EventsOf(
         Suspect record, RecordTrail trail, RecordEvent[] instances, FaultWindow[] outages)
     {
@@ -82,14 +87,14 @@ internal static class RecordTracer
             return [];
         if (own is [])
         {
-            return trail.KnowsDeliveries
+            return trail.KnowsDeliveries && !record.IsProduced
                 ? [.. instances.Where(each => each.Step == RecordStep.Skipped && each.Time >= record.SentAt).Take(1)]
                 : [];
         }
 
         long last = own[^1].Time;
         long blocked = record.IsPolled ? 0 : outages.LastOrDefault(each => each.From <= last)?.To ?? 0;
-        long end = record.Copies == 0 ? Math.Max(last + ExitWindow, blocked) : last;
+        long end = record.Copies == 0 || record.IsUnsaved ? Math.Max(last + ExitWindow, blocked) : last;
         IEnumerable<RecordEvent> exits = instances.Where(exit => exit.Step == RecordStep.Exited && exit.Time <= end
             && own.Any(each => each.Instance == exit.Instance && each.Time <= exit.Time));
         return [.. own.Concat(exits.TakeLast(MaxFaults)).OrderBy(each => each.Time)];
@@ -100,6 +105,8 @@ internal static class RecordTracer
     {
         if (!record.IsProduced)
             yield return new(record.SentAt, "sent", "the test sent it to the program's input");
+        else if (record.Copies == 0)
+            yield return new(record.SentAt, "saved", "--expected printed it");
         List<FaultWindow> shown = [];
         foreach (RecordEvent each in events)
         {
@@ -123,7 +130,9 @@ internal static class RecordTracer
         }
 
         yield return new(record.FirstSeenAt, "seen", $"the test found it in {place}");
-        yield return new(record.SecondSeenAt, "repeated", $"the test found a second copy in {place}");
+        yield return record.IsUnsaved
+            ? new(null, "never saved", "--expected does not print it")
+            : new(record.SecondSeenAt, "repeated", $"the test found a second copy in {place}");
     }
 
     private static TraceStep StepOf(FaultWindow fault, long time) =>

@@ -35,7 +35,18 @@ internal sealed class RecordTrail(Func<long> clock, int maxRecords = 100_000)
     public Func<DeliveredRecord, long?> FindOutputId { get; set; } = FindInHeader;
 
     /// <summary>Whether any delivery had an id. Otherwise a record without events may have been delivered.</summary>
-    public bool KnowsDeliveries { get; private set; }
+    public bool KnowsDeliveries => FirstDeliveryAt is not null;
+
+    /// <summary>When the program first received a record with an id.</summary>
+    public long? FirstDeliveryAt { get; private set; }
+
+    /// <summary>Whether any write had an id. Otherwise a record without events may have been written.</summary>
+    public bool KnowsWrites { get; private set; }
+
+    /// <summary>Whether the program has released or rejected a job with an id.</summary>
+    public bool HasRefusedJobs { get; private set; }
+
+    public ProgramClients Clients { get; set; }
 
     /// <summary>The exits of instances, and their moves to the end of an input partition.</summary>
     public RecordEvent[] InstanceEvents
@@ -100,7 +111,9 @@ internal sealed class RecordTrail(Func<long> clock, int maxRecords = 100_000)
 
     private void Add(long id, RecordEvent next)
     {
-        KnowsDeliveries |= next.Step is RecordStep.Delivered or RecordStep.DeliveredSettled;
+        FirstDeliveryAt ??= next.Step is RecordStep.Delivered or RecordStep.DeliveredSettled ? next.Time : null;
+        KnowsWrites |= next.Step is RecordStep.WriteSent or RecordStep.WriteUnconfirmed;
+        HasRefusedJobs |= next.Step is RecordStep.Released or RecordStep.Discarded;
         if (!_records.TryGetValue(id, out List<RecordEvent>? events))
         {
             _records[id] = events = [];

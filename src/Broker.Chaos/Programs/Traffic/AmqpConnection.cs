@@ -89,8 +89,10 @@ internal sealed class AmqpConnection(
             {
                 lock (_gate)
                 {
-                    if (parse(frame) is { } message)
-                        return message;
+                    if (parse(frame) is not { } message)
+                        continue;
+                    message.Exchange?.Library = version.Library;
+                    return message;
                 }
             }
             catch (Exception malformed) when (malformed is ArgumentOutOfRangeException or IndexOutOfRangeException)

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Text;
 using Broker.Amqp.Wire;
 using Broker.Chaos.Programs.Traces;
 
@@ -17,6 +18,8 @@ internal sealed class AmqpSessions(int instance, RecordTrail trail) : IAmqpVersi
     private readonly Dictionary<long, SessionState> _ofBroker = [];
     private readonly OpenTransactions _transactions = new();
 
+    public ClientLibrary Library => ClientLibrary.Amqp10;
+
     public long SizeOf(ReadOnlySpan<byte> header) => BinaryPrimitives.ReadUInt32BigEndian(header);
 
     public AmqpMessage? FromProgram(byte[] frame)
@@ -29,6 +32,8 @@ internal sealed class AmqpSessions(int instance, RecordTrail trail) : IAmqpVersi
             return new(frame, new(instance, "attach", Moment.Read));
         if (!_ofProgram.TryGetValue(channel, out SessionState? session))
             return new(frame);
+        if (type == AmqpType.Attach && command.Described[6] is { IsDescribed: true } target)
+            session.Addresses[command.Described[1].Integer ?? 0] = Encoding.UTF8.GetString(AddressOf(target));
         if (type == AmqpType.Transfer && Assemble(session.FromProgram, command.Described, payload) is { } transfer)
             return Send(session, transfer, frame);
         return new(frame, DispositionOf(command) is { } disposition ? Settle(session, disposition) : null);
@@ -61,6 +66,9 @@ internal sealed class AmqpSessions(int instance, RecordTrail trail) : IAmqpVersi
             partial[handle] = transfer;
         return hasMore || isAborted ? null : transfer;
     }
+
+    private static ReadOnlySpan<byte> AddressOf(Encoded target) =>
+        target.Described[0] is { IsText: true } address ? address.Content : [];
 
     private static string? TransactionOf(Encoded state) => AmqpFrames.TypeOf(state) == AmqpType.TransactionalState
         ? Convert.ToHexString(state.Described[0].Content)
@@ -95,6 +103,8 @@ internal sealed class AmqpSessions(int instance, RecordTrail trail) : IAmqpVersi
 
         long[] ids = trail.FindOutputId(AmqpFrames.RecordOf(message)) is { } id ? [id] : [];
         Exchange write = new(instance, "transfer", Moment.Output);
+        if (session.Addresses.GetValueOrDefault(transfer.Handle) is { Length: > 0 } address)
+            write.Targets.Add(address);
         if (transfer.Transaction is { } transaction)
         {
             _transactions.Add(transaction, RecordStep.WriteStored, ids);
@@ -168,6 +178,9 @@ internal sealed class AmqpSessions(int instance, RecordTrail trail) : IAmqpVersi
     private sealed class SessionState
     {
         public ushort BrokerChannel { get; set; }
+
+        /// <summary>The target of each of the program's sending links.</summary>
+        public Dictionary<long, string> Addresses { get; } = [];
 
         /// <summary>The incomplete delivery of each link.</summary>
         public Dictionary<long, Transfer> FromProgram { get; } = [];

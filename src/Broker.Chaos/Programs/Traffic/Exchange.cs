@@ -20,6 +20,12 @@ internal class Exchange(int instance, string name = "", Moment moment = Moment.N
     /// <summary>What it does to the records whose ids are known.</summary>
     public List<RecordMark> Marks { get; } = [];
 
+    /// <summary>The client at the program's end of the connection.</summary>
+    public ClientLibrary Library { get; set; }
+
+    /// <summary>The topics, queues or exchanges to which it writes.</summary>
+    public List<string> Targets { get; } = [];
+
     /// <summary>If set, the connection closes instead of forwarding the message.</summary>
     public bool IsDropped { get; set; }
 

@@ -27,12 +27,12 @@ internal sealed class HttpCalls(RecordTrail trail)
 
     public Exchange? OfRequest(HttpCall call, byte[] body)
     {
-        if (call.Route is ["POST", "api", "v1", "topics", _, "records"])
+        if (call.Route is ["POST", "api", "v1", "topics", var topic, "records"])
         {
             // A body in JSON Lines has no enclosing object.
             IEnumerable<JsonElement> records = Parse(body).SelectMany(
                 root => Field(root, "records").ValueKind == JsonValueKind.Array ? Items(root, "records") : [root]);
-            return new Exchange(call.Instance, "HTTP produce request", Moment.Output)
+            return new Exchange(call.Instance, "HTTP produce request", Moment.Output) { Targets = { topic } }
                 .Mark(RecordStep.WriteSent, records.Select(RecordOf).Select(trail.FindOutputId).OfType<long>());
         }
 

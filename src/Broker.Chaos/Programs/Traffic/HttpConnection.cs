@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Runtime.InteropServices;
 using System.Text;
 using Broker.Chaos.Network;
+using Broker.Chaos.Programs.Traces;
 
 namespace Broker.Chaos.Programs.Traffic;
 
@@ -37,6 +38,7 @@ internal sealed class HttpConnection(
             await BufferAsync(call.Head, reader.ReadBodyAsync(call.Head, false, token), async (bytes, body) =>
             {
                 call.Request = body is null ? null : calls.OfRequest(call, body);
+                call.Request?.Library = ClientLibrary.Http;
                 if (call.Request is not null)
                     await Traffic.PassAsync(call.Request, token);
                 await Connection.Server.WriteAsync(call.Request is { IsRejected: true } ? Placeholder : bytes, token);
@@ -60,7 +62,11 @@ internal sealed class HttpConnection(
             if (call.Request is not { IsRejected: true })
             {
                 await BufferAsync(head, pieces, (bytes, body) =>
-                    SendToProgramAsync(body is null ? null : calls.OfResponse(call, status, body), bytes, token));
+                {
+                    Exchange? response = body is null ? null : calls.OfResponse(call, status, body);
+                    response?.Library = ClientLibrary.Http;
+                    return SendToProgramAsync(response, bytes, token);
+                });
                 continue;
             }
 

@@ -1,3 +1,5 @@
+using Broker.Chaos.Programs.Traces;
+
 namespace Broker.Chaos.Programs.Traffic;
 
 /// <summary>Frames that are forwarded together.</summary>
@@ -9,6 +11,9 @@ internal sealed record AmqpMessage(
 /// <summary>Interprets the frames of one AMQP connection. Calls do not overlap.</summary>
 internal interface IAmqpVersion
 {
+    /// <summary>The program's client, as far as the frames so far show.</summary>
+    ClientLibrary Library { get; }
+
     /// <summary>The size of the frame that begins with these eight bytes.</summary>
     long SizeOf(ReadOnlySpan<byte> header);
 

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Broker.Chaos.Network;
+using Broker.Chaos.Programs.Traces;
 using Broker.Protocol;
 using Broker.Protocol.Messages;
 
@@ -11,6 +12,7 @@ internal sealed class KafkaConnection(ProxiedConnection connection, int instance
     : ProgramConnection(connection, instance, traffic)
 {
     private readonly ConcurrentDictionary<int, KafkaExchange> _inFlight = new();
+    private ClientLibrary? _library;
 
     protected override async Task ReadProgramAsync(CancellationToken token)
     {
@@ -19,13 +21,18 @@ internal sealed class KafkaConnection(ProxiedConnection connection, int instance
             Traffic.NoteRequest();
             if (Frames.ParseRequest(frame) is (var header, { } body))
             {
-                KafkaExchange exchange = new(Instance, header, body);
+                string? software = (body as ApiVersionsRequest)?.ClientSoftwareName;
+                if (_library is null || software is { Length: > 0 })
+                    _library = Traffic.Usage.Identify(header.ClientId, software);
+                KafkaExchange exchange = new(Instance, header, body) { Library = _library.Value };
                 await Traffic.PassAsync(exchange, token);
 
                 // A broker also closes the connection when it rejects a write with acks=0.
                 if (exchange is { Rejection: not null, ExpectsResponse: false })
                     return;
-                if (exchange.ExpectsResponse)
+
+                // A broker may respond to ApiVersions in another version than that of the request.
+                if (exchange.ExpectsResponse && body is not ApiVersionsRequest)
                     _inFlight[header.CorrelationId] = exchange;
                 frame = exchange.Rejection is null ? frame : PlaceholderFor(header);
             }
@@ -45,6 +52,7 @@ internal sealed class KafkaConnection(ProxiedConnection connection, int instance
                 frame = sent.Rejection is { } rejection ? Frames.Of(sent.Header, rejection) : frame;
                 exchange = new(Instance, sent.Header, sent.Request)
                 {
+                    Library = sent.Library,
                     Response = Frames.ParseResponse(frame, sent.Header),
                 };
             }

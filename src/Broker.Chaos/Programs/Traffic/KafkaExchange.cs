@@ -53,7 +53,7 @@ internal sealed class KafkaExchange(int instance, RequestHeader header, IRequest
     public static bool IsRelevant(ApiKey key) => key is ApiKey.Produce or ApiKey.OffsetCommit or ApiKey.TxnOffsetCommit
         or ApiKey.EndTxn or ApiKey.JoinGroup or ApiKey.Heartbeat or ApiKey.ConsumerGroupHeartbeat
         or ApiKey.ShareFetch or ApiKey.ShareAcknowledge or ApiKey.InitProducerId
-        or ApiKey.Fetch or ApiKey.ListOffsets or ApiKey.Metadata;
+        or ApiKey.Fetch or ApiKey.ListOffsets or ApiKey.Metadata or ApiKey.ApiVersions;
 
     public override void Reject()
     {

@@ -151,6 +151,7 @@ internal sealed class KafkaOffsets(RecordTrail trail)
     {
         foreach (var topic in request.TopicData)
         {
+            exchange.Targets.Add(NameOf(topic.Name, topic.TopicId));
             var results = (exchange.Response as ProduceResponse)?.Responses
                 .FirstOrDefault(each => each.Name == topic.Name && each.TopicId == topic.TopicId)?.PartitionResponses;
             foreach (var partition in topic.PartitionData)
@@ -198,9 +199,12 @@ internal sealed class KafkaOffsets(RecordTrail trail)
         }
     }
 
+    private string NameOf(string? topic, TopicId id) =>
+        string.IsNullOrEmpty(topic) ? _names.GetValueOrDefault(id) ?? $"{id}" : topic;
+
     private PartitionState Find(string? topic, TopicId id, int index)
     {
-        string name = string.IsNullOrEmpty(topic) ? _names.GetValueOrDefault(id) ?? $"{id}" : topic;
+        string name = NameOf(topic, id);
         return _partitions.GetValueOrDefault((name, index)) ?? (_partitions[(name, index)] = new(name, index));
     }
 

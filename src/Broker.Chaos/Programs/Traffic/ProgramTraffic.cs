@@ -35,12 +35,14 @@ internal sealed class ProgramTraffic
     public ProgramTraffic(Func<SocketPorts, Task<int>> findInstance, Func<long> clock)
     {
         (_findInstance, _clock, Trail) = (findInstance, clock, new(clock));
-        (_offsets, _calls) = (new(Trail), new(Trail));
+        (_offsets, _calls, Usage) = (new(Trail), new(Trail), new(Trail));
     }
 
     public ProgramSessions Sessions { get; } = new();
 
     public RecordTrail Trail { get; }
+
+    public ClientUsage Usage { get; }
 
     public ProgramWork Work { get; private set; }
 
@@ -145,6 +147,7 @@ internal sealed class ProgramTraffic
     public async Task PassAsync(Exchange exchange, CancellationToken token)
     {
         (Moment moment, Trap[] traps) = Observe(exchange);
+        Usage.Note(exchange);
         Trail.Note(exchange.Instance, exchange.Marks, RecordSteps.OnArrival);
         try
         {

@@ -11,6 +11,9 @@ internal sealed class RabbitChannels(int instance, RecordTrail trail) : IAmqpVer
     private readonly Dictionary<ushort, RabbitCommand> _fromProgram = [];
     private readonly Dictionary<ushort, RabbitCommand> _fromBroker = [];
     private readonly OpenTransactions _transactions = new();
+    private string? _product;
+
+    public ClientLibrary Library { get; private set; } = ClientLibrary.Amqp091;
 
     public long SizeOf(ReadOnlySpan<byte> header) =>
         (long)BinaryPrimitives.ReadUInt32BigEndian(header[3..]) + RabbitCommand.Overhead;
@@ -22,6 +25,11 @@ internal sealed class RabbitChannels(int instance, RecordTrail trail) : IAmqpVer
         ChannelState channel = ChannelOf(command);
         switch (command.Method)
         {
+            case Method.ConnectionStartOk:
+                _product = command.FindProperty("product");
+                if (_product?.StartsWith("Pika", StringComparison.Ordinal) == true)
+                    Library = ClientLibrary.Pika;
+                break;
             case Method.ChannelOpen or Method.ChannelCloseOk:
                 Close(command.Channel);
                 break;
@@ -103,6 +111,15 @@ internal sealed class RabbitChannels(int instance, RecordTrail trail) : IAmqpVer
     private static bool IsControl(string exchange) =>
         exchange == "celeryev" || exchange.EndsWith(".pidbox", StringComparison.Ordinal);
 
+    /// <summary>Other programs use Celery's AMQP library too, but their messages are not tasks.</summary>
+    private DeliveredRecord RecordOf(RabbitCommand command)
+    {
+        DeliveredRecord record = command.Record;
+        if (_product == "py-amqp" && record.Header("task") is not null)
+            Library = ClientLibrary.Celery;
+        return record;
+    }
+
     private ChannelState ChannelOf(RabbitCommand command) =>
         _channels.GetValueOrDefault(command.Channel) ?? (_channels[command.Channel] = new());
 
@@ -115,13 +132,15 @@ internal sealed class RabbitChannels(int instance, RecordTrail trail) : IAmqpVer
     // The broker does not count a rejected publish, so its confirms must be renumbered afterwards.
     private AmqpMessage Publish(ChannelState channel, RabbitCommand command)
     {
-        bool isOutput = command.IsWhole && !IsControl(command.ReadSubject());
-        long[] ids = isOutput && trail.FindOutputId(command.Record) is { } id ? [id] : [];
+        string? exchange = command.IsWhole ? command.ReadSubject() : null;
+        bool isOutput = exchange is not null && !IsControl(exchange);
+        long[] ids = isOutput && trail.FindOutputId(RecordOf(command)) is { } id ? [id] : [];
         if (channel.HasConfirms)
             channel.Unconfirmed.Add(++channel.Forwarded, new(channel.Forwarded + channel.Rejected, ids, isOutput));
         if (!isOutput)
             return new(command.Bytes);
         Exchange write = new(instance, "basic.publish", Moment.Output);
+        write.Targets.Add(exchange is { Length: > 0 } ? exchange : command.ReadName());
         if (channel.Transaction is { } transaction)
         {
             _transactions.Add(transaction, RecordStep.WriteStored, ids);
@@ -155,7 +174,7 @@ internal sealed class RabbitChannels(int instance, RecordTrail trail) : IAmqpVer
         (long tag, _, string exchange) = (command.ReadTag(), command.ReadBits(), command.ReadName());
         if (IsControl(exchange))
             return null;
-        long? id = trail.FindId(command.Record);
+        long? id = trail.FindId(RecordOf(command));
         if (id is { } known && !source.IsAutoAck)
             channel.Delivered.Add(tag, known);
         return new Exchange(instance, name, source.IsAutoAck ? Moment.SettledDelivery : Moment.Delivery) { Records = 1 }

@@ -36,7 +36,7 @@ internal sealed class RabbitCommand(byte[] first)
     public byte[] Bytes => [.. first, .. _content.SelectMany(frame => frame)];
 
     public DeliveredRecord Record =>
-        new(null, [.. _content.Skip(1).SelectMany(frame => frame[PayloadAt..^1])], FindHeader);
+        new(null, [.. _content.Skip(1).SelectMany(frame => frame[PayloadAt..^1])], name => Find(_content[0], name));
 
     public static ushort ChannelOf(byte[] frame) => ReadUInt16BigEndian(frame.AsSpan(1));
 
@@ -79,6 +79,9 @@ internal sealed class RabbitCommand(byte[] first)
         return ReadName();
     }
 
+    /// <summary>A field of a table among the method's arguments, such as a client property.</summary>
+    public string? FindProperty(string name) => Find(first, name);
+
     private ReadOnlySpan<byte> Take(int count)
     {
         _position += count;
@@ -86,11 +89,11 @@ internal sealed class RabbitCommand(byte[] first)
     }
 
     // A field is its name with a length prefix, a type and the value, so it can be found without decoding the table.
-    private string? FindHeader(string name)
+    private static string? Find(byte[] frame, string name)
     {
         byte[] key = [(byte)Encoding.UTF8.GetByteCount(name), .. Encoding.UTF8.GetBytes(name)];
-        int at = _content[0].AsSpan().IndexOf(key);
-        if (at < 0 || _content[0].AsSpan(at + key.Length) is not [var type, .. var value])
+        int at = frame.AsSpan().IndexOf(key);
+        if (at < 0 || frame.AsSpan(at + key.Length) is not [var type, .. var value])
             return null;
         return (char)type switch
         {

@@ -7,10 +7,10 @@ namespace Broker.Chaos.Reports.Sections;
 /// <summary>What was found, each with the operations that prove it.</summary>
 internal static class Anomalies
 {
-    public static string Write(Report report) => report.Verdict.Findings.IsEmpty ? "" : $"""
+    public static string Write(Report report) => !report.MainFindings.Any() ? "" : $"""
         <section>
         <h2>{TitleOf(report.Verdict.Outcome)}</h2>
-        {string.Join('\n', report.Verdict.Findings.Select(finding => Write(finding, report.MeaningOf(finding.Name))))}
+        {string.Join('\n', report.MainFindings.Select(finding => Write(finding, report.MeaningOf(finding.Name))))}
         </section>
         """;
 

@@ -25,8 +25,11 @@ internal static class CheckerList
             """;
     }
 
+    private static string Allowance(Finding? finding) =>
+        finding?.Allowed is { } why ? $" ({Text.Count(finding)}, allowed: {Text.Html(why)})" : "";
+
     private static string Write(Report report, string name, Finding? finding) => $"""
         <li class="{(finding is null ? "valid" : finding.Allowed is null ? "invalid" : "")}">
-        <b>{name}</b>{Text.Html(report.MeaningOf(name))}</li>
+        <b>{name}</b>{Text.Html(report.MeaningOf(name))}{Allowance(finding)}</li>
         """;
 }

@@ -10,6 +10,7 @@ internal static class Heading
     public static string Write(Report report)
     {
         (History history, Verdict verdict, var faults) = (report.History, report.Verdict, report.Faults);
+        bool isProgram = report.Facts.Program is not null;
         int operations = history.Completions.Count();
         int written = history.Logs.Values
             .Sum(log => log.Entries.Count(entry => entry.Writer?.Type == OperationType.Ok));
@@ -20,11 +21,12 @@ internal static class Heading
             <header class="{Text.Of(verdict.Outcome)}">
             <p class="run">{string.Join(" · ", RunOf(report.Facts).Select(Text.Html))}</p>
             <h1>{Text.Verdict(verdict)}</h1>
-            <p>{Explain(verdict)} {Coverage.CaveatOf(report)}</p>
+            <p>{(isProgram && verdict.IsValid ? "" : Explain(verdict))} {Coverage.CaveatOf(report)}</p>
+            {string.Concat(report.Facts.FailedCommands?.Select(runs => $"<p>{Text.Html(runs.Describe())}</p>") ?? [])}
             <dl class="figures">
             {Figure(duration, "from first start to last read")}
-            {Figure(Text.Of(operations), "operations")}
-            {Figure(Text.Of(written), "values acknowledged")}
+            {(isProgram ? "" : Figure(Text.Of(operations), "operations"))}
+            {(isProgram ? "" : Figure(Text.Of(written), "values acknowledged"))}
             {(report.Facts.Fed is { } fed ? Figure(Text.Of(fed), "records fed to the program") : "")}
             {(report.Facts.RequiresEffects && !faults.IsEmpty
                 ? Figure($"{Text.Of(effective)} of {Text.Of(faults.Length)}", "faults took effect")
@@ -44,7 +46,11 @@ internal static class Heading
             yield return $"{facts.Nodes} brokers";
         }
 
-        yield return $"client {facts.Client}";
+        if (facts.Program is null)
+        {
+            yield return $"client {facts.Client}";
+        }
+
         if (facts.Seed is { } seed)
         {
             yield return $"seed {seed}";

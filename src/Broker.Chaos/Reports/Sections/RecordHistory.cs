@@ -10,10 +10,14 @@ internal static class RecordHistory
         <tr><th class="number">time<th>event<th>detail</tr>
         {string.Join('\n', trace.Steps.Select(Write))}
         </table></div>
+        {Write(trace.Log)}
         {string.Join('\n', trace.Conclusions().Select(Write))}
         <p class="note">The record is marked on the <a href="#timeline">timeline</a>.</p>
         </section>
         """;
+
+    private static string Write(LogExcerpt? log) => log is null ? "" : $"<p>{Text.Html(log.Introduce())}</p>"
+        + (log.Count == 0 ? "" : $"\n<pre>{Text.Html(string.Join('\n', log.Lines))}</pre>");
 
     private static string Write((string Label, string Sentence) conclusion) =>
         $"<p><b>{conclusion.Label}:</b> {Text.Html(conclusion.Sentence)}</p>";
