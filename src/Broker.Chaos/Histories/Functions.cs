@@ -101,7 +101,7 @@ internal static class Functions
     /// </summary>
     public const string Unhealed = "unhealed";
 
-    /// <summary><see cref="Told"/>, from the nemesis: a group's last member did not reach the end of its input.</summary>
+    /// <summary><see cref="Told"/>, from the nemesis: a group's last member did not finish its input.</summary>
     public const string GroupStuck = "group-stuck";
 
     /// <summary><see cref="Told"/> by the nemesis at the end: the name of a fault that it never injected.</summary>

@@ -89,9 +89,10 @@ internal sealed class RecordAudit
     /// <summary>The missing and repeated records that fail the run.</summary>
     public IEnumerable<Suspect> Suspects =>
         from check in Checks
-        where check is { Allowed: null, Name: Lost or Unprocessed or Duplicated }
+        where check is { Allowed: null, Name: Lost or Unprocessed or Duplicated or DeadLettered }
         join each in _found on check.Name equals each.Kind
         let record = each.Record
+        where each.Kind != DeadLettered || record.Copies == 0
         select new Suspect(
             record.Name is null ? record.Id : RecordIds.HashOf(record.Name),
             each.Kind,

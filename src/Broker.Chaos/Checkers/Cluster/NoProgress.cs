@@ -2,7 +2,7 @@ using Broker.Chaos.Histories;
 
 namespace Broker.Chaos.Checkers.Cluster;
 
-/// <summary>A run without a successful write, or without a read, passes every safety check and proves nothing.</summary>
+/// <summary>A run without a successful write and a read passes every safety check and proves nothing.</summary>
 internal sealed class NoProgress : IChecker
 {
     public string Name => "no-progress";

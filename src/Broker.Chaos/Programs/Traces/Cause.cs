@@ -61,7 +61,7 @@ internal sealed record Cause(string Text, string Remedy, Func<ProgramClients, st
         ClientAdvice.UseOutbox);
 
     public static readonly Cause NeverSaved = new(
-        "The program publishes a record before its row is committed. A crash or a rollback then leaves only the record.",
+        "The program publishes a record before its row is committed. A crash or rollback leaves only the record.",
         Outbox,
         ClientAdvice.UseOutbox);
 

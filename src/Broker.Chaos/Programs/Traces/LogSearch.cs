@@ -51,7 +51,7 @@ internal static partial class LogSearch
                 continue;
             int start = Math.Clamp(at - (MaxQuotedChars / 2), 0, Math.Max(0, line.Length - MaxQuotedChars));
             int end = Math.Min(line.Length, start + MaxQuotedChars);
-            return $"{(start > 0 ? "…" : "")}{Text.Printable(line[start..end].Trim())}{(end < line.Length ? "…" : "")}";
+            return (start > 0 ? "…" : "") + Text.Printable(line[start..end].Trim()) + (end < line.Length ? "…" : "");
         }
 
         return null;
@@ -82,7 +82,7 @@ internal static partial class LogSearch
     [GeneratedRegex(@"\e\[[0-9;]{0,40}m")]
     private static partial Regex Colors();
 
-    /// <summary>Times, dates, addresses, fractions, UUIDs, quantities, and numbers whose label is not an id's.</summary>
+    /// <summary>Times, dates, addresses, fractions, UUIDs, quantities, and numbers with another label.</summary>
     [GeneratedRegex(
         """
         \d\d?:\d\d:\d\d([.,]\d+)?(\s?[+-]\d\d:?\d\d)? | \d{4}[-/]\d\d?[-/]\d\d? | \d\d?/\w{1,3}/\d{2,4}

@@ -21,6 +21,8 @@ internal sealed record Suspect(
 
     /// <summary>Whether later records came out instead.</summary>
     public bool IsOvertaken => Anomaly == "record-lost";
+
+    public bool IsDeadLettered => Anomaly == "record-dead-lettered";
 }
 
 /// <summary>Chooses a typical one of the mishandled records, and describes its history.</summary>
@@ -53,6 +55,7 @@ internal static class RecordTracer
             : record.Copies > 1 ? $"came out {Text.Times(record.Copies)}"
             : record is { IsOvertaken: true, IsProduced: true } ? "was saved, but never published"
             : record.IsOvertaken ? "was lost"
+            : record.IsDeadLettered ? "was dead-lettered"
             : "was never processed";
         string id = record.Name ?? $"{record.Id}";
         return new()

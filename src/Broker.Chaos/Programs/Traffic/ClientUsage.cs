@@ -36,7 +36,7 @@ internal sealed class ClientUsage(RecordTrail trail)
         }
     }
 
-    /// <summary>Only messages with the run's records count, as the program may use another client for the rest.</summary>
+    /// <summary>Only the run's records identify a client, as the program may use another for the rest.</summary>
     public void Note(Exchange exchange)
     {
         lock (_gate)
