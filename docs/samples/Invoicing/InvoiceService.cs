@@ -63,7 +63,7 @@ internal sealed class InvoiceService(BrokerClient client, string instance)
             token);
     }
 
-    private static string InvoiceFor(string? order) =>
+    internal static string InvoiceFor(string? order) =>
         new JsonObject { ["id"] = JsonNode.Parse(order!)!["id"]!.DeepClone(), ["status"] = "invoiced" }.ToJsonString();
 
     private static async Task SendAsync(

@@ -2,15 +2,23 @@ using System.Runtime.InteropServices;
 using Broker.Client;
 using Invoicing;
 
-Dictionary<string, Func<InvoiceService, CancellationToken, Task>> versions = new()
+string bootstrap = Environment.GetEnvironmentVariable("BROKER_BOOTSTRAP") ?? "localhost:9092";
+string instance = Environment.GetEnvironmentVariable("CHAOS_INSTANCE") ?? Environment.MachineName;
+await using BrokerClient client = BrokerClient.Create(ClientOptions.For(bootstrap));
+InvoiceService service = new(client, instance);
+InvoiceWorker worker = new(client);
+Dictionary<string, Func<CancellationToken, Task>> versions = new()
 {
-    [""] = (service, token) => service.RunAsync(token),
-    ["--at-least-once"] = (service, token) => service.RunAtLeastOnceAsync(token),
-    ["--bug commit-first"] = (service, token) => service.CommitBeforeProcessingAsync(token),
-    ["--bug no-idempotence"] = (service, token) => service.RetryWithoutIdempotenceAsync(token),
-    ["--bug no-acks"] = (service, token) => service.WriteWithoutAcksAsync(token),
-    ["--bug dead-worker"] = (service, token) => service.IgnoreTheWorkerAsync(token),
-    ["--bug output-outside"] = (service, token) => service.WriteOutsideTransactionAsync(token),
+    [""] = service.RunAsync,
+    ["--at-least-once"] = service.RunAtLeastOnceAsync,
+    ["--bug commit-first"] = service.CommitBeforeProcessingAsync,
+    ["--bug no-idempotence"] = service.RetryWithoutIdempotenceAsync,
+    ["--bug no-acks"] = service.WriteWithoutAcksAsync,
+    ["--bug dead-worker"] = service.IgnoreTheWorkerAsync,
+    ["--bug output-outside"] = service.WriteOutsideTransactionAsync,
+    ["--queue"] = worker.RunAsync,
+    ["--queue --bug accept-first"] = worker.AcceptBeforeStoringAsync,
+    ["--queue --bug failed-jobs"] = worker.FailSomeJobsAsync,
 };
 if (!versions.TryGetValue(string.Join(' ', args), out var run))
 {
@@ -25,12 +33,9 @@ using PosixSignalRegistration terminate = PosixSignalRegistration.Create(PosixSi
     stop.Cancel();
 });
 
-string bootstrap = Environment.GetEnvironmentVariable("BROKER_BOOTSTRAP") ?? "localhost:9092";
-string instance = Environment.GetEnvironmentVariable("CHAOS_INSTANCE") ?? Environment.MachineName;
-await using BrokerClient client = BrokerClient.Create(ClientOptions.For(bootstrap));
 try
 {
-    await run(new InvoiceService(client, instance), stop.Token);
+    await run(stop.Token);
 }
 catch (OperationCanceledException) when (stop.IsCancellationRequested)
 {

@@ -149,6 +149,18 @@ def latest_offset() -> None:
     relay(Consumer(CONSUMER | {"auto.offset.reset": "latest"}), Producer(PRODUCER))
 
 
+def first_offset() -> None:
+    """Bug: the filter for repeated records starts at offset 0 instead of -1, so it drops each partition's first."""
+    consumer, producer = Consumer(CONSUMER), Producer(PRODUCER)
+    last_sent: dict[int, int] = {}
+    for orders in batches(consumer):
+        new = [order for order in orders if order.offset() > last_sent.get(order.partition(), 0)]
+        send(producer, new)
+        producer.flush()
+        last_sent |= {order.partition(): order.offset() for order in new}
+        commit(consumer)
+
+
 def commit_on_exit() -> None:
     """Bug: the shutdown commits without a flush."""
     consumer = Consumer(CONSUMER)
@@ -182,17 +194,18 @@ def offsets_outside() -> None:
         commit(consumer)
 
 
-def start(description: str | None, bug: str) -> bool:
-    """For the other services of this folder: handles SIGTERM, and returns whether the bug is switched on."""
+def start(description: str | None, *bugs: str) -> str | None:
+    """For the other services of this folder: handles SIGTERM, and returns the bug that is switched on."""
     parser = argparse.ArgumentParser(description=description)
-    parser.add_argument("--bug", choices=[bug])
+    parser.add_argument("--bug", choices=bugs)
     signal.signal(signal.SIGTERM, lambda *_: stopping.set())
-    return parser.parse_args().bug is not None
+    bug: str | None = parser.parse_args().bug
+    return bug
 
 
 def main() -> None:
     services = [auto_commit, buffered_output, ignored_error, commit_on_exit, unordered_retry, crash_on_revoke,
-                no_rewind, offsets_outside, expired_write, flush_timeout, latest_offset]
+                no_rewind, offsets_outside, expired_write, flush_timeout, latest_offset, first_offset]
     bugs = {service.__name__.replace("_", "-"): service for service in services}
     parser = argparse.ArgumentParser(description=__doc__)
     choice = parser.add_mutually_exclusive_group()

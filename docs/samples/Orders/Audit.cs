@@ -36,7 +36,7 @@ internal static class Audit
 
     public static bool Check(string folder, Analytics analytics)
     {
-        using OrdersDb ordersDb = new(folder);
+        using OrdersDb ordersDb = OrdersDb.InFolder(folder);
         using PaymentsDb paymentsDb = new(folder);
         Order[] orders = [.. ordersDb.Orders];
         Payment[] payments = [.. paymentsDb.Payments];

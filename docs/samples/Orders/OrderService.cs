@@ -7,23 +7,13 @@ using Microsoft.Extensions.Hosting;
 
 namespace Orders;
 
-internal sealed class OrdersDb(string folder) : DbContext
-{
-    public DbSet<Order> Orders => Set<Order>();
-
-    protected override void OnConfiguring(DbContextOptionsBuilder options) =>
-        options.UseSqlite($"Data Source={Path.Combine(folder, "orders.db")}");
-
-    protected override void OnModelCreating(ModelBuilder model) => model.AddOutbox();
-}
-
 /// <summary>Takes orders. Each is saved and published, or neither, wherever the process is killed.</summary>
 internal static class OrderService
 {
     public static async Task RunAsync(string folder, int count, CancellationToken token)
     {
         HostApplicationBuilder builder = ServiceDefaults.CreateBuilder();
-        builder.Services.AddScoped(_ => new OrdersDb(folder));
+        builder.Services.AddScoped(_ => OrdersDb.InFolder(folder));
         builder.AddBrokerClient(ServiceDefaults.Cluster)
             .AddSerde(Order.Serde)
             .AddOutbox<OrdersDb>(options => options with { LeaseDuration = TimeSpan.FromSeconds(2) });
@@ -31,7 +21,7 @@ internal static class OrderService
         await host.StartAsync(token);
 
         IOutbox outbox = host.Services.GetRequiredService<IOutbox>();
-        await using OrdersDb db = new(folder);
+        await using OrdersDb db = OrdersDb.InFolder(folder);
         for (int number = await db.Orders.CountAsync(token) + 1; number <= count; number++)
         {
             Order order = new($"order-{number}", Random.Shared.Next(500, 20_000));

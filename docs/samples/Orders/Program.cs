@@ -20,9 +20,17 @@ setup.SetAction((parsed, token) => Shop.CreateDatabasesAsync(parsed.GetValue(fol
 Command audit = new("audit", "Wait for all payments and check them") { folder };
 audit.SetAction((parsed, token) => Audit.RunAsync(parsed.GetValue(folder)!, parsed.GetValue(orders), token));
 setup.Hidden = audit.Hidden = true;
+Option<string> url = new("--url")
+{
+    Description = "Where to listen; http://unix:/PATH is a Unix socket",
+    DefaultValueFactory = _ => "http://localhost:5080",
+};
+Option<bool> noOutbox = new("--no-outbox") { Description = "Save and then publish, which loses orders in a crash" };
+Command api = new("api", "Take orders over HTTP, and save them in the PostgreSQL database of PGHOST") { url, noOutbox };
+api.SetAction((parsed, token) => OrderApi.RunAsync(parsed.GetValue(url)!, !parsed.GetValue(noOutbox), token));
 RootCommand demo = new("Pay each order once while the order service, a worker and a broker are killed")
 {
-    orders, rate, setup, audit,
+    orders, rate, api, setup, audit,
     Service("order-service", orders, OrderService.RunAsync),
     Service("worker", rate, PaymentWorker.RunAsync),
 };

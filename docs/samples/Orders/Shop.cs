@@ -33,7 +33,7 @@ internal sealed class Shop(TestCluster cluster, IServiceProvider services, Servi
 
     public static async Task CreateDatabasesAsync(string folder, CancellationToken token)
     {
-        await using OrdersDb orders = new(folder);
+        await using OrdersDb orders = OrdersDb.InFolder(folder);
         await using PaymentsDb payments = new(folder);
         await orders.Database.EnsureCreatedAsync(token);
         await payments.Database.EnsureCreatedAsync(token);
@@ -47,7 +47,7 @@ internal sealed class Shop(TestCluster cluster, IServiceProvider services, Servi
         await cluster.CreateTopicAsync(Order.Topic, Partitions, token);
         await cluster.CreateTopicAsync(Payment.Topic, Partitions, token);
         await CreateDatabasesAsync(folder, token);
-        await using OrdersDb orders = new(folder);
+        await using OrdersDb orders = OrdersDb.InFolder(folder);
 
         HostApplicationBuilder builder = ServiceDefaults.CreateBuilder();
         builder.Configuration[$"ConnectionStrings:{ServiceDefaults.Cluster}"] = cluster.BootstrapServers;

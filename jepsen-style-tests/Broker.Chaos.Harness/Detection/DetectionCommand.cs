@@ -8,8 +8,6 @@ namespace Broker.Chaos.Harness.Detection;
 /// <summary>Exits with 1 if a bug is found in fewer than 9 of 10 runs, or a correct version fails once.</summary>
 internal sealed class DetectionCommand : Command
 {
-    private const double LeastRate = 0.9;
-
     /// <summary>Starting a cluster takes the most CPU time, so the first runs start one after another.</summary>
     private static readonly TimeSpan StartInterval = TimeSpan.FromSeconds(3);
 
@@ -40,7 +38,7 @@ internal sealed class DetectionCommand : Command
     private readonly Argument<string[]> _options = new("options") { Description = "After --: options for each run" };
 
     public DetectionCommand()
-        : base("detection", "Measure how often 'broker chaos exec' finds each bug of the Invoicing sample")
+        : base("detection", "Measure how often 'broker chaos exec' finds each bug of the sample services")
     {
         _only.AcceptOnlyFromAmong([.. SampleService.All.SelectMany(each => new[] { each.Kind, each.Name }).Distinct()]);
         Options.Add(_seeds);
@@ -78,15 +76,9 @@ internal sealed class DetectionCommand : Command
                     + $"after {trial.Time.TotalSeconds:0} s: {trial.Result}");
             });
 
-        bool hasPassed = true;
-        foreach (var runs in trials.GroupBy(trial => trial.Service).OrderBy(runs => runs.Key.Name))
-        {
-            int right = runs.Count(trial => trial.IsRight);
-            hasPassed &= right >= seeds * (runs.Key.Anomaly is null ? 1 : LeastRate);
-            Console.WriteLine($"{runs.Key.Name,-26}{runs.Key.Anomaly ?? "passed",-20}{right,3} of {seeds}, "
-                + $"in at most {runs.Max(trial => trial.Time).TotalSeconds:0} s");
-        }
-
-        return hasPassed ? 0 : 1;
+        DetectionSummary summary = new([.. trials]);
+        foreach (string line in summary.Lines())
+            Console.WriteLine(line);
+        return summary.HasPassed ? 0 : 1;
     }
 }

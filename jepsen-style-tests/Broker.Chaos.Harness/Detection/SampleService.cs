@@ -7,7 +7,7 @@ using Broker.Model;
 
 namespace Broker.Chaos.Harness.Detection;
 
-/// <summary>A version of the Invoicing sample, and the verdict that <c>broker chaos exec</c> should give it.</summary>
+/// <summary>A version of a sample service, and the verdict that <c>broker chaos exec</c> should give it.</summary>
 /// <param name="Anomaly">The finding that reveals its bug; null for a correct version.</param>
 /// <param name="IsExactlyOnce">Whether it claims to write no duplicates.</param>
 internal sealed record SampleService(string Kind, string Version, string? Anomaly, bool IsExactlyOnce = false)
@@ -18,6 +18,9 @@ internal sealed record SampleService(string Kind, string Version, string? Anomal
     private const string Celery = "celery";
     private const string Avro = "avro";
     private const string Outbox = "outbox";
+    private const string Queue = "queue";
+    private const string Api = "api";
+    private const string Orders = "orders";
     private const string Lost = "record-lost";
     private const string Duplicated = "record-duplicated";
 
@@ -50,9 +53,27 @@ internal sealed record SampleService(string Kind, string Version, string? Anomal
         new(Avro, "no-flush", Lost),
         new(Outbox, "correct", null),
         new(Outbox, "marked-first", Lost),
+        new(Python, "first-offset", Lost),
+        new(Orders, "correct", null),
+        new(Orders, "no-outbox", Lost),
+        new(Queue, "correct", null),
+        new(Queue, "accept-first", Lost),
+        new(Queue, "failed-jobs", "record-dead-lettered"),
+        new(Api, "correct", null),
+        new(Api, "publish-first", "record-unexpected"),
+        new(Api, "confirm-first", "request-lost"),
+        new(Postgres, "swallowed-error", Lost, IsExactlyOnce: true),
     ];
 
     public string Name => $"{Kind}-{Version}";
+
+    private static string WithPostgres => Path.Combine(Tree.Root, "scripts", "with-postgres");
+
+    private static string[] DatabaseOutage =>
+    [
+        "--stop-dependency", $"{Shell.Quote(WithPostgres)} --stop",
+        "--start-dependency", $"{Shell.Quote(WithPostgres)} --start",
+    ];
 
     private string Program => PathOf(Kind switch
     {
@@ -61,18 +82,24 @@ internal sealed record SampleService(string Kind, string Version, string? Anomal
         Celery => "celery_worker.py",
         Avro => "avro_processor.py",
         Outbox => "outbox.py",
+        Api => "invoice_api.py",
+        Orders => "../Orders/bin/Release/net10.0/Orders",
         _ => "bin/Release/net10.0/Invoicing",
     });
 
-    private string[] Arguments =>
-        Anomaly is not null ? ["--bug", Version] : Version == "at-least-once" ? ["--at-least-once"] : [];
-
     private string[] Pipeline => Kind switch
     {
-        Postgres => ["--input", "orders", "--id", "json:id", "--results", "psql -XAtc 'select order_id from invoices'"],
+        Postgres =>
+        [
+            "--input", "orders", "--id", "json:id", "--results", "psql -XAtc 'select order_id from invoices'",
+            .. DatabaseOutage,
+        ],
         Celery => ["--feed", $"{Shell.Quote(Program)} --send", "--results", "cat \"$INVOICES\""],
         Avro => ["--input", "orders", "--schema", PathOf("order.avsc"), "--output", "invoices"],
         Outbox => ["--expected", "psql -XAtc 'select id from invoices'", "--output", "invoices", "--id", "json:id"],
+        Queue => ["--input", "orders", "--input-type", "queue", "--output", "invoices", "--id", "json:id"],
+        Api => ApiPipeline("{id}", "invoices"),
+        Orders => ApiPipeline("orders/{id}?cents=500", "orders"),
         _ => ["--input", "orders", "--output", "invoices", "--id", "json:id"],
     };
 
@@ -81,17 +108,21 @@ internal sealed record SampleService(string Kind, string Version, string? Anomal
     {
         string report = Directory.CreateDirectory(Path.Combine(folder, $"{Name}-{seed}")).FullName;
         string log = $"{report}.log";
+
+        // Not in the report folder, whose path can be too long for a socket.
+        string socket = Path.Combine(Path.GetTempPath(), $"api-{Guid.NewGuid():N}.sock");
         long started = Stopwatch.GetTimestamp();
         using LaunchedProcess exec = new(
             [
-                .. Kind is Postgres or Outbox ? [Path.Combine(Tree.Root, "scripts", "with-postgres")] : (string[])[],
+                .. Kind is Postgres or Outbox or Api or Orders ? [WithPostgres] : (string[])[],
                 Tree.Broker, "chaos", "exec", .. Pipeline,
                 .. IsExactlyOnce ? [] : (string[])["--allow", "duplicates"],
-                "--seed", $"{seed}", "--report", report, .. options, "--", Program, .. Arguments,
+                "--seed", $"{seed}", "--report", report, .. options, "--", Program, .. Arguments(socket),
             ],
             log,
-            [new("INVOICES", Path.Combine(report, "invoices.txt"))]);
+            [new("INVOICES", Path.Combine(report, "invoices.txt")), new("API_SOCKET", socket)]);
         int code = await exec.Exited.WaitAsync(token);
+        File.Delete(socket);
         string verdict = Path.Combine(report, "verdict.json");
         string[] findings = !File.Exists(verdict) ? [] :
         [
@@ -105,6 +136,23 @@ internal sealed record SampleService(string Kind, string Version, string? Anomal
     }
 
     private static string PathOf(string file) => Path.Combine(Tree.Root, "docs", "samples", "Invoicing", file);
+
+    /// <param name="name">The name of both the table and the topic.</param>
+    private static string[] ApiPipeline(string path, string name) =>
+    [
+        "--feed", $"curl -fsS --unix-socket \"$API_SOCKET\" -X POST 'http://localhost/{path}'",
+        "--expected", $"psql -XAtc 'select id from {name}'", "--output", name, "--id", "json:id", .. DatabaseOutage,
+    ];
+
+    private string[] Arguments(string socket) => (Kind, Anomaly) switch
+    {
+        (Orders, null) => ["api", "--url", $"http://unix:{socket}"],
+        (Orders, _) => ["api", "--url", $"http://unix:{socket}", $"--{Version}"],
+        (Queue, null) => ["--queue"],
+        (Queue, _) => ["--queue", "--bug", Version],
+        (_, null) => Version == "at-least-once" ? ["--at-least-once"] : [],
+        _ => ["--bug", Version],
+    };
 }
 
 /// <param name="IsRight">Whether the bug was found, or the correct version passed.</param>

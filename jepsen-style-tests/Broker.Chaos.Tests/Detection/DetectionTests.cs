@@ -20,6 +20,7 @@ public sealed class DetectionTests
         Requires.Success("python3-confluent-kafka", "/usr/bin/python3", "-c", "import confluent_kafka");
         Requires.Success(
             "psycopg2, celery and avro", "/usr/bin/python3", "-c", "import psycopg2, celery, avro");
+        Requires.Success("curl", "curl", "--version");
 
         // xunit sets it to a value that Celery refuses.
         Environment.SetEnvironmentVariable("NO_COLOR", null);

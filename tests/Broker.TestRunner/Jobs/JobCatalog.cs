@@ -133,7 +133,7 @@ internal static class JobCatalog
         new("runs", "Runs.") { Parts = 2 },
         new("availability", "Commands.AvailabilityCommandTests.") { Parts = 3 },
         new("production-sites", "Production.Sites."),
-        new("detection", "Detection.") { Parts = 7 },
+        new("detection", "Detection.") { Parts = 10 },
         new("histories", "Checkers.LargeHistoryTests.") { Parts = 7, Lane = Lane.Background },
         // With --secure, every probe makes new TLS connections, whose handshakes time out on a fraction of a core.
         new("sites", "Commands.SiteCommandTests.") { Lane = Lane.Alone },
