@@ -6,10 +6,13 @@ using Broker.Model.Quotas;
 namespace Broker.Metadata;
 
 /// <summary>The cluster's ACLs, quotas and users. Each set stays the same instance until it changes.</summary>
-internal sealed record AccessRules(ImmutableSortedSet<AclBinding> Acls, ImmutableSortedSet<ClientQuota> Quotas)
+internal sealed record AccessRules
 {
     /// <summary>The most ACLs and quotas together. Every broker keeps them in memory and in its snapshots.</summary>
     public const int MaxCount = 100_000;
+
+    /// <summary>A reader that has missed more changes than this reads the whole sets again.</summary>
+    private const int MaxSteps = 16;
 
     private static readonly ImmutableSortedSet<ScramCredential> NoCredentials =
         ImmutableSortedSet.Create<ScramCredential>(Comparer<ScramCredential>.Create(
@@ -18,14 +21,51 @@ internal sealed record AccessRules(ImmutableSortedSet<AclBinding> Acls, Immutabl
     private static readonly ImmutableSortedDictionary<string, FormerPasswords> NoFormer =
         ImmutableSortedDictionary.Create<string, FormerPasswords>(StringComparer.Ordinal);
 
-    public static AccessRules Empty { get; } = new(
-        ImmutableSortedSet.Create<AclBinding>(Comparer<AclBinding>.Create((a, b) => KeyOf(a).CompareTo(KeyOf(b)))),
-        ImmutableSortedSet.Create<ClientQuota>(Comparer<ClientQuota>.Create((a, b) => KeyOf(a).CompareTo(KeyOf(b)))));
+    private AccessRules()
+    {
+    }
+
+    public static AccessRules Empty { get; } = new();
+
+    public ImmutableSortedSet<AclBinding> Acls { get; private init; } =
+        ImmutableSortedSet.Create<AclBinding>(Comparer<AclBinding>.Create((a, b) => KeyOf(a).CompareTo(KeyOf(b))));
+
+    public ImmutableSortedSet<ClientQuota> Quotas { get; private init; } =
+        ImmutableSortedSet.Create<ClientQuota>(Comparer<ClientQuota>.Create((a, b) => KeyOf(a).CompareTo(KeyOf(b))));
 
     public ImmutableSortedSet<ScramCredential> Credentials { get; private init; } = NoCredentials;
 
     /// <summary>By user. It has no empty records.</summary>
     public ImmutableSortedDictionary<string, FormerPasswords> Former { get; private init; } = NoFormer;
+
+    /// <summary>The last changes, oldest first, so that derived state is updated at the cost of a change.</summary>
+    private ImmutableArray<Step> Steps { get; init; } = [];
+
+    /// <summary>What differs from an earlier <see cref="Acls"/>. Null if that is not a recent one.</summary>
+    public Difference<AclBinding>? AclsSince(object earlier) =>
+        Since(earlier, Acls, change => change.Added.Concat(change.Removed));
+
+    /// <inheritdoc cref="AclsSince"/>
+    public Difference<ClientQuota>? QuotasSince(object earlier) => Since(earlier, Quotas, change => change.Quotas);
+
+    /// <inheritdoc cref="AclsSince"/>
+    public Difference<ScramCredential>? CredentialsSince(object earlier) =>
+        Since(earlier, Credentials, change => change.Credentials?.Items ?? []);
+
+    /// <summary>The ACLs whose pattern has exactly this name, of any resource type.</summary>
+    public IEnumerable<AclBinding> AclsNamed(string name)
+    {
+        foreach (AclResourceType type in Enum.GetValues<AclResourceType>())
+        {
+            // No pattern type has the number 0, so the search gives the place of the first such ACL.
+            for (int i = ~Acls.IndexOf(new("", default, type, name) { PatternType = 0 });
+                i < Acls.Count && Acls[i] is var acl && (acl.ResourceType, acl.ResourceName) == (type, name);
+                i++)
+            {
+                yield return acl;
+            }
+        }
+    }
 
     public ScramCredential? FindCredential(string user, int mechanism) =>
         Credentials.TryGetValue(ScramCredential.Absent(user, mechanism), out ScramCredential found) ? found : null;
@@ -71,6 +111,7 @@ internal sealed record AccessRules(ImmutableSortedSet<AclBinding> Acls, Immutabl
     public AccessRules Apply(AccessChanged change) => (change.Credentials?.Items ?? []).Aggregate(
         this with
         {
+            Steps = [.. Steps.TakeLast(MaxSteps - 1), new([Acls, Quotas, Credentials], change)],
             Acls = change.Added.Aggregate(Acls.Except(change.Removed), (acls, acl) => acls.Add(acl)),
             Quotas = change.Quotas.Aggregate(
                 Quotas, (all, quota) => quota.Value > 0 ? all.Remove(quota).Add(quota) : all.Remove(quota)),
@@ -97,6 +138,21 @@ internal sealed record AccessRules(ImmutableSortedSet<AclBinding> Acls, Immutabl
             : rules;
     }
 
+    private Difference<T>? Since<T>(
+        object earlier, ImmutableSortedSet<T> current, Func<AccessChanged, IEnumerable<T>> touched)
+    {
+        if (earlier == current)
+            return new([], []);
+        Step[] steps = [.. Steps.SkipWhile(step => !step.SetsBefore.Contains(earlier))];
+        if (steps is [])
+            return null;
+        SortedSet<T> keys = new(steps.SelectMany(step => touched(step.Change)), current.KeyComparer);
+        return new([.. Find((ImmutableSortedSet<T>)earlier)], [.. Find(current)]);
+
+        IEnumerable<T> Find(ImmutableSortedSet<T> set) =>
+            keys.Select(set.IndexOf).Where(index => index >= 0).Select(index => set[index]);
+    }
+
     private static (int, Ordinal, int, Ordinal, Ordinal, int, int) KeyOf(AclBinding acl) => (
         (int)acl.ResourceType, new(acl.ResourceName), (int)acl.PatternType,
         new(acl.Principal), new(acl.Host), (int)acl.Operation, (int)acl.Permission);
@@ -104,9 +160,14 @@ internal sealed record AccessRules(ImmutableSortedSet<AclBinding> Acls, Immutabl
     private static (Ordinal, Ordinal, Ordinal, Ordinal) KeyOf(ClientQuota quota) =>
         (new(quota.Entity.Ip), new(quota.Entity.User), new(quota.Entity.ClientId), new(quota.Key));
 
+    private sealed record Step(object[] SetsBefore, AccessChanged Change);
+
     /// <summary>Compares a string independently of the host's culture.</summary>
     private readonly record struct Ordinal(string? Text) : IComparable<Ordinal>
     {
         public int CompareTo(Ordinal other) => string.CompareOrdinal(Text, other.Text);
     }
 }
+
+/// <summary>Turns one set into another. An item that was replaced, or set again, is in both parts.</summary>
+internal sealed record Difference<T>(IReadOnlyList<T> Removed, IReadOnlyList<T> Added);

@@ -6,7 +6,6 @@ using Broker.Model;
 using Broker.Server.Budgets;
 
 using static Broker.Metadata.ImageSizes;
-using static Broker.Server.Budgets.StateBudget;
 
 namespace Broker.Server.Controller;
 
@@ -21,16 +20,14 @@ internal sealed class MetadataBudget(StateBudgets budgets)
 
     private const int EntryBytes = ImageSizes.Entry;
 
-    private AccessRules? _measuredAccess;
+    private readonly AccessSizes _access = new();
 
     /// <summary>Updates the usage of this broker. One caller at a time.</summary>
     public void Measure(ClusterImage image, BrokerId self)
     {
         budgets.Replicas.Add(null, ReplicaBytesOn(image, self) - budgets.Replicas.Used);
         budgets.Metadata.Add(null, BytesOf(image) - budgets.Metadata.Used);
-        if (!ReferenceEquals(image.Access, _measuredAccess))
-            budgets.Access.Add(null, AccessOf(image.Access).Sum(entry => entry.Bytes) - budgets.Access.Used);
-        _measuredAccess = image.Access;
+        budgets.Access.Add(null, _access.TotalOf(image.Access) - budgets.Access.Used);
     }
 
     /// <summary>Returns the plan, or a refusal if it exceeds a budget. Internal topics are always admitted.</summary>
@@ -131,28 +128,18 @@ internal sealed class MetadataBudget(StateBudgets budgets)
         .Concat(DeclarationsOf(image))
         .Concat(image.GroupConfigs.Select(group => (HolderOfGroup(image, group.Key), OfGroup(group.Key, group.Value))));
 
-    // An ACL is also in the authorizer's index. A credential includes a usual salt, so a new password adds nothing.
-    private static IEnumerable<(string Name, long Bytes)> AccessOf(AccessRules access) =>
-    [
-        .. access.Acls.Select(acl =>
-            (acl.Principal, (2 * EntryBytes) + SizeOf(acl.Principal) + SizeOf(acl.ResourceName) + SizeOf(acl.Host))),
-        .. access.Quotas.Select(quota => quota.Entity).Select(entity => (
-            $"{entity.User} {entity.ClientId} {entity.Ip}".Trim(),
-            EntryBytes + SizeOf(entity.User) + SizeOf(entity.ClientId) + SizeOf(entity.Ip))),
-        .. access.Credentials.Select(user =>
-            (user.User, (2 * EntryBytes) + SizeOf(user.User) + Math.Max(EntryBytes, SizeOf(user.Salt)))),
-    ];
-
     /// <summary>The change is charged to the largest of the owners that grow.</summary>
     private string? AdmitAccess(AccessRules before, AccessRules after)
     {
-        (Dictionary<string, long> held, Dictionary<string, long> next) =
-            (ByOwner(AccessOf(before)), ByOwner(AccessOf(after)));
-        long used = held.Values.Sum();
-        return next.Keys.Where(each => next[each] > held.GetValueOrDefault(each)).MaxBy(each => next[each]) is { } owner
+        Dictionary<string, long> growth = ByOwner(AccessSizes.Growth(before, after));
+        Lazy<Dictionary<string, long>> held = new(() => ByOwner(AccessSizes.All(before)));
+        string[] growing = [.. growth.Keys.Where(each => growth[each] > 0)];
+        return (growing is [var only] ? only : growing.MaxBy(each => growth[each] + HeldBy(each))) is { } owner
             ? budgets.Access.AdmitMeasured(
-                owner, next.Values.Sum() - used, isExisting: false, used, () => held.GetValueOrDefault(owner))
+                owner, growth.Values.Sum(), isExisting: false, _access.TotalOf(before), () => HeldBy(owner))
             : null;
+
+        long HeldBy(string name) => held.Value.GetValueOrDefault(name);
     }
 
     private string? AdmitReplicas(ClusterImage image, Holder holder, IEnumerable<BrokerId> added, bool isExisting)

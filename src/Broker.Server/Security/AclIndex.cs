@@ -1,4 +1,4 @@
-using System.Net;
+using System.Collections.Immutable;
 using Broker.Metadata;
 using Broker.Metadata.Exchanges;
 using Broker.Model.Acls;
@@ -6,57 +6,41 @@ using Broker.Model.Acls;
 namespace Broker.Server.Security;
 
 /// <summary>
-/// A set of ACLs arranged for evaluation. A lookup costs one hash probe per distinct prefix length, however many
-/// ACLs exist, and one comparison per address range of the caller. Only ranges make it allocate. Immutable.
+/// A set of ACLs arranged for evaluation, which costs one lookup per distinct prefix length, and one comparison
+/// per address range of the caller. Only ranges make it allocate. Immutable.
 /// </summary>
 internal sealed class AclIndex
 {
-    private const string AllUsers = "User:*";
+    public const string AllUsers = "User:*";
 
-    private readonly Dictionary<AclResourceType, Patterns> _byType = [];
+    private readonly Parts _parts;
 
     /// <summary>The ACLs of each virtual host by its prefix, or null without any such ACL.</summary>
-    private readonly Dictionary<string, Entries>? _byHost;
-
-    /// <summary>The ACLs on the declared queues, or the exchanges, of each virtual host.</summary>
-    private readonly Dictionary<(bool IsQueue, string Host), Patterns> _declared = [];
-
-    /// <summary>The principals from which a DENY hides something.</summary>
-    private readonly HashSet<string> _restricted;
+    private readonly Dictionary<string, AclEntries>? _byHost;
 
     /// <param name="hosts">The prefixes of the virtual hosts that exist, by name.</param>
     public AclIndex(IReadOnlyCollection<AclBinding> acls, IReadOnlyDictionary<string, string>? hosts = null)
+        : this(null, new([], [.. acls]), acls, hosts)
+    {
+    }
+
+    /// <summary>Shares with the earlier index whatever the difference leaves unchanged.</summary>
+    public AclIndex(
+        AclIndex? earlier, Difference<AclBinding> difference, IReadOnlyCollection<AclBinding> acls,
+        IReadOnlyDictionary<string, string>? hosts)
     {
         (Source, Hosts) = (acls, hosts);
-        _restricted =
-        [
-            .. from acl in acls
-               where acl is { Permission: AclPermission.Deny, ResourceType: not AclResourceType.Cluster }
-               where acl.Operation is AclOperation.All or AclOperation.Read or AclOperation.Describe
-               select acl.Principal,
-        ];
-        foreach (var ofType in acls.Select(WithEffectiveType).GroupBy(acl => acl.ResourceType))
+        _parts = difference.Removed.Aggregate(earlier?._parts ?? Parts.None, (parts, acl) => parts.With(acl, -1));
+        _parts = difference.Added.Aggregate(_parts, (parts, acl) => parts.With(acl, 1));
+        if (earlier is not null && earlier._parts.OfHosts == _parts.OfHosts && earlier.Hosts == hosts)
         {
-            if (ofType.Key == Resource.DeclaredType)
-            {
-                _declared = (
-                    from acl in ofType
-                    let name = AmqpAclName.Parse(acl.ResourceName)!.Value
-                    group acl with { ResourceName = name.Name } by (name.IsQueue, name.Host))
-                    .ToDictionary(each => each.Key, each => new Patterns(each));
-                continue;
-            }
-
-            if (ofType.Key != Resource.HostType)
-            {
-                _byType.Add(ofType.Key, new Patterns(ofType));
-                continue;
-            }
-
-            _byHost = ofType.GroupBy(acl => TopologyNames.PrefixOf(acl.ResourceName))
-                .ToDictionary(group => group.Key, group => new Entries(group), StringComparer.Ordinal);
+            _byHost = earlier._byHost;
+        }
+        else if (!_parts.OfHosts.IsEmpty)
+        {
+            _byHost = new(_parts.OfHosts, StringComparer.Ordinal);
             foreach (string prefix in (hosts?.Values ?? []).Append(""))
-                _byHost.TryAdd(prefix, Entries.None);
+                _byHost.TryAdd(prefix, AclEntries.None);
         }
     }
 
@@ -68,7 +52,7 @@ internal sealed class AclIndex
     public bool HasHostAcls => _byHost is not null;
 
     /// <summary>Whether its decisions depend on <see cref="Resource.Declared"/>.</summary>
-    public bool HasDeclaredAcls => _declared.Count > 0;
+    public bool HasDeclaredAcls => _parts.Declared.Count > 0;
 
     /// <summary>Identifies this index in caches without keeping it alive.</summary>
     public object Version { get; } = new();
@@ -94,8 +78,8 @@ internal sealed class AclIndex
     /// <summary>Whether an ACL allows the operation on some resource of the type, and none overrides it.</summary>
     public bool AllowsAny(
         string[] principals, string host, AclResourceType type, AclOperation operation, string prefix = "") =>
-        (_byType.TryGetValue(type, out Patterns? patterns)
-            && principals.Append(AllUsers).SelectMany(principal => patterns.ByPrincipal[principal]).Any(acl =>
+        (_parts.ByType.TryGetValue(type, out AclPatterns? patterns)
+            && principals.Append(AllUsers).SelectMany(patterns.Of).Any(acl =>
                 (Evaluate(principals, host, new(type, acl.ResourceName), acl.PatternType == AclPatternType.Prefixed)
                     & Bit(operation)) > 0 && acl.ResourceName.StartsWith(prefix, StringComparison.Ordinal)))
         || (prefix == "" && _byHost is not null && _byHost.Keys.Any(each =>
@@ -108,10 +92,10 @@ internal sealed class AclIndex
         bool isQueue = type != Resource.ExchangeType;
         return vhost is not null
             ? AllowsIn(vhost)
-            : _declared.Keys.Any(each => each.IsQueue == isQueue && AllowsIn(each.Host));
+            : _parts.Declared.Keys.Any(each => each.IsQueue == isQueue && AllowsIn(each.Host));
 
-        bool AllowsIn(string name) => _declared.TryGetValue((isQueue, name), out Patterns? patterns)
-            && principals.Append(AllUsers).SelectMany(principal => patterns.ByPrincipal[principal]).Any(acl =>
+        bool AllowsIn(string name) => _parts.Declared.TryGetValue((isQueue, name), out AclPatterns? patterns)
+            && principals.Append(AllUsers).SelectMany(patterns.Of).Any(acl =>
                 (Evaluate(
                     principals, host,
                     new(type, TopologyNames.PrefixOf(name) + acl.ResourceName) { Declared = (name, acl.ResourceName) },
@@ -121,10 +105,10 @@ internal sealed class AclIndex
     /// <summary>Whether an ACL names the topic or its group, a prefix of them, or their other virtual host.</summary>
     public bool IsAssignedOutside(string vhost, string topic)
     {
-        Access access = default;
-        _byType.GetValueOrDefault(AclResourceType.Topic)?.AddTo(ref access, [], "", topic, asPrefix: false);
-        _byType.GetValueOrDefault(AclResourceType.Group)?.AddTo(ref access, [], "", topic, asPrefix: false);
-        return access.IsMatched || (HostOf(Resource.Topic(topic)) is { } owner && owner != Entries.None
+        AclAccess access = default;
+        _parts.ByType.GetValueOrDefault(AclResourceType.Topic)?.AddTo(ref access, [], "", topic, asPrefix: false);
+        _parts.ByType.GetValueOrDefault(AclResourceType.Group)?.AddTo(ref access, [], "", topic, asPrefix: false);
+        return access.IsMatched || (HostOf(Resource.Topic(topic)) is { } owner && owner != AclEntries.None
             && owner != HostOf(Resource.Topic(TopologyNames.PrefixOf(vhost))));
     }
 
@@ -133,28 +117,24 @@ internal sealed class AclIndex
     {
         if (HostOf(Resource.Topic(topic)) != HostOf(Resource.Topic(other)))
             return false;
-        if (!_byType.TryGetValue(AclResourceType.Topic, out Patterns? patterns))
+        if (!_parts.ByType.TryGetValue(AclResourceType.Topic, out AclPatterns? patterns))
             return true;
         int common = topic.AsSpan().CommonPrefixLength(other);
-        return !HasOwn(topic) && !HasOwn(other);
-
-        bool HasOwn(string name) => patterns.Literal.ContainsKey(name) || patterns.PrefixLengths.Any(length =>
-            length > common && length <= name.Length && patterns.Prefixed.ContainsKey(name.AsSpan(0, length)));
+        return !patterns.MatchesBeyond(topic, common) && !patterns.MatchesBeyond(other, common);
     }
 
     /// <summary>Whether an ACL matches the declared name of a queue. It never matches another topic.</summary>
     public bool HasDeclaredAclOn(Resource queue)
     {
-        Access access = default;
+        AclAccess access = default;
         if (queue.Declared is ({ } vhost, var name))
-            _declared.GetValueOrDefault((true, vhost))?.AddTo(ref access, [], "", name, asPrefix: false);
+            _parts.Declared.GetValueOrDefault((true, vhost))?.AddTo(ref access, [], "", name, asPrefix: false);
         return access.IsMatched;
     }
 
     /// <summary>The roles of which a user is a stored member, each with its <c>Role:</c> prefix.</summary>
-    public IEnumerable<string> RolesOf(string user) => _byType.TryGetValue(AclResourceType.User, out Patterns? patterns)
-        ? patterns.ByPrincipal[user].Concat(patterns.ByPrincipal[AllUsers]).Where(IsMembership)
-            .Select(acl => acl.ResourceName)
+    public IEnumerable<string> RolesOf(string user) => _parts.ByType.GetValueOrDefault(AclResourceType.User) is { } all
+        ? all.Of(user).Concat(all.Of(AllUsers)).Where(IsMembership).Select(acl => acl.ResourceName)
         : [];
 
     public static bool IsMembership(AclBinding acl) =>
@@ -185,7 +165,7 @@ internal sealed class AclIndex
         string[] names = principals.ToArray();
         if (Grants(AclResourceType.Topic, topic, AclOperation.Read))
             return true;
-        return !names.Append(AllUsers).Any(_restricted.Contains) && topic switch
+        return !names.Append(AllUsers).Any(_parts.Restricted.ContainsKey) && topic switch
         {
             InternalTopics.Schemas => Grants(Resource.SubjectType, AclBinding.Wildcard, AclOperation.Read),
             InternalTopics.ConsumerOffsets => Grants(AclResourceType.Group, AclBinding.Wildcard, AclOperation.Describe),
@@ -194,17 +174,17 @@ internal sealed class AclIndex
 
         bool Grants(AclResourceType type, string name, AclOperation operation)
         {
-            Access access = default;
-            _byType.GetValueOrDefault(type)?.Literal.GetValueOrDefault(name)?.AddTo(ref access, names, host);
+            AclAccess access = default;
+            _parts.ByType.GetValueOrDefault(type)?.Literal.GetValueOrDefault(name)?.AddTo(ref access, names, host);
             return (access.Allowed & Bit(operation)) != 0;
         }
     }
 
-    private Access Match(ReadOnlySpan<string> principals, string host, Resource resource, bool asPrefix)
+    private AclAccess Match(ReadOnlySpan<string> principals, string host, Resource resource, bool asPrefix)
     {
-        Access access = default;
+        AclAccess access = default;
         if (resource.Declared is ({ } vhost, var name)
-            && _declared.TryGetValue((resource.Type != Resource.ExchangeType, vhost), out Patterns? declared))
+            && _parts.Declared.TryGetValue((resource.Type != Resource.ExchangeType, vhost), out AclPatterns? declared))
         {
             declared.AddTo(ref access, principals, host, name, asPrefix);
 
@@ -216,9 +196,9 @@ internal sealed class AclIndex
             }
         }
 
-        if (HostOf(resource) is { } ofHost && ofHost != Entries.None)
+        if (HostOf(resource) is { } ofHost && ofHost != AclEntries.None)
             ofHost.AddTo(ref access, principals, host);
-        if (!_byType.TryGetValue(resource.Type, out Patterns? patterns))
+        if (!_parts.ByType.TryGetValue(resource.Type, out AclPatterns? patterns))
             return access;
 
         patterns.Literal.GetValueOrDefault(AclBinding.Wildcard)?.AddTo(ref access, principals, host);
@@ -227,7 +207,7 @@ internal sealed class AclIndex
     }
 
     /// <summary>A name belongs to the virtual host with the longest prefix, which is "" or ends in a dot.</summary>
-    private Entries? HostOf(Resource resource)
+    private AclEntries? HostOf(Resource resource)
     {
         if (_byHost is null || resource.Type is not (AclResourceType.Topic or AclResourceType.Group
             or AclResourceType.TransactionalId or Resource.ExchangeType))
@@ -239,117 +219,43 @@ internal sealed class AclIndex
         for (ReadOnlySpan<char> rest = resource.Name.AsSpan(0, Math.Min(resource.Name.Length, byte.MaxValue)); ;)
         {
             rest = rest[..(rest.LastIndexOf('.') + 1)];
-            if (byPrefix.TryGetValue(rest, out Entries? entries))
+            if (byPrefix.TryGetValue(rest, out AclEntries? entries))
                 return entries;
             rest = rest[..^1];
         }
     }
 
-    private record struct Access(bool IsMatched, int Allowed, int Denied)
+    /// <param name="Declared">The ACLs on the declared queues, or the exchanges, of each virtual host.</param>
+    /// <param name="OfHosts">By the prefix of the virtual host.</param>
+    /// <param name="Restricted">The principals from which a DENY hides something, with the number of those.</param>
+    private sealed record Parts(
+        ImmutableDictionary<AclResourceType, AclPatterns> ByType,
+        ImmutableDictionary<(bool IsQueue, string Host), AclPatterns> Declared,
+        ImmutableDictionary<string, AclEntries> OfHosts,
+        ImmutableDictionary<string, int> Restricted)
     {
-        public readonly int? Result => IsMatched ? Allowed & ~Denied : null;
-    }
+        public static readonly Parts None = new([], [], [], []);
 
-    /// <summary>The ACLs of one resource type.</summary>
-    private sealed class Patterns
-    {
-        public Patterns(IEnumerable<AclBinding> acls)
+        /// <param name="sign">1 adds the ACL, and -1 removes it.</param>
+        public Parts With(AclBinding stored, int sign)
         {
-            Literal = ByName(AclPatternType.Literal);
-            Prefixed = ByName(AclPatternType.Prefixed).GetAlternateLookup<ReadOnlySpan<char>>();
-            PrefixLengths = [.. Prefixed.Dictionary.Keys.Select(prefix => prefix.Length).Distinct().Order()];
-            ByPrincipal = acls.ToLookup(acl => acl.Principal);
-
-            Dictionary<string, Entries> ByName(AclPatternType type) => acls
-                .Where(acl => acl.PatternType == type)
-                .GroupBy(acl => acl.ResourceName)
-                .ToDictionary(group => group.Key, group => new Entries(group), StringComparer.Ordinal);
-        }
-
-        public Dictionary<string, Entries> Literal { get; }
-
-        public Dictionary<string, Entries>.AlternateLookup<ReadOnlySpan<char>> Prefixed { get; }
-
-        public int[] PrefixLengths { get; }
-
-        public ILookup<string, AclBinding> ByPrincipal { get; }
-
-        /// <summary>Adds the ACLs on the name and on its prefixes, but not those on the wildcard.</summary>
-        public void AddTo(ref Access access, ReadOnlySpan<string> principals, string host, string name, bool asPrefix)
-        {
-            if (!asPrefix)
-                Literal.GetValueOrDefault(name)?.AddTo(ref access, principals, host);
-            foreach (int length in PrefixLengths)
+            bool hides = stored is { Permission: AclPermission.Deny, ResourceType: not AclResourceType.Cluster }
+                && stored.Operation is AclOperation.All or AclOperation.Read or AclOperation.Describe;
+            Parts next = hides ? this with { Restricted = Restricted.Counted(stored.Principal, sign) } : this;
+            AclBinding acl = WithEffectiveType(stored);
+            if (acl.ResourceType == Resource.HostType)
             {
-                if (length > name.Length)
-                    break;
-                if (Prefixed.TryGetValue(name.AsSpan(0, length), out Entries? entries))
-                    entries.AddTo(ref access, principals, host);
+                string prefix = TopologyNames.PrefixOf(acl.ResourceName);
+                return next with { OfHosts = OfHosts.Updated(prefix, AclEntries.None, each => each.With(acl, sign)) };
             }
-        }
-    }
 
-    /// <summary>The ACLs of one resource pattern.</summary>
-    private sealed class Entries
-    {
-        public static readonly Entries None = new([]);
+            if (acl.ResourceType != Resource.DeclaredType)
+                return next with { ByType = ByType.Updated(acl.ResourceType, AclPatterns.None, Change) };
+            AmqpAclName name = AmqpAclName.Parse(acl.ResourceName)!.Value;
+            acl = acl with { ResourceName = name.Name };
+            return next with { Declared = Declared.Updated((name.IsQueue, name.Host), AclPatterns.None, Change) };
 
-        private readonly Dictionary<(string Principal, string Host), (int Allowed, int Denied)> _bits = [];
-        private readonly Dictionary<string, List<(IPNetwork Range, string Host)>>? _ranges;
-        private readonly bool _hasHosts;
-
-        public Entries(IEnumerable<AclBinding> acls)
-        {
-            foreach (AclBinding acl in acls)
-            {
-                _hasHosts |= acl.Host != AclBinding.Wildcard;
-                (string, string) key = (acl.Principal, ClientAddress.Normalize(acl.Host) ?? acl.Host);
-                if (!_bits.ContainsKey(key) && ClientAddress.RangeOf(acl.Host) is { } range)
-                {
-                    (_ranges ??= []).TryAdd(acl.Principal, []);
-                    _ranges[acl.Principal].Add((range, acl.Host));
-                }
-
-                (int allowed, int denied) = _bits.GetValueOrDefault(key);
-                int bits = acl.Operation == AclOperation.All ? int.MaxValue : Bit(acl.Operation);
-                _bits[key] = acl.Permission == AclPermission.Allow
-                    ? (allowed | bits | ImpliedBy(acl.Operation), denied)
-                    : (allowed, denied | bits);
-            }
-        }
-
-        public void AddTo(ref Access access, ReadOnlySpan<string> principals, string host)
-        {
-            access.IsMatched = true;
-            for (int i = 0; i <= principals.Length; i++)
-            {
-                string principal = i < principals.Length ? principals[i] : AllUsers;
-                Add(ref access, (principal, AclBinding.Wildcard));
-                if (_hasHosts)
-                    Add(ref access, (principal, host));
-                if (_ranges?.GetValueOrDefault(principal) is not { } ranges || !IPAddress.TryParse(host, out var from))
-                    continue;
-                foreach ((IPNetwork range, string text) in ranges)
-                {
-                    if (range.Contains(from))
-                        Add(ref access, (principal, text));
-                }
-            }
-        }
-
-        private static int ImpliedBy(AclOperation allowed) => allowed switch
-        {
-            AclOperation.Read or AclOperation.Write or AclOperation.Delete or AclOperation.Alter =>
-                Bit(AclOperation.Describe),
-            AclOperation.AlterConfigs => Bit(AclOperation.DescribeConfigs),
-            _ => 0,
-        };
-
-        private void Add(ref Access access, (string, string) key)
-        {
-            _bits.TryGetValue(key, out (int Allowed, int Denied) bits);
-            access.Allowed |= bits.Allowed;
-            access.Denied |= bits.Denied;
+            AclPatterns Change(AclPatterns patterns) => patterns.With(acl, sign);
         }
     }
 }

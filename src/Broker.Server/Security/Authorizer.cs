@@ -57,7 +57,7 @@ internal sealed class Authorizer(
                 return known;
 
             lock (_gate)
-                return IsCurrent(_rules) ? _rules : _rules = new(new AclIndex(acls(), Hosts), Options);
+                return IsCurrent(_rules) ? _rules : _rules = new(Follow(_rules.Index), Options);
 
             bool IsCurrent(Rules rules) => rules.Index is var index && ReferenceEquals(rules.Options, Options) &&
                 ReferenceEquals(index.Source, acls()) && (!index.HasHostAcls || ReferenceEquals(index.Hosts, Hosts));
@@ -196,6 +196,14 @@ internal sealed class Authorizer(
             resource = WithDeclaredQueue(resource);
         int? allowed = index.Evaluate(identity.Names, call.Address, resource, asPrefix);
         return (allowed ?? (options.AllowIfNoAclFound ? Everything : 0)) & LimitOf(call, resource);
+    }
+
+    private AclIndex Follow(AclIndex known)
+    {
+        (IReadOnlyCollection<AclBinding> current, AccessRules rules) = (acls(), Image().Access);
+        return ReferenceEquals(current, rules.Acls) && rules.AclsSince(known.Source) is { } difference
+            ? new(known, difference, current, Hosts)
+            : new(current, Hosts);
     }
 
     private static bool IsRefused(in CallContext call, AuthorizationOptions options) =>

@@ -165,12 +165,12 @@ public sealed class RestoredCopyTests
     {
         AclBinding literal = new("User:a", AclOperation.Read, AclResourceType.Topic, "orders");
         var empty = Metadata.ClusterImage.Empty;
-        var acls = empty.Access.Acls.Union(
+        AclBinding[] acls =
         [
             literal, literal with { ResourceName = "subject:orders-value" }, literal with { ResourceName = "granted" },
             literal with { Principal = "User:b", PatternType = AclPatternType.Prefixed },
-        ]);
-        var image = empty with { Access = empty.Access with { Acls = acls } };
+        ];
+        var image = empty with { Access = empty.Access.Apply(new Metadata.AccessChanged([.. acls], [], [])) };
         Metadata.TopicImage topic = new(default, "orders", Metadata.PartitionTable.Of([]), empty.ConfigsOfGroup(""));
 
         Assert.Empty(RestoreNotes.OfAcls(image, image, topic, "orders"));

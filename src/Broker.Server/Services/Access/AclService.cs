@@ -57,10 +57,9 @@ internal sealed class AclService(IClusterView cluster, IController controller, A
         if (error is not null)
             return [.. filters.Select(_ => new AclMatches(error.Value, []))];
 
-        AclBinding[] all = [.. cluster.Image.Access.Acls];
-        ILookup<string, AclBinding> byName = all.ToLookup(acl => acl.ResourceName);
+        AccessRules rules = cluster.Image.Access;
         HashSet<AclBinding> listed = [];
-        long repeatsLeft = (long)all.Length + filters.Count;
+        long repeatsLeft = (long)rules.Acls.Count + filters.Count;
         return [.. filters.Select(filter => AclRules.IsDefined(filter)
             ? new AclMatches(default, [.. CandidatesOf(filter).Where(filter.Matches).Where(IsListed)])
             : new AclMatches((ErrorCode.InvalidRequest, "The filter contains an unknown value."), []))];
@@ -69,7 +68,9 @@ internal sealed class AclService(IClusterView cluster, IController controller, A
         bool IsListed(AclBinding acl) => listed.Add(acl) || repeatsLeft-- > 0;
 
         IEnumerable<AclBinding> CandidatesOf(AclFilter filter) =>
-            filter is { ResourceName: { } name, PatternType: not AclPatternType.Match } ? byName[name] : all;
+            filter is { ResourceName: { } name, PatternType: not AclPatternType.Match }
+                ? rules.AclsNamed(name)
+                : rules.Acls;
     }
 
     /// <summary>Stops at the first failure. Earlier chunks stay committed, and repeating them is harmless.</summary>

@@ -77,8 +77,7 @@ public sealed class QueueWatchTests
     public void New_ACLs_notify_every_consumer()
     {
         AclBinding acl = new("User:a", AclOperation.Read, AclResourceType.Topic, "q");
-        AccessRules access = ClusterImage.Empty.Access;
-        access = access with { Acls = access.Acls.Add(acl) };
+        AccessRules access = AccessRules.Empty.Apply(new AccessChanged([acl], [], []));
         Pass(() => _watch.Applied(ClusterImage.Empty with { Access = access }, []));
 
         Assert.Equal(Queues, _notified.Count);
