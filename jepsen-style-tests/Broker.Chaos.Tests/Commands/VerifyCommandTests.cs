@@ -132,9 +132,10 @@ public sealed class VerifyCommandTests : IAsyncDisposable
         await canary.UntilPrintedAsync("partitions of");
 
         await _cluster![1].KillAsync();
+        await (code == 1 ? canary.UntilPrintedAsync("write failed") : Task.CompletedTask);
         await Task.WhenAll(workload.SignalAsync("INT"), canary.SignalAsync("INT"));
 
-        await Task.WhenAll(workload.ExpectAsync(code), canary.ExpectAsync(code));
+        await Task.WhenAll(workload.ExpectAsync(code == 0 ? 130 : code), canary.ExpectAsync(code));
         Assert.Equal(code == 1, workload.Failures.ContainsKey("writes-stopped"));
     }
 
