@@ -186,13 +186,13 @@ public sealed class RecordAuditTests
     }
 
     [Theory]
-    [InlineData(12, false, "succeeds", false)]
-    [InlineData(12, false, "fails", true)]
-    [InlineData(12, false, "vanishes", true)]
-    [InlineData(12, true, "succeeds", true)]
-    [InlineData(5, false, "succeeds", true)]
+    [InlineData(12, false, "succeeds", null)]
+    [InlineData(12, false, "fails", "record-dead-lettered")]
+    [InlineData(12, false, "vanishes", "record-not-redriven")]
+    [InlineData(12, true, "succeeds", "record-dead-lettered")]
+    [InlineData(5, false, "succeeds", "record-dead-lettered")]
     public void A_dead_letter_fails_the_run_unless_a_fault_caused_it_and_its_redrive_succeeds(
-        int second, bool isRejected, string redrive, bool fails)
+        int second, bool isRejected, string redrive, string? finding)
     {
         Send(0, 0);
         Receive(1, 2);
@@ -205,7 +205,7 @@ public sealed class RecordAuditTests
             _ledger.DeadLetter(1, 40 * Second);
 
         Assert.Equal(redrive == "vanishes", _ledger.AwaitsRedriven);
-        Assert.Equal(fails ? ["record-dead-lettered"] : [], Failures().Select(each => each.Split(':')[0]));
+        Assert.Equal(finding is null ? [] : [finding], Failures().Select(each => each.Split(':')[0]));
         Assert.Empty(Failures(new() { AllowsDeadLetters = true }));
     }
 

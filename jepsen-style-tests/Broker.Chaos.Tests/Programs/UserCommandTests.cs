@@ -2,6 +2,7 @@ using Broker.Chaos.Clusters;
 using Broker.Chaos.Programs;
 using Broker.Chaos.Programs.Inputs;
 using Broker.Chaos.Programs.Outputs;
+using Broker.Chaos.Scenarios;
 using Xunit;
 
 namespace Broker.Chaos.Tests.Programs;
@@ -161,15 +162,37 @@ public sealed class UserCommandTests : IDisposable
     {
         using ExpectedRecords rows = new(_ledger, Tick, Command(Print));
         await File.WriteAllTextAsync(IdFile, earlier, Token);
-        await rows.ListEarlierAsync(Token);
         UserCommand feed = Command($"exec >>\"$IDS\"; {save}");
-        FedRequests requests = new(rows, _ids, (ledger, offset) =>
+        FedRequests requests = new(rows, _ids, new(), (ledger, offset) =>
             new SenderSource(ledger, Tick, null!, throttles: false, () => new CommandSender(feed, offset)));
 
         await requests.SendToAllAsync(isWarmUp: false, 3, Token);
 
         Assert.Equal(lost, requests.Check.Count);
         Assert.Contains(detail, string.Concat(requests.Check.Details), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("nothing", true)]
+    [InlineData("loss", false)]
+    [InlineData("late-start", false)]
+    [InlineData("dead-letters", false)]
+    public async Task A_request_without_a_row_may_be_allowed(string allowed, bool fails)
+    {
+        using ExpectedRecords rows = new(_ledger, Tick, Command("true"));
+        Objectives limits = new()
+        {
+            MaxLost = allowed == "loss" ? Objectives.Any : 0,
+            AllowsLateStart = allowed == "late-start",
+            AllowsDeadLetters = allowed == "dead-letters",
+        };
+        FedRequests requests = new(rows, _ids, limits, (ledger, _) =>
+            new SenderSource(ledger, Tick, null!, throttles: false, () => new CommandSender(Command("true"))));
+
+        await requests.SendToAllAsync(isWarmUp: true, 1, Token);
+        requests.DeadLetter(1_000_001, Tick());
+
+        Assert.Equal(fails, requests.Check is { Count: > 0, Allowed: null });
     }
 
     [Theory]

@@ -112,7 +112,9 @@ internal sealed class ProgramTest(ProgramOptions options, Objectives limits, Pro
             progress.Say("the program is still running; stopping it, so its exit code is not checked");
         if (Program.Waits is { StalledAt: null } waits)
         {
-            await Feed!.SendLastAsync(token);
+            long healedAt = waits.Now;
+            if (!await Feed!.SendLastAsync(token))
+                waits.StalledAt = healedAt;
             await waits.UntilDrainedAsync(limits, token);
             await RedriveAsync(waits, token);
             token.ThrowIfCancellationRequested();
@@ -136,11 +138,11 @@ internal sealed class ProgramTest(ProgramOptions options, Objectives limits, Pro
         ProgramChecks results =
             new(options, Program.Traffic, faults) { WasStopped = _wasStopped, Ledger = Feed?.Ledger };
         List<RunCheck> checks = [.. results.OfExits(Program.Exits, limits), results.Untested];
-        if (Feed is not null && options.HasAimedFaults)
+        if (Feed is not null && (options.HasAimedFaults || Feed.Requests is not null))
             checks.AddRange(results.Stalled(Program.Waits!.StalledAt), results.Abandoned);
         if (Feed is not null)
             checks.Add(ProgramChecks.TooSlow(Program.Waits!.Omitted));
-        if (Feed?.Requests is { } requests && Failure is null && Program.Waits!.StalledAt is null)
+        if (Feed?.Requests is { } requests && Failure is null)
             checks.Insert(0, requests.Check);
         if (options.MustExit)
             checks.Add(new("program-stuck", "The program did not exit in time", _wasStopped ? 1 : 0, []));
@@ -159,9 +161,8 @@ internal sealed class ProgramTest(ProgramOptions options, Objectives limits, Pro
             return facts with { Checks = [.. checks, .. facts.Checks ?? []] };
 
         long? readAt = Feed.Results is { HasFailed: true } lost ? lost.ReadAt : null;
-        long? cutoff = Failure is null ? Program.Waits!.LossCutoff
-            : Program.Dependency?.Failure is null ? Program.Waits!.CutoffAfterFailure(limits, readAt)
-            : -1;
+        readAt ??= Program.Dependency?.Failure is null ? null : Program.Waits!.UnblockedAt;
+        long? cutoff = Failure is null ? Program.Waits!.LossCutoff : Program.Waits!.CutoffAfterFailure(limits, readAt);
         RecordAudit audit = new(Feed.Ledger, faults, limits, cutoff)
         {
             IsOrdered = Feed is { IsOrdered: true, Results: null },
@@ -172,7 +173,7 @@ internal sealed class ProgramTest(ProgramOptions options, Objectives limits, Pro
         return facts with
         {
             Checks = [.. Failure is null ? audit.Checks : audit.Proven, .. checks, .. facts.Checks ?? []],
-            Fed = Feed.Ledger.Fed,
+            Fed = Feed.Ledger.Records.Count(each => !each.IsOptional),
             Delays = audit.Delays,
             Trace = LogSearch.Quote(
                 RecordTracer.Of([.. suspects, .. unsaved], Program.Traffic.Trail, faults),
@@ -253,7 +254,7 @@ internal sealed class ProgramTest(ProgramOptions options, Objectives limits, Pro
             foreach (string queue in _redrivable)
                 await client.Queues.RedriveAsync(queue, token: token);
         }
-        catch (RequestException refused)
+        catch (BrokerException refused)
         {
             progress.Say($"the dead letters stay without a result: {refused.Message}");
             return;

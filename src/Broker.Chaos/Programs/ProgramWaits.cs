@@ -19,7 +19,6 @@ internal sealed class ProgramWaits(ProgramOptions options, RecordLedger ledger, 
     private static readonly TimeSpan IdleAfterLoss = TimeSpan.FromSeconds(5);
 
     private bool _hasWaitedForCommit;
-    private long _unblockedAt;
     private long? _firstBlockedAt;
 
     private enum Result
@@ -59,13 +58,18 @@ internal sealed class ProgramWaits(ProgramOptions options, RecordLedger ledger, 
     /// <inheritdoc cref="RecordLedger.Delivered"/>
     public int Delivered => ledger.Delivered;
 
+    public long Now => clock();
+
+    /// <summary>When a fault last began or ceased to block the program; 0 if none has.</summary>
+    public long UnblockedAt { get; private set; }
+
     private TimeSpan CatchUpTimeout => 3 * options.IdleTimeout;
 
     /// <inheritdoc cref="RecordLedger.SetBlocked"/>
     public void SetBlocked(bool isBlocked)
     {
-        ledger.SetBlocked(isBlocked, _unblockedAt = clock());
-        _firstBlockedAt ??= _unblockedAt;
+        ledger.SetBlocked(isBlocked, UnblockedAt = clock());
+        _firstBlockedAt ??= UnblockedAt;
     }
 
     /// <summary>The <see cref="LossCutoff"/> of a run in which a command has failed.</summary>
@@ -79,7 +83,7 @@ internal sealed class ProgramWaits(ProgramOptions options, RecordLedger ledger, 
 
         // An outage delays retries, so the idle timeout must have passed after it or before it.
         long idle = (long)options.IdleTimeout.TotalNanoseconds;
-        return (_unblockedAt > readAt - idle ? Math.Min(readAt, _firstBlockedAt ?? readAt) : readAt) - idle;
+        return (UnblockedAt > readAt - idle ? Math.Min(readAt, _firstBlockedAt ?? readAt) : readAt) - idle;
     }
 
     public Task UntilResumedAsync(CancellationToken token) => UntilResumedAsync(TimeSpan.Zero, token);
@@ -119,7 +123,7 @@ internal sealed class ProgramWaits(ProgramOptions options, RecordLedger ledger, 
     public async Task UntilDrainedAsync(Objectives limits, CancellationToken token)
     {
         // A program that may reorder records can also retry one much later. An outage delays retries too.
-        long Cutoff() => limits.MaxReordered > 0 || (_unblockedAt > 0 && Since(_unblockedAt) < options.IdleTimeout)
+        long Cutoff() => limits.MaxReordered > 0 || (UnblockedAt > 0 && Since(UnblockedAt) < options.IdleTimeout)
             ? -1
             : clock() - (long)options.IdleTimeout.TotalNanoseconds;
         bool IsDecided(TimeSpan idle) => ledger.CountOvertaken(Cutoff()) is var lost

@@ -15,6 +15,7 @@ internal sealed class RecordAudit
     private const string Delayed = "record-delayed";
     private const string DeadLettered = "record-dead-lettered";
     private const string Redriven = "record-redriven";
+    private const string Undecided = "record-not-redriven";
     private const string LostWithSite = "record-lost-with-site";
     private const int MaxDetails = 12;
     private const int MaxRanges = 8;
@@ -23,12 +24,17 @@ internal sealed class RecordAudit
     private readonly IReadOnlyList<FaultWindow> _faults;
     private readonly Objectives _limits;
     private readonly long? _cutoff;
+
+    /// <summary>A job that failed again ends the redrive, so the other dead letters count with it.</summary>
+    private readonly bool _hasRefused;
+
     private readonly List<(string Kind, FedRecord Record, string When)> _found = [];
 
     /// <param name="cutoff">See <see cref="ProgramWaits.LossCutoff"/>.</param>
     public RecordAudit(RecordLedger ledger, IReadOnlyList<FaultWindow> faults, Objectives limits, long? cutoff = null)
     {
         (_ledger, _faults, _limits, _cutoff) = (ledger, faults, limits, cutoff);
+        _hasRefused = ledger.Records.Any(each => each.IsRefused);
         foreach (IGrouping<int, FedRecord> partition in ledger.Records.GroupBy(record => record.Partition))
             FindMissing(partition);
 
@@ -50,7 +56,7 @@ internal sealed class RecordAudit
             if (record.Copies - record.LostCopies > 1)
                 _found.Add((Duplicated, record, When(record.FirstSeenAt, record.SecondSeenAt)));
             if (record.DeadLetteredAt is { } time)
-                _found.Add((IsExplained(record, time) ? Redriven : DeadLettered, record, When(record.SentAt, time)));
+                _found.Add((KindOfDeadLetter(record, time), record, When(record.SentAt, time)));
             if (DelayOf(record) > limits.MaxDelay)
                 _found.Add((Delayed, record, When(record.SentAt, record.FirstSeenAt)));
         }
@@ -79,6 +85,7 @@ internal sealed class RecordAudit
             _ledger.UnexpectedExamples),
         Check(DeadLettered, "The program rejected a job, or failed on it until it was dead-lettered", MaxDeadLetters),
         .. _found.Exists(each => each.Kind == Redriven) ? [RedrivenCheck] : (RunCheck[])[],
+        .. _found.Exists(each => each.Kind == Undecided) ? [UndecidedCheck] : (RunCheck[])[],
         .. _faults.Any(fault => fault.Name == SiteLoss.FaultName) ? [SiteLossCheck] : (RunCheck[])[],
     ];
 
@@ -122,6 +129,12 @@ internal sealed class RecordAudit
             Allowed = "each has a result, at the latest after the run redrove it",
         };
 
+    private RunCheck UndecidedCheck =>
+        Check(Undecided, "A job was dead-lettered during a fault, and no redrive gave it a result", 0) with
+        {
+            IsError = true,
+        };
+
     private RunCheck SiteLossCheck =>
         Check(LostWithSite, "A record has no result, because a failover lost it or its result", Objectives.Any) with
         {
@@ -144,8 +157,11 @@ internal sealed class RecordAudit
         ? TimeSpan.FromTicks((record.FirstSeenAt - record.SentAt) / TimeSpan.NanosecondsPerTick)
         : TimeSpan.Zero;
 
-    private bool IsExplained(FedRecord job, long deadLetteredAt) => job is { Copies: > 0, IsRefused: false }
-        && _faults.Any(fault => fault.From <= deadLetteredAt && fault.To >= job.SentAt);
+    private string KindOfDeadLetter(FedRecord job, long time) =>
+        job.IsRefused || !_faults.Any(fault => fault.From <= time && fault.To >= job.SentAt) ? DeadLettered
+        : job.Copies > 0 ? Redriven
+        : MaxDeadLetters > 0 || _hasRefused ? DeadLettered
+        : Undecided;
 
     // A record was lost after the one before it came out, and before the one after it did.
     private void FindMissing(IEnumerable<FedRecord> partition)
@@ -200,7 +216,7 @@ internal sealed class RecordAudit
         {
             Duplicated => "if this is intended, pass --allow duplicates",
             Reordered => "if this is intended, pass --allow reordering",
-            DeadLettered => "if this is intended, pass --allow dead-letters",
+            DeadLettered or Undecided => "if this is intended, pass --allow dead-letters",
             Lost when found.Exists(each => each.Record.IsWarmUp) =>
                 "if the program may skip the records that are sent while it starts, pass --allow late-start",
             _ => null,

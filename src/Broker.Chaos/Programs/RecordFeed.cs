@@ -108,26 +108,28 @@ internal sealed class RecordFeed(
         Source.SendToAllAsync(isWarmUp, each, token);
 
     /// <summary>These records follow any replay, and show whether the program reaches the end of its input.</summary>
-    public async Task SendLastAsync(CancellationToken token)
+    /// <returns>False if the program no longer saves requests.</returns>
+    public async Task<bool> SendLastAsync(CancellationToken token)
     {
+        int fed = Ledger.Fed;
         if (Expected is not null)
         {
             await AwaitNewRecordAsync(token);
             if (Failure is null && Requests is { } requests)
                 await requests.UntilSavedAsync(options.IdleTimeout, token);
-            return;
+            return Requests is null || Failure is not null || Ledger.LastAcknowledged > fed;
         }
 
-        int fed = Ledger.Fed;
         for (int attempt = 0; attempt < MaxLastAttempts && Failure is null; attempt++)
         {
             await Task.Delay(attempt * RetryDelay, token);
             await SendToAllAsync(isWarmUp: false, 1, token);
             if (Ledger.LastAcknowledged > fed)
-                return;
+                return true;
         }
 
         await ConfirmAsync(fed, token);
+        return true;
     }
 
     public Task ReadDeadLettersAsync(Destination topic, CancellationToken until) =>
@@ -153,11 +155,13 @@ internal sealed class RecordFeed(
         await ((Results?.Query ?? Expected?.Query)?.RequireAsync(token) ?? Task.CompletedTask);
         if (fed is null || Ledger.LastAcknowledged > fed || (Expected is not null && Ledger.Missing > 0))
             return;
+
+        // The requests worked before the faults, so it is the program that no longer saves them.
+        if (Requests is not null)
+            return;
         _publishFailure ??= _publishError;
-        if (_expectedCommand is null || _feedCommand is { LastError: not null })
-            _feedCommand?.GiveUp("sent no record within --idle-timeout");
-        else
-            _expectedCommand.GiveUp("printed no new id within --idle-timeout; the program must keep creating records");
+        _feedCommand?.GiveUp("sent no record within --idle-timeout");
+        _expectedCommand?.GiveUp("printed no new id within --idle-timeout; the program must keep creating records");
     }
 
     /// <inheritdoc cref="IResultReader.FinishAsync"/>
@@ -217,7 +221,7 @@ internal sealed class RecordFeed(
         if (_pipeline.Feed is { } feed)
         {
             _feedCommand = AddCommand("--feed", feed);
-            return Expected is null ? OpenFeed(Ledger, 0) : new FedRequests(Expected, _pipeline.Ids, OpenFeed);
+            return Expected is null ? OpenFeed(Ledger, 0) : new FedRequests(Expected, _pipeline.Ids, limits, OpenFeed);
         }
 
         if (input is null)
@@ -277,8 +281,10 @@ internal sealed class RecordFeed(
         // With --expected, the ledger holds the program's rows, and not its jobs.
         DeliveredRecord letter = RecordIds.PartsOf(record);
         bool isRejected = letter.Header(QueueHeaders.DeadLetterReason) == "rejected";
+        long? id = _pipeline.Ids.FindInInput(letter);
         if (Expected is null)
-            Ledger.DeadLetter(_pipeline.Ids.FindInInput(letter), clock(), isRejected);
+            Ledger.DeadLetter(id, clock(), isRejected);
+        Requests?.DeadLetter(id, clock());
         return Task.CompletedTask;
     }
 }

@@ -5,7 +5,7 @@ using Broker.Client;
 
 namespace Broker.Chaos.Programs;
 
-/// <summary>Feeds a starting program records that it may skip, until results come out.</summary>
+/// <summary>Feeds a starting program its first records, until results come out.</summary>
 internal sealed class WarmUp(UserProgram program, RecordFeed feed, Func<long> clock, Action<string> report)
 {
     private const int MaxUnexpected = 5;
@@ -85,8 +85,17 @@ internal sealed class WarmUp(UserProgram program, RecordFeed feed, Func<long> cl
     private async Task<string> ExplainAsync(CancellationToken token)
     {
         await using BrokerClient client = BrokerClient.Create(program.Connection);
-        string[] deadLetters =
-            program.Traffic.Trail.HasRefusedJobs ? await Destinations.ListDeadLetterTopicsAsync(client, token) : [];
+        string[] deadLetters = [];
+        try
+        {
+            if (program.Traffic.Trail.HasRefusedJobs)
+                deadLetters = await Destinations.ListDeadLetterTopicsAsync(client, token);
+        }
+        catch (BrokerException)
+        {
+            // The explanation holds without their names.
+        }
+
         string remedy = feed.Expected?.Examples ?? _missing.Explain(feed.Ledger.Delivered, deadLetters);
         return $"after {Text.Of(program.Options.IdleTimeout)}, only {feed.Ledger.Delivered} of {feed.Ledger.Fed} "
             + $"records have reached {program.Options.Pipeline!.OutputName}. {remedy}. "

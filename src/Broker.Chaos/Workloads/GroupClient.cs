@@ -54,7 +54,7 @@ internal sealed class GroupClient(Stage stage, IReadOnlyList<string> topics, Kno
     public Task LookAsync() => DoAsync(Functions.Committed, AllKeys, keepsMember: true, act: async () =>
         ToOffsets(await _member!.CommittedAsync(stage.Keys.All.Select(key => stage.Keys[key]))));
 
-    /// <summary>Reads and commits until the group is behind the highest offset of each key.</summary>
+    /// <summary>Reads and commits until the group is past the highest offset of each key.</summary>
     public Task FinishAsync(IReadOnlyDictionary<int, long> highest, CancellationToken token) =>
         GroupProgress.FinishAsync(stage, highest, () => _member, ReadAndCommitAsync, token);
 

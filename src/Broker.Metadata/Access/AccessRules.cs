@@ -41,7 +41,7 @@ internal sealed record AccessRules
     /// <summary>The last changes, oldest first, so that derived state is updated at the cost of a change.</summary>
     private ImmutableArray<Step> Steps { get; init; } = [];
 
-    /// <summary>What differs from an earlier <see cref="Acls"/>. Null if that is not a recent one.</summary>
+    /// <summary>The difference from an earlier <see cref="Acls"/>. Null if that is not a recent one.</summary>
     public Difference<AclBinding>? AclsSince(object earlier) =>
         Since(earlier, Acls, change => change.Added.Concat(change.Removed));
 

@@ -15,7 +15,7 @@ internal sealed class AccessSizes
     public static IEnumerable<(string Name, long Bytes)> All(AccessRules rules) =>
         [.. rules.Acls.Select(Of), .. rules.Quotas.Select(Of), .. rules.Credentials.Select(Of)];
 
-    /// <summary>What was removed has negative bytes.</summary>
+    /// <summary>A removed entry has negative bytes.</summary>
     public static IEnumerable<(string Name, long Bytes)> Growth(AccessRules before, AccessRules after) =>
     [
         .. Signed(after.AclsSince(before.Acls) ?? new(before.Acls, after.Acls), Of),

@@ -12,20 +12,21 @@ internal sealed record AclPatterns
 
     private ImmutableDictionary<Prefix, AclEntries> Prefixed { get; init; } = [];
 
-    private ImmutableDictionary<string, ImmutableList<AclBinding>> ByPrincipal { get; init; } = [];
+    /// <summary>With counts, because stored ACLs that are spelled differently can be equal here.</summary>
+    private ImmutableDictionary<string, ImmutableDictionary<AclBinding, int>> ByPrincipal { get; init; } = [];
 
     private ImmutableDictionary<int, int> AclsByLength { get; init; } = [];
 
     /// <summary>The keys of <see cref="AclsByLength"/>, in ascending order.</summary>
     private int[] PrefixLengths { get; init; } = [];
 
-    public IEnumerable<AclBinding> Of(string principal) => ByPrincipal.GetValueOrDefault(principal) ?? [];
+    public IEnumerable<AclBinding> Of(string principal) => ByPrincipal.GetValueOrDefault(principal)?.Keys ?? [];
 
     /// <param name="sign">1 adds the ACL, and -1 removes it.</param>
     /// <returns><see cref="None"/> if no ACL is left.</returns>
     public AclPatterns With(AclBinding acl, int sign)
     {
-        var byPrincipal = ByPrincipal.Updated(acl.Principal, [], all => sign > 0 ? all.Add(acl) : all.Remove(acl));
+        var byPrincipal = ByPrincipal.Updated(acl.Principal, [], all => all.Counted(acl, sign));
         if (byPrincipal.IsEmpty)
             return None;
         (AclPatterns next, string name) = (this with { ByPrincipal = byPrincipal }, acl.ResourceName);

@@ -54,7 +54,7 @@ internal sealed class ExpectedRecords : IRecordSource, IDisposable
     }
 
     /// <summary>
-    /// Before the program starts: lists the rows of earlier runs, which may be published already. The command may fail
+    /// Before the program has input: lists the rows of earlier runs, which may be published. The command may fail
     /// now, for example because the program has not created its table yet.
     /// </summary>
     public Task ListEarlierAsync(CancellationToken token) => Query.TryAsync(token);

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Broker.Chaos.Reports;
+using Broker.Chaos.Scenarios;
 
 namespace Broker.Chaos.Programs.Inputs;
 
@@ -7,7 +8,10 @@ namespace Broker.Chaos.Programs.Inputs;
 /// The requests that <c>--feed</c> sends to a program whose rows <c>--expected</c> lists. The rows are the input of the
 /// ledger, and each confirmed request must have one.
 /// </summary>
-internal sealed class FedRequests : IRecordSource
+/// <param name="open">Opens the feed with a ledger, and the number that it must add to each id.</param>
+internal sealed class FedRequests(
+    ExpectedRecords rows, RecordIds ids, Objectives limits, Func<RecordLedger, long, IRecordSource> open)
+    : IRecordSource
 {
     /// <summary>Requests are numbered this far above the rows, so that no generated key is taken for one.</summary>
     private const long Gap = 1_000_000;
@@ -19,22 +23,9 @@ internal sealed class FedRequests : IRecordSource
 
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(1);
 
-    private readonly RecordLedger _requests = new(partitions: 1);
-    private readonly ExpectedRecords _rows;
-    private readonly RecordIds _ids;
-    private readonly IReadOnlySet<string> _earlier;
-    private readonly long _offset;
-    private readonly IRecordSource _feed;
-
-    /// <param name="rows">It has listed the rows of earlier runs.</param>
-    /// <param name="open">Opens the feed with a ledger, and the number that it must add to each id.</param>
-    public FedRequests(ExpectedRecords rows, RecordIds ids, Func<RecordLedger, long, IRecordSource> open)
-    {
-        (_rows, _ids, _earlier) = (rows, ids, rows.Latest);
-        long highest = _earlier.Select(ids.FindInLine).Where(key => key <= MaxKey).Max() ?? 0;
-        _offset = Gap * (1 + ((highest + Gap - 1) / Gap));
-        _feed = open(_requests, _offset);
-    }
+    private readonly RecordLedger _requests = new(partitions: 1) { AllowsLateStart = limits.AllowsLateStart };
+    private IReadOnlySet<string> _earlier = new HashSet<string>();
+    private long _offset = Gap;
 
     /// <summary>
     /// Compares the confirmed requests with the last rows: by number if the rows have the requests' numbers, and
@@ -44,37 +35,61 @@ internal sealed class FedRequests : IRecordSource
     {
         get
         {
-            long[] confirmed = [.. _requests.Records.Where(each => each.IsAcknowledged).Select(at => _offset + at.Id)];
-            string[] rows = [.. _rows.Latest.Except(_earlier)];
-            HashSet<long> numbers = [.. rows.Select(_ids.FindInLine).OfType<long>()];
+            long[] confirmed = [.. _requests.Records.Where(each => each.IsMissing).Select(at => _offset + at.Id)];
+            string[] saved = [.. rows.Latest.Except(_earlier)];
+            HashSet<long> numbers = [.. saved.Select(ids.FindInLine).OfType<long>()];
             numbers.IntersectWith(_requests.Records.Select(each => _offset + each.Id));
             long[] absent = [.. confirmed.Where(id => !numbers.Contains(id))];
-            int count = numbers.Count > 0 ? absent.Length : Math.Max(0, confirmed.Length - rows.Length);
+            int count = numbers.Count > 0 ? absent.Length : Math.Max(0, confirmed.Length - saved.Length);
             string detail = numbers.Count > 0
                 ? $"--feed succeeded for {string.Join(", ", absent.Take(MaxExamples))}"
                     + $"{(absent.Length > MaxExamples ? " and more" : "")}, which --expected does not print"
                 : $"--feed succeeded for {Text.Of(confirmed.Length)} requests, but --expected prints only "
-                    + $"{Text.Of(rows.Length)} new ids";
+                    + $"{Text.Of(saved.Length)} new ids";
             string[] details = count == 0 ? [] : [detail, "respond only after the database has committed"];
-            return new("request-lost", "The program confirmed a request that its database lacks", count, details);
+            return new("request-lost", "The program confirmed a request that its database lacks", count, details)
+            {
+                Allowed = count <= limits.MaxLost ? "on request" : null,
+            };
         }
     }
 
-    public Task RunAsync(CancellationToken until) => Task.WhenAll(_rows.RunAsync(until), _feed.RunAsync(until));
+    public Task RunAsync(CancellationToken until) =>
+        Task.WhenAll(rows.RunAsync(until), open(_requests, _offset).RunAsync(until));
 
     public async Task SendToAllAsync(bool isWarmUp, int each, CancellationToken token)
     {
-        await _feed.SendToAllAsync(isWarmUp, each, token);
-        await _rows.SendToAllAsync(isWarmUp, each, token);
+        // Until a request has succeeded, all rows are of earlier runs. Their query may need the program to be up.
+        if (_requests.LastAcknowledged == 0)
+        {
+            await rows.ListEarlierAsync(token);
+            _earlier = rows.Latest;
+            long highest = _earlier.Select(ids.FindInLine).Where(key => key <= MaxKey).Max() ?? 0;
+            _offset = Gap * (1 + ((highest + Gap - 1) / Gap));
+        }
+
+        await open(_requests, _offset).SendToAllAsync(isWarmUp, each, token);
+        if (_requests.LastAcknowledged > 0)
+            await rows.SendToAllAsync(isWarmUp, each, token);
+    }
+
+    /// <summary>A request whose job is in a dead-letter topic needs no row, if the user allows that.</summary>
+    public void DeadLetter(long? id, long now)
+    {
+        if (limits.AllowsDeadLetters)
+            _requests.DeadLetter(id - _offset, now);
     }
 
     /// <summary>After the last request: waits for a program that saves its rows after it has responded.</summary>
-    public async Task UntilSavedAsync(TimeSpan limit, CancellationToken token)
+    public async Task UntilSavedAsync(TimeSpan idleTimeout, CancellationToken token)
     {
-        for (long start = Stopwatch.GetTimestamp(); Check.Count > 0 && Stopwatch.GetElapsedTime(start) < limit;)
+        (int fewest, long since) = (Check.Count, Stopwatch.GetTimestamp());
+        while (fewest > 0 && Stopwatch.GetElapsedTime(since) < idleTimeout)
         {
             await Task.Delay(RetryDelay, token);
-            await _rows.Query.TryAsync(token);
+            await rows.Query.TryAsync(token);
+            if (Check.Count is var unsaved && unsaved < fewest)
+                (fewest, since) = (unsaved, Stopwatch.GetTimestamp());
         }
     }
 }

@@ -64,7 +64,7 @@ internal sealed class Clerk(Stage stage, string name, string requests, Ledger le
         await GoOnAsync(outcome);
     }
 
-    /// <summary>Carries out whatever is left, until the group is behind the highest offset of each key.</summary>
+    /// <summary>Carries out whatever is left, until the group is past the highest offset of each key.</summary>
     public Task FinishAsync(IReadOnlyDictionary<int, long> highest, CancellationToken token) =>
         GroupProgress.FinishAsync(
             stage, highest, () => _member, () => IsSubscribed ? CarryOutAsync(commit: true) : SubscribeAsync(), token);
