@@ -105,12 +105,16 @@ internal sealed class Scenario(TestCluster cluster) : IAsyncDisposable
 
     public Task UntilCommitted(long count) => Until(async () => await CommittedAsync() == count);
 
+    /// <summary>
+    /// Waits for the open transactions. Their markers reach each partition on its own, so a group's offsets can show a
+    /// commit before this topic does.
+    /// </summary>
     public async Task<List<ConsumedRecord<string, byte[]>>> DeadLettersAsync()
     {
         await using var consumer = Client.CreateConsumer<string, byte[]>();
         await consumer.AssignAsync([new Model.TopicPartition("dead", 0)], Token);
-        Model.Offset end = await consumer.ResolveAsync(new("dead", 0), StartPosition.Latest, Token);
-        var ends = consumer.Assignment.ToDictionary(partition => partition, _ => end);
+        var ends = await Client.Partitions.ListOffsetsAsync(
+            consumer.Assignment, StartPosition.Latest, Isolation.ReadUncommitted, Token);
         return await consumer.ReadUntilAsync(ends, Token).ToListAsync(Token);
     }
 
