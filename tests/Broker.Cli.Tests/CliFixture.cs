@@ -28,6 +28,11 @@ public sealed class CliFixture : IAsyncLifetime
 {
     public TestCluster Cluster { get; private set; } = null!;
 
+    /// <summary>The suite starts thousands of commands, which the native executable runs far more cheaply.</summary>
+    private static string Executable => Environment.GetEnvironmentVariable("BROKER_EXECUTABLE") is { Length: > 0 } path
+        ? path
+        : Path.Combine(AppContext.BaseDirectory, "broker");
+
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
     public async ValueTask InitializeAsync() => Cluster = await TestCluster.StartAsync(
@@ -64,7 +69,7 @@ public sealed class CliFixture : IAsyncLifetime
         '\n', error.Split('\n').Where(line => !line.StartsWith(WaitNotices.Prefix, StringComparison.Ordinal)));
 
     public Process Start(params string[] arguments) => Process.Start(
-        new ProcessStartInfo(Path.Combine(AppContext.BaseDirectory, "broker"), arguments)
+        new ProcessStartInfo(Executable, arguments)
         {
             RedirectStandardInput = true,
             RedirectStandardOutput = true,

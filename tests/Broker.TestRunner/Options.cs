@@ -40,7 +40,7 @@ internal sealed partial record Options
 
           --jobs N        processes at a time (default: one per core, at most 4); except with --due and --full, as many
                           again at the lowest priority for the simulation, mutants and checks
-          --native        compile the native executable, and run stock clients, chaos and the console on it
+          --native        compile the native executable, and run the CLI, stock clients, chaos and the console on it
           --analyzers     build with the analyzers
           --fail-fast     stop as soon as a unit test has failed
           --keep-going    run everything even after a failure, also with --gate

@@ -51,7 +51,7 @@ internal sealed record Suite(string Project)
     public bool IsPrecompiled => Kind != SuiteKind.Deterministic || Name == "Simulation";
 
     /// <summary>Whether it starts the executable in <c>BROKER_EXECUTABLE</c>, and not always the JIT build.</summary>
-    public bool CanRunNative => Name is Interop or "Chaos" or "Browser";
+    public bool CanRunNative => Name is Interop or "Chaos" or "Cli" or "Browser";
 
     /// <summary>False for a suite that starts processes, if none of its tests has the trait Tier=Full.</summary>
     public bool HasFullTier { get; init; } = true;
