@@ -14,6 +14,7 @@ public sealed class ProgramWaitsTests
     private readonly ProgramWaits _waits;
     private Queue<int> _output = [];
     private long _now;
+    private double _starvedShare;
     private bool _haveFaultsEnded;
 
     public ProgramWaitsTests()
@@ -23,17 +24,21 @@ public sealed class ProgramWaitsTests
         _waits = new(new(["app"]) { HasAimedFaults = true, IsAccelerated = true }, _ledger, Tick, _ => { })
         {
             EndFaults = () => _haveFaultsEnded = true,
+            CpuWait = () => TimeSpan.FromSeconds(_now / 1e9 * _starvedShare),
         };
     }
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
     [Theory]
-    [InlineData(Backlog, true)]
-    [InlineData(3, false)]
-    public async Task A_program_that_does_not_catch_up_has_stalled_only_if_it_is_idle(int records, bool isSlow)
+    [InlineData(Backlog, 0, true)]
+    [InlineData(3, 0, false)]
+    [InlineData(0, 0.1, false)]
+    [InlineData(0, 0.9, true)]
+    public async Task A_program_that_does_not_catch_up_has_stalled_only_if_it_is_idle(
+        int records, double starvedShare, bool isSlow)
     {
-        _output = new(Enumerable.Range(1, records));
+        (_output, _starvedShare) = (new(Enumerable.Range(1, records)), starvedShare);
 
         await _waits.UntilResumedAsync(Token);
 

@@ -84,6 +84,9 @@ internal sealed partial class LaunchedProcess : IDisposable
         where StateInGroup(folder) is not (null or "Z")
         select int.Parse(Path.GetFileName(folder), CultureInfo.InvariantCulture);
 
+    /// <summary>How long the present threads have been ready to run, but without a CPU.</summary>
+    public TimeSpan CpuWait => TimeSpan.FromTicks(Group.Sum(CpuWaitOf) / TimeSpan.NanosecondsPerTick);
+
     /// <exception cref="ClusterException">This machine cannot launch processes in this way.</exception>
     public static void CheckSupported(string purpose)
     {
@@ -142,6 +145,25 @@ internal sealed partial class LaunchedProcess : IDisposable
 
     public void Dispose() => KillAsync().GetAwaiter().GetResult();
 
+    /// <summary>In nanoseconds. It is 0 on a kernel without scheduler statistics.</summary>
+    private static long CpuWaitOf(int process) => Read(() => Directory.GetDirectories($"/proc/{process}/task"))?
+        .Select(thread => Read(() => File.ReadAllText($"{thread}/schedstat")))
+        .Sum(text => text?.Split(' ') is [_, var wait, ..] ? long.Parse(wait, CultureInfo.InvariantCulture) : 0) ?? 0;
+
+    /// <summary>Null if the process or thread has exited.</summary>
+    private static T? Read<T>(Func<T> read)
+        where T : class
+    {
+        try
+        {
+            return read();
+        }
+        catch (Exception gone) when (gone is IOException or UnauthorizedAccessException)
+        {
+            return null;
+        }
+    }
+
     private async Task<int> WaitAsync()
     {
         using (_process)
@@ -157,17 +179,10 @@ internal sealed partial class LaunchedProcess : IDisposable
     /// <summary>The state of the process in this folder of /proc, or null if it is not in the group.</summary>
     private string? StateInGroup(string folder)
     {
-        try
-        {
-            // The name in parentheses is followed by the state, the parent and the process group.
-            string stat = char.IsAsciiDigit(folder[^1]) ? File.ReadAllText(Path.Combine(folder, "stat")) : "";
-            string[] fields = stat[(stat.LastIndexOf(')') + 1)..].Split(' ');
-            return fields.Length > 3 && fields[3] == $"{Id}" ? fields[1] : null;
-        }
-        catch (Exception gone) when (gone is IOException or UnauthorizedAccessException)
-        {
-            return null;
-        }
+        // The name in parentheses is followed by the state, the parent and the process group.
+        string stat = char.IsAsciiDigit(folder[^1]) ? Read(() => File.ReadAllText($"{folder}/stat")) ?? "" : "";
+        string[] fields = stat[(stat.LastIndexOf(')') + 1)..].Split(' ');
+        return fields.Length > 3 && fields[3] == $"{Id}" ? fields[1] : null;
     }
 
     private void Signal(int signal)

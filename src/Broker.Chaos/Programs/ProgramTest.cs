@@ -280,6 +280,7 @@ internal sealed class ProgramTest(ProgramOptions options, Objectives limits, Pro
         {
             IsOrdered = feed.IsOrdered,
             Confirm = feed.ConfirmAsync,
+            CpuWait = () => Enumerable.Range(1, options.Instances).Max(each => Program.Find(each)?.CpuWait ?? default),
             HasFailed = () => Failure is not null,
             CanReadResults = () => Program.Traffic.Failure is null && feed.Results is not { HasFailed: true },
             ExpectsCommits = () => feed.IsOrdered || Program.Traffic.Sessions.Groups.Length > 0,

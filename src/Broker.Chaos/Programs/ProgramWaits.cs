@@ -43,6 +43,9 @@ internal sealed class ProgramWaits(ProgramOptions options, RecordLedger ledger, 
     /// <summary>False for a program that may never commit, such as a producer.</summary>
     public Func<bool> ExpectsCommits { get; init; } = () => true;
 
+    /// <inheritdoc cref="LaunchedProcess.CpuWait"/>
+    public Func<TimeSpan> CpuWait { get; init; } = () => TimeSpan.Zero;
+
     /// <summary>False if an overtaken record may just be in the backlog of another partition or worker.</summary>
     public bool IsOrdered { get; init; } = true;
 
@@ -151,6 +154,7 @@ internal sealed class ProgramWaits(ProgramOptions options, RecordLedger ledger, 
         // Records fed after the wait began are not progress, or they would hide one stuck partition.
         (int fed, long started) = (ledger.Fed, clock());
         (int done, long active) = (0, started);
+        (TimeSpan waitBefore, TimeSpan starved) = (CpuWait(), TimeSpan.Zero);
         do
         {
             if (ledger.ProgressUpTo(fed) is var now && now > done)
@@ -158,7 +162,11 @@ internal sealed class ProgramWaits(ProgramOptions options, RecordLedger ledger, 
             TimeSpan idle = Since(active);
             if (condition(idle) || !CanReadResults())
                 break;
-            if (idle >= options.IdleTimeout && Since(started) >= options.IdleTimeout + delay)
+
+            // A program that waits for a CPU is slow, and not idle. A process that exits takes its count with it.
+            if (idle >= options.IdleTimeout)
+                starved = new[] { starved, CpuWait() - waitBefore }.Max();
+            if (idle - starved >= options.IdleTimeout && Since(started) >= options.IdleTimeout + delay)
                 return Result.Idle;
             if (Since(started) >= limit)
                 return Result.TooSlow;
