@@ -119,8 +119,10 @@ internal static class JobCatalog
             GateOn = "src/Broker.Chaos/ jepsen-style-tests/ scripts/chaos docs/samples/Invoicing/ "
                 + "docs/reference/settings.md",
         },
+        // The short soak's logins time out beside a job that saturates the CPUs, such as the next one.
         Default("production", "Production. Soak.") with
         {
+            Lane = Lane.Alone,
             GateOn = $"{Server} src/Broker.Client/ src/Broker.HttpApi/ src/Broker.Amqp/ jepsen-style-tests/",
         },
         Default("short-stress", "Production.Stress.") with
