@@ -66,7 +66,10 @@ internal sealed class ProgramWaits(ProgramOptions options, RecordLedger ledger, 
     /// <summary>When a fault last began or ceased to block the program; 0 if none has.</summary>
     public long UnblockedAt { get; private set; }
 
-    private TimeSpan CatchUpTimeout => 3 * options.IdleTimeout;
+    /// <summary>The limit for a program that is working, or waiting for a CPU.</summary>
+    public TimeSpan CatchUpTimeout => 3 * options.IdleTimeout;
+
+    public IdleLimit NewIdleLimit() => new(options.IdleTimeout, CpuWait);
 
     /// <inheritdoc cref="RecordLedger.SetBlocked"/>
     public void SetBlocked(bool isBlocked)
@@ -154,7 +157,7 @@ internal sealed class ProgramWaits(ProgramOptions options, RecordLedger ledger, 
         // Records fed after the wait began are not progress, or they would hide one stuck partition.
         (int fed, long started) = (ledger.Fed, clock());
         (int done, long active) = (0, started);
-        (TimeSpan waitBefore, TimeSpan starved) = (CpuWait(), TimeSpan.Zero);
+        IdleLimit idleLimit = NewIdleLimit();
         do
         {
             if (ledger.ProgressUpTo(fed) is var now && now > done)
@@ -162,11 +165,7 @@ internal sealed class ProgramWaits(ProgramOptions options, RecordLedger ledger, 
             TimeSpan idle = Since(active);
             if (condition(idle) || !CanReadResults())
                 break;
-
-            // A program that waits for a CPU is slow, and not idle. A process that exits takes its count with it.
-            if (idle >= options.IdleTimeout)
-                starved = new[] { starved, CpuWait() - waitBefore }.Max();
-            if (idle - starved >= options.IdleTimeout && Since(started) >= options.IdleTimeout + delay)
+            if (idleLimit.IsReachedAfter(idle) && Since(started) >= options.IdleTimeout + delay)
                 return Result.Idle;
             if (Since(started) >= limit)
                 return Result.TooSlow;

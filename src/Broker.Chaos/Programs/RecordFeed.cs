@@ -35,8 +35,7 @@ internal sealed class RecordFeed(
     private readonly List<UserCommand> _commands = [];
     private readonly List<IRecordSource> _sources = [];
     private Destination? _output;
-    private UserCommand? _feedCommand;
-    private UserCommand? _expectedCommand;
+    private UserCommand? _inputCommand;
     private string? _publishError;
     private string? _publishFailure;
 
@@ -160,8 +159,9 @@ internal sealed class RecordFeed(
         if (Requests is not null)
             return;
         _publishFailure ??= _publishError;
-        _feedCommand?.GiveUp("sent no record within --idle-timeout");
-        _expectedCommand?.GiveUp("printed no new id within --idle-timeout; the program must keep creating records");
+        _inputCommand?.GiveUp(Expected is null
+            ? "sent no record within --idle-timeout"
+            : "printed no new id within --idle-timeout; the program must keep creating records");
     }
 
     /// <inheritdoc cref="IResultReader.FinishAsync"/>
@@ -210,7 +210,7 @@ internal sealed class RecordFeed(
     {
         if (_pipeline.Expected is { } expected)
         {
-            Expected = new(Ledger, clock, _expectedCommand = AddCommand("--expected", expected));
+            Expected = new(Ledger, clock, _inputCommand = AddCommand("--expected", expected));
             await Expected.ListEarlierAsync(token);
             if (_pipeline.Feed is null)
                 return Expected;
@@ -220,7 +220,7 @@ internal sealed class RecordFeed(
         stage = stage with { Pause = TimeSpan.FromMilliseconds(Math.Max(1, pause)) };
         if (_pipeline.Feed is { } feed)
         {
-            _feedCommand = AddCommand("--feed", feed);
+            _inputCommand = AddCommand("--feed", feed);
             return Expected is null ? OpenFeed(Ledger, 0) : new FedRequests(Expected, _pipeline.Ids, limits, OpenFeed);
         }
 
@@ -243,8 +243,8 @@ internal sealed class RecordFeed(
 
         IRecordSource OpenFeed(RecordLedger ledger, long offset) => _pipeline.FeedsEachRecord
             ? new SenderSource(
-                ledger, clock, stage, options.IsAccelerated, () => new CommandSender(_feedCommand, offset))
-            : new PipedSource(ledger, clock, _feedCommand, _pipeline.Ids, stage.Pause, options.IsAccelerated)
+                ledger, clock, stage, options.IsAccelerated, () => new CommandSender(_inputCommand, offset))
+            : new PipedSource(ledger, clock, _inputCommand, _pipeline.Ids, stage.Pause, options.IsAccelerated)
             {
                 Offset = offset,
             };

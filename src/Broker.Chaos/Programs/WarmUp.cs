@@ -34,10 +34,11 @@ internal sealed class WarmUp(UserProgram program, RecordFeed feed, Func<long> cl
     public async Task RunAsync(Func<bool> isDone, CancellationToken token)
     {
         (int delivered, int silentRounds) = (0, 0);
+        IdleLimit limit = program.Waits!.NewIdleLimit();
         for (long started = Stopwatch.GetTimestamp(); !isDone(); await Task.Delay(Interval, token))
         {
-            await CheckAsync(Stopwatch.GetElapsedTime(started), token);
-            if (program.Waits!.StalledAt is not null)
+            await CheckAsync(Stopwatch.GetElapsedTime(started), limit, token);
+            if (program.Waits.StalledAt is not null)
                 return;
 
             // The rate rises while a connected program is silent, because it may be waiting for a full batch.
@@ -49,7 +50,7 @@ internal sealed class WarmUp(UserProgram program, RecordFeed feed, Func<long> cl
         feed.Results?.ThrowIfStale();
     }
 
-    private async Task CheckAsync(TimeSpan elapsed, CancellationToken token)
+    private async Task CheckAsync(TimeSpan elapsed, IdleLimit limit, CancellationToken token)
     {
         if (_killedAt is null && program.Exits is [var exit, ..])
         {
@@ -67,14 +68,15 @@ internal sealed class WarmUp(UserProgram program, RecordFeed feed, Func<long> cl
                 + $"The first record is {feed.Ledger.UnexpectedExamples[0]}");
         }
 
-        bool isOver = elapsed > program.Options.IdleTimeout;
+        bool isIdle = limit.IsReachedAfter(elapsed);
+        bool isOver = isIdle || elapsed > program.Waits!.CatchUpTimeout;
         if (isOver && feed.LastError is null)
             await feed.ConfirmAsync(fed: null, token);
         bool hasWorked = feed.Ledger.Delivered > 0 || program.Exits.Count > 0;
-        if (isOver && _killedAt is not null && hasWorked && (feed.Failure ?? feed.LastError) is null)
+        if (isIdle && _killedAt is not null && hasWorked && (feed.Failure ?? feed.LastError) is null)
             program.Waits!.StalledAt = _killedAt;
-        else if ((feed.Failure ?? (isOver ? feed.LastError ?? await ExplainAsync(token) : null)) is { } failure)
-            throw new ClusterException(failure);
+        else if (isOver || feed.Failure is not null)
+            throw new ClusterException(feed.Failure ?? feed.LastError ?? await ExplainAsync(elapsed, token));
         if (!_hasReportedError && elapsed > NoticeDelay && feed.LastError is { } error)
         {
             _hasReportedError = true;
@@ -82,7 +84,7 @@ internal sealed class WarmUp(UserProgram program, RecordFeed feed, Func<long> cl
         }
     }
 
-    private async Task<string> ExplainAsync(CancellationToken token)
+    private async Task<string> ExplainAsync(TimeSpan elapsed, CancellationToken token)
     {
         await using BrokerClient client = BrokerClient.Create(program.Connection);
         string[] deadLetters = [];
@@ -97,7 +99,7 @@ internal sealed class WarmUp(UserProgram program, RecordFeed feed, Func<long> cl
         }
 
         string remedy = feed.Expected?.Examples ?? _missing.Explain(feed.Ledger.Delivered, deadLetters);
-        return $"after {Text.Of(program.Options.IdleTimeout)}, only {feed.Ledger.Delivered} of {feed.Ledger.Fed} "
+        return $"after {Text.Of(elapsed)}, only {feed.Ledger.Delivered} of {feed.Ledger.Fed} "
             + $"records have reached {program.Options.Pipeline!.OutputName}. {remedy}. "
             + "If it starts slowly, raise --idle-timeout. "
             + (_killedAt is null ? "" : "It was killed once before its first commit. ")
