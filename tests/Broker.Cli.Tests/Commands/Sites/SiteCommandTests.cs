@@ -89,6 +89,9 @@ public sealed class SiteCommandTests(CliFixture cli)
         await using var east = new ServedBroker(cli) { With = ["site.name=east"] };
         await east.StartAsync();
         await UntilAsync(async () => (await east.RunAsync("site", "status")).Error.Length == 0);
+
+        // Without a backup point, a command's audit line goes to standard error instead of the broker's log.
+        await east.LoggedAsync("Wrote backup point");
         await east.KillAsync();
         using IObjectStore store = ObjectStores.OpenPlain(new() { Url = $"file://{east.Store}" });
         var log = new SiteLog(store);
